@@ -204,6 +204,7 @@ Resolver::~Resolver() {
 }
 
 void Resolver::resolve(const Endpoint& name, Done done) {
+  if (auto numeric = numeric_address(name); !numeric.empty()) return done(std::move(numeric), 0);
   constexpr size_t kThreadsMax = 64;  // each name has its own, so that a slow one delays no other
   std::lock_guard lock(shared_->mutex);
   std::vector<Done>& callers = shared_->waiting[name.to_string()];

@@ -49,7 +49,7 @@ class Resolver {
  public:
   explicit Resolver(Runtime& runtime);
   ~Resolver();
-  /// `done` gets the addresses, or none and a -errno.
+  /// `done` gets the addresses, or none and a -errno. For a numeric address it is called at once.
   using Done = std::function<void(std::vector<SocketAddress>, int32_t error)>;
   void resolve(const Endpoint& name, Done done);
 

@@ -3,6 +3,7 @@
 #include <ctime>
 
 #include "base/util/check.h"
+#include "base/util/clock.h"
 #include "base/util/diag.h"
 
 namespace weir::io {
@@ -15,22 +16,12 @@ constexpr Duration kLongest = std::chrono::hours(1);
 thread_local ThreadRuntime* current_runtime = nullptr;
 }  // namespace
 
-ThreadRuntime::ThreadRuntime() : now_(clock()) {}
+ThreadRuntime::ThreadRuntime() : now_(mono_clock()) {}
 ThreadRuntime::~ThreadRuntime() = default;
 
 ThreadRuntime* ThreadRuntime::current() { return current_runtime; }
 
-MonoTime ThreadRuntime::clock() {
-  timespec t;
-  ::clock_gettime(CLOCK_MONOTONIC, &t);
-  return {static_cast<int64_t>(t.tv_sec) * 1'000'000'000 + t.tv_nsec};
-}
-
-WallMillis ThreadRuntime::wall_now() const {
-  timespec t;
-  ::clock_gettime(CLOCK_REALTIME, &t);
-  return static_cast<WallMillis>(t.tv_sec) * 1000 + t.tv_nsec / 1'000'000;
-}
+WallMillis ThreadRuntime::wall_now() const { return wall_clock_ms(); }
 
 void ThreadRuntime::post(std::function<void()> task) {
   if (current_runtime == this) {
@@ -57,10 +48,10 @@ void ThreadRuntime::turn(Duration max_wait) {
   if (!ready_.empty() || !posted_.empty() || !deferred_.empty()) {
     timeout = Duration{0};
   } else if (!timers_.empty()) {
-    timeout = std::clamp(timers_.next_due() - clock(), Duration{0}, max_wait);
+    timeout = std::clamp(timers_.next_due() - mono_clock(), Duration{0}, max_wait);
   }
   wait(timeout);
-  now_ = clock();
+  now_ = mono_clock();
 
   mailbox_.take(posted_);
   posted_.run_batch();
@@ -73,7 +64,7 @@ void ThreadRuntime::turn(Duration max_wait) {
   timers_.fire_due(now_);
   deferred_.run_all();
 
-  if (const Duration took = clock() - now_; took > kStall) report_stall(took);
+  if (const Duration took = mono_clock() - now_; took > kStall) report_stall(took);
   note_ = "";
   current_runtime = nullptr;
 }

@@ -45,7 +45,6 @@ class ThreadRuntime : public Runtime {
   virtual void wake() = 0;
   /// The runtime whose turn is running on this thread, or null.
   static ThreadRuntime* current();
-  static MonoTime clock();
 
  private:
   struct Ready {

@@ -32,7 +32,6 @@ class RecordBatchView {
   static Result<RecordBatchView> parse(ConstBytes bytes);
 
   Offset base_offset() const { return at<int64_t>(batch_layout::kBaseOffset); }
-  int32_t batch_length() const { return at<int32_t>(batch_layout::kBatchLength); }
   LeaderEpoch leader_epoch() const { return at<int32_t>(batch_layout::kLeaderEpoch); }
   int8_t magic() const { return at<int8_t>(batch_layout::kMagic); }
   uint32_t crc() const { return at<uint32_t>(batch_layout::kCrc); }
@@ -49,8 +48,6 @@ class RecordBatchView {
   TimestampType timestamp_type() const { return static_cast<TimestampType>(attributes() >> 3 & 1); }
   bool is_transactional() const { return attributes() & 1 << 4; }
   bool is_control() const { return attributes() & 1 << 5; }
-  /// Whether compaction stored the time at which tombstones may be removed in base_timestamp (KIP-534).
-  bool has_delete_horizon() const { return attributes() & 1 << 6; }
   bool is_idempotent() const { return producer_id() != kNoProducerId; }
 
   /// In a batch from a client these are meaningless, and wrap around instead of overflowing.

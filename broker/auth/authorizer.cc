@@ -1,12 +1,11 @@
 #include "broker/auth/authorizer.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <sstream>
 
 #include <fmt/format.h>
 
+#include "base/text/ip_address.h"
 #include "base/util/own_topics.h"
 
 namespace weir::broker {
@@ -27,9 +26,9 @@ bool same_resource(const Acl& a, const Acl& b) {
 
 /// An IPv6 address has many spellings, and Java's is not the short one.
 bool is_same_address(const std::string& a, const std::string& b) {
-  in6_addr first{}, second{};
-  return a == b || (::inet_pton(AF_INET6, a.c_str(), &first) == 1 && ::inet_pton(AF_INET6, b.c_str(), &second) == 1 &&
-                    IN6_ARE_ADDR_EQUAL(&first, &second));
+  if (a == b) return true;
+  const std::string ipv6 = a.find(':') == std::string::npos ? "" : canonical_ip(a);
+  return !ipv6.empty() && ipv6 == canonical_ip(b);
 }
 
 bool is_for(const Acl& acl, const auth::Identity& who) {

@@ -77,7 +77,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// Closes the connection because of what its client did, and logs a warning, rate-limited (log_limit.h).
   void refuse(const std::string& why);
   bool closed() const { return closed_; }
-  bool has_open_request() const { return !slots_.empty(); }
   size_t open_requests() const { return slots_.size(); }
   /// Takes further requests if there is memory for them now.
   void go_on();

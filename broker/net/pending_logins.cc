@@ -37,7 +37,7 @@ void PendingLogins::make_room() {
 void PendingLogins::tick(MonoTime now) {
   forget_finished();
   for (Pending& p : all_) {
-    if (p.connection->has_open_request()) p.deadline = now + kTimeMax;
+    if (p.connection->open_requests() > 0) p.deadline = now + kTimeMax;
     if (now < p.deadline) continue;
     p.connection->refuse(fmt::format("it has not completed its TLS handshake or login on the listener {} within {} s",
                                      p.connection->listener(), kTimeMax / std::chrono::seconds(1)));

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/util/clock.h"
+
 namespace weir::broker {
 namespace {
 
@@ -76,9 +78,7 @@ Standing Throttles::charge(auth::Quota quota, QuotaClient client, double amount,
   return budgets_[index_of(quota)].charge(client, amount, now);
 }
 
-MonoTime Throttles::read_clock() const {
-  return simulated_ ? runtime_.now() : MonoTime{} + std::chrono::steady_clock::now().time_since_epoch();
-}
+MonoTime Throttles::read_clock() const { return simulated_ ? runtime_.now() : mono_clock(); }
 
 Standing Throttles::charge_time(QuotaClient client, MonoTime began) {
   const MonoTime now = read_clock();

@@ -1,7 +1,5 @@
 #include "replication/controller/security.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <cmath>
 #include <set>
@@ -9,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/ip_address.h"
 #include "replication/controller/refusals.h"
 #include "replication/metadata/security_records.h"
 
@@ -114,9 +113,7 @@ Status check_entity(const auth::QuotaEntity& entity) {
   if (entity.size() > 1)
     return invalid_entry("Invalid quota entity combination, IP entity should not be combined with User or ClientId");
   const std::string address = ip->second.value_or("::");
-  in6_addr parsed{};
-  if (::inet_pton(AF_INET, address.c_str(), &parsed) == 1 || ::inet_pton(AF_INET6, address.c_str(), &parsed) == 1)
-    return {};
+  if (!canonical_ip(address).empty()) return {};
   return invalid_entry(address + " is not a valid IP address; names of hosts are not resolved");
 }
 

@@ -4,6 +4,10 @@
 #include <map>
 #include <set>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/config/properties.h"
 #include "base/util/own_topics.h"
 #include "replication/controller/planned_moves.h"
 #include "replication/controller/topics.h"
@@ -13,23 +17,6 @@ namespace weir::replication {
 namespace {
 
 enum Operation : int8_t { kSet = 0, kDelete = 1, kAppend = 2, kSubtract = 3 };
-
-std::vector<std::string> split_list(const std::string& text) {
-  std::vector<std::string> out;
-  for (size_t at = 0; at <= text.size();) {
-    size_t comma = std::min(text.find(',', at), text.size());
-    const size_t first = text.find_first_not_of(' ', at);
-    if (first < comma) out.push_back(text.substr(first, text.find_last_not_of(' ', comma - 1) + 1 - first));
-    at = comma + 1;
-  }
-  return out;
-}
-
-std::string join_list(const std::vector<std::string>& items) {
-  std::string out;
-  for (const auto& i : items) out += (out.empty() ? "" : ",") + i;
-  return out;
-}
 
 PartError check_resource(const ControllerContext& c, int8_t type, const std::string& name) {
   switch (static_cast<ConfigType>(type)) {
@@ -80,8 +67,8 @@ PartError change(const ControllerContext& c, ConfigType type,
   else if ((type == ConfigType::topic || op.name == "log.cleanup.policy") && c.options.configs.topic_default)
     base = c.options.configs.topic_default(c.image, type == ConfigType::topic ? op.name : "cleanup.policy")
                .value_or("");
-  std::vector<std::string> items = split_list(base);
-  const std::vector<std::string> operands = split_list(*op.value);
+  std::vector<std::string> items = config::split_list(base);
+  const std::vector<std::string> operands = config::split_list(*op.value);
   if (op.config_operation == kAppend) {
     std::set<std::string> present(items.begin(), items.end());
     for (const std::string& item : operands)
@@ -90,7 +77,7 @@ PartError change(const ControllerContext& c, ConfigType type,
     const std::set<std::string> unwanted(operands.begin(), operands.end());
     std::erase_if(items, [&](const std::string& item) { return unwanted.contains(item); });
   }
-  overrides[op.name] = join_list(items);
+  overrides[op.name] = fmt::format("{}", fmt::join(items, ","));
   return {};
 }
 

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/clock.h"
 #include "base/util/diag.h"
 #include "tests/sim/mix.h"
 #include "tests/sim/mutations.h"
@@ -21,11 +22,7 @@ namespace {
 
 using cli::SimArgs;
 
-double monotonic_seconds() {
-  timespec t;
-  ::clock_gettime(CLOCK_MONOTONIC, &t);
-  return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_nsec) / 1e9;
-}
+double monotonic_seconds() { return static_cast<double>(mono_clock().ns) / 1e9; }
 
 /// CPU time of this process and of the runs that have ended.
 double cpu_seconds() {

@@ -80,10 +80,7 @@ void PosixNet::connect(const Endpoint& to, Completion& completion) {
     waiting->connecting->left = std::move(found);
     try_connect(id, error ? error : -EHOSTUNREACH);
   };
-  if (auto numeric = numeric_address(to); !numeric.empty())
-    start(std::move(numeric), 0);
-  else
-    resolver_.resolve(to, start);
+  resolver_.resolve(to, start);
 }
 
 void PosixNet::try_connect(SocketId id, int32_t last_error) {
