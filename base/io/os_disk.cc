@@ -305,6 +305,7 @@ Result<FileId> OsDisk::lock(const std::string& path) {
     Error error = errno == EWOULDBLOCK ? Error(ErrorCode::busy_address, "lock",
                                                path + ": held by another process; stop it, or choose another directory")
                                        : last_error("lock", path);
+    error.form = Error::Form::complete;
     close(id);
     return error;
   }

@@ -45,7 +45,7 @@ void HttpLogins::try_token(const std::string& token, const std::string& host, si
     if (verdict.code != ErrorCode::none && realm + 1 < token_realms_.size())
       return try_token(token, host, realm + 1, done);
     if (verdict.code == ErrorCode::none && *verdict.expires_ms <= runtime_.wall_now())
-      return done({ErrorCode::sasl_authentication_failed, verdict.user, "the token is refused: it has expired"});
+      return done(refused_token(verdict.user, "it has expired"));
     done(std::move(verdict));
   });
 }
@@ -70,7 +70,7 @@ void HttpLogins::finish(const LoginVerdict& verdict, const std::string& host, co
   const bool failed = verdict.code == ErrorCode::sasl_authentication_failed;
   if (failed || verdict.code == ErrorCode::limit_reached)
     authority_.refused({auth::Refusal::Kind::login, who, "HTTP: " + verdict.reason});
-  const bool tells_reason = !failed || verdict.reason.starts_with("the token");
+  const bool tells_reason = !failed || verdict.tells_reason;
   const Error error(verdict.code, "login", tells_reason ? verdict.reason : "wrong user or password");
   delay_(verdict.wait + failure_delay_, [done, error] { done(error); });
 }

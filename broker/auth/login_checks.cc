@@ -13,7 +13,7 @@ LoginVerdict too_many_logins(const std::string& user) {
 
 LoginVerdict verdict_on_claims(const Result<std::string>& claims, const ClaimRules& rules, WallMillis now_ms) {
   auto bearer = claims ? check_claims(*claims, rules, now_ms) : claims.error();
-  if (!bearer) return {ErrorCode::sasl_authentication_failed, "", "the token is refused: " + bearer.error().detail};
+  if (!bearer) return refused_token("", bearer.error().detail);
   return {.user = std::move(bearer->user), .expires_ms = bearer->expires_ms};
 }
 

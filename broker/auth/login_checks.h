@@ -23,8 +23,16 @@ struct LoginVerdict {
   std::string reason{};  // for the operator; that of a token is for the client, too
   bool stored = false;   // the user is one of the metadata
   std::optional<WallMillis> expires_ms{};
-  Duration wait{0};  // before the client may learn it
+  Duration wait{0};           // before the client may learn it
+  bool tells_reason = false;  // a client that is refused over HTTP gets the reason
 };
+
+inline LoginVerdict refused_token(const std::string& user, const std::string& why) {
+  return {.code = ErrorCode::sasl_authentication_failed,
+          .user = user,
+          .reason = "the token is refused: " + why,
+          .tells_reason = true};
+}
 
 /// Checks passwords and tokens for all listeners and for HTTP. What takes long runs off the event loop. Lives on the
 /// event loop; each `done` is called once, there, and possibly at once.
