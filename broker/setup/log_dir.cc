@@ -31,7 +31,8 @@ Result<MetaProperties> read_meta_properties(io::Disk& disk, const std::string& d
   auto id = to_number(values["node.id"]);
   auto directory = Uuid::parse(values["directory.id"]);
   if (values["version"] != "1" || meta.cluster_id.empty() || !id) {
-    return Error(ErrorCode::malformed, "log directory", fmt::format("{} is no meta.properties of version 1", path));
+    return Error(ErrorCode::malformed, "log directory",
+                 fmt::format("{} is not a meta.properties file of version 1", path));
   }
   meta.node_id = static_cast<BrokerId>(*id);
   if (directory) meta.directory_id = *directory;

@@ -170,7 +170,7 @@ Result<PartitionLog*> LogSetImpl::create(const TopicPartition& tp, const Uuid& t
       TRY_ASSIGN(bool log, holds_log(path(tp.to_string())));
       if (!log)
         return Error(ErrorCode::kafka_storage_error, "create log",
-                     path(tp.to_string()) + " is in the way and is no log of this node; move it elsewhere");
+                     path(tp.to_string()) + " is in the way and is not a log of this node; move it elsewhere");
       TRY(set_files_aside(tp.to_string(), "a new log has its name"));
     }
   }

@@ -49,7 +49,7 @@ Result<VoterSet> if_available(const QuorumState& quorum, VoterSet voters, MonoTi
       std::ranges::count_if(voters.all(), [&](const Voter& v) { return takes_part(quorum, v, now); }));
   if (running >= voters.majority()) return voters;
   return voter_error(ErrorCode::invalid_request,
-                     fmt::format("only {} of the {} voters would be running, which is no majority; start or remove "
+                     fmt::format("only {} of the {} voters would be running, which is not a majority; start or remove "
                                  "the others first",
                                  running, voters.size()));
 }

@@ -30,12 +30,13 @@ std::optional<VoterProblem> judge_voter(const Voter& voter, const NodeIdentity* 
     return problem("other_node", fmt::format("its address {} leads to node {}. Correct the address or its DNS entry",
                                              at, found->node_id));
   if (!voter.is(found->node_id, found->directory_id)) {
-    const std::string next =
-        self.leader_id == kNoBroker
-            ? "Start the other controllers. If they are no majority, format it again with --initial-controllers, "
-              "naming all voters with the directory ids that they had, and run `weir quorum admit`"
-            : fmt::format("Run `weir quorum remove {}`, then `weir quorum add -c` with its server.properties",
-                          voter.id);
+    const std::string
+        next = self.leader_id == kNoBroker
+                   ? "Start the other controllers. If they do not form a majority, format it again with "
+                     "--initial-controllers, naming all voters with the directory ids that they had, and run `weir "
+                     "quorum admit`"
+                   : fmt::format("Run `weir quorum remove {}`, then `weir quorum add -c` with its server.properties",
+                                 voter.id);
     return problem("other_directory",
                    fmt::format("it no longer has the log directory {}. {}", voter.directory_id.to_string(), next));
   }
