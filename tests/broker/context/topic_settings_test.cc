@@ -67,6 +67,16 @@ TEST(TopicSettings, ValuesAreStoredAsEveryReaderUnderstandsThem) {
   EXPECT_NE(w.configure(ConfigType::broker, "", {{"log.retention.ms", "0"}}), 0);
 }
 
+TEST(TopicSettings, TheFormatSettingsOfKafka3AreStored) {
+  NodeWorld w;
+  const Settings mirrored{{"message.format.version", "2.8-IV1"}, {"message.downconversion.enable", "false"}};
+  ASSERT_EQ(w.create("t", 1, mirrored), 0);
+  EXPECT_EQ(w.node().services().image().config(replication::ConfigType::topic, "t"), mirrored);
+  for (const auto& [name, value] : mirrored)
+    EXPECT_TRUE(config::no_effect_warning(*config::find_topic_key(name), value)) << name;
+  EXPECT_NE(w.configure(replication::ConfigType::topic, "t", {{"message.downconversion.enable", "maybe"}}), 0);
+}
+
 TEST(TopicSettings, ALimitBelowATopicsLargestBatchIsNamed) {
   config::Warnings warnings;
   const auto broker = config::make_broker_config({{"weir.journal.bytes", "8388608"}}, warnings);
