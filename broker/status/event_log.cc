@@ -20,6 +20,12 @@ constexpr size_t kOpenLinesMax = 64;  // how far back an event looks for its lin
 
 std::pair<bool, std::string_view> users_first(const std::string& topic) { return {is_unlisted_topic(topic), topic}; }
 
+bool are_opposite_changes(const EventView& a, const EventView& b) {
+  if (a.kind == EventKind::leader_change) return b.kind == a.kind && a.node == b.former_node && a.former_node == b.node;
+  const auto of_isr = [](EventKind kind) { return kind == EventKind::isr_shrink || kind == EventKind::isr_expand; };
+  return of_isr(a.kind) && of_isr(b.kind) && a.kind != b.kind && a.node == b.node;
+}
+
 }  // namespace
 
 EventLog::Line* EventLog::line_for(const Event& event) {
@@ -31,6 +37,8 @@ EventLog::Line* EventLog::line_for(const Event& event) {
     const Event& e = line.event;
     // What follows a node's loss or return has that as its cause.
     if (partitions && (e.kind == EventKind::node_up || e.kind == EventKind::node_down)) return nullptr;
+    // A partition may be changing for the second time, and must not count twice in one line.
+    if (e.time_ms != event.time_ms && are_opposite_changes(e, event)) return nullptr;
     if (!partitions && is_about_topics(e.kind) && std::ranges::count(e.topics, event.topics[0]) > 0) return nullptr;
     if (change(e) != change(event) || e.topics.empty()) continue;
     if (!partitions && users_first(e.topics[0]).first != users_first(event.topics[0]).first) continue;

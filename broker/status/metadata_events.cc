@@ -57,8 +57,9 @@ class BatchEvents {
   }
   void topic(const wire::PartitionChangeRecord& r) {
     const replication::TopicImage* known = before_.topic(r.topic_id);
-    const replication::PartitionImage* was = known ? before_.partition({known->name, r.partition_id}) : nullptr;
-    if (!was) return;
+    const replication::PartitionImage* first = known ? before_.partition({known->name, r.partition_id}) : nullptr;
+    if (!first) return;
+    replication::PartitionImage* was = &changed_.try_emplace({r.topic_id, r.partition_id}, *first).first->second;
     const auto add = [&](Kind kind, BrokerId id, const char* state = "", BrokerId former = kNoBroker) {
       const auto some = [](BrokerId b) { return b == kNoBroker ? std::nullopt : std::optional(b); };
       log_.add({0, time_ms_, kind, "", known->name, r.partition_id, some(id), some(former), state});
@@ -77,6 +78,10 @@ class BatchEvents {
       else
         has(was->adding_replicas, id) ? add(Kind::replica_moved, id, "added") : add(Kind::isr_expand, id);
     }
+    if (r.leader != kSameLeader) was->leader = r.leader;
+    if (r.isr) was->isr = *r.isr;
+    if (r.replicas) was->replicas = *r.replicas;
+    if (r.adding_replicas) was->adding_replicas = *r.adding_replicas;
   }
   void topic(const auto&) {}
 
@@ -102,6 +107,8 @@ class BatchEvents {
   const replication::MetadataImage& before_;
   EventLog log_;
   std::map<BrokerId, bool> is_up_;
+  /// A batch may have several records for a partition; each is compared with what the one before left.
+  std::map<std::pair<Uuid, PartitionId>, replication::PartitionImage> changed_;
   std::map<Uuid, service::EventView> grown_;  // topics that get partitions
   std::set<std::string> configured_;
 };

@@ -91,6 +91,19 @@ TEST(EventLog, WhatHappensTwiceIsTwoLines) {
   EXPECT_EQ(log.recent().size(), 7u);
 }
 
+TEST(EventLog, APartitionThatChangesBackAndForthIsNotCountedTwice) {
+  EventLog log;
+  log.add(left_isr(1, "a"));
+  log.add(leader_moved(1, "a"));
+  log.add({0, 2, EventKind::isr_expand, "", "a", 0, 3});
+  log.add({0, 3, EventKind::leader_change, "", "a", 0, 3, 1});
+  log.add(left_isr(4, "a"));
+  log.add(leader_moved(4, "a"));
+  EXPECT_THAT(texts(log.recent()),
+              ElementsAre("a-0: node 3 left the ISR", "a-0: leader 3 → 1", "a-0: node 3 is in the ISR again",
+                          "a-0: leader 1 → 3", "a-0: node 3 left the ISR", "a-0: leader 3 → 1"));
+}
+
 TEST(EventLog, PartitionsDoNotEvictWhatConcernsTheCluster) {
   EventLog log;
   log.add({.time_ms = 0, .kind = EventKind::node_down, .node = 3});
