@@ -135,8 +135,7 @@ Status edit_alert_file(const ClusterOptions& cluster, const std::string& name) {
   TRY_ASSIGN(const std::string path, write_draft(file));
   const Result<std::string> reply = apply_draft(cluster, file, path);
   if (!reply) {
-    const bool placed = reply.code() == ErrorCode::invalid_argument &&
-                        std::string_view(reply.error().where) == client::kNodeSays;
+    const bool placed = reply.code() == ErrorCode::invalid_argument && reply.error().form == Error::Form::relayed;
     return failed(
         fmt::format("{}\nYour text is kept in {}; `weir alert apply {} --as {}` applies it in place of what is "
                     "in force.",

@@ -75,8 +75,7 @@ Result<client::Client> connect_to_any(ClusterOptions options) {
   const auto known = cluster::KnownClusters::of_user();
   const std::vector<std::string> dirs = known.running();
   auto usual = connect_to(kUsualAddress, options);
-  if (usual || usual.code() != ErrorCode::connection_failed ||
-      std::string_view(usual.error().where) == client::kSaysAll) {
+  if (usual || usual.code() != ErrorCode::connection_failed || usual.error().form == Error::Form::reason) {
     if (!dirs.empty())
       fmt::print(stderr, "weir: using {}; --dir {} selects the local cluster instead\n", kUsualAddress,
                  shell_word(dirs[0]));

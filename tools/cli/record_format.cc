@@ -8,7 +8,7 @@
 namespace weir::cli {
 namespace {
 
-Error bad(std::string why) { return Error(ErrorCode::invalid_argument, "cli", std::move(why)); }
+Error bad(std::string why) { return Error::complete(ErrorCode::invalid_argument, "cli", std::move(why)); }
 
 }  // namespace
 

@@ -10,7 +10,6 @@
 #include "base/text/printable.h"
 #include "tools/cli/needed_acls.h"
 #include "tools/cli/next_command.h"
-#include "tools/client/route_call.h"
 
 namespace weir::cli {
 
@@ -54,7 +53,7 @@ int report_status(const Status& status) {
   const bool denied = auth::is_denial(status.code());
   const std::string text = explain(status.error());
   fmt::print(stderr, "weir: {}\n", printable(denied ? text : runnable(text), "\n\t"));
-  if (denied && status.error().where != std::string_view(client::kNodeSays) && !needed_acls().empty())
+  if (denied && status.error().form != Error::Form::relayed && !needed_acls().empty())
     fmt::print(stderr, "{}\n", needed_acls());
   return exit_code_of(status.error());
 }

@@ -16,7 +16,7 @@ int64_t now_ms() {
 }
 
 Error unknown_topic(const std::string& name) {
-  return Error(ErrorCode::unknown_topic_or_partition, kSaysAll, "there is no topic " + name);
+  return Error::reason(ErrorCode::unknown_topic_or_partition, "client", "there is no topic " + name);
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ Status answered(int16_t code, const std::string& what, const std::optional<std::
   if (code == 0) return {};
   if (!message || message->empty()) return Error(static_cast<ErrorCode>(code), "client", what);
   bool names_it = message->find(what) != std::string::npos;
-  return Error(static_cast<ErrorCode>(code), kSaysAll, names_it ? *message : what + ": " + *message);
+  return Error::reason(static_cast<ErrorCode>(code), "client", names_it ? *message : what + ": " + *message);
 }
 
 Patience::Patience(int limit_ms, int pause_ms_max, const std::atomic<bool>* stop)
@@ -107,7 +107,7 @@ Result<Connection*> Client::any() {
       return connection;
     }
     // A login that one node refuses is not tried at the others.
-    const bool says_all = std::string_view(connection.error().where) == kSaysAll;
+    const bool says_all = connection.error().form == Error::Form::reason;
     if (candidates.size() == 1 || (says_all && !error_is_retriable(connection.code()))) return connection.error();
     if (says_all && !explained) explained = connection.error();
     tried += (tried.empty() ? "" : "; ") + connection.error().detail;

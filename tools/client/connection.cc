@@ -100,9 +100,9 @@ Error Connection::not_kafka(ConstBytes prefix) {
   broken_ = true;
   std::string what = " answers with something that is not Kafka's protocol";
   if (as_string(prefix) == "HTTP") what = " is an HTTP server, such as the dashboard, and not a Kafka listener";
-  return Error(ErrorCode::connection_failed, kSaysAll,
-               peer_.to_string() + what + "; `-b HOST:PORT` names another address, `weir cluster ps` lists " +
-                   "those of a local cluster");
+  return Error::reason(ErrorCode::connection_failed, "client",
+                       peer_.to_string() + what + "; `-b HOST:PORT` names another address, `weir cluster ps` lists " +
+                           "those of a local cluster");
 }
 
 Status Connection::handshake() {

@@ -14,9 +14,6 @@
 
 namespace weir::client {
 
-/// Error::where of errors whose detail is a complete message, so that the code's phrase adds nothing.
-inline constexpr const char* kSaysAll = "client says";
-
 struct ConnectionOptions {
   int connect_timeout_ms = 5'000;
   /// For one response, counted from the request.

@@ -20,7 +20,7 @@ constexpr int kLoginRoundsMax = 10;
 
 Error Connection::refused(ErrorCode code, const std::string& what) {
   broken_ = true;
-  return {code, kSaysAll, peer_.to_string() + what};
+  return Error::reason(code, "client", peer_.to_string() + what);
 }
 
 std::string Connection::how_to_secure(std::string_view change) const {

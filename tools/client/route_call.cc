@@ -7,6 +7,8 @@
 namespace weir::client {
 namespace {
 
+Error relayed(ErrorCode code, std::string text) { return {code, "node says", std::move(text), Error::Form::relayed}; }
+
 Result<Connection*> node_with_routes(Client& client, const std::string& state_topic) {
   const auto serves = [](const Result<Connection*>& c) { return c && (*c)->has_api(wire::WeirCallRequest::kApiKey); };
   // Most users may not describe that topic.
@@ -15,9 +17,10 @@ Result<Connection*> node_with_routes(Client& client, const std::string& state_to
       if (auto connection = client.node(*leader); serves(connection)) return connection;
   if (auto connection = client.any(); !connection || serves(connection)) return connection;
   TRY_ASSIGN(const wire::MetadataResponse cluster, client.metadata(std::vector<std::string>()));
-  Error why(ErrorCode::unsupported_version, kNodeSays,
-            "no node of this cluster takes this command: the nodes run an older release of Weir, or are not Weir. "
-            "Upgrade at least one of them, or use the `weir` of their release");
+  Error why = relayed(
+      ErrorCode::unsupported_version,
+      "no node of this cluster takes this command: the nodes run an older release of Weir, or are not Weir. "
+      "Upgrade at least one of them, or use the `weir` of their release");
   for (const auto& broker : cluster.brokers) {
     auto connection = client.node(broker.node_id);
     if (serves(connection)) return connection;
@@ -38,11 +41,10 @@ Error refusal_in(int status, const std::string& body) {
   simdjson::dom::element error;
   std::string_view name, message;
   if (parser.parse(body)["error"].get(error) || error["code"].get(name) || error["message"].get(message))
-    return {ErrorCode::unknown_server_error, kNodeSays,
-            "the node responded with " + std::to_string(status) + ": " + body};
+    return relayed(ErrorCode::unknown_server_error, "the node responded with " + std::to_string(status) + ": " + body);
   for (const ErrorCode code : kCodes)
-    if (code != ErrorCode::none && error_name(code) == name) return {code, kNodeSays, std::string(message)};
-  return {ErrorCode::unknown_server_error, kNodeSays, std::string(message)};
+    if (code != ErrorCode::none && error_name(code) == name) return relayed(code, std::string(message));
+  return relayed(ErrorCode::unknown_server_error, std::string(message));
 }
 
 Result<std::string> call_route(Client& client, const std::string& state_topic, const RouteCall& call) {

@@ -5,9 +5,6 @@
 
 namespace weir::client {
 
-/// Error::where of a node's refusal, whose detail is a sentence for the user.
-inline constexpr const char* kNodeSays = "node says";
-
 /// A request to a route of docs/http.md that is also served over the Kafka protocol.
 struct RouteCall {
   std::string method, path;

@@ -72,8 +72,8 @@ Status write_private_file(const std::filesystem::path& path, std::string_view te
   if (fd >= 0) ::close(fd);
   if (written) return {};
   if (fd >= 0) ::unlink(draft.c_str());
-  return Error(ErrorCode::io_error, kWhere,
-               fmt::format("{} cannot be written: {}", path.string(), std::generic_category().message(code)));
+  return Error::complete(ErrorCode::io_error, "local cluster",
+                         fmt::format("{} cannot be written: {}", path.string(), std::generic_category().message(code)));
 }
 
 }  // namespace weir::cluster

@@ -25,7 +25,7 @@ namespace fs = std::filesystem;
 using Clock = std::chrono::steady_clock;
 
 Error failed(std::string text, ErrorCode code = ErrorCode::unknown_server_error) {
-  return Error(code, kWhere, std::move(text));
+  return Error::complete(code, "local cluster", std::move(text));
 }
 
 std::string read_text(const fs::path& path) {

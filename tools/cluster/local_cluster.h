@@ -14,9 +14,6 @@
 
 namespace weir::cluster {
 
-/// Error::where of this folder's errors, whose detail is a complete message for the user.
-inline constexpr const char* kWhere = "local cluster";
-
 enum class NodeState { stopped, starting, running, paused };
 std::string_view name_of(NodeState state);
 

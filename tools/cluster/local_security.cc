@@ -41,8 +41,9 @@ bool is_secured(const LocalCluster& cluster) {
 Status check_room_for_secrets(const std::string& dir) {
   for (const char* name : {kCaFile, kCaKeyFile, kNodeKeyFile, kClientFile, kKcatFile, kPasswordFile}) {
     if (std::error_code missing; !std::filesystem::exists(file_in(dir, name), missing)) continue;
-    return Error(ErrorCode::invalid_argument, kWhere,
-                 fmt::format("--secure would replace {}; move it away, or choose another --dir", file_in(dir, name)));
+    return Error::complete(
+        ErrorCode::invalid_argument, "local cluster",
+        fmt::format("--secure would replace {}; move it away, or choose another --dir", file_in(dir, name)));
   }
   return {};
 }
@@ -52,7 +53,8 @@ Status make_private_log_dir(const std::string& log_dir) {
   if (std::filesystem::create_directories(log_dir, code))
     std::filesystem::permissions(log_dir, std::filesystem::perms::owner_all, code);
   if (!code) return {};
-  return Error(ErrorCode::io_error, kWhere, fmt::format("{} cannot be made: {}", log_dir, code.message()));
+  return Error::complete(ErrorCode::io_error, "local cluster",
+                         fmt::format("{} cannot be made: {}", log_dir, code.message()));
 }
 
 Status make_secrets(const LocalCluster& cluster, const StoreAdmin& store_admin) {

@@ -113,8 +113,8 @@ Status check_properties(const std::string& path, const std::string& text) {
   auto values = config::parse_properties(text);
   auto made = values ? config::make_broker_config(*values, warnings) : Result<config::BrokerConfig>(values.error());
   if (made) return {};
-  return Error(ErrorCode::invalid_argument, kWhere,
-               fmt::format("{}; no node is started ({})", made.error().message(), path));
+  return Error::complete(ErrorCode::invalid_argument, "local cluster",
+                         fmt::format("{}; no node is started ({})", made.error().message(), path));
 }
 
 bool is_free(int port) {

@@ -23,7 +23,8 @@ class NodeFault : public Fault {
   Status await_end_of_all() const {
     for (int node : victims_) {
       if (!stage_.cluster->await_end(node, 30s))
-        return Error(ErrorCode::request_timed_out, "drill", fmt::format("node {} did not end within 30 s", node));
+        return Error::complete(ErrorCode::request_timed_out, "drill",
+                               fmt::format("node {} did not end within 30 s", node));
     }
     return {};
   }
@@ -75,7 +76,7 @@ class LostDirectory : public Kill {
     for (int node : victims_) {
       std::error_code code;
       fs::remove_all(stage_.cluster->properties(node)["log.dirs"], code);
-      if (code) return Error(ErrorCode::io_error, "drill", code.message());
+      if (code) return Error::complete(ErrorCode::io_error, "drill", code.message());
     }
     return {};
   }
@@ -97,7 +98,7 @@ class CorruptTail : public Kill {
       }
     }
     if (damaged > 0) return {};
-    return Error(ErrorCode::io_error, "drill", "there was no segment with records to damage");
+    return Error::complete(ErrorCode::io_error, "drill", "there was no segment with records to damage");
   }
 
  private:
@@ -124,8 +125,8 @@ class Cut : public Fault {
   Cut(const Stage& stage, std::function<bool(int, int)> is_cut) : stage_(stage), is_cut_(std::move(is_cut)) {}
   Status begin() override {
     if (stage_.relay->unknown() > 0) {
-      return Error(ErrorCode::permission_denied, "drill",
-                   "links cannot be cut: /proc does not tell which node a connection belongs to");
+      return Error::complete(ErrorCode::permission_denied, "drill",
+                             "links cannot be cut: /proc does not tell which node a connection belongs to");
     }
     const int nodes = static_cast<int>(stage_.cluster->nodes().size());
     for (int from = 1; from <= nodes; ++from) {

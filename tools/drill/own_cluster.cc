@@ -29,7 +29,7 @@ Result<int> find_ports() {
     for (int i = 0; free && i < all_ports; ++i) free = cluster::is_free(first + i);
     if (free) return first;
   }
-  return Error(
+  return Error::complete(
       ErrorCode::busy_address, "drill",
       fmt::format("there are no {} free ports in a row between {} and {}", int{all_ports}, kPortsLow, kPortsHigh));
 }
@@ -77,7 +77,7 @@ Result<std::unique_ptr<OwnCluster>> OwnCluster::start(const FaultKind& kind, con
                                                       const cluster::StoreAdmin& store_admin) {
   std::string dir = (fs::temp_directory_path() / "weir-drill.XXXXXX").string();
   if (!::mkdtemp(dir.data()))
-    return Error(ErrorCode::io_error, "drill", fmt::format("{}: {}", dir, std::strerror(errno)));
+    return Error::complete(ErrorCode::io_error, "drill", fmt::format("{}: {}", dir, std::strerror(errno)));
   cluster::LocalClusterOptions options{.end_with_caller = true};
   if (!mutation.empty()) options.arguments = {"--mutate", mutation};
   std::unique_ptr<OwnCluster> own(new OwnCluster(dir, std::move(options)));

@@ -79,7 +79,7 @@ Result<std::unique_ptr<Relay>> Relay::open(const std::vector<Route>& routes, int
     const sockaddr_in at = loopback(route.listen);
     relay->listeners_.push_back({route, fd});
     if (::bind(fd, reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0 || ::listen(fd, 128) != 0) {
-      return Error(
+      return Error::complete(
           ErrorCode::busy_address, "drill",
           fmt::format("the relay between the nodes cannot listen on port {}: {}", route.listen, std::strerror(errno)));
     }

@@ -31,27 +31,30 @@ Status run(std::vector<std::string> words) {
   const int code = ::posix_spawnp(&pid, argv[0], &quiet, nullptr, argv.data(), environ);
   ::posix_spawn_file_actions_destroy(&quiet);
   int status = 0;
-  if (code != 0) return Error(ErrorCode::io_error, "drill", fmt::format("{}: {}", words[0], std::strerror(code)));
+  if (code != 0)
+    return Error::complete(ErrorCode::io_error, "drill", fmt::format("{}: {}", words[0], std::strerror(code)));
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
-  return Error(ErrorCode::io_error, "drill",
-               fmt::format("`{}` fails; a disk of its own needs mkfs.ext4, mount and a free loop device",
-                           fmt::format("{} … {}", words.front(), words.back())));
+  return Error::complete(ErrorCode::io_error, "drill",
+                         fmt::format("`{}` fails; a disk of its own needs mkfs.ext4, mount and a free loop device",
+                                     fmt::format("{} … {}", words.front(), words.back())));
 }
 
 }  // namespace
 
 Result<std::unique_ptr<SmallDisk>> SmallDisk::open(const fs::path& folder, int mib) {
   if (::geteuid() != 0) {
-    return Error(ErrorCode::permission_denied, "drill",
-                 "this drill gives a node a small disk of its own, and only root may mount one; run it with sudo");
+    return Error::complete(
+        ErrorCode::permission_denied, "drill",
+        "this drill gives a node a small disk of its own, and only root may mount one; run it with sudo");
   }
   const fs::path image = folder / "disk.img", mount_point = folder / "disk";
   const int fd = ::open(image.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   const bool sized = fd >= 0 && ::ftruncate(fd, off_t{mib} << 20) == 0;
   if (fd >= 0) ::close(fd);
-  if (!sized) return Error(ErrorCode::io_error, "drill", fmt::format("{}: {}", image.string(), std::strerror(errno)));
+  if (!sized)
+    return Error::complete(ErrorCode::io_error, "drill", fmt::format("{}: {}", image.string(), std::strerror(errno)));
   TRY(run({"mkfs.ext4", "-q", "-F", "-m", "0", "-E", "lazy_itable_init=0,lazy_journal_init=0", image.string()}));
   std::error_code code;
   fs::create_directory(mount_point, code);
@@ -70,7 +73,8 @@ SmallDisk::~SmallDisk() {
 Status SmallDisk::fill() {
   const fs::path path = mount_point_ / "filler";
   const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (fd < 0) return Error(ErrorCode::io_error, "drill", fmt::format("{}: {}", path.string(), std::strerror(errno)));
+  if (fd < 0)
+    return Error::complete(ErrorCode::io_error, "drill", fmt::format("{}: {}", path.string(), std::strerror(errno)));
   // Allocate smaller and smaller pieces, so that even the gaps between the file system's own blocks are filled.
   off_t end = 0;
   for (off_t piece = off_t{64} << 20; piece >= 4096; piece /= 2) {
@@ -87,7 +91,8 @@ void SmallDisk::make_room() {
 
 Status SmallDisk::slow_down() {
   if (::ioctl(fd_, FIFREEZE, 0) != 0)
-    return Error(ErrorCode::io_error, "drill", fmt::format("the disk cannot be slowed: {}", std::strerror(errno)));
+    return Error::complete(ErrorCode::io_error, "drill",
+                           fmt::format("the disk cannot be slowed: {}", std::strerror(errno)));
   slow_ = true;
   thread_ = std::thread([this] { stutter(); });
   return {};

@@ -63,7 +63,7 @@ void Workload::finish() {
 void Workload::problem(const std::string& who, const Error& error) {
   if (stop_) return;  // the thread was told to stop
   std::lock_guard lock(mutex_);
-  const bool whole = std::string_view(error.where) == client::kSaysAll;
+  const bool whole = error.form == Error::Form::reason;
   problems_.push_back(fmt::format("{}: {}", who, whole ? error.detail : error.message()));
 }
 

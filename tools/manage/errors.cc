@@ -2,8 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "tools/client/route_call.h"
-#include "tools/cluster/local_cluster.h"
+#include "base/auth/rights.h"
 
 namespace weir::manage {
 namespace {
@@ -63,24 +62,17 @@ std::string_view next_step(ErrorCode code) {
   }
 }
 
-/// True if the detail is a complete message that includes the next step.
-bool is_sentence(const Error& error) {
-  const std::string_view where = error.where;
-  return where == "cli" || where == client::kNodeSays || where == "drill" || where == cluster::kWhere ||
-         (where == "job" && error.code == ErrorCode::invalid_record) ||
-         (where == client::kSaysAll && error.code == ErrorCode::connection_failed);
-}
-
 }  // namespace
 
-Error failed(std::string text, ErrorCode code) { return Error(code, "cli", std::move(text)); }
-Error usage(std::string text) { return Error(ErrorCode::invalid_argument, "cli", std::move(text)); }
+Error failed(std::string text, ErrorCode code) { return Error::complete(code, "cli", std::move(text)); }
+Error usage(std::string text) { return Error::complete(ErrorCode::invalid_argument, "cli", std::move(text)); }
 
 std::string explain(const Error& error) {
   std::string out;
   auto number = static_cast<int16_t>(error.code);
-  if (is_sentence(error)) return error.detail;
-  if (number > 0 && std::string_view(error.where) == client::kSaysAll)
+  const bool has_reason = error.form == Error::Form::reason;
+  if (error.is_complete() || (has_reason && error.code == ErrorCode::connection_failed)) return error.detail;
+  if (number > 0 && has_reason)
     out = fmt::format("{} ({}): {}", error_wire_name(error.code), number, error.detail);
   else if (number > 0)
     out = fmt::format("{} ({}): {}{}{}", error_wire_name(error.code), number, error_phrase(error.code),
@@ -91,7 +83,8 @@ std::string explain(const Error& error) {
     out = error.detail;
   else
     out = error.message();
-  std::string_view step = out.ends_with("`weir acl allow`") ? "" : next_step(error.code);
+  // A node that explains a denial also says how to get the right.
+  std::string_view step = has_reason && auth::is_denial(error.code) ? "" : next_step(error.code);
   if (!step.empty() && out.ends_with('.')) out.pop_back();
   return step.empty() ? out : fmt::format("{}; {}", out, step);
 }

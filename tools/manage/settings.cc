@@ -97,7 +97,7 @@ Result<SettingValues> parse_settings(const std::vector<std::string>& pairs) {
 Result<SettingValues> plain_settings(SettingValues values) {
   for (auto& [name, value] : values) {
     auto plain = config::without_unit(name, value);
-    if (!plain) return Error(plain.code(), client::kSaysAll, plain.error().detail);
+    if (!plain) return Error::reason(plain.code(), "client", plain.error().detail);
     value = std::move(*plain);
   }
   return values;

@@ -1,6 +1,5 @@
 #pragma once
 #include <string>
-#include <string_view>
 
 #include "base/util/error.h"
 
@@ -11,9 +10,8 @@ namespace weir::main {
 inline std::string startup_text(const Error& error) {
   const bool whole = error.code == ErrorCode::invalid_config || error.code == ErrorCode::invalid_argument ||
                      error.code == ErrorCode::not_found || error.code == ErrorCode::already_exists ||
-                     error.code == ErrorCode::inconsistent_cluster_id || std::string_view(error.where) == "lock";
-  // A single word is a path or a name, and no sentence.
-  return whole && error.detail.find(' ') != std::string::npos ? error.detail : error.message();
+                     error.code == ErrorCode::inconsistent_cluster_id || error.is_complete();
+  return whole && !error.detail.empty() ? error.detail : error.message();
 }
 
 }  // namespace weir::main

@@ -13,8 +13,15 @@ TEST(Explain, NamesKafkasCodeAndTheNextStep) {
 }
 
 TEST(Explain, ABrokersSentenceStandsAlone) {
-  EXPECT_EQ(explain(Error(ErrorCode::topic_already_exists, client::kSaysAll, "Topic 't' already exists.")),
+  EXPECT_EQ(explain(Error::reason(ErrorCode::topic_already_exists, "client", "Topic 't' already exists.")),
             "TOPIC_ALREADY_EXISTS (36): Topic 't' already exists; `weir topic describe NAME` shows it");
+}
+
+TEST(Explain, DecidesByTheFormAndNotByTheWords) {
+  constexpr ErrorCode kDenied = ErrorCode::topic_authorization_failed;
+  EXPECT_EQ(explain(Error::complete(kDenied, "anywhere", "no")), "no");
+  EXPECT_EQ(explain(Error::reason(kDenied, "anywhere", "ask Bob")), "TOPIC_AUTHORIZATION_FAILED (29): ask Bob");
+  EXPECT_NE(explain(Error(kDenied, "cli", "t")).find("`weir acl allow`"), std::string::npos);
 }
 
 TEST(Explain, UnreachableIsAboutTheAddress) {

@@ -27,7 +27,7 @@ class OutputTest : public testing::Test {
 };
 
 TEST_F(OutputTest, AnErrorIsTheResponseUntilOneHasBegun) {
-  output->end(Error(ErrorCode::invalid_argument, "cli", "wrong"));
+  output->end(Error::complete(ErrorCode::invalid_argument, "cli", "wrong"));
   ASSERT_EQ(replies.size(), 1U);
   EXPECT_EQ(replies[0].status, 400);
   EXPECT_THAT(replies[0].body, testing::HasSubstr("wrong"));
