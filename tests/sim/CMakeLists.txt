@@ -11,7 +11,7 @@ weir_test(weir_sim_tests DIRS . DEPS weir_sim_io)
 weir_test(weir_sim_cluster_tests DIRS workload DEPS weir_sim OPTIMIZE LONG Simulation/Mutated.* Simulation.*WithAllFaults)
 # `weir` with the simulator and the deliberate bugs.
 add_executable(weir-lab lab_main.cc)
-target_link_libraries(weir-lab PRIVATE weir_cli weir_sim)
+target_link_libraries(weir-lab PRIVATE weir_main weir_sim)
 set_target_properties(weir-lab PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 # `weir sim` without the rest of the binary.
 add_executable(weir_simulate simulate_main.cc ${CMAKE_SOURCE_DIR}/tools/cli/sim.cc)

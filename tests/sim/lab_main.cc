@@ -9,7 +9,7 @@
 #include "base/service/subject.h"
 #include "tests/sim/lab.h"
 #include "tests/sim/mutations.h"
-#include "tools/cli/commands.h"
+#include "tools/weir/program.h"
 
 namespace {
 

@@ -424,7 +424,7 @@ Status launch_nodes(const ClusterArgs& args, LocalCluster& cluster) {
   if (code) return failed(fmt::format("{} cannot be made: {}", args.dir, code.message()));
   for (size_t i = 0; i < ids.size(); ++i) TRY(cluster.save_properties(ids[i], texts[i]));
   if (args.secure && fresh) {
-    if (Status made = cluster::make_secrets(cluster, store_local_admin); !made) {
+    if (Status made = cluster::make_secrets(cluster, args.store_admin); !made) {
       for (int id : ids) fs::remove(cluster.file(id, ".properties"), code);
       return made;
     }
@@ -437,9 +437,10 @@ Status launch_nodes(const ClusterArgs& args, LocalCluster& cluster) {
   return {};
 }
 
-void add_cluster(Command& app) {
+void add_cluster(Command& app, const cluster::StoreAdmin& store_admin) {
   auto* cmd = app.add_subcommand("cluster", "Run a cluster of local processes");
   auto args = std::make_shared<ClusterArgs>();
+  args->store_admin = store_admin;
   auto add = [&](const char* name, const char* help, bool wants_node, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
     if (wants_node) sub->add_option("NODE", &args->node, "Id of the node")->required();

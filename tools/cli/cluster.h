@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "tools/cluster/local_cluster.h"
+#include "tools/cluster/local_security.h"
 
 namespace weir::cli {
 
@@ -20,6 +21,7 @@ struct ClusterArgs {
   std::vector<std::string> set, racks;
   bool json = false, no_wait = false, allow_drills = false, follow = false, secure = false;
   std::string command_config{};
+  cluster::StoreAdmin store_admin{};  // needed for `secure`
 
   cluster::LocalCluster cluster() const;
   /// " --dir DIR"; empty for the default directory.
@@ -38,8 +40,6 @@ Status stop_node(const ClusterArgs& args, const cluster::LocalCluster& cluster, 
 /// The option that other commands need to reach this cluster; empty if they find it by themselves.
 std::string address_option(const ClusterArgs& args);
 
-/// A cluster::StoreAdmin.
-Status store_local_admin(const std::vector<std::string>& log_dirs, const std::string& password);
 /// How clients get into a secure cluster.
 std::string local_security_text(const ClusterArgs& args);
 

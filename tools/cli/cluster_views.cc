@@ -8,9 +8,11 @@
 
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
+#include "base/text/shell_word.h"
 #include "tools/cli/cluster.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
+#include "tools/cluster/local_security.h"
 #include "tools/cluster/log_reader.h"
 #include "tools/cluster/node_settings.h"
 #include "tools/cluster/server_processes.h"
@@ -100,6 +102,19 @@ Status print_node_logs(const ClusterArgs& args) {
     if (!args.follow || std::fflush(stdout) != 0) return {};
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
+}
+
+std::string local_security_text(const ClusterArgs& args) {
+  const auto path = [&](const char* name) { return shell_word((std::filesystem::path(args.dir) / name).string()); };
+  return fmt::format(
+      "Clients need TLS and a login. The commands of `weir` log in as the super user admin by themselves.\n"
+      "  Password   in {}, also for the dashboard\n"
+      "  Authority  {}, for browsers and `curl --cacert`\n"
+      "  Java       --command-config {}\n"
+      "  kcat       kcat -F {} -L\n"
+      "  Users      weir user add NAME{}\n",
+      path(cluster::kPasswordFile), path(cluster::kCaFile), path(cluster::kClientFile), path(cluster::kKcatFile),
+      address_option(args));
 }
 
 }  // namespace weir::cli

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "tools/cli/lab.h"
+#include "tools/cluster/local_security.h"
 #include "tools/command/command.h"
 
 /// One function per command of `weir`, each in its own file. It adds the subcommand, whose action returns the exit
@@ -15,16 +16,8 @@ extern const char* const kCommit;
 /// "weir 0.2.0 (commit 0123456789ab)".
 std::string version_text();
 
-/// The declarations of all commands.
-Command all_commands(const Lab& lab);
-/// The `main` of `weir` and `weir-lab`.
-int run_weir(int argc, char** argv, const Lab& lab);
-
-void add_server(Command& app, const Lab& lab);
-void add_format(Command& app);
 void add_demo(Command& app);
-void add_dev(Command& app);
-void add_cluster(Command& app);
+void add_cluster(Command& app, const cluster::StoreAdmin& store_admin);
 void add_sql(Command& app);
 void add_job(Command& app);
 void add_monitor(Command& app);
@@ -34,7 +27,6 @@ void add_group(Command& app);
 void add_produce(Command& app);
 void add_consume(Command& app);
 void add_config(Command& app);
-void add_quorum(Command& app);
 void add_user(Command& app);
 void add_acl(Command& app);
 void add_quota(Command& app);
@@ -44,12 +36,11 @@ void add_health(Command& app);
 void add_transaction(Command& app);
 void add_node(Command& app);
 void add_balance(Command& app);
-void add_completion(Command& app);
+void add_completion(Command& app, Command (*make_program)());
 void add_panel(Command& app);
 void add_history(Command& app);
-void add_dump(Command& app);
 void add_bench(Command& app);
-void add_drill(Command& app, const Lab& lab);
+void add_drill(Command& app, const Lab& lab, const cluster::StoreAdmin& store_admin);
 void add_sim(Command& app, const Lab& lab);
 
 }  // namespace weir::cli

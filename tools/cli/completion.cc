@@ -160,7 +160,7 @@ std::string quoted_for_bash(std::string_view text, char open_quote) {
 }
 
 /// The input is the line up to the cursor. Bash adds a zero byte and the end of the line that it is going to replace.
-int print_candidates(const std::string& shell) {
+int print_candidates(const Command& program, const std::string& shell) {
   (void)std::signal(SIGALRM, [](int) { ::_exit(0); });
   ::alarm(kCompletionSecondsMax);
   std::string line, replaced;
@@ -171,7 +171,6 @@ int print_candidates(const std::string& shell) {
                           ? command::split_words(line.substr(0, line.size() - replaced.size())).words.back().size()
                           : 0;
 
-  const Command program = all_commands({});
   command::Completion at = command::complete(program, typed.words);
   const ValueKind kind = kind_of_value(at);
   if (kind == ValueKind::path) return kWantsPath;
@@ -193,7 +192,7 @@ int print_candidates(const std::string& shell) {
 
 }  // namespace
 
-void add_completion(Command& app) {
+void add_completion(Command& app, Command (*make_program)()) {
   auto* cmd = app.add_subcommand("completion",
                                  "Print the script with which a shell completes commands, options and names");
   cmd->details(
@@ -204,8 +203,8 @@ void add_completion(Command& app) {
   const auto candidates = std::make_shared<bool>();
   cmd->add_option("SHELL", shell.get(), "The shell")->required()->choices({"bash", "zsh", "fish"});
   cmd->add_flag("--candidates", candidates.get(), "Used by the scripts: complete the command line on standard input");
-  cmd->on_run([shell, candidates] {
-    if (*candidates) return print_candidates(*shell);
+  cmd->on_run([shell, candidates, make_program] {
+    if (*candidates) return print_candidates(make_program(), *shell);
     fmt::print("{}", *shell == "bash" ? kBashScript : *shell == "zsh" ? kZshScript : kFishScript);
     return 0;
   });

@@ -31,6 +31,7 @@ struct DrillArgs {
   drill::DrillOptions run;
   std::string duration = "30s", recovery = "2m", hold, report, bootstrap, command_config;
   bool json = false, no_job = false, fresh_topic = false, detach = false, secure = false;
+  cluster::StoreAdmin store_admin;
 };
 
 std::atomic<bool> g_interrupted = false;
@@ -168,7 +169,7 @@ Status take_options(DrillArgs& args, Command& command) {
     TRY_ASSIGN(args.run.hold_ms, parse_duration_ms(args.hold));
   }
   args.run.with_job = !args.no_job;
-  if (args.secure) args.run.store_admin = store_local_admin;
+  if (args.secure) args.run.store_admin = args.store_admin;
   if (!args.run.dir.empty()) {
     TRY_ASSIGN(const client::CommandConfig config,
                command_config_of({.dir = args.run.dir, .command_config = args.command_config, .runs_nodes = true}));
@@ -226,9 +227,10 @@ Status run(DrillArgs& args, int& exit_code) {
 
 }  // namespace
 
-void add_drill(Command& app, const Lab& lab) {
+void add_drill(Command& app, const Lab& lab, const cluster::StoreAdmin& store_admin) {
   auto* cmd = app.add_subcommand("drill", "Break a real cluster under load and check that no record is harmed");
   auto args = std::make_shared<DrillArgs>();
+  args->store_admin = store_admin;
   auto* ls = cmd->add_subcommand("ls", "List the drills")->alias("list");
   ls->add_flag("--json", &args->json, "Print JSON");
   set_action(*ls, [args] { return list(*args); });

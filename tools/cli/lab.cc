@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/version.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 
@@ -37,6 +38,11 @@ Error exec_lab(char** argv, std::string_view feature) {
 }
 
 }  // namespace
+
+std::string version_text() {
+  const std::string_view commit = kCommit;
+  return commit.empty() ? fmt::format("weir {}", kVersion) : fmt::format("weir {} (commit {})", kVersion, commit);
+}
 
 Lab hand_over_to_lab(char** argv) {
   return {.simulate = [argv](const SimArgs&) { return report_status(exec_lab(argv, "the simulator")); },

@@ -8,12 +8,13 @@
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "base/text/url_text.h"
+#include "base/util/own_topics.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
 #include "tools/client/route_call.h"
-#include "tools/console/panels.h"
+#include "tools/manage/panel.h"
 
 namespace weir::cli {
 namespace {
@@ -25,12 +26,12 @@ struct PanelArgs {
 };
 
 struct PanelListing {
-  std::vector<console::Panel> panels;
+  std::vector<manage::Panel> panels;
   void fields(JsonFields& in) const { in.field("panels", panels); }
 };
 
 Result<std::string> call_panels(client::Client& client, const client::RouteCall& call) {
-  return client::call_route(client, console::kPanelsTopic, call);
+  return client::call_route(client, kPanelsTopic, call);
 }
 
 Status list_panels(const PanelArgs& args) {
@@ -38,7 +39,7 @@ Status list_panels(const PanelArgs& args) {
   TRY_ASSIGN(const std::string json, call_panels(client, {"GET", "/v1/panels"}));
   TRY_ASSIGN(const auto listing, JsonFields::parse<PanelListing>(json));
   Table table({"ID", "TITLE", "LANGUAGE", "RANGE", "QUERY"});
-  for (console::Panel p : listing.panels) {
+  for (manage::Panel p : listing.panels) {
     std::ranges::replace(p.query, '\n', ' ');
     table.add({p.id, p.title, p.language, p.range.empty() ? "wall" : p.range, p.query});
   }
@@ -55,9 +56,9 @@ Status list_panels(const PanelArgs& args) {
 Result<std::string> panel_id(client::Client& client, const std::string& name) {
   TRY_ASSIGN(const std::string json, call_panels(client, {"GET", "/v1/panels"}));
   TRY_ASSIGN(const auto listing, JsonFields::parse<PanelListing>(json));
-  if (std::ranges::count(listing.panels, name, &console::Panel::id) > 0) return name;
-  const auto titled = std::ranges::count(listing.panels, name, &console::Panel::title);
-  if (titled == 1) return std::ranges::find(listing.panels, name, &console::Panel::title)->id;
+  if (std::ranges::count(listing.panels, name, &manage::Panel::id) > 0) return name;
+  const auto titled = std::ranges::count(listing.panels, name, &manage::Panel::title);
+  if (titled == 1) return std::ranges::find(listing.panels, name, &manage::Panel::title)->id;
   return failed(fmt::format("{} '{}'; `weir panel ls` lists the ids",
                             titled == 0 ? "no panel has the id or title" : "several panels have the title",
                             printable(name)));
@@ -71,7 +72,7 @@ Status change_panel(const PanelArgs& args, client::RouteCall call, const char* d
     call.path = fmt::format(fmt::runtime(call.path), url_encoded(id));
   }
   TRY_ASSIGN(const std::string json, call_panels(client, call));
-  TRY_ASSIGN(const auto panel, JsonFields::parse<console::Panel>(json));
+  TRY_ASSIGN(const auto panel, JsonFields::parse<manage::Panel>(json));
   if (args.cluster.json) {
     fmt::print("{}", json);
     return {};
@@ -82,7 +83,7 @@ Status change_panel(const PanelArgs& args, client::RouteCall call, const char* d
 }
 
 /// What the command line says about the panel.
-console::PanelChange given_change(Command& command, const PanelArgs& args, const char* query_option) {
+manage::PanelChange given_change(Command& command, const PanelArgs& args, const char* query_option) {
   const auto given = [&](const char* option, const std::string& value) {
     return command.option(option)->given() ? std::optional(value) : std::nullopt;
   };
@@ -120,7 +121,7 @@ void add_panel(Command& app) {
   add_fields(added);
   added->details("The query is tried first, and refused if it cannot run. The wall holds 50 panels.");
   set_action(*added, [args, added] {
-    console::PanelChange change = given_change(*added, *args, "QUERY");
+    manage::PanelChange change = given_change(*added, *args, "QUERY");
     change.id = fmt::format("{:08x}", std::random_device()());  // so that a repeated request adds no second one
     return change_panel(*args, {"POST", "/v1/panels", "", JsonWriter().value(change).take()}, "on the wall");
   });
@@ -131,7 +132,7 @@ void add_panel(Command& app) {
   edited->add_option("--query", &args->query, "PromQL or a SELECT");
   add_fields(edited);
   set_action(*edited, [args, edited]() -> Status {
-    const console::PanelChange change = given_change(*edited, *args, "--query");
+    const manage::PanelChange change = given_change(*edited, *args, "--query");
     if (!change.title && !change.query && !change.range && !change.language)
       return usage("nothing to change; give --title, --query or --range");
     return change_panel(*args, {"POST", "/v1/panels/{}", "", JsonWriter().value(change).take()}, "changed");

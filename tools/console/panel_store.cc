@@ -85,7 +85,7 @@ Status PanelStore::add(const service::Request& request, const service::Respond& 
   fresh.id = change.id.value_or(fmt::format("{:08x}", node_.runtime.random().next() >> 32));
   fresh.user = service::share_holder(request.rights);
   fresh.created_ms = node_.runtime.wall_now();
-  TRY_ASSIGN(const Panel panel, change.applied_to(fresh));
+  TRY_ASSIGN(const Panel panel, changed_panel(fresh, change));
   try_query(panel, request.rights, respond, [this, panel, respond]() -> Status {
     if (const auto known = panels_.find(panel.id)) {
       if (known->query != panel.query || known->title != panel.title || known->range != panel.range)
@@ -107,7 +107,7 @@ Status PanelStore::edit(const service::Request& request, const service::Respond&
   TRY_ASSIGN(const Panel before, panels_.find(request.names[0]));
   if (change.id.value_or(before.id) != before.id)
     return Error(ErrorCode::invalid_argument, "panel", "the id of a panel cannot be changed");
-  TRY_ASSIGN(const Panel panel, change.applied_to(before));
+  TRY_ASSIGN(const Panel panel, changed_panel(before, change));
   const auto save = [this, panel, respond]() -> Status {
     if (const auto found = panels_.find(panel.id); !found) return found.error();  // removed meanwhile
     write(Panels::put(panel), panel, respond);

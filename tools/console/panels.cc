@@ -75,13 +75,13 @@ service::StateRecord panel_record(std::string key, const T& value) {
 
 }  // namespace
 
-Result<Panel> PanelChange::applied_to(Panel panel) const {
+Result<Panel> changed_panel(Panel panel, const PanelChange& change) {
   const bool untitled = panel.title == title_from(panel.query);
-  if (query) panel.query = without_margins(*query);
-  if (query) panel.language = begins_like_sql(panel.query) ? "sql" : "promql";
-  if (language) panel.language = *language;
-  if (range) panel.range = *range;
-  if (title || untitled) panel.title = without_margins(title.value_or(""));
+  if (change.query) panel.query = without_margins(*change.query);
+  if (change.query) panel.language = begins_like_sql(panel.query) ? "sql" : "promql";
+  if (change.language) panel.language = *change.language;
+  if (change.range) panel.range = *change.range;
+  if (change.title || untitled) panel.title = without_margins(change.title.value_or(""));
   if (panel.title.empty()) panel.title = title_from(panel.query);
   TRY(check_panel(panel));
   return panel;

@@ -7,37 +7,16 @@
 
 #include "base/service/state_log.h"
 #include "base/util/own_topics.h"
+#include "tools/manage/panel.h"
 
 namespace weir::console {
 
-using weir::kPanelsTopic;
+using manage::Panel;
+using manage::PanelChange;
 
-/// A query that is pinned to the wall.
-struct Panel {
-  std::string id, title, language, query;
-  std::string range;  // a duration, or "all" for a SELECT; empty: that of the wall
-  int64_t created_ms = 0;
-  std::string user{};  // against whose share it counts; stored, but not shown
-
-  template <class V>
-  void fields(V& v) const {
-    v.field("id", id).field("title", title).field("language", language).field("query", query);
-    v.field("range", range).field("created_ms", created_ms);
-  }
-};
-
-/// The body of a request that adds or edits a panel. What it leaves out stays as it is.
-struct PanelChange {
-  std::optional<std::string> id, title, language, query, range;
-
-  template <class V>
-  void fields(V& v) const {
-    v.field("id", id).field("title", title).field("language", language).field("query", query).field("range", range);
-  }
-  /// Without a language, a new query is SQL if it begins like a statement. Without a title, the query is the title.
-  /// Errors: invalid_argument. Whether the query can run is not checked.
-  Result<Panel> applied_to(Panel panel) const;
-};
+/// Without a language, a new query is SQL if it begins like a statement. Without a title, the query is the title.
+/// Errors: invalid_argument. Whether the query can run is not checked.
+Result<Panel> changed_panel(Panel panel, const PanelChange& change);
 
 /// The panels as `__weir_panels` has them: each is the JSON under the key "panel/ID", and "order" is {"ids":[…]}.
 /// Panels that it does not name come last, the oldest first. No I/O.

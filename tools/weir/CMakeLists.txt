@@ -1,21 +1,6 @@
 # The composition root: the one target that sees every folder.
 weir_library(weir_main COLD . EXCLUDE main.cc switches_off.cc DEPS weir_cli weir_local weir_monitor weir_web weir_console weir_io_backends)
-# Looks up the commit in every build; a new one recompiles only this source.
-set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/commit.cc)
-add_custom_target(weir_find_commit COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${commit_source} -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake
-  BYPRODUCTS ${commit_source} COMMENT "Looking up the commit" VERBATIM)
-add_library(weir_commit STATIC ${commit_source})
-add_dependencies(weir_commit weir_find_commit)
-weir_library(weir_cli COLD ../cli ../cli/demo DEPS weir_main weir_command weir_commit weir_drill weir_loadgen ${WEIR_SIMDJSON} edit)
-# The files that `weir monitor init` and `weir demo` write.
-foreach(file tools/cli/monitor/requests.sql examples/monitoring.sql examples/alerts/rules.yml examples/alerts/notify.yml)
-  get_filename_component(name ${file} NAME_WE)
-  file(READ ${CMAKE_SOURCE_DIR}/${file} embedded_${name})
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${file})
-endforeach()
-configure_file(../cli/embedded.cc.in ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc @ONLY)
-target_sources(weir_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)
 # `weir-lab` (tests/sim) is the same program with the simulator, and without switches_off.cc.
 add_executable(weir main.cc switches_off.cc)
-target_link_libraries(weir PRIVATE weir_cli)
+target_link_libraries(weir PRIVATE weir_main)
 set_target_properties(weir PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} UNITY_BUILD OFF)

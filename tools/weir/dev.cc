@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "tools/cli/commands.h"
+#include "tools/weir/program.h"
 #include "tools/weir/serve.h"
 #include "tools/weir/startup_error.h"
 

@@ -15,9 +15,9 @@
 #include "base/text/printable.h"
 #include "base/wire/record_batch.h"
 #include "base/wire/records/metadata_record.h"
-#include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/manage/record_text.h"
+#include "tools/weir/program.h"
 
 /// `weir dump`: what a segment file holds, without a server.
 namespace weir::cli {

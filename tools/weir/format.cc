@@ -6,8 +6,8 @@
 #include "broker/security/first_users.h"
 #include "broker/setup/listen_plan.h"
 #include "broker/setup/log_dir.h"
-#include "tools/cli/commands.h"
 #include "tools/cluster/local_security.h"
+#include "tools/weir/program.h"
 #include "tools/weir/serve.h"
 #include "tools/weir/startup_error.h"
 
@@ -91,6 +91,22 @@ Status format(const FormatArgs& args) {
 }
 
 }  // namespace
+
+Status store_local_admin(const std::vector<std::string>& log_dirs, const std::string& password) {
+  std::vector<broker::FirstUser> users;
+  for (const char* mechanism : {"SCRAM-SHA-256", "SCRAM-SHA-512"}) {
+    TRY_ASSIGN(users.emplace_back(),
+               broker::parse_first_user(fmt::format("{}=[name={},password={}]", mechanism, cluster::kAdmin, password)));
+  }
+  std::string why;
+  TRY_ASSIGN(const auto runtime, io::make_runtime(io::IoChoice::posix, why));
+  const mode_t before = ::umask(077);
+  Status written;
+  for (const std::string& dir : log_dirs)
+    if (written) written = broker::write_first_users(runtime->disk(), dir, users);
+  ::umask(before);
+  return written;
+}
 
 void add_format(Command& app) {
   auto* cmd = app.add_subcommand("format", "Format a node's log directory before its first start");

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace weir::broker {
+namespace weir::main {
 
 LoopPulse::Verdict LoopPulse::step(uint64_t turns, MonoTime now) {
   const bool unwatched = now - looked_at_ > interval_ * 2;
@@ -16,4 +16,4 @@ LoopPulse::Verdict LoopPulse::step(uint64_t turns, MonoTime now) {
   return std::exchange(stopped_, true) ? Verdict::still_stopped : Verdict::stopped;
 }
 
-}  // namespace weir::broker
+}  // namespace weir::main

@@ -3,7 +3,7 @@
 
 #include "base/util/types.h"
 
-namespace weir::broker {
+namespace weir::main {
 
 /// Decides whether an event loop is stuck, from how often it has turned. Pure. Time during which step() was not called
 /// does not count: the whole process was stopped then.
@@ -24,4 +24,4 @@ class LoopPulse {
   bool stopped_ = false;
 };
 
-}  // namespace weir::broker
+}  // namespace weir::main

@@ -16,8 +16,6 @@
 
 namespace weir::main {
 
-using broker::LoopPulse;
-
 namespace {
 
 MonoTime monotonic_now() { return {std::chrono::steady_clock::now().time_since_epoch().count()}; }

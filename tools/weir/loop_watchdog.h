@@ -31,7 +31,7 @@ class LoopWatchdog {
   io::Runtime& runtime_;
   const std::vector<uint16_t> ports_;
   const Duration interval_;
-  broker::LoopPulse pulse_;
+  LoopPulse pulse_;
   std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
   std::binary_semaphore stop_{0};
   std::thread thread_;

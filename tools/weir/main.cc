@@ -1,5 +1,5 @@
-#include "tools/cli/commands.h"
 #include "tools/cli/lab.h"
+#include "tools/weir/program.h"
 
-/// `weir`: server and client in one binary. The commands are in tools/cli, the code that runs a node in serve.cc.
+/// `weir`: server and client in one binary. program.cc lists the commands, and serve.cc runs a node.
 int main(int argc, char** argv) { return weir::cli::run_weir(argc, argv, weir::cli::hand_over_to_lab(argv)); }

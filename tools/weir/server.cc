@@ -1,6 +1,6 @@
 #include "base/config/environment.h"
-#include "tools/cli/commands.h"
 #include "tools/cli/session.h"
+#include "tools/weir/program.h"
 #include "tools/weir/serve.h"
 #include "tools/weir/startup_error.h"
 

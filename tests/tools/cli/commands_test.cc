@@ -1,6 +1,4 @@
 // docs/cli.md is generated from the declarations of the commands.
-#include "tools/cli/commands.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -11,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "tools/cli/session.h"
+#include "tools/weir/program.h"
 
 namespace weir::cli {
 namespace {

@@ -8,7 +8,7 @@ namespace {
 Result<Panel> new_panel(const PanelChange& change, const std::string& id = "a", int64_t created_ms = 1) {
   Panel fresh;
   fresh.id = id, fresh.created_ms = created_ms;
-  return change.applied_to(fresh);
+  return changed_panel(fresh, change);
 }
 
 void replay_panel(Panels& panels, const service::StateRecord& record) {
@@ -35,9 +35,9 @@ TEST(Panels, TheQueryTellsItsLanguageAndTitle) {
 
 TEST(Panels, AChangeKeepsWhatItLeavesOut) {
   const Panel titled = *new_panel({.title = "Mine", .query = "up", .range = "1h"});
-  const Panel changed = *PanelChange{.query = "SELECT 1"}.applied_to(titled);
+  const Panel changed = *changed_panel(titled, {.query = "SELECT 1"});
   EXPECT_EQ(changed.title + changed.language + changed.range, "Minesql1h");
-  EXPECT_EQ(PanelChange{.query = "down"}.applied_to(*new_panel({.query = "up"}))->title, "down");
+  EXPECT_EQ(changed_panel(*new_panel({.query = "up"}), {.query = "down"})->title, "down");
 }
 
 TEST(Panels, BadFieldsAreRefused) {

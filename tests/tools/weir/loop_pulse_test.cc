@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace weir::broker {
+namespace weir::main {
 namespace {
 
 using Verdict = LoopPulse::Verdict;
@@ -31,4 +31,4 @@ TEST(LoopPulse, AProcessThatStoodStillAsAWholeBlamesNoLoop) {
 }
 
 }  // namespace
-}  // namespace weir::broker
+}  // namespace weir::main

@@ -11,11 +11,11 @@
 #include "broker/setup/listen_plan.h"
 #include "broker/setup/log_dir.h"
 #include "log/log_set.h"
-#include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
 #include "tools/cli/voter_report.h"
 #include "tools/manage/settings.h"
+#include "tools/weir/program.h"
 #include "tools/weir/serve.h"
 
 /// `weir quorum`: shows the leader of the metadata log and how far the others are. Its subcommands change the

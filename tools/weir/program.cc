@@ -1,27 +1,24 @@
-#include "tools/cli/commands.h"
+#include "tools/weir/program.h"
 
 #include <fmt/format.h>
 
-#include "base/util/version.h"
 #include "processor/host/script_trial.h"
 #include "tools/cli/needed_acls.h"
 
 namespace weir::cli {
 
-std::string version_text() {
-  const std::string_view commit = kCommit;
-  return commit.empty() ? fmt::format("weir {}", kVersion) : fmt::format("weir {} (commit {})", kVersion, commit);
-}
-
 Command all_commands(const Lab& lab) {
   Command app("weir", "Weir: a Kafka-compatible log with stream processing and a live dashboard, in one binary.");
   add_server(app, lab);
-  for (auto* add : {add_format, add_demo,  add_dev,    add_cluster, add_sql,         add_job,    add_monitor,
-                    add_alert,  add_topic, add_group,  add_produce, add_consume,     add_config, add_quorum,
-                    add_elect,  add_info,  add_health, add_history, add_transaction, add_node,   add_balance,
-                    add_panel,  add_user,  add_acl,    add_quota,   add_dump,        add_bench,  add_completion})
+  for (auto* add : {add_format, add_demo, add_dev}) add(app);
+  add_cluster(app, store_local_admin);
+  for (auto* add :
+       {add_sql,     add_job,    add_monitor, add_alert, add_topic,  add_group,   add_produce,     add_consume,
+        add_config,  add_quorum, add_elect,   add_info,  add_health, add_history, add_transaction, add_node,
+        add_balance, add_panel,  add_user,    add_acl,   add_quota,  add_dump,    add_bench})
     add(app);
-  add_drill(app, lab);
+  add_completion(app, [] { return all_commands({}); });
+  add_drill(app, lab, store_local_admin);
   add_sim(app, lab);
   app.add_subcommand("version", "Print the version and the commit")->on_run([] {
     fmt::print("{}\n", version_text());
