@@ -4,15 +4,18 @@
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 extern char** environ;
 
@@ -21,6 +24,7 @@ namespace weir {
 namespace {
 
 using Clock = std::chrono::steady_clock;
+using Isolation = SpawnOptions::Isolation;
 
 constexpr int64_t kInterruptDelayMs = 50;  // within which interrupt_child_processes() is noticed
 std::atomic<uint64_t> interruptions = 0;
@@ -41,39 +45,109 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
   return out;
 }
 
+/// A start, prepared so that the child allocates nothing. Both methods return 0 or an errno.
+struct Launch {
+  const char* program;
+  char** arguments;
+  char** environment;
+  std::array<int, 3> streams;  // negative: inherited
+  pid_t pid = -1;
+
+  int by_spawn(const SpawnOptions& options) {
+    posix_spawn_file_actions_t files;
+    posix_spawn_file_actions_init(&files);
+    for (size_t i = 0; i < streams.size(); ++i)
+      if (streams[i] >= 0) posix_spawn_file_actions_adddup2(&files, streams[i], static_cast<int>(i));
+    if (options.isolation != Isolation::none) posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+    posix_spawnattr_t attributes;
+    posix_spawnattr_init(&attributes);
+    sigset_t none, all;
+    sigemptyset(&none);
+    sigfillset(&all);
+    posix_spawnattr_setsigmask(&attributes, &none);
+    posix_spawnattr_setsigdefault(&attributes, &all);
+    int flags = options.reset_signals ? POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF : 0;
+    if (options.isolation == Isolation::group) flags |= POSIX_SPAWN_SETPGROUP;
+    if (options.isolation == Isolation::session) flags |= POSIX_SPAWN_SETSID;
+    posix_spawnattr_setflags(&attributes, static_cast<short>(flags));
+    const int error = ::posix_spawnp(&pid, program, &files, &attributes, arguments, environment);
+    posix_spawn_file_actions_destroy(&files);
+    posix_spawnattr_destroy(&attributes);
+    return error;
+  }
+
+  /// For a tied session, since posix_spawn() cannot ask for a signal at the parent's end.
+  int by_fork() {
+    pid = ::fork();
+    if (pid != 0) return pid < 0 ? errno : 0;
+    ::setsid();
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    for (size_t i = 0; i < streams.size(); ++i)
+      if (streams[i] >= 0) ::dup2(streams[i], static_cast<int>(i));
+    ::closefrom(STDERR_FILENO + 1);
+    ::execvpe(program, arguments, environment);
+    ::_exit(127);
+  }
+};
+
 }  // namespace
+
+Result<pid_t> spawn(std::vector<std::string> words, const SpawnOptions& options) {
+  const bool tied = options.isolation == Isolation::tied_session;
+  CHECK(!words.empty() && !(tied && options.reset_signals), "spawn() cannot take these arguments");
+  std::vector<std::string> bare = child_environment();
+  std::vector<char*> arguments = pointers(words), variables = pointers(bare);
+  Launch launch{options.program.empty() ? arguments[0] : options.program.c_str(),
+                arguments.data(),
+                options.bare_environment ? variables.data() : environ,
+                {options.input, options.output, options.errors}};
+  int error = 0;
+  const int null = ::open("/dev/null", O_RDWR | O_CLOEXEC);
+  // The copies lie above the standard descriptors, so that setting one stream cannot replace the source of the next.
+  for (int& fd : launch.streams) {
+    if (fd == SpawnOptions::kInherit) continue;
+    const int source = fd == SpawnOptions::kDevNull ? null : fd;
+    fd = source < 0 ? -1 : ::fcntl(source, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+    if (fd < 0) error = errno;
+  }
+  if (null >= 0) ::close(null);
+  if (error == 0) error = tied ? launch.by_fork() : launch.by_spawn(options);
+  for (const int fd : launch.streams)
+    if (fd >= 0) ::close(fd);
+  if (error != 0) return Error(ErrorCode::not_found, "process", std::strerror(error));
+  return launch.pid;
+}
+
+int wait_for_exit(pid_t child) {
+  int status = -1;
+  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  return status;
+}
+
+std::string own_program() {
+  std::error_code ignored;
+  const std::string path = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  return ::access(path.c_str(), X_OK) == 0 ? path : "/proc/self/exe";
+}
 
 Result<std::unique_ptr<ChildProcess>> ChildProcess::start(const std::vector<std::string>& command, ChildLimits limits) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
     return Error(ErrorCode::limit_reached, "process", std::strerror(errno));
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, ends[1], STDIN_FILENO);
-  posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
-  posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-  posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  // Its own process group, so that it can be killed with all that it starts; no signal that the node blocks or ignores.
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  sigset_t none, all;
-  sigemptyset(&none);
-  sigfillset(&all);
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setsigdefault(&attributes, &all);
-  posix_spawnattr_setpgroup(&attributes, 0);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  std::vector<std::string> arguments = command, environment = child_environment();
-  pid_t pid = -1;
-  const int error = ::posix_spawnp(&pid, command[0].c_str(), &files, &attributes, pointers(arguments).data(),
-                                   pointers(environment).data());
-  posix_spawn_file_actions_destroy(&files);
-  posix_spawnattr_destroy(&attributes);
+  // Its own process group, so that it can be killed with all that it starts.
+  const auto started = spawn(command, {.input = ends[1],
+                                       .output = ends[1],
+                                       .errors = SpawnOptions::kDevNull,
+                                       .isolation = Isolation::group,
+                                       .reset_signals = true,
+                                       .bare_environment = true});
   ::close(ends[1]);
-  if (error != 0) {
+  if (!started) {
     ::close(ends[0]);
-    return Error(ErrorCode::not_found, "process", "cannot start " + command[0] + ": " + std::strerror(error));
+    return Error(ErrorCode::not_found, "process", "cannot start " + command[0] + ": " + started.error().detail);
   }
+  const pid_t pid = *started;
   const auto memory = static_cast<rlim_t>(limits.memory_bytes);
   const rlimit limit{memory, memory}, no_core{0, 0};
   std::unique_ptr<ChildProcess> child(new ChildProcess(pid, ends[0], limits));
@@ -88,14 +162,12 @@ ChildProcess::~ChildProcess() { stop(); }
 std::string ChildProcess::stop() {
   if (pid_ < 0) return {};
   ::close(socket_);
-  int status = 0;
   siginfo_t info{};
   const bool by_itself = ::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
                          info.si_pid == pid_;
   // Its process group exists until it is waited for, so what it has started dies even if it has ended itself.
   ::kill(-pid_, SIGKILL);
-  while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
-  }
+  const int status = wait_for_exit(pid_);
   pid_ = -1;
   if (!by_itself) return {};
   if (WIFSIGNALED(status)) return std::string("was killed by a signal: ") + ::strsignal(WTERMSIG(status));

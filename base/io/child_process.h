@@ -13,6 +13,31 @@
 
 namespace weir {
 
+/// How spawn() starts a program. By default, the program inherits everything.
+struct SpawnOptions {
+  static constexpr int kInherit = -2, kDevNull = -1;
+  /// What the program gets for itself. With any but `none`, it inherits only the three standard descriptors.
+  enum class Isolation : uint8_t {
+    none,
+    group,
+    session,
+    tied_session,  // and it is killed when the calling thread ends; a failed exec is exit status 127
+  };
+
+  std::string program{};  // empty: the first word, looked up in PATH
+  int input = kInherit, output = kInherit, errors = kInherit;
+  Isolation isolation = Isolation::none;
+  bool reset_signals = false;     // none stays blocked or ignored; not with tied_session
+  bool bare_environment = false;  // only PATH, HOME, LANG and TZ
+};
+
+/// Starts a program. Errors: not_found, whose detail is the system's reason.
+Result<pid_t> spawn(std::vector<std::string> words, const SpawnOptions& options);
+/// Returns the status as waitpid() gives it, which is 0 for success; -1 if there is no such child.
+int wait_for_exit(pid_t child);
+/// This program's path, so that `ps` names a child after it; /proc/self/exe if the file was replaced.
+std::string own_program();
+
 struct ChildLimits {
   std::chrono::milliseconds time{10'000};       // for each answer
   int64_t memory_bytes = int64_t{1} << 30;      // address space

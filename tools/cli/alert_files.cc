@@ -1,17 +1,15 @@
 #include "tools/cli/alert_files.h"
 
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 
 #include <fmt/format.h>
 
+#include "base/io/child_process.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
@@ -65,14 +63,9 @@ Status run_editor(const std::string& path) {
   std::string editor = "vi";
   for (const char* variable : {"EDITOR", "VISUAL"})
     if (const char* set = std::getenv(variable); set != nullptr && *set != '\0') editor = set;
-  std::vector<std::string> words = {"sh", "-c", editor + " \"$1\"", "sh", path};
-  std::vector<char*> argv(words.size() + 1);
-  std::ranges::transform(words, argv.begin(), [](std::string& word) { return word.data(); });
-  pid_t child = 0;
-  int status = -1;
-  if (::posix_spawn(&child, "/bin/sh", nullptr, nullptr, argv.data(), environ) == 0)
-    while (::waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
-  return status == 0 ? Status() : failed("the editor (" + editor + ") has failed; set EDITOR to another one");
+  const auto child = spawn({"sh", "-c", editor + " \"$1\"", "sh", path}, {.program = "/bin/sh"});
+  if (child && wait_for_exit(*child) == 0) return {};
+  return failed("the editor (" + editor + ") has failed; set EDITOR to another one");
 }
 
 /// A file with the text that only this user can read.

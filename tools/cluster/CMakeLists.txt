@@ -1,1 +1,1 @@
-weir_library(weir_cluster COLD . DEPS weir_util weir_config weir_auth weir_tls)
+weir_library(weir_cluster COLD . DEPS weir_io weir_config weir_auth weir_tls)

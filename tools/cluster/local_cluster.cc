@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -13,6 +12,7 @@
 #include <sstream>
 #include <thread>
 
+#include "base/io/child_process.h"
 #include "base/text/shell_word.h"
 #include "base/util/uuid.h"
 #include "tools/cluster/node_settings.h"
@@ -50,12 +50,14 @@ bool stat_of(pid_t pid, unsigned long long& start, char& state) {
   return true;
 }
 
-/// Opens a node's standard output: the file, or memory if the disk has no room for the ready line. Safe after fork().
+/// Opens a node's standard output: the file, or memory if the disk has no room for the ready line.
 int open_output(const char* path) {
-  const int out = ::open(path, O_WRONLY | O_CREAT | O_TRUNC, 0644);
+  const int out = ::open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
   const bool has_room = out >= 0 &&
                         (::fallocate(out, FALLOC_FL_KEEP_SIZE, 0, 4096) == 0 || (errno != ENOSPC && errno != EDQUOT));
-  return has_room ? out : ::memfd_create("weir-output", 0);
+  if (has_room) return out;
+  if (out >= 0) ::close(out);
+  return ::memfd_create("weir-output", MFD_CLOEXEC);
 }
 
 bool says_ready(const fs::path& out, pid_t pid) {
@@ -191,30 +193,24 @@ Status LocalCluster::start(int node) {
   std::error_code none;
   const auto logged = fs::file_size(file(node, ".log"), none);
   log_from_[node] = logged == static_cast<uintmax_t>(-1) ? 0 : static_cast<size_t>(logged);
-  // Run it by its path: the kernel names a process after the file, and `ps` and `pgrep weir` should find it.
-  const std::string self = fs::read_symlink("/proc/self/exe", none).string();
   const std::string out_path = file(node, ".out").string(), log_path = file(node, ".log").string();
   std::vector<std::string> words{"weir",          "server", file(node, ".properties").string(),
                                  "--auto-format", "-t",     cluster_id()};
   words.insert(words.end(), options_.arguments.begin(), options_.arguments.end());
-  std::vector<char*> argv;
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
   ::unlink(out_path.c_str());  // the ready line of the previous run must not count for this one
-  pid_t pid = ::fork();
-  if (pid < 0) return failed(fmt::format("fork: {}", std::strerror(errno)));
-  if (pid == 0) {  // only calls that are safe after fork() in a multi-threaded process
-    ::setsid();
-    if (options_.end_with_caller) ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    int null = ::open("/dev/null", O_RDWR), out = open_output(out_path.c_str()),
-        log = ::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0644);
-    ::dup2(null, 0), ::dup2(out, 1), ::dup2(log < 0 ? null : log, 2);
-    // A node must not inherit the caller's locks and pipes and hold them for as long as it lives.
-    ::closefrom(3);
-    for (const char* path : {self.c_str(), "/proc/self/exe"})  // the second in case the file was replaced
-      ::execv(path, argv.data());
-    ::_exit(127);
-  }
+  using Isolation = SpawnOptions::Isolation;
+  const int out = open_output(out_path.c_str());
+  const int log = ::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+  const auto child = spawn(std::move(words),
+                           {.program = own_program(),
+                            .input = SpawnOptions::kDevNull,
+                            .output = out,
+                            .errors = log < 0 ? SpawnOptions::kDevNull : log,
+                            .isolation = options_.end_with_caller ? Isolation::tied_session : Isolation::session});
+  for (const int fd : {out, log})
+    if (fd >= 0) ::close(fd);
+  if (!child) return failed(fmt::format("node {} cannot be started: {}", node, child.error().detail));
+  const pid_t pid = *child;
   unsigned long long started = 0;
   char state = '?';
   stat_of(pid, started, state);

@@ -1,61 +1,32 @@
 #include "tools/console/drill_process.h"
 
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
-#include <csignal>
-#include <filesystem>
+#include <system_error>
 
+#include "base/io/child_process.h"
 #include "tools/manage/errors.h"
 
 namespace weir::console {
-namespace {
-
-/// Returns 0 or an errno.
-int spawn_weir(std::vector<std::string> words, int output, pid_t& child) {
-  words.insert(words.begin(), "weir");
-  std::vector<char*> argv;
-  argv.reserve(words.size() + 1);
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-  ::posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
-  ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  sigset_t none, all;
-  ::sigemptyset(&none);
-  ::sigfillset(&all);
-  posix_spawnattr_t attributes;
-  ::posix_spawnattr_init(&attributes);
-  ::posix_spawnattr_setsigmask(&attributes, &none);
-  ::posix_spawnattr_setsigdefault(&attributes, &all);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSID);
-  // By its path, so that `ps` names it; through /proc if the file was replaced.
-  std::error_code ignored;
-  const std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", ignored);
-  int code = ::posix_spawn(&child, self.c_str(), &files, &attributes, argv.data(), environ);
-  if (code != 0) code = ::posix_spawn(&child, "/proc/self/exe", &files, &attributes, argv.data(), environ);
-  ::posix_spawnattr_destroy(&attributes);
-  ::posix_spawn_file_actions_destroy(&files);
-  return code;
-}
-
-}  // namespace
 
 Result<std::string> run_apart(const std::vector<std::string>& arguments) {
-  const auto not_started = [](int code) {
-    return manage::failed("the drill cannot be started: " + std::generic_category().message(code), ErrorCode::io_error);
+  const auto not_started = [](const std::string& why) {
+    return manage::failed("the drill cannot be started: " + why, ErrorCode::io_error);
   };
   std::array<int, 2> pipe{};
-  if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return not_started(errno);
-  pid_t child = 0;
-  const int code = spawn_weir(arguments, pipe[1], child);
+  if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return not_started(std::generic_category().message(errno));
+  std::vector<std::string> words = arguments;
+  words.insert(words.begin(), "weir");
+  const auto child = spawn(std::move(words), {.program = own_program(),
+                                              .input = SpawnOptions::kDevNull,
+                                              .output = pipe[1],
+                                              .errors = pipe[1],
+                                              .isolation = SpawnOptions::Isolation::session,
+                                              .reset_signals = true});
   ::close(pipe[1]);
   std::string printed;
   std::array<char, 4096> piece{};
@@ -63,10 +34,8 @@ Result<std::string> run_apart(const std::vector<std::string>& arguments) {
     if (n > 0) printed.append(piece.data(), static_cast<size_t>(n));
   }
   ::close(pipe[0]);
-  if (code != 0) return not_started(code);
-  int status = -1;
-  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
+  if (!child) return not_started(child.error().detail);
+  const int status = wait_for_exit(*child);
   if (printed.ends_with('\n')) printed.pop_back();
   if (status == 0) return printed;
   constexpr std::string_view kPrefix = "weir: ";

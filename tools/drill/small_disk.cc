@@ -2,15 +2,13 @@
 
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <spawn.h>
 #include <sys/ioctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <system_error>
 
-extern char** environ;
+#include "base/io/child_process.h"
 
 namespace weir::drill {
 namespace {
@@ -19,23 +17,10 @@ using namespace std::chrono_literals;
 namespace fs = std::filesystem;
 
 /// Runs a program and waits for it. Errors: it cannot be started, or its exit code is not 0.
-Status run(std::vector<std::string> words) {
-  std::vector<char*> argv;
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
-  posix_spawn_file_actions_t quiet;
-  ::posix_spawn_file_actions_init(&quiet);
-  ::posix_spawn_file_actions_addopen(&quiet, 1, "/dev/null", O_WRONLY, 0);
-  ::posix_spawn_file_actions_addopen(&quiet, 2, "/dev/null", O_WRONLY, 0);
-  pid_t pid = 0;
-  const int code = ::posix_spawnp(&pid, argv[0], &quiet, nullptr, argv.data(), environ);
-  ::posix_spawn_file_actions_destroy(&quiet);
-  int status = 0;
-  if (code != 0)
-    return Error::complete(ErrorCode::io_error, "drill", fmt::format("{}: {}", words[0], std::strerror(code)));
-  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
+Status run(const std::vector<std::string>& words) {
+  const auto child = spawn(words, {.output = SpawnOptions::kDevNull, .errors = SpawnOptions::kDevNull});
+  if (!child) return Error::complete(ErrorCode::io_error, "drill", words[0] + ": " + child.error().detail);
+  if (wait_for_exit(*child) == 0) return {};
   return Error::complete(ErrorCode::io_error, "drill",
                          fmt::format("`{}` fails; a disk of its own needs mkfs.ext4, mount and a free loop device",
                                      fmt::format("{} … {}", words.front(), words.back())));

@@ -1,6 +1,5 @@
 // `weir demo`: three nodes with load, two SQL jobs, an alert and the dashboard, in a temporary directory.
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -17,6 +16,7 @@
 
 #include <fmt/format.h>
 
+#include "base/io/child_process.h"
 #include "base/text/shell_word.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/demo/display.h"
@@ -137,18 +137,12 @@ class Demo {
     const std::string name = "weir " + words[0];
     words.insert(words.begin(), "weir");
     words.insert(words.end(), {"--bootstrap", bootstrap_});
-    std::vector<char*> argv(words.size() + 1);
-    std::ranges::transform(words, argv.begin(), [](std::string& word) { return word.data(); });
-    posix_spawn_file_actions_t actions;
-    ::posix_spawn_file_actions_init(&actions);
-    if (quiet) ::posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-    pid_t child = 0;
-    const int code = ::posix_spawn(&child, "/proc/self/exe", &actions, nullptr, argv.data(), environ);
-    ::posix_spawn_file_actions_destroy(&actions);
-    if (code != 0) return failed(fmt::format("cannot run `{}`: {}", name, std::generic_category().message(code)));
+    const auto child = spawn(std::move(words), {.program = "/proc/self/exe",
+                                                .output = quiet ? SpawnOptions::kDevNull : SpawnOptions::kInherit});
+    if (!child) return failed(fmt::format("cannot run `{}`: {}", name, child.error().detail));
     int status = 0;
-    while (::waitpid(child, &status, WNOHANG) == 0) {
-      if (!pause_for(milliseconds(10))) ::kill(child, SIGKILL);
+    while (::waitpid(*child, &status, WNOHANG) == 0) {
+      if (!pause_for(milliseconds(10))) ::kill(*child, SIGKILL);
     }
     if (WIFSIGNALED(status) && WTERMSIG(status) == SIGPIPE) g_demo_signal = SIGPIPE;  // our stdout is closed
     return status == 0 ? Status{} : failed(fmt::format("`{}` failed", name));
