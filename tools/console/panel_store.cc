@@ -32,7 +32,8 @@ void PanelStore::start() {
 }
 
 void PanelStore::stop(std::function<void()> done) {
-  if (std::exchange(*alive_, false)) {
+  if (!lifetime_.ended()) {
+    lifetime_.end();
     log_->stop();
     partitions_->close();
     node_.runtime.disarm(timer_);
@@ -44,10 +45,10 @@ void PanelStore::stop(std::function<void()> done) {
 void PanelStore::add_routes(service::RouteTable& routes) {
   routes_ = &routes;
   const auto route = [&](const std::string& method, const char* path, Handler handler) {
-    const auto on_loop = [this, &loop = node_.runtime, alive = alive_, handler](service::Request request,
-                                                                                service::Respond respond) {
+    const auto on_loop = [this, &loop = node_.runtime, alive = lifetime_.watch(), handler](service::Request request,
+                                                                                           service::Respond respond) {
       loop.post([this, alive, handler, request = std::move(request), respond = std::move(respond)] {
-        *alive ? handle(handler, request, respond) : respond(service::error_reply(panels_unavailable()));
+        alive ? handle(handler, request, respond) : respond(service::error_reply(panels_unavailable()));
       });
     };
     const auto permission = method == "GET"
@@ -139,24 +140,25 @@ void PanelStore::try_query(const Panel& panel, const auth::Rights& rights, const
                            std::function<Status()> then) {
   const std::string form = fmt::format("range=1s&{}={}", panel.language == "sql" ? "sql" : "query",
                                        url_encoded(panel.query));
-  routes_->call({.method = "POST",
-                 .path = "/v1/query",
-                 .body = form,
-                 .content_type = "application/x-www-form-urlencoded",
-                 .rights = rights},
-                [&loop = node_.runtime, alive = alive_, respond, then = std::move(then)](service::Reply reply) {
-                  if (reply.status != 200) return respond(std::move(reply));
-                  loop.post([alive, respond, then] {
-                    if (const Status taken = *alive ? then() : panels_unavailable(); !taken)
-                      respond(service::error_reply(taken.error()));
-                  });
-                });
+  routes_->call(
+      {.method = "POST",
+       .path = "/v1/query",
+       .body = form,
+       .content_type = "application/x-www-form-urlencoded",
+       .rights = rights},
+      [&loop = node_.runtime, alive = lifetime_.watch(), respond, then = std::move(then)](service::Reply reply) {
+        if (reply.status != 200) return respond(std::move(reply));
+        loop.post([alive, respond, then] {
+          if (const Status taken = alive ? then() : panels_unavailable(); !taken)
+            respond(service::error_reply(taken.error()));
+        });
+      });
 }
 
 void PanelStore::write(service::StateRecord record, const Panel& panel, const service::Respond& respond) {
-  log_->request(std::move(record), [this, alive = alive_, panel, respond](const Status& written) {
+  log_->request(std::move(record), [this, alive = lifetime_.watch(), panel, respond](const Status& written) {
     if (!written) return respond(service::error_reply(written.error()));
-    if (!*alive) return respond(panel_reply(panel));
+    if (!alive) return respond(panel_reply(panel));
     catch_up([panel, respond](const Status&) { respond(panel_reply(panel)); });  // it is committed in any case
   });
 }

@@ -4,6 +4,7 @@
 
 #include "base/service/node.h"
 #include "base/service/service.h"
+#include "base/util/lifetime.h"
 #include "tools/console/panels.h"
 
 namespace weir::console {
@@ -62,7 +63,7 @@ class PanelStore final : public service::Service, private service::StateLog::Fol
   std::vector<std::shared_ptr<Waiter>> waiters_;
   io::Timer timer_{[this] { wake_waiters(); }};
   bool started_ = false;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::console
