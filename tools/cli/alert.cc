@@ -9,6 +9,7 @@
 #include "base/text/saved_text.h"
 #include "base/text/time_text.h"
 #include "base/text/url_text.h"
+#include "base/util/clock.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/alert/yaml_fields.h"
 #include "processor/monitor/alerting/alert_host.h"
@@ -126,7 +127,7 @@ void show_alerts(AlertReply& reply) {
   Table table({"ALERT", "SEVERITY", "STATE", ">SINCE", "FINGERPRINT", "LABELS", "NOTIFICATIONS"});
   const auto add = [&](const AlertReply::Row& a, const char* state, int64_t since_ms) {
     table.add({std::string(label_value(a.labels, kAlertName)), std::string(label_value(a.labels, "severity")), state,
-               age(std::max<int64_t>(wall_now_ms() - since_ms, 0)), a.fingerprint, other_labels(a.labels), a.why});
+               age(std::max<int64_t>(wall_clock_ms() - since_ms, 0)), a.fingerprint, other_labels(a.labels), a.why});
   };
   std::vector<AlertReply::Row>& ended = reply.ended;
   for (const AlertReply::Row& a : reply.alerts)
@@ -148,7 +149,7 @@ void show_alerts(AlertReply& reply) {
 void show_silences(const AlertReply& reply) {
   Table table({"ID", "MATCHERS", "ENDS (UTC)", "BY", "COMMENT"});
   for (const Silence& s : reply.silences)
-    if (s.ends_ms > wall_now_ms()) table.add({s.id, s.matchers, format_time(s.ends_ms), s.created_by, s.comment});
+    if (s.ends_ms > wall_clock_ms()) table.add({s.id, s.matchers, format_time(s.ends_ms), s.created_by, s.comment});
   if (table.empty())
     fmt::print("Nothing is silenced.\n");
   else
@@ -206,7 +207,7 @@ Status add_silence(AlertArgs args) {
   TRY_ASSIGN(const int64_t duration, parse_duration_ms(args.duration));
   Silence s;
   s.matchers = args.matchers;
-  s.ends_ms = wall_now_ms() + duration;
+  s.ends_ms = wall_clock_ms() + duration;
   s.comment = args.comment;
   s.created_by = args.by;
   s.id = fingerprint_text(fingerprint({{"silence", to_json(s)}}));  // so that a repeated request adds no second one
@@ -223,7 +224,7 @@ Status raise(const AlertArgs& args) {
   Alert alert;
   for (const processor::LabelMatcher& m : parsed) set_label(alert.labels, m.name, m.value);
   if (!args.summary.empty()) alert.annotations = {{"summary", args.summary}};
-  const std::string json = fmt::format(R"([{{"endsAt":"{}",{}])", rfc3339(wall_now_ms() + duration),
+  const std::string json = fmt::format(R"([{{"endsAt":"{}",{}])", rfc3339(wall_clock_ms() + duration),
                                        to_json(alert).substr(1));
   return change(args, {"POST", "/api/v2/alerts", "", json},
                 runnable("The alert is raised. `weir alert ls` says who is notified."));
@@ -312,7 +313,7 @@ Status read_default_interval(client::Client& client, RuleOptions& options) {
 Status test(const AlertArgs& args) {
   TRY_ASSIGN(const std::string text, file_text(args.file));
   TRY_ASSIGN(const int64_t over, parse_duration_ms(args.over));
-  const int64_t now = wall_now_ms();
+  const int64_t now = wall_clock_ms();
   processor::SeriesStore store({.retention_ms = over + 3'600'000, .bytes_max = size_t{1} << 30});
   store.advance(now);
   TRY_ASSIGN(client::Client client, connect(args.cluster));

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
+#include "base/util/clock.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/client/consumer.h"
@@ -26,10 +27,6 @@ struct BenchArgs {
   int64_t records = 200'000, rate = 0;
   int size = 200, batch = 500, producers = 1, seconds = 10;
 };
-
-int64_t now_ns() {
-  return std::chrono::duration_cast<std::chrono::nanoseconds>(Clock::now().time_since_epoch()).count();
-}
 
 /// Latencies in milliseconds; sorted once, at the end.
 class Latencies {
@@ -108,18 +105,18 @@ Status produce_share(const BenchArgs& args, int64_t records, const client::Produ
   TRY(client.topic(args.topic, true));
   client::Producer producer(client, options);
   std::vector<client::OutRecord> batch(static_cast<size_t>(args.batch),
-                                       {std::nullopt, payload(args.size), wall_now_ms(), {}});
-  int64_t started = now_ns(), sent = 0;
+                                       {std::nullopt, payload(args.size), wall_clock_ms(), {}});
+  int64_t started = mono_clock().ns, sent = 0;
   while (sent < records) {
     auto n = static_cast<size_t>(std::min<int64_t>(args.batch, records - sent));
     TRY_ASSIGN(PartitionId partition, producer.partition_for(args.topic, std::nullopt));
-    int64_t at = now_ns();
+    int64_t at = mono_clock().ns;
     TRY(producer.send({args.topic, partition}, std::span(batch).first(n)));
-    latencies.add(now_ns() - at);
+    latencies.add(mono_clock().ns - at);
     sent += static_cast<int64_t>(n);
     if (args.rate > 0) {
       int64_t due = started + sent * 1'000'000'000 / args.rate * args.producers;
-      if (int64_t wait = due - now_ns(); wait > 0) std::this_thread::sleep_for(std::chrono::nanoseconds(wait));
+      if (int64_t wait = due - mono_clock().ns; wait > 0) std::this_thread::sleep_for(std::chrono::nanoseconds(wait));
     }
   }
   return {};
@@ -131,13 +128,13 @@ Status bench_produce(const BenchArgs& args) {
   std::vector<Latencies> latencies(count);
   std::vector<Status> results(count);
   std::vector<std::thread> threads;
-  int64_t started = now_ns();
+  int64_t started = mono_clock().ns;
   for (size_t i = 0; i < count; ++i) {
     int64_t share = args.records / args.producers + (static_cast<int64_t>(i) < args.records % args.producers ? 1 : 0);
     threads.emplace_back([&, i, share] { results[i] = produce_share(args, share, options, latencies[i]); });
   }
   for (std::thread& t : threads) t.join();
-  double seconds = static_cast<double>(now_ns() - started) / 1e9;
+  double seconds = static_cast<double>(mono_clock().ns - started) / 1e9;
   for (const Status& s : results) TRY(s);
   for (size_t i = 1; i < count; ++i) latencies[0].merge(latencies[i]);
   report(args, "produce", args.records, seconds, &latencies[0], fmt::format("a batch of {}", args.batch).c_str());
@@ -150,7 +147,7 @@ Status bench_consume(const BenchArgs& args) {
   TRY_ASSIGN(auto start, client.list_offsets(partitions, -2));
   client::Consumer consumer(client, {.partition_bytes_max = 8 << 20});
   for (const auto& [tp, offset] : start) consumer.assign(tp, offset);
-  int64_t started = now_ns(), records = 0, bytes = 0;
+  int64_t started = mono_clock().ns, records = 0, bytes = 0;
   while (records < args.records && !consumer.at_end()) {
     TRY(consumer.poll([&](const TopicPartition&, const wire::RecordView& r) {
       bytes += static_cast<int64_t>(r.value ? r.value->size() : 0);
@@ -159,7 +156,7 @@ Status bench_consume(const BenchArgs& args) {
   }
   BenchArgs shown = args;
   if (records > 0) shown.size = static_cast<int>(bytes / records);
-  report(shown, "consume", records, static_cast<double>(now_ns() - started) / 1e9, nullptr, "");
+  report(shown, "consume", records, static_cast<double>(mono_clock().ns - started) / 1e9, nullptr, "");
   return {};
 }
 
@@ -176,7 +173,7 @@ Status bench_e2e(const BenchArgs& args) {
   int64_t rate = args.rate > 0 ? args.rate : 200, total = rate * args.seconds;
   std::atomic<bool> ended = false;
   Status produced;
-  int64_t started = now_ns();
+  int64_t started = mono_clock().ns;
   std::thread writer([&] {
     produced = [&]() -> Status {
       TRY_ASSIGN(client::Client own, connect(args.cluster));
@@ -184,11 +181,11 @@ Status bench_e2e(const BenchArgs& args) {
       client::OutRecord record{std::nullopt, payload(args.size), 0, {}};
       for (int64_t i = 0; i < total; ++i) {
         int64_t due = started + i * 1'000'000'000 / rate;
-        if (int64_t wait = due - now_ns(); wait > 0) std::this_thread::sleep_for(std::chrono::nanoseconds(wait));
+        if (int64_t wait = due - mono_clock().ns; wait > 0) std::this_thread::sleep_for(std::chrono::nanoseconds(wait));
         TRY_ASSIGN(PartitionId partition, producer.partition_for(args.topic, std::nullopt));
-        int64_t at = now_ns();
+        int64_t at = mono_clock().ns;
         std::memcpy(record.value->data(), &at, sizeof at);
-        record.timestamp = wall_now_ms();
+        record.timestamp = wall_clock_ms();
         TRY(producer.send({args.topic, partition}, std::span(&record, 1)));
       }
       return {};
@@ -199,26 +196,26 @@ Status bench_e2e(const BenchArgs& args) {
   int64_t received = 0;
   Status consumed;
   // Keep reading for a while after the producer has ended, for records in flight; with acks=0 some may never arrive.
-  for (int64_t quiet_since = now_ns(); received < total;) {
+  for (int64_t quiet_since = mono_clock().ns; received < total;) {
     auto got = consumer.poll([&](const TopicPartition&, const wire::RecordView& r) {
       if (!r.value || r.value->size() < sizeof(int64_t)) return true;
       int64_t at = 0;
       std::memcpy(&at, r.value->data(), sizeof at);
-      if (at < started || at > now_ns()) return true;  // not written by this run
-      latencies.add(now_ns() - at);
+      if (at < started || at > mono_clock().ns) return true;  // not written by this run
+      latencies.add(mono_clock().ns - at);
       return ++received < total;
     });
     if (!got) consumed = got.error();
     if (!got) break;
     if (*got > 0 || !ended)
-      quiet_since = now_ns();
-    else if (now_ns() - quiet_since > 3'000'000'000)
+      quiet_since = mono_clock().ns;
+    else if (mono_clock().ns - quiet_since > 3'000'000'000)
       break;
   }
   writer.join();
   TRY(produced);
   TRY(consumed);
-  report(args, "e2e", received, static_cast<double>(now_ns() - started) / 1e9, &latencies,
+  report(args, "e2e", received, static_cast<double>(mono_clock().ns - started) / 1e9, &latencies,
          "a record, from producer to consumer");
   if (received < total && options.acks != 0)
     return failed(fmt::format("{} of {} records did not arrive", total - received, total));

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/clock.h"
 #include "base/wire/messages/list_partition_reassignments.h"
 #include "tools/cli/cluster.h"
 #include "tools/cli/session.h"
@@ -123,7 +124,7 @@ Status remove_local_node(const ClusterArgs& args) {
   TRY(moves::check_empty(layout, id));
   if (local.pid(id)) TRY(stop_node(args, local, id));
   if (layout.node(id)) TRY(moves::unregister(client, id));
-  const auto aside = std::filesystem::path(args.dir) / fmt::format("removed-{}-{}", id, wall_now_ms());
+  const auto aside = std::filesystem::path(args.dir) / fmt::format("removed-{}-{}", id, wall_clock_ms());
   std::filesystem::create_directory(aside);
   for (const auto& path : {aside.parent_path() / fmt::format("data-{}", id), local.file(id, ".log"),
                            local.file(id, ".out"), local.file(id, ".pid"), local.file(id, ".properties")}) {

@@ -8,6 +8,7 @@
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
+#include "base/util/clock.h"
 #include "base/wire/messages/weir_call.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
@@ -86,7 +87,7 @@ Diagnosis own_diagnosis(std::string kind, std::string subject, std::string messa
   const service::ProblemView problem{.kind = std::move(kind),
                                      .severity = service::Severity::critical,
                                      .subject = std::move(subject),
-                                     .since_ms = wall_now_ms(),
+                                     .since_ms = wall_clock_ms(),
                                      .message = std::move(message),
                                      .next = "weir health --wait 1m",
                                      .button = {.label = "open", .path = "/cluster"},
@@ -97,7 +98,7 @@ Diagnosis own_diagnosis(std::string kind, std::string subject, std::string messa
 std::string problems_text(const Diagnosis& diagnosis) {
   std::string out;
   for (const Diagnosis::Problem& p : diagnosis.problems) {
-    const int64_t age_ms = std::max<int64_t>(0, wall_now_ms() - p.since_ms) / 1000 * 1000;
+    const int64_t age_ms = std::max<int64_t>(0, wall_clock_ms() - p.since_ms) / 1000 * 1000;
     out += fmt::format("{:<9} {}\n", printable(p.severity), printable(runnable(p.message)));
     out += fmt::format("          Since:  {} UTC ({})\n", format_time(p.since_ms).substr(0, 19),
                        age_ms > 0 ? duration_text(age_ms) : "just now");

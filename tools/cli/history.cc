@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_fields.h"
+#include "base/util/clock.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
@@ -44,7 +45,7 @@ struct HistoryListing {
 Result<int64_t> moment_of(const char* option, const std::string& text) {
   const auto time = parse_time_ms(text), ago = parse_duration_ms(text);
   if (time && (!ago || *time > 100'000'000'000)) return std::max<int64_t>(*time, 0);
-  if (ago) return std::max<int64_t>(wall_now_ms() - *ago, 0);
+  if (ago) return std::max<int64_t>(wall_clock_ms() - *ago, 0);
   return usage(
       fmt::format("{}: '{}' is neither a duration such as 1h nor a time such as 2026-01-31T12:00:00Z", option, text));
 }

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
+#include "base/util/clock.h"
 #include "tools/manage/errors.h"
 #include "tools/manage/quantities.h"
 
@@ -39,7 +40,7 @@ Status ProduceInput::line(std::string_view text, int64_t number) {
   if (options_.kind == Kind::lines) return value(text);
   if (options_.kind == Kind::csv) return csv_line(text, number);
   if (text.find_first_not_of(" \t\r") == std::string_view::npos) return {};
-  auto incoming = manage::parse_record_json(text, manage::wall_now_ms());
+  auto incoming = manage::parse_record_json(text, wall_clock_ms());
   if (!incoming) {
     return manage::usage(
         fmt::format("line {} is not a record as `weir consume --json` prints it: {}. `--input lines` "
@@ -75,7 +76,7 @@ Status ProduceInput::value(std::string_view text) {
     text.remove_prefix(at + separator.size());
   }
   if (!text.empty() || !options_.empty_is_null) incoming.record.value = text;
-  incoming.record.timestamp = manage::wall_now_ms();
+  incoming.record.timestamp = wall_clock_ms();
   return take_(std::move(incoming));
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/text/duration.h"
 #include "base/text/printable.h"
+#include "base/util/clock.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/preview.h"
@@ -23,7 +24,7 @@ struct TransactionArgs {
 
 /// In whole seconds.
 std::string open_for(const Transaction& txn) {
-  return txn.started_ms ? duration_text(std::max<int64_t>(0, wall_now_ms() - *txn.started_ms) / 1000 * 1000) : "-";
+  return txn.started_ms ? duration_text(std::max<int64_t>(0, wall_clock_ms() - *txn.started_ms) / 1000 * 1000) : "-";
 }
 
 std::string partition_names(const Transaction& txn) {

@@ -4,16 +4,12 @@
 #include <chrono>
 #include <thread>
 
+#include "base/util/clock.h"
 #include "base/wire/messages/find_coordinator.h"
 #include "base/wire/messages/list_offsets.h"
 
 namespace weir::client {
 namespace {
-
-int64_t now_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch())
-      .count();
-}
 
 Error unknown_topic(const std::string& name) {
   return Error::reason(ErrorCode::unknown_topic_or_partition, "client", "there is no topic " + name);
@@ -47,10 +43,10 @@ Status answered(int16_t code, const std::string& what, const std::optional<std::
 }
 
 Patience::Patience(int limit_ms, int pause_ms_max, const std::atomic<bool>* stop)
-    : deadline_ms_(now_ms() + limit_ms), pause_ms_max_(pause_ms_max), stop_(stop) {}
+    : deadline_ms_(mono_clock_ms() + limit_ms), pause_ms_max_(pause_ms_max), stop_(stop) {}
 
 bool Patience::pause() {
-  int64_t left = deadline_ms_ - now_ms();
+  int64_t left = deadline_ms_ - mono_clock_ms();
   if (left <= 0 || (stop_ && *stop_)) return false;
   std::this_thread::sleep_for(std::chrono::milliseconds(std::min<int64_t>(left, pause_ms_)));
   pause_ms_ = std::min(pause_ms_ * 2, pause_ms_max_);
@@ -64,7 +60,7 @@ Result<Connection*> Client::at(const io::Endpoint& endpoint) {
   connections_.erase(key);
   auto opened = Connection::open(endpoint, options_.connection);
   if (!opened) {
-    failed_ms_[key] = now_ms();
+    failed_ms_[key] = mono_clock_ms();
     return opened.error();
   }
   failed_ms_.erase(key);
@@ -77,7 +73,7 @@ int Client::rank_of(const io::Endpoint& endpoint) const {
   auto failed = failed_ms_.find(key);
   auto known = connections_.find(key);
   const bool open = known != connections_.end() && !known->second->broken();
-  const bool failed_lately = failed != failed_ms_.end() && now_ms() - failed->second < 5000;
+  const bool failed_lately = failed != failed_ms_.end() && mono_clock_ms() - failed->second < 5000;
   if (!open && (known != connections_.end() || failed_lately)) return 4;
   if (key == distrusted_) return 3;
   if (failed_lately) return 2;  // it is open, and what it told was wrong: there may be several of its kind
@@ -88,7 +84,7 @@ void Client::forget_leaders() {
   topics_.clear();
   coordinators_.clear();
   distrusted_ = metadata_from_;
-  if (!distrusted_.empty()) failed_ms_[distrusted_] = now_ms();
+  if (!distrusted_.empty()) failed_ms_[distrusted_] = mono_clock_ms();
 }
 
 Result<Connection*> Client::any() {

@@ -47,11 +47,6 @@ int connect_to(const addrinfo& address, int timeout_ms) {
 
 }  // namespace
 
-int64_t Connection::now_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch())
-      .count();
-}
-
 Result<std::unique_ptr<Connection>> Connection::open(const io::Endpoint& to, const ConnectionOptions& options) {
   addrinfo hints{}, *found = nullptr;
   hints.ai_socktype = SOCK_STREAM;
@@ -148,7 +143,7 @@ Result<int16_t> Connection::pick_version(int16_t api_key, int16_t min, int16_t m
 
 Status Connection::wait_for(short events, int64_t deadline_ms) {
   for (;;) {
-    int64_t left = deadline_ms - now_ms();
+    int64_t left = deadline_ms - mono_clock_ms();
     if (left <= 0)
       return fail(ErrorCode::request_timed_out,
                   "no answer within " + std::to_string(options_.request_timeout_ms) + " ms");
@@ -169,12 +164,12 @@ Status Connection::follow(const Socket::Step& step, int64_t deadline_ms) {
 }
 
 Status Connection::await_turn() {
-  for (int64_t left = 0; (left = quiet_until_ms_ - now_ms()) > 0;) {
+  for (int64_t left = 0; (left = quiet_until_ms_ - mono_clock_ms()) > 0;) {
     if (options_.abandon && *options_.abandon) return fail(ErrorCode::cancelled, "the request was abandoned");
     std::this_thread::sleep_for(std::chrono::milliseconds(std::min<int64_t>(left, 100)));
   }
   // The login's requests would discard a response that is under way.
-  return renewable_ && awaited_ == 0 && now_ms() >= renew_ms_ ? log_in() : Status();
+  return renewable_ && awaited_ == 0 && mono_clock_ms() >= renew_ms_ ? log_in() : Status();
 }
 
 Status Connection::write(const BufferChain& frame, int64_t deadline_ms) {

@@ -8,6 +8,7 @@
 
 #include "base/auth/rights.h"
 #include "base/io/net.h"
+#include "base/util/clock.h"
 #include "base/wire/frame.h"
 #include "tools/client/security.h"
 #include "tools/client/socket.h"
@@ -57,7 +58,7 @@ class Connection {
   Result<Sent> send(const Request& request, int16_t version_max = Request::kMaxVersion) {
     TRY_ASSIGN(int16_t version, pick_version(Request::kApiKey, Request::kMinVersion, version_max));
     TRY(await_turn());
-    Sent sent{Request::kApiKey, version, next_correlation_++, now_ms() + options_.request_timeout_ms};
+    Sent sent{Request::kApiKey, version, next_correlation_++, mono_clock_ms() + options_.request_timeout_ms};
     TRY(write(wire::encode_request(request, version, sent.correlation_id, options_.client_id), sent.deadline_ms));
     awaited_ = sent.correlation_id;
     if constexpr (requires { request.acks; }) {
@@ -72,7 +73,7 @@ class Connection {
     auto response = wire::decode<Response>(body, sent.version);
     if (!response) broken_ = true;
     if constexpr (requires { response->throttle_time_ms; }) {
-      if (response && response->throttle_time_ms > 0) quiet_until_ms_ = now_ms() + response->throttle_time_ms;
+      if (response && response->throttle_time_ms > 0) quiet_until_ms_ = mono_clock_ms() + response->throttle_time_ms;
     }
     return response;
   }
@@ -87,7 +88,7 @@ class Connection {
   Status await_turn();
 
   /// Also true if its login is about to end, and only a new connection can get another.
-  bool broken() const { return broken_ || (!renewable_ && awaited_ == 0 && now_ms() >= renew_ms_); }
+  bool broken() const { return broken_ || (!renewable_ && awaited_ == 0 && mono_clock_ms() >= renew_ms_); }
   const io::Endpoint& peer() const { return peer_; }
   /// Whether the broker supports this API at all.
   bool has_api(int16_t api_key) const { return versions_.contains(api_key); }
@@ -99,7 +100,6 @@ class Connection {
 
   Connection(int fd, io::Endpoint peer, const ConnectionOptions& options)
       : socket_(fd), peer_(std::move(peer)), options_(options) {}
-  static int64_t now_ms();
   Status handshake();
   Result<int16_t> pick_version(int16_t api_key, int16_t min, int16_t max) const;
   Status write(const BufferChain& frame, int64_t deadline_ms);

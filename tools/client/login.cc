@@ -33,7 +33,7 @@ Status Connection::start_tls() {
   const auto other = options_.certificate_hosts.find(peer_.to_string());
   const std::string& host = other == options_.certificate_hosts.end() ? peer_.host : other->second;
   socket_.encrypt(options_.security->tls->session(host.empty() ? "127.0.0.1" : host));
-  for (const int64_t deadline_ms = now_ms() + options_.request_timeout_ms;;) {
+  for (const int64_t deadline_ms = mono_clock_ms() + options_.request_timeout_ms;;) {
     const Socket::Step step = socket_.handshake();
     if (step.bytes > 0) return {};
     if (step.closed) {
@@ -77,7 +77,7 @@ Status Connection::log_in() {
     if (!next) return gave_up(next.error());
     if (!*next) break;
     if (round == kLoginRoundsMax) return gave_up({ErrorCode::sasl_authentication_failed, "", "it does not end"});
-    asked_ms = now_ms();
+    asked_ms = mono_clock_ms();
     const wire::SaslAuthenticateRequest request{{(*next)->begin(), (*next)->end()}};
     TRY_ASSIGN(last, (call<wire::SaslAuthenticateRequest, wire::SaslAuthenticateResponse>(request)));
     if (last.error_code == 0) continue;

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
+#include "base/util/clock.h"
 #include "base/util/own_topics.h"
 #include "tools/console/client_routes.h"
 #include "tools/console/record_request.h"
@@ -148,7 +149,7 @@ Status check_records_fit(client::Client& client, const std::string& name,
 Result<service::Reply> post_records(client::Client& client, const service::Request& request) {
   const std::string& topic = request.names[0];
   if (!request.query.empty()) return manage::usage("this takes no parameters; each record may name its `partition`");
-  TRY_ASSIGN(auto records, manage::parse_record_list(request.body, manage::wall_now_ms()));
+  TRY_ASSIGN(auto records, manage::parse_record_list(request.body, wall_clock_ms()));
   TRY(check_records_fit(client, topic, records));
   const bool reversed = is_newest_first(records);
   if (reversed) std::ranges::reverse(records);

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/text/duration.h"
+#include "base/util/clock.h"
 #include "tools/drill/drill.h"
 #include "tools/drill/faults.h"
 #include "tools/manage/errors.h"
@@ -42,7 +43,7 @@ Report first_report(const DrillOptions& options, const KeptRun* kept) {
   report.state = Report::State::running;
   report.phase = "preparing";
   report.read_back = false;
-  report.started_ms = manage::wall_now_ms();
+  report.started_ms = wall_clock_ms();
   report.mutation = options.mutation;
   if (kept != nullptr) report.id = kept->id();
   const FaultKind* kind = options.bootstrap.empty() ? find_fault_kind(options.name) : nullptr;

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/duration.h"
+#include "base/util/clock.h"
 #include "tools/client/consumer.h"
 #include "tools/client/producer.h"
 #include "tools/drill/belongings.h"
@@ -385,7 +386,7 @@ class Drill {
 
   /// Closes the last windows with a record of a later second in every partition.
   Status close_windows() {
-    const WallMillis later = manage::wall_now_ms() + 1001;
+    const WallMillis later = wall_clock_ms() + 1001;
     client::Producer producer(client_, {.delivery_timeout_ms = 30'000});
     for (PartitionId p = 0; p < target_.partitions; ++p) {
       client::OutRecord record{"end", text_of({p, 0, later}, "end"), later, {}};

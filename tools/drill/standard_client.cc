@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/util/clock.h"
 #include "tools/client/producer.h"
 #include "tools/drill/record.h"
 #include "tools/manage/quantities.h"
@@ -56,7 +57,7 @@ void StandardClient::write(PartitionId partition) {
   for (int64_t next = 0; !stop_; rest(kRecordEveryMs)) {
     const int64_t sent_ms = watch_.ms();
     // A current event time would advance the job's watermark, and make the records that the workload retries late.
-    const client::OutRecord record{"probe", text_of({partition, next++, 0}, "probe"), manage::wall_now_ms(), {}};
+    const client::OutRecord record{"probe", text_of({partition, next++, 0}, "probe"), wall_clock_ms(), {}};
     BrokerId tried = kNoBroker;
     for (int failures = 1;; ++failures) {
       // librdkafka notices at once when an idle connection closes, and this client only when it next uses it. That

@@ -1,5 +1,6 @@
 #include "tools/drill/workload.h"
 
+#include "base/util/clock.h"
 #include "base/wire/messages/offset_commit.h"
 #include "base/wire/messages/offset_fetch.h"
 #include "tools/client/consumer.h"
@@ -76,7 +77,7 @@ void Workload::write(PartitionId partition) {
     const auto due = std::chrono::steady_clock::now() + kBatchEvery;
     const int64_t sent_ms = watch_.ms();
     for (client::OutRecord& record : batch) {
-      record.timestamp = manage::wall_now_ms();
+      record.timestamp = wall_clock_ms();
       record.key = target_.run;
       record.value = text_of({partition, next++, record.timestamp}, target_.run);
     }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <thread>
 
+#include "base/util/clock.h"
 #include "base/wire/messages/create_topics.h"
 #include "tools/client/producer.h"
 
@@ -12,11 +13,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kFeedTick{20};
 constexpr size_t kFeedBatchMax = 5'000;  // records; about 600 KB
-
-int64_t unix_ms() {
-  using std::chrono::milliseconds;
-  return std::chrono::duration_cast<milliseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
-}
 
 Status send_batch(client::Client& client, client::Producer& producer, const std::string& topic,
                   const std::vector<client::OutRecord>& batch) {
@@ -63,7 +59,7 @@ Result<Tally> feed(client::Client& client, const FeedOptions& options) {
   const auto started = std::chrono::steady_clock::now();
   for (bool done = false; !done && !*client.options().stop;) {
     const auto now = std::chrono::steady_clock::now();
-    const int64_t now_ms = unix_ms();
+    const int64_t now_ms = wall_clock_ms();
     tally.seconds = std::chrono::duration<double>(now - started).count();
     done = options.seconds > 0 && tally.seconds >= options.seconds;
     std::vector<client::OutRecord> batch;

@@ -12,13 +12,12 @@
 #include <fstream>
 #include <string>
 
+#include "base/util/clock.h"
 #include "base/util/diag.h"
 
 namespace weir::main {
 
 namespace {
-
-MonoTime monotonic_now() { return {std::chrono::steady_clock::now().time_since_epoch().count()}; }
 
 /// Whether a thread of this process is in uninterruptible sleep, the state in which it waits for a disk. A loop that is
 /// merely short of CPU is not.
@@ -84,7 +83,7 @@ void LoopWatchdog::watch() {
 }
 
 void LoopWatchdog::look() {
-  const MonoTime now = monotonic_now();
+  const MonoTime now = mono_clock();
   const Duration silent = pulse_.silent(now);
   const LoopPulse::Verdict verdict = pulse_.step(shared_->turns, now);
   if (verdict == LoopPulse::Verdict::back) WEIR_WARN("the event loop turns again after {} ms", silent / 1ms);

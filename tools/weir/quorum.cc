@@ -4,6 +4,7 @@
 
 #include "base/io/backends/make_runtime.h"
 #include "base/text/json_writer.h"
+#include "base/util/clock.h"
 #include "base/wire/messages/add_raft_voter.h"
 #include "base/wire/messages/describe_quorum.h"
 #include "base/wire/messages/remove_raft_voter.h"
@@ -59,7 +60,7 @@ Status run(const ClusterOptions& options) {
     const auto found = std::ranges::find(problems, node, &VoterProblems::value_type::id);
     return role == "observer" || found == problems.end() ? nullptr : &*found;
   };
-  int64_t now = wall_now_ms(), leader_end = p.high_watermark;
+  int64_t now = wall_clock_ms(), leader_end = p.high_watermark;
   for (const auto& v : p.current_voters) {
     if (v.replica_id == p.leader_id) leader_end = v.log_end_offset;
   }

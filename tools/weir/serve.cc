@@ -18,6 +18,7 @@
 #include "base/io/backends/make_runtime.h"
 #include "base/text/json_text.h"
 #include "base/text/saved_text.h"
+#include "base/util/clock.h"
 #include "base/util/diag.h"
 #include "base/util/process_memory.h"
 #include "broker/events/event_api.h"
@@ -55,12 +56,6 @@
 
 namespace weir::main {
 namespace {
-
-int64_t now_ms() {
-  timespec t;
-  ::clock_gettime(CLOCK_MONOTONIC, &t);
-  return t.tv_sec * 1000 + t.tv_nsec / 1'000'000;
-}
 
 /// Every connection and every partition needs a descriptor. The usual soft limit of 1,024 exists for programs that use
 /// select(); a process may raise it up to the hard limit.
@@ -113,10 +108,10 @@ class LockWait {
   bool operator()() {
     constexpr int64_t kLimitMs = 5000;
     if (since_ms_ < 0) {
-      since_ms_ = now_ms();
+      since_ms_ = mono_clock_ms();
       WEIR_INFO("another process holds the lock of {}; waiting up to {} s for it to end", dir_, kLimitMs / 1000);
     }
-    if (now_ms() - since_ms_ >= kLimitMs) return false;
+    if (mono_clock_ms() - since_ms_ >= kLimitMs) return false;
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
     return true;
   }
@@ -318,7 +313,7 @@ Result<config::BrokerConfig> load_config(const std::string& path, const std::vec
 }
 
 int serve(ServeOptions options) {
-  int64_t started = now_ms();
+  int64_t started = mono_clock_ms();
   keep_freed_memory();
   SignalThread::block();
   ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);  // threads of the pool may still be using it at the exit
@@ -469,7 +464,7 @@ int serve(ServeOptions options) {
   auto ready = [&] {
     io::Endpoint kafka = node.listeners()[0].endpoint;
     if (broker::is_open_host(kafka.host)) kafka.host = "127.0.0.1";
-    int64_t ms = now_ms() - started;
+    int64_t ms = mono_clock_ms() - started;
     // Not with fmt::print, which throws if nobody reads the output any more.
     const std::string line = fmt::format(
         "{{\"event\":\"ready\",\"node_id\":{},\"cluster_id\":{},\"kafka\":{},\"http\":{},\"io\":{},\"startup_ms\":{}}}"

@@ -1,4 +1,5 @@
 #include "tools/manage/record_query.h"
+#include "base/util/clock.h"
 
 #include <gtest/gtest.h>
 
@@ -15,8 +16,8 @@ TEST(RecordQuery, Bounds) {
   EXPECT_EQ(*bound("@17"), (RecordBound{Kind::time, 17}));
   EXPECT_EQ(*bound("@1970-01-01T00:00:01Z"), (RecordBound{Kind::time, 1000}));
   for (const char* text : {"5m", "-5m", "@5m", "@-300s"}) {
-    const int64_t before = wall_now_ms(), time = bound(text)->value + 300'000;
-    EXPECT_TRUE(bound(text)->kind == Kind::time && before <= time && time <= wall_now_ms()) << text;
+    const int64_t before = wall_clock_ms(), time = bound(text)->value + 300'000;
+    EXPECT_TRUE(bound(text)->kind == Kind::time && before <= time && time <= wall_clock_ms()) << text;
   }
   for (const char* text : {"", "@", "5x", "1.5", "99999999999999999999"}) EXPECT_FALSE(bound(text)) << text;
 }

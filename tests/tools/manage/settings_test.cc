@@ -1,4 +1,5 @@
 #include "tools/manage/settings.h"
+#include "base/util/clock.h"
 
 #include <gtest/gtest.h>
 
@@ -93,10 +94,10 @@ TEST(SettingsEdit, NoValueOfARequestIsDropped) {
 
 TEST(TimesAgo, CountBackFromNow) {
   for (const char* text : {"5m", "-5m", "5m ago"}) {
-    const int64_t before = wall_now_ms();
+    const int64_t before = wall_clock_ms();
     const int64_t time = *parse_time_ms(text);
     EXPECT_GE(time, before - 300'000) << text;
-    EXPECT_LE(time, wall_now_ms() - 300'000) << text;
+    EXPECT_LE(time, wall_clock_ms() - 300'000) << text;
   }
 }
 
