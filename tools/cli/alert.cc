@@ -165,38 +165,45 @@ bool configures_notifications(const std::string& saved) {
   return root && !has("groups") && (has("route") || has("receivers"));
 }
 
-/// `applied` has the files so far, by the names that they have got.
-Status apply_file(const AlertArgs& args, std::map<std::string, std::string>& applied) {
-  TRY_ASSIGN(std::string text, file_text(args.file));
+struct FileToApply {
+  std::string path, name, text;
+  bool notifications = false;
+};
+
+Result<FileToApply> read_to_apply(const AlertArgs& args, const std::string& path) {
+  TRY_ASSIGN(std::string text, file_text(path));
   const bool notifications = configures_notifications(text);
   if (notifications) {
-    Result<std::string> whole = with_template_files(std::move(text), args.file);
-    if (!whole) return usage(fmt::format("{}: {}", args.file, whole.error().detail));
+    Result<std::string> whole = with_template_files(std::move(text), path);
+    if (!whole) return usage(fmt::format("{}: {}", path, whole.error().detail));
     text = std::move(*whole);
   }
   const std::string name = notifications       ? "notifications"
-                           : args.name.empty() ? std::filesystem::path(args.file).stem().string()
+                           : args.name.empty() ? std::filesystem::path(path).stem().string()
                                                : args.name;
   if (!notifications && !is_record_name(name))
     return usage(
         fmt::format("rules cannot be named `{}`; choose a name of letters, digits, `-`, `_` and `.` with --as", name));
-  if (const auto [other, is_new] = applied.emplace(name, args.file); !is_new)
-    return usage(fmt::format("{} would replace {}, since both are named `{}`; apply it by itself, with --as", args.file,
-                             other->second, name));
-  const Status done = change(
-      args, {"POST", "/v1/alerts/rules", "file=" + url_encoded(name), text, "application/yaml"},
-      notifications ? "The notifications are configured." : fmt::format("The rules `{}` are in force.", name));
-  if (!done && done.code() == ErrorCode::invalid_argument)
-    return failed(fmt::format("{}:{}", args.file, done.error().detail), done.code());
-  return done;
+  return FileToApply{path, name, std::move(text), notifications};
 }
 
-Status apply(AlertArgs args) {
+Status apply(const AlertArgs& args) {
   if (args.files.size() > 1 && !args.name.empty()) return usage("--as names one file; apply the files one by one");
-  std::map<std::string, std::string> applied;
-  for (const std::string& file : args.files) {
-    args.file = file;
-    TRY(apply_file(args, applied));
+  std::vector<FileToApply> files;
+  for (const std::string& path : args.files) {
+    TRY_ASSIGN(FileToApply file, read_to_apply(args, path));
+    if (const auto other = std::ranges::find(files, file.name, &FileToApply::name); other != files.end())
+      return usage(fmt::format("{} would replace {}, since both are named `{}`; apply it by itself, with --as", path,
+                               other->path, file.name));
+    files.push_back(std::move(file));
+  }
+  for (const auto& [path, name, text, notifications] : files) {
+    const Status done = change(
+        args, {"POST", "/v1/alerts/rules", "file=" + url_encoded(name), text, "application/yaml"},
+        notifications ? "The notifications are configured." : fmt::format("The rules `{}` are in force.", name));
+    if (done.code() == ErrorCode::invalid_argument)
+      return failed(fmt::format("{}:{}", path, done.error().detail), done.code());
+    TRY(done);
   }
   return {};
 }
