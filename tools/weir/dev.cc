@@ -54,17 +54,14 @@ void add_dev(Command& app) {
     std::vector<std::string> warnings;
     auto config = config::make_broker_config(values, warnings);
     for (const std::string& w : warnings) std::fprintf(stderr, "weir: %s\n", w.c_str());
-    if (!config) {
-      std::fprintf(stderr, "weir: %s\n", main::startup_text(config.error()).c_str());
-      return 1;
-    }
+    if (!config) return main::report_startup(config.error());
     main::ServeOptions options;
     options.config = std::move(*config);
     options.auto_format = true;
     options.memory_only = args->ephemeral;
     options.end_with_parent = args->ephemeral;
     options.human_banner = ::isatty(STDERR_FILENO) && !args->ephemeral;
-    return main::serve(std::move(options));
+    return main::report_startup(main::serve(options));
   });
 }
 

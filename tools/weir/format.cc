@@ -125,10 +125,7 @@ void add_format(Command& app) {
                   "A first user of a new cluster: 'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'; may be repeated");
   cmd->add_flag("-g,--ignore-formatted", &args->ignore_formatted, "Succeed if the directory is already formatted");
   cmd->on_run([args] {
-    if (Status s = format(*args); !s) {
-      std::fprintf(stderr, "weir: %s\n", main::startup_text(s.error()).c_str());
-      return 1;
-    }
+    if (Status s = format(*args); !s) return main::report_startup(s.error());
     return 0;
   });
   auto* uuid = app.add_subcommand("uuid", "Print a new random id");

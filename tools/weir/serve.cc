@@ -16,7 +16,7 @@
 
 #include "base/auth/jaas.h"
 #include "base/io/backends/make_runtime.h"
-#include "base/text/json_text.h"
+#include "base/text/json_writer.h"
 #include "base/text/saved_text.h"
 #include "base/util/clock.h"
 #include "base/util/diag.h"
@@ -49,13 +49,14 @@
 #include "tools/weir/machine_memory.h"
 #include "tools/weir/reloader.h"
 #include "tools/weir/signal_thread.h"
-#include "tools/weir/startup_error.h"
 #include "tools/weir/web_start.h"
 #include "web/api/openapi.h"
 #include "web/http/peers.h"
 
 namespace weir::main {
 namespace {
+
+namespace monitor = processor::monitor;
 
 /// Every connection and every partition needs a descriptor. The usual soft limit of 1,024 exists for programs that use
 /// select(); a process may raise it up to the hard limit.
@@ -71,11 +72,6 @@ void raise_descriptor_limit() {
         "unit) for more clients or partitions",
         limit.rlim_cur);
   }
-}
-
-int fail(const Error& error) {
-  std::fprintf(stderr, "weir: %s\n", startup_text(error).c_str());
-  return 1;
 }
 
 /// This machine's host name, fully qualified if the resolver knows it.
@@ -270,7 +266,7 @@ std::string host_for_browsers(const broker::ListenPlan& plan, std::vector<replic
   return broker::host_for_others(voters, self, host_name);
 }
 
-std::vector<Reloader::Part> reloaded_parts(broker::Services& node, processor::monitor::Monitoring& monitoring) {
+std::vector<Reloader::Part> reloaded_parts(broker::Services& node, monitor::Monitoring& monitoring) {
   return {[&](const Reloader::Done& done) { node.security->reload(done); },
           [&](const Reloader::Done& done) { node.authenticator ? node.authenticator->reload_keys(done) : done({}); },
           [&](const Reloader::Done& done) { monitoring.scraper().reload(done); }};
@@ -280,6 +276,183 @@ std::map<BrokerId, bool> fenced_by_broker(const replication::MetadataImage& imag
   std::map<BrokerId, bool> out;
   for (const auto& [id, broker] : image.brokers) out[id] = broker->fenced;
   return out;
+}
+
+/// Returns false if the parent, with which the process is to end, has ended already.
+bool prepare_process(const ServeOptions& options) {
+  keep_freed_memory();
+  SignalThread::block();
+  ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);  // threads of the pool may still be using it at the exit
+  if (options.end_with_parent) {
+    pid_t parent = ::getppid();
+    ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (::getppid() != parent) return false;
+  }
+  diag::set_node(options.config.node_id);
+  const std::string& level = options.config.weir_log_level;
+  diag::set_level(level == "debug"   ? diag::Level::debug
+                  : level == "warn"  ? diag::Level::warn
+                  : level == "error" ? diag::Level::error
+                  : level == "off"   ? diag::Level::off
+                                     : diag::Level::info);
+  return true;
+}
+
+Result<std::unique_ptr<io::Runtime>> open_runtime(const config::BrokerConfig& config) {
+  std::string why;
+  io::IoChoice choice = config.weir_io == "io_uring" ? io::IoChoice::io_uring
+                        : config.weir_io == "posix"  ? io::IoChoice::posix
+                                                     : io::IoChoice::auto_;
+  auto runtime = io::make_runtime(choice, why);
+  if (runtime) WEIR_INFO("io: {}", why);
+  return runtime;
+}
+
+Result<broker::NodeOptions> options_of_node(io::Runtime& rt, const ServeOptions& options) {
+  broker::NodeOptions node_options;
+  node_options.config = options.config;
+  node_options.host_name = host_name;
+  node_options.reserve_bytes = 8 << 20;
+  node_options.retry_locked = LockWait(broker::log_dir_of(options.config));
+  node_options.on_storage_failed = [dir = broker::log_dir_of(options.config)](const Error&) {
+    // Without its only directory a node would just keep others waiting. When it exits, they notice at once and lead its
+    // partitions. There is nothing left to close cleanly.
+    WEIR_ERROR("this node ends, because its log directory {} failed", dir);
+    std::fflush(nullptr);
+    ::_exit(1);
+  };
+  node_options.on_foreign_metadata = [](const Error&) {
+    std::fflush(nullptr);  // the quorum has logged the reason and what to do
+    ::_exit(1);
+  };
+  node_options.machine_memory_bytes = machine_memory();
+  node_options.give_back_memory = give_back_memory;
+  TRY(identify(rt, options, node_options));
+  TRY(find_voters(rt.disk(), node_options));
+  return node_options;
+}
+
+/// A node whose logs are recovered, and which does not serve yet.
+struct OpenedNode {
+  broker::ListenPlan plan;
+  std::unique_ptr<io::Runtime> runtime;
+  std::string cluster_id;
+  std::vector<replication::Voter> voters;
+  std::string admission_file;  // empty unless `weir quorum admit` has written it
+  std::unique_ptr<broker::Node> node;
+};
+
+Result<OpenedNode> open_node(const ServeOptions& options) {
+  OpenedNode out;
+  TRY_ASSIGN(out.plan, broker::plan_listeners(options.config));  // before anything is formatted
+  TRY(broker::ListenerSecurity::check(options.config, out.plan));
+  TRY(web::advertised_url(options.config.weir_http_advertised_url, !options.config.weir_http_listeners.empty()));
+  raise_descriptor_limit();
+  processor::set_user_function_host({options.config.weir_functions_dir, {}});
+  TRY_ASSIGN(out.runtime, open_runtime(options.config));
+  TRY_ASSIGN(broker::NodeOptions node_options, options_of_node(*out.runtime, options));
+  TRY(broker::check_roles(options.config, node_options.voters, out.plan.warnings));
+  for (const std::string& w : out.plan.warnings) WEIR_WARN("{}", w);
+  warn_if_others_read(node_options.log_dir, out.plan);
+  out.cluster_id = node_options.cluster_id;
+  out.voters = node_options.voters;
+  if (node_options.readmit_voter) out.admission_file = broker::admission_file(node_options.log_dir);
+  TRY_ASSIGN(out.node, broker::Node::open(*out.runtime, std::move(node_options)));
+  const auto& r = out.node->recovery();
+  if (!options.memory_only) {
+    const bool fresh = r.partitions == 0 && r.journal_groups_replayed == 0;
+    WEIR_INFO("logs: {}, {}", fresh ? "a new directory" : found_logs(r),
+              !r.direct_io                          ? "buffered journal and segments (the file system refuses O_DIRECT)"
+              : options.config.weir_segments_direct ? "direct journal and segments"
+                                                    : "direct journal, buffered segments");
+  }
+  return out;
+}
+
+std::unique_ptr<io::Runtime> job_runtime() {
+  std::string why;
+  auto made = io::make_runtime(io::IoChoice::auto_, why);
+  return made ? std::move(*made) : throw std::runtime_error(made.error().message());
+}
+
+/// Empty for a node without a log directory.
+std::string folder_in_log_dir(const ServeOptions& options, const char* name) {
+  return options.memory_only ? "" : broker::log_dir_of(options.config) + "/" + name;
+}
+
+void configure_jobs(processor::host::JobHost& jobs, const ServeOptions& options) {
+  const char* secrets_dir = std::getenv("WEIR_SECRETS_DIR");
+  jobs.set_file_access({secrets_dir ? secrets_dir : "", options.config.weir_sinks_dirs});
+  jobs.set_script_trial({{"/proc/self/exe", processor::host::ScriptTrial::kArgument}});
+}
+
+void add_action_routes(service::RouteTable& routes, console::ClientWork& client_work, const ServeOptions& options) {
+  console::add_topic_routes(routes, client_work);
+  console::add_group_routes(routes, client_work);
+  console::add_record_routes(routes, client_work);
+  console::add_move_routes(routes, client_work);
+  console::add_drill_routes(routes, client_work, options.config.weir_drills_dir, options.config.node_id);
+}
+
+void print_ready(const ServeOptions& options, const OpenedNode& opened, const std::string& http_url,
+                 int64_t startup_ms) {
+  io::Endpoint kafka = opened.node->listeners()[0].endpoint;
+  if (broker::is_open_host(kafka.host)) kafka.host = "127.0.0.1";
+  JsonWriter line;
+  line.begin_object().field("event", "ready").field("node_id", options.config.node_id);
+  line.field("cluster_id", opened.cluster_id).field("kafka", kafka.to_string());
+  line.field("http", http_url.empty() ? std::nullopt : std::optional(http_url));
+  line.field("io", opened.runtime->backend()).field("startup_ms", startup_ms).end_object();
+  // Not with fmt::print, which throws if nobody reads the output any more.
+  std::fputs((line.take() + "\n").c_str(), stdout);
+  // Testcontainers waits for these words of Kafka's.
+  if (options.container) std::fputs("Transitioning from RECOVERY to RUNNING: Weir is ready\n", stdout);
+  if (options.human_banner)
+    std::fprintf(stderr, "Weir is ready.\n  Kafka      %s\n  Dashboard  %s\nStop with Ctrl-C.\n",
+                 kafka.to_string().c_str(), http_url.empty() ? "off" : http_url.c_str());
+  std::fflush(stdout);
+}
+
+/// Starts the node and, once it is ready, its services. Returns when a signal has stopped them all.
+Status run_node(const ServeOptions& options, const OpenedNode& opened, broker::NodeStatus& status,
+                const service::ServiceList& services, Reloader& reloader, web::WebServer& server,
+                const std::function<void()>& on_ready) {
+  io::Runtime& rt = *opened.runtime;
+  broker::Node& node = *opened.node;
+  bool stopping = false;
+  Status stopped;
+  auto stop = [&] {
+    if (std::exchange(stopping, true)) return;
+    WEIR_INFO("stopping");
+    status.stop();
+    service::stop_all(services, [&] {
+      node.stop([&](Status s) {
+        stopped = std::move(s);
+        rt.stop();
+      });
+    });
+  };
+  auto ready = [&] {
+    on_ready();
+    status.set_ready();
+    give_back_startup_pages();
+    for (service::Service* service : services) service->start();
+  };
+  SignalThread signals(rt, stop, [&] { reloader.reload([](const service::Reply&) {}); });
+  TRY(node.start(ready));
+  if (!opened.admission_file.empty()) {  // the admission is valid for one start
+    if (Status s = rt.disk().remove(opened.admission_file); !s) WEIR_WARN("{}", s.error().message());
+  }
+  std::optional<LoopWatchdog> watchdog;
+  if (!options.memory_only) {
+    std::vector<uint16_t> ports;
+    for (const auto& l : node.listeners()) ports.push_back(l.endpoint.port);
+    watchdog.emplace(rt, std::move(ports), std::chrono::milliseconds(options.config.broker_session_timeout_ms));
+  }
+  rt.run();
+  watchdog.reset();
+  server.stop();
+  return stopped;
 }
 
 }  // namespace
@@ -312,77 +485,12 @@ Result<config::BrokerConfig> load_config(const std::string& path, const std::vec
   return config;
 }
 
-int serve(ServeOptions options) {
-  int64_t started = mono_clock_ms();
-  keep_freed_memory();
-  SignalThread::block();
-  ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);  // threads of the pool may still be using it at the exit
-  if (options.end_with_parent) {
-    pid_t parent = ::getppid();
-    ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-    if (::getppid() != parent) return 0;
-  }
-  diag::set_node(options.config.node_id);
-  const std::string& level = options.config.weir_log_level;
-  diag::set_level(level == "debug"   ? diag::Level::debug
-                  : level == "warn"  ? diag::Level::warn
-                  : level == "error" ? diag::Level::error
-                  : level == "off"   ? diag::Level::off
-                                     : diag::Level::info);
-  auto plan = broker::plan_listeners(options.config);  // before anything is formatted
-  if (!plan) return fail(plan.error());
-  if (Status s = broker::ListenerSecurity::check(options.config, *plan); !s) return fail(s.error());
-  const auto advertised_url = web::advertised_url(options.config.weir_http_advertised_url,
-                                                  !options.config.weir_http_listeners.empty());
-  if (!advertised_url) return fail(advertised_url.error());
-  raise_descriptor_limit();
-  processor::set_user_function_host({options.config.weir_functions_dir, {}});
-  std::string why;
-  io::IoChoice choice = options.config.weir_io == "io_uring" ? io::IoChoice::io_uring
-                        : options.config.weir_io == "posix"  ? io::IoChoice::posix
-                                                             : io::IoChoice::auto_;
-  auto runtime = io::make_runtime(choice, why);
-  if (!runtime) return fail(runtime.error());
-  io::Runtime& rt = **runtime;
-  WEIR_INFO("io: {}", why);
-
-  broker::NodeOptions node_options;
-  node_options.config = options.config;
-  node_options.host_name = host_name;
-  node_options.reserve_bytes = 8 << 20;
-  node_options.retry_locked = LockWait(broker::log_dir_of(options.config));
-  node_options.on_storage_failed = [dir = broker::log_dir_of(options.config)](const Error&) {
-    // Without its only directory a node would just keep others waiting. When it exits, they notice at once and lead its
-    // partitions. There is nothing left to close cleanly.
-    WEIR_ERROR("this node ends, because its log directory {} failed", dir);
-    std::fflush(nullptr);
-    ::_exit(1);
-  };
-  node_options.on_foreign_metadata = [](const Error&) {
-    std::fflush(nullptr);  // the quorum has logged the reason and what to do
-    ::_exit(1);
-  };
-  node_options.machine_memory_bytes = machine_memory();
-  node_options.give_back_memory = give_back_memory;
-  if (Status s = identify(rt, options, node_options); !s) return fail(s.error());
-  if (Status s = find_voters(rt.disk(), node_options); !s) return fail(s.error());
-  if (Status s = broker::check_roles(options.config, node_options.voters, plan->warnings); !s) return fail(s.error());
-  for (const std::string& w : plan->warnings) WEIR_WARN("{}", w);
-  warn_if_others_read(node_options.log_dir, *plan);
-  std::string cluster_id = node_options.cluster_id;
-  const std::vector<replication::Voter> voters = node_options.voters;
-  const std::string admitted = node_options.readmit_voter ? broker::admission_file(node_options.log_dir) : "";
-  auto opened = broker::Node::open(rt, std::move(node_options));
-  if (!opened) return fail(opened.error());
-  broker::Node& node = **opened;
-  const auto& r = node.recovery();
-  if (!options.memory_only) {
-    const bool fresh = r.partitions == 0 && r.journal_groups_replayed == 0;
-    WEIR_INFO("logs: {}, {}", fresh ? "a new directory" : found_logs(r),
-              !r.direct_io                          ? "buffered journal and segments (the file system refuses O_DIRECT)"
-              : options.config.weir_segments_direct ? "direct journal and segments"
-                                                    : "direct journal, buffered segments");
-  }
+Status serve(const ServeOptions& options) {
+  const int64_t started = mono_clock_ms();
+  if (!prepare_process(options)) return {};
+  TRY_ASSIGN(const OpenedNode opened, open_node(options));
+  io::Runtime& rt = *opened.runtime;
+  broker::Node& node = *opened.node;
 
   CrashWatch crashes(node.services());
   if (options.safe_mode) WEIR_WARN("safe mode: this node runs no jobs, rules, notifications, scrapes or queries");
@@ -392,111 +500,47 @@ int serve(ServeOptions options) {
   broker::NodeStatus status(rt, node, services, options.safe_mode);
   status.add_routes(local.routes);
   local.ends = &status.partition_ends();
-  const auto make_job_thread = processor::job_worker_maker([] {
-    std::string why;
-    auto made = io::make_runtime(io::IoChoice::auto_, why);
-    return made ? std::move(*made) : throw std::runtime_error(made.error().message());
-  });
-  const std::string log_dir = broker::log_dir_of(options.config);
-  processor::host::JobHost jobs(local, make_job_thread, options.memory_only ? "" : log_dir + "/job-state");
-  const char* secrets_dir = std::getenv("WEIR_SECRETS_DIR");
-  jobs.set_file_access({secrets_dir ? secrets_dir : "", options.config.weir_sinks_dirs});
-  jobs.set_script_trial({{"/proc/self/exe", processor::host::ScriptTrial::kArgument}});
+  const auto make_job_thread = processor::job_worker_maker(job_runtime);
+  processor::host::JobHost jobs(local, make_job_thread, folder_in_log_dir(options, "job-state"));
+  configure_jobs(jobs, options);
   processor::host::SelectHost selects(local, jobs, make_job_thread);
-  auto opened_monitoring = processor::monitor::Monitoring::open(
-      local, make_job_thread(), [&status](auto done) { status.own_metrics(std::move(done)); },
-      options.memory_only ? "" : log_dir + "/series");
-  if (!opened_monitoring) return fail(opened_monitoring.error());
-  processor::monitor::Monitoring& monitoring = **opened_monitoring;
-  monitoring.watch_brokers([&node] { return fenced_by_broker(node.services().image()); });
-  jobs.set_watcher(monitoring.monitor());
-  monitoring.monitor().wait_for_jobs([&jobs](Offset end) { return jobs.has_told_watcher(end); });
-  processor::monitor::QueryApi queries(monitoring.monitor(), selects);
-  processor::monitor::ChannelSender notifications(local);
-  processor::monitor::AlertHost alerts(local, monitoring.monitor(), monitoring.writer(), notifications);
-  monitoring.scraper().on_rule_defaults([&alerts](const auto& defaults) { alerts.set_defaults(defaults); });
+  const auto own_metrics = [&status](auto done) { status.own_metrics(std::move(done)); };
+  TRY_ASSIGN(const auto monitoring,
+             monitor::Monitoring::open(local, make_job_thread(), own_metrics, folder_in_log_dir(options, "series")));
+  monitoring->watch_brokers([&node] { return fenced_by_broker(node.services().image()); });
+  jobs.set_watcher(monitoring->monitor());
+  monitoring->monitor().wait_for_jobs([&jobs](Offset end) { return jobs.has_told_watcher(end); });
+  monitor::QueryApi queries(monitoring->monitor(), selects);
+  monitor::ChannelSender notifications(local);
+  monitor::AlertHost alerts(local, monitoring->monitor(), monitoring->writer(), notifications);
+  monitoring->scraper().on_rule_defaults([&alerts](const auto& defaults) { alerts.set_defaults(defaults); });
   broker::EventStore event_store(node.services(), {.safe_mode = options.safe_mode});
   broker::EventApi events(node.services(), options.safe_mode);
   broker::AuditLog audit(local, !options.memory_only);
   broker::History history(local, services, !options.memory_only);
   status.set_recent_events([&history] { return history.recent(); });
-  services = {&audit, &history, &jobs, &selects, &monitoring, &queries, &notifications, &event_store, &events, &alerts};
   std::shared_ptr<const client::Security> own_security;
-  console::ClientWork client_work(rt, [&] { return way_to_cluster(node, *plan, own_security); });
-  services.push_back(&client_work);
+  console::ClientWork client_work(rt, [&] { return way_to_cluster(node, opened.plan, own_security); });
   console::PanelStore panels(local);
-  services.push_back(&panels);
-  Reloader reloader(rt, reloaded_parts(node.services(), monitoring));
-  services.push_back(&reloader);
-  processor::monitor::add_window_routes(local.routes, rt, jobs, selects);
-  console::add_topic_routes(local.routes, client_work);
-  console::add_group_routes(local.routes, client_work);
-  console::add_record_routes(local.routes, client_work);
-  console::add_move_routes(local.routes, client_work);
-  console::add_drill_routes(local.routes, client_work, options.config.weir_drills_dir, options.config.node_id);
+  Reloader reloader(rt, reloaded_parts(node.services(), *monitoring));
+  services = {&audit,       &history, &jobs,   &selects,     monitoring.get(), &queries, &notifications,
+              &event_store, &events,  &alerts, &client_work, &panels,          &reloader};
+
+  monitor::add_window_routes(local.routes, rt, jobs, selects);
+  add_action_routes(local.routes, client_work, options);
   for (service::Service* service : services) service->add_routes(local.routes);
   local.routes.add(web::openapi_route());
-  local.routes.add(web::peer_route(rt, status, cluster_id, options.config.node_id));
+  local.routes.add(web::peer_route(rt, status, opened.cluster_id, options.config.node_id));
   web::WebServer server;
-  const auto urls = start_web(server, node.services(), status, local.routes,
-                              [&] { return host_for_browsers(*plan, voters, options.config.node_id); });
-  if (!urls) return fail(urls.error());
-  const std::string& http_url = urls->local;
-  if (!http_url.empty()) {
-    status.set_http_url(urls->advertised);
-    notifications.set_external_url(urls->advertised);
-    alerts.set_external_url(urls->advertised);
+  const auto own_host = [&] { return host_for_browsers(opened.plan, opened.voters, options.config.node_id); };
+  TRY_ASSIGN(const WebUrls urls, start_web(server, node.services(), status, local.routes, own_host));
+  if (!urls.local.empty()) {
+    status.set_http_url(urls.advertised);
+    notifications.set_external_url(urls.advertised);
+    alerts.set_external_url(urls.advertised);
   }
-
-  bool stopping = false;
-  int exit_code = 0;
-  auto stop = [&] {
-    if (std::exchange(stopping, true)) return;
-    WEIR_INFO("stopping");
-    status.stop();
-    service::stop_all(services, [&] {
-      node.stop([&](Status s) {
-        if (!s) exit_code = fail(s.error());
-        rt.stop();
-      });
-    });
-  };
-  auto ready = [&] {
-    io::Endpoint kafka = node.listeners()[0].endpoint;
-    if (broker::is_open_host(kafka.host)) kafka.host = "127.0.0.1";
-    int64_t ms = mono_clock_ms() - started;
-    // Not with fmt::print, which throws if nobody reads the output any more.
-    const std::string line = fmt::format(
-        "{{\"event\":\"ready\",\"node_id\":{},\"cluster_id\":{},\"kafka\":{},\"http\":{},\"io\":{},\"startup_ms\":{}}}"
-        "\n",
-        options.config.node_id, json_text(cluster_id), json_text(kafka.to_string()),
-        http_url.empty() ? "null" : json_text(http_url), json_text(rt.backend()), ms);
-    std::fputs(line.c_str(), stdout);
-    // Testcontainers waits for these words of Kafka's.
-    if (options.container) std::fputs("Transitioning from RECOVERY to RUNNING: Weir is ready\n", stdout);
-    if (options.human_banner)
-      std::fprintf(stderr, "Weir is ready.\n  Kafka      %s\n  Dashboard  %s\nStop with Ctrl-C.\n",
-                   kafka.to_string().c_str(), http_url.empty() ? "off" : http_url.c_str());
-    std::fflush(stdout);
-    status.set_ready();
-    give_back_startup_pages();
-    for (service::Service* service : services) service->start();
-  };
-  SignalThread signals(rt, stop, [&] { reloader.reload([](const service::Reply&) {}); });
-  if (Status s = node.start(ready); !s) return fail(s.error());
-  if (!admitted.empty()) {  // the admission is valid for one start
-    if (Status s = rt.disk().remove(admitted); !s) WEIR_WARN("{}", s.error().message());
-  }
-  std::optional<LoopWatchdog> watchdog;
-  if (!options.memory_only) {
-    std::vector<uint16_t> ports;
-    for (const auto& l : node.listeners()) ports.push_back(l.endpoint.port);
-    watchdog.emplace(rt, std::move(ports), std::chrono::milliseconds(options.config.broker_session_timeout_ms));
-  }
-  rt.run();
-  watchdog.reset();
-  server.stop();
-  return exit_code;
+  return run_node(options, opened, status, services, reloader, server,
+                  [&] { print_ready(options, opened, urls.local, mono_clock_ms() - started); });
 }
 
 }  // namespace weir::main

@@ -18,9 +18,8 @@ struct ServeOptions {
   bool container = false;        // as in Kafka's image: refuse a directory of another cluster_id, and log readiness
 };
 
-/// Runs one node in this process until SIGTERM or SIGINT. Prints the ready line on stdout once it serves. Returns the
-/// exit code.
-int serve(ServeOptions options);
+/// Runs one node in this process until SIGTERM or SIGINT. Prints the ready line on stdout once it serves.
+Status serve(const ServeOptions& options);
 
 /// Loads the config from a properties file, with "key=value" overrides on top; warnings go to the log. Errors name the
 /// file and the key.

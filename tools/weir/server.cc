@@ -26,17 +26,14 @@ void add_server(Command& app, const Lab& lab) {
     if (Status s = args->mutation.empty() ? Status{} : lab.mutate(args->mutation); !s) return report_status(s);
     if (args->container) config::prepend_environment(environ, args->overrides);
     auto config = main::load_config(args->file, args->overrides);
-    if (!config) {
-      std::fprintf(stderr, "weir: %s\n", main::startup_text(config.error()).c_str());
-      return 1;
-    }
+    if (!config) return main::report_startup(config.error());
     main::ServeOptions options;
     options.config = std::move(*config);
     options.auto_format = args->auto_format;
     options.container = args->container;
     options.safe_mode = args->safe_mode;
     options.cluster_id = args->cluster_id;
-    return main::serve(std::move(options));
+    return main::report_startup(main::serve(options));
   });
 }
 

@@ -1,7 +1,8 @@
 #pragma once
+#include <cstdio>
 #include <string>
 
-#include "base/util/error.h"
+#include "base/util/result.h"
 
 namespace weir::main {
 
@@ -12,6 +13,12 @@ inline std::string startup_text(const Error& error) {
                      error.code == ErrorCode::not_found || error.code == ErrorCode::already_exists ||
                      error.code == ErrorCode::inconsistent_cluster_id || error.is_complete();
   return whole && !error.detail.empty() ? error.detail : error.message();
+}
+
+/// Prints the error, if there is one, and returns the exit code.
+inline int report_startup(const Status& status) {
+  if (!status) std::fprintf(stderr, "weir: %s\n", startup_text(status.error()).c_str());
+  return status ? 0 : 1;
 }
 
 }  // namespace weir::main
