@@ -187,14 +187,13 @@ void add_acl_options(Command& command, AclArgs& args) {
     return command.add_option(names, &values, help)->value_name(value)->one_value_each();
   };
   command.add_option("USER", &args.users, "Names of users, or User:NAME; `*` is everybody");
-  list("-u,--user,--principal", choice.users, "USER", "The same as an option; repeatable");
+  list("-u,--user,--principal", choice.users, "USER", "A user, given as an option; repeatable");
   list("-t,--topic", choice.topics, "NAME", "Topics; `*` is all of them")->separator(',');
   list("-g,--group", choice.groups, "NAME", "Group; repeatable");
   list("--transactional-id", choice.transactional_ids, "ID", "Transactional id; repeatable");
   command.add_flag("--cluster", &choice.cluster, "The cluster itself");
-  command.add_flag("--prefix,--prefixed", &choice.prefixed, "The names stand for all that begin with them");
-  command
-      .add_option("--resource-pattern-type", &args.pattern, "The same, as kafka-acls spells it: literal or prefixed")
+  command.add_flag("--prefix,--prefixed", &choice.prefixed, "Treat the names of resources as prefixes");
+  command.add_option("--resource-pattern-type", &args.pattern, "Pattern type, as in kafka-acls: literal or prefixed")
       ->choices({"literal", "prefixed"})
       ->excludes("--prefix");
   command.add_flag("--producer", &choice.producer,
@@ -207,7 +206,8 @@ void add_acl_options(Command& command, AclArgs& args) {
   list("--permission", choice.permissions, "NAME",
        "Manage jobs, rules, receivers, panels or drills; use files, secrets or network from them; read the audit log")
       ->separator(',');
-  list("--view", choice.views, "NAME", "Only see jobs, rules, receivers, panels or drills")->separator(',');
+  list("--view", choice.views, "NAME", "View, but not manage, jobs, rules, receivers, panels or drills")
+      ->separator(',');
   list("--host", choice.hosts, "ADDRESS", "IP addresses of the clients (default: all)")->separator(',');
   add_cluster_options(command, args.cluster);
 }
@@ -234,10 +234,11 @@ void add_acl(Command& app) {
   auto* deny = add("deny", "Deny rights, whatever other ACLs grant; --producer and --consumer leave Describe alone",
                    [args] { return run_acl_creation(*args, auth::Effect::deny); });
   for (Command* sub : {allow, deny}) sub->add_flag("--dry-run", &args->consent.dry_run, "Only show what would be done");
-  auto* rm = add("rm", "Show and remove the ACLs that match; what is not named matches everything",
+  auto* rm = add("rm", "Show and remove the ACLs that match; an omitted filter matches everything",
                  [args] { return run_acl_removal(*args); });
   for (Command* sub : {ls->alias("list"), rm->alias("delete")->alias("remove")})
-    sub->add_option("--effect", &args->effect, "Only those that allow, or that deny")->choices({"allow", "deny"});
+    sub->add_option("--effect", &args->effect, "Only ACLs that allow, or only ACLs that deny")
+        ->choices({"allow", "deny"});
   rm->add_flag("--if-exists", &args->if_exists, "Succeed if none matches");
   add_consent_options(*rm, args->consent);
 }

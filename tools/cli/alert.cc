@@ -263,7 +263,7 @@ Status read_since(client::Client& client, const std::string& name, int64_t from_
 /// The test continues without what the user may not see, and says so.
 Status unless_denied(const Status& status, const std::string& what) {
   if (!auth::is_denial(status.code())) return status;
-  fmt::print(stderr, "weir: this user may not read {}, so the test does without\n", printable(what));
+  fmt::print(stderr, "weir: this user may not read {}, so the test leaves it out\n", printable(what));
   return {};
 }
 
@@ -376,7 +376,7 @@ void add_alert(Command& app) {
                   fmt::format("The rules `{}` are deleted.", args->name));
   });
   drop->add_option("NAME", &args->name, "Name of the rule set")->required();
-  drop->add_flag("-y,--yes", &args->yes, "Do not ask");
+  drop->add_flag("-y,--yes", &args->yes, "Do not ask for confirmation");
   auto* acknowledged = add(cmd, "ack", "Acknowledge an alert, so that it is not repeated", [args] {
     return change(
         *args, {"POST", "/v1/alerts/acknowledge/" + url_encoded(args->id), "", to_json(AlertRequest{.by = args->by})},
@@ -392,7 +392,7 @@ void add_alert(Command& app) {
                      [args] { return raise(*args); });
   raised->add_option("LABELS", &args->labels, "Labels, such as 'alertname=Test, severity=critical'")->required();
   raised->add_option("--summary", &args->summary, "Summary that the receivers get");
-  raised->add_option("--for", &args->raised_for, "How long it fires, such as 90s or 1h")->show_default();
+  raised->add_option("--for", &args->raised_for, "How long the alert fires, such as 90s or 1h")->show_default();
 
   auto* silence = cmd->add_subcommand("silence", "Mute alerts for a time");
   auto* added = add(silence, "add", "Mute the alerts that match", [args] { return add_silence(*args); });

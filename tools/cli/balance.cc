@@ -272,9 +272,8 @@ Status cancel_moves(const MoveArgs& args) {
 void add_move_options(Command& command, const std::shared_ptr<MoveArgs>& args) {
   command.add_flag("--dry-run", &args->dry_run, "Only show the plan");
   command
-      .add_option(
-          "--throttle", &args->throttle,
-          "Bytes per second that each node may copy, such as 200MiB, or `off`; also changes that of moves under way")
+      .add_option("--throttle", &args->throttle,
+                  "Bytes per second that each node may copy, such as 200MiB, or `off`; also applies to moves under way")
       ->value_name("RATE")
       ->show_default("50MiB");
   command.add_flag("--no-wait", &args->no_wait, "Return once the moves have started")->excludes("--dry-run");

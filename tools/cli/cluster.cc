@@ -403,7 +403,7 @@ Status launch_nodes(const ClusterArgs& args, LocalCluster& cluster) {
   if (args.secure && fresh) TRY(cluster::check_room_for_secrets(args.dir));
   if (args.secure && !fresh && !cluster::is_secured(cluster)) {
     return usage(
-        fmt::format("the cluster in {} was not founded with --secure. Choose another --dir for a new one, or "
+        fmt::format("the cluster in {} was not created with --secure. Choose another --dir for a new one, or "
                     "secure this one with its data as docs/security.md describes",
                     args.dir));
   }
@@ -473,20 +473,22 @@ void add_cluster(Command& app, const cluster::StoreAdmin& store_admin) {
       ->separator(',')
       ->one_value_each();
   u->add_flag("--secure", &args->secure,
-              "Found the cluster with TLS, logins and ACLs; writes ca.pem and an admin's client.properties");
+              "Create the cluster with TLS, logins and ACLs; writes ca.pem and an admin's client.properties");
   u->add_flag("--allow-drills", &args->allow_drills,
               "Let the dashboard start drills, which kill and freeze these nodes; kept for later starts");
   u->add_flag("--no-wait", &args->no_wait, "Return without waiting");
-  auto* a = add("add", "Start a further broker, with the settings of node 1", false,
+  auto* a = add("add", "Start another broker, with the settings of node 1", false,
                 [args] { return add_broker(*args); });
-  a->add_option("--rack", &args->rack, "Its rack (broker.rack)");
-  a->add_option("--set", &args->set, "KEY=VALUE for its server.properties; repeatable");
-  a->add_option("--kafka-port", &args->kafka_port, "Its Kafka port (default: the next free one)")->range(1, 65'535);
-  a->add_option("--http-port", &args->http_port, "Its dashboard port (default: the next free one)")->range(1, 65'535);
+  a->add_option("--rack", &args->rack, "The broker's rack (broker.rack)");
+  a->add_option("--set", &args->set, "KEY=VALUE for the broker's server.properties; repeatable");
+  a->add_option("--kafka-port", &args->kafka_port, "The broker's Kafka port (default: the next free one)")
+      ->range(1, 65'535);
+  a->add_option("--http-port", &args->http_port, "The broker's dashboard port (default: the next free one)")
+      ->range(1, 65'535);
   a->add_flag("--no-wait", &args->no_wait, "Return without waiting");
   auto* d = add("remove", "Stop an added node that `weir node drain` has emptied, and take it out of the cluster", true,
                 [args] { return remove_local_node(*args); });
-  auto* r = add("restart", "Restart a node, or all: one at a time, each when the last is back in sync", false,
+  auto* r = add("restart", "Restart a node, or all: one at a time, each once the previous one is back in sync", false,
                 [args] { return restart_nodes(*args); });
   for (Command* sub : {d, r})
     add_command_config_option(*sub, args->command_config)
@@ -495,7 +497,7 @@ void add_cluster(Command& app, const cluster::StoreAdmin& store_admin) {
   takes_time(r->add_option("--timeout", &args->timeout_s, "How long to wait for each node: seconds, or 5m or 1h"))
       ->show_default()
       ->range(1, 86'400);
-  auto* l = add("logs", "Print what a node has logged, or all nodes in the order of time", false,
+  auto* l = add("logs", "Print what a node has logged, or the logs of all nodes merged by time", false,
                 [args] { return print_node_logs(*args); });
   l->add_option("NODE", &args->node, "Id of the node (default: all)");
   l->add_flag("-f,--follow", &args->follow, "Keep printing new lines, until Ctrl-C");

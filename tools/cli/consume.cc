@@ -129,7 +129,7 @@ void add_consume(Command& app) {
   auto* cmd = app.add_subcommand("consume", "Print or search the records of a topic");
   cmd->details(
       "The last ten records: `weir consume orders --order newest -n 10`\n"
-      "Those of the last five minutes: `weir consume orders -o 5m -e`\n"
+      "The records of the last five minutes: `weir consume orders -o 5m -e`\n"
       "An exact copy: `weir consume orders -e --json | weir produce copy --json`");
   auto args = std::make_shared<ConsumeArgs>();
   cmd->add_option("TOPIC", &args->topic, "Topic to read")->required();
@@ -161,9 +161,9 @@ void add_consume(Command& app) {
                   "Only JSON values with this path, such as user.id=7, items[*].price>9.5 or error; repeatable")
       ->one_value_each();
   cmd->add_option("--contains", &args->conditions.contains,
-                  "Only records with this text in the key, the value or a header's value, in any case");
+                  "Only records with this text in the key, the value or a header's value, ignoring case");
   cmd->add_option("--pattern", &args->conditions.pattern,
-                  "Only records in whose key, value or a header's value this regular expression (RE2) is found");
+                  "Only records whose key, value or header value contains a match of this regular expression (RE2)");
   cmd->add_flag("--read-uncommitted", &args->uncommitted, "Include records of open and aborted transactions");
   add_cluster_options(*cmd, args->cluster);
   set_action(*cmd, [args] { return run(*args); });

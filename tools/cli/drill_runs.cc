@@ -168,7 +168,7 @@ void add_drill_runs(Command& drill) {
   Command* compare = add("compare", "Print the figures of two drills side by side");
   compare->add_option("RUN", &args->run,
                       "Id of a run, or a file written by --report (default: the run before the newest)");
-  compare->add_option("OTHER", &args->other, "The same for the second column (default: the newest run)");
+  compare->add_option("OTHER", &args->other, "Run or file for the second column (default: the newest run)");
   set_action(*compare, [args] { return compare_runs(*args); });
 
   Command* stop = add("stop",

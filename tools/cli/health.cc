@@ -82,14 +82,14 @@ void add_health(Command& app) {
   args->cluster.timeout_s = 2;  // a frozen node must not delay the answer for long
   add_cluster_options(*cmd, args->cluster);
   cmd->option("--timeout")->help("How long to wait for a node before the next one is asked: seconds, up to 8");
-  cmd->add_option("--wait", &args->wait, "Wait up to this long until the cluster is well: seconds, or 5m or 1h")
+  cmd->add_option("--wait", &args->wait, "Wait up to this long until the cluster is healthy: seconds, or 5m or 1h")
       ->value_name("TIME")
       ->check([](const std::string& text) {
         return health_wait_ms(text) ? "" : "expected seconds, or a time such as 5m or 1h";
       });
   cmd->details(
       "Exit code 0: the status is ok; 1: it is warning or critical; 3: no node can be reached.\n"
-      "With --wait, the warning about a listener without authentication alone gives 0.");
+      "With --wait, the exit code is also 0 if the only warning is a listener without authentication.");
   cmd->on_run([args] { return show_health(*args); });
 }
 

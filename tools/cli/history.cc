@@ -97,9 +97,9 @@ void add_history(Command& app) {
   c->add_flag(
       "--actions", &args->actions,
       "Show the audit log: changes through the dashboard and HTTP, changes of rights, denials and failed logins");
-  c->add_option("--since", &args->since, "Leave out what is older: a duration such as 1h, or a time in UTC")
+  c->add_option("--since", &args->since, "Leave out events before this time: a duration such as 1h, or a time in UTC")
       ->value_name("WHEN");
-  c->add_option("--until", &args->until, "Leave out what is newer")->value_name("WHEN");
+  c->add_option("--until", &args->until, "Leave out events after this time")->value_name("WHEN");
   c->add_option("-n,--limit", &args->limit, "How many of the newest lines to show")->show_default()->range(1, 10'000);
   add_cluster_options(*c, args->cluster);
   set_action(*c, [args] { return show_history(*args); });

@@ -18,8 +18,9 @@ const std::map<std::string, const char*>& acl_needs() {
       {"weir bench consume", "Read on the topic"},
       {"weir bench e2e", "Write and Read on the topic, and Create if it does not exist"},
       {"weir sql",
-       "Read on the topics that it reads; a job also Write on those that it writes, and the permission jobs"},
-      {"weir monitor", "Read, Write and Create on the job's topics, and the permission jobs"},
+       "Read on the topics that it reads; a job also needs Write on the topics that it writes, and the permission "
+       "`jobs`"},
+      {"weir monitor", "Read, Write and Create on the job's topics, and the permission `jobs`"},
       {"weir topic create", "Create on the topic or on the cluster"},
       {"weir topic describe", "Describe on the topic, and DescribeConfigs for its settings"},
       {"weir topic delete", "Delete on the topic"},
@@ -44,7 +45,7 @@ const std::map<std::string, const char*>& acl_needs() {
       {"weir cluster restart", "Describe on every topic"},
       {"weir cluster remove", kMoves},
       {"weir drill run",
-       "All on the topics, groups and transactional ids that begin with drill, and the permission jobs"},
+       "All on the topics, groups and transactional ids that begin with drill, and the permission `jobs`"},
       {"weir user", "Alter on the cluster"},
       {"weir user ls", "Describe on the cluster"},
       {"weir acl", "Alter on the cluster"},
@@ -64,8 +65,8 @@ void declare_needs_below(command::Command& command, const std::string& path, con
   if (const auto row = acl_needs().find(path); row != acl_needs().end()) needs = row->second;
   for (command::Command& sub : command.subcommands()) declare_needs_below(sub, path + " " + sub.name(), needs);
   if (needs == nullptr || !command.action() || path == "weir quorum admit") return;
-  command.details(
-      fmt::format("{}{}With ACLs, it needs {}.", command.details(), command.details().empty() ? "" : "\n", needs));
+  command.details(fmt::format("{}{}With ACLs, this command needs {}.", command.details(),
+                              command.details().empty() ? "" : "\n", needs));
   command.on_run([run = command.action(), sentence = fmt::format("{} needs {}.", path, needs)] {
     needs_of_running_command() = sentence;
     return run();

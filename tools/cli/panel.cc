@@ -112,7 +112,7 @@ void add_panel(Command& app) {
                     "Time that the query covers, such as 15m; `all` for a whole topic; by default `wall`, the range "
                     "that the wall shows")
         ->value_name("TIME");
-    sub->add_option("--language", &args->language, "Language of the query (default: told from its first word)")
+    sub->add_option("--language", &args->language, "Language of the query (default: inferred from its first word)")
         ->choices({"promql", "sql"});
   };
 
@@ -139,7 +139,7 @@ void add_panel(Command& app) {
   });
 
   auto* moved = add("move", "Give a panel another place on the wall", true);
-  moved->add_option("POSITION", &args->position, "Its new place; the first is 1")->required()->positive();
+  moved->add_option("POSITION", &args->position, "The panel's new position; the first is 1")->required()->positive();
   set_action(*moved, [args] {
     const std::string body = fmt::format(R"({{"position":{}}})", args->position);
     return change_panel(*args, {"POST", "/v1/panels/{}/move", "", body}, "moved");

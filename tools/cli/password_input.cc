@@ -54,7 +54,7 @@ std::string ask_without_echo(const std::string& question) {
 
 void PasswordInput::add_options(command::Command& command) {
   const auto not_empty = [](const std::string& text) { return text.empty() ? "a value is missing" : ""; };
-  command.add_flag("--generate", &generate_, "Make up a password, and show it once");
+  command.add_flag("--generate", &generate_, "Generate a password, and show it once");
   command.add_flag("--password-stdin", &from_input_, "Take the password from the first line of standard input")
       ->excludes("--generate");
   command.add_option("--password-file", &file_, "Take the password from the first line of this file")
@@ -62,14 +62,14 @@ void PasswordInput::add_options(command::Command& command) {
       ->check(not_empty)
       ->excludes("--generate")
       ->excludes("--password-stdin");
-  command.add_option("--password", &text_, "The password itself, where others on this machine can see it")
+  command.add_option("--password", &text_, "The password itself; other users of this machine can see it")
       ->check(not_empty)
       ->excludes("--generate")
       ->excludes("--password-stdin")
       ->excludes("--password-file");
   command.details(
       "Without an option, the password is asked for on a terminal, and else read from standard input. If there is\n"
-      "none, one is made up.");
+      "none, a password is generated.");
 }
 
 Result<PasswordInput::Password> PasswordInput::read(const std::string& user) const {

@@ -200,7 +200,7 @@ void add_quota(Command& app) {
   add("ls", "List quotas; in JSON, a default has the name null", [args] {
     return run_quota_list(*args);
   })->alias("list");
-  auto* set = add("set", "Set limits, which hold on each node; the others stay",
+  auto* set = add("set", "Set limits, which apply per node; other limits are kept",
                   [args] { return run_quota_change(*args); });
   auto* rm = add("rm", "Remove the named limits, or all of them", [args] { return run_quota_removal(*args); });
   set->add_option("QUOTA", &args->by_key, "Limits with Kafka's names, such as producer_byte_rate=10MiB")

@@ -122,20 +122,20 @@ void add_transaction(Command& app) {
     return sub;
   };
   auto* ls = add("ls", "List the open transactions, also hanging ones that no coordinator knows", run_transaction_list);
-  ls->alias("list")->add_option("-t,--topic", &args->choice.topic, "Only those that write to this topic");
+  ls->alias("list")->add_option("-t,--topic", &args->choice.topic, "Only transactions that write to this topic");
   auto* describe = add("describe", "Show a transaction with its partitions", run_transaction_describe);
   auto* abort = add("abort", "Abort a transaction, so that readers with read_committed can continue",
                     run_transaction_abort);
   for (Command* sub : {describe, abort}) {
     TransactionChoice& choice = args->choice;
     sub->add_option("ID", &choice.transactional_id, "Transactional id");
-    sub->add_option("-t,--topic", &choice.topic, "Instead of the id: a topic that it has written to");
+    sub->add_option("-t,--topic", &choice.topic, "Instead of the id: a topic that the transaction has written to");
     sub->add_option("-p,--partition", &choice.partition, "The partition of --topic");
     sub->add_option("--producer,--producer-id", &choice.producer_id, "The producer id");
     sub->add_option("--start-offset", &choice.first_offset, "The transaction's first offset in that partition");
   }
   abort->add_option("--started", &args->choice.started_ms,
-                    "Abort it only if it has this `started_ms` of `weir transaction ls --json`");
+                    "Abort only if the transaction has this `started_ms` in `weir transaction ls --json`");
   add_consent_options(*abort, args->consent);
 }
 

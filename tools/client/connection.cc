@@ -116,7 +116,7 @@ Status Connection::handshake() {
                    load_be<int16_t>(body.data()) == static_cast<int16_t>(ErrorCode::unsupported_version);
     if (refused && version > 0) continue;
     auto decoded = wire::decode<Response>(body, sent.version);
-    if (!decoded) return fail(ErrorCode::connection_failed, "this is no Kafka broker: " + decoded.error().message());
+    if (!decoded) return fail(ErrorCode::connection_failed, "this is not a Kafka broker: " + decoded.error().message());
     response = std::move(*decoded);
     break;
   }

@@ -116,7 +116,7 @@ Result<RecordRequest> RecordRequest::parse(const std::string& topic, std::string
   const bool forwards = given.has("order") ? order == 1 : given.has("from") || query.live || out.is_download();
   query.order = forwards ? manage::RecordOrder::oldest : manage::RecordOrder::newest;
   if (query.live && (!forwards || given.has("to") || given.has("cursor")))
-    return manage::usage("`live` goes on with new records, so it takes no `to`, `cursor` or `order=newest`");
+    return manage::usage("`live` continues with new records, so it takes no `to`, `cursor` or `order=newest`");
   if (given.has("limit")) {
     TRY_ASSIGN(query.limit, parameter_number<int64_t>("limit", given.text("limit"), 1));
   } else if (out.format == Format::json || (out.format == Format::progress && !query.live)) {

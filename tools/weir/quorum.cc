@@ -211,7 +211,7 @@ void add_quorum(Command& app) {
   add_cluster_options(*sub, *options);
   set_action(*sub, [options] { return upgrade_quorum(*options); });
   sub = cmd->add_subcommand(
-      "admit", "Let a stopped controller vote despite lost metadata. Use only if no controller still has it");
+      "admit", "Let a stopped controller vote despite lost metadata. Use only if no controller has that metadata");
   sub->add_option("-c,--config", file.get(), "The node's server.properties")->required();
   auto yes = std::make_shared<bool>();
   sub->add_flag("-y,--yes", yes.get(), "Do not ask for confirmation");
