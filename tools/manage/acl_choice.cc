@@ -1,7 +1,5 @@
 #include "tools/manage/acl_choice.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -9,6 +7,7 @@
 
 #include "base/config/properties.h"
 #include "base/text/ascii.h"
+#include "base/text/ip_address.h"
 #include "base/text/printable.h"
 #include "tools/manage/errors.h"
 
@@ -172,17 +171,8 @@ Status check_acl_user(const std::string& user) {
   return {};
 }
 
-/// In the spelling of inet_ntop(); empty if it is not an address.
-std::string usual_address(const std::string& host) {
-  in6_addr bytes{};
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  for (const int family : {AF_INET, AF_INET6})
-    if (::inet_pton(family, host.c_str(), &bytes) == 1) return ::inet_ntop(family, &bytes, text.data(), text.size());
-  return "";
-}
-
 Status check_acl_host(const std::string& host) {
-  const std::string address = usual_address(host);
+  const std::string address = canonical_ip(host);
   if (host == "*" || (!address.empty() && address != "0.0.0.0" && address != "::")) return {};
   return usage(
       fmt::format("no client comes from `{}`: --host takes one IP address, not a name or a range; repeat it "
@@ -241,8 +231,8 @@ Result<std::set<auth::Acl>> AclChoice::select(const std::set<auth::Acl>& all, Ma
       return acl.principal == principal_named(user) || acl.principal == user || (wide && acl.principal == "User:*");
     };
     const auto is_host = [&](const std::string& host) {
-      const std::string address = usual_address(host);
-      return acl.host == host || (!address.empty() && address == usual_address(acl.host)) || (wide && acl.host == "*");
+      const std::string address = canonical_ip(host);
+      return acl.host == host || (!address.empty() && address == canonical_ip(acl.host)) || (wide && acl.host == "*");
     };
     return (targets.empty() ? has_operation(named) : std::ranges::any_of(targets, is_target)) &&
            (users.empty() || std::ranges::any_of(users, is_user)) &&
