@@ -85,6 +85,9 @@ void LatestRows::flush(EvalContext& context) {
 void LatestRows::flush_unseen(EvalContext& context) {
   using Kind = UnseenRow::Kind;
   for (const auto& [key, change] : changed_) {
+    // If the new row reaches the sink, it takes the place of this deletion.
+    if (memory_.replaces_unseen && !change.before && rows_.contains(key))
+      give_unseen(key, rows_.at(key), Kind::replaced, context);
     // A join may have forgotten a row that is still known here.
     if (!change.unseen && !(change.before && ages_)) continue;
     const bool gone = !rows_.contains(key);
@@ -105,7 +108,8 @@ void LatestRows::give_unseen(const std::string& key, const std::string& values, 
     return std::ranges::count(columns, static_cast<int>(c)) > 0;
   };
   // A tombstone holds only the key, and so does `before` unless the database logs whole rows.
-  const bool only_key = kind == UnseenRow::Kind::key || std::ranges::all_of(kept_.at, [&](size_t c) {
+  const bool only_key = kind == UnseenRow::Kind::key || kind == UnseenRow::Kind::replaced ||
+                        std::ranges::all_of(kept_.at, [&](size_t c) {
                           return row.columns.at[c]->null[0] || is_among(key_, c) || is_among(metadata_, c);
                         });
   for (const size_t c : kept_.at)

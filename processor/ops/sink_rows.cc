@@ -81,6 +81,7 @@ void SinkRows::unseen(int /*port*/, const UnseenRow& row, EvalContext& /*context
   const bool logs = writer_.logs_changes();
   const std::vector<const Vector*>& told = row.columns.at;
   if (row.kind == Kind::key || (row.kind == Kind::joined_key && logs)) return;
+  if (row.kind == Kind::replaced && (logs || node_.merges)) return;
   if (key_columns_.empty() && (!logs || row.kind != Kind::row)) return;
   if (std::ranges::count(told, nullptr) == std::ssize(told) ||
       std::ranges::any_of(key_columns_, [&](size_t c) { return !told[c] || told[c]->null[0]; }))

@@ -14,6 +14,7 @@ struct UnseenRow {
     repeatable,  // the same, but the row may be gone already, so it is only for tables with a key
     key,         // tells only the key, and counts once it has passed a join
     joined_key,  // for tables whose rows replace each other
+    replaced,    // only the key of a row that may never have existed; for such tables, if no other row can have the key
   };
   static constexpr Selection kOnly{nullptr, 1};
 

@@ -53,9 +53,10 @@ struct LatestNode {
   /// Set by plan_changes(). The form of the state does not depend on it.
   struct Memory {
     bool keeps_rows = true;
-    bool expires = true;         // 'table.exec.state.ttl' holds; never without a key
-    bool passes_unseen = false;  // see ops/unseen_row.h
-    bool events_repeat = false;  // the deletion of an unseen row may be a duplicate
+    bool expires = true;           // 'table.exec.state.ttl' holds; never without a key
+    bool passes_unseen = false;    // see ops/unseen_row.h
+    bool events_repeat = false;    // the deletion of an unseen row may be a duplicate
+    bool replaces_unseen = false;  // a new row may replace an unseen one that has passed a filter
   };
   Memory memory{};
 };

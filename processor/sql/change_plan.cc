@@ -68,6 +68,14 @@ void plan_memory(CompiledJob& job, PlanNode& node, unsigned meets, bool has_vers
         "The job keeps the rows of `" + table.name +
         "` beyond the TTL, so that later changes of them count. If they do not fit into memory, SET '" + kEventsRepeat +
         "' = 'true' lets them expire.");
+  // An upsert does not tell which row it replaces, or whether there was one.
+  if (!table.upsert || job.state_ttl_ms <= 0) return;
+  memory.replaces_unseen = meets & kMeetsFilteredSink;
+  if ((meets & (kMeetsMergingSink | kMeetsKeylessLog)) || (memory.replaces_unseen && (meets & kMeetsKeyedLog)))
+    job.warnings.push_back("If a row of `" + table.name +
+                           "` changes after its TTL, its old result may stay in the sink; remove the TTL, or write "
+                           "upserts with the PRIMARY KEY of `" +
+                           table.name + "`.");
 }
 
 bool writes_keyed_events(const OutputPlan& output) {

@@ -150,6 +150,29 @@ TEST(ChangePlan, AFilterJudgesAnUnseenRowByWhatIsKnownOfIt) {
   }
 }
 
+TEST(ChangePlan, AnUpsertThatFailsAFilterDeletesAForgottenRow) {
+  const std::string script = changing_script(kUpserts, kUpserts, "SELECT * FROM a WHERE v > 5 AND k < 9");
+  EXPECT_TRUE(compile(kShortTtl + script)->warnings.empty());
+  ChangingJob job(kShortTtl + script);
+  EXPECT_EQ(job.insert({1, 10}), ChangeTexts{"+1,10"});
+  job.wait(10'000);
+  EXPECT_EQ(job.state_bytes(), 0);
+  EXPECT_EQ(job.insert({1, 1}), ChangeTexts{"-1"});
+  EXPECT_EQ(job.insert({1, 2}), ChangeTexts{});
+  EXPECT_EQ(job.insert({9, 1}), ChangeTexts{});
+  EXPECT_EQ(ChangingJob(script).insert({1, 1}), ChangeTexts{}) << "without a TTL, the key is known to be new";
+}
+
+TEST(ChangePlan, WarnsIfAnUpsertCannotDeleteAForgottenRow) {
+  for (const std::string& script : {changing_script(kUpserts, kUpserts, "SELECT v, k FROM a WHERE v > 5"),
+                                    changing_script(kUpserts, kUpserts, "SELECT k / 2, v FROM a WHERE v > 5"),
+                                    changing_script(kUpserts, kDebezium, "SELECT * FROM a WHERE v > 5")}) {
+    const ChangeTexts warnings = compile(kShortTtl + script)->warnings;
+    EXPECT_EQ(warnings.size(), compile(script)->warnings.size() + 1) << script;
+    EXPECT_EQ(ChangingJob(kShortTtl + script).insert({1, 1}), ChangeTexts{}) << script;
+  }
+}
+
 TEST(ChangePlan, AnUnseenRowDeletesNoOtherRow) {
   const std::string query = "SELECT COALESCE(v, 0), k FROM a";
   EXPECT_EQ(ChangingJob(changing_script(kUpserts, kUpserts, query)).erase({1}), ChangeTexts{});
