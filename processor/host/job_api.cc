@@ -86,15 +86,15 @@ void JobApi::add_routes(service::RouteTable& routes) {
                                                               auth::Quota::time);
     const auto handle = [this, serve](Request request, Respond respond) {
       node_.runtime.post(
-          [this, serve, alive = std::weak_ptr(alive_), request = std::move(request), respond = std::move(respond)] {
-            if (alive.expired()) return respond(jobs_unavailable());
+          [this, serve, alive = lifetime_.watch(), request = std::move(request), respond = std::move(respond)] {
+            if (!alive) return respond(jobs_unavailable());
             const std::string& user = request.rights.who().principal;
             if (waits_.size() >= kOpenRequestsMax && !open_.has_room(user, kOpenRequestsMax))
               return respond(job_refusal(ErrorCode::limit_reached, "too many requests about jobs are open; try again"));
             open_.take(user);
             const Respond counted = [this, alive, user, respond,
                                      open = std::make_shared<bool>(true)](service::Reply reply) {
-              if (!alive.expired() && std::exchange(*open, false)) open_.release(user);
+              if (alive && std::exchange(*open, false)) open_.release(user);
               respond(std::move(reply));
             };
             catch_up(counted, [=, this] { (this->*serve)(request, counted); });
@@ -375,10 +375,9 @@ void JobApi::change(const Request& request, service::StateRecord record, const s
 
 /// Calls `then` when the table has the record. `respond` gets errors.
 void JobApi::write(service::StateRecord record, const Respond& respond, const std::function<void()>& then) {
-  log_.request(std::move(record), [this, alive = std::weak_ptr(alive_), respond, then](const Status& written) {
-    if (alive.expired()) return;
+  log_.request(std::move(record), lifetime_.guard([this, respond, then](const Status& written) {
     written ? catch_up(respond, then) : respond(service::error_reply(written.error()));
-  });
+  }));
 }
 
 /// Calls `then` when the table has all that is committed by now. `respond` gets errors.

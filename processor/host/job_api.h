@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/service/node.h"
+#include "base/util/lifetime.h"
 #include "base/util/shares.h"
 #include "base/views/sight.h"
 #include "processor/host/job_messages.h"
@@ -77,7 +78,7 @@ class JobApi {
   std::set<std::string> storing_;             // names
   std::map<std::string, FlowWatch> watches_;  // by the job's id
   MonoTime next_watch_{};
-  const std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::host

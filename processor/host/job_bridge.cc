@@ -30,12 +30,10 @@ constexpr int32_t kFirstSequence = 1;  // 0 belongs to the fence
 
 /// Passes a result from the shard to the worker, unless the caller is gone by then.
 template <class R>
-std::function<void(R)> on_worker(const BridgeEnds& ends, std::shared_ptr<bool> alive, std::function<void(R)> done) {
-  return [ends, alive = std::move(alive), done = std::move(done)](R result) {
+std::function<void(R)> on_worker(const BridgeEnds& ends, const Lifetime& caller, std::function<void(R)> done) {
+  return [ends, done = caller.guard(std::move(done))](R result) {
     if (ends.over && *ends.over) return;
-    ends.worker.post([alive, done, result = std::move(result)]() mutable {
-      if (*alive) done(std::move(result));
-    });
+    ends.worker.post([done = done, result = std::move(result)]() mutable { done(std::move(result)); });
   };
 }
 
@@ -74,7 +72,7 @@ void describe_all(BridgeEnds& ends, const std::string& topic, WallMillis timesta
 }  // namespace
 
 void BridgeSource::describe(const std::string& topic, int64_t timestamp_ms, Described done) {
-  auto back = on_worker<Result<processor::TopicBounds>>(ends_, alive_, std::move(done));
+  auto back = on_worker<Result<processor::TopicBounds>>(ends_, lifetime_, std::move(done));
   on_shard(ends_, [ends = ends_, topic, timestamp_ms, back]() mutable {
     describe_all(ends, topic, timestamp_ms, [back](Result<KnownTopic> all) {
       if (!all) return back(all.error());
@@ -87,7 +85,7 @@ void BridgeSource::describe(const std::string& topic, int64_t timestamp_ms, Desc
 }
 
 void BridgeSource::look(const std::string& topic, Looked done) {
-  auto back = on_worker<Result<processor::TopicShape>>(ends_, alive_, std::move(done));
+  auto back = on_worker<Result<processor::TopicShape>>(ends_, lifetime_, std::move(done));
   on_shard(ends_, [ends = ends_, topic, back] {
     if (const Status allowed = require_read(ends, topic); !allowed) return back(allowed.error());
     const auto image = ends.node.topic(topic);
@@ -248,7 +246,7 @@ BridgeSource::BridgeSource(BridgeEnds ends, ScannedJob job)
 
 void BridgeSource::fetch(const std::string& topic, const Uuid& id, PartitionId partition, Offset from, size_t bytes_max,
                          FetchDone done) {
-  auto back = on_worker<Result<Batches>>(ends_, alive_, std::move(done));
+  auto back = on_worker<Result<Batches>>(ends_, lifetime_, std::move(done));
   on_shard(ends_, [ends = ends_, target = service::ReadTarget::committed_only({topic, partition}, id), from, bytes_max,
                    back] { read_batches(ends, target, from, bytes_max, back); });
 }
@@ -256,7 +254,7 @@ void BridgeSource::fetch(const std::string& topic, const Uuid& id, PartitionId p
 void BridgeSource::scan(const Scan& scan, const std::string& topic, const Uuid& id, PartitionId partition, Offset from,
                         size_t bytes_max, FetchDone done) {
   if (!scans_) return fetch(topic, id, partition, from, bytes_max, std::move(done));
-  auto back = on_worker<Result<Batches>>(ends_, alive_, std::move(done));
+  auto back = on_worker<Result<Batches>>(ends_, lifetime_, std::move(done));
   on_shard(ends_, [scans = scans_, scan, target = service::ReadTarget::committed_only({topic, partition}, id), from,
                    bytes_max, back] { scans->read(scan, target, from, bytes_max, back); });
 }
@@ -513,14 +511,14 @@ BridgeSink::BridgeSink(BridgeEnds ends) : ends_(ends), writer_(std::make_shared<
 int64_t BridgeSink::epoch() const { return writer_id_.producer_id * (kLastEpoch + 1) + writer_id_.epoch; }
 
 void BridgeSink::close() {
-  *alive_ = false;
+  lifetime_.end();
   if (!writer_) return;
   ends_.node.runtime.post([writer = std::move(writer_)] { writer->close(); });
   writer_.reset();
 }
 
 void BridgeSink::open(const std::string& topic, Opened done) {
-  auto back = on_worker<Result<Topic>>(ends_, alive_, std::move(done));
+  auto back = on_worker<Result<Topic>>(ends_, lifetime_, std::move(done));
   on_shard(ends_, [ends = ends_, topic, back]() mutable {
     ends.node.ensure_topic(topic, [ends, topic, back](ErrorCode code) mutable {
       if (code != ErrorCode::none) return back(Error(code, "job", "output topic " + topic));
@@ -540,7 +538,7 @@ void BridgeSink::take_over(const std::string& job_id, std::vector<Output> output
     writer_id_ = taken->writer;
     done(std::move(taken->written));
   };
-  auto back = on_worker<Result<Writer::Taken>>(ends_, alive_, std::move(keep));
+  auto back = on_worker<Result<Writer::Taken>>(ends_, lifetime_, std::move(keep));
   on_shard(ends_, [writer = writer_, job_id, outputs = std::move(outputs), back]() mutable {
     writer->take_over(job_id, std::move(outputs), back);
   });
@@ -548,7 +546,7 @@ void BridgeSink::take_over(const std::string& job_id, std::vector<Output> output
 
 void BridgeSink::append(const std::string& topic, PartitionId partition, const std::string& job_header,
                         std::span<const processor::OutputRow> rows, Appended done) {
-  auto back = on_worker<Result<Offset>>(ends_, alive_, std::move(done));
+  auto back = on_worker<Result<Offset>>(ends_, lifetime_, std::move(done));
   // The batches are built here: the rows are in this thread's cache, and no client waits for this thread.
   const TopicPartition tp{topic, partition};
   int32_t& sequence = sequences_.try_emplace(tp, kFirstSequence).first->second;
@@ -567,29 +565,29 @@ void BridgeSink::append(const std::string& topic, PartitionId partition, const s
 }
 
 void BridgeStore::write_part(const std::string& job_id, uint64_t part, Buffer bytes, std::function<void(Status)> done) {
-  auto back = on_worker<Status>(ends_, alive_, std::move(done));
+  auto back = on_worker<Status>(ends_, lifetime_, std::move(done));
   on_shard(ends_,
            [ends = ends_, job_id, part, bytes, back] { ends.checkpoints.write_part(job_id, part, bytes, back); });
 }
 
 void BridgeStore::read_part(const std::string& job_id, uint64_t part, std::function<void(Result<Buffer>)> done) {
-  auto back = on_worker<Result<Buffer>>(ends_, alive_, std::move(done));
+  auto back = on_worker<Result<Buffer>>(ends_, lifetime_, std::move(done));
   on_shard(ends_, [ends = ends_, job_id, part, back] { ends.checkpoints.read_part(job_id, part, back); });
 }
 
 void BridgeStore::write(const std::string& job_id, Buffer bytes, std::function<void(Status)> done) {
-  auto back = on_worker<Status>(ends_, alive_, std::move(done));
+  auto back = on_worker<Status>(ends_, lifetime_, std::move(done));
   on_shard(ends_, [ends = ends_, job_id, bytes, back] { ends.checkpoints.write_checkpoint(job_id, bytes, back); });
 }
 
 void BridgeStore::read_latest(const std::string& job_id, std::function<void(Result<std::optional<Buffer>>)> done) {
-  auto back = on_worker<Result<std::optional<Buffer>>>(ends_, alive_, std::move(done));
+  auto back = on_worker<Result<std::optional<Buffer>>>(ends_, lifetime_, std::move(done));
   on_shard(ends_, [ends = ends_, job_id, back] { back(ends.checkpoints.last_checkpoint(job_id)); });
 }
 
 void BridgeStore::read_savepoint(const std::string& name,
                                  std::function<void(Result<processor::StoredSavepoint>)> done) {
-  auto back = on_worker<Result<processor::StoredSavepoint>>(ends_, alive_, std::move(done));
+  auto back = on_worker<Result<processor::StoredSavepoint>>(ends_, lifetime_, std::move(done));
   on_shard(ends_, [ends = ends_, owner = owner_, name, back] { back(ends.checkpoints.savepoint(name, owner)); });
 }
 

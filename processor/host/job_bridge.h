@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/service/node.h"
+#include "base/util/lifetime.h"
 #include "processor/host/job_scan_client.h"
 #include "processor/sink.h"
 #include "processor/source.h"
@@ -65,13 +66,13 @@ class BridgeSource final : public processor::Source {
              FetchDone done) override;
   void scan(const Scan& scan, const std::string& topic, const Uuid& id, PartitionId partition, Offset from,
             size_t bytes_max, FetchDone done) override;
-  void close() override { *alive_ = false; }
+  void close() override { lifetime_.end(); }
 
  private:
   class Scans;
   BridgeEnds ends_;
   std::shared_ptr<Scans> scans_;  // lives on the shard's thread; null: the records are read here
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 /// A job's Sink: writes rows as record batches with the job's headers, one batch in flight per partition. It uses the
@@ -97,13 +98,12 @@ class BridgeSink final : public processor::Sink {
   std::shared_ptr<Writer> writer_;
   WriterId writer_id_;
   std::map<TopicPartition, int32_t> sequences_;  // of the next batch
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 class BridgeStore final : public processor::CheckpointStore {
  public:
   BridgeStore(BridgeEnds ends, auth::Rights owner) : ends_(std::move(ends)), owner_(std::move(owner)) {}
-  ~BridgeStore() override { *alive_ = false; }
   void write_part(const std::string& job_id, uint64_t part, Buffer bytes, std::function<void(Status)> done) override;
   void read_part(const std::string& job_id, uint64_t part, std::function<void(Result<Buffer>)> done) override;
   void write(const std::string& job_id, Buffer bytes, std::function<void(Status)> done) override;
@@ -114,7 +114,7 @@ class BridgeStore final : public processor::CheckpointStore {
  private:
   BridgeEnds ends_;
   const auth::Rights owner_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::host

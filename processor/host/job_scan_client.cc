@@ -16,8 +16,7 @@ constexpr Duration kAvoidMin = std::chrono::seconds(1), kAvoidMax = std::chrono:
 /// waits for records, so that no partition has to wait for the silence of others.
 class JobScanClient::Leader : public std::enable_shared_from_this<Leader> {
  public:
-  Leader(service::Node& node, BrokerId id, std::shared_ptr<bool> alive)
-      : node_(node), id_(id), alive_(std::move(alive)) {}
+  Leader(service::Node& node, BrokerId id, Lifetime::Watch client) : node_(node), id_(id), client_(std::move(client)) {}
 
   void add(wire::WeirScanRequest::Scan scan, Done done) {
     if (node_.runtime.now() < avoid_until_) return done(std::nullopt);
@@ -25,7 +24,7 @@ class JobScanClient::Leader : public std::enable_shared_from_this<Leader> {
     if (std::exchange(planned_, true)) return;
     node_.runtime.defer([self = shared_from_this()] {
       self->planned_ = false;
-      if (!*self->alive_ || self->waiting_.empty()) return;
+      if (!self->client_ || self->waiting_.empty()) return;
       if (self->in_flight_ == 0) return self->send();
       if (std::exchange(self->interrupted_, true)) return;
       self->call({}, {});
@@ -59,7 +58,7 @@ class JobScanClient::Leader : public std::enable_shared_from_this<Leader> {
     auto shared = std::make_shared<std::vector<Asked>>(std::move(asked));
     node_.scan(id_, std::move(request), kCallTimeout,
                [self = shared_from_this(), shared](Result<wire::WeirScanResponse> r) {
-                 if (*self->alive_) self->answered(*shared, std::move(r));
+                 if (self->client_) self->answered(*shared, std::move(r));
                });
   }
 
@@ -88,7 +87,7 @@ class JobScanClient::Leader : public std::enable_shared_from_this<Leader> {
 
   service::Node& node_;
   const BrokerId id_;
-  const std::shared_ptr<bool> alive_;
+  const Lifetime::Watch client_;
   std::vector<Asked> waiting_;  // for the next request
   int in_flight_ = 0;           // the request, and the one that interrupts it
   bool planned_ = false, interrupted_ = false;
@@ -97,16 +96,16 @@ class JobScanClient::Leader : public std::enable_shared_from_this<Leader> {
 };
 
 void JobScanClient::scan(wire::WeirScanRequest::Scan scan, Done done) {
-  if (!*alive_) return;
+  if (lifetime_.ended()) return;
   const BrokerId id = node_.leader({scan.topic, scan.partition});
   if (id == kNoBroker || id == node_.node_id()) return done(std::nullopt);
   auto& leader = leaders_[id];
-  if (!leader) leader = std::make_shared<Leader>(node_, id, alive_);
+  if (!leader) leader = std::make_shared<Leader>(node_, id, lifetime_.watch());
   leader->add(std::move(scan), std::move(done));
 }
 
 void JobScanClient::close() {
-  *alive_ = false;
+  lifetime_.end();
   leaders_.clear();
 }
 

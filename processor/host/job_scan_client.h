@@ -6,6 +6,7 @@
 
 #include "base/service/node.h"
 #include "base/service/partitions.h"
+#include "base/util/lifetime.h"
 #include "base/wire/messages/weir_scan.h"
 
 namespace weir::processor::host {
@@ -31,7 +32,7 @@ class JobScanClient {
   class Leader;
   service::Node& node_;
   std::map<BrokerId, std::shared_ptr<Leader>> leaders_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::host

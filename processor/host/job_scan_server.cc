@@ -72,7 +72,7 @@ JobScanServer::~JobScanServer() { close(); }
 
 void JobScanServer::close() {
   if (std::exchange(closed_, true)) return;
-  *alive_ = false;
+  lifetime_.end();
   node_.serve_scans(nullptr);
   for (const PollPtr& poll : std::exchange(polls_, {})) {
     for (auto& part : poll->parts) part->refuse(ErrorCode::broker_not_available);
@@ -181,8 +181,8 @@ void JobScanServer::read(const PollPtr& poll) {
   poll->state = Poll::State::reading;
   poll->reads = 1;
   node_.runtime.arm_in(*poll->timer, kReadTimeout);
-  auto done = [this, alive = alive_, poll] {
-    if (--poll->reads == 0 && *alive && poll->state == Poll::State::reading) decode(poll);
+  auto done = [this, alive = lifetime_.watch(), poll] {
+    if (--poll->reads == 0 && alive && poll->state == Poll::State::reading) decode(poll);
   };
   const auto ready = std::count_if(poll->parts.begin(), poll->parts.end(),
                                    [](const auto& part) { return !part->refused() && part->has_records; });
@@ -245,13 +245,14 @@ void JobScanServer::decode(const PollPtr& poll) {
   if (by_job.empty()) return finish(poll);
   for (auto& [id, parts] : by_job) {
     const JobPtr job = poll->jobs.emplace_back(parts[0]->job);
-    job->thread->runtime().post([this, alive = alive_, poll, job, parts = std::move(parts), shard = &node_.runtime] {
-      Rows rows;
-      job->subject->run([&] { rows = job->decode(parts); });
-      shard->post([this, alive, poll, job, parts, rows = std::move(rows)]() mutable {
-        if (*alive) on_decoded(poll, *job, parts, std::move(rows));
-      });
-    });
+    job->thread->runtime().post(
+        [this, alive = lifetime_.watch(), poll, job, parts = std::move(parts), shard = &node_.runtime] {
+          Rows rows;
+          job->subject->run([&] { rows = job->decode(parts); });
+          shard->post([this, alive, poll, job, parts, rows = std::move(rows)]() mutable {
+            if (alive) on_decoded(poll, *job, parts, std::move(rows));
+          });
+        });
   }
 }
 

@@ -8,6 +8,7 @@
 #include "base/service/node.h"
 #include "base/service/scan_service.h"
 #include "base/service/subject.h"
+#include "base/util/lifetime.h"
 #include "processor/host/script_trial.h"
 #include "processor/job/job_threads.h"
 #include "processor/job/scan_stage.h"
@@ -59,7 +60,7 @@ class JobScanServer final : public service::ScanService {
   std::map<std::string, JobPtr> jobs_;
   std::set<PollPtr> polls_;
   bool closed_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::host

@@ -161,8 +161,8 @@ std::shared_ptr<service::Subject> JobScheduler::subject(const JobDefinition& job
   const JobDefinition attempt{.id = job.id, .name = job.name, .attempt = job.attempt};
   return service::Subject::make(
       loop_, "job " + job.name + work,
-      [this, alive = std::weak_ptr(alive_), attempt](const std::string& why, const std::function<void()>& done) {
-        alive.expired() ? done() : blame(attempt, why, done);
+      [this, alive = lifetime_.watch(), attempt](const std::string& why, const std::function<void()>& done) {
+        alive ? blame(attempt, why, done) : done();
       });
 }
 

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "base/util/lifetime.h"
 #include "processor/host/job_scripts.h"
 #include "processor/host/job_store.h"
 #include "processor/host/running_job.h"
@@ -75,7 +76,7 @@ class JobScheduler {
   bool state_dir_cleared_ = false, draining_ = false;
   std::map<std::string, Slot> slots_;  // by the job's name
   io::Timer restart_timer_{[this] { reconcile(); }};
-  const std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::host

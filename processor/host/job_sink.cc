@@ -37,7 +37,7 @@ JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const proce
 }
 
 void JobSink::close() {
-  *alive_ = false;
+  lifetime_.end();
   targets_.clear();
   topics_.close();
 }
@@ -47,12 +47,12 @@ processor::TargetThread::SetAside JobSink::set_aside(Outside& from, const proces
   using Done = std::function<void(Status)>;
   if (refused.end_job) return nullptr;
   if (refused.topic.empty()) return [](const processor::OutputRow&, const std::string&, const Done& done) { done({}); };
-  return [this, &from, table = from.table, &worker = worker_, alive = alive_](processor::OutputRow row,
-                                                                              const std::string& why, Done done) {
+  return [this, &from, table = from.table, &worker = worker_, alive = lifetime_.watch()](
+             processor::OutputRow row, const std::string& why, Done done) {
     row.headers.push_back({processor::kErrorMessageHeader, why});
     row.headers.push_back({processor::kErrorTableHeader, table});
     worker.post([this, &from, alive, row = std::move(row), done = std::move(done)] {
-      if (!*alive) return;
+      if (!alive) return;
       topics_.append(from.error_topic, 0, from.job_header, {&row, 1}, [&from, done](Result<Offset> end) {
         if (end) from.error_end = *end;
         done(end ? Status() : Status(end.error()));
@@ -75,9 +75,7 @@ void JobSink::open(const std::string& topic, Opened done) {
     });
   }
   // It has one partition, whose rows have no offsets.
-  worker_.post([alive = alive_, done = std::move(done)] {
-    if (*alive) done(Topic{Uuid(), {0}});
-  });
+  worker_.post(lifetime_.guard([done = std::move(done)] { done(Topic{Uuid(), {0}}); }));
 }
 
 struct JobSink::Claim {
@@ -118,9 +116,9 @@ void JobSink::take_over_targets(const std::shared_ptr<Claim>& claim) {
     const Outside& out = *claim->outside[i];
     out.thread->take_over(
         {out.job_header, topics_.epoch(), out.updating, from_savepoint_ || !topics_.is_first_writer()},
-        [&out, &worker = worker_, alive = alive_, found](Result<processor::LastRows> last) {
+        [&out, &worker = worker_, alive = lifetime_.watch(), found](Result<processor::LastRows> last) {
           worker.post([&out, alive, found, last = std::move(last)] {
-            if (*alive) last ? found(last) : found(error_of_outside_table(out.table, last.error()));
+            if (alive) last ? found(last) : found(error_of_outside_table(out.table, last.error()));
           });
         });
   };
@@ -139,9 +137,9 @@ void JobSink::append(const std::string& topic, PartitionId partition, const std:
   const Outside& out = target->second;
   if (out.prints) remember_printed(rows);
   out.thread->append({rows.begin(), rows.end()},
-                     [&out, &worker = worker_, alive = alive_, done = std::move(done)](Status s) {
+                     [&out, &worker = worker_, alive = lifetime_.watch(), done = std::move(done)](Status s) {
                        worker.post([&out, alive, done, s = std::move(s)] {
-                         if (!*alive) return;
+                         if (!alive) return;
                          if (!s) return done(error_of_outside_table(out.table, s.error()));
                          done(out.error_end);
                        });

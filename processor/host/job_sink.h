@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "base/util/lifetime.h"
 #include "processor/host/job_bridge.h"
 #include "processor/plan/plan.h"
 #include "processor/plan/refused_rows.h"
@@ -50,7 +51,7 @@ class JobSink final : public processor::Sink {
   const bool from_savepoint_;
   std::map<std::string, Outside> targets_;  // by the "topic" of their tables
   std::deque<std::string> printed_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::host

@@ -53,7 +53,7 @@ void JobStore::clear() {
   checkpoints_.clear();
   writers_.clear();
   exempt_ = {};
-  term_ = std::make_shared<const bool>();
+  term_.renew();
 }
 
 void JobStore::forget(const std::string& job_id) {
@@ -74,9 +74,9 @@ void JobStore::take_over() {
 
 void JobStore::tick() {
   if (const auto record = exempt_record()) {
-    log_.write({*record}, [this, term = std::weak_ptr(term_)](const Status& written) {
-      if (!written && !term.expired()) exempt_.rewrite();
-    });
+    log_.write({*record}, term_.guard([this](const Status& written) {
+      if (!written) exempt_.rewrite();
+    }));
   }
   // The log is shrunk soon after jobs were dropped whose state was larger than what is left to copy: the next node
   // that runs the jobs need not read it.
@@ -156,8 +156,8 @@ Result<processor::StoredSavepoint> JobStore::savepoint(const std::string& name, 
 }
 
 void JobStore::next_writer(const std::string& job_id, std::function<void(Result<WriterId>)> done) {
-  auto give = [this, term = std::weak_ptr(term_), job_id, done](WriterId writer) {
-    if (term.expired() || !log_.leads()) return done(ErrorCode::not_leader_or_follower);
+  auto give = [this, term = term_.watch(), job_id, done](WriterId writer) {
+    if (!term || !log_.leads()) return done(ErrorCode::not_leader_or_follower);
     writers_[job_id] = writer;  // even if the write fails: it may be in the log
     log_.write({writer_record(job_id, writer)}, [writer, done](const Status& written) {
       done(written ? Result<WriterId>(writer) : Result<WriterId>(written.error()));
@@ -205,13 +205,13 @@ void JobStore::copy_parts(std::vector<JobCheckpoints::PartName> parts, const std
   if (parts.empty()) return done({});
   const JobCheckpoints::PartName name = std::move(parts.back());
   parts.pop_back();
-  const std::weak_ptr term = term_;
+  const Lifetime::Watch term = term_.watch();
   read_part(name.job_id, name.part, [this, term, name, parts = std::move(parts), done](Result<Buffer> part) mutable {
-    if (term.expired()) return;
+    if (!term) return;
     if (!part) return done(part.error());
     write_part(name.job_id, name.part, std::move(*part),
                [this, term, parts = std::move(parts), done](const Status& written) mutable {
-                 if (!written || term.expired()) return done(written);
+                 if (!written || !term) return done(written);
                  copy_parts(std::move(parts), done);
                });
   });

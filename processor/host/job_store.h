@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "base/util/lifetime.h"
 #include "processor/host/exempt_jobs.h"
 #include "processor/host/job_bridge.h"
 #include "processor/host/job_checkpoints.h"
@@ -56,9 +57,9 @@ class JobStore final : public CheckpointLog {
   std::map<std::string, WriterId> writers_;  // by job id; the newest one handed out
   ExemptJobs exempt_;
   bool lists_exempt_ = false;
-  Offset exempt_log_start_ = 0;                                        // when the list was last checked
-  MonoTime shrunk_{INT64_MIN / 2};                                     // when the log was last shrunk
-  std::shared_ptr<const bool> term_ = std::make_shared<const bool>();  // callbacks count while this is kept
+  Offset exempt_log_start_ = 0;     // when the list was last checked
+  MonoTime shrunk_{INT64_MIN / 2};  // when the log was last shrunk
+  Lifetime term_;                   // of this node as the leader
 };
 
 }  // namespace weir::processor::host

@@ -40,7 +40,7 @@ SelectHost::SelectHost(service::Node& node, JobHost& jobs, processor::JobThreads
       }) {}
 
 void SelectHost::stop(std::function<void()> done) {
-  *alive_ = false;
+  lifetime_.end();
   partitions_->close();
   while (!open_.empty()) finish(QueryPtr(open_.back()), ErrorCode::broker_not_available);
   if (thread_) thread_->call([] {});
@@ -94,9 +94,8 @@ void SelectHost::read(auth::Rights rights, Start start, SelectRun::Done done) {
 
 void SelectHost::submit(auth::Rights rights, bool counts, SelectRun::Done done, Work work) {
   node_.runtime.post(
-      [this, alive = alive_, rights = std::move(rights), counts, done = std::move(done), work = std::move(work)] {
-        *alive ? begin(rights, counts, done, work) : done(ErrorCode::broker_not_available);
-      });
+      [this, alive = lifetime_.watch(), rights = std::move(rights), counts, done = std::move(done),
+       work = std::move(work)] { alive ? begin(rights, counts, done, work) : done(ErrorCode::broker_not_available); });
 }
 
 void SelectHost::begin(const auth::Rights& rights, bool counts, SelectRun::Done done, Work work) {
@@ -116,17 +115,17 @@ void SelectHost::begin(const auth::Rights& rights, bool counts, SelectRun::Done 
   const std::weak_ptr weak = query;
   const auto subject = service::Subject::make(
       node_.runtime, "query",
-      [this, alive = alive_, weak](const std::string& why, const std::function<void()>& marked) {
-        if (!*alive) return marked();
+      [this, alive = lifetime_.watch(), weak](const std::string& why, const std::function<void()>& marked) {
+        if (!alive) return marked();
         finish(weak.lock(), Error(ErrorCode::unknown_server_error, "sql", "the query failed: " + why));
         failed_.push_back(marked);
         if (!failed_timer_.armed()) node_.runtime.arm_in(failed_timer_, std::chrono::milliseconds(200));
       });
   query->runtime = subject->on(thread_->runtime());
   if (thread_->pool()) query->pool = subject->on(*thread_->pool());
-  const auto end = [this, alive = alive_, &loop = node_.runtime, weak](Result<std::string> result) {
+  const auto end = [this, alive = lifetime_.watch(), &loop = node_.runtime, weak](Result<std::string> result) {
     loop.post([this, alive, weak, result = std::move(result)] {
-      if (*alive) finish(weak.lock(), result);
+      if (alive) finish(weak.lock(), result);
     });
   };
   query->runtime->post([query, end, work = std::move(work)] {
@@ -159,8 +158,8 @@ void SelectHost::look_at(auth::Rights rights, std::string sql, bool with_jobs, c
 }
 
 SelectHost::Work SelectHost::with_tables(std::string sql, bool with_jobs, Work then) {
-  return [this, alive = alive_, &loop = node_.runtime, sql = std::move(sql), with_jobs, then = std::move(then)](
-             const QueryPtr& q, const SelectRun::Done& end) {
+  return [this, alive = lifetime_.watch(), &loop = node_.runtime, sql = std::move(sql), with_jobs,
+          then = std::move(then)](const QueryPtr& q, const SelectRun::Done& end) {
     if (!with_jobs) q->scripts = {};
     q->found.tables = ClusterTables::find(sql, q->scripts.trusted, q->found.topics, q->scripts.others);
     if (const ClusterTables& found = q->found.tables; !found.writes && !found.unknown.empty()) {
@@ -170,7 +169,7 @@ SelectHost::Work SelectHost::with_tables(std::string sql, bool with_jobs, Work t
     const auto inquiry = Inquiry::parse(sql);
     if (inquiry && inquiry->kind == Inquiry::Kind::tables) return then(q, end);
     loop.post([this, alive, q, then, end] {
-      if (*alive) sample(q, 0, [q, then, end] { then(q, end); });
+      if (alive) sample(q, 0, [q, then, end] { then(q, end); });
     });
   };
 }
@@ -190,12 +189,13 @@ void SelectHost::sample(const QueryPtr& query, size_t next, const std::function<
     if (query->over) return;
     if (!batches) return finish(query, batches.error());
     query->sample_timeout.reset();
-    query->runtime->post([this, alive = alive_, &loop = node_.runtime, query, next, then, read = std::move(*batches)] {
-      declare_from_sample(read, query->found.tables.tables[next]);
-      loop.post([this, alive, query, next, then] {
-        if (*alive) sample(query, next + 1, then);
-      });
-    });
+    query->runtime->post(
+        [this, alive = lifetime_.watch(), &loop = node_.runtime, query, next, then, read = std::move(*batches)] {
+          declare_from_sample(read, query->found.tables.tables[next]);
+          loop.post([this, alive, query, next, then] {
+            if (alive) sample(query, next + 1, then);
+          });
+        });
   });
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/util/lifetime.h"
 #include "processor/host/job_host.h"
 #include "processor/host/select_run.h"
 
@@ -70,7 +71,7 @@ class SelectHost final : public service::Service {
   std::vector<std::function<void()>> failed_;  // Subject::Fail's `done`, held back until the responses have left
   io::Timer failed_timer_;
   std::unique_ptr<processor::JobThread> thread_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::host

@@ -223,9 +223,9 @@ void SelectRun::go_on(const Status& last) {
 }
 
 void SelectRun::later(std::function<void()> step) {
-  runtime_.post([alive = std::weak_ptr<int>(alive_), this, step = std::move(step)] {
-    if (!alive.expired() && done_) step();
-  });
+  runtime_.post(lifetime_.guard([this, step = std::move(step)] {
+    if (done_) step();
+  }));
 }
 
 bool SelectRun::add(std::vector<processor::OutputRow> rows) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/util/lifetime.h"
 #include "processor/host/cluster_tables.h"
 #include "processor/host/job_bridge.h"
 #include "processor/host/script_trial.h"
@@ -88,7 +89,7 @@ class SelectRun {
   bool full_ = false;
   io::Timer timeout_;
   io::Timer stall_{[this] { fail_as_stalled(); }};  // armed while it waits for records
-  std::shared_ptr<int> alive_ = std::make_shared<int>(0);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::host

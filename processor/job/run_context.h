@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/io/runtime.h"
+#include "base/util/lifetime.h"
 #include "processor/job/job_info.h"
 #include "processor/source.h"
 
@@ -59,9 +60,9 @@ class RunContext {
   /// Wraps a callback so that it does nothing once the runner is destroyed or has ended.
   template <class F>
   auto guard(F f) {
-    return [this, alive = std::weak_ptr(alive_), f = std::move(f)](auto&&... results) mutable {
-      if (!alive.expired() && !ended()) f(std::forward<decltype(results)>(results)...);
-    };
+    return lifetime_.guard([this, f = std::move(f)](auto&&... results) mutable {
+      if (!ended()) f(std::forward<decltype(results)>(results)...);
+    });
   }
   void retry(std::function<void()> task) {
     retries_.emplace_back(guard(std::move(task)));
@@ -98,7 +99,7 @@ class RunContext {
   io::Timer retry_timer_{[this] {
     for (auto& task : std::exchange(retries_, {})) task();
   }};
-  const std::shared_ptr<int> alive_ = std::make_shared<int>();
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor

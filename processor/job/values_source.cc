@@ -57,11 +57,7 @@ void ValuesSource::fetch_generated(const Generated& topic, const Uuid& id, Offse
   if (!wait_timer_.armed()) runtime_.arm_in(wait_timer_, std::chrono::milliseconds(kGeneratedLingerMs));
 }
 
-void ValuesSource::later(std::function<void()> answer) {
-  runtime_.post([alive = alive_, answer = std::move(answer)] {
-    if (*alive) answer();
-  });
-}
+void ValuesSource::later(std::function<void()> answer) { runtime_.post(lifetime_.guard(std::move(answer))); }
 
 void ValuesSource::describe(const std::string& topic, int64_t timestamp_ms, Described done) {
   if (auto it = generated_.find(topic); it != generated_.end()) return describe_generated(it->second, std::move(done));
@@ -92,7 +88,7 @@ void ValuesSource::scan(const Scan& scan, const std::string& topic, const Uuid& 
 }
 
 void ValuesSource::close() {
-  *alive_ = false;
+  lifetime_.end();
   waiting_.clear();
   others_.close();
 }

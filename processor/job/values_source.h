@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "base/io/runtime.h"
+#include "base/util/lifetime.h"
 #include "processor/plan/plan.h"
 #include "processor/source.h"
 
@@ -20,7 +21,6 @@ class ValuesSource final : public Source {
   using KnownId = std::function<Uuid(size_t input)>;
   /// The arguments must outlive it.
   ValuesSource(io::Runtime& runtime, Source& others, const CompiledJob& job, KnownId known_id = nullptr);
-  ~ValuesSource() override { *alive_ = false; }
 
   void describe(const std::string& topic, int64_t timestamp_ms, Described done) override;
   void look(const std::string& topic, Looked done) override;
@@ -46,7 +46,7 @@ class ValuesSource final : public Source {
   std::map<std::string, Generated> generated_;  // by topic
   std::vector<std::function<void()>> waiting_;  // fetches of records that do not exist yet
   io::Timer wait_timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor

@@ -8,6 +8,7 @@
 #include "base/io/task_queue.h"
 #include "base/io/timer_queue.h"
 #include "base/util/check.h"
+#include "base/util/lifetime.h"
 #include "base/wire/record_batch.h"
 #include "processor/job/job_runner.h"
 #include "processor/sql/binder.h"
@@ -314,13 +315,12 @@ class FakeStore : public CheckpointStore {
  public:
   explicit FakeStore(World& w) : w_(w) {}
   void write_part(const std::string&, uint64_t part, Buffer bytes, std::function<void(Status)> done) override {
-    w_.runtime.post([this, part, bytes, done, dead = std::weak_ptr<int>(alive_)] {
-      if (dead.expired()) return;
+    w_.runtime.post(lifetime_.guard([this, part, bytes, done] {
       if (w_.parts_until_crash == 0) return;  // the process dies before it is written
       --w_.parts_until_crash;
       CHECK(w_.parts.emplace(part, bytes).second, "a part is written once");
       done({});
-    });
+    }));
   }
   void read_part(const std::string&, uint64_t part, std::function<void(Result<Buffer>)> done) override {
     w_.later([this, part, done] {
@@ -329,8 +329,7 @@ class FakeStore : public CheckpointStore {
     });
   }
   void write(const std::string& id, Buffer bytes, std::function<void(Status)> done) override {
-    w_.runtime.post([this, id, bytes, done, dead = std::weak_ptr<int>(alive_)] {
-      if (dead.expired()) return;
+    w_.runtime.post(lifetime_.guard([this, id, bytes, done] {
       if (w_.next_checkpoint_error != ErrorCode::none)
         return done(Error(std::exchange(w_.next_checkpoint_error, ErrorCode::none), "store"));
       w_.checkpoints[id] = bytes;
@@ -339,7 +338,7 @@ class FakeStore : public CheckpointStore {
       CHECK(w_.parts.size() == named.size(), "all parts come before the checkpoint", w_.parts.size(), named.size());
       ++w_.checkpoint_writes;
       done({});
-    });
+    }));
   }
   void read_latest(const std::string& id, std::function<void(Result<std::optional<Buffer>>)> done) override {
     w_.later([this, id, done] {
@@ -363,7 +362,7 @@ class FakeStore : public CheckpointStore {
 
  private:
   World& w_;
-  std::shared_ptr<int> alive_ = std::make_shared<int>(0);
+  Lifetime lifetime_;
 };
 
 /// A process that hosts the job.
