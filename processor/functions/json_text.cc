@@ -8,8 +8,8 @@
 
 #include "base/text/ascii.h"
 #include "base/text/characters.h"
-#include "base/util/long_step.h"
 #include "processor/expr/text.h"
+#include "processor/formats/json/json_reader.h"
 #include "processor/formats/json/json_values.h"
 
 namespace weir::processor {
@@ -18,162 +18,23 @@ namespace {
 
 using Text = std::string_view;
 
-constexpr int kDepthMax = 1000;  // as Jackson
-
 bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
-
-/// Walks over a text and checks it.
-class Scanner {
- public:
-  explicit Scanner(Text s) : s_(s) {}
-
-  size_t at() const { return i_; }
-  void blanks() {
-    while (i_ < s_.size() && is_blank(s_[i_])) ++i_;
-  }
-  bool take(char c) {
-    if (peek() != c) return false;
-    ++i_;
-    return true;
-  }
-  bool value(int depth) {
-    stop_if_overdue();
-    if (depth > kDepthMax) return false;
-    switch (peek()) {
-      case '"':
-        return string();
-      case '{':
-        return members('}', depth);
-      case '[':
-        return members(']', depth);
-      case 't':
-        return word("true");
-      case 'f':
-        return word("false");
-      case 'n':
-        return word("null");
-      default:
-        return number();
-    }
-  }
-  bool string() {
-    if (!take('"')) return false;
-    for (; i_ < s_.size(); ++i_) {
-      if (s_[i_] == '"') return ++i_, true;
-      if (static_cast<unsigned char>(s_[i_]) < 0x20) return false;
-      if (s_[i_] != '\\') continue;
-      if (++i_ == s_.size()) return false;
-      if (s_[i_] == 'u') {
-        for (int k = 0; k < 4; ++k)
-          if (++i_ >= s_.size() || hex_digit(s_[i_]) < 0) return false;
-      } else if (Text("\"\\/bfnrt").find(s_[i_]) == Text::npos) {
-        return false;
-      }
-    }
-    return false;
-  }
-
- private:
-  char peek() const { return i_ < s_.size() ? s_[i_] : '\0'; }
-  bool word(Text w) {
-    if (s_.substr(i_, w.size()) != w) return false;
-    i_ += w.size();
-    char next = peek();
-    return !is_digit(next) && next != '_' && !((next | 32) >= 'a' && (next | 32) <= 'z');
-  }
-  bool digits() {
-    size_t from = i_;
-    while (is_digit(peek())) ++i_;
-    return i_ > from;
-  }
-  bool number() {
-    take('-');
-    if (!take('0') && !digits()) return false;
-    if (is_digit(peek())) return false;
-    if (take('.') && !digits()) return false;
-    if (take('e') || take('E')) {
-      if (!take('+')) take('-');
-      if (!digits()) return false;
-    }
-    char next = peek();
-    return next == '\0' || is_blank(next) || next == ',' || next == ']' || next == '}';
-  }
-  bool members(char close, int depth) {
-    ++i_;
-    blanks();
-    if (take(close)) return true;
-    for (;;) {
-      blanks();
-      if (close == '}') {
-        if (!string()) return false;
-        blanks();
-        if (!take(':')) return false;
-        blanks();
-      }
-      if (!value(depth + 1)) return false;
-      blanks();
-      if (take(close)) return true;
-      if (!take(',')) return false;
-    }
-  }
-
-  Text s_;
-  size_t i_ = 0;
-};
 
 /// Calls f(key with its quotes, value) for each member of a valid object or array; the key is empty for an array.
 template <class F>
 void each_member(Text v, F&& f) {
-  bool object = v[0] == '{';
-  Scanner s(v);
-  s.take(v[0]);
-  s.blanks();
-  while (s.at() + 1 < v.size()) {
-    size_t from = s.at();
+  JsonReader in(v.substr(1), JsonReader::Rules::function);
+  do {
     Text key;
-    if (object) {
-      s.string();
-      key = v.substr(from, s.at() - from);
-      s.blanks(), s.take(':'), s.blanks();
-      from = s.at();
+    if (v[0] == '{') {
+      key = in.raw_value();
+      in.accept(':');
     }
-    s.value(0);
-    f(key, v.substr(from, s.at() - from));
-    s.blanks(), s.take(','), s.blanks();
-  }
+    if (const Text item = in.raw_value(); !item.empty()) f(key, item);
+  } while (in.accept(','));
 }
 
-void append_string(std::string& out, Text quoted) {
-  Text s = quoted.substr(1, quoted.size() - 2);
-  auto unit = [&](size_t i) {
-    uint32_t code = 0;
-    for (size_t k = 0; k < 4; ++k) code = code << 4 | static_cast<uint32_t>(hex_digit(s[i + k]));
-    return code;
-  };
-  for (size_t i = 0; i < s.size(); ++i) {
-    if (s[i] != '\\') {
-      out += s[i];
-      continue;
-    }
-    char c = s[++i];
-    constexpr Text kLetters = "bfnrt", kMeant = "\b\f\n\r\t";
-    if (c != 'u') {
-      size_t k = kLetters.find(c);
-      out += k == Text::npos ? c : kMeant[k];
-      continue;
-    }
-    uint32_t code = unit(i + 1);
-    i += 4;
-    bool low_follows = s.substr(i + 1, 2) == "\\u" && (unit(i + 3) & 0xFC00) == 0xDC00;
-    if ((code & 0xFC00) == 0xD800 && low_follows) {
-      code = 0x10000 + ((code & 0x3FF) << 10) + (unit(i + 3) & 0x3FF);
-      i += 6;
-    } else if ((code & 0xF800) == 0xD800) {
-      code = '?';  // half a character, as Java encodes it
-    }
-    append_utf8(out, code);
-  }
-}
+void append_string(std::string& out, Text quoted) { JsonReader(quoted, JsonReader::Rules::function).string(&out); }
 
 /// BigDecimal.toString() of a number with a fraction or an exponent.
 void append_big_decimal(std::string& out, Text s) {
@@ -215,14 +76,12 @@ void append_big_decimal(std::string& out, Text s) {
 }  // namespace
 
 std::optional<std::string_view> first_json_value(std::string_view text) {
-  Scanner s(text);
-  s.blanks();
-  size_t from = s.at();
-  if (!s.value(0)) return std::nullopt;
-  Text value = text.substr(from, s.at() - from);
+  JsonReader in(text, JsonReader::Rules::function);
+  const Text value = in.raw_value();
+  if (value.empty()) return std::nullopt;
   // Text after the value is ignored, but a number ends with white space.
   bool number = value[0] == '-' || is_digit(value[0]);
-  if (number && s.at() < text.size() && !is_blank(text[s.at()])) return std::nullopt;
+  if (number && in.position() < text.size() && !is_blank(text[in.position()])) return std::nullopt;
   return value;
 }
 

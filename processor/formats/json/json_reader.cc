@@ -1,10 +1,13 @@
 #include "processor/formats/json/json_reader.h"
 
+#include <array>
 #include <cmath>
 #include <unordered_map>
 #include <vector>
 
+#include "base/text/ascii.h"
 #include "base/text/characters.h"
+#include "base/util/long_step.h"
 #include "processor/expr/text.h"
 
 namespace weir::processor {
@@ -13,10 +16,18 @@ namespace {
 
 constexpr int kDepthMax = 1000;  // Jackson's StreamReadConstraints
 
+/// By JsonReader::Rules: the bytes of a string that need no closer look.
+constexpr auto kPlainInString = [] {
+  std::array<std::array<bool, 256>, 2> plain{};
+  for (size_t c = ' '; c < 256; ++c) {
+    plain[1][c] = c != '"' && c != '\\';
+    plain[0][c] = plain[1][c] && c < 0x80;
+  }
+  return plain;
+}();
+
 bool high_surrogate(uint32_t c) { return c >= 0xD800 && c < 0xDC00; }
 bool low_surrogate(uint32_t c) { return c >= 0xDC00 && c < 0xE000; }
-
-bool digit(char c) { return c >= '0' && c <= '9'; }
 
 }  // namespace
 
@@ -25,27 +36,19 @@ bool JsonReader::fail(const char* why) {
   return false;
 }
 
-void JsonReader::skip_blanks() {
-  while (i_ < s_.size() && (s_[i_] == ' ' || s_[i_] == '\n' || s_[i_] == '\t' || s_[i_] == '\r')) ++i_;
-}
-
-bool JsonReader::accept(char c) {
-  skip_blanks();
-  if (i_ >= s_.size() || s_[i_] != c) return false;
-  ++i_;
-  return true;
-}
-
 bool JsonReader::at_end() {
-  skip_blanks();
+  next();
   return i_ >= s_.size();
 }
 
 bool JsonReader::name(std::string& out) {
   out.clear();
-  skip_blanks();
-  if (i_ >= s_.size() || s_[i_] != '"') return fail("a field needs a name in quotes");
-  if (!string(&out)) return false;
+  return field_name(&out);
+}
+
+bool JsonReader::field_name(std::string* out) {
+  if (next() != '"') return fail("a field needs a name in quotes");
+  if (!string(out)) return false;
   return accept(':') || fail("a field needs a colon behind its name");
 }
 
@@ -53,19 +56,15 @@ bool JsonReader::hex4(uint32_t& out) {
   if (s_.size() - i_ < 4) return false;
   out = 0;
   for (int k = 0; k < 4; ++k) {
-    char c = s_[i_++];
-    uint32_t v = digit(c)               ? static_cast<uint32_t>(c - '0')
-                 : c >= 'a' && c <= 'f' ? static_cast<uint32_t>(c - 'a' + 10)
-                 : c >= 'A' && c <= 'F' ? static_cast<uint32_t>(c - 'A' + 10)
-                                        : 16;
-    if (v == 16) return false;
-    out = out << 4 | v;
+    const int v = hex_digit(s_[i_++]);
+    if (v < 0) return false;
+    out = out << 4 | static_cast<uint32_t>(v);
   }
   return true;
 }
 
 /// Reads an escape after its backslash.
-bool JsonReader::escape(std::string* out) {
+[[gnu::noinline]] bool JsonReader::escape(std::string* out) {
   static constexpr std::string_view kNames = "\"\\/bfnrt", kMeanings = "\"\\/\b\f\n\r\t";
   char c = i_ < s_.size() ? s_[i_++] : '\0';
   if (size_t k = kNames.find(c); k != std::string_view::npos) {
@@ -91,14 +90,21 @@ bool JsonReader::escape(std::string* out) {
 
 bool JsonReader::string(std::string* out) {
   ++i_;
-  while (i_ < s_.size()) {
-    char c = s_[i_];
+  const auto& plain = kPlainInString[static_cast<size_t>(rules_)];
+  for (;;) {
+    size_t end = i_;
+    while (end < s_.size() && plain[static_cast<uint8_t>(s_[end])]) ++end;
+    if (out && end > i_) out->append(s_.data() + i_, end - i_);
+    i_ = end;
+    if (i_ >= s_.size()) break;
+    const char c = s_[i_];
     if (c == '"') return ++i_, true;
     if (c == '\\') {
       ++i_;
       if (!escape(out)) return false;
       continue;
     }
+    if (rules_ == Rules::function) return fail("a string has a control character");
     size_t n = utf8_length(s_.substr(i_));
     if (n == 0) return fail("a string is not UTF-8");
     if (out) out->append(s_, i_, n);
@@ -111,7 +117,7 @@ bool JsonReader::number(std::string_view& out, bool& real) {
   size_t from = i_;
   auto digits = [&] {
     size_t start = i_;
-    while (i_ < s_.size() && digit(s_[i_])) ++i_;
+    while (i_ < s_.size() && is_digit(s_[i_])) ++i_;
     return i_ > start;
   };
   if (s_[i_] == '-') ++i_;
@@ -135,24 +141,23 @@ bool JsonReader::number(std::string_view& out, bool& real) {
 bool JsonReader::literal(std::string_view word) {
   if (s_.substr(i_, word.size()) != word) return fail("a value is malformed");
   i_ += word.size();
-  auto letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || digit(c); };
+  auto letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || is_digit(c); };
   if (i_ < s_.size() && letter(s_[i_])) return fail("a value is malformed");
   return true;
 }
 
 bool JsonReader::value(Value& out) {
   out.text.clear();
-  skip_blanks();
-  char c = i_ < s_.size() ? s_[i_] : '\0';
+  const char c = next();
   if (c == '"') {
     out.kind = Kind::string;
     return string(&out.text);
   }
   if (c == '{' || c == '[') {
     out.kind = c == '{' ? Kind::object : Kind::array;
-    return walk(&out.text, 1);
+    return walk(out.text, 1);
   }
-  if (c == '-' || digit(c)) {
+  if (c == '-' || is_digit(c)) {
     std::string_view text;
     bool real = false;
     if (!number(text, real)) return false;
@@ -165,79 +170,84 @@ bool JsonReader::value(Value& out) {
   return literal(out.text);
 }
 
-bool JsonReader::walk(std::string* out, int depth) {
-  skip_blanks();
-  char c = i_ < s_.size() ? s_[i_] : '\0';
+template <class F>
+bool JsonReader::members(char close, int depth, F member) {
+  if (depth >= kDepthMax && rules_ == Rules::record) return fail("it is nested too deeply");
+  ++i_;
+  if (accept(close)) return true;
+  if (depth >= kDepthMax) return fail("it is nested too deeply");
+  do {
+    if (!member()) return false;
+  } while (accept(','));
+  return accept(close) || fail(close == ']' ? "an array needs `,` or `]`" : "an object needs `,` or `}`");
+}
+
+[[gnu::flatten]] bool JsonReader::skip(int depth) {
+  if (rules_ == Rules::function) stop_if_overdue();
+  const char c = next();
+  if (c == '"') return string(nullptr);
+  if (c == '{') return members('}', depth, [&] { return field_name(nullptr) && skip(depth + 1); });
+  if (c == '[') return members(']', depth, [&] { return skip(depth + 1); });
+  if (c != '-' && !is_digit(c)) return c == 't' ? literal("true") : c == 'f' ? literal("false") : literal("null");
+  std::string_view text;
+  bool real = false;
+  return number(text, real);
+}
+
+bool JsonReader::walk(std::string& out, int depth) {
+  const char c = next();
   if (c == '{') return walk_object(out, depth);
+  if (c == '[') {
+    out += '[';
+    const bool read = members(']', depth, [&] {
+      if (out.back() != '[') out += ',';
+      return walk(out, depth + 1);
+    });
+    if (read) out += ']';
+    return read;
+  }
   if (c == '"') {
     std::string text;
-    if (!string(out ? &text : nullptr)) return false;
-    if (out) append_json_string(*out, text);
+    if (!string(&text)) return false;
+    append_json_string(out, text);
     return true;
   }
-  if (c == '-' || digit(c)) {
-    std::string_view text;
-    bool real = false;
-    if (!number(text, real)) return false;
-    if (!out) return true;
-    // Jackson's tree model holds a double, and writes it as Java does.
-    double v = real ? parse_double(text).value_or(0) : 0;
-    if (!real)
-      *out += text == "-0" ? "0" : text;
-    else if (std::isfinite(v))
-      append_double(*out, v);
-    else
-      *out += v < 0 ? "\"-Infinity\"" : "\"Infinity\"";
-    return true;
-  }
-  if (c != '[') {
-    std::string_view word = c == 't' ? "true" : c == 'f' ? "false" : "null";
-    if (!literal(word)) return false;
-    if (out) *out += word;
-    return true;
-  }
-  if (depth >= kDepthMax) return fail("it is nested too deeply");
-  ++i_;
-  if (out) *out += '[';
-  if (!accept(']')) {
-    do {
-      if (out && out->back() != '[') *out += ',';
-      if (!walk(out, depth + 1)) return false;
-    } while (accept(','));
-    if (!accept(']')) return fail("an array needs `,` or `]`");
-  }
-  if (out) *out += ']';
+  std::string_view text = c == 't' ? "true" : c == 'f' ? "false" : "null";
+  bool real = false;
+  if (c == '-' || is_digit(c) ? !number(text, real) : !literal(text)) return false;
+  // Jackson's tree model holds a double, and writes it as Java does.
+  if (!real)
+    out += text == "-0" ? "0" : text;
+  else if (const double v = parse_double(text).value_or(0); std::isfinite(v))
+    append_double(out, v);
+  else
+    out += v < 0 ? "\"-Infinity\"" : "\"Infinity\"";
   return true;
 }
 
-bool JsonReader::walk_object(std::string* out, int depth) {
-  if (depth >= kDepthMax) return fail("it is nested too deeply");
-  ++i_;
+bool JsonReader::walk_object(std::string& out, int depth) {
   // If a name is repeated, its last value counts, at the position of the first.
   std::vector<std::pair<std::string, std::string>> fields;
   std::unordered_map<std::string, size_t> place;
-  if (!accept('}')) {
-    do {
-      std::string key, text;
-      if (!name(key) || !walk(out ? &text : nullptr, depth + 1)) return false;
-      if (!out) continue;
-      auto [it, first] = place.emplace(key, fields.size());
-      if (first)
-        fields.emplace_back(std::move(key), std::move(text));
-      else
-        fields[it->second].second = std::move(text);
-    } while (accept(','));
-    if (!accept('}')) return fail("an object needs `,` or `}`");
-  }
-  if (!out) return true;
-  *out += '{';
+  const auto field = [&] {
+    std::string key, text;
+    if (!name(key) || !walk(text, depth + 1)) return false;
+    auto [it, first] = place.emplace(key, fields.size());
+    if (first)
+      fields.emplace_back(std::move(key), std::move(text));
+    else
+      fields[it->second].second = std::move(text);
+    return true;
+  };
+  if (!members('}', depth, field)) return false;
+  out += '{';
   for (size_t k = 0; k < fields.size(); ++k) {
-    if (k) *out += ',';
-    append_json_string(*out, fields[k].first);
-    *out += ':';
-    *out += fields[k].second;
+    if (k) out += ',';
+    append_json_string(out, fields[k].first);
+    out += ':';
+    out += fields[k].second;
   }
-  *out += '}';
+  out += '}';
   return true;
 }
 
