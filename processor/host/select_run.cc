@@ -9,8 +9,6 @@
 #include "base/util/own_topics.h"
 #include "processor/aggregates/function.h"
 #include "processor/functions/registry.h"
-#include "processor/host/result_order.h"
-#include "processor/job/first_progress.h"
 #include "processor/plan/values.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/script_limits.h"
@@ -125,7 +123,7 @@ SelectRun::SelectRun(BridgeEnds ends, std::shared_ptr<const processor::CompiledJ
       done_(std::move(done)),
       topics_source_(ends),
       source_(ends.worker, topics_source_, *query_),
-      core_(query_, std::move(options)),
+      select_(query_, SelectCore::Changes::kept_by_arrival, std::move(options)),
       topics_(query_->inputs.size()),
       timeout_([this] {
         finish(
@@ -150,32 +148,19 @@ void SelectRun::start() {
 }
 
 void SelectRun::begin() {
-  for (size_t i = 0; i < topics_.size(); ++i) {
-    auto progress = processor::first_progress(query_->inputs[i].table.source, topics_[i]);
-    if (!progress) return finish(progress.error());
-    core_.set_partitions(static_cast<int>(i), *progress);
-  }
-  if (core_.has_clock()) core_.set_clock(runtime_.wall_now());
-  std::vector<Partition> to_read;
-  for (size_t i = 0; i < topics_.size(); ++i) {
-    const auto input = static_cast<int>(i);
-    for (size_t p = 0; p < topics_[i].partitions.size(); ++p) {
-      const auto number = static_cast<PartitionId>(p);
-      if (const auto& at = core_.partitions(input)[p]; at.next_offset < at.end_offset)
-        to_read.push_back({i, number});
-      else if (Status s = core_.end_partition(input, number); !s)
-        return finish(s.error());
-    }
-  }
+  start_ms_ = runtime_.wall_now();
+  const Status begun = select_.begin(topics_, start_ms_);
   working_ = true;
-  for (Partition at : to_read) fetch(at);
-  go_on(core_.advance());
+  for (size_t i = 0; begun && i < topics_.size(); ++i)
+    for (size_t p = 0; p < topics_[i].partitions.size(); ++p) fetch({i, static_cast<PartitionId>(p)});
+  step(begun);
 }
 
 void SelectRun::fetch(Partition at) {
-  const Offset from = core_.partitions(static_cast<int>(at.input))[static_cast<size_t>(at.number)].next_offset;
-  source_.fetch(query_->inputs[at.input].table.topic, topics_[at.input].id, at.number, from, kFetchBytes,
-                [this, at](Result<processor::Source::Batches> batches) {
+  const auto& progress = core_.partitions(static_cast<int>(at.input))[static_cast<size_t>(at.number)];
+  if (progress.status == processor::PartitionStatus::ended) return;
+  source_.fetch(query_->inputs[at.input].table.topic, topics_[at.input].id, at.number, progress.next_offset,
+                kFetchBytes, [this, at](Result<processor::Source::Batches> batches) {
                   if (!batches) return finish(batches.error());
                   Arrival arrival{at, {}};
                   for (const Buffer& b : batches->buffers)
@@ -192,9 +177,8 @@ void SelectRun::take_next() {
   const Arrival next = std::move(arrivals_.front());
   arrivals_.pop_front();
   const Status taken = core_.add(next.batches);
-  const auto& partition = core_.partitions(static_cast<int>(next.at.input))[static_cast<size_t>(next.at.number)];
-  if (taken && partition.status != processor::PartitionStatus::ended) fetch(next.at);
-  go_on(taken);
+  if (taken) fetch(next.at);
+  step(taken);
 }
 
 void SelectRun::fail_as_stalled() {
@@ -204,67 +188,55 @@ void SelectRun::fail_as_stalled() {
 }
 
 /// Takes the rows of the last step and decides on the next one.
-void SelectRun::go_on(const Status& last) {
-  if (!last && !core_.is_full()) return finish(last.error());
-  if (last && !add(core_.take_output())) return finish(result());
-  if (core_.is_full() || bytes_ > static_cast<size_t>(limits_.state_bytes)) {
+void SelectRun::step(const Status& last) {
+  auto rows = last ? select_.step(start_ms_) : Result<std::vector<processor::OutputRow>>(last.error());
+  if (!rows && !core_.is_full()) return finish(rows.error());
+  if (rows && !add(std::move(*rows))) return finish(result());
+  if (core_.is_full() || bytes_ + select_.kept_bytes() > static_cast<size_t>(limits_.state_bytes)) {
     return finish(Error(ErrorCode::limit_reached, "sql",
                         fmt::format("the query needs more than {} MiB of memory; group by fewer keys, take a shorter "
                                     "`range`, or let `weir sql` do it",
                                     limits_.state_bytes >> 20)));
   }
-  if (core_.busy()) return later([this] { go_on(core_.resume()); });
-  if (core_.has_clock() && core_.ended() && !std::exchange(clock_ended_, true)) {
-    core_.set_clock(processor::kEndOfInput);
-    return later([this] { go_on(core_.advance()); });
-  }
+  if (core_.busy()) return later([this] { step({}); });
   if (core_.finished()) return finish(result());
   later([this] { take_next(); });
 }
 
-void SelectRun::later(std::function<void()> step) {
-  runtime_.post(lifetime_.guard([this, step = std::move(step)] {
-    if (done_) step();
+void SelectRun::later(std::function<void()> next) {
+  runtime_.post(lifetime_.guard([this, next = std::move(next)] {
+    if (done_) next();
   }));
 }
 
 bool SelectRun::add(std::vector<processor::OutputRow> rows) {
   const size_t rows_max = std::min(limits_.rows, static_cast<size_t>(query_->rows_max.value_or(INT64_MAX)));
-  left_out_.take(rows);
-  const bool replace = query_->outputs[0].updating;
   for (processor::OutputRow& row : rows) {
     if (full_) break;
     bytes_ += row.value.size();
-    if (!replace) {
-      rows_.push_back(std::move(row.value));
-      full_ = rows_.size() >= rows_max || bytes_ >= limits_.bytes;
-      continue;
-    }
-    auto [at, is_new] = row_of_key_.try_emplace(row.key.value_or(""), rows_.size());
-    if (is_new) rows_.emplace_back();
-    bytes_ -= rows_[at->second].size();
-    rows_[at->second] = row.deletes ? std::string() : std::move(row.value);
+    rows_.push_back(std::move(row));
+    full_ = rows_.size() >= rows_max || bytes_ >= limits_.bytes;
   }
   return !full_;
 }
 
-std::string SelectRun::result() const {
+std::string SelectRun::result() {
+  if (select_.keeps_rows()) rows_ = select_.take_final_rows();
   std::string out = "{\"columns\":" + columns_json(query_->outputs[0].table.columns) + ",\"rows\":[";
   size_t shown = 0, bytes = 0;
   bool complete = !full_ || rows_.size() == static_cast<size_t>(query_->rows_max.value_or(-1));
-  for (const size_t r : ResultOrder(*query_).of(rows_)) {
-    const std::string& row = rows_[r];
-    if (row.empty()) continue;  // it was deleted
-    bytes += row.size();
+  for (const processor::OutputRow& row : rows_) {
+    bytes += row.value.size();
     if (shown == limits_.rows || bytes > limits_.bytes) {
       complete = false;
       break;
     }
-    out += (shown++ > 0 ? "," : "") + row;
+    out += (shown++ > 0 ? "," : "") + row.value;
   }
   const processor::JobStats stats = core_.stats();
   return out + fmt::format(R"(],"skipped":{},"first_skipped":{},"late":{},"records":{},"complete":{}}})",
-                           stats.rows_skipped, json_text(left_out_.first()), stats.rows_late, stats.rows_in, complete);
+                           stats.rows_skipped, json_text(select_.first_left_out()), stats.rows_late, stats.rows_in,
+                           complete);
 }
 
 void SelectRun::finish(Result<std::string> result) {

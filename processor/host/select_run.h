@@ -1,7 +1,6 @@
 #pragma once
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -10,7 +9,7 @@
 #include "processor/host/cluster_tables.h"
 #include "processor/host/job_bridge.h"
 #include "processor/host/script_trial.h"
-#include "processor/job/job_core.h"
+#include "processor/host/select_core.h"
 #include "processor/job/values_source.h"
 
 namespace weir::processor::host {
@@ -36,7 +35,7 @@ struct SelectLimits {
   Duration time = std::chrono::seconds(30);
 };
 
-/// Runs a compiled SELECT as a job that writes nothing, on the thread of `ends.worker`. Works in short steps, so that
+/// Feeds a SelectCore from the node's partitions, on the thread of `ends.worker`. Works in short steps, so that
 /// it can be ended at any time.
 class SelectRun {
  public:
@@ -63,12 +62,12 @@ class SelectRun {
   void fetch(Partition at);
   void take_next();
   void fail_as_stalled();
-  void go_on(const Status& last);
-  void later(std::function<void()> step);
+  void step(const Status& last);
+  void later(std::function<void()> next);
   /// False if the result is full.
   bool add(std::vector<processor::OutputRow> rows);
   void finish(Result<std::string> result);
-  std::string result() const;
+  std::string result();
 
   io::Runtime& runtime_;
   const std::shared_ptr<const processor::CompiledJob> query_;
@@ -76,15 +75,14 @@ class SelectRun {
   Done done_;
   BridgeSource topics_source_;
   processor::ValuesSource source_;
-  processor::JobCore core_;
+  SelectCore select_;
+  processor::JobCore& core_ = select_.job();
+  WallMillis start_ms_ = 0;                     // the processing time of all records
   std::vector<processor::TopicBounds> topics_;  // by input
   size_t described_ = 0;
   std::deque<Arrival> arrivals_;
-  bool working_ = false;      // a step follows
-  bool clock_ended_ = false;  // windows over processing time have been told to end
-  std::vector<std::string> rows_;
-  std::map<std::string, size_t> row_of_key_;  // if rows replace each other
-  LeftOut left_out_;
+  bool working_ = false;  // a step follows
+  std::vector<processor::OutputRow> rows_;
   size_t bytes_ = 0;
   bool full_ = false;
   io::Timer timeout_;

@@ -3,15 +3,12 @@
 #include <chrono>
 #include <thread>
 
-#include "processor/job/first_progress.h"
 #include "processor/job/generated_records.h"
 #include "processor/job/values_source.h"
 #include "processor/plan/values.h"
-#include "tools/cli/session.h"
 
 namespace weir::cli {
 
-using processor::PartitionProgress;
 using processor::PartitionStatus;
 
 namespace {
@@ -20,37 +17,36 @@ constexpr int kWaitMs = 500;
 constexpr size_t kGeneratedBytes = 1 << 20;
 constexpr auto kGeneratedPause = std::chrono::milliseconds(20);
 
-std::chrono::steady_clock::time_point now() { return std::chrono::steady_clock::now(); }
-
 }  // namespace
 
-LiveQuery::LiveQuery(client::Client& client, std::shared_ptr<const processor::CompiledJob> job)
-    : client_(client), job_(job), core_(std::move(job)) {
-  client::ConsumerOptions options;
-  options.max_wait_ms = kWaitMs / static_cast<int>(job_->inputs.size());
-  for (size_t i = 0; i < job_->inputs.size(); ++i) inputs_.push_back({client::Consumer(client_, options), {}});
-}
-
 Status LiveQuery::start() {
-  core_.follow_ttl(wall_now_ms());
-  for (size_t i = 0; i < inputs_.size(); ++i) TRY(begin(i));
-  for (size_t i = 0; i < inputs_.size(); ++i)
-    if (is_values(i)) TRY(core_.add_batches(static_cast<int>(i), 0, processor::values_record()));
+  std::vector<processor::TopicBounds> topics;
+  for (const processor::InputPlan& input : job_.inputs) {
+    TRY_ASSIGN(auto bounds, describe(input.table));
+    topics.push_back(std::move(bounds));
+  }
+  start_ms_ = wall_clock_ms();
+  core_.follow_ttl(start_ms_);
+  TRY(select_.begin(topics, start_ms_));
+  client::ConsumerOptions options;
+  options.max_wait_ms = kWaitMs / static_cast<int>(topics.size());
+  for (size_t i = 0; i < topics.size(); ++i) {
+    inputs_.push_back({client::Consumer(client_, options), {}});
+    const processor::Table& table = job_.inputs[i].table;
+    if (table.topic == processor::kValuesTopic)
+      TRY(core_.add_batches(static_cast<int>(i), 0, processor::values_record()));
+    if (table.topic == processor::kValuesTopic || table.generated) continue;
+    const auto& partitions = core_.partitions(static_cast<int>(i));
+    inputs_[i].last_records.assign(partitions.size(), mono_clock());
+    for (size_t p = 0; p < partitions.size(); ++p)
+      if (partitions[p].status != PartitionStatus::ended)
+        inputs_[i].consumer.assign({table.topic, static_cast<PartitionId>(p)}, partitions[p].next_offset);
+  }
   return core_.advance();
 }
 
-bool LiveQuery::is_values(size_t input) const { return job_->inputs[input].table.topic == processor::kValuesTopic; }
-
-Status LiveQuery::begin(size_t input) {
-  const processor::Table& table = job_->inputs[input].table;
-  if (is_values(input) || table.generated) {
-    processor::TopicBounds bounds;
-    bounds.partitions.push_back({0, 1, -1});
-    TRY_ASSIGN(std::vector<PartitionProgress> progress, processor::first_progress(table.source, bounds));
-    core_.set_partitions(static_cast<int>(input), progress);
-    start_ms_ = wall_now_ms();
-    return progress[0].end_offset == 0 ? core_.end_partition(static_cast<int>(input), 0) : Status();
-  }
+Result<processor::TopicBounds> LiveQuery::describe(const processor::Table& table) {
+  if (table.topic == processor::kValuesTopic || table.generated) return processor::TopicBounds{Uuid(), {{0, 1, -1}}};
   TRY_ASSIGN(auto partitions, client_.partitions_of(table.topic));
   TRY_ASSIGN(auto starts, client_.list_offsets(partitions, -2));
   TRY_ASSIGN(auto ends, client_.list_offsets(partitions, -1));
@@ -68,28 +64,17 @@ Status LiveQuery::begin(size_t input) {
   processor::TopicBounds bounds;
   for (const TopicPartition& tp : partitions)
     bounds.partitions.push_back({starts[tp], ends[tp], at_time.count(tp) ? at_time[tp] : -1});
-  TRY_ASSIGN(std::vector<PartitionProgress> progress, processor::first_progress(table.source, bounds));
-  core_.set_partitions(static_cast<int>(input), progress);
-  inputs_[input].last_records.assign(progress.size(), now());
-  for (size_t p = 0; p < progress.size(); ++p) {
-    const PartitionProgress& at = progress[p];
-    if (at.end_offset >= 0 && at.next_offset >= at.end_offset) {
-      TRY(core_.end_partition(static_cast<int>(input), partitions[p].partition));
-    } else {
-      inputs_[input].consumer.assign(partitions[p], at.next_offset);
-    }
-  }
-  return {};
+  return bounds;
 }
 
 /// Adds the records of generated tables that exist by now, and waits a moment if no more do.
 Status LiveQuery::generate() {
   bool any = false, behind = false;
   for (size_t i = 0; i < inputs_.size(); ++i) {
-    if (!job_->inputs[i].table.generated) continue;
-    const processor::GeneratedRecords records(job_->inputs[i].table, start_ms_);
+    if (!job_.inputs[i].table.generated) continue;
+    const processor::GeneratedRecords records(job_.inputs[i].table, start_ms_);
     const auto input = static_cast<int>(i);
-    const Offset from = core_.partitions(input)[0].next_offset, end = records.end_at(wall_now_ms());
+    const Offset from = core_.partitions(input)[0].next_offset, end = records.end_at(wall_clock_ms());
     if (from < end) TRY(core_.add_batches(input, 0, records.read(from, end, kGeneratedBytes)));
     any = true;
     behind = behind || core_.partitions(input)[0].next_offset < end;
@@ -102,34 +87,28 @@ Result<std::vector<processor::OutputRow>> LiveQuery::poll() {
   for (size_t i = 0; i < inputs_.size(); ++i) {
     Input& input = inputs_[i];
     auto take = [&](const TopicPartition& tp, const Buffer& batches) {
-      input.last_records[static_cast<size_t>(tp.partition)] = now();
-      core_.follow_ttl(wall_now_ms());
+      input.last_records[static_cast<size_t>(tp.partition)] = mono_clock();
+      core_.follow_ttl(wall_clock_ms());
       return core_.add_batches(static_cast<int>(i), tp.partition, batches);
     };
     TRY(input.consumer.poll_batches(take));
     const auto& partitions = core_.partitions(static_cast<int>(i));
     for (size_t p = 0; p < partitions.size(); ++p)
       if (partitions[p].status == PartitionStatus::ended)
-        input.consumer.unassign({job_->inputs[i].table.topic, static_cast<PartitionId>(p)});
+        input.consumer.unassign({job_.inputs[i].table.topic, static_cast<PartitionId>(p)});
     TRY(set_idle(i));
   }
   TRY(generate());
-  if (core_.has_clock()) {
-    using namespace std::chrono;
-    const auto time = duration_cast<milliseconds>(system_clock::now().time_since_epoch());
-    core_.set_clock(core_.ended() ? INT64_MAX : time.count());
-    TRY(core_.advance());
-  }
-  return core_.take_output();
+  return select_.step(wall_clock_ms());
 }
 
 /// A partition without new records stops holding back the watermark after the table's idle timeout.
 Status LiveQuery::set_idle(size_t input) {
-  const std::chrono::milliseconds timeout(job_->inputs[input].table.source.idle_timeout_ms);
+  const std::chrono::milliseconds timeout(job_.inputs[input].table.source.idle_timeout_ms);
   if (timeout.count() == 0) return {};
   const auto number = static_cast<int>(input);
   for (size_t p = 0; p < inputs_[input].last_records.size(); ++p) {
-    const bool silent = now() - inputs_[input].last_records[p] > timeout;
+    const bool silent = mono_clock() - inputs_[input].last_records[p] > timeout;
     if (silent && core_.partitions(number)[p].status == PartitionStatus::active)
       TRY(core_.set_idle(number, static_cast<PartitionId>(p), true));
   }

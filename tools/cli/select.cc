@@ -9,8 +9,8 @@
 #include <fmt/ranges.h>
 
 #include "base/text/printable.h"
+#include "processor/host/result_order.h"
 #include "processor/host/select_run.h"
-#include "tools/cli/final_rows.h"
 #include "tools/cli/live_query.h"
 #include "tools/cli/result_table.h"
 #include "tools/cli/session.h"
@@ -45,20 +45,19 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
     if (!options.follow && tables.table(input.table.name)) processor::host::read_history(input.table);
   processor::host::LeftOut::set_aside(tables, plan);
   const auto query = std::make_shared<const processor::CompiledJob>(std::move(plan));
-  std::optional<FinalRows> final_rows;
+  using Changes = processor::host::SelectCore::Changes;
   // Programs that read JSON from tables of their own get every change.
-  if ((!tables.tables.empty() || !options.json) && query->bounded() && query->outputs[0].updating)
-    final_rows.emplace(*query);
+  const bool only_result = (!tables.tables.empty() || !options.json) && query->bounded();
+  processor::host::SelectCore select(query, only_result ? Changes::kept_by_key : Changes::given);
 
   ResultTable::Options look{.json = options.json, .order = processor::host::ResultOrder(*query)};
   look.numbers_equal_rows = query->nodes[static_cast<size_t>(query->outputs[0].node)]
                                 .as<processor::SinkNode>()
                                 ->keeps_equal;
-  if (winsize size{}; !final_rows && ::isatty(STDOUT_FILENO) && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
+  if (winsize size{}; !select.keeps_rows() && ::isatty(STDOUT_FILENO) && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
     look.screen_lines = size.ws_row, look.screen_columns = size.ws_col;
   ResultTable table(query->outputs[0], look);
-  processor::host::LeftOut left_out;
-  LiveQuery live(client, query);
+  LiveQuery live(client, select);
   TRY(live.start());
   report_mixed_topics(tables, *query);
   if (!live.held_back().empty())
@@ -66,17 +65,15 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
                "weir: the records behind an open transaction in {} are left out; `weir transaction ls` shows it\n",
                fmt::join(live.held_back(), ", "));
   for (;;) {
+    const bool none_yet = select.first_left_out().empty();
     TRY_ASSIGN(auto rows, live.poll());
-    const bool none_yet = left_out.first().empty();
-    left_out.take(rows);
-    if (none_yet && !left_out.first().empty() && !query->bounded())  // such a query may never get to its report
+    if (none_yet && !select.first_left_out().empty() && !query->bounded())  // such a query may never get to its report
       fmt::print(stderr, "weir: records that do not fit the columns are left out; the first is {}\n",
-                 printable(left_out.first()));
-    const bool stopped = stop;
-    if (final_rows) {
-      final_rows->add(std::exchange(rows, {}));
-      if (live.finished() || stopped) rows = final_rows->take();
-      if (stopped && !live.finished())
+                 printable(select.first_left_out()));
+    const bool stopped = stop, finished = select.job().finished();
+    if (select.keeps_rows() && (finished || stopped)) {
+      rows = select.take_final_rows();
+      if (!finished)
         fmt::print(stderr, "weir: the query was stopped; the rows are those of the records that it had read\n");
     }
     const bool complete = query->rows_max && table.size() + rows.size() >= static_cast<size_t>(*query->rows_max);
@@ -84,14 +81,15 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
     const std::string text = table.add(rows);
     std::fwrite(text.data(), 1, text.size(), stdout);
     std::fflush(stdout);
-    if (stopped || complete || live.finished()) break;
+    if (stopped || complete || finished) break;
     if (table.size() == 0)
-      show_progress(fmt::format("{} records read, no row yet; Ctrl-C ends the query", grouped(live.stats().rows_in)));
+      show_progress(
+          fmt::format("{} records read, no row yet; Ctrl-C ends the query", grouped(select.job().stats().rows_in)));
   }
   show_progress("");
   if (!options.json && shows_progress())
     fmt::print(stderr, "{} row{}\n", grouped(static_cast<int64_t>(table.size())), table.size() == 1 ? "" : "s");
-  if (!tables.tables.empty()) report_left_out(live.stats(), left_out.first());
+  if (!tables.tables.empty()) report_left_out(select.job().stats(), select.first_left_out());
   return {};
 }
 
