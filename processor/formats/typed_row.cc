@@ -116,7 +116,7 @@ Status TypedRow::read(std::string_view bytes) {
   }
   json_values_.arena().clear();
   if (JsonReader in(bytes); read_json(in, bytes, row_)) return {};
-  return Error(ErrorCode::invalid_record, "job", "a value is outside the range of its column's type");
+  return Error::complete(ErrorCode::invalid_record, "job", "a value is outside the range of its column's type");
 }
 
 void TypedRow::make_json(std::string& bytes) {

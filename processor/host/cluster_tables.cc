@@ -105,14 +105,16 @@ SqlSession::Script ClusterTables::script() const {
   return {before + sql, static_cast<size_t>(std::ranges::count(before, '\n'))};
 }
 
-Result<CompiledJob> ClusterTables::compile() const {
+Result<CompiledJob> ClusterTables::compile(bool* only_declares) const {
   if (!problem.empty()) return Error(ErrorCode::invalid_argument, "sql", problem);
   const SqlSession::Script whole = script();
-  auto job = compile_any(whole.text);
+  ErrorCode cause = ErrorCode::none;
+  auto job = compile_any(whole.text, kNewestDialect, &cause);
+  if (only_declares) *only_declares = cause == ErrorCode::nothing_to_run;
   if (job) return job;
   Error error = whole.in_statement(job.error());
   const auto empty = std::ranges::find_if(tables, [](const ClusterTable& t) { return t.assumed && t.sampled == 0; });
-  if (empty != tables.end() && error.detail.find("unknown column") != std::string::npos)
+  if (empty != tables.end() && cause == ErrorCode::unknown_column)
     error.detail += fmt::format(" (topic `{}` has no records to take columns from)", empty->name);
   return error;
 }

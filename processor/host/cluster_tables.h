@@ -55,8 +55,9 @@ struct ClusterTables {
   /// Each ends with a line break.
   std::string declarations() const;
   processor::SqlSession::Script script() const;
-  /// Errors: those of compile_any(), with their position in `sql`.
-  Result<processor::CompiledJob> compile() const;
+  /// Errors: those of compile_any(), with their position in `sql`. `only_declares` is set if all that the script
+  /// lacks is a query.
+  Result<processor::CompiledJob> compile(bool* only_declares = nullptr) const;
   /// Null if the script declares that table itself.
   const ClusterTable* table(const std::string& name) const;
   /// `own` has the tables that `sql` declares. Errors: there is no such table.

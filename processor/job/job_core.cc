@@ -151,13 +151,13 @@ Status JobCore::take(const std::vector<FetchedBatches>& fetched, bool share) {
   };
   auto failure = intake_->take(fetched, share && options_.workers > 1 && bytes >= options_.shared_bytes_min, on_step);
   if (!failure) return advanced;
-  if (failure->of_no_record) return Error(ErrorCode::invalid_record, "job", failure->why);
+  if (failure->of_no_record) return Error::complete(ErrorCode::invalid_record, "job", failure->why);
   if (failure->unread) return Error(ErrorCode::kafka_storage_error, "job", failure->why);
   const RecordRange& at = failure->records;
   if (!failure->in_log) broken_ = at;
-  return Error(ErrorCode::invalid_record, "job",
-               job_->inputs[static_cast<size_t>(at.input)].table.topic + "/" + std::to_string(at.partition) + "/" +
-                   std::to_string(at.from) + ": " + failure->why);
+  return Error::complete(ErrorCode::invalid_record, "job",
+                         job_->inputs[static_cast<size_t>(at.input)].table.topic + "/" + std::to_string(at.partition) +
+                             "/" + std::to_string(at.from) + ": " + failure->why);
 }
 
 Status JobCore::add_records(int input, PartitionId partition, const std::vector<Record>& records) {

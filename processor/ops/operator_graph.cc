@@ -350,10 +350,11 @@ Error OperatorGraph::result_row_error(size_t node, const std::string& why) const
   for (size_t n = node + 1; n < job_.nodes.size(); ++n) {
     for (int input : job_.nodes[n].inputs) reached[n] = reached[n] || reached[static_cast<size_t>(input)];
     if (const auto* sink = job_.nodes[n].as<SinkNode>(); sink && reached[n])
-      return Error(ErrorCode::invalid_record, "job",
-                   "a result row of `" + job_.outputs[static_cast<size_t>(sink->output)].table.name + "`: " + why);
+      return Error::complete(
+          ErrorCode::invalid_record, "job",
+          "a result row of `" + job_.outputs[static_cast<size_t>(sink->output)].table.name + "`: " + why);
   }
-  return Error(ErrorCode::invalid_record, "job", "a result row: " + why);
+  return Error::complete(ErrorCode::invalid_record, "job", "a result row: " + why);
 }
 
 void OperatorGraph::age_by(StateTtl& ttl) {

@@ -65,7 +65,8 @@ Result<FineTime> RowPoints::time_in(const TypedValue& value) const {
       return FineTime{saturating_int(*ms), 0};
     local = !text.ends_with('Z');
     const auto parsed = parse_timestamp(text, local ? TimeLayout::sql : TimeLayout::sql_utc, &time.nanos);
-    if (!parsed) return Error(ErrorCode::invalid_record, "job", "`" + value.name + "` is not a time: " + text);
+    if (!parsed)
+      return Error::complete(ErrorCode::invalid_record, "job", "`" + value.name + "` is not a time: " + text);
     time.millis = *parsed;
   }
   if (job_.released) return FineTime{time.millis, 0};  // its series continue where they are

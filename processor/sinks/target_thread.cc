@@ -215,9 +215,10 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
     const std::string& why = refusal.detail;
     target->make_readable(row);
     if (!set_aside) {
-      return Error(ErrorCode::invalid_record, "job",
-                   why.substr(0, 1000) + "; the row is " + (row.deletes ? *row.key : row.value).substr(0, 500) +
-                       "; with '" + kErrorTopic + "' on the table, such rows go to a topic");
+      return Error::complete(ErrorCode::invalid_record, "job",
+                             why.substr(0, 1000) + "; the row is " +
+                                 (row.deletes ? *row.key : row.value).substr(0, 500) + "; with '" + kErrorTopic +
+                                 "' on the table, such rows go to a topic");
     }
     last_refusal = refusal;
     ++refused_in_a_row;

@@ -48,6 +48,14 @@ Result<CompiledJob> ScriptBinder::run(std::string_view script) {
 
 Result<CompiledJob> ScriptBinder::run(std::string_view script, const std::vector<ast::Statement>& statements) {
   job_.sql = script;
+  Result<CompiledJob> job = bind_statements(statements);
+  if (job.code() != ErrorCode::unknown_column && job.code() != ErrorCode::nothing_to_run) return job;
+  Error error = job.error();
+  cause_ = std::exchange(error.code, ErrorCode::invalid_argument);
+  return error;
+}
+
+Result<CompiledJob> ScriptBinder::bind_statements(const std::vector<ast::Statement>& statements) {
   for (const ast::Statement& s : statements) {
     if (auto* t = std::get_if<ast::CreateTable>(&s))
       TRY(create_table(*t));
@@ -62,7 +70,8 @@ Result<CompiledJob> ScriptBinder::run(std::string_view script, const std::vector
     else if (auto* o = std::get_if<ast::SetOption>(&s))
       TRY(apply_setting(o->option, job_, idle_timeout_ms_));
   }
-  if (job_.outputs.empty()) return sql_error({}, "the script has no INSERT INTO … SELECT, so it has no job to run");
+  if (job_.outputs.empty())
+    return sql_error({}, "the script has no INSERT INTO … SELECT, so it has no job to run", ErrorCode::nothing_to_run);
   TRY(finish());
   TRY(plan_early_rows());
   TRY(check_settings(job_));
@@ -159,9 +168,12 @@ Status ScriptBinder::plan_early_rows() {
                    "without HAVING, that is written to a table with 'connector' = 'upsert-kafka'");
 }
 
-Result<CompiledJob> compile_any(std::string_view script, Dialect dialect) {
+Result<CompiledJob> compile_any(std::string_view script, Dialect dialect, ErrorCode* cause) {
   TRY(check_script(script));
-  return contain("sql", [&] { return ScriptBinder(dialect).run(script); });
+  ScriptBinder binder(dialect);
+  auto job = contain("sql", [&] { return binder.run(script); });
+  if (cause) *cause = binder.cause();
+  return job;
 }
 
 Result<CompiledJob> compile(std::string_view script, Dialect dialect) {

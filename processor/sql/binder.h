@@ -11,7 +11,8 @@ namespace weir::processor {
 /// Errors: invalid_argument, "LINE:COLUMN: what is wrong and what would be right". A script without INSERT is an error.
 Result<CompiledJob> compile(std::string_view script, Dialect dialect = kNewestDialect);
 /// The same for people: also takes EXPLAIN, and a SELECT by itself, whose rows go to an output table without a topic.
-/// Holds the script to the limits of script_limits.h.
-Result<CompiledJob> compile_any(std::string_view script, Dialect dialect = kNewestDialect);
+/// Holds the script to the limits of script_limits.h. Users see every mistake as invalid_argument; `cause` tells two of
+/// them apart: unknown_column, and nothing_to_run for a script whose statements are correct.
+Result<CompiledJob> compile_any(std::string_view script, Dialect dialect = kNewestDialect, ErrorCode* cause = nullptr);
 
 }  // namespace weir::processor

@@ -10,9 +10,12 @@ size_t offset_of(std::string_view script, Position at) {
   return line + static_cast<size_t>(at.column) - 1;
 }
 
-Error sql_error(Position at, std::string message) {
-  return Error(ErrorCode::invalid_argument, "sql",
-               std::to_string(at.line) + ":" + std::to_string(at.column) + ": " + std::move(message));
+Error sql_error(Position at, std::string message, ErrorCode code) {
+  return Error(code, "sql", std::to_string(at.line) + ":" + std::to_string(at.column) + ": " + std::move(message));
+}
+
+Error unknown_column_error(Position at, const std::string& name, const std::string& hint) {
+  return sql_error(at, "unknown column `" + name + "`" + hint, ErrorCode::unknown_column);
 }
 
 Error too_deep(Position at) {

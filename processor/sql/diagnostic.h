@@ -18,7 +18,9 @@ struct Position {
 size_t offset_of(std::string_view script, Position at);
 
 /// An error in a script: invalid_argument with the detail "LINE:COLUMN: MESSAGE". Every error of sql/ is made here.
-Error sql_error(Position at, std::string message);
+Error sql_error(Position at, std::string message, ErrorCode code = ErrorCode::invalid_argument);
+/// Has the code unknown_column, which ScriptBinder::run() turns into invalid_argument.
+Error unknown_column_error(Position at, const std::string& name, const std::string& hint = "");
 /// The error for an expression deeper than kExprHeightMax.
 Error too_deep(Position at);
 

@@ -45,7 +45,7 @@ class Binder {
     if (!known) return known;
     switch (e.kind) {
       case ExprKind::column:
-        return sql_error(e.at, "unknown column `" + e.text + "`");
+        return unknown_column_error(e.at, e.text);
       case ExprKind::integer: {
         auto v = parse_int(e.text);
         if (!v) return sql_error(e.at, "`" + e.text + "` is out of the range of BIGINT");

@@ -39,8 +39,13 @@ class Lexer {
       if (sets) TRY(setting(tokens));
     }
   }
+  bool is_unclosed() const { return unclosed_; }
 
  private:
+  Error unclosed(Position at, std::string message) {
+    unclosed_ = true;
+    return sql_error(at, std::move(message));
+  }
   char peek(size_t ahead = 0) const { return i_ + ahead < s_.size() ? s_[i_ + ahead] : '\0'; }
   void advance() {
     if (s_[i_++] == '\n') {
@@ -103,7 +108,7 @@ class Lexer {
         Position start = at_;
         advance(), advance();
         while (i_ < s_.size() && !(peek() == '*' && peek(1) == '/')) advance();
-        if (i_ >= s_.size()) return sql_error(start, "comment `/*` without its `*/`");
+        if (i_ >= s_.size()) return unclosed(start, "comment `/*` without its `*/`");
         advance(), advance();
       } else {
         break;
@@ -160,7 +165,7 @@ class Lexer {
     t.kind = quote == '`' ? TokenKind::quoted_identifier : TokenKind::string;
     advance();
     while (true) {
-      if (i_ >= s_.size()) return sql_error(t.at, std::string("text starts with ") + quote + " and never ends");
+      if (i_ >= s_.size()) return unclosed(t.at, std::string("text starts with ") + quote + " and never ends");
       if (peek() == quote) {
         if (peek(1) != quote) break;
         advance();  // a doubled quote stands for itself
@@ -210,12 +215,17 @@ class Lexer {
   std::string_view s_;
   size_t i_ = 0;
   Position at_;
-  bool in_hint_ = false;
+  bool in_hint_ = false, unclosed_ = false;
   int pattern_depth_ = 0;  // parentheses behind PATTERN, which has symbols of its own
 };
 
 }  // namespace
 
 Result<std::vector<Token>> tokenize(std::string_view script) { return Lexer(script).run(); }
+
+bool ends_inside_token(std::string_view script) {
+  Lexer lexer(script);
+  return !lexer.run() && lexer.is_unclosed();
+}
 
 }  // namespace weir::processor

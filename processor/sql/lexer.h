@@ -27,5 +27,7 @@ struct Token {
 /// The tokens of the whole script; the last one is of kind `end`. Comments (`--` and `/* */`) are skipped. Hints are
 /// kept: `/*+` and `*/` are symbols around a hint's tokens.
 Result<std::vector<Token>> tokenize(std::string_view script);
+/// Whether tokenize() fails because the script ends between quotes or inside a comment.
+bool ends_inside_token(std::string_view script);
 
 }  // namespace weir::processor

@@ -39,7 +39,7 @@ Result<std::vector<size_t>> ScriptBinder::inserted_columns(const ast::Insert& i,
     size_t c = 0;
     while (c < t.columns.size() && (t.columns[c].name != n.text || !t.columns[c].is_written())) ++c;
     if (c == t.columns.size())
-      return sql_error(n.at, "unknown column `" + n.text + "` of `" + t.name + "`" + name_hint(n.text, names));
+      return unknown_column_error(n.at, n.text, " of `" + t.name + "`" + name_hint(n.text, names));
     if (std::find(out.begin(), out.end(), c) != out.end())
       return sql_error(n.at, "column `" + n.text + "` is there twice");
     out.push_back(c);

@@ -62,7 +62,7 @@ Result<const Relation::Column*> RelationScope::find(const ast::Expr& e) const {
                                c->table + "." + e.text + "`");
   }
   if (!found.empty()) return found[0];
-  if (use_ == Use::try_names) return sql_error(e.at, "unknown column `" + e.text + "`");
+  if (use_ == Use::try_names) return unknown_column_error(e.at, e.text);
   const bool table_known = e.qualifier.empty() ||
                            std::ranges::any_of(relation_.columns,
                                                [&](const Relation::Column& c) { return c.table == e.qualifier; });
@@ -71,8 +71,7 @@ Result<const Relation::Column*> RelationScope::find(const ast::Expr& e) const {
     return sql_error(e.at,
                      "`" + e.text + "` is not allowed here: it exists only after GROUP BY window_start, window_end");
   const std::vector<std::string> names = relation_.names();
-  return sql_error(
-      e.at, "unknown column `" + e.text + "`" + (names.empty() ? "; the query has no FROM" : name_hint(e.text, names)));
+  return unknown_column_error(e.at, e.text, names.empty() ? "; the query has no FROM" : name_hint(e.text, names));
 }
 
 Result<ExprPtr> RelationScope::resolve(const ast::Expr& e) {

@@ -18,6 +18,8 @@ class ScriptBinder : public Catalog {
   Result<CompiledJob> run(std::string_view script, const std::vector<ast::Statement>& statements);
   /// The statement that decided the script's purpose.
   Position purpose_at() const { return purpose_at_; }
+  /// See compile_any().
+  ErrorCode cause() const { return cause_; }
   Result<Relation> relation(const ast::TableName& name) override;
   Relation single_row() override;
   Status add_view(const ast::Name& name, Relation relation) override;
@@ -30,6 +32,7 @@ class ScriptBinder : public Catalog {
   const PlanNode& node(int index) const override { return job_.nodes[static_cast<size_t>(index)]; }
 
  private:
+  Result<CompiledJob> bind_statements(const std::vector<ast::Statement>& statements);
   // --- tables and views (table_binder.cc)
   Result<int> find_table(const ast::Name& name);
   /// Adds a copy of the table with the options of a hint. Lookups by name still find the original.
@@ -119,6 +122,7 @@ class ScriptBinder : public Catalog {
   size_t columns_read_ = 0;
   bool replaces_first_rows_ = false;
   Position purpose_at_;
+  ErrorCode cause_ = ErrorCode::none;
 };
 
 }  // namespace weir::processor

@@ -257,8 +257,7 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
   for (const ast::Name& key : from.primary_key) {
     auto column = std::find_if(t.columns.begin(), t.columns.end(),
                                [&](const TableColumn& c) { return c.name == key.text; });
-    if (column == t.columns.end())
-      return sql_error(key.at, "unknown column `" + key.text + "`" + name_hint(key.text, r.names()));
+    if (column == t.columns.end()) return unknown_column_error(key.at, key.text, name_hint(key.text, r.names()));
     column->not_null = true;
   }
   TRY(take_key(table_name, from.primary_key, t));
@@ -306,8 +305,7 @@ Status ScriptBinder::create_table_as(const ast::CreateTable& from) {
   auto next_number = static_cast<int>(t.columns.size());
   for (TableColumn& column : t.columns) number_row_fields(column, next_number);
   for (const ast::Name& key : from.primary_key)
-    if (!has_column(t, key.text))
-      return sql_error(key.at, "unknown column `" + key.text + "`" + name_hint(key.text, r.names()));
+    if (!has_column(t, key.text)) return unknown_column_error(key.at, key.text, name_hint(key.text, r.names()));
   TRY(take_key(from.name, from.primary_key, t));
   TRY(check_formats(from.name, t, job_.dialect));
   const int table = add_table(std::move(t), std::move(r), from.options);
@@ -318,8 +316,7 @@ Status ScriptBinder::watermark(const Declaration& from, Table& t, Relation& r) {
   const ast::Name& name = *from.watermark_column;
   for (size_t i = 0; i < r.columns.size(); ++i)
     if (r.columns[i].name == name.text) t.time_column = static_cast<int>(i);
-  if (t.time_column < 0)
-    return sql_error(name.at, "unknown column `" + name.text + "`" + name_hint(name.text, r.names()));
+  if (t.time_column < 0) return unknown_column_error(name.at, name.text, name_hint(name.text, r.names()));
   Relation::Column& time = r.columns[static_cast<size_t>(t.time_column)];
   if (time.role == Relation::Role::processing_time)
     return sql_error(name.at, "`" + name.text + "` is the processing time, which needs no WATERMARK");

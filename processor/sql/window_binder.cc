@@ -143,7 +143,7 @@ Result<const Relation::Column*> time_column(const ast::Name& name, const Relatio
   const Relation::Column* time = nullptr;
   for (const Relation::Column& c : in.columns)
     if (c.name == name.text) time = &c;
-  if (!time) return sql_error(name.at, "unknown column `" + name.text + "`" + name_hint(name.text, in.names()));
+  if (!time) return unknown_column_error(name.at, name.text, name_hint(name.text, in.names()));
   TRY(check_time(name, time, in, catalog));
   return time;
 }

@@ -51,25 +51,15 @@ Result<std::map<std::string, std::string>> variables_of(const SqlArgs& args) {
   return out;
 }
 
-bool has_query(const std::vector<processor::ast::Statement>& statements) {
-  return std::any_of(statements.begin(), statements.end(), [](const auto& s) {
-    const auto* table = std::get_if<processor::ast::CreateTable>(&s);
-    return std::holds_alternative<processor::ast::Insert>(s) || std::holds_alternative<processor::ast::Query>(s) ||
-           (table && table->as);
-  });
-}
-
 /// nullopt if the script is correct but has nothing to run.
 Result<std::optional<processor::CompiledJob>> compile_script(const ClusterTables& script) {
   TRY(processor::check_script(script.sql));
   TRY_ASSIGN(auto statements, processor::parse_script(script.sql));
   if (statements.empty()) return usage("the script is empty");
-  bool runs = has_query(statements);
-  auto job = script.compile();
+  bool only_declares = false;
+  auto job = script.compile(&only_declares);
   if (job) return std::optional(std::move(*job));
-  // The binder reports a missing INSERT last, so everything else is correct.
-  if (!runs && job.error().detail.find("has no INSERT") != std::string::npos)
-    return std::optional<processor::CompiledJob>();
+  if (only_declares) return std::optional<processor::CompiledJob>();
   return job.error();
 }
 

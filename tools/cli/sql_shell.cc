@@ -54,10 +54,8 @@ std::string history_file() {
 
 /// Whether the text ends with a semicolon, and has a mistake that no further line can mend.
 bool is_complete_mistake(const std::string& text) {
-  const auto tokens = processor::tokenize(text);
-  if (tokens || text[text.find_last_not_of(" \t\n")] != ';') return false;
-  const std::string& why = tokens.error().detail;
-  return why.find("never ends") == std::string::npos && why.find("without its") == std::string::npos;
+  return !processor::tokenize(text) && text[text.find_last_not_of(" \t\n")] == ';' &&
+         !processor::ends_inside_token(text);
 }
 
 class Shell {
@@ -117,9 +115,10 @@ class Shell {
     if (!tables) return report(tables.error());
     // With backticks around its topics; the session's own statements have them already.
     const std::string statement = tables->sql.substr(script.text.size() - typed.size());
-    const auto compiled = tables->compile();
+    bool only_declares = false;
+    const auto compiled = tables->compile(&only_declares);
     if (compiled) return report(run_(*tables, interrupted));
-    if (compiled.error().detail.find("has no INSERT") != std::string::npos) return session_.define(statement);
+    if (only_declares) return session_.define(statement);
     report(usage(compile_report(script.in_statement(compiled.error()), *tables, statement, "")));
   }
 

@@ -358,5 +358,17 @@ TEST(Lexer, TokensKnowTheirPlaces) {
   EXPECT_EQ((*t)[6].kind, TokenKind::integer);
 }
 
+TEST(ScriptErrors, HaveOneCodeAndACauseThatTheirTextCannotImitate) {
+  for (const auto& [script, expected] : {std::pair{"SELECT x", ErrorCode::unknown_column},
+                                         {"CREATE VIEW v AS SELECT 1 AS x", ErrorCode::nothing_to_run},
+                                         {"SELECT * FROM `unknown column has no INSERT`", ErrorCode::none}}) {
+    ErrorCode cause = ErrorCode::none;
+    EXPECT_EQ(compile_any(script, kNewestDialect, &cause).code(), ErrorCode::invalid_argument) << script;
+    EXPECT_EQ(cause, expected) << script;
+  }
+  for (const char* text : {"SELECT 'a;", "SELECT `a;", "/* a;"}) EXPECT_TRUE(ends_inside_token(text)) << text;
+  EXPECT_FALSE(ends_inside_token("SELECT x'never ends';"));
+}
+
 }  // namespace
 }  // namespace weir::processor
