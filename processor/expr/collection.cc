@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/ascii.h"
 #include "base/text/base64.h"
 #include "base/util/long_step.h"
 #include "processor/expr/date_time.h"
@@ -46,8 +47,7 @@ std::string unquoted(std::string_view token) {
     if (token[i] != '\\') {
       out += token[i];
     } else if (char c = token[++i]; c == 'u') {  // a control character: \u00XX
-      auto hex = [](char h) { return h <= '9' ? h - '0' : h - 'A' + 10; };
-      out += static_cast<char>(hex(token[i + 3]) << 4 | hex(token[i + 4]));
+      out += static_cast<char>(hex_digit(token[i + 3]) << 4 | hex_digit(token[i + 4]));
       i += 4;
     } else {
       out += kMeanings[kNames.find(c)];

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "base/text/ascii.h"
 #include "processor/expr/calendar.h"
 
 namespace weir::processor {
@@ -48,7 +49,7 @@ class Reader {
   int64_t number(size_t least, size_t most) {
     int64_t v = 0;
     size_t n = 0;
-    for (; n < most && n < rest_.size() && digit(rest_[n]); ++n) v = v * 10 + (rest_[n] - '0');
+    for (; n < most && n < rest_.size() && is_digit(rest_[n]); ++n) v = v * 10 + (rest_[n] - '0');
     if (n < least) return -1;
     rest_.remove_prefix(n);
     return v;
@@ -57,7 +58,7 @@ class Reader {
   bool fraction(size_t least, size_t most, Fields& f) {
     size_t n = 0;
     auto read = [&](int64_t scale, int64_t& into) {
-      for (; scale > 0 && n < most && n < rest_.size() && digit(rest_[n]); ++n, scale /= 10)
+      for (; scale > 0 && n < most && n < rest_.size() && is_digit(rest_[n]); ++n, scale /= 10)
         into += (rest_[n] - '0') * scale;
     };
     read(100, f.millis);
@@ -80,7 +81,6 @@ class Reader {
   }
 
  private:
-  static bool digit(char c) { return c >= '0' && c <= '9'; }
   std::string_view rest_;
 };
 

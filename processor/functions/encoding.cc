@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/ascii.h"
 #include "base/text/base64.h"
 #include "base/text/characters.h"
 #include "processor/functions/each_row.h"
@@ -49,17 +50,14 @@ Text url_encode(Row& row, Text s) {
 }
 
 std::optional<Text> url_decode(Row& row, Text s) {
-  auto digit = [](char c) {
-    return c >= '0' && c <= '9' ? c - '0' : (c | 32) >= 'a' && (c | 32) <= 'f' ? (c | 32) - 87 : -1;
-  };
   std::string bytes;
   for (size_t i = 0; i < s.size(); ++i) {
     if (s[i] != '%') {
       bytes += s[i] == '+' ? ' ' : s[i];
       continue;
     }
-    if (i + 2 >= s.size() || digit(s[i + 1]) < 0 || digit(s[i + 2]) < 0) return std::nullopt;
-    bytes += static_cast<char>(digit(s[i + 1]) * 16 + digit(s[i + 2]));
+    if (i + 2 >= s.size() || hex_digit(s[i + 1]) < 0 || hex_digit(s[i + 2]) < 0) return std::nullopt;
+    bytes += static_cast<char>(hex_digit(s[i + 1]) * 16 + hex_digit(s[i + 2]));
     i += 2;
   }
   std::string& out = row.buffer();
@@ -182,8 +180,7 @@ std::optional<Text> unhex(Row& row, Text s) {
   std::string& out = row.buffer();
   if (s.size() % 2) out += '\0';
   for (size_t i = 0; i < s.size(); ++i) {
-    const char c = static_cast<char>(s[i] | 32);
-    const int digit = s[i] >= '0' && s[i] <= '9' ? s[i] - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+    const int digit = hex_digit(s[i]);
     if (digit < 0) return std::nullopt;
     if (s.size() % 2 && i == 0) continue;
     if ((s.size() - i) % 2 == 0)

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/text/ascii.h"
 #include "processor/expr/type.h"
 #include "processor/plan/outside_table.h"
 
@@ -23,7 +24,6 @@ inline PointRole point_role(const OutsideTable& table, const std::string& column
 
 /// The name of a metric or label, with `_` for each byte that remote write 1.0 does not allow.
 inline std::string remote_write_name(std::string name, bool metric) {
-  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
   std::ranges::replace_if(
       name, [&](char c) { return !is_letter(c) && !is_digit(c) && !(metric && c == ':'); }, '_');

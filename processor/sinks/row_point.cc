@@ -5,17 +5,11 @@
 #include <cmath>
 #include <thread>
 
+#include "base/util/clock.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
 
 namespace weir::processor {
-namespace {
-
-std::chrono::nanoseconds wall_clock_in_millis() {
-  return std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
-}
-
-}  // namespace
 
 RowPoints::RowPoints(const TargetSetup& setup, std::chrono::nanoseconds step)
     : job_(setup.job), step_(step), row_(setup.table.value_fields()) {
@@ -25,7 +19,7 @@ RowPoints::RowPoints(const TargetSetup& setup, std::chrono::nanoseconds step)
 void RowPoints::begin(std::span<const OutputRow> rows) {
   if (by_row_.contains({rows.front().lane, rows.front().sequence})) return;
   by_row_.clear();
-  now_ = wall_clock_in_millis();
+  now_ = std::chrono::milliseconds(wall_clock_ms());
   std::erase_if(by_tags_, [this](const auto& last) { return last.second < now_; });
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text/ascii.h"
 #include "processor/sql/other_dialects.h"
 
 namespace weir::processor {
@@ -57,7 +58,6 @@ class Lexer {
   }
   static bool word_start(char c) { return std::isalpha(static_cast<unsigned char>(c)) || c == '_' || (c & 0x80); }
   static bool word_part(char c) { return word_start(c) || std::isdigit(static_cast<unsigned char>(c)) || c == '$'; }
-  static bool digit(char c) { return c >= '0' && c <= '9'; }
 
   bool at_line_end() const { return i_ >= s_.size() || peek() == '\n' || peek() == '\r'; }
   bool at_word_start() const { return word_start(peek()) && blank_bytes() == 0; }
@@ -123,7 +123,7 @@ class Lexer {
     if (i_ >= s_.size()) return t;
     char c = peek();
     if (c == '\'' || c == '`') return quoted(std::move(t), c);
-    if (digit(c) || (c == '.' && digit(peek(1)))) return number(std::move(t));
+    if (is_digit(c) || (c == '.' && is_digit(peek(1)))) return number(std::move(t));
     for (std::string_view quote : {"‘", "’", "“", "”"})
       if (s_.substr(i_, quote.size()) == quote)
         return sql_error(at_, "`" + std::string(quote) + "` is a typographic quote; strings are in 'single quotes'");
@@ -190,10 +190,10 @@ class Lexer {
   Result<Token> number(Token t) {
     t.kind = TokenKind::integer;
     auto digits = [&] {
-      while (digit(peek())) t.text += peek(), advance();
+      while (is_digit(peek())) t.text += peek(), advance();
     };
     digits();
-    if (peek() == '.' && digit(peek(1))) {
+    if (peek() == '.' && is_digit(peek(1))) {
       t.kind = TokenKind::decimal;
       t.text += '.', advance();
       digits();
@@ -202,7 +202,7 @@ class Lexer {
       t.text += ".0", advance();
     }
     char sign = peek(1);
-    if ((peek() == 'e' || peek() == 'E') && (digit(sign) || ((sign == '-' || sign == '+') && digit(peek(2))))) {
+    if ((peek() == 'e' || peek() == 'E') && (is_digit(sign) || ((sign == '-' || sign == '+') && is_digit(peek(2))))) {
       t.kind = TokenKind::decimal;
       t.text += 'e', advance();
       if (peek() == '-' || peek() == '+') t.text += peek(), advance();

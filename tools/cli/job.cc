@@ -7,6 +7,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
+#include "base/util/clock.h"
 #include "processor/plan/explain.h"
 #include "processor/sql/flink_script.h"
 #include "processor/sql/parser.h"
@@ -82,7 +83,7 @@ Status list(const JobArgs& args) {
   for (const JobDetails& job : all.jobs) {
     const JobStatus s = job.status.value_or(JobStatus());
     table.add({job.name, shown_state(job), s.node ? std::to_string(*s.node) : "-", shown(s.rows_in), shown(s.rows_out),
-               shown(s.late), shown_time(s.watermark_ms), shown(s.lag()), shown_age(s.lag_ms(wall_now_ms()))});
+               shown(s.late), shown_time(s.watermark_ms), shown(s.lag()), shown_age(s.lag_ms(wall_clock_ms()))});
     if (s.waiting_for)
       waits += fmt::format("Job {} waits for {}.\n", printable(job.name), printable(*s.waiting_for));
     else if (job.flow && job.flow->warns)
@@ -155,7 +156,7 @@ Status show(const JobArgs& args) {
              ? fmt::format("{}, the last at {} wrote {}", shown(s->checkpoints), format_time(*s->last_checkpoint_ms),
                            s->last_checkpoint_bytes ? size_text(*s->last_checkpoint_bytes) : "-")
              : shown(s->checkpoints));
-    if (auto behind = s->lag_ms(wall_now_ms()))
+    if (auto behind = s->lag_ms(wall_clock_ms()))
       line("Behind", fmt::format("{} records, {}", shown(s->lag()), shown_age(behind)));
     if (s->emit_p50_us)
       line("Emit latency", fmt::format("p50 {:.1f} ms, p99 {:.1f} ms", static_cast<double>(*s->emit_p50_us) / 1000,

@@ -7,6 +7,7 @@
 
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
+#include "base/util/clock.h"
 #include "processor/host/script_fields.h"
 #include "processor/plan/values.h"
 #include "processor/sql/stored_script.h"
@@ -16,8 +17,6 @@
 
 namespace weir::cli {
 namespace {
-
-using Clock = std::chrono::steady_clock;
 
 /// A job may move to any node with its state, so it has the types and rules of the oldest release among them.
 Result<processor::Dialect> dialect_for(client::Client& client, const std::string& script,
@@ -77,7 +76,7 @@ void print_result(const SubmitOptions& options, const JobDetails& job, const Job
 Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetails job, bool bounded) {
   // A bounded job may read for hours: without --timeout only its start is limited.
   auto limit = std::chrono::seconds(options.timeout_given ? options.cluster.timeout_s : kStartSeconds);
-  auto until = Clock::now() + limit;
+  auto until = mono_clock() + limit;
   for (;;) {
     const std::optional<JobStatus>& status = job.status;
     show_job_progress(job, bounded);
@@ -98,7 +97,7 @@ Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetai
       }
     }
     bool started = status && status->state == "running";
-    if (Clock::now() > until && !(started && bounded && !options.timeout_given)) {
+    if (mono_clock() > until && !(started && bounded && !options.timeout_given)) {
       const std::string why = status && status->waiting_for ? ": it waits for " + *status->waiting_for : "";
       return failed(
           fmt::format("job {} {} within {} s{}; it stays defined: `weir job show {}` shows its progress, `weir "

@@ -1,5 +1,6 @@
 #include <bit>
 
+#include "base/util/varint.h"
 #include "processor/expr/fine_time.h"
 #include "processor/expr/text.h"
 #include "processor/formats/avro/avro_format.h"
@@ -45,6 +46,7 @@ AvroField AvroDecoder::field_of(const std::string& path, const TableColumn& colu
   return out;
 }
 
+/// Unlike get_uvarint(), it ignores the bits beyond 64.
 bool AvroDecoder::take_number(int64_t& out) {
   uint64_t v = 0;
   for (size_t i = 0; i < rest_.size() && i < 10; ++i) {
@@ -52,7 +54,7 @@ bool AvroDecoder::take_number(int64_t& out) {
     v |= static_cast<uint64_t>(byte & 0x7F) << 7 * i;
     if (byte & 0x80) continue;
     rest_.remove_prefix(i + 1);
-    out = static_cast<int64_t>(v >> 1 ^ (~(v & 1) + 1));
+    out = unzigzag64(v);
     return true;
   }
   return false;

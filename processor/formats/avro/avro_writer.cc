@@ -2,6 +2,7 @@
 
 #include "base/text/characters.h"
 #include "base/util/bytes.h"
+#include "base/util/varint.h"
 #include "processor/expr/collection.h"
 #include "processor/expr/fine_time.h"
 #include "processor/formats/avro/avro_format.h"
@@ -11,9 +12,8 @@ namespace weir::processor {
 namespace {
 
 void append_number(std::string& out, int64_t v) {
-  auto bits = static_cast<uint64_t>(v) << 1 ^ static_cast<uint64_t>(v >> 63);
-  for (; bits > 0x7F; bits >>= 7) out += static_cast<char>(bits | 0x80);
-  out += static_cast<char>(bits);
+  uint8_t bytes[kVarint64Max];
+  out.append(reinterpret_cast<const char*>(bytes), put_uvarint(bytes, zigzag64(v)));
 }
 
 void append_bytes(std::string& out, std::string_view bytes) {

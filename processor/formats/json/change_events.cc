@@ -12,13 +12,6 @@ namespace weir::processor {
 
 namespace {
 
-/// The text of the next value; empty if it is malformed.
-std::string_view next_json_value(JsonReader& in, std::string_view text) {
-  if (in.at_end()) return {};
-  const size_t from = in.position();
-  return in.skip_value() ? text.substr(from, in.position() - from) : std::string_view();
-}
-
 /// The objects of a well-formed array; nothing if the text is anything else.
 std::optional<std::vector<std::string_view>> json_objects(std::string_view text) {
   JsonReader in(text);
@@ -26,7 +19,7 @@ std::optional<std::vector<std::string_view>> json_objects(std::string_view text)
   std::vector<std::string_view> out;
   while (!in.accept(']')) {
     in.accept(',');
-    if (!out.emplace_back(next_json_value(in, text)).starts_with('{')) return std::nullopt;
+    if (!out.emplace_back(in.raw_value()).starts_with('{')) return std::nullopt;
   }
   return out;
 }
@@ -67,7 +60,7 @@ struct ChangeDecoder::Members {
     std::string name;
     while (!(is_object = in.accept('}'))) {
       if ((!all.empty() && !in.accept(',')) || !in.name(name)) return;
-      if ((all[name] = next_json_value(in, text)).empty()) return;
+      if ((all[name] = in.raw_value()).empty()) return;
     }
   }
   /// Empty if there is none.
