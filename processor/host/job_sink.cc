@@ -151,7 +151,7 @@ void JobSink::remember_printed(std::span<const processor::OutputRow> rows) {
   constexpr size_t kRowsMax = 20;
   constexpr int64_t kCharactersMax = 400;
   for (const processor::OutputRow& row : rows.last(std::min(rows.size(), kRowsMax))) {
-    const size_t end = processor::byte_of_character(row.value, kCharactersMax);
+    const size_t end = byte_of_character(row.value, kCharactersMax);
     printed_.push_back(row.value.substr(0, end) + (end < row.value.size() ? "…" : ""));
     if (printed_.size() > kRowsMax) printed_.pop_front();
   }
