@@ -6,16 +6,13 @@
 
 #include "base/io/runtime.h"
 #include "base/io/worker_pool.h"
+#include "base/service/service_thread.h"
 
 namespace weir::processor {
 
 /// A thread on which jobs run: their own, or the simulator's.
-class JobThread {
+class JobThread : public service::ServiceThread {
  public:
-  virtual ~JobThread() = default;
-  virtual io::Runtime& runtime() = 0;
-  /// Runs `task` there and returns when it is done.
-  virtual void call(const std::function<void()>& task) = 0;
   /// Lends threads to the jobs; null: they have only this one.
   virtual io::WorkerPool* pool() { return nullptr; }
   /// How many workers a job has, unless its script says.

@@ -7,16 +7,8 @@
 namespace weir::processor {
 namespace {
 
-/// Byte by byte, because scripts need not be valid UTF-8.
-RE2::Options bytes_in_any_case() {
-  RE2::Options options(RE2::Latin1);
-  options.set_case_sensitive(false);
-  options.set_dot_nl(true);
-  return options;
-}
-
 std::string shown_option_value(const std::string& key, const std::string& value) {
-  static const RE2 kSecretOption(R"((.*\.)?(password|token|secret|jaas\.config|keystore\.key))", bytes_in_any_case());
+  static const RE2 kSecretOption(R"((?is)(.*\.)?(password|token|secret|jaas\.config|keystore\.key))", RE2::Latin1);
   if (RE2::FullMatch(key, kSecretOption)) return "***";
   return key.ends_with("url") ? hide_url_passwords(value) : value;
 }
@@ -28,20 +20,6 @@ std::string as_string_literal(std::string text) {
 }
 
 }  // namespace
-
-std::string hide_url_passwords(std::string text) {
-  // A password with a slash is malformed, but still a password; digits before a slash are a port.
-  static const RE2 kAfterUser(R"((://[^/:?\[\n]*:)(?:[^/\n]*|[0-9]*[^0-9/\n][^\n]*)@)", bytes_in_any_case());
-  static const RE2 kInQuery(R"(([?&;](?:[\w.-]*(?:password|passwd|pwd|token|secret|api[_-]?key)|p|sig)=)[^&\n]*)",
-                            bytes_in_any_case());
-  // libpq also takes "host=db password='a b'".
-  static const RE2 kAsKeyword(R"(((?:^|[\s:'])\w*password\s*=\s*)(?:'(?:[^'\\]|\\.)*'|(?:[^\s\\]|\\.)+))",
-                              bytes_in_any_case());
-  RE2::GlobalReplace(&text, kInQuery, R"(\1***)");
-  RE2::GlobalReplace(&text, kAfterUser, R"(\1***@)");
-  RE2::GlobalReplace(&text, kAsKeyword, R"(\1***)");
-  return text;
-}
 
 std::string hide_passwords(std::string_view script) {
   const auto tokens = tokenize(script);
