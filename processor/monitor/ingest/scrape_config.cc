@@ -87,20 +87,29 @@ class ScrapeConfigReader {
     fields.done();
   }
 
-  /// A mistake is only a warning, because nodes up to 0.2.0 start with any value in these fields.
+  /// A mistake is only a warning here, because nodes up to 0.2.0 start with any value in these fields.
   void read_rule_defaults(const YAML::Node& global) {
     alert::Mistake mistake;
     alert::YamlFields fields(global, "`global`", mistake);
-    out_.rules = {fields.duration_ms("evaluation_interval", 0), fields.labels("external_labels")};
-    if (out_.rules.interval_ms > 0 && out_.rules.interval_ms < alert::kIntervalMsMin) {
+    const auto tolerate = [&](const char* name) {
+      if (!mistake.found()) return;
+      out_.warnings.push_back(fmt::format("{}:{}; it has no effect", path_, mistake.text()));
+      out_.tolerated.emplace(name + YAML::Dump(fields.node(name)), file_error(path_, mistake.text()));
+      mistake = {};
+    };
+    constexpr int64_t kPrometheusDefaultMs = 60'000;
+    const int64_t ms = fields.duration_ms("evaluation_interval", -1);
+    if (ms > 0 && ms < alert::kIntervalMsMin)
       fields.mistake("evaluation_interval",
-                     fmt::format("`evaluation_interval` is at least {}ms", alert::kIntervalMsMin));
-      out_.rules.interval_ms = 0;
-    }
+                     fmt::format("`evaluation_interval` must be at least {}ms", alert::kIntervalMsMin));
+    else if (ms >= 0)
+      out_.rules.interval_ms = ms == 0 ? kPrometheusDefaultMs : ms;
+    tolerate("evaluation_interval");
+    out_.rules.external_labels = fields.labels("external_labels");
     if (std::erase_if(out_.rules.external_labels,
                       [](const Label& l) { return l.value.find("${") != std::string::npos; }) > 0)
       fields.mistake("external_labels", "variables are not expanded in an external label");
-    if (mistake.found()) out_.warnings.push_back(fmt::format("{}:{}; it has no effect", path_, mistake.text()));
+    tolerate("external_labels");
   }
 
   void read_defaults(alert::YamlFields& fields, ScrapeDefaults& out) {

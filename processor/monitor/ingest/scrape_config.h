@@ -49,6 +49,8 @@ struct ScrapeConfig {
   std::vector<std::shared_ptr<const ScrapeJob>> jobs;
   std::vector<std::string> job_files;  // patterns of `scrape_config_files`
   std::vector<std::string> warnings;   // about what has no effect
+  /// Mistakes that a node starts with, but that a reload must not add; by the field and its value.
+  std::map<std::string, Error> tolerated;
 };
 
 /// Adds what a file says to `out`: first the main one, then those of its `job_files`. `saved`: the file's bytes.

@@ -69,11 +69,11 @@ class JobTargets {
 
 Result<std::shared_ptr<TargetFiles>> TargetFiles::open(const std::string& path) {
   std::shared_ptr<TargetFiles> files(new TargetFiles(path));
-  TRY(files->read_config());
+  TRY(files->read_config(true));
   return files;
 }
 
-Status TargetFiles::read_config() {
+Status TargetFiles::read_config(bool at_start) {
   ScrapeConfig config;
   const auto read = [&](const std::string& path, bool main) {
     return contain("weir.scrape.config.file", [&]() -> Status {
@@ -84,6 +84,8 @@ Status TargetFiles::read_config() {
   };
   TRY(read(path_, true));
   for (const std::string& path : files_matching(config.job_files)) TRY(read(path, false));
+  for (const auto& [field, error] : config.tolerated)
+    if (!at_start && !config_.tolerated.contains(field)) return error;
   config_ = std::move(config);
   return {};
 }
@@ -106,7 +108,7 @@ std::string TargetFiles::stamp() const {
 std::optional<TargetList> TargetFiles::changed() {
   // Taken before the files are read, so that a change meanwhile is noticed the next time.
   if (std::string now = stamp(); std::exchange(stamp_, now) == now) return std::nullopt;
-  const Status read = read_config();
+  const Status read = read_config(false);
   TargetList out = list();
   if (!read) out.refusals.push_back(read.error().detail + "; the last valid configuration stays in use");
   out.warnings.insert(out.warnings.end(), out.refusals.begin(), out.refusals.end());

@@ -31,7 +31,7 @@ class TargetFiles {
 
  private:
   explicit TargetFiles(std::string path) : path_(std::move(path)) {}
-  Status read_config();
+  Status read_config(bool at_start);
   /// Stands for the names, sizes and times of all files.
   std::string stamp() const;
   TargetList list();
