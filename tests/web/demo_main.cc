@@ -212,7 +212,7 @@ class DemoBackend final : public Backend {
       p.bytes_out_rate = *p.bytes_in_rate * 2;
       p.size_bytes = (*p.log_end - *p.log_start) * 112;
       for (auto& r : p.replica_states) {
-        bool up = alive_[r.broker - 1];
+        bool up = node_up_[r.broker - 1];
         if (up) {
           int64_t behind = *p.log_end - *r.log_end;
           bool catching_up = behind > 4000;
@@ -332,8 +332,8 @@ class DemoBackend final : public Backend {
   void set_alive(BrokerId id, bool alive) {
     if (id < 1 || id > 3) return;
     hung_since_ms_[id - 1] = 0;
-    if (alive_[id - 1] == alive) return;
-    alive_[id - 1] = alive;
+    if (node_up_[id - 1] == alive) return;
+    node_up_[id - 1] = alive;
     event(alive ? EventKind::node_up : EventKind::node_down,
           "Node " + std::to_string(id) + (alive ? " is back" : " is down"));
   }
@@ -374,7 +374,7 @@ class DemoBackend final : public Backend {
     view.time_ms = wall_ms();
     int count = empty_ ? 1 : 3;
     for (BrokerId id = 1; id <= count; ++id) {
-      bool up = alive_[id - 1];
+      bool up = node_up_[id - 1];
       NodeView n{.id = id,
                  .host = "127.0.0.1",
                  .port = 19091 + id,
@@ -411,7 +411,7 @@ class DemoBackend final : public Backend {
       view.quorum.leaderless_ms = view.time_ms - leaderless_since_ms_;
     }
     for (BrokerId id = 1; id <= count; ++id) {
-      bool up = alive_[id - 1];
+      bool up = node_up_[id - 1];
       if (leaderless_since_ms_) {
         view.quorum.voters.push_back({.id = id});
         continue;
@@ -505,7 +505,7 @@ class DemoBackend final : public Backend {
     j.emit_p50_ms = 4.1;
     j.emit_p99_ms = 17.5;
     j.guarantee = "exactly_once";
-    j.node = alive_[2] ? 3 : 1;
+    j.node = node_up_[2] ? 3 : 1;
     j.workers = 4;
     j.plan = {
         {"FROM requests", "(topic requests, json) reads ts, service, status, duration_ms, skips path, region", "", {}},
@@ -539,7 +539,7 @@ class DemoBackend final : public Backend {
   std::string long_name_, job_state_ = "running";
   int64_t hung_since_ms_[3] = {}, leaderless_since_ms_ = 0;
   std::string disk_ = "free";
-  bool alive_[3] = {true, true, true};
+  bool node_up_[3] = {true, true, true};
   Offset voter_end_[3] = {};
   Offset quorum_end_ = 4210;
   int64_t last_window_ = 0, started_ms_ = 0;

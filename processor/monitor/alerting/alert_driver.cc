@@ -82,7 +82,6 @@ AlertDriver::AlertDriver(AlertHost& host)
       node_(host.node_),
       monitor_(host.monitor_),
       runtime_(monitor_.runtime()),
-      alive_(host.alive_),
       started_(node_.runtime.now()),
       started_ms_(node_.runtime.wall_now()),
       options_(rule_options()),
@@ -91,9 +90,9 @@ AlertDriver::AlertDriver(AlertHost& host)
       expressions_({}, runtime_.backend() == "sim" ? 0 : node_.config.weir_query_timeout_ms),
       tests_(monitor_),
       timer_([this] {
-        monitor_.run([weak = weak_from_this()](const SeriesStore& source) {
-          if (const auto self = weak.lock(); self && self->term_ != 0) self->tick(source);
-        });
+        monitor_.run(lifetime_.guard([this](const SeriesStore& source) {
+          if (term_ != 0) tick(source);
+        }));
       }),
       patience_([this] { lose_patience(); }),
       markers_timer_([this] { write_series(std::exchange(unwritten_markers_, {})); }) {}
@@ -142,21 +141,20 @@ void AlertDriver::reset() {
 }
 
 void AlertDriver::close() {
+  lifetime_.end();
   reset();
   runtime_.disarm(patience_);
   runtime_.disarm(markers_timer_);
 }
 
 void AlertDriver::on_loop(std::function<void(AlertHost&)> task) {
-  node_.runtime.post([&host = host_, alive = alive_, task = std::move(task)] {
-    if (*alive) task(host);
-  });
+  node_.runtime.post(host_.lifetime_.guard([&host = host_, task = std::move(task)] { task(host); }));
 }
 
 Status AlertDriver::guard(const std::string& subject, Marks marks, Done caller, const std::function<void()>& work) {
-  auto fail = [&host = host_, alive = alive_, marks = std::move(marks), caller = std::move(caller)](
+  auto fail = [&host = host_, alive = host_.lifetime_.watch(), marks = std::move(marks), caller = std::move(caller)](
                   const std::string& why, const std::function<void()>& done) {
-    if (!*alive) return done();
+    if (!alive) return done();
     host.mark(marks ? marks(why) : AlertHost::Records(), [&loop = host.node_.runtime, caller, why, done] {
       if (!caller) return done();
       // Without a response, the caller would take its request to the next node.
@@ -265,14 +263,12 @@ void AlertDriver::advise(const auth::Rights& rights, ApiReply reply, const Done&
   const auto compare = [shared, now = runtime_.wall_now()](const SeriesSource* source) {
     shared->advice = rule_advice(shared->rules, source, now, !shared->request);
   };
-  const auto proceed = [weak = weak_from_this(), shared, compare, done](bool compared) {
-    const auto self = weak.lock();
-    if (!self) return;
-    const Status advised = compared ? Status() : self->guard("alert call", nullptr, done, [&] { compare(nullptr); });
+  const std::function<void(bool)> proceed = lifetime_.guard([this, shared, compare, done](bool compared) {
+    const Status advised = compared ? Status() : guard("alert call", nullptr, done, [&] { compare(nullptr); });
     if (!advised) return done(refusal(advised.error()));
     set_warnings(*shared, shared->advice);
-    self->submit(std::move(*shared), done);
-  };
+    submit(std::move(*shared), done);
+  });
   if (!monitor_.caught_up()) return proceed(false);
   monitor_.query(
       rights,
@@ -296,9 +292,9 @@ void AlertDriver::submit(ApiReply reply, const Done& done) {
   if (!patience_.armed()) runtime_.arm_in(patience_, kPatience);
   on_loop([key, request = std::move(request)](AlertHost& host) {
     const service::StateRecord record{key, Buffer::copy_of(as_bytes(request.to_record(host.node_.weir_version())))};
-    host.log_->request(record, [&host, alive = host.alive_, key = record.key](const Status& written) {
-      if (!written && *alive) host.run([key](AlertDriver& d) { d.give_up(key); });
-    });
+    host.log_->request(record, host.lifetime_.guard([&host, key = record.key](const Status& written) {
+      if (!written) host.run([key](AlertDriver& d) { d.give_up(key); });
+    }));
   });
 }
 
@@ -326,9 +322,7 @@ void AlertDriver::carry_out(const std::string& key, const std::string& json) {
     WEIR_ERROR("alerts: the request {} has failed: {}", json_text(key.substr(0, 200)), attempted.error().detail);
     reset();
     return on_loop([records = refusal_records(key, refusal(attempted.error()))](AlertHost& host) {
-      host.mark(records, [&host, alive = host.alive_] {
-        if (*alive) host.log_->start_over();
-      });
+      host.mark(records, host.lifetime_.guard([&host] { host.log_->start_over(); }));
     });
   }
   if (raises && node_.safe_mode) return refuse(key, {503, error_json("unavailable", options_.safe_mode)});
@@ -506,9 +500,9 @@ void AlertDriver::write_series(MetricWriter& writer, Metrics metrics) {
     d.unwritten_markers_.insert(d.unwritten_markers_.end(), markers.begin(), markers.end());
     if (!d.markers_timer_.armed()) d.runtime_.arm_in(d.markers_timer_, std::chrono::seconds(1));
   };
-  writer.write(std::move(metrics), [&host = host_, alive = alive_, on_written](const Status& written) {
-    if (*alive) host.run([on_written, written](AlertDriver& d) { on_written(d, written); });
-  });
+  writer.write(std::move(metrics), host_.lifetime_.guard([&host = host_, on_written](const Status& written) {
+    host.run([on_written, written](AlertDriver& d) { on_written(d, written); });
+  }));
 }
 
 void AlertDriver::tell_figures(int64_t now) {

@@ -19,10 +19,13 @@ inline bool is_mark(std::string_view key) { return key.starts_with("failed/") ||
 
 /// The part of AlertHost on the monitor thread. It gives the AlertDesk its records, requests, time and series, and
 /// hands its decisions to the event loop. While this node does not lead, it only replays and answers.
-class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
+/// The host outlives the driver. Callbacks on the event loop are guarded by the host's Lifetime, and those on the
+/// monitor thread by the driver's.
+class AlertDriver {
  public:
   using Done = std::function<void(processor::alert::ApiReply)>;
   explicit AlertDriver(AlertHost& host);
+  const Lifetime& lifetime() const { return lifetime_; }
 
   void set_external_url(const std::string& url);
   void set_defaults(const processor::alert::RuleDefaults& defaults);
@@ -79,8 +82,7 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
   AlertHost& host_;
   service::Node& node_;
   Monitor& monitor_;
-  io::Runtime& runtime_;                     // of the monitor thread
-  const std::shared_ptr<const bool> alive_;  // whether host_ is; belongs to the event loop
+  io::Runtime& runtime_;  // of the monitor thread
   const MonoTime started_;
   const WallMillis started_ms_;
   processor::alert::RuleOptions options_;
@@ -98,6 +100,7 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
   bool writes_fail_ = false;
   AlertFigures figures_;
   io::Timer timer_, patience_, markers_timer_;
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::monitor

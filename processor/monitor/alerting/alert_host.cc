@@ -38,7 +38,7 @@ AlertHost::AlertHost(service::Node& node, Monitor& monitor, MetricWriter& writer
       mark_timer_([this] {
         for (const auto& again : std::exchange(mark_again_, {})) again();
       }),
-      driver_(std::make_shared<AlertDriver>(*this)) {
+      driver_(std::make_unique<AlertDriver>(*this)) {
   sender_.on_failure([this](const std::string& receiver, const std::string& why, const std::function<void()>& done) {
     mark({Notifier::disabled_record(receiver, why)}, done);
   });
@@ -65,7 +65,8 @@ void AlertHost::start() {
 }
 
 void AlertHost::stop(std::function<void()> done) {
-  if (std::exchange(*alive_, false)) {
+  if (!lifetime_.ended()) {
+    lifetime_.end();
     log_->stop();
     partitions_->close();
     own_writer_.stop();
@@ -124,9 +125,8 @@ void AlertHost::add_findings(service::Findings& out) {
 }
 
 void AlertHost::run(std::function<void(AlertDriver&)> task) {
-  monitor_.runtime().post([weak = std::weak_ptr(driver_), task = std::move(task)] {
-    if (const auto driver = weak.lock()) task(*driver);
-  });
+  if (!driver_) return;
+  monitor_.runtime().post(driver_->lifetime().guard([&driver = *driver_, task = std::move(task)] { task(driver); }));
 }
 
 // Following the log.
@@ -189,13 +189,13 @@ void AlertHost::commit(uint64_t term, Notifier::Decision decision) {
   std::ranges::transform(decision.records, std::back_inserter(records),
                          [level = node_.weir_version()](const AlertRecord& r) { return state_record(r, level); });
   write(std::move(records),
-        [this, alive = alive_, term, all = std::move(decision.notifications)](Status written) mutable {
-          if (!*alive || term != term_) return;
+        lifetime_.guard([this, term, all = std::move(decision.notifications)](Status written) mutable {
+          if (term != term_) return;
           if (written) return send(term, std::move(all));
           if (written.code() != ErrorCode::not_leader_or_follower)
             WEIR_WARN("alerts: {} cannot be written, so nothing is sent: {}", kAlertsTopic, written.error().message());
           log_->start_over();
-        });
+        }));
 }
 
 /// Why the owner of the configuration may not send it; empty if nothing stands in the way.
@@ -211,31 +211,31 @@ std::string AlertHost::obstacle_to(const Notification& n) const {
 
 void AlertHost::send(uint64_t term, std::vector<Notification> notifications) {
   for (Notification& n : notifications) {
-    std::string receiver = n.receiver;
+    const std::string receiver = n.receiver;
     if (std::string obstacle = obstacle_to(n); !obstacle.empty()) {
       run([term, receiver, outcome = Outcome{n.channel, n.id, std::move(obstacle)}](AlertDriver& d) {
         d.finished(term, receiver, outcome);
       });
       continue;
     }
-    sender_.send(std::move(n), [weak = std::weak_ptr(driver_), &runtime = monitor_.runtime(), term,
-                                receiver = std::move(receiver)](Outcome outcome) {
-      runtime.post([weak, term, receiver, outcome = std::move(outcome)] {
-        if (const auto driver = weak.lock()) driver->finished(term, receiver, outcome);
-      });
+    const auto finished = driver_->lifetime().guard(
+        [&driver = *driver_, term, receiver](const Outcome& outcome) { driver.finished(term, receiver, outcome); });
+    sender_.send(std::move(n), [&runtime = monitor_.runtime(), finished](Outcome outcome) {
+      runtime.post(std::bind_front(finished, std::move(outcome)));
     });
   }
 }
 
 void AlertHost::mark(Records records, const std::function<void()>& done) {
-  if (records.empty() || !*alive_) return done();
+  if (records.empty() || lifetime_.ended()) return done();
   const service::StateRecord first = state_record(records.front(), node_.weir_version());
-  log_->request(first, [this, alive = alive_, records = std::move(records), done](const Status& written) {
-    if (!*alive) return done();
-    if (written) return mark({records.begin() + 1, records.end()}, done);
-    mark_again_.emplace_back([this, records, done] { mark(records, done); });
-    node_.runtime.arm_in(mark_timer_, kAlertsPoll);
-  });
+  log_->request(first, lifetime_.guard(
+                           [this, records = std::move(records), done](const Status& written) {
+                             if (written) return mark({records.begin() + 1, records.end()}, done);
+                             mark_again_.emplace_back([this, records, done] { mark(records, done); });
+                             node_.runtime.arm_in(mark_timer_, kAlertsPoll);
+                           },
+                           done));
 }
 
 void AlertHost::write_state(std::function<void(Status)> done) {
@@ -253,12 +253,14 @@ void AlertHost::call(ApiCall call, std::function<void(ApiReply)> done) {
   auto once = [called = std::make_shared<std::atomic_flag>(), done = std::move(done)](ApiReply reply) {
     if (!called->test_and_set()) done(std::move(reply));
   };
-  node_.runtime.post([this, alive = alive_, waiting = std::make_shared<Call>(Call{std::move(call), std::move(once)})] {
-    if (!*alive) return waiting->done(ask_again(ErrorCode::broker_not_available, "this node is stopping; ask another"));
-    waiting->until = node_.runtime.now() + kCatchUpWait;
-    calls_.push_back(waiting);
-    admit_calls();
-  });
+  node_.runtime.post(
+      [this, alive = lifetime_.watch(), waiting = std::make_shared<Call>(Call{std::move(call), std::move(once)})] {
+        if (!alive)
+          return waiting->done(ask_again(ErrorCode::broker_not_available, "this node is stopping; ask another"));
+        waiting->until = node_.runtime.now() + kCatchUpWait;
+        calls_.push_back(waiting);
+        admit_calls();
+      });
 }
 
 void AlertHost::admit_calls() {

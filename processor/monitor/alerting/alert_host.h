@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/service/service.h"
+#include "base/util/lifetime.h"
 #include "base/util/own_topics.h"
 #include "processor/monitor/alerting/alert_api.h"
 #include "processor/monitor/alerting/alert_figures.h"
@@ -95,8 +96,8 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   AlertFigures figures_;
   std::optional<std::vector<service::Finding>> findings_;  // only while it leads
   Offset replayed_most_ = 0;                               // also before it started over
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  std::shared_ptr<AlertDriver> driver_;  // belongs to the monitor thread
+  Lifetime lifetime_;
+  std::unique_ptr<AlertDriver> driver_;  // belongs to the monitor thread
 };
 
 }  // namespace weir::processor::monitor

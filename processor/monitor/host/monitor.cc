@@ -48,7 +48,7 @@ Monitor::~Monitor() {
 }
 
 void Monitor::stop() {
-  *alive_ = false;
+  lifetime_.end();
   node_.runtime.disarm(history_wait_);
   queries_.stop();
   feed_.stop();
@@ -58,10 +58,9 @@ void Monitor::stop() {
 void Monitor::start() {
   if (node_.safe_mode || std::exchange(started_, true)) return;
   next_history_warning_ = node_.runtime.now() + kHistoryWarningInterval;
-  runtime().post([this, alive = alive_, &here = runtime(), &shard = node_.runtime, replay = replay_] {
-    shard.post([this, alive, progress = replay->load(here.wall_now())]() mutable {
-      if (*alive) on_files_loaded(std::move(progress));
-    });
+  const auto on_loaded = lifetime_.guard(std::bind_front(&Monitor::on_files_loaded, this));
+  runtime().post([on_loaded, &here = runtime(), &shard = node_.runtime, replay = replay_] {
+    shard.post(std::bind_front(on_loaded, replay->load(here.wall_now())));
   });
 }
 
@@ -171,26 +170,24 @@ void Monitor::take(RecordFeed::Records records, std::shared_ptr<const void> done
   const auto current = node_.topic(records.target.tp.topic);
   if (!current || current->id != records.target.topic_id) return;  // the topic has just been deleted
   Replay::Meaning meaning = meaning_of(records.target.tp.topic);
-  runtime().post([this, alive = alive_, &here = runtime(), &shard = node_.runtime, series = series_, replay = replay_,
-                  sink = sink_, meaning = std::move(meaning), records = std::move(records), done = std::move(done)] {
+  const auto on_taken = lifetime_.guard([this](const SeriesUsage& usage, RecordsRead& read) {
+    on_usage(usage);
+    read_ = std::move(read);
+    readers_.call();
+  });
+  runtime().post([on_taken, &here = runtime(), &shard = node_.runtime, series = series_, replay = replay_, sink = sink_,
+                  meaning = std::move(meaning), records = std::move(records), done = std::move(done)] {
     std::vector<service::SeriesRow> rows = replay->add(records, meaning, here.wall_now());
     if (sink && !rows.empty()) sink->rows(std::move(rows));
-    shard.post([this, alive, usage = series->store().usage(), read = replay->take_read()]() mutable {
-      if (!*alive) return;
-      on_usage(usage);
-      read_ = std::move(read);
-      readers_.call();
-    });
+    shard.post(std::bind_front(on_taken, series->store().usage(), replay->take_read()));
   });
 }
 
 /// The function is called on the monitor thread.
 std::function<void()> Monitor::damage_handler() {
-  return [this, alive = alive_, &shard = node_.runtime, set_obstacle = set_obstacle_] {
+  return [again = lifetime_.guard([this] { read_again(); }), &shard = node_.runtime, set_obstacle = set_obstacle_] {
     (*set_obstacle)(still_loading("its files were damaged"));
-    shard.post([this, alive] {
-      if (*alive) read_again();
-    });
+    shard.post(again);
   };
 }
 

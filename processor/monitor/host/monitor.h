@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/util/lifetime.h"
 #include "processor/host/job_host.h"
 #include "processor/job/job_worker.h"
 #include "processor/monitor/host/query_threads.h"
@@ -101,7 +102,7 @@ class Monitor final : public host::JobWatcher {
   service::Node& node_;
   const Options options_;
   std::unique_ptr<processor::JobThread> thread_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
   /// These belong to the monitor thread.
   const std::shared_ptr<QueryThreads::SetObstacle> set_obstacle_ = std::make_shared<QueryThreads::SetObstacle>();
   const std::shared_ptr<KeptSeries> series_;

@@ -67,7 +67,7 @@ RecordFeed::RecordFeed(service::Node& node, Duration history, Take take)
 }
 
 void RecordFeed::stop() {
-  *alive_ = false;
+  lifetime_.end();
   topics_.clear();
   drop_readers([](const service::ReadTarget&) { return true; });
   partitions_->close();
@@ -89,7 +89,7 @@ std::string RecordFeed::missing() const {
 }
 
 void RecordFeed::follow(const std::string& topic, std::map<service::ReadTarget, Offset> starts) {
-  if (!*alive_ || !topics_.insert(topic).second) return;
+  if (lifetime_.ended() || !topics_.insert(topic).second) return;
   starts_.merge(starts);
   look_for_partitions(topic);
 }
@@ -176,10 +176,8 @@ void RecordFeed::read(const ReaderPtr& reader) {
 }
 
 std::shared_ptr<const void> RecordFeed::afterwards(std::function<void()> then) {
-  return {nullptr, [alive = alive_, &runtime = node_.runtime, then = std::move(then)](auto) mutable {
-            runtime.post([alive, then = std::move(then)] {
-              if (*alive) then();
-            });
+  return {nullptr, [&runtime = node_.runtime, then = lifetime_.guard(std::move(then))](auto) mutable {
+            runtime.post(std::move(then));
           }};
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/service/node.h"
+#include "base/util/lifetime.h"
 
 namespace weir::processor::monitor {
 
@@ -69,7 +70,7 @@ class RecordFeed {
   std::map<service::ReadTarget, Offset> starts_;  // of partitions without a reader yet
   std::map<service::ReadTarget, ReaderPtr> readers_;
   Subscription metadata_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::monitor

@@ -116,7 +116,8 @@ MetricIntake::MetricIntake(service::Node& node, io::Runtime& decoder, MetricWrit
     : node_(node), decoder_(decoder), writer_(writer), store_(std::move(store)) {}
 
 void MetricIntake::add_routes(service::RouteTable& routes) {
-  const auto handle = [this, alive = alive_, &node = node_](service::Request request, service::Respond respond) {
+  const auto handle = [this, alive = lifetime_.watch(), &node = node_](service::Request request,
+                                                                       service::Respond respond) {
     const std::optional<PushFormat> format = push_format(request);
     if (!format) {
       return respond(service::error_reply(415, "invalid_request",
@@ -126,8 +127,7 @@ void MetricIntake::add_routes(service::RouteTable& routes) {
     if (node.safe_mode)
       return respond(push_reply(*format, unavailable("this node is in safe mode and takes no metrics")));
     node.runtime.post([this, alive, format, request = std::move(request), respond = std::move(respond)]() mutable {
-      *alive ? take(std::move(request), *format, respond)
-             : respond(push_reply(*format, unavailable("this node stops")));
+      alive ? take(std::move(request), *format, respond) : respond(push_reply(*format, unavailable("this node stops")));
     });
   };
   constexpr const char *kProtobuf = "application/x-protobuf", *kJson = "application/json";
@@ -139,7 +139,7 @@ void MetricIntake::add_routes(service::RouteTable& routes) {
 }
 
 void MetricIntake::stop() {
-  *alive_ = false;
+  lifetime_.end();
   node_.runtime.disarm(crash_timer_);
   if (crash_told_) std::exchange(crash_told_, nullptr)();
   while (!pushes_.empty()) finish(PushPtr(*pushes_.begin()), unavailable("this node stops"));
@@ -164,21 +164,26 @@ void MetricIntake::on_timer(const PushPtr& push) {
     if (node_.runtime.now() < push->history_deadline) return node_.runtime.arm_in(push->timer, kLoadingPoll);
     return finish(push, loaded);
   }
-  writer_.open([this, push](const Result<size_t>& partitions) {
-    if (push->respond) partitions ? decode(push, *partitions) : finish(push, partitions.error());
-  });
+  writer_.open(lifetime_.guard([this, push](const Result<size_t>& partitions) {
+    partitions ? decode(push, *partitions) : finish(push, partitions.error());
+  }));
 }
 
 void MetricIntake::decode(const PushPtr& push, size_t partitions) {
-  const auto on_crash = [this, alive = alive_, push](const std::string& why, std::function<void()> told) {
-    if (!*alive || !push->respond) return told();
+  const auto on_crash = [this, alive = lifetime_.watch(), push](const std::string& why, std::function<void()> told) {
+    if (!alive || !push->respond) return told();
     // With 400, the sender does not try the same request on the next node.
     finish(push, Error(ErrorCode::invalid_request, "metrics", "the request is refused because " + why));
     crash_told_ = std::move(told);
     node_.runtime.arm_in(crash_timer_, kResponseWait);
   };
   const auto subject = service::Subject::make(node_.runtime, "metrics push", on_crash);
-  decoder_.post([this, push, partitions, request = std::move(push->request), format = push->decoded.format, subject,
+  const auto on_decoded = lifetime_.guard([this, push](DecodedPush& decoded) {
+    if (!push->respond) return;
+    push->decoded = std::move(decoded);
+    push->decoded.status ? append(push) : finish(push, push->decoded.status);
+  });
+  decoder_.post([on_decoded, partitions, request = std::move(push->request), format = push->decoded.format, subject,
                  judge = store_.judge, deltas = deltas_, &loop = node_.runtime, now = node_.runtime.wall_now()] {
     DecodedPush decoded{format};
     const Status done = subject->attempt([&] {
@@ -190,11 +195,7 @@ void MetricIntake::decode(const PushPtr& push, size_t partitions) {
     });
     if (!done) decoded.status = done;
     decoded.metrics.drop_records();
-    loop.post([this, push, decoded = std::move(decoded)]() mutable {
-      if (!push->respond) return;
-      push->decoded = std::move(decoded);
-      push->decoded.status ? append(push) : finish(push, push->decoded.status);
-    });
+    loop.post(std::bind_front(on_decoded, std::move(decoded)));
   });
 }
 
@@ -209,13 +210,12 @@ void MetricIntake::append(const PushPtr& push) {
       if (p.offsets) finish_if_read(p.shared_from_this());
     });
   }
-  writer_.append(push->decoded.batches, [this, push](Result<std::vector<Offset>> offsets) {
-    if (!push->respond) return;
+  writer_.append(push->decoded.batches, lifetime_.guard([this, push](Result<std::vector<Offset>> offsets) {
     if (!offsets) return finish(push, offsets.error());
     push->offsets = std::move(*offsets);
     node_.runtime.arm_in(push->timer, kStoreWait);
     finish_if_read(push);
-  });
+  }));
 }
 
 void MetricIntake::finish_if_read(const PushPtr& push) {

@@ -6,6 +6,7 @@
 
 #include "base/service/routes.h"
 #include "base/service/subject.h"
+#include "base/util/lifetime.h"
 #include "base/util/shares.h"
 #include "processor/monitor/ingest/metric_writer.h"
 #include "processor/monitor/ingest/push_protocol.h"
@@ -56,7 +57,7 @@ class MetricIntake {
   const std::shared_ptr<RecentDeltas> deltas_ = std::make_shared<RecentDeltas>();  // belongs to the decoder's thread
   std::function<void()> crash_told_;  // lets the node exit after a request has crashed the decoder's thread
   io::Timer crash_timer_{[this] { std::exchange(crash_told_, nullptr)(); }};
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::monitor

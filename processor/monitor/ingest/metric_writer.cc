@@ -26,14 +26,14 @@ MetricWriter::MetricWriter(service::Node& node, io::Runtime& encoder, std::strin
     : node_(node), encoder_(encoder), topic_(std::move(topic)), partitions_(node.partitions()) {}
 
 void MetricWriter::stop() {
-  *alive_ = false;
+  lifetime_.end();
   partitions_->close();
 }
 
 void MetricWriter::write(Metrics metrics, std::function<void(Status)> done) {
   const auto shared = std::make_shared<const Metrics>(std::move(metrics));
-  node_.runtime.post([this, alive = alive_, shared, done = std::move(done)] {
-    if (!*alive) return done(ErrorCode::broker_not_available);
+  node_.runtime.post([this, alive = lifetime_.watch(), shared, done = std::move(done)] {
+    if (!alive) return done(ErrorCode::broker_not_available);
     open([this, alive, shared, done](const Result<size_t>& partitions) {
       if (!partitions) return done(partitions.error());
       encoder_.post([this, alive, shared, done, &shard = node_.runtime, now = node_.runtime.wall_now(),
@@ -41,7 +41,7 @@ void MetricWriter::write(Metrics metrics, std::function<void(Status)> done) {
         auto batches = contain("metrics", [&]() -> Result<Batches> { return encode(*shared, partitions, now); });
         shard.post([this, alive, done, batches = std::move(batches)] {
           if (!batches) return done(batches.error());
-          if (*alive) append(*batches, [done](const auto& written) { done(written ? Status() : written.error()); });
+          if (alive) append(*batches, [done](const auto& written) { done(written ? Status() : written.error()); });
         });
       });
     });
@@ -49,12 +49,11 @@ void MetricWriter::write(Metrics metrics, std::function<void(Status)> done) {
 }
 
 void MetricWriter::open(std::function<void(Result<size_t>)> done) {
-  node_.ensure_topic(topic_, [this, alive = alive_, done = std::move(done)](ErrorCode code) {
-    if (!*alive) return;
+  node_.ensure_topic(topic_, lifetime_.guard([this, done = std::move(done)](ErrorCode code) {
     const auto topic = node_.topic(topic_);
     if (code != ErrorCode::none || !topic) return done(topic ? code : ErrorCode::leader_not_available);
     done(topic->partitions);
-  });
+  }));
 }
 
 MetricWriter::Batches MetricWriter::encode(const Metrics& metrics, size_t partitions, WallMillis now,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/service/node.h"
+#include "base/util/lifetime.h"
 #include "processor/monitor/series/metric_record.h"
 
 namespace weir::processor::monitor {
@@ -45,7 +46,7 @@ class MetricWriter {
   io::Runtime& encoder_;
   const std::string topic_;
   const std::unique_ptr<service::Partitions> partitions_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::monitor

@@ -5,7 +5,7 @@
 namespace weir::processor::monitor {
 
 void PausedTargets::stop() {
-  *alive_ = false;
+  lifetime_.end();
   partitions_->close();
 }
 
@@ -45,9 +45,9 @@ std::string PausedTargets::why(const std::string& url) const {
 }
 
 void PausedTargets::pause(const std::string& url, const std::string& why, const Done& done) {
-  node_.ensure_topic(kTargetsTopic, [this, alive = alive_, url, why, done](ErrorCode code) {
-    if (*alive) code == ErrorCode::none ? write({url}, why, done) : done(code);
-  });
+  node_.ensure_topic(kTargetsTopic, lifetime_.guard([this, url, why, done](ErrorCode code) {
+    code == ErrorCode::none ? write({url}, why, done) : done(code);
+  }));
 }
 
 void PausedTargets::resume_all(const std::function<void(Result<size_t>)>& done) {

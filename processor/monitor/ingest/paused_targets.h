@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/service/node.h"
+#include "base/util/lifetime.h"
 
 namespace weir::processor::monitor {
 
@@ -38,7 +39,7 @@ class PausedTargets {
   Uuid topic_id_;
   Offset next_ = 0;
   std::map<std::string, std::string> paused_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::monitor

@@ -1,6 +1,7 @@
 #include "processor/monitor/ingest/scraper.h"
 
 #include <algorithm>
+#include <atomic>
 
 #include "base/service/subject.h"
 #include "base/text/json_text.h"
@@ -103,10 +104,10 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
     stop();
     if (!series_) return;
     scraper_.parser_.post([series = series_, now = runtime_.wall_now(), &loop = runtime_, &writer = scraper_.writer_,
-                           alive = scraper_.alive_] {
+                           alive = scraper_.lifetime_.watch()] {
       auto ends = contain("scrape", [&]() -> Result<Metrics> { return series->end(now); });
       loop.post([&writer, alive, ends = std::move(ends)]() mutable {
-        if (*alive && ends) writer.write(std::move(*ends), [](const Status&) {});
+        if (alive && ends) writer.write(std::move(*ends), [](const Status&) {});
       });
     });
   }
@@ -158,11 +159,11 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
     s->parser = &scraper_.parser_;
     s->loop = &runtime_;
     s->target = target_;
-    s->subject = service::Subject::make(
-        runtime_, "target " + url_,
-        [&paused = scraper_.paused_, alive = scraper_.alive_, url = url_](const std::string& why, const auto& done) {
-          *alive ? paused.pause(url, why, [done](const Status&) { done(); }) : done();
-        });
+    s->subject = service::Subject::make(runtime_, "target " + url_,
+                                        [&paused = scraper_.paused_, alive = scraper_.lifetime_.watch(), url = url_](
+                                            const std::string& why, const auto& done) {
+                                          alive ? paused.pause(url, why, [done](const Status&) { done(); }) : done();
+                                        });
     s->series = series_;
     s->wanted = wanted_;
     s->judge = scraper_.options_.judge;
@@ -213,7 +214,8 @@ void Scraper::start() {
 }
 
 void Scraper::stop() {
-  if (!alive_->exchange(false)) return;
+  if (lifetime_.ended()) return;
+  lifetime_.end();
   node_.runtime.disarm(files_timer_);
   for (const auto& [id, loop] : std::exchange(loops_, {})) loop->stop();
   paused_.stop();
@@ -222,12 +224,13 @@ void Scraper::stop() {
 void Scraper::reload(const std::function<void(Status)>& done) { options_.files ? look_at_files(done) : done({}); }
 
 void Scraper::look_at_files(std::function<void(Status)> reloaded) {
-  parser_.post([this, alive = alive_, files = options_.files, &loop = node_.runtime, reloaded = std::move(reloaded)] {
+  parser_.post([this, alive = lifetime_.watch(), files = options_.files, &loop = node_.runtime,
+                reloaded = std::move(reloaded)] {
     if (reloaded) files->mark_changed();
     auto changed = contain("targets", [&]() -> Result<std::optional<TargetList>> { return files->changed(); });
     if (!changed) WEIR_WARN("the files of targets cannot be read: {}", changed.error().detail);
     loop.post([this, alive, reloaded, changed = std::move(changed)]() mutable {
-      if (!*alive)
+      if (!alive)
         return reloaded ? reloaded(Error(ErrorCode::broker_not_available, "targets", "this node stops")) : void();
       if (changed && *changed) set_targets(std::move(**changed));
       if (!reloaded) return node_.runtime.arm_in(files_timer_, kFilesPoll);

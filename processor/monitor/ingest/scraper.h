@@ -1,11 +1,11 @@
 #pragma once
-#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "base/util/lifetime.h"
 #include "processor/monitor/ingest/metric_writer.h"
 #include "processor/monitor/ingest/paused_targets.h"
 #include "processor/monitor/ingest/sample_store.h"
@@ -63,7 +63,7 @@ class Scraper {
   std::function<void(const alert::RuleDefaults&)> tell_rules_;
   std::map<std::string, std::shared_ptr<Loop>> loops_;  // by ScrapeTarget::id()
   io::Timer files_timer_{[this] { look_at_files(); }};
-  const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::monitor

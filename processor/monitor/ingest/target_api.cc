@@ -57,12 +57,13 @@ std::string targets_document(const Scraper& scraper, const std::string& query,
 
 void TargetApi::add_routes(service::RouteTable& routes) {
   const auto on_loop = [this](void (TargetApi::*handle)(const service::Request&, const service::Respond&)) {
-    return [this, handle, alive = alive_, &node = node_](service::Request request, service::Respond respond) {
-      node.runtime.post([this, handle, alive, request = std::move(request), respond = std::move(respond)] {
-        *alive ? (this->*handle)(request, respond)
-               : respond(service::error_reply(503, "broker_not_available", "this node stops"));
-      });
-    };
+    return
+        [this, handle, alive = lifetime_.watch(), &node = node_](service::Request request, service::Respond respond) {
+          node.runtime.post([this, handle, alive, request = std::move(request), respond = std::move(respond)] {
+            alive ? (this->*handle)(request, respond)
+                  : respond(service::error_reply(503, "broker_not_available", "this node stops"));
+          });
+        };
   };
   routes.add({"GET", "/api/v1/targets",
               service::reads(auth::Operation::describe, service::cluster(), auth::Quota::time),
@@ -83,9 +84,9 @@ void TargetApi::list(const service::Request& request, const service::Respond& re
     if (!target.dropped) nodes.insert(scraper_.node_of(target));
   nodes.erase(kNoBroker);
   using Told = std::map<std::string, std::string>;
-  const Gather<Told> all([this, alive = alive_, query = request.query, respond](const Told& told) {
-    respond(*alive ? service::json_reply(targets_document(scraper_, query, told))
-                   : service::error_reply(503, "broker_not_available", "this node stops"));
+  const Gather<Told> all([this, alive = lifetime_.watch(), query = request.query, respond](const Told& told) {
+    respond(alive ? service::json_reply(targets_document(scraper_, query, told))
+                  : service::error_reply(503, "broker_not_available", "this node stops"));
   });
   for (const BrokerId node : nodes) {
     const auto on_reply = [part = all.part()](const Result<service::Reply>& reply) {

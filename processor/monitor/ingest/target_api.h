@@ -1,6 +1,7 @@
 #pragma once
 #include <memory>
 
+#include "base/util/lifetime.h"
 #include "processor/monitor/ingest/scraper.h"
 
 namespace weir::processor::monitor {
@@ -11,7 +12,7 @@ class TargetApi {
  public:
   TargetApi(service::Node& node, Scraper& scraper) : node_(node), scraper_(scraper) {}
   void add_routes(service::RouteTable& routes);
-  void stop() { *alive_ = false; }
+  void stop() { lifetime_.end(); }
 
  private:
   void list(const service::Request& request, const service::Respond& respond);
@@ -20,7 +21,7 @@ class TargetApi {
 
   service::Node& node_;
   Scraper& scraper_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::monitor

@@ -92,7 +92,7 @@ void Telemetry::start() {
 }
 
 void Telemetry::stop() {
-  *alive_ = false;
+  lifetime_.end();
   node_.runtime.disarm(timer_);
   writer_.stop();
 }
@@ -110,11 +110,11 @@ void Telemetry::tick() {
   const WallMillis now = node_.runtime.wall_now(), time = now - now % interval_ms_;
   const auto topic = node_.topic(kMetricsTopic);
   const bool continues = topic && topic->partitions == 1 && topic->id == std::exchange(written_to_, {});
-  page_([this, alive = alive_, &encoder = encoder_, &shard = node_.runtime, rounds = rounds_, time,
+  page_([this, alive = lifetime_.watch(), &encoder = encoder_, &shard = node_.runtime, rounds = rounds_, time,
          continues](std::string page) {
     encoder.post([this, alive, &shard, rounds, time, continues, page = std::move(page)] {
       shard.post([this, alive, round = rounds->next(page, time, continues)]() mutable {
-        if (!*alive) return;
+        if (!alive) return;
         skip_ = static_cast<int64_t>(round.series) * 1000 / kSamplesPerSecondMax / interval_ms_;
         write(std::move(round.samples), std::move(round.end));
       });
@@ -124,12 +124,11 @@ void Telemetry::tick() {
 
 /// One after the other, because the batches of one write may overtake each other.
 void Telemetry::write(Metrics first, Metrics second) {
-  writer_.write(std::move(first), [this, alive = alive_, second = std::move(second)](const Status& written) {
-    if (!*alive) return;
+  writer_.write(std::move(first), lifetime_.guard([this, second = std::move(second)](const Status& written) {
     if (written && !second.empty()) return write(second, {});
     if (const auto topic = node_.topic(kMetricsTopic); topic && written) written_to_ = topic->id;
     busy_ = false;
-  });
+  }));
 }
 
 }  // namespace weir::processor::monitor

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "base/util/lifetime.h"
 #include "base/util/own_topics.h"
 #include "processor/monitor/ingest/metric_writer.h"
 
@@ -52,7 +53,7 @@ class Telemetry {
   int64_t skip_ = 1;
   Uuid written_to_;  // the topic that has all of the previous round; zero: none
   bool busy_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::monitor

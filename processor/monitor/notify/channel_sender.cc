@@ -259,7 +259,7 @@ void ChannelSender::stop(std::function<void()> done) {
 }
 
 ChannelSender::~ChannelSender() {
-  *alive_ = false;
+  lifetime_.end();
   core_->stopped = true;
   core_->context.stop();
   if (core_->thread.joinable()) core_->thread.join();
@@ -277,12 +277,12 @@ void ChannelSender::send(Notification notification, std::function<void(Outcome)>
       }
     });
   }
-  auto subject = service::Subject::make(
-      node_.runtime, "receiver " + notification.receiver,
-      [this, alive = alive_, receiver = notification.receiver](const std::string& why, std::function<void()> marked) {
-        if (!*alive || !disable_) return marked();
-        disable_(receiver, why, std::move(marked));
-      });
+  auto subject = service::Subject::make(node_.runtime, "receiver " + notification.receiver,
+                                        [this, alive = lifetime_.watch(), receiver = notification.receiver](
+                                            const std::string& why, std::function<void()> marked) {
+                                          if (!alive || !disable_) return marked();
+                                          disable_(receiver, why, std::move(marked));
+                                        });
   asio::post(core_->context, [core = core_.get(), n = std::move(notification), subject = std::move(subject),
                               done = std::move(done)]() mutable {
     std::erase_if(core->lanes, [now = wall_now()](const auto& lane) {

@@ -5,6 +5,7 @@
 
 #include "base/service/node.h"
 #include "base/service/service.h"
+#include "base/util/lifetime.h"
 #include "processor/monitor/notify/notification_sender.h"
 
 namespace weir::processor::monitor {
@@ -31,7 +32,7 @@ class ChannelSender final : public NotificationSender, public service::Service {
   class Delivery;
   service::Node& node_;
   std::unique_ptr<Core> core_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::monitor

@@ -15,21 +15,19 @@ Attempt failed(const Error& error) { return {"the topic: " + error.message(), tr
 }  // namespace
 
 void RecordSender::stop() {
-  *alive_ = false;
+  lifetime_.end();
   partitions_->close();
 }
 
 void RecordSender::send(processor::alert::ChannelRequest request, std::string key, std::function<void(Attempt)> done) {
   node_.runtime.post(
-      [this, alive = alive_, request = std::move(request), key = std::move(key), done = std::move(done)]() mutable {
-        if (!*alive) return;
+      lifetime_.guard([this, request = std::move(request), key = std::move(key), done = std::move(done)]() mutable {
         const std::string topic = request.url;
-        node_.ensure_topic(topic, [this, alive, request = std::move(request), key = std::move(key),
-                                   done = std::move(done)](ErrorCode code) {
-          if (!*alive) return;
+        node_.ensure_topic(topic, lifetime_.guard([this, request = std::move(request), key = std::move(key),
+                                                   done = std::move(done)](ErrorCode code) {
           code == ErrorCode::none ? append(request, key, done) : done(failed(code));
-        });
-      });
+        }));
+      }));
 }
 
 void RecordSender::append(const processor::alert::ChannelRequest& request, const std::string& key,

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/service/node.h"
+#include "base/util/lifetime.h"
 #include "processor/monitor/notify/attempt.h"
 #include "processor/monitor/notify/channels.h"
 
@@ -26,7 +27,7 @@ class RecordSender {
 
   service::Node& node_;
   const std::unique_ptr<service::Partitions> partitions_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::processor::monitor
