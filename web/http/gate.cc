@@ -10,6 +10,7 @@
 #include "base/auth/scram.h"
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
+#include "base/util/clock.h"
 
 namespace weir::web {
 namespace {
@@ -63,8 +64,7 @@ bool Gate::is_own_token(std::string_view token) const {
 }
 
 bool Gate::holds(const std::optional<auth::Login>& login) const {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return !login || options_.logins->holds(*login, std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+  return !login || options_.logins->holds(*login, wall_clock_ms());
 }
 
 bool Gate::holds(const Caller& caller) {

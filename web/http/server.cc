@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "base/util/check.h"
+#include "base/util/clock.h"
 #include "base/util/shares.h"
 #include "web/http/server_core.h"
 
@@ -36,10 +37,7 @@ class AsioLoop final : public Loop {
       if (!error) task();
     });
   }
-  int64_t now_ms() override {
-    return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch())
-        .count();
-  }
+  int64_t now_ms() override { return mono_clock_ms(); }
   void end() {
     std::lock_guard lock(mutex_);
     io_ = nullptr;
@@ -85,11 +83,6 @@ std::string random_epoch() {
   char text[17];
   std::snprintf(text, sizeof(text), "%08x%08x", device(), device());
   return text;
-}
-
-uint64_t wall_ms() {
-  auto now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
 }
 
 }  // namespace
@@ -201,7 +194,7 @@ Status WebServer::start(const std::vector<Endpoint>& listen, Backend& backend, c
     acceptors.push_back(std::move(*acceptor));
   }
   impl->core = std::make_unique<ServerCore>(backend, routes, std::move(options), std::move(rules), impl->loop, impl->io,
-                                            wall_ms(), random_epoch());
+                                            static_cast<uint64_t>(wall_clock_ms()), random_epoch());
   impl->core->acceptors = std::move(acceptors);
   for (size_t i = 0; i < listen.size(); ++i) impl->core->accept(impl->core->acceptors[i], listen[i].https);
   backend.set_series_sink(impl->core->hub->series_sink());

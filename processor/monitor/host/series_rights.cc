@@ -25,8 +25,7 @@ std::string right_missing_for(std::string_view source, const auth::Rights& right
 
 /// Of a series in the nodes' own topic that has no kSourcesLabel.
 const char* source_of_own_series(const Labels& labels) {
-  const std::string_view name = metric_name(labels);
-  if (!name.starts_with("weir_") && !name.starts_with("process_")) return alert::kAnySource;  // a rule's
+  if (!is_named_like_node_series(labels)) return alert::kAnySource;  // a rule's
   const auto has = [&](const char* label) { return !label_value(labels, label).empty(); };
   if (has("subject")) return ":cluster,:labels";
   return std::ranges::any_of(std::array{"topic", "group", "job"}, has) ? alert::kLabelledSource : alert::kClusterSource;

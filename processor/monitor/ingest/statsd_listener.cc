@@ -13,6 +13,7 @@
 #include <cstring>
 
 #include "base/text/json_text.h"
+#include "base/util/clock.h"
 #include "base/util/diag.h"
 #include "processor/monitor/ingest/statsd.h"
 #include "processor/monitor/ingest/target_series.h"
@@ -24,11 +25,6 @@ constexpr size_t kPacketBytesMax = 64 << 10;
 constexpr int kPacketsPerTurn = 1000;
 constexpr int64_t kStatsdWarningMs = 600'000;
 constexpr int kSocketBufferBytes = 4 << 20;  // packets that come while the thread has to wait for a processor
-
-WallMillis wall_now() {
-  using namespace std::chrono;
-  return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
-}
 
 Error socket_error(const io::Endpoint& at, int error) {
   const ErrorCode code = error == EADDRINUSE                 ? ErrorCode::busy_address
@@ -92,19 +88,19 @@ void StatsdListener::run(service::Subject& subject, BrokerId node, int64_t inter
   processor::StatsdSeries series;
   processor::TargetSeries target(processor::Labels{{"node", std::to_string(node)}});
   std::string packet(kPacketBytesMax, '\0');
-  WallMillis next = wall_now() / interval_ms * interval_ms + interval_ms;
+  WallMillis next = wall_clock_ms() / interval_ms * interval_ms + interval_ms;
   WallMillis next_warning = 0;
   uint64_t warned_of = 0;
   const auto warn = [&](const std::string& what) {
-    if (wall_now() < next_warning) return;
-    next_warning = wall_now() + kStatsdWarningMs;
+    if (wall_clock_ms() < next_warning) return;
+    next_warning = wall_clock_ms() + kStatsdWarningMs;
     WEIR_WARN("StatsD: {}", what);
   };
   const auto attempt = [&](const std::function<void()>& work) {
     if (const Status done = subject.attempt(work); !done) warn(done.error().detail);
   };
   for (;;) {
-    const WallMillis now = wall_now();
+    const WallMillis now = wall_clock_ms();
     if (now >= next || next - now > interval_ms) {  // or the clock was set back
       const WallMillis time = now / interval_ms * interval_ms;
       attempt([&] {

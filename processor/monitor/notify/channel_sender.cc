@@ -17,6 +17,7 @@
 #include "base/io/child_process.h"
 #include "base/service/subject.h"
 #include "base/text/printable.h"
+#include "base/util/clock.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "base/util/types.h"
@@ -40,11 +41,6 @@ constexpr std::chrono::seconds kRetryAfterMax = std::chrono::hours(1);
 constexpr size_t kDeliveriesMax = 1000, kRequestsMax = 32, kBlockingAttemptsMax = 4;
 constexpr auto kCommandTimeout = std::chrono::seconds(30);
 constexpr processor::alert::TextLimit kProblemText{400};
-
-WallMillis wall_now() {
-  using namespace std::chrono;
-  return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
-}
 
 /// The program gets the notification on its standard input, and its id, by which it can drop what comes twice.
 Attempt run_command(const std::string& program, const std::string& id, const std::string& body,
@@ -112,7 +108,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   /// Makes an attempt as soon as the lane allows it.
   void proceed() {
     if (withdrawn_ != core_.withdrawn) return finish("");
-    if (lane_.paused_until > wall_now()) return retry_at(lane_.paused_until, lane_.why_paused);
+    if (lane_.paused_until > wall_clock_ms()) return retry_at(lane_.paused_until, lane_.why_paused);
     if (lane_is_full()) return lane_.waiting.push_back(shared_from_this());
     ++lane_.attempts;
     const Status started = contain("channel", [this] {
@@ -161,7 +157,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
       return value;
     };
     TRY_ASSIGN(ChannelRequest request,
-               processor::alert::channel_request(notification_, external_url_, setting, wall_now()));
+               processor::alert::channel_request(notification_, external_url_, setting, wall_clock_ms()));
     TRY(processor::alert::add_access(channel, setting, request));
     return request;
   }
@@ -198,15 +194,15 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
     std::string problem = presentable(attempt.problem);
     if (attempt.wait.count() > 0) {
       const int64_t seconds = std::min(attempt.wait, kRetryAfterMax).count();
-      lane_.paused_until = wall_now() + seconds * 1000;
+      lane_.paused_until = wall_clock_ms() + seconds * 1000;
       lane_.why_paused = problem += fmt::format(" and asked for a pause of {} s", seconds);
     }
     const int64_t pause_ms = std::exchange(pause_ms_, std::min(pause_ms_ * 3 / 2, kPauseMaxMs));
-    attempt.temporary ? retry_at(std::max(wall_now() + pause_ms, lane_.paused_until), problem) : finish(problem);
+    attempt.temporary ? retry_at(std::max(wall_clock_ms() + pause_ms, lane_.paused_until), problem) : finish(problem);
     while (!lane_.waiting.empty() && !lane_is_full()) {
       const std::shared_ptr<Delivery> next = std::move(lane_.waiting.front());
       lane_.waiting.pop_front();
-      const bool late = wall_now() >= next->notification_.give_up_ms;
+      const bool late = wall_clock_ms() >= next->notification_.give_up_ms;
       late ? next->finish("it is still busy with earlier notifications") : next->proceed();
     }
   }
@@ -225,7 +221,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   void retry_at(WallMillis time, const std::string& why) {
     if (time >= notification_.give_up_ms || withdrawn_ != core_.withdrawn) return finish(why);
     if (std::exchange(reported_, why) != why) done_({notification_.channel, notification_.id, why, true});
-    timer_.expires_after(std::chrono::milliseconds(time - wall_now()));
+    timer_.expires_after(std::chrono::milliseconds(time - wall_clock_ms()));
     timer_.async_wait([self = shared_from_this()](boost::system::error_code e) {
       if (!e) self->proceed();
     });
@@ -285,7 +281,7 @@ void ChannelSender::send(Notification notification, std::function<void(Outcome)>
                                         });
   asio::post(core_->context, [core = core_.get(), n = std::move(notification), subject = std::move(subject),
                               done = std::move(done)]() mutable {
-    std::erase_if(core->lanes, [now = wall_now()](const auto& lane) {
+    std::erase_if(core->lanes, [now = wall_clock_ms()](const auto& lane) {
       return lane.second.deliveries.empty() && lane.second.paused_until <= now;
     });
     Lane& lane = core->lanes[lane_key(n)];

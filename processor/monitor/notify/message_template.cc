@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/clock.h"
 #include "processor/monitor/alert/alert_labels.h"
 #include "processor/monitor/template/dialects.h"
 #include "processor/monitor/template/executor.h"
@@ -98,12 +99,10 @@ Result<MessageTemplate> MessageTemplate::parse(const std::string& text, const Te
 }
 
 Result<std::string> MessageTemplate::run(const Notification& n, const std::string& external_url) const {
-  using namespace std::chrono;
-  const int64_t now_ms = duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
   size_t steps_left = kMessageStepsMax;
   return tmpl::expand_template({.definitions = set_.parsed_->definitions,
                                 .dot = template_data(n, external_url),
-                                .environment = {.now_ms = now_ms, .keeps_texts = true},
+                                .environment = {.now_ms = wall_clock_ms(), .keeps_texts = true},
                                 .html = markup_ == Markup::html,
                                 .bytes_max = kMessageBytesMax},
                                steps_left);

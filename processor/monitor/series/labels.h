@@ -12,6 +12,10 @@ namespace weir::processor {
 /// The value of a label, or "" if it is missing.
 std::string_view label_value(const Labels& labels, std::string_view name);
 inline std::string_view metric_name(const Labels& labels) { return label_value(labels, kMetricName); }
+inline bool is_named_like_node_series(const Labels& labels) {
+  const std::string_view name = metric_name(labels);
+  return name.starts_with("weir_") || name.starts_with("process_");
+}
 
 /// An empty value removes the label.
 void set_label(Labels& labels, std::string_view name, std::string_view value);

@@ -89,8 +89,7 @@ SampleOutcome add_delta(SeriesStore& store, const MetricRecord& r) {
 }  // namespace
 
 void set_sources(Labels& labels, std::string_view sources) {
-  const std::string_view name = metric_name(labels);
-  const bool like_nodes = name.starts_with("weir_") || name.starts_with("process_");
+  const bool like_nodes = is_named_like_node_series(labels);
   set_label(labels, kSourcesLabel, sources.empty() && like_nodes ? ":" : sources);  // a source that needs no right
 }
 
