@@ -3,17 +3,30 @@
 #include <fmt/format.h>
 
 namespace weir::auth {
+namespace {
+
+constexpr std::string_view kLacks = " lacks ", kHowToGrant = "; an administrator grants it with `weir acl allow`";
+
+}  // namespace
 
 Status Rights::require(Operation operation, ResourceType type, std::string_view name) const {
   if (may(operation, type, name)) return {};
   constexpr size_t kShownMax = 256;
   std::string what = fmt::format("{} on {} {}", name_of(operation), name_of(type), name.substr(0, kShownMax));
-  std::string text = fmt::format("{} lacks {}; {}", who_.principal, what,
+  std::string text = fmt::format("{}{}{}{}", who_.principal, kLacks, what,
                                  operation == Operation::cluster_action
-                                     ? "that right is only for nodes, since it lets them act as any user"
-                                     : "an administrator grants it with `weir acl allow`");
+                                     ? "; that right is only for nodes, since it lets them act as any user"
+                                     : kHowToGrant);
   authority_->refused({Refusal::Kind::denied, who_, std::move(what)});
   return Error(denial_code(type), "authorizer", std::move(text));
+}
+
+std::optional<MissingRight> missing_right(std::string_view denial) {
+  const size_t user = denial.find("User:"), lacks = denial.find(kLacks, user);
+  if (lacks == std::string_view::npos) return std::nullopt;
+  const size_t right = lacks + kLacks.size(), end = denial.find(kHowToGrant, right);
+  if (end == std::string_view::npos) return std::nullopt;
+  return MissingRight{denial.substr(user, lacks - user), denial.substr(right, end - right)};
 }
 
 ErrorCode denial_code(ResourceType type) {

@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -74,6 +75,13 @@ class Rights {
   Authority* authority_ = nullptr;
   Identity who_;
 };
+
+struct MissingRight {
+  std::string_view user, right;  // "User:alice", "Read on Topic orders"
+};
+/// Decodes the text of Rights::require(), if an ACL would help. A denial may have come from another node over Kafka's
+/// protocol, which carries only a code and that text.
+std::optional<MissingRight> missing_right(std::string_view denial);
 
 /// topic_authorization_failed, or its like for the type.
 ErrorCode denial_code(ResourceType type);

@@ -87,7 +87,12 @@ Reply json_reply(std::string json, int status) { return {status, std::move(json)
 Reply text_reply(int status, std::string text) { return {status, std::move(text), "text/plain; charset=utf-8"}; }
 
 Reply error_reply(int status, std::string_view code, std::string_view message) {
-  return json_reply(error_json(code, message), status);
+  const auto missing = status == 403 ? auth::missing_right(message) : std::nullopt;
+  if (!missing) return json_reply(error_json(code, message), status);
+  JsonWriter w;
+  w.begin_object().key("error").begin_object().field("code", code).field("message", message);
+  return json_reply(w.field("user", missing->user).field("right", missing->right).end_object().end_object().take(),
+                    status);
 }
 
 Reply error_reply(const Error& error) {

@@ -48,7 +48,7 @@ using Respond = std::function<void(Reply)>;
 /// Adds a line break to the document.
 Reply json_reply(std::string json, int status = 200);
 Reply text_reply(int status, std::string text);
-/// `{"error":{"code":…,"message":…}}`
+/// `{"error":{"code":…,"message":…}}`. A 403 that names a missing ACL also has `user` and `right`.
 Reply error_reply(int status, std::string_view code, std::string_view message);
 /// The same, with the status that fits the error's code.
 Reply error_reply(const Error& error);

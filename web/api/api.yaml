@@ -50,7 +50,14 @@ components:
             type: object
             required: [error]
             properties:
-              error: {type: object, required: [code, message], properties: {code: {type: string}, message: {type: string}}}
+              error:
+                type: object
+                required: [code, message]
+                properties:
+                  code: {type: string}
+                  message: {type: string}
+                  user: {type: string, description: 'In a 403 that names a missing ACL: the principal, such as `User:alice`.'}
+                  right: {type: string, description: 'With `user`: the missing right, such as `Read on Topic orders`.'}
     PrometheusError:
       description: The query was refused, or has failed.
       content:

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/service/routes.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
 #include "processor/monitor/alert/json_fields.h"
@@ -19,8 +20,8 @@ ApiReply fail(int status, std::string_view code, std::string_view message) {
 }
 
 ApiReply fail(const Error& e) {
-  return fail(auth::is_denial(e.code)               ? 403
-              : e.code == ErrorCode::not_found      ? 404
+  if (auth::is_denial(e.code)) return {403, service::error_reply(e).body};
+  return fail(e.code == ErrorCode::not_found        ? 404
               : e.code == ErrorCode::limit_reached  ? 429
               : e.code == ErrorCode::already_exists ? 409
                                                     : 400,

@@ -1,6 +1,5 @@
 #include "processor/monitor/host/query_replies.h"
 
-#include "base/text/json_text.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
 
@@ -59,9 +58,9 @@ service::Reply query_reply(std::string_view path, const Result<std::string>& dat
   const ErrorType type = type_of(error.code);
   const std::string why = error.detail.empty() ? error.message() : error.detail;
   if (!envelope) return service::error_reply(type.status, error_name(error.code), why);
-  return {type.status,
-          std::string(R"({"status":"error","errorType":")") + type.name + R"(","error":)" + json_text(why) + "}",
-          "application/json"};
+  JsonWriter w;
+  w.begin_object().field("status", "error").field("errorType", type.name).field("error", why);
+  return {type.status, w.end_object().take(), "application/json"};
 }
 
 }  // namespace weir::processor::monitor

@@ -55,7 +55,7 @@ export function readTopics<T>(path: string, form?: Record<string, string>): Prom
         const post = form && { method: 'POST', body: new URLSearchParams(form) };
         return await request<T>(path, { ...post, signal: AbortSignal.timeout(40_000) });
       } catch (error) {
-        const busy = error instanceof Refusal && /"throttling_quota_exceeded"/.test(JSON.stringify(error.answer));
+        const busy = error instanceof Refusal && error.code === 'throttling_quota_exceeded';
         if (!busy || tries === 10) throw error;
         await new Promise((done) => setTimeout(done, 200 * tries));
       }

@@ -13,6 +13,9 @@ export class Refusal extends Error {
   ) {
     super(message);
   }
+  get code() {
+    return (this.answer as { error?: { code?: string } }).error?.code;
+  }
 }
 
 /** Set while the page asks for weir.http.token. `give` takes it, or '' to give up. `wrong`: the last one was refused. */
@@ -22,8 +25,7 @@ let token = '';
 async function refusalOf(response: Response): Promise<Refusal> {
   const answer = await response.json().catch(() => ({}));
   const message: string = answer.error?.message ?? answer.error ?? `HTTP ${response.status}`;
-  const [, user, right] =
-    /^(?:[A-Z_]+ \(\d+\): )?(User:.*) lacks (.*); an administrator grants it with /.exec(message) ?? [];
+  const { user, right } = answer.error ?? {};
   return new Refusal(user ? t('lacksRight', { user, right }) : message, response.status, answer);
 }
 

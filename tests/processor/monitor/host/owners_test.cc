@@ -81,6 +81,7 @@ TEST(Owners, SubmissionNamesEachMissingRight) {
     const service::Reply reply = w.submit("bob", {sql});
     EXPECT_EQ(reply.status, 403) << name;
     EXPECT_TRUE(mentions(reply.body, fmt::format("User:bob lacks {} on ", auth::name_of(operation))));
+    EXPECT_TRUE(mentions(reply.body, fmt::format(R"("user":"User:bob","right":"{} on )", auth::name_of(operation))));
     EXPECT_TRUE(mentions(reply.body, " " + name + ";"));
     w.allow("bob", operation, name);
   };
