@@ -186,6 +186,7 @@ paths:
                 type: object
                 required: [status, data]
                 properties: {status: {type: string}, data: {type: object, properties: {groups: {type: array, items: {type: object}}}}}
+        '400': {$ref: '#/components/responses/PrometheusError'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/alerts:
     get:

@@ -11,6 +11,7 @@
 #include "processor/monitor/alerting/alertmanager_api.h"
 #include "processor/monitor/alerting/editable_file.h"
 #include "processor/monitor/alerting/prometheus_rules.h"
+#include "processor/monitor/host/query_replies.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -247,7 +248,7 @@ ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression chec
     return acknowledge(call, *fingerprint, desk, now);
   if (route == "GET /api/v1/rules") {
     Result<std::string> json = prometheus_rules(desk, call.viewer, call.query);
-    return json ? ApiReply{200, std::move(*json)} : fail(json.error());
+    return json ? ApiReply{200, std::move(*json)} : ApiReply{400, monitor::query_reply(call.path, json).body};
   }
   if (route == "GET /api/v1/alerts") return {200, prometheus_alerts(desk, call.viewer)};
   if (auto reply = answer_as_alertmanager(call, desk.notifier(), now)) return std::move(*reply);

@@ -189,8 +189,8 @@ TEST_F(AlertDeskTest, TheListOfRulesTakesThePrometheusParameters) {
     EXPECT_TRUE(says(list(query), "rate:5m") && !says(list(query), "High")) << query;
   for (const char* query : {"file[]=x", "rule_group[]=x", "rule_name[]=x"})
     EXPECT_TRUE(says(list(query), R"("groups":[])")) << query;
-  for (const char* query : {"type=x", "group_limit=0", "group_next_token=x", "exclude_alerts=x"})
-    EXPECT_TRUE(says(list(query), "invalid_argument")) << query;
+  for (const char* query : {"type=x", "group_limit=0", "group_next_token=x", "exclude_alerts=x", "match[]={"})
+    EXPECT_TRUE(list(query).starts_with(R"({"status":"error","errorType":"bad_data","error":")")) << query;
   call("POST", "/v1/alerts/rules", "second", kRules);
   const std::string first = list("group_limit=1");
   const std::string next = list("group_limit=1&group_next_token=" + first.substr(first.rfind(':') + 2, 16));
