@@ -162,7 +162,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     if (error == http::error::body_limit)
       return reply(error_reply(413, "limit_reached",
                                fmt::format("the request body is larger than {} bytes; split it", body_limit_)));
-    reply(error_reply(400, "malformed", "this is no valid HTTP request: " + error.message()));
+    reply(error_reply(400, "malformed", "this is not a valid HTTP request: " + error.message()));
   }
 
   void on_request() {

@@ -127,7 +127,8 @@ void MetricIntake::add_routes(service::RouteTable& routes) {
     if (node.safe_mode)
       return respond(push_reply(*format, unavailable("this node is in safe mode and takes no metrics")));
     node.runtime.post([this, alive, format, request = std::move(request), respond = std::move(respond)]() mutable {
-      alive ? take(std::move(request), *format, respond) : respond(push_reply(*format, unavailable("this node stops")));
+      alive ? take(std::move(request), *format, respond)
+            : respond(push_reply(*format, unavailable("this node is stopping")));
     });
   };
   constexpr const char *kProtobuf = "application/x-protobuf", *kJson = "application/json";
@@ -142,7 +143,7 @@ void MetricIntake::stop() {
   lifetime_.end();
   node_.runtime.disarm(crash_timer_);
   if (crash_told_) std::exchange(crash_told_, nullptr)();
-  while (!pushes_.empty()) finish(PushPtr(*pushes_.begin()), unavailable("this node stops"));
+  while (!pushes_.empty()) finish(PushPtr(*pushes_.begin()), unavailable("this node is stopping"));
 }
 
 void MetricIntake::take(service::Request request, PushFormat format, const service::Respond& respond) {

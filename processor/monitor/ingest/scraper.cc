@@ -231,7 +231,7 @@ void Scraper::look_at_files(std::function<void(Status)> reloaded) {
     if (!changed) WEIR_WARN("the files of targets cannot be read: {}", changed.error().detail);
     loop.post([this, alive, reloaded, changed = std::move(changed)]() mutable {
       if (!alive)
-        return reloaded ? reloaded(Error(ErrorCode::broker_not_available, "targets", "this node stops")) : void();
+        return reloaded ? reloaded(Error(ErrorCode::broker_not_available, "targets", "this node is stopping")) : void();
       if (changed && *changed) set_targets(std::move(**changed));
       if (!reloaded) return node_.runtime.arm_in(files_timer_, kFilesPoll);
       if (!changed) return reloaded(changed.error());

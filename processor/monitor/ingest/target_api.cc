@@ -61,7 +61,7 @@ void TargetApi::add_routes(service::RouteTable& routes) {
         [this, handle, alive = lifetime_.watch(), &node = node_](service::Request request, service::Respond respond) {
           node.runtime.post([this, handle, alive, request = std::move(request), respond = std::move(respond)] {
             alive ? (this->*handle)(request, respond)
-                  : respond(service::error_reply(503, "broker_not_available", "this node stops"));
+                  : respond(service::error_reply(503, "broker_not_available", "this node is stopping"));
           });
         };
   };
@@ -86,7 +86,7 @@ void TargetApi::list(const service::Request& request, const service::Respond& re
   using Told = std::map<std::string, std::string>;
   const Gather<Told> all([this, alive = lifetime_.watch(), query = request.query, respond](const Told& told) {
     respond(alive ? service::json_reply(targets_document(scraper_, query, told))
-                  : service::error_reply(503, "broker_not_available", "this node stops"));
+                  : service::error_reply(503, "broker_not_available", "this node is stopping"));
   });
   for (const BrokerId node : nodes) {
     const auto on_reply = [part = all.part()](const Result<service::Reply>& reply) {
