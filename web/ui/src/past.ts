@@ -3,7 +3,8 @@ import { useRef } from 'preact/hooks';
 import type { PastRow, TableSeries } from './frame';
 import type { SeriesTable } from './live';
 import { readNarrowed } from './ranges';
-import { readTopics, useAnswer } from './refresh';
+import { useAnswer } from './poll';
+import { readTopics } from './reads';
 import { api } from './request';
 import { t, type Key } from './strings';
 

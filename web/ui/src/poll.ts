@@ -1,6 +1,6 @@
 // What the page asks for again and again, because no channel of the WebSocket has it.
 import { signal } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type { AlertList, RuleGroups, Silence } from './alerts';
 import { locked, may } from './login';
 import { read, Refusal } from './request';
@@ -69,4 +69,48 @@ export function usePoll<T>(poll: Poll<T>): T | undefined {
     return () => poll.release();
   }, [poll]);
   return poll.answer.value;
+}
+
+/** Calls `ask` now, and then regularly while the page is visible and not paused. Returns the function that ends this. */
+export function repeat(ask: () => unknown, everyMs: number) {
+  ask();
+  const timer = setInterval(() => document.hidden || paused.peek() || ask(), everyMs);
+  return () => clearInterval(timer);
+}
+
+export interface Answer<T> {
+  /** Never together with `error`: what could not be renewed is gone. */
+  value?: T;
+  error?: string;
+  at?: number;
+}
+
+/**
+ * Asks whenever `key` changes (never while it is empty), and again after `everyMs`; 0: once. A question that takes long
+ * waits ten times as long, so that it keeps the node busy for a tenth of the time at most.
+ */
+export function useAnswer<T>(key: string, ask: () => Promise<T>, everyMs: (value: T) => number = () => 0): Answer<T> {
+  const [answer, setAnswer] = useState<Answer<T> & { key?: string }>({});
+  useEffect(() => {
+    if (!key) return;
+    let over = false,
+      due = 0;
+    const run = async () => {
+      const at = Date.now();
+      due = Infinity;
+      const got: Answer<T> = await ask().then(
+        (value) => ({ value }),
+        (error: Error) => ({ error: error.message }),
+      );
+      const every = got.error === undefined ? everyMs(got.value!) : 5000;
+      if (every) due = Date.now() + Math.max(every, 10 * (Date.now() - at));
+      if (!over) setAnswer({ ...got, at, key });
+    };
+    const stop = repeat(() => Date.now() >= due && run(), 1000);
+    return () => {
+      over = true;
+      stop();
+    };
+  }, [key]);
+  return answer.key === key ? answer : {};
 }

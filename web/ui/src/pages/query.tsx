@@ -30,7 +30,7 @@ import {
 } from '../results';
 import { route, setQuery } from '../router';
 import { looksLikeSql, sqlName } from '../scripts';
-import { paused } from '../store';
+import { repeat } from '../poll';
 import { t, type Key } from '../strings';
 import { may } from '../login';
 
@@ -100,16 +100,9 @@ export function Query() {
   useEffect(() => setText(asked), [asked]);
   useEffect(() => {
     latest.current++;
-    if (asked) void ask();
-    else setAnswer(null);
-    if (!asked || language === 'sql') return;
-    const timer = setInterval(
-      () => {
-        if (!paused.peek() && !document.hidden) void ask();
-      },
-      refreshOf(range) * 1000,
-    );
-    return () => clearInterval(timer);
+    if (!asked) setAnswer(null);
+    else if (language === 'sql') void ask();
+    else return repeat(ask, refreshOf(range) * 1000);
   }, [asked, language, range]);
 
   return (

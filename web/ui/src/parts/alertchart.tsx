@@ -5,7 +5,7 @@ import { runPromql } from '../ask';
 import { num } from '../fmt';
 import { hasLabels } from '../limits';
 import { align, linesOf, type PromResult } from '../results';
-import { paused } from '../store';
+import { repeat } from '../poll';
 import { t } from '../strings';
 import { Waiting } from './bits';
 import { LimitedChart } from './limits';
@@ -25,11 +25,7 @@ export function AlertChart({ expr, labels }: { expr: string; labels: Labels }) {
         },
         (error: Error) => setProblem(error.message),
       );
-    void ask();
-    const timer = setInterval(() => {
-      if (!document.hidden && !paused.peek()) void ask();
-    }, everyMs);
-    return () => clearInterval(timer);
+    return repeat(ask, everyMs);
   }, [expr]);
   // A rule may add labels to those of the series.
   const lines = useMemo(() => (answer ? linesOf(answer).filter((l) => hasLabels(labels, l.metric)) : []), [answer]);

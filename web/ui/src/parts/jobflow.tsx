@@ -6,7 +6,7 @@ import type { JobFlow } from '../jobdetails';
 import { align, linesOf, type Line } from '../results';
 import { route, setQuery } from '../router';
 import { nodeTime } from '../status';
-import { paused } from '../store';
+import { repeat } from '../poll';
 import { t, word, type Key } from '../strings';
 import { Icon, Prose, type Level } from './bits';
 import { Chart, Swatch } from './chart';
@@ -73,9 +73,8 @@ export function JobHistory({ job }: { job: string }) {
         (result) => wanted && (setLines(linesOf(result)), setError('')),
         (thrown) => wanted && setError((thrown as Error).message),
       );
-    void ask();
-    const timer = setInterval(() => paused.peek() || document.hidden || ask(), Math.max(5000, ranges[range] * 3));
-    return () => ((wanted = false), clearInterval(timer));
+    const stop = repeat(ask, Math.max(5000, ranges[range] * 3));
+    return () => ((wanted = false), stop());
   }, [job, range]);
   return (
     <section aria-label={t('overTime')}>

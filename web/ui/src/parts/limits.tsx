@@ -3,8 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { rulesOf, type Labels } from '../alerts';
 import { read } from '../request';
 import { rulesAbout, thresholdsOf, type Band } from '../limits';
-import { rulePoll, usePoll } from '../poll';
-import { paused } from '../store';
+import { repeat, rulePoll, usePoll } from '../poll';
 import { Chart, type ChartProps } from './chart';
 
 const bandsEveryMs = 15_000;
@@ -23,13 +22,10 @@ function useBands(ids: string, seconds: number): Band[] {
       );
       if (!over) setBands(answers.flatMap((a) => (a.status === 'fulfilled' ? a.value.bands : [])));
     };
-    void ask();
-    const timer = setInterval(() => {
-      if (!document.hidden && !paused.peek()) void ask();
-    }, bandsEveryMs);
+    const stop = repeat(ask, bandsEveryMs);
     return () => {
       over = true;
-      clearInterval(timer);
+      stop();
     };
   }, [ids, seconds]);
   return bands;

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { clock, int, moment, plain } from '../fmt';
 import type { SeriesTable } from '../live';
 import { askJob, caveatText, type Results } from '../past';
-import { useAnswer } from '../refresh';
+import { useAnswer } from '../poll';
 import { api } from '../request';
 import { t } from '../strings';
 import { Prose, Waiting } from './bits';

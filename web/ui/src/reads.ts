@@ -1,47 +1,7 @@
-// Questions that a component asks again and again, as often as their cost allows.
-import { useEffect, useState } from 'preact/hooks';
+// Reads of topics and of series, within the node's limits.
 import { readNarrowed } from './ranges';
 import { Refusal, request } from './request';
 import type { PromResult, PromSeries } from './results';
-import { paused } from './store';
-
-export interface Answer<T> {
-  /** Never together with `error`: what could not be renewed is gone. */
-  value?: T;
-  error?: string;
-  at?: number;
-}
-
-/**
- * Asks whenever `key` changes (never while it is empty), and again after `everyMs`; 0: once. A question that takes long
- * waits ten times as long, so that it keeps the node busy for a tenth of the time at most.
- */
-export function useAnswer<T>(key: string, ask: () => Promise<T>, everyMs: (value: T) => number = () => 0): Answer<T> {
-  const [answer, setAnswer] = useState<Answer<T> & { key?: string }>({});
-  useEffect(() => {
-    if (!key) return;
-    let over = false,
-      due = 0;
-    const run = async () => {
-      const at = Date.now();
-      due = Infinity;
-      const got: Answer<T> = await ask().then(
-        (value) => ({ value }),
-        (error: Error) => ({ error: error.message }),
-      );
-      const every = got.error === undefined ? everyMs(got.value!) : 5000;
-      if (every) due = Date.now() + Math.max(every, 10 * (Date.now() - at));
-      if (!over) setAnswer({ ...got, at, key });
-    };
-    void run();
-    const timer = setInterval(() => Date.now() >= due && !document.hidden && !paused.peek() && void run(), 1000);
-    return () => {
-      over = true;
-      clearInterval(timer);
-    };
-  }, [key]);
-  return answer.key === key ? answer : {};
-}
 
 const turns: Promise<unknown>[] = [Promise.resolve(), Promise.resolve()];
 /**
