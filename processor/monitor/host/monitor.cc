@@ -4,10 +4,8 @@
 #include <utility>
 
 #include "base/util/diag.h"
-#include "processor/host/job_rights.h"
+#include "base/util/own_topics.h"
 #include "processor/monitor/ingest/telemetry.h"
-#include "processor/monitor/series/labels.h"
-#include "processor/monitor/series/metric_record.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -19,7 +17,7 @@ std::string still_loading(const std::string& why) { return "the history of the m
 
 }  // namespace
 
-Monitor::Monitor(service::Node& node, std::unique_ptr<processor::JobThread> thread, Options options)
+Monitor::Monitor(service::Node& node, std::unique_ptr<service::ServiceThread> thread, Options options)
     : node_(node),
       options_(std::move(options)),
       thread_(std::move(thread)),
@@ -85,14 +83,12 @@ void Monitor::follow(const std::string& topic) {
     if (p.target.tp.topic == topic && p.meaning == meaning.hash()) starts.emplace(p.target, p.next);
   std::erase_if(progress_, [&](const auto& p) { return p.target.tp.topic == topic; });
   feed_.follow(topic, std::move(starts));
-  feed_.show(topic, sink_ && !meaning.tables.empty());
+  feed_.show(topic, sink_ && meaning.rows);
 }
 
 Replay::Meaning Monitor::meaning_of(const std::string& topic) const {
   Replay::Meaning out{std::find(options_.topics.begin(), options_.topics.end(), topic) != options_.topics.end(), {}};
-  for (const auto& [job, tables] : results_)
-    for (const auto& table : tables)
-      if (table->topic == topic) out.tables.push_back(table);
+  if (results_) out.rows = results_->reader_of(topic);
   // The first topic needs no label, and its writers look their series up without one. The nodes label their own.
   if (out.metrics && topic != kMetricsTopic && node_.authority.enforces())
     out.sources = topic == options_.topics.front() ? "" : topic;
@@ -101,64 +97,44 @@ Replay::Meaning Monitor::meaning_of(const std::string& topic) const {
 
 std::set<std::string> Monitor::topics() const {
   std::set<std::string> out(options_.topics.begin(), options_.topics.end());
-  for (const auto& [job, tables] : results_)
-    for (const auto& table : tables) out.insert(table->topic);
+  if (results_)
+    for (const service::SeriesTable& table : results_->tables()) out.insert(table.topic);
   return out;
 }
 
 SeriesFilter Monitor::name_filter(const auth::Rights& rights) const {
-  if (!node_.authority.enforces()) return nullptr;
-  using Verdicts = std::map<std::pair<std::string, std::string>, bool>;  // by metric and topic
-  return [names = result_names_, series = series_, reader = SeriesRights(rights, jobs_), verdicts = Verdicts()](
-             std::string_view topic, const Labels& labels) mutable {
-    if (!names->holds_results(topic)) return true;
-    const std::string metric(metric_name(labels));
-    const auto [verdict, is_new] = verdicts.try_emplace({metric, std::string(topic)});
-    if (is_new) verdict->second = names->belong_to(metric, topic, reader, series->store());
-    return verdict->second;
+  if (!name_rule_ || !node_.authority.enforces()) return nullptr;
+  return [rule = name_rule_, series = series_, reader = SeriesRights(rights, jobs_)](std::string_view topic,
+                                                                                     const Labels& labels) mutable {
+    return rule(topic, labels, reader, series->store());
   };
 }
 
-void Monitor::on_job(const host::JobDefinition& definition, const processor::CompiledJob& job) {
-  const std::string& name = definition.name;
-  const service::Access access = host::access_of(job, false);
-  runtime().post([jobs = jobs_, name, scope = host::scope_of(std::nullopt, &access)] { (*jobs)[name] = scope; });
-  for (ResultTable& made : ResultTable::of(job, name)) {
-    made.apart = node_.authority.enforces();
-    const auto table = results_[name].emplace_back(std::make_shared<const ResultTable>(std::move(made)));
-    const ResultNames::Claim claim{name, table->topic, service::rights_of(node_, definition.owner),
-                                   definition.created_ms};
-    runtime().post([names = result_names_, table, claim] {
-      for (const std::string& column : table->columns.metrics) {
-        Labels labels{{kMetricName, table->name + "_" + column}};
-        normalize(labels);
-        names->add(std::string(metric_name(labels)), claim);
-      }
-    });
-    tell_sink([table](service::SeriesSink& sink) { sink.table(table->shown()); });
-    // A job may write metrics itself. Other records are read again for the new table.
-    if (!meaning_of(table->topic).metrics) feed_.forget(table->topic);
-    if (files_loaded_) follow(table->topic);
-  }
+void Monitor::add_job(const std::string& name, service::JobScope scope) {
+  runtime().post([jobs = jobs_, name, scope = std::move(scope)] { (*jobs)[name] = scope; });
 }
 
-void Monitor::on_job_gone(const std::string& name) {
-  runtime().post([jobs = jobs_, names = result_names_, name] { jobs->erase(name), names->remove(name); });
-  const auto gone = results_.extract(name);
-  if (gone.empty()) return;
-  tell_sink([name](service::SeriesSink& sink) { sink.drop(name); });
-  for (const auto& table : gone.mapped())
-    if (const Replay::Meaning left = meaning_of(table->topic); left.tables.empty())
-      left.metrics ? feed_.show(table->topic, false) : feed_.forget(table->topic);
+void Monitor::add_table(const service::SeriesTable& table) {
+  tell_sink([table](service::SeriesSink& sink) { sink.table(table); });
+  // A job may write metrics itself. Other records are read again for the new table.
+  if (!meaning_of(table.topic).metrics) feed_.forget(table.topic);
+  if (files_loaded_) follow(table.topic);
+}
+
+void Monitor::remove_job(const std::string& name, const std::vector<std::string>& result_topics) {
+  runtime().post([jobs = jobs_, name] { jobs->erase(name); });
+  if (!result_topics.empty()) tell_sink([name](service::SeriesSink& sink) { sink.drop(name); });
+  for (const std::string& topic : result_topics)
+    if (const Replay::Meaning left = meaning_of(topic); !left.rows)
+      left.metrics ? feed_.show(topic, false) : feed_.forget(topic);
 }
 
 void Monitor::set_series_sink(std::shared_ptr<service::SeriesSink> sink) {
   sink_ = std::move(sink);
-  for (const auto& [job, tables] : results_) {
-    for (const auto& table : tables) {
-      tell_sink([table](service::SeriesSink& to) { to.table(table->shown()); });
-      feed_.show(table->topic, sink_ != nullptr);
-    }
+  if (!results_) return;
+  for (const service::SeriesTable& table : results_->tables()) {
+    tell_sink([table](service::SeriesSink& to) { to.table(table); });
+    feed_.show(table.topic, sink_ != nullptr);
   }
 }
 
@@ -202,9 +178,9 @@ void Monitor::read_again() {
   wait_for_history();
 }
 
-/// Empty once on_job() has been called for all jobs that there were at the start.
+/// Empty once add_job() has been called for all jobs that there were at the start.
 std::string Monitor::missing_jobs() {
-  const TopicPartition log{host::kJobsTopic, 0};
+  const TopicPartition log{kJobsTopic, 0};
   if (!node_.topic(log.topic) || (told_of_jobs_ && jobs_end_ != kNoOffset && told_of_jobs_(jobs_end_)))
     told_of_jobs_ = nullptr;
   if (!told_of_jobs_) return {};

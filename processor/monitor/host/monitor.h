@@ -6,37 +6,43 @@
 #include <string>
 #include <vector>
 
+#include "base/service/service_thread.h"
 #include "base/util/lifetime.h"
-#include "processor/host/job_host.h"
-#include "processor/job/job_worker.h"
 #include "processor/monitor/host/query_threads.h"
 #include "processor/monitor/host/replay.h"
 #include "processor/monitor/host/series_rights.h"
-#include "processor/monitor/results/result_names.h"
 
 namespace weir::processor::monitor {
 
 /// The metrics of the last hours, on a thread of their own: the monitor thread. Alert rules run there too, so they
 /// share the series without locks and delay no client; queries have further threads. The samples come from topics
 /// (docs/monitoring.md) and from the results of jobs. After a restart, those that are not on disk yet are read again.
-class Monitor final : public host::JobWatcher {
+class Monitor {
  public:
   struct Options {
     std::vector<std::string> topics;
     processor::SeriesLimits limits;
     std::string directory;  // for the series; empty: memory only
   };
-  Monitor(service::Node& node, std::unique_ptr<processor::JobThread> thread, Options options);
+  Monitor(service::Node& node, std::unique_ptr<service::ServiceThread> thread, Options options);
   /// Must be destroyed on the shard's thread, or after its runtime has stopped.
-  ~Monitor() override;
+  ~Monitor();
 
   /// On the shard's thread: start() when the node serves clients, stop() before it stops. In safe mode, start() does
   /// nothing.
   void start();
   void stop();
-  void on_job(const host::JobDefinition& definition, const processor::CompiledJob& job) override;
-  void on_job_gone(const std::string& name) override;
-  /// Before start(). The history includes the results of jobs, so it waits until `told` says that on_job() has been
+
+  /// On the shard's thread. The source calls the next three functions after each change of its jobs.
+  void set_results(const ResultSource* source) { results_ = source; }
+  void add_job(const std::string& name, service::JobScope scope);
+  void add_table(const service::SeriesTable& table);
+  void remove_job(const std::string& name, const std::vector<std::string>& result_topics);
+  /// Before start(). With an authorizer, the rule decides whether a series counts for a reader under its name. Each
+  /// query or evaluation gets a copy, and calls it on the monitor thread.
+  using NameRule = std::function<bool(std::string_view topic, const Labels&, SeriesRights& reader, const SeriesStore&)>;
+  void set_name_rule(NameRule rule) { name_rule_ = std::move(rule); }
+  /// Before start(). The history includes the results of jobs, so it waits until `told` says that add_job() has been
   /// called for those that `__weir_jobs` has before the offset.
   void wait_for_jobs(std::function<bool(Offset end)> told) { told_of_jobs_ = std::move(told); }
   /// The dashboard gets the results of jobs from here: see service::Backend::set_series_sink().
@@ -64,6 +70,7 @@ class Monitor final : public host::JobWatcher {
     return readers_.add([this, read = std::move(read)] { read(read_); });
   }
 
+  const std::vector<std::string>& metric_topics() const { return options_.topics; }
   /// How long samples are kept.
   int64_t retention_ms() const { return options_.limits.retention_ms; }
   int64_t query_timeout_ms() const { return node_.config.weir_query_timeout_ms; }
@@ -85,7 +92,7 @@ class Monitor final : public host::JobWatcher {
 
  private:
   Replay::Meaning meaning_of(const std::string& topic) const;
-  /// Applies ResultNames to one query or evaluation; null without an authorizer.
+  /// Applies the NameRule to one query or evaluation; null without an authorizer.
   SeriesFilter name_filter(const auth::Rights& rights) const;
   std::set<std::string> topics() const;
   void on_files_loaded(std::vector<KeptSeries::Progress> progress);
@@ -101,14 +108,13 @@ class Monitor final : public host::JobWatcher {
 
   service::Node& node_;
   const Options options_;
-  std::unique_ptr<processor::JobThread> thread_;
+  std::unique_ptr<service::ServiceThread> thread_;
   Lifetime lifetime_;
   /// These belong to the monitor thread.
   const std::shared_ptr<QueryThreads::SetObstacle> set_obstacle_ = std::make_shared<QueryThreads::SetObstacle>();
   const std::shared_ptr<KeptSeries> series_;
   const std::shared_ptr<Replay> replay_;
   const std::shared_ptr<SeriesRights::Jobs> jobs_ = std::make_shared<SeriesRights::Jobs>();
-  const std::shared_ptr<ResultNames> result_names_ = std::make_shared<ResultNames>(options_.topics);
   QueryThreads queries_;
   processor::SeriesUsage usage_;  // a recent copy
   MonoTime next_warning_{}, next_history_warning_{};
@@ -118,8 +124,9 @@ class Monitor final : public host::JobWatcher {
   Offset jobs_end_ = kNoOffset;
   bool asking_jobs_end_ = false;
   io::Timer history_wait_{[this] { wait_for_history(); }};
-  std::vector<KeptSeries::Progress> progress_;     // before the start
-  std::map<std::string, Replay::Tables> results_;  // by job
+  std::vector<KeptSeries::Progress> progress_;  // before the start
+  const ResultSource* results_ = nullptr;
+  NameRule name_rule_;
   std::shared_ptr<service::SeriesSink> sink_;
   Listeners readers_;
   RecordsRead read_;  // the latest

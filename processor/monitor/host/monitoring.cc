@@ -79,7 +79,8 @@ SampleStore sample_store_of(Monitor& monitor) {
           [&monitor](std::function<void(const RecordsRead&)> read) { return monitor.on_read(std::move(read)); }};
 }
 
-Result<std::unique_ptr<Monitoring>> Monitoring::open(service::Node& node, std::unique_ptr<processor::JobThread> thread,
+Result<std::unique_ptr<Monitoring>> Monitoring::open(service::Node& node,
+                                                     std::unique_ptr<service::ServiceThread> thread,
                                                      Telemetry::Page page, std::string directory) {
   const config::BrokerConfig& config = node.config;
   Result<Scraper::Options> scrapes = scrape_options(config);
@@ -96,7 +97,7 @@ Result<std::unique_ptr<Monitoring>> Monitoring::open(service::Node& node, std::u
   return out;
 }
 
-Monitoring::Monitoring(service::Node& node, std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,
+Monitoring::Monitoring(service::Node& node, std::unique_ptr<service::ServiceThread> thread, Telemetry::Page page,
                        std::string directory, Scraper::Options scrapes)
     : node_(node),
       monitor_(node, std::move(thread), monitor_options(node.config, std::move(directory))),

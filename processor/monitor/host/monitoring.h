@@ -20,7 +20,7 @@ class Monitoring final : public service::Service {
  public:
   /// `thread` becomes the monitor thread; `page`: see Telemetry; `directory`: see Monitor. Errors: those of the
   /// settings weir.scrape.targets, weir.scrape.config.file and weir.statsd.listener.
-  static Result<std::unique_ptr<Monitoring>> open(service::Node& node, std::unique_ptr<processor::JobThread> thread,
+  static Result<std::unique_ptr<Monitoring>> open(service::Node& node, std::unique_ptr<service::ServiceThread> thread,
                                                   Telemetry::Page page, std::string directory);
 
   void add_routes(service::RouteTable& routes) override;
@@ -36,7 +36,7 @@ class Monitoring final : public service::Service {
   void watch_brokers(std::function<std::map<BrokerId, bool>()> fenced) { fenced_ = std::move(fenced); }
 
  private:
-  Monitoring(service::Node& node, std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,
+  Monitoring(service::Node& node, std::unique_ptr<service::ServiceThread> thread, Telemetry::Page page,
              std::string directory, Scraper::Options scrapes);
   void look_at_nodes();
   void look_at_usage();

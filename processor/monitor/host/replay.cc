@@ -4,20 +4,13 @@
 #include <fstream>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "base/util/diag.h"
 #include "processor/monitor/ingest/telemetry.h"
 
 namespace weir::processor::monitor {
 
-uint64_t Replay::Meaning::hash() const {
-  Labels text;
-  for (const auto& table : metrics ? Tables() : tables)
-    text.push_back({table->name,
-                    fmt::format("{} {}", fmt::join(table->columns.keys, ","), fmt::join(table->columns.metrics, ","))});
-  return hash_labels(text);
-}
+uint64_t Replay::Meaning::hash() const { return rows && !metrics ? rows->hash() : hash_labels({}); }
 
 std::vector<KeptSeries::Progress> Replay::load(WallMillis now) {
   if (!directory_.empty()) {
@@ -93,9 +86,8 @@ void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Rec
   constexpr size_t kDecompressedMax = 64 << 20;
   SeriesStore& store = series_->store();
   store.expect_updates(records.target.tp.topic == kMetricsTopic);  // a node may write a round twice
-  // With several tables in one topic, a batch may hold another table's rows.
-  if (!meaning.metrics && meaning.tables.size() == 1 && batch.base_offset() >= records.from &&
-      batch.end_offset() <= records.shown_from && meaning.tables[0]->skip_if_too_old(store, batch))
+  if (!meaning.metrics && meaning.rows && batch.base_offset() >= records.from &&
+      batch.end_offset() <= records.shown_from && meaning.rows->skip_if_too_old(store, batch))
     return;
   auto opened = wire::RecordIterator::open(batch, kDecompressedMax);
   if (!opened) return (void)store.count_malformed();
@@ -108,12 +100,8 @@ void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Rec
           outcome != SampleOutcome::added)
         read_.left_out.emplace_back(record->offset, outcome);
     const bool has_samples = is_new && !meaning.metrics;
-    const auto row = has_samples || is_shown ? ResultRow::parse(json, record->timestamp) : std::nullopt;
-    if (!row) continue;
-    for (const auto& table : meaning.tables) {
-      if (has_samples) table->add(store, *row);
-      if (is_shown) shown.push_back(table->shown(*row));
-    }
+    if (meaning.rows && (has_samples || is_shown))
+      meaning.rows->read(json, record->timestamp, has_samples ? &store : nullptr, is_shown ? &shown : nullptr);
   }
 }
 

@@ -8,7 +8,7 @@
 #include "base/service/subject.h"
 #include "processor/monitor/host/kept_series.h"
 #include "processor/monitor/host/record_feed.h"
-#include "processor/monitor/results/result_series.h"
+#include "processor/monitor/host/result_source.h"
 #include "processor/monitor/series/record_reader.h"
 
 namespace weir::processor::monitor {
@@ -18,12 +18,11 @@ namespace weir::processor::monitor {
 /// the monitor thread.
 class Replay {
  public:
-  using Tables = std::vector<std::shared_ptr<const ResultTable>>;
   /// What the records of a topic are.
   struct Meaning {
-    bool metrics = false;                  // then the tables are only shown
-    Tables tables;                         // that jobs write to it
-    std::optional<std::string> sources{};  // see add_record()
+    bool metrics = false;                   // then the rows are only shown
+    std::shared_ptr<const RowReader> rows;  // null unless jobs write to it
+    std::optional<std::string> sources{};   // see add_record()
     /// Stands for how the records become samples.
     uint64_t hash() const;
   };

@@ -1,8 +1,7 @@
 #include "processor/monitor/series/node_series.h"
 
 #include <algorithm>
-
-#include "processor/expr/text.h"
+#include <string>
 
 namespace weir::processor {
 namespace {
@@ -10,7 +9,7 @@ namespace {
 /// A fenced broker may still write. Of other nodes, such as controllers, only their silence tells.
 bool is_node_down(const SeriesNodes& nodes, std::string_view node, int64_t silent_ms) {
   constexpr int64_t kSilentMsMin = 30'000;
-  const auto broker = nodes.fenced.find(static_cast<BrokerId>(parse_int(node).value_or(kNoBroker)));
+  const auto broker = std::ranges::find(nodes.fenced, node, [](const auto& b) { return std::to_string(b.first); });
   if (broker == nodes.fenced.end()) return silent_ms > std::max(kSilentMsMin, 3 * nodes.own.interval_ms);
   return broker->second && silent_ms > 2 * nodes.own.interval_ms;
 }

@@ -95,7 +95,7 @@ TEST(Monitor, LoadsNothingInSafeMode) {
   MonitorWorld w;
   ASSERT_EQ(w.nodes.create("metrics"), 0);
   w.produce("metrics", {sample("a", 1)});
-  w.monitor.reset();
+  w.stop();
   w.local = std::make_unique<broker::LocalNode>(w.nodes.node().services(), true);
   w.start();
   w.nodes.world.run_for(5s);
@@ -119,7 +119,7 @@ TEST(Monitor, AnExceptionCostsOneBatchOrOneQuery) {
 }
 
 /// A job whose rows the test writes, and a dashboard.
-class JobResults : public ::testing::Test {
+class ResultsOfJobs : public ::testing::Test {
  protected:
   struct Dashboard final : service::SeriesSink {
     void table(service::SeriesTable t) override { tables.insert(t.job); }
@@ -133,7 +133,7 @@ class JobResults : public ::testing::Test {
 
   void announce(const std::string& topic = "out") {
     w_.monitor->set_series_sink(dashboard_);
-    w_.monitor->on_job({.id = "1", .name = "j"}, *compile(fmt::format(R"(
+    w_.results->on_job({.id = "1", .name = "j"}, *compile(fmt::format(R"(
       CREATE TABLE calls (ts TIMESTAMP_LTZ(3), WATERMARK FOR ts AS ts) WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'json');
       CREATE TABLE counts (window_end TIMESTAMP(3), n BIGINT) WITH ('connector' = 'kafka', 'topic' = '{}', 'format' = 'json');
       INSERT INTO counts SELECT window_end, COUNT(*) FROM TABLE(TUMBLE(TABLE calls, DESCRIPTOR(ts), INTERVAL '1' SECOND))
@@ -163,7 +163,7 @@ class JobResults : public ::testing::Test {
   int written_ = 0;
 };
 
-TEST_F(JobResults, BelongToTheHistory) {
+TEST_F(ResultsOfJobs, BelongToTheHistory) {
   ASSERT_EQ(w_.nodes.create("out"), 0);
   ASSERT_EQ(w_.nodes.create(host::kJobsTopic), 0);
   write(3000);
@@ -177,7 +177,7 @@ TEST_F(JobResults, BelongToTheHistory) {
   EXPECT_EQ(first_count(w_), "3000");
 }
 
-TEST_F(JobResults, AreShownNewestFirstAndThenEachOnce) {
+TEST_F(ResultsOfJobs, AreShownNewestFirstAndThenEachOnce) {
   ASSERT_EQ(w_.nodes.create("out"), 0);
   write(5000);
   announce();
@@ -191,14 +191,14 @@ TEST_F(JobResults, AreShownNewestFirstAndThenEachOnce) {
   EXPECT_EQ(shown(), newest);
   EXPECT_EQ(first_count(w_), "5500");
   EXPECT_EQ(dashboard_->tables, std::set<std::string>{"j"});
-  w_.monitor->on_job_gone("j");
+  w_.results->on_job_gone("j");
   write(1);
   w_.nodes.world.run_for(5s);
   EXPECT_EQ(shown(), newest);
   EXPECT_TRUE(dashboard_->tables.empty());
 }
 
-TEST_F(JobResults, OfAFloodAreAllKeptAndOnlySomeAreShown) {
+TEST_F(ResultsOfJobs, OfAFloodAreAllKeptAndOnlySomeAreShown) {
   announce();
   ASSERT_EQ(w_.nodes.create("out"), 0);
   write(40'000);
@@ -208,7 +208,7 @@ TEST_F(JobResults, OfAFloodAreAllKeptAndOnlySomeAreShown) {
   EXPECT_EQ(first_count(w_), "40000");
 }
 
-TEST_F(JobResults, AreShownEvenIfTheyAreNoSeries) {
+TEST_F(ResultsOfJobs, AreShownEvenIfTheyAreNoSeries) {
   first_ms_ = 0;
   for (const char* topic : {"out", "metrics"}) {
     ASSERT_EQ(w_.nodes.create(topic), 0);
@@ -218,7 +218,7 @@ TEST_F(JobResults, AreShownEvenIfTheyAreNoSeries) {
     ASSERT_TRUE(shows_the_last_row());
     write(1, topic);
     ASSERT_TRUE(shows_the_last_row());
-    w_.monitor->on_job_gone("j");
+    w_.results->on_job_gone("j");
   }
   EXPECT_EQ(shown(), (std::vector<int>{0, 1, 2, 3, 4, 5, 6, 7}));
   EXPECT_EQ(first_count(w_), "0");
@@ -237,7 +237,7 @@ class SavedMetrics : public ::testing::Test {
     ASSERT_TRUE(std::filesystem::exists(directory_));
   }
   void TearDown() override {
-    w_.monitor.reset();
+    w_.stop();
     std::filesystem::remove_all(directory_);
   }
   uint64_t added() const { return w_.monitor->usage().count(processor::SampleOutcome::added); }
@@ -254,7 +254,7 @@ TEST_F(SavedMetrics, AreNotReadFromTheTopicAgain) {
 }
 
 TEST_F(SavedMetrics, ComeFromTheTopicIfTheirFilesAreDamaged) {
-  w_.monitor.reset();
+  w_.stop();
   for (const auto& file : std::filesystem::directory_iterator(directory_))
     if (file.path().extension() == ".sst") std::ofstream(file.path()) << "nonsense";
   w_.restart();
@@ -293,7 +293,7 @@ TEST(Monitor, ReadsItsTopicsAgainIfFilesAreDamagedWhileItRuns) {
   ASSERT_TRUE(w.wait_for("b", {1, 2, 3}));
   EXPECT_TRUE(w.nodes.world.run_until([&] { return there() == kSamples; }));
   EXPECT_FALSE(w.monitor->incomplete());
-  w.monitor.reset();
+  w.stop();
   std::filesystem::remove_all(directory);
 }
 
@@ -305,7 +305,7 @@ TEST_F(SavedMetrics, AreForgottenWithTheirTopic) {
 }
 
 TEST_F(SavedMetrics, AreForgottenIfTheTopicWasReplacedMeanwhile) {
-  w_.monitor.reset();
+  w_.stop();
   ASSERT_EQ(w_.nodes.remove("metrics"), 0);
   ASSERT_EQ(w_.nodes.create("metrics"), 0);
   w_.start();

@@ -4,13 +4,13 @@
 #include <vector>
 
 #include "broker/local/local_node.h"
-#include "processor/monitor/host/monitor.h"
+#include "processor/monitor/results/job_results.h"
 #include "tests/broker/node_world.h"
 
 namespace weir::processor::monitor {
 
 /// A monitor thread that is the shard's: everything happens on simulated time.
-class ShardThread final : public processor::JobThread {
+class ShardThread final : public service::ServiceThread {
  public:
   explicit ShardThread(io::Runtime& runtime) : runtime_(runtime) {}
   io::Runtime& runtime() override { return runtime_; }
@@ -32,13 +32,19 @@ class MonitorWorld {
   }
 
   void start() {
+    results.reset();
     service::Node& node = *local;
     monitor = std::make_unique<Monitor>(node, std::make_unique<ShardThread>(node.runtime),
                                         Monitor::Options{topics_, limits_, directory_});
+    results = std::make_unique<JobResults>(node, *monitor);
     monitor->start();
   }
-  void restart() {
+  void stop() {
+    results.reset();
     monitor.reset();
+  }
+  void restart() {
+    stop();
     nodes.restart();
     local = std::make_unique<broker::LocalNode>(nodes.node().services());
     start();
@@ -80,6 +86,7 @@ class MonitorWorld {
   std::unique_ptr<broker::LocalNode> local;
   broker::NodeWorld nodes{broker::Settings{{"weir.delete.state.topics.enable", "true"}}};
   std::unique_ptr<Monitor> monitor;
+  std::unique_ptr<JobResults> results;
 
  private:
   const std::vector<std::string> topics_;

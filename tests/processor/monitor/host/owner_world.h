@@ -18,6 +18,7 @@
 #include "base/wire/messages/delete_acls.h"
 #include "broker/net/peer_client.h"
 #include "processor/monitor/alerting/alert_host.h"
+#include "processor/monitor/results/job_results.h"
 #include "processor/monitor/results/query_api.h"
 #include "processor/monitor/results/window_api.h"
 #include "tests/sim/loop_thread.h"
@@ -151,7 +152,7 @@ class OwnerWorld {
           writer_(node, node.runtime, "metrics"),
           queries_(monitor_, selects_),
           alerts_(node, monitor_, writer_, *this) {
-      jobs_.set_watcher(monitor_);
+      jobs_.set_watcher(results_);
     }
     void add_routes(service::RouteTable& routes) override {
       add_window_routes(routes, node_.runtime, jobs_, selects_);
@@ -180,6 +181,7 @@ class OwnerWorld {
     host::JobHost jobs_;
     host::SelectHost selects_;
     Monitor monitor_;
+    JobResults results_{node_, monitor_};
     MetricWriter writer_;
     QueryApi queries_;
     AlertHost alerts_;
