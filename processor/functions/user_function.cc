@@ -139,11 +139,11 @@ struct Program {
     if (!line)
       failure = "function `" + name + "` " + line.error().detail;
     else if (parser.parse(*line).get(answer) != simdjson::SUCCESS)
-      failure = "function `" + name + "` gave an answer that is no JSON";
+      failure = "function `" + name + "` gave an answer that is not JSON";
     else if (answer["error"].get(error) == simdjson::SUCCESS)
       failure = "function `" + name + "`: " + std::string(error);
     else if (answer.get(results) != simdjson::SUCCESS)
-      failure = "function `" + name + "` gave an answer that is no list";
+      failure = "function `" + name + "` gave an answer that is not a list";
     return failure.empty();
   }
 
@@ -312,8 +312,8 @@ void call_user_function(FunctionCall& call) {
       call.context.fail(i, "function `" + program.name + "`: " + std::string(error));
     } else if (!put(value, call.out, i, call.context.arena)) {
       call.out.null[i] = 1;
-      call.context.fail(i, "function `" + program.name + "` gave " + simdjson::minify(value) + ", which is no " +
-                               type_name(call.out.type));
+      call.context.fail(i, "function `" + program.name + "` gave " + simdjson::minify(value) +
+                               ", which is not a valid " + type_name(call.out.type));
     }
   });
 }

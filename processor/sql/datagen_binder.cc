@@ -121,7 +121,7 @@ class DatagenOptions {
 
  private:
   static Error refusal(const ast::Option& o, const std::string& takes) {
-    return sql_error(o.value_at, "'" + o.value + "' is no value of '" + o.key + "'; it takes " + takes);
+    return sql_error(o.value_at, "'" + o.value + "' is not a value of '" + o.key + "'; it takes " + takes);
   }
 
   static int64_t greatest_integer(Type type) {

@@ -67,7 +67,7 @@ class Binder {
         if (e.type.name != "TIMESTAMP") return day_or_time(e);
         int64_t nanos = 0;
         auto v = parse_timestamp(e.text, TimeLayout::sql, &nanos);
-        if (!v) return sql_error(e.at, "'" + e.text + "' is no TIMESTAMP 'yyyy-MM-dd HH:mm:ss'");
+        if (!v) return sql_error(e.at, "'" + e.text + "' is not a valid TIMESTAMP 'yyyy-MM-dd HH:mm:ss'");
         if (nanos == 0) return make_integer(*v, kTimestamp3);
         const auto digits = static_cast<int32_t>(e.text.size() - e.text.find('.') - 1);
         return make_decimal(nanos_of({*v, nanos}), {TypeKind::fine_timestamp, digits});
@@ -124,7 +124,8 @@ class Binder {
   static Result<ExprPtr> day_or_time(const ast::Expr& e) {
     bool date = e.type.name == "DATE";
     auto v = date ? parse_date(e.text, true) : parse_time(e.text, true);
-    if (!v) return sql_error(e.at, "'" + e.text + "' is no " + (date ? "DATE 'yyyy-MM-dd'" : "TIME 'HH:mm:ss'"));
+    if (!v)
+      return sql_error(e.at, "'" + e.text + "' is not a valid " + (date ? "DATE 'yyyy-MM-dd'" : "TIME 'HH:mm:ss'"));
     return make_integer(*v, date ? kDate : Type{TypeKind::time, *v % 1000 ? 3 : 0});
   }
 

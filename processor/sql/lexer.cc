@@ -182,7 +182,7 @@ class Lexer {
     advance();
     TRY_ASSIGN(t, quoted(std::move(t), '\''));
     if (t.text.size() % 2 != 0 || t.text.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
-      return sql_error(t.at, "x'" + t.text + "' is no binary value: two hexadecimal digits make a byte");
+      return sql_error(t.at, "x'" + t.text + "' is not a binary value: two hexadecimal digits make a byte");
     t.kind = TokenKind::binary;
     return t;
   }

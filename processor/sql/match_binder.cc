@@ -22,7 +22,7 @@ Result<int> find_match_step(const MatchNode& node, const ast::Name& variable) {
     names.push_back(s.name);
   }
   return sql_error(variable.at,
-                   "`" + variable.text + "` is no variable of the pattern" + name_hint(variable.text, names));
+                   "`" + variable.text + "` is not a variable of the pattern" + name_hint(variable.text, names));
 }
 
 /// The names of DEFINE and MEASURES. What they ask about the rows of a match becomes a term, which is a column of the

@@ -560,7 +560,7 @@ Result<ExprPtr> Parser::interval() {
   if (int64_t months = months_of(unit.upper)) {
     int64_t count = 0;
     if (!parse_interval(value.text, months, count) || value.text.find('.') != std::string::npos || at("TO"))
-      return sql_error(value.at, "'" + value.text + "' is no number of " + unit.upper);
+      return sql_error(value.at, "'" + value.text + "' is not a number of " + unit.upper);
     ExprPtr e = make(ExprKind::months, start, value.text);
     e->number = count;
     return e;
@@ -574,7 +574,7 @@ Result<ExprPtr> Parser::interval() {
   ExprPtr e = make(ExprKind::interval, start, value.text);
   if (!accept("TO")) {
     if (!parse_interval(value.text, kUnits[first].millis, e->number))
-      return sql_error(value.at, "'" + value.text + "' is no number of " + unit.upper);
+      return sql_error(value.at, "'" + value.text + "' is not a number of " + unit.upper);
     return e;
   }
   const Token to = take();

@@ -247,7 +247,7 @@ Status bind_overs(const ast::Expr& e, Relation& in, RelationScope& scope, Catalo
   PlanNode node{{in.node}, {}, {}};
   int key_number = -1;
   if (!is_rank(e) || (!in.updating && is_by_time(e, in, scope))) {
-    if (!is_aggregate(e)) return sql_error(e.at, e.text + " is no function for OVER");
+    if (!is_aggregate(e)) return sql_error(e.at, e.text + " is not a function for OVER");
     TRY_ASSIGN(OverNode over, bind_over_aggregate(e, in, scope));
     types.push_back(over.aggregates[0].type);
     node.step = std::move(over);

@@ -130,7 +130,7 @@ Status apply_setting(const ast::Option& o, CompiledJob& job, int64_t& idle_timeo
     for (const Setting& s : kSettings) keys.emplace_back(s.key);
     TRY(check_flink_setting(o, std::move(keys)));
   } else if (!setting->apply(o.value, job, idle_timeout_ms)) {
-    return sql_error(o.value_at, "'" + o.value + "' is no value of '" + o.key + "'; it takes " + setting->takes);
+    return sql_error(o.value_at, "'" + o.value + "' is not a value of '" + o.key + "'; it takes " + setting->takes);
   } else if (comes_too_late(o, *setting, job)) {
     return sql_error(o.key_at, "'" + o.key +
                                    "' holds for the whole job; set it before the first query, or run the statements "

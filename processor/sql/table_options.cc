@@ -197,7 +197,7 @@ Status check_known(const ast::Option& o, Dialect dialect) {
 Error bad_value(const ast::Option& o, const std::vector<std::string>& allowed) {
   std::string list;
   for (const std::string& a : allowed) list += (list.empty() ? "'" : ", '") + a + "'";
-  return sql_error(o.value_at, "'" + o.value + "' is no value of '" + o.key + "'; it takes " + list);
+  return sql_error(o.value_at, "'" + o.value + "' is not a value of '" + o.key + "'; it takes " + list);
 }
 
 Result<bool> boolean(const ast::Option& o) {
@@ -395,7 +395,7 @@ Status apply(const ast::Option& o, Table& t, bool& connector, Dialect dialect) {
     t.topic = o.value;
     if (o.value.find(';') != std::string::npos)
       return sql_error(o.value_at, "a table reads one topic; lists of topics are not supported yet");
-    if (o.value.empty() || o.value.size() > 249) return sql_error(o.value_at, "'" + o.value + "' is no topic name");
+    if (o.value.empty() || o.value.size() > 249) return sql_error(o.value_at, "'" + o.value + "' is not a topic name");
   } else if (key == "scan.startup.mode") {
     if (o.value == "earliest-offset")
       t.source.startup = StartupMode::earliest;
@@ -446,7 +446,7 @@ Status apply(const ast::Option& o, Table& t, bool& connector, Dialect dialect) {
     if (!ms || *ms > kDelayMsMax) return bad_value(o, {"a duration of up to 365 days, such as '5 min'"});
     t.source.delay_ms = *ms;
   } else if (key == kUnreadableTopic || key == kLateTopic) {
-    if (!is_topic_name(o.value)) return sql_error(o.value_at, "'" + o.value + "' is no topic name");
+    if (!is_topic_name(o.value)) return sql_error(o.value_at, "'" + o.value + "' is not a topic name");
   } else if (key == "key.fields") {
     for (size_t from = 0; from <= o.value.size();) {
       size_t end = std::min(o.value.find(';', from), o.value.size());
@@ -520,7 +520,7 @@ Status apply_outside_options(const ast::Name& name, const OutsideConnector& conn
       return sql_error(name.at, "table `" + table.name + "` needs '" + o.name + "' = '…'");
   const std::string& error_topic = outside.options[kErrorTopic];
   if (!error_topic.empty() && !is_topic_name(error_topic))
-    return sql_error(name.at, "'" + error_topic + "' is no topic name");
+    return sql_error(name.at, "'" + error_topic + "' is not a topic name");
   if (!error_topic.empty() && outside.options[kErrorTolerance] == "none")
     return sql_error(name.at, "'" + std::string(kErrorTopic) + "' and '" + kErrorTolerance +
                                   "' = 'none' exclude each other: a row that ends the job goes nowhere");
@@ -647,8 +647,8 @@ Status check_formats(const ast::Name& name, const Table& table, Dialect dialect)
     if (!c.computed && c.metadata == Metadata::none) names.push_back(c.name);
   for (const std::string& key : table.key_columns) {
     if (std::find(names.begin(), names.end(), key) == names.end())
-      return sql_error(name.at,
-                       "'key.fields' names `" + key + "`, which is no column of the records" + name_hint(key, names));
+      return sql_error(
+          name.at, "'key.fields' names `" + key + "`, which is not a column of the records" + name_hint(key, names));
     if (key.substr(0, table.key_prefix.size()) != table.key_prefix)
       return sql_error(name.at, "column `" + key + "` of 'key.fields' does not begin with '" + table.key_prefix +
                                     "', the 'key.fields-prefix'");

@@ -182,7 +182,7 @@ def schema():
         node.command("resume", "old")
         node.put("in", {"n": {"value": 2}})
         error = node.becomes("old", "failed")["error"]
-        assert error == 'in/0/1: field `n` is no INT: {"value":2}', error
+        assert error == 'in/0/1: field `n` is not a valid INT: {"value":2}', error
         node.command("savepoint", "old", "--as", "s")
         node.command("drop", "old", "--yes")
         node.start("new", "in", "SELECT CAST(n.`value` AS STRING) FROM i", ", n ROW<`value` INT>", "SET 'execution.state-recovery.path' = 's';")

@@ -148,7 +148,8 @@ Outcome CsvDecoder::decode(std::string_view value, size_t /*readable*/, size_t r
     if (store(field, *f.out, row)) continue;
     f.out->null[row] = 1;
     if (!format_.ignore_parse_errors)
-      return broken("field `" + f.name + "` is no " + type_name(f.type) + ": " + json_text(field.substr(0, 60)) +
+      return broken("field `" + f.name + "` is not a valid " + type_name(f.type) + ": " +
+                    json_text(field.substr(0, 60)) +
                     (is_column_name(field, f.name) ? "; if this is a header, set 'csv.header' = 'true'" : hint(value)));
   }
   if (count < fields_.size() && (!format_.ignore_parse_errors || format_.needs_all_fields))

@@ -132,7 +132,7 @@ RecordDecoder::Outcome ChangeDecoder::decode_next(size_t row) {
 
 std::string ChangeDecoder::read_event(std::string_view text) {
   Members event(text);
-  if (!event.is_object) return "the record is no JSON object";
+  if (!event.is_object) return "the record is not a JSON object";
   if (format_.schema_included) {
     const std::string_view schema = event["schema"];
     event = Members(event["payload"]);

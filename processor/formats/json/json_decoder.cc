@@ -478,14 +478,14 @@ struct JsonDecoder::Impl {
   Outcome broken(const char* why) {
     more = false;
     if (format.ignore_parse_errors) return Outcome::skipped;
-    failure = std::string("the record is no JSON object: ") + why;
+    failure = std::string("the record is not a JSON object: ") + why;
     return Outcome::failed;
   }
 
   Outcome wrong_type(const Field& field, const JsonReader::Value& value) {
     const char* quote = value.kind == JsonReader::Kind::string ? "\"" : "";
-    failure = "field `" + field.path + "` is no " + type_name(field.type) + ": " + quote + value.text.substr(0, 60) +
-              quote;
+    failure = "field `" + field.path + "` is not a valid " + type_name(field.type) + ": " + quote +
+              value.text.substr(0, 60) + quote;
     return Outcome::failed;
   }
 

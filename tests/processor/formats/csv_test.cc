@@ -68,7 +68,7 @@ TEST(Csv, DelimitersQuotesAndEscapesCanBeChosen) {
 
 TEST(Csv, BrokenRecordsAreErrorsOrSkipped) {
   CsvFormat f;
-  EXPECT_EQ(again(table_of(kInt, f), "Test,null,Test"), "error: field `f1` is no INT: \"null\"");
+  EXPECT_EQ(again(table_of(kInt, f), "Test,null,Test"), "error: field `f1` is not a valid INT: \"null\"");
   EXPECT_EQ(again(table_of(kInt, f), "Test,1"), "error: it has 2 fields for 3 columns");
   EXPECT_EQ(again(table_of(kInt, f), "Test,1,Test,Test"), "error: it has more fields than the 3 columns");
   EXPECT_EQ(again(table_of(kInt, f), "\"Test,1,Test").substr(0, 15), "error: field 1 ");
@@ -97,7 +97,7 @@ TEST(Csv, LinesOfASpreadsheetGiveTheRowsOfCleanOnes) {
 TEST(Csv, AHeaderIsSkippedByOptionIfItHasTheOrderOfTheColumns) {
   CsvFormat f;
   EXPECT_EQ(again(table_of(kInt, f), "f0,f1,f2"),
-            "error: field `f1` is no INT: \"f1\"; if this is a header, set 'csv.header' = 'true'");
+            "error: field `f1` is not a valid INT: \"f1\"; if this is a header, set 'csv.header' = 'true'");
   f.header = f.ignore_parse_errors = true;
   EXPECT_EQ(again(table_of(kString, f), "\uFEFFF 0,\"f1\",F_2,"), "none");
   EXPECT_EQ(again(table_of(kString, f), "sep=,"), "none");

@@ -166,7 +166,7 @@ TEST(ChangeEvents, ErrorsSayWhatToDo) {
             "t/0/0: the change event comes with its schema; set 'debezium-json.schema-include' = 'true'");
   EXPECT_EQ(error(R"({"op":"u","before":null,"after":{}})"),
             "t/0/0: the change event has no row in `before`; a table of PostgreSQL needs REPLICA IDENTITY FULL");
-  EXPECT_EQ(error(R"({"op":"u","before":{},"after":{"n":"x"}})"), "t/0/0: field `n` is no BIGINT: \"x\"");
+  EXPECT_EQ(error(R"({"op":"u","before":{},"after":{"n":"x"}})"), "t/0/0: field `n` is not a valid BIGINT: \"x\"");
   auto refusal = [&](const std::string& option) {
     return written_for(source + topic_table("o", "k STRING, n BIGINT", "debezium-json", option) + kCopyAll, {}).at(0);
   };

@@ -98,9 +98,9 @@ TEST(Row, ErrorsNameTheField) {
   EXPECT_EQ(error("r ROW<a INT>", "ROW(1, 2)"), "`r` has 1 fields, the ROW 2");
   EXPECT_EQ(error("r ROW<a INT>", "COUNT(*)"), "column `r` is a ROW, the query gives BIGINT");
   EXPECT_EQ(rows_of(feed_job("n BIGINT", "MAX(person.id)"), {R"({"event_type":0,"person":{"id":"x"}})"}),
-            "error: in/0/0: field `person.id` is no BIGINT: \"x\"");
+            "error: in/0/0: field `person.id` is not a valid BIGINT: \"x\"");
   EXPECT_EQ(rows_of(feed_job("n BIGINT", "MAX(person.id)"), {R"({"event_type":0,"person":7})"}),
-            "error: in/0/0: field `person` is no ROW: 7");
+            "error: in/0/0: field `person` is not a valid ROW: 7");
 }
 
 /// The value of an expression over one record, as JSON.
@@ -236,7 +236,7 @@ TEST(Key, IsReadByItsOwnFormat) {
   EXPECT_EQ(rows_of(keyed_job(key), {with_key("{\"id\":7}", v), with_key({}, v), with_key("{}", v)}),
             "{\"id\":null,\"v\":\"a\",\"n\":1}\n{\"id\":7,\"v\":\"a\",\"n\":1}\n");
   EXPECT_EQ(rows_of(keyed_job(key), {with_key("x", v)}),
-            "error: in/0/0: the key: the record is no JSON object: it starts with neither { nor [");
+            "error: in/0/0: the key: the record is not a JSON object: it starts with neither { nor [");
   // Where the value has the column too, its own counts.
   EXPECT_EQ(rows_of(keyed_job("'key.format'='raw','key.fields'='k_id'"), {with_key("\0\0\0\0\0\0\0\7"sv, v)}),
             "{\"id\":9,\"v\":\"a\",\"n\":1}\n");

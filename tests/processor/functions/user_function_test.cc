@@ -58,9 +58,9 @@ TEST_F(UserFunctions, GetValuesAndGiveThem) {
   EXPECT_EQ(run(script("faulty.infinite", "DOUBLE"), {R"({"x":"+"})", R"({"x":"?"})"}),
             (Rows{R"(0 {"y":"Infinity"})", R"(0 {"y":"NaN"})"}));
   EXPECT_EQ(run(script("faulty.strict", "STRING"), {R"({"x":"12"})"}),
-            Rows{"record: t/0/0: function `faulty.strict` gave 12, which is no STRING"});
+            Rows{"record: t/0/0: function `faulty.strict` gave 12, which is not a valid STRING"});
   EXPECT_EQ(run(script("faulty.strict", "TINYINT"), {R"({"x":"128"})"}),
-            Rows{"record: t/0/0: function `faulty.strict` gave 128, which is no TINYINT"});
+            Rows{"record: t/0/0: function `faulty.strict` gave 128, which is not a valid TINYINT"});
 }
 
 TEST_F(UserFunctions, GetAndGiveLists) {
@@ -68,7 +68,7 @@ TEST_F(UserFunctions, GetAndGiveLists) {
   EXPECT_EQ(run(numbers, {R"({"x":"1,2.5,,-inf"})", R"({"x":""})"}),
             (Rows{R"(0 {"y":[1.0,2.5,null,"-Infinity"]})", R"(0 {"y":[null]})"}));
   EXPECT_EQ(run(script("faulty.numbers", "ARRAY<INT>"), {R"({"x":"1.5"})"}),
-            Rows{"record: t/0/0: function `faulty.numbers` gave [1.5], which is no ARRAY<INT>"});
+            Rows{"record: t/0/0: function `faulty.numbers` gave [1.5], which is not a valid ARRAY<INT>"});
   std::string twice = numbers;
   twice.replace(twice.find("SELECT F(x)"), 11, "SELECT F(F(x))");
   EXPECT_EQ(run(twice, {R"({"x":"1,2"})"}), Rows{R"(0 {"y":[1.0,2.0]})"});

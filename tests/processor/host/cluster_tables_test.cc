@@ -107,7 +107,7 @@ TEST(TopicsAsTables, TextInTheSampleDoesNotHideWhatDoesNotFit) {
 TEST(TopicsAsTables, BlankRecordsAreRowsOnlyForAQueryOfTheValue) {
   const TopicValues sample = {R"({"n":1})", std::nullopt, "", " \r"};
   EXPECT_THAT(selected("SELECT n AS value FROM t", sample, {R"({"n":19.99})"}),
-              ElementsAre(R"({"value":1})", "4 t/0/4: field `n` is no BIGINT: 19.99"));
+              ElementsAre(R"({"value":1})", "4 t/0/4: field `n` is not a valid BIGINT: 19.99"));
   EXPECT_THAT(selected("SELECT `offset` FROM t WHERE value IS NULL", sample), ElementsAre(R"({"offset":1})"));
 }
 

@@ -434,7 +434,7 @@ TEST(JobRunner, BrokenRecordFailsTheJobWithItsPlace) {
   World w({{record(1000), "{\"ts\":\"oops\"}"}});
   w.start();
   EXPECT_EQ(w.info().state, JobState::failed);
-  EXPECT_NE(w.info().failure.find("in/0/1: field `ts` is no BIGINT"), std::string::npos) << w.info().failure;
+  EXPECT_NE(w.info().failure.find("in/0/1: field `ts` is not a valid BIGINT"), std::string::npos) << w.info().failure;
 }
 
 TEST(JobRunner, BrokenRecordsAreSkippedOneByOneOrAll) {

@@ -185,7 +185,7 @@ TEST(SideRecords, TheirTopicIsNoOtherEndOfTheJob) {
   EXPECT_EQ(error("bad"), "no error");
   EXPECT_EQ(error("t"), "1:117: the job would read what it writes: it has a table on this topic");
   EXPECT_EQ(error("o"), "1:117: an INSERT writes to topic `o`; choose another one here");
-  EXPECT_EQ(error("a b"), "1:117: 'a b' is no topic name");
+  EXPECT_EQ(error("a b"), "1:117: 'a b' is not a topic name");
 }
 
 }  // namespace

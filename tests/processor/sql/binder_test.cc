@@ -70,7 +70,7 @@ TEST(Sql, UnknownTablesOptionsFunctionsTypesHaveHints) {
             "2:1: unknown option 'scan.startup.mod'; did you mean 'scan.startup.mode'?");
   EXPECT_EQ(error_of("CREATE TABLE t (a INT) WITH "
                      "('connector'='kafka','topic'='x','format'='json','scan.startup.mode'='earliest');"),
-            "1:98: 'earliest' is no value of 'scan.startup.mode'; it takes 'earliest-offset', 'latest-offset', "
+            "1:98: 'earliest' is not a value of 'scan.startup.mode'; it takes 'earliest-offset', 'latest-offset', "
             "'timestamp', 'specific-offsets'");
   EXPECT_EQ(error_of("CREATE TABLE t (a INT) WITH ('topic'='x','format'='json');"),
             "1:14: table `t` needs 'connector' = 'kafka'");

@@ -91,7 +91,7 @@ TEST(ScriptText, PatternsThatFlinkRefusesAreRefusedWithTheNextStep) {
            {"PATTERN ((A B)+ C) DEFINE A AS v > 0", "without groups or alternatives"},
            {"PATTERN (A{3,2} B) DEFINE A AS v > 0", "not fewer than the least"},
            {"ALL ROWS PER MATCH PATTERN (A) DEFINE A AS v > 0", "ONE ROW PER MATCH is"},
-           {"AFTER MATCH SKIP TO X PATTERN (A B) DEFINE A AS v > 0", "`X` is no variable"},
+           {"AFTER MATCH SKIP TO X PATTERN (A B) DEFINE A AS v > 0", "`X` is not a variable"},
            {"PATTERN (A B) DEFINE B AS B.v > PREV(B.v)", "LAST(A.price, 1)"},
            {"PATTERN (A B) DEFINE B AS SUM(A.v + B.v) > 0", "belong to one variable"},
            {"PATTERN (A B) DEFINE B AS LAST(SUM(A.v)) > 0", "cannot stand inside"},

@@ -77,7 +77,7 @@ TEST(TableOptions, WithoutEffectAreRefusedWithTheReason) {
         "properties.value.deserializer", "properties.auto.offset.reset"})
     EXPECT_NE(error_of(key, "1"), "no error") << key;
   EXPECT_EQ(error_of("sink.partitioner", "x.Y"),
-            "'x.Y' is no value of 'sink.partitioner'; it takes 'default', 'round-robin', 'fixed'");
+            "'x.Y' is not a value of 'sink.partitioner'; it takes 'default', 'round-robin', 'fixed'");
 }
 
 TEST(TableOptions, AutoOffsetResetCountsWithoutAStartupMode) {
@@ -104,7 +104,7 @@ TEST(TableOptions, FormatsOfKeyAndValueAreSeparate) {
             "option 'key.json.ignore-parse-errors' has no effect: the format is not set");
   EXPECT_EQ(error_of("key.format", "json"), "'key.format' needs 'key.fields', the columns in the key");
   EXPECT_EQ(error_of("key.format", "protobuf"),
-            "'protobuf' is no value of 'key.format'; it takes 'json', 'csv', 'avro', 'raw'");
+            "'protobuf' is not a value of 'key.format'; it takes 'json', 'csv', 'avro', 'raw'");
 }
 
 TEST(TableOptions, UnknownOnesNameTheNearest) {
@@ -205,7 +205,7 @@ TEST(TableOptions, OfTablesOutsideTheCluster) {
   EXPECT_EQ(outside_error(keyed, redis + ", 'command' = 'XADD'"),
             "2:14: PRIMARY KEY has no effect: rows cannot be replaced with 'command' = 'XADD'");
   EXPECT_EQ(outside_error(columns, redis + ", 'command' = 'GET'"),
-            "2:99: 'GET' is no value of 'command'; it takes 'HSET', 'SET', 'XADD', 'PUBLISH'");
+            "2:99: 'GET' is not a value of 'command'; it takes 'HSET', 'SET', 'XADD', 'PUBLISH'");
   EXPECT_EQ(outside_error(keyed, redis + ", 'pasword-file' = 'f'"),
             "2:117: unknown option 'pasword-file' of 'connector' = 'redis'; did you mean 'password-file'?");
   EXPECT_EQ(outside_error(keyed, redis + ", 'password' = 'p'"),

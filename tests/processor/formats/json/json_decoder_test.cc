@@ -167,12 +167,12 @@ TEST(JsonDecoder, TakesWhatJacksonTakes) {
 TEST(JsonDecoder, BrokenRecordsEndTheJobOrAreSkippedWhole) {
   for (const char* broken : {"nope", "7", "null", "\"x\"", R"({"n":1)", R"({"n" 1})", R"({"n":1,})", R"({"n":007})",
                              R"({"n":1 2})", "{\"k\":\"\xff\"}", R"({"n":1,"k":})", "[1", R"([{"n":1},{"n":])"}) {
-    EXPECT_EQ(rows_of(kTwo, broken).substr(0, 37), "error: the record is no JSON object: ") << broken;
+    EXPECT_EQ(rows_of(kTwo, broken).substr(0, 40), "error: the record is not a JSON object: ") << broken;
     EXPECT_EQ(rows_of(ignoring(kTwo), broken), "none") << broken;
   }
   EXPECT_EQ(rows_of(kTwo, " \t"), "none");
   EXPECT_EQ(rows_of(kTwo, ""), "none");  // no bytes, no row, no error
-  EXPECT_EQ(rows_of(kTwo, R"({"n":"abc"})"), "error: field `n` is no BIGINT: \"abc\"");
+  EXPECT_EQ(rows_of(kTwo, R"({"n":"abc"})"), "error: field `n` is not a valid BIGINT: \"abc\"");
   EXPECT_EQ(rows_of(ignoring(kTwo), R"({"n":"abc","k":"a"})"), R"({"k":"a","n":null})");
   EXPECT_EQ(rows_of(ignoring(kTwo), R"({"n":{"k":"inner"},"k":"a"})"), R"({"k":"a","n":null})");
 }
