@@ -1,8 +1,8 @@
 #include "web/http/access.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
+
+#include "base/text/ip_address.h"
 
 namespace weir::web {
 namespace {
@@ -55,11 +55,7 @@ std::string host_name(std::string_view header) {
   return lower;
 }
 
-bool is_ip_literal(std::string_view host) {
-  unsigned char bytes[sizeof(in6_addr)];
-  std::string text(host);
-  return inet_pton(AF_INET, text.c_str(), bytes) == 1 || inet_pton(AF_INET6, text.c_str(), bytes) == 1;
-}
+bool is_ip_literal(std::string_view host) { return !canonical_ip(std::string(host)).empty(); }
 
 bool is_loopback_name(std::string_view host) {
   if (host == "localhost" || host.ends_with(".localhost") || host == "::1") return true;

@@ -1,12 +1,12 @@
 #include "processor/monitor/template/dialects.h"
 
-#include <arpa/inet.h>
 #include <algorithm>
 #include <bit>
 
 #include <fmt/format.h>
 
 #include "base/text/characters.h"
+#include "base/text/ip_address.h"
 #include "base/text/url_text.h"
 #include "processor/monitor/template/functions.h"
 #include "processor/monitor/template/go_text.h"
@@ -71,8 +71,7 @@ struct HostAndPort {
 
 Result<Value> without_domain(Expansion&, Arguments a) {
   const auto [host, port] = HostAndPort::of(a[0].text());
-  in6_addr address{};
-  if (inet_pton(AF_INET, host.c_str(), &address) == 1 || inet_pton(AF_INET6, host.c_str(), &address) == 1) return a[0];
+  if (!canonical_ip(host).empty()) return a[0];
   return Value::of_text(host.substr(0, host.find('.')) + (port == ":" ? "" : port));
 }
 
