@@ -39,6 +39,7 @@
 #include "processor/monitor/alerting/alert_host.h"
 #include "processor/monitor/host/monitoring.h"
 #include "processor/monitor/notify/channel_sender.h"
+#include "processor/monitor/results/job_results.h"
 #include "processor/monitor/results/query_api.h"
 #include "processor/monitor/results/window_api.h"
 #include "tools/console/client_routes.h"
@@ -508,7 +509,8 @@ Status serve(const ServeOptions& options) {
   TRY_ASSIGN(const auto monitoring,
              monitor::Monitoring::open(local, make_job_thread(), own_metrics, folder_in_log_dir(options, "series")));
   monitoring->watch_brokers([&node] { return fenced_by_broker(node.services().image()); });
-  jobs.set_watcher(monitoring->monitor());
+  monitor::JobResults results(local, monitoring->monitor());
+  jobs.set_watcher(results);
   monitoring->monitor().wait_for_jobs([&jobs](Offset end) { return jobs.has_told_watcher(end); });
   monitor::QueryApi queries(monitoring->monitor(), selects);
   monitor::ChannelSender notifications(local);
