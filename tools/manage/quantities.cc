@@ -10,14 +10,10 @@
 
 #include "base/text/duration.h"
 #include "base/text/time_text.h"
+#include "base/util/clock.h"
 #include "tools/manage/errors.h"
 
 namespace weir::manage {
-
-int64_t wall_now_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
 
 std::string format_time(int64_t wall_ms) {
   int64_t seconds = wall_ms / 1000, ms = wall_ms % 1000;
@@ -39,13 +35,13 @@ Result<int64_t> parse_time_ms(const std::string& text) {
   auto [rest, code] = std::from_chars(text.data(), text.data() + text.size(), ms);
   if (code == std::errc() && rest == text.data() + text.size()) return ms;
   if (const auto time = parse_time(text)) return *time;
-  if (text == "now") return wall_now_ms();
+  if (text == "now") return wall_clock_ms();
   std::string_view ago = text;
   if (ago.ends_with(" ago"))
     ago.remove_suffix(4);
   else if (ago.starts_with('-'))
     ago.remove_prefix(1);
-  if (const auto age = parse_duration(ago)) return std::max<int64_t>(0, wall_now_ms() - *age);
+  if (const auto age = parse_duration(ago)) return std::max<int64_t>(0, wall_clock_ms() - *age);
   return usage(fmt::format(
       "`{}` is not a time; expected 5m or 1h for that long ago, 2026-01-31T12:00:00Z, or milliseconds since 1970",
       text));

@@ -10,7 +10,6 @@ namespace weir::manage {
 
 /// "2026-01-31 12:00:00.000", UTC.
 std::string format_time(int64_t wall_ms);
-int64_t wall_now_ms();
 /// "90", "90s", "5m", "2h", "7d" or "250ms", in milliseconds. Errors: invalid_argument.
 Result<int64_t> parse_duration_ms(const std::string& text);
 /// Milliseconds since 1970, or "2026-01-31", "2026-01-31T12:00:00Z", "2026-01-31 12:00:00.000" (UTC), or "now", or
