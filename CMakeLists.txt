@@ -1,4 +1,9 @@
 cmake_minimum_required(VERSION 3.25)
+# Clang compiles Weir faster than GCC does, and CI uses it.
+find_program(WEIR_CLANG clang++-16)
+if(WEIR_CLANG AND NOT CMAKE_CXX_COMPILER AND NOT DEFINED ENV{CXX})
+  set(CMAKE_CXX_COMPILER ${WEIR_CLANG} CACHE FILEPATH "The C++ compiler")
+endif()
 project(weir VERSION 0.3.0 LANGUAGES CXX)
 
 option(WEIR_SANITIZE "Sanitizers to build with: address,undefined or thread" "")

@@ -1,7 +1,9 @@
 find_library(WEIR_CJOSE cjose REQUIRED)
-weir_library(weir_broker_auth DIRS auth DEPS weir_auth weir_io ${WEIR_CJOSE})
-weir_library(weir_broker DIRS . context setup security net api fetch COLD coordinator guard group txn share DEPS weir_broker_auth weir_tls weir_replication weir_service ${WEIR_RE2})
-weir_library(weir_health COLD health DEPS weir_service)
+weir_library(weir_broker_auth HOT auth/authorizer auth/node_authority auth/quota_* WARM auth DEPS weir_auth weir_io ${WEIR_CJOSE})
+weir_library(weir_broker HOT net fetch api/dispatch api/fetch api/produce* api/metering context/services context/request_work security/throttles
+  WARM . context setup security api coordinator guard group txn share
+  DEPS weir_broker_auth weir_tls weir_replication weir_service ${WEIR_RE2})
+weir_library(weir_health WARM health DEPS weir_service)
 # What a node offers to services, and the two services that belong to the broker.
 find_library(WEIR_SIMDJSON simdjson REQUIRED)
-weir_library(weir_local DIRS local events COLD status DEPS weir_broker weir_health ${WEIR_SIMDJSON})
+weir_library(weir_local HOT local events WARM status DEPS weir_broker weir_health ${WEIR_SIMDJSON})

@@ -7,8 +7,8 @@ gives them: at the first column, between `namespace {` and its closing line.
 import re
 import sys
 
-GROUP_SIZE = 30
-TYPE = re.compile(r"(?:struct|class|enum class|enum|using) (\w+)")
+GROUP_SIZE = 40
+TYPE = re.compile(r"(?:struct|class|enum class|enum|using|namespace) (?:\w*::)*(\w+)")
 TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
 
 
@@ -34,7 +34,7 @@ def local_names(path):
             elif (local or line.startswith("static ")) and re.match(r"[A-Za-z\[]", line):
                 found = TYPE.match(line)
                 if found:
-                    names[found[1]] = line if line.startswith("using ") and line.endswith(";\n") else path
+                    names[found[1]] = line if line.startswith(("using ", "namespace ")) and line.endswith(";\n") else path
                     continue
                 while TEMPLATE_ARGUMENTS.search(line):
                     line = TEMPLATE_ARGUMENTS.sub("", line)

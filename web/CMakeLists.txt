@@ -1,12 +1,11 @@
 find_package(Boost 1.74 CONFIG REQUIRED)
 find_library(WEIR_SIMDJSON simdjson REQUIRED)
 find_library(WEIR_YAML yaml-cpp REQUIRED)
-weir_library(weir_web COLD http live api DEPS weir_service weir_tls ssl ${WEIR_SIMDJSON} ${WEIR_YAML})
+add_compile_definitions(BOOST_ERROR_CODE_HEADER_ONLY BOOST_ASIO_NO_DEPRECATED)
+include_directories(SYSTEM ${Boost_INCLUDE_DIRS})  # a newer copy than Debian's may lie in /usr/local
+weir_library(weir_web WARM http live api DEPS weir_service weir_tls ssl ${WEIR_SIMDJSON} ${WEIR_YAML})
 file(GLOB api_fragments CONFIGURE_DEPENDS api/*.yaml)
 add_custom_command(OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/api_fragments.cc DEPENDS ${api_fragments} api/embed.cmake
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=api_fragments.cc -P ${CMAKE_CURRENT_SOURCE_DIR}/api/embed.cmake VERBATIM)
 target_sources(weir_web PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/api_fragments.cc)
-# A copy of Boost newer than Debian's may lie in /usr/local; headers only, used in .cc files alone.
-target_include_directories(weir_web SYSTEM PRIVATE ${Boost_INCLUDE_DIRS})
-target_compile_definitions(weir_web PRIVATE BOOST_ERROR_CODE_HEADER_ONLY BOOST_ASIO_NO_DEPRECATED)
 include(ui.cmake)

@@ -1,7 +1,7 @@
 # The same queries on the same samples in Prometheus and in processor/monitor/promql; see README.md.
 add_executable(weir_promql_run run_queries.cc)
 target_link_libraries(weir_promql_run PRIVATE weir_series)
-weir_pch(weir_promql_run)
+weir_level(weir_promql_run COLD)
 find_program(WEIR_PYTHON NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH)
 if(WEIR_PYTHON)
   add_test(NAME promql.compare COMMAND ${WEIR_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py $<TARGET_FILE:weir_promql_run>)

@@ -1,1 +1,1 @@
-weir_library(weir_drill COLD . DEPS weir_manage ${WEIR_SIMDJSON})
+weir_library(weir_drill WARM ack_log ledger load observer relay transaction_load workload COLD . DEPS weir_manage ${WEIR_SIMDJSON})
