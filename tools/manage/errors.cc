@@ -83,8 +83,8 @@ std::string explain(const Error& error) {
     out = error.detail;
   else
     out = error.message();
-  // A node that explains a denial also says how to get the right.
-  std::string_view step = has_reason && auth::is_denial(error.code) ? "" : next_step(error.code);
+  // A denial that names the missing right also says how to get it.
+  std::string_view step = auth::missing_right(error.detail) ? "" : next_step(error.code);
   if (!step.empty() && out.ends_with('.')) out.pop_back();
   return step.empty() ? out : fmt::format("{}; {}", out, step);
 }

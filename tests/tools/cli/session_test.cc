@@ -20,7 +20,8 @@ TEST(Explain, ABrokersSentenceStandsAlone) {
 TEST(Explain, DecidesByTheFormAndNotByTheWords) {
   constexpr ErrorCode kDenied = ErrorCode::topic_authorization_failed;
   EXPECT_EQ(explain(Error::complete(kDenied, "anywhere", "no")), "no");
-  EXPECT_EQ(explain(Error::reason(kDenied, "anywhere", "ask Bob")), "TOPIC_AUTHORIZATION_FAILED (29): ask Bob");
+  EXPECT_TRUE(explain(Error::reason(kDenied, "anywhere", "Denied."))
+                  .starts_with("TOPIC_AUTHORIZATION_FAILED (29): Denied; an administrator"));
   EXPECT_NE(explain(Error(kDenied, "cli", "t")).find("`weir acl allow`"), std::string::npos);
 }
 
