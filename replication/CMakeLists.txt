@@ -1,1 +1,1 @@
-weir_library(weir_replication HOT partition WARM quorum metadata controller decider DEPS weir_log weir_auth)
+weir_library(weir_replication HOT partition WARM quorum metadata controller DEPS weir_log weir_auth)
