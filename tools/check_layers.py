@@ -16,6 +16,7 @@ REPLICATION = f"{BASE} log replication"
 BROKER = f"{SERVICE} log replication/* broker/context broker/setup broker/auth"
 SQL = "processor processor/expr processor/functions processor/plan"
 MONITOR = f"{SERVICE} base/http processor/monitor/series"
+SERIES_HOST = f"{MONITOR} processor/monitor/alert processor/monitor/ingest processor/monitor/promql processor/monitor/host"
 MAY_USE = {
     "base/util": "",
     "base/text": "",
@@ -48,7 +49,7 @@ MAY_USE = {
     "replication/quorum": f"{REPLICATION} replication/metadata",
     "replication/controller": f"{REPLICATION} replication/*",
     "broker": f"{BROKER} broker/security broker/api broker/net broker/fetch broker/group broker/txn broker/share",  # the node assembles them
-    "broker/context": f"{SERVICE} log replication/* broker/net broker/api",
+    "broker/context": f"{SERVICE} log replication/*",
     "broker/setup": f"{SERVICE} log replication/*",
     "broker/security": f"{BROKER} broker/net",
     "broker/net": f"{BASE} replication",
@@ -75,20 +76,20 @@ MAY_USE = {
     "processor/formats/csv": f"{SQL} processor/formats processor/formats/json",
     "processor/formats/avro": f"{SQL} processor/formats processor/formats/json",
     "processor/formats/raw": f"{SQL} processor/formats",
-    "processor/sql": f"{SQL} processor/aggregates processor/formats/*",
+    "processor/sql": f"base/http {SQL} processor/aggregates processor/formats/*",
     "processor/ops": f"{SQL} processor/aggregates processor/formats processor/state",
     "processor/job": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/ops processor/sql processor/state",
     "processor/sinks": f"{SERVICE} base/http {SQL} processor/sql processor/formats/*",
     "processor/host": f"{SERVICE} log {SQL} processor/aggregates processor/sql processor/state processor/job processor/sinks",
-    "processor/monitor/series": "processor/expr",
+    "processor/monitor/series": "",
     "processor/monitor/promql": MONITOR,
     "processor/monitor/ingest": f"{MONITOR} processor/monitor/alert",
     "processor/monitor/template": "processor/monitor/series",
     "processor/monitor/alert": f"{MONITOR} processor/monitor/notify processor/monitor/template",
     "processor/monitor/notify": f"{MONITOR} processor/monitor/alert processor/monitor/template",
-    "processor/monitor/host": f"{MONITOR} processor/job processor/host processor/monitor/*",
-    "processor/monitor/alerting": f"{MONITOR} processor/sql processor/monitor/*",
-    "processor/monitor/results": f"{MONITOR} processor/expr processor/job processor/host processor/monitor/*",
+    "processor/monitor/host": SERIES_HOST,
+    "processor/monitor/alerting": f"{SERIES_HOST} processor/monitor/notify",
+    "processor/monitor/results": f"{SERIES_HOST} processor/expr processor/job processor/host",  # the only bridge to SQL
     "web/live": "base/auth base/service base/views web/http",
     "web/http": "base/io base/auth base/tls base/metrics base/service base/views web/live",
     "web/api": "base/service",
@@ -100,8 +101,8 @@ MAY_USE = {
     "tools/drill": f"{BASE} tools/client tools/cluster tools/manage",
     "tools/console": f"{SERVICE} tools/client tools/cluster tools/drill tools/manage",
     "tools/loadgen": f"{BASE} tools/client tools/command",
-    # Commands format and dump log directories, and check scripts and rules, without a node.
-    "tools/cli": "base/* log log/journal broker/* processor/* tools/*",
+    # Commands check scripts and rules without a node.
+    "tools/cli": "base/* processor/* tools/client tools/cluster tools/command tools/drill tools/manage",
     "tools/cli/demo": "base/* processor/monitor/alert tools/cli tools/cluster tools/loadgen tools/manage",
 }
 EXEMPT = ("tools/weir/", "tests/", "bench/")  # tools/weir assembles the process

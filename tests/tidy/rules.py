@@ -26,7 +26,13 @@ MUTEX_EXCEPTIONS = {
 MUTEX = re.compile(r"\bstd::(recursive_|shared_|timed_)?mutex\b|\bstd::condition_variable\b|\bpthread_mutex")
 SLEEP = re.compile(r"\bsleep_for\b|\bsleep_until\b|\busleep\s*\(|\bnanosleep\s*\(|(?<![\w.])sleep\s*\(\d")
 NOT_FINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b|\bGTEST_SKIP\(\)\s*;|\bDISABLED_")
-OWN_TOPIC = re.compile(r'"__weir_(?!peer")')  # __weir_peer is a client id
+# What may be written only in its home: (pattern, home, rule).
+HOMES = (
+    (re.compile(r'"__weir_(?!peer")'), ("base/util/own_topics", "tests/"), "Weir's own topics are named in base/util/own_topics.def only"),  # __weir_peer is a client id
+    (re.compile(r"\balive_\b|_ptr<(const )?bool> \w*alive"), (), "guard callbacks with base/util/lifetime.h"),
+    (re.compile(r"compiles_released_script"), (), "ask the binder for its dialect"),
+    (re.compile(r"\b(posix_spawnp?|popen)\("), ("base/io/", "tests/"), "start programs with base/io/child_process.h"),
+)
 # Names that are a symptom: nobody can say what does not belong there.
 NO_NAMES = re.compile(r"(^|/)(utils?|helpers?|common|misc|manager2)(\.|/|_)")
 SKIP = {"node_modules", "build", "__pycache__", ".git", ".cache", "dist"}
@@ -54,14 +60,17 @@ def text_rules():
             yield path, 1, "a header begins with #pragma once"
         if NO_NAMES.search(path.replace("base/util/", "")):
             yield path, 1, "a file is named after what it decides, not after a drawer"
+        if os.path.dirname(path) == "broker" and not path.startswith("broker/node."):
+            yield path, 1, "only the node lies at the top of broker/"
         for number, line in enumerate(text, 1):
             code = line.split("//")[0]
             if MUTEX.search(code) and not path.startswith(MUTEX_HOMES) and path not in MUTEX_EXCEPTIONS:
                 yield path, number, "a lock outside base/io and web (one shard is one thread)"
             if unit_test and SLEEP.search(code):
                 yield path, number, "a unit test does not sleep: drive the clock"
-            if OWN_TOPIC.search(code) and not path.startswith(("tests/", "base/util/own_topics")):
-                yield path, number, "Weir's own topics are named in base/util/own_topics.def only"
+            for pattern, home, rule in HOMES:
+                if pattern.search(code) and not path.startswith(home):
+                    yield path, number, rule
             if NOT_FINISHED.search(line):
                 yield path, number, "finish it: no note of work left to do stays in the code"
 
