@@ -6,7 +6,9 @@ gives them: at the first column, between `namespace {` and its closing line.
 """
 import re
 import sys
+from pathlib import Path
 
+ROOT = Path(__file__).resolve().parent.parent
 GROUP_SIZE = 40
 TYPE = re.compile(r"(?:struct|class|enum class|enum|using|namespace) (?:\w*::)*(\w+)")
 TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
@@ -16,7 +18,8 @@ def leftovers(path):
     """The macros and `using namespace` lines that would stay in force for the sources after this one."""
     with open(path, encoding="utf-8") as source:
         text = source.read()
-    undefined = set(re.findall(r"^#undef (\w+)", text, re.M))
+    tables = "".join((ROOT / table).read_text("utf-8") for table in re.findall(r'^#include "(.*/.*\.def)"', text, re.M))
+    undefined = set(re.findall(r"^#undef (\w+)", text + tables, re.M))
     macros = {line for line, name in re.findall(r"^(#define (\w+).*)", text, re.M) if name not in undefined}
     return macros | set(re.findall(r"^using namespace .*(?<!_literals;)$", text, re.M))
 
@@ -39,7 +42,7 @@ def local_names(path):
                 while TEMPLATE_ARGUMENTS.search(line):
                     line = TEMPLATE_ARGUMENTS.sub("", line)
                 found = re.search(r"(\w+)(?:\(| =\s|\{|;|\[)", line)
-                if found and not re.match(r"TEST(_F|_P)?$|namespace$", found[1]):
+                if found and not re.match(r"([A-Z_]{4,}|namespace|static_assert)$", found[1]):
                     names[found[1]] = path
                 if "(" not in line.split(" = ")[0]:
                     names.update(dict.fromkeys(re.findall(r", (\w+) = ", line), path))

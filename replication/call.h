@@ -11,6 +11,9 @@ namespace weir::replication {
 /// The client id of requests between nodes.
 inline constexpr const char* kPeerClientId = "__weir_peer";
 
+/// As a response carries it.
+inline int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
+
 /// Sends `request` at `version` to `to` and decodes the response: `call<wire::VoteResponse>(transport, 2, Lane::quorum,
 /// request, 2, 1s, done)`. `done` is called once, later. Errors: the transport's; truncated or malformed if the
 /// response cannot be decoded. The request is encoded when the transport sends it.

@@ -12,7 +12,7 @@ constexpr Duration kGiveUpAfter = std::chrono::seconds(10);
 constexpr Duration kWaitForTopic = std::chrono::milliseconds(300);  // that another node has just created
 constexpr Duration kPause = std::chrono::milliseconds(50);
 
-bool may_retry(ErrorCode code) {
+bool may_retry_event(ErrorCode code) {
   if (code == ErrorCode::broker_not_available) return true;  // a leader that stops is about to have a successor
   return error_is_retriable(code) && code != ErrorCode::limit_reached;
 }
@@ -67,7 +67,7 @@ void EventClient::answered(const std::shared_ptr<Call>& call, Result<wire::WeirE
   if (!calls_.contains(call)) return;
   const auto code = response ? static_cast<ErrorCode>(response->error_code) : response.code();
   const MonoTime deadline = call->began + (lacks(call->request.topic) ? kWaitForTopic : kGiveUpAfter);
-  if (may_retry(code) && node_.runtime.now() + kPause < deadline) {
+  if (may_retry_event(code) && node_.runtime.now() + kPause < deadline) {
     call->timer = std::make_unique<io::Timer>([this, weak = std::weak_ptr(call)] {
       if (const auto open = weak.lock()) attempt(open);
     });

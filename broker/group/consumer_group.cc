@@ -32,9 +32,11 @@ using TargetValue = wire::ConsumerGroupTargetAssignmentMemberValue;
 using CurrentKey = wire::ConsumerGroupCurrentMemberAssignmentKey;
 using CurrentValue = wire::ConsumerGroupCurrentMemberAssignmentValue;
 
-constexpr size_t kMemberBytes = 1024;  // what a member costs besides its strings
+constexpr size_t kConsumerBytes = 1024;  // what a member costs besides its strings
 
-size_t bytes_of(const MetadataValue& metadata) { return kMemberBytes + wire::encode_versioned(metadata).size(); }
+size_t consumer_bytes(const MetadataValue& metadata) {
+  return kConsumerBytes + wire::encode_versioned(metadata).size();
+}
 
 std::vector<CurrentValue::TopicPartitions> listed(const ConsumerGroup::Epochs& epochs) {
   std::vector<CurrentValue::TopicPartitions> topics;
@@ -148,7 +150,7 @@ void ConsumerGroup::set_metadata(const std::string& member_id, const std::option
   if (const auto it = patterns_.find(member.metadata.subscribed_topic_regex.value_or(""));
       it != patterns_.end() && --it->second == 0)
     patterns_.erase(it);
-  kept_bytes_ -= std::exchange(member.bytes, value ? member_id.size() + bytes_of(*value) : 0);
+  kept_bytes_ -= std::exchange(member.bytes, value ? member_id.size() + consumer_bytes(*value) : 0);
   kept_bytes_ += member.bytes;
   if (!value) {
     set_current(member, {});

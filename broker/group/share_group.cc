@@ -25,7 +25,7 @@ using CurrentValue = wire::ShareGroupCurrentMemberAssignmentValue;
 using PartitionsKey = wire::ShareGroupStatePartitionMetadataKey;
 using PartitionsValue = wire::ShareGroupStatePartitionMetadataValue;
 
-constexpr size_t kMemberBytes = 512;  // what a member costs besides its strings
+constexpr size_t kShareMemberBytes = 512;  // what a member costs besides its strings
 
 }  // namespace
 
@@ -165,7 +165,7 @@ std::vector<std::string> ShareGroup::expired(MonoTime now, Duration session_time
 size_t ShareGroup::kept_bytes() const {
   size_t bytes = 0;
   for (const auto& [member_id, member] : members_) {
-    bytes += kMemberBytes + member_id.size() + member.metadata.client_id.size();
+    bytes += kShareMemberBytes + member_id.size() + member.metadata.client_id.size();
     if (member.metadata.rack_id) bytes += member.metadata.rack_id->size();
     for (const std::string& name : member.metadata.subscribed_topic_names) bytes += 2 + name.size();
   }

@@ -21,8 +21,8 @@ using CurrentKey = wire::StreamsGroupCurrentMemberAssignmentKey;
 using CurrentValue = wire::StreamsGroupCurrentMemberAssignmentValue;
 using Current = StreamsGroup::Current;
 
-constexpr size_t kMemberBytes = 1024;  // what a member costs besides its strings
-constexpr int32_t kNotValidated = -1;  // as the validated topology epoch
+constexpr size_t kStreamsMemberBytes = 1024;  // what a member costs besides its strings
+constexpr int32_t kNotValidated = -1;         // as the validated topology epoch
 
 CurrentValue value_of(const Current& current) {
   auto active = [&](const StreamsTasks& tasks) {
@@ -120,7 +120,7 @@ bool StreamsGroup::replay(const CoordinatorRecord& record) {
       record, [&](const auto&, const auto& value) { assignment_epoch_ = value ? value->assignment_epoch : 0; });
   visit_record<MetadataKey, MetadataValue>(record, [&](const auto& key, const auto& value) {
     Member& member = members_[key.member_id];
-    kept_bytes_ -= std::exchange(member.bytes, value ? kMemberBytes + bytes : 0);
+    kept_bytes_ -= std::exchange(member.bytes, value ? kStreamsMemberBytes + bytes : 0);
     kept_bytes_ += member.bytes;
     value ? void(member.metadata = *value) : void(members_.erase(key.member_id));
   });

@@ -20,7 +20,7 @@ constexpr Duration kMarkersTimeout = kMarkerCommitTimeout + milliseconds(1000);
 constexpr Duration kExpiryInterval = std::chrono::minutes(1);
 constexpr size_t kExpiredBytesMax = 64 << 10;  // of the tombstones in one batch
 
-size_t bytes_of(const std::string& id) { return sizeof(Transaction) + 96 + id.size(); }
+size_t transaction_bytes(const std::string& id) { return sizeof(Transaction) + 96 + id.size(); }
 
 CoordinatorRecord record_of(const std::string& id, const Transaction& txn) {
   return make_record(wire::TransactionLogKey{id}, txn.to_record());
@@ -36,8 +36,8 @@ void LedTransactions::replay(const CoordinatorRecord& record) {
       ongoing_.insert(id);
     else
       ongoing_.erase(id);
-    if (txn && transactions_.insert_or_assign(id, std::move(*txn)).second) node_bytes_ += bytes_of(id);
-    if (!txn && transactions_.erase(id) > 0) node_bytes_ -= bytes_of(id);
+    if (txn && transactions_.insert_or_assign(id, std::move(*txn)).second) node_bytes_ += transaction_bytes(id);
+    if (!txn && transactions_.erase(id) > 0) node_bytes_ -= transaction_bytes(id);
   });
 }
 
@@ -218,7 +218,7 @@ void LedTransactions::expire_ids(WallMillis now) {
 
 void LedTransactions::on_unloaded() {
   tasks_.clear();
-  for (const auto& [id, txn] : transactions_) node_bytes_ -= bytes_of(id);
+  for (const auto& [id, txn] : transactions_) node_bytes_ -= transaction_bytes(id);
   for (const auto& [id, request] : std::exchange(waiting_, {})) request->done(ErrorCode::not_coordinator, {});
 }
 

@@ -10,7 +10,7 @@ namespace {
 using Kind = RepairResult::Kind;
 
 constexpr size_t kStepBytes = 1u << 20;
-constexpr Duration kPause = 1ms;  // between two steps
+constexpr Duration kRepairPause = 1ms;  // between two steps
 
 }  // namespace
 
@@ -59,7 +59,7 @@ void SegmentRepair::step() {
   if (stale()) return finish({});
   if (const Offset start = log_->log_start_offset(); start > cursor_) {
     // Deleted records are left out of the new file, so a crash must not bring the old log start back.
-    if (log_->durable_log_start_offset() < start) return runtime_.arm_in(timer_, kPause);
+    if (log_->durable_log_start_offset() < start) return runtime_.arm_in(timer_, kRepairPause);
     cursor_ = start;
   }
   if (cursor_ >= segment_->records_end) return complete();
@@ -117,7 +117,7 @@ io::Completion& SegmentRepair::completion() {
 void SegmentRepair::written(int32_t result) {
   if (stale()) return finish({});
   if (result < 0) return give_up(io::error_of_errno(result, "repair", path_).message());
-  if (!std::exchange(out_, {}).empty()) return runtime_.arm_in(timer_, kPause);
+  if (!std::exchange(out_, {}).empty()) return runtime_.arm_in(timer_, kRepairPause);
   log_->store().replace(SegmentStore::Rewrite::repaired, {segment_}, std::make_shared<Segment>(check_.take_indexes()),
                         path_, [weak = weak_from_this()](bool replaced) {
                           const auto self = weak.lock();

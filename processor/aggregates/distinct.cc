@@ -63,7 +63,7 @@ void update_texts(const AggregateContext& context, const AggregateInput& in) {
   inserts.flush();
 }
 
-void update(const AggregateContext& context, const AggregateInput& in) {
+void update_distinct(const AggregateContext& context, const AggregateInput& in) {
   const Vector& v = *in.argument;
   if (v.type.is_string()) return update_texts(context, in);
   Inserts inserts(context);
@@ -74,7 +74,7 @@ void update(const AggregateContext& context, const AggregateInput& in) {
   inserts.flush();
 }
 
-void merge(const AggregateContext& context, uint64_t* into, const uint64_t* from) {
+void merge_distinct(const AggregateContext& context, uint64_t* into, const uint64_t* from) {
   if (const auto* set = pointer<DistinctSet>(from)) *context.external_bytes += set_of(context, into).merge(*set);
 }
 
@@ -96,7 +96,7 @@ Vector sorted(const AggregateContext& context, const DistinctSet& set) {
   return out;
 }
 
-void finish(const AggregateContext& context, const uint64_t* s, Vector& out, size_t row) {
+void finish_distinct(const AggregateContext& context, const uint64_t* s, Vector& out, size_t row) {
   const auto* set = pointer<DistinctSet>(s);
   const AggregateKernel& kernel = *context.call->kernel;
   if (&kernel == &kCountKernel) return set_integer(out, row, set ? static_cast<int64_t>(set->size()) : 0);
@@ -111,13 +111,13 @@ void finish(const AggregateContext& context, const uint64_t* s, Vector& out, siz
   if (kernel.release) kernel.release(context, state);
 }
 
-void save(const AggregateContext&, const uint64_t* s, StateWriter& out) {
+void save_distinct(const AggregateContext&, const uint64_t* s, StateWriter& out) {
   const auto* set = pointer<DistinctSet>(s);
   out.count(set ? set->size() : 0);
   if (set) set->each([&](uint64_t v) { out.u64(v); });
 }
 
-void load(const AggregateContext& context, uint64_t* s, StateReader& in) {
+void load_distinct(const AggregateContext& context, uint64_t* s, StateReader& in) {
   bool text = context.call->argument->type.is_string();
   bool was_bitmap = true;
   uint32_t last = 0;
@@ -140,8 +140,13 @@ void release(const AggregateContext& context, uint64_t* s) {
 
 }  // namespace
 
-constexpr AggregateKernel kDistinctKernel{
-    .words = 1, .update = update, .merge = merge, .finish = finish, .save = save, .load = load, .release = release};
+constexpr AggregateKernel kDistinctKernel{.words = 1,
+                                          .update = update_distinct,
+                                          .merge = merge_distinct,
+                                          .finish = finish_distinct,
+                                          .save = save_distinct,
+                                          .load = load_distinct,
+                                          .release = release};
 
 void mark_texts(const uint64_t* s, std::vector<uint8_t>& used) {
   if (const auto* set = pointer<DistinctSet>(s)) set->each([&](uint64_t id) { used[id] = 1; });

@@ -121,7 +121,7 @@ constexpr AggregateKernel kOfTexts{.words = 3,
                                    .release = release_text};
 
 template <bool kLast>
-Status bind(const AggregateArguments& args, AggregateCall& out) {
+Status bind_first_last(const AggregateArguments& args, AggregateCall& out) {
   Type t = args.type();
   if (t.kind == TypeKind::null || t.kind == TypeKind::interval) return args.mismatch(0, "needs a value");
   out.argument = args.values[0], out.type = t;
@@ -134,12 +134,12 @@ Status bind(const AggregateArguments& args, AggregateCall& out) {
 
 const AggregateFunction kFirstValueAggregate{
     .name = "FIRST_VALUE",
-    .bind = bind<false>,
+    .bind = bind_first_last<false>,
     .usage = "FIRST_VALUE(x)",
     .text = "First value that is not null, ordered by partition, then offset. Flink supports it only with TUMBLE"};
 const AggregateFunction kLastValueAggregate{
     .name = "LAST_VALUE",
-    .bind = bind<true>,
+    .bind = bind_first_last<true>,
     .usage = "LAST_VALUE(x)",
     .text = "Last value that is not null, ordered by partition, then offset. Flink supports it only with TUMBLE"};
 

@@ -149,7 +149,7 @@ constexpr AggregateKernel kOfTexts{.words = 1,
                                    .over_changes = &kOfChanges<kMaximum, std::string>};
 
 template <bool kMaximum>
-Status bind(const AggregateArguments& args, AggregateCall& out) {
+Status bind_min_max(const AggregateArguments& args, AggregateCall& out) {
   Type t = args.type();
   if (t.kind == TypeKind::null || t.kind == TypeKind::interval)
     return sql_error(args.positions[0], args.function + " cannot compare " + type_name(t));
@@ -161,9 +161,11 @@ Status bind(const AggregateArguments& args, AggregateCall& out) {
 
 }  // namespace
 
-const AggregateFunction kMinAggregate{
-    .name = "MIN", .bind = bind<false>, .usage = "MIN(x)", .text = "Smallest value; texts are compared by bytes"};
+const AggregateFunction kMinAggregate{.name = "MIN",
+                                      .bind = bind_min_max<false>,
+                                      .usage = "MIN(x)",
+                                      .text = "Smallest value; texts are compared by bytes"};
 const AggregateFunction kMaxAggregate{
-    .name = "MAX", .bind = bind<true>, .usage = "MAX(x)", .text = "Largest value; texts are compared by bytes"};
+    .name = "MAX", .bind = bind_min_max<true>, .usage = "MAX(x)", .text = "Largest value; texts are compared by bytes"};
 
 }  // namespace weir::processor

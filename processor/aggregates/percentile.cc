@@ -42,7 +42,7 @@ double rounded(double v) {
 }
 
 template <bool kApprox>
-void update(const AggregateContext& context, const AggregateInput& in) {
+void update_percentile(const AggregateContext& context, const AggregateInput& in) {
   const Vector& v = *in.argument;
   bool real = v.type.is_float();
   // The bags lie scattered over the memory, so a block of them is loaded in parallel.
@@ -62,11 +62,11 @@ void update(const AggregateContext& context, const AggregateInput& in) {
   flush();
 }
 
-void merge(const AggregateContext& context, uint64_t* into, const uint64_t* from) {
+void merge_percentile(const AggregateContext& context, uint64_t* into, const uint64_t* from) {
   if (const auto* bag = pointer<ValueBag>(from)) bag_of(context, into).merge(*bag);
 }
 
-void finish(const AggregateContext& context, const uint64_t* s, Vector& out, size_t row) {
+void finish_percentile(const AggregateContext& context, const uint64_t* s, Vector& out, size_t row) {
   if (const auto* bag = pointer<ValueBag>(s)) set_real(out, row, bag->percentile(context.call->fraction));
 }
 
@@ -86,14 +86,14 @@ void finish_several(const AggregateContext& context, const uint64_t* s, Vector& 
   out.null[row] = 0, out.strings[row] = *text += ']';
 }
 
-void save(const AggregateContext&, const uint64_t* s, StateWriter& out) {
+void save_percentile(const AggregateContext&, const uint64_t* s, StateWriter& out) {
   std::vector<ValueBag::Run> runs;
   if (const auto* bag = pointer<ValueBag>(s)) runs = bag->runs();
   out.count(runs.size());
   for (auto [v, n] : runs) out.u64(word_of(v)), out.count(n);
 }
 
-void load(const AggregateContext& context, uint64_t* s, StateReader& in) {
+void load_percentile(const AggregateContext& context, uint64_t* s, StateReader& in) {
   for (uint64_t n = in.count(9); n > 0 && in.ok(); --n) {
     double v = real_of(in.u64());
     if (!bag_of(context, s).append_run(v, in.count(0))) in.fail();
@@ -116,19 +116,19 @@ void release_several(const AggregateContext& context, uint64_t* s) {
 
 template <bool kApprox>
 constexpr AggregateKernel kSeveral{.words = 2,
-                                   .update = update<kApprox>,
-                                   .merge = merge,
+                                   .update = update_percentile<kApprox>,
+                                   .merge = merge_percentile,
                                    .finish = finish_several,
-                                   .save = save,
-                                   .load = load,
+                                   .save = save_percentile,
+                                   .load = load_percentile,
                                    .release = release_several};
 template <bool kApprox>
 constexpr AggregateKernel kKernel{.words = 1,
-                                  .update = update<kApprox>,
-                                  .merge = merge,
-                                  .finish = finish,
-                                  .save = save,
-                                  .load = load,
+                                  .update = update_percentile<kApprox>,
+                                  .merge = merge_percentile,
+                                  .finish = finish_percentile,
+                                  .save = save_percentile,
+                                  .load = load_percentile,
                                   .release = release};
 
 template <bool kApprox>

@@ -21,7 +21,7 @@ void change(const AggregateContext& context, uint64_t* s, F&& f) {
 }
 
 template <bool kDistinct>
-void update_texts(const AggregateContext& context, const AggregateInput& in) {
+void update(const AggregateContext& context, const AggregateInput& in) {
   in.each_value([&](uint64_t* s, size_t i) {
     change<kDistinct>(context, s,
                       [&](TextList& list) { list.add(in.lane, in.first_position + i, in.argument->strings[i]); });
@@ -67,7 +67,7 @@ void update_elements(const AggregateContext& context, const AggregateInput& in) 
 }
 
 template <bool kDistinct>
-void merge(const AggregateContext& context, uint64_t* into, const uint64_t* from) {
+void merge_texts(const AggregateContext& context, uint64_t* into, const uint64_t* from) {
   if (const auto* list = pointer<TextList>(from))
     change<kDistinct>(context, into, [&](TextList& have) { have.merge(*list); });
 }
@@ -100,7 +100,7 @@ void finish_elements(const AggregateContext& context, const uint64_t* s, Vector&
 }
 
 template <bool kDistinct>
-void save(const AggregateContext& context, const uint64_t* s, StateWriter& out) {
+void save_texts(const AggregateContext& context, const uint64_t* s, StateWriter& out) {
   if (pointer<TextList>(s))
     change<kDistinct>(context, const_cast<uint64_t*>(s), [&](TextList& list) { list.save(out); });
   else
@@ -108,7 +108,7 @@ void save(const AggregateContext& context, const uint64_t* s, StateWriter& out) 
 }
 
 template <bool kDistinct>
-void load(const AggregateContext& context, uint64_t* s, StateReader& in) {
+void load_texts(const AggregateContext& context, uint64_t* s, StateReader& in) {
   if (uint64_t texts = in.count(10)) change<kDistinct>(context, s, [&](TextList& list) { list.load(in, texts); });
 }
 
@@ -125,14 +125,14 @@ constexpr AggregateKernel of_list(decltype(AggregateKernel::update) update, decl
   return {.words = 1,
           .order = RowOrder::arrival,
           .update = update,
-          .merge = merge<kDistinct>,
+          .merge = merge_texts<kDistinct>,
           .finish = finish,
-          .save = save<kDistinct>,
-          .load = load<kDistinct>,
+          .save = save_texts<kDistinct>,
+          .load = load_texts<kDistinct>,
           .release = release};
 }
 template <bool kDistinct>
-constexpr AggregateKernel kListAgg = of_list<kDistinct>(update_texts<kDistinct>, finish_text<kDistinct>);
+constexpr AggregateKernel kListAgg = of_list<kDistinct>(update<kDistinct>, finish_text<kDistinct>);
 template <bool kDistinct>
 constexpr AggregateKernel kJsonArrayAgg = of_list<kDistinct>(update_values<kDistinct>, finish_array<kDistinct>);
 constexpr AggregateKernel kJsonObjectAgg = of_list<false>(update_members, finish_object);

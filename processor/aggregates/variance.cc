@@ -13,7 +13,7 @@ namespace weir::processor {
 
 namespace {
 
-void update(const AggregateContext&, const AggregateInput& in) {
+void update_variance(const AggregateContext&, const AggregateInput& in) {
   const Vector& v = *in.argument;
   bool real = v.type.is_float();
   in.each_value([&](uint64_t* s, size_t i) {
@@ -25,7 +25,7 @@ void update(const AggregateContext&, const AggregateInput& in) {
   });
 }
 
-void merge(const AggregateContext&, uint64_t* into, const uint64_t* from) {
+void merge_variance(const AggregateContext&, uint64_t* into, const uint64_t* from) {
   if (!from[0]) return;
   if (!into[0]) {
     std::copy(from, from + 3, into);
@@ -47,7 +47,7 @@ void set_rounded(Vector& out, size_t row, double value) {
 }
 
 template <bool kSample, bool kRoot>
-void finish(const AggregateContext&, const uint64_t* s, Vector& out, size_t row) {
+void finish_variance(const AggregateContext&, const uint64_t* s, Vector& out, size_t row) {
   if (s[0] < (kSample ? 2 : 1)) return;
   double variance = real_of(s[2]) / static_cast<double>(s[0] - (kSample ? 1 : 0));
   double v = kRoot ? std::sqrt(variance) : variance;
@@ -61,12 +61,12 @@ void finish(const AggregateContext&, const uint64_t* s, Vector& out, size_t row)
     set_integer(out, row, saturating_int(v, INT32_MIN, INT32_MAX));
 }
 
-void save(const AggregateContext&, const uint64_t* s, StateWriter& out) {
+void save_variance(const AggregateContext&, const uint64_t* s, StateWriter& out) {
   out.count(s[0]);
   if (s[0]) out.u64(s[1]), out.u64(s[2]);
 }
 
-void load(const AggregateContext&, uint64_t* s, StateReader& in) {
+void load_variance(const AggregateContext&, uint64_t* s, StateReader& in) {
   s[0] = in.count(0);
   if (s[0]) s[1] = in.u64(), s[2] = in.u64();
 }
@@ -74,11 +74,11 @@ void load(const AggregateContext&, uint64_t* s, StateReader& in) {
 template <bool kSample, bool kRoot>
 constexpr AggregateKernel kKernel{.words = 3,
                                   .order = RowOrder::lanes,
-                                  .update = update,
-                                  .merge = merge,
-                                  .finish = finish<kSample, kRoot>,
-                                  .save = save,
-                                  .load = load};
+                                  .update = update_variance,
+                                  .merge = merge_variance,
+                                  .finish = finish_variance<kSample, kRoot>,
+                                  .save = save_variance,
+                                  .load = load_variance};
 
 template <bool kSample, bool kRoot>
 Status bind(const AggregateArguments& args, AggregateCall& out) {

@@ -10,7 +10,7 @@ namespace weir::processor {
 namespace {
 
 constexpr size_t kSmallBytes = 16 << 10;      // a message of this size is worth sending, whatever the records need
-constexpr int64_t kGroupBytesMax = 4;         // for each row; then groups are worth sending
+constexpr int64_t kScannedGroupBytesMax = 4;  // for each row; then groups are worth sending
 constexpr int kRowsInstead = 15;              // messages after one whose groups were not
 constexpr size_t kValueBytesMax = 128 << 20;  // of records for one message, decompressed
 
@@ -56,7 +56,7 @@ std::optional<Buffer> ScanStage::scan(const Records& records) {
   }
   Buffer message = grouping ? groups_->finish(range) : writer_.finish(range);  // also after a failure, to begin anew
   const bool large = message.size() > kSmallBytes && message.size() > bytes / 4 * 3;
-  if (grouping && (large || static_cast<int64_t>(message.size()) > rows_read_ * kGroupBytesMax))
+  if (grouping && (large || static_cast<int64_t>(message.size()) > rows_read_ * kScannedGroupBytesMax))
     rows_instead_ = kRowsInstead;
   if (!read || range.end == range.from) return std::nullopt;
   if (!large) return message;

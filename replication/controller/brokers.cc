@@ -7,6 +7,7 @@
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
+#include "replication/call.h"
 #include "replication/controller/partition_change.h"
 #include "replication/controller/planned_moves.h"
 #include "replication/faults.h"
@@ -15,8 +16,6 @@
 namespace weir::replication {
 
 namespace {
-
-int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
 
 using replication::without;  // the overload below must not hide it from later sources of a unity build
 std::vector<BrokerId> without(const std::vector<BrokerId>& v, BrokerId id) {

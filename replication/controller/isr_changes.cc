@@ -4,14 +4,13 @@
 #include <set>
 
 #include "base/util/version_levels.h"
+#include "replication/call.h"
 #include "replication/controller/brokers.h"
 #include "replication/controller/partition_change.h"
 
 namespace weir::replication {
 
 namespace {
-
-int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
 
 // Kafka: MetadataVersion.IBP_4_3_IV0, and IBP_3_3_IV3 as the oldest that 4.x upgrades from.
 constexpr int16_t kMetadataVersion = 30;

@@ -1,15 +1,14 @@
 #pragma once
 #include "base/util/error.h"
 #include "base/wire/messages/describe_quorum.h"
+#include "replication/call.h"
 #include "replication/controller/controller.h"
 
 namespace weir::replication {
 
 /// refuse() builds a response that says `code` for the whole request: in its top-level field, or in each item if it has
 /// none. refusal_of() reads that code back; the controller channel recognizes NOT_CONTROLLER by it.
-namespace refusal_detail {
-inline int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
-}  // namespace refusal_detail
+namespace refusal_detail {}  // namespace refusal_detail
 
 template <class Response, class Request>
 Response refuse(const Request& request, ErrorCode code, std::string message = {}) {

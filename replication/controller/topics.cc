@@ -6,6 +6,7 @@
 
 #include "base/util/check.h"
 #include "base/util/own_topics.h"
+#include "replication/call.h"
 #include "replication/controller/partition_change.h"
 #include "replication/controller/placement.h"
 #include "replication/controller/topic_configs.h"
@@ -16,7 +17,6 @@ namespace {
 
 constexpr int32_t kPartitionsMax = 100'000;  // in one request, because it becomes one batch
 constexpr size_t kTopicsMax = 10'000;        // in one request, as in Kafka; the response has all configs of each
-int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
 
 std::string normalized(std::string name) {
   std::replace(name.begin(), name.end(), '.', '_');

@@ -12,7 +12,7 @@ namespace {
 
 using Action = RepairState::Action;
 
-constexpr int16_t kFetchVersion = 17;
+constexpr int16_t kRepairFetchVersion = 17;
 constexpr int32_t kFetchBytes = 1 << 20;
 constexpr Duration kFetchTimeout = 5s;
 
@@ -202,7 +202,7 @@ void RepairDriver::fetch(const Replica& replica, BrokerId node, Offset from, std
   asked.partition = replica.tp().partition;
   asked.fetch_offset = from;
   asked.partition_max_bytes = kFetchBytes;
-  call<wire::FetchResponse>(transport_, node, Lane::repair, std::move(request), kFetchVersion, kFetchTimeout,
+  call<wire::FetchResponse>(transport_, node, Lane::repair, std::move(request), kRepairFetchVersion, kFetchTimeout,
                             lifetime_.guard([done = std::move(done)](Result<wire::FetchResponse> response) {
                               if (!response) return done(response.error());
                               if (response->responses.size() != 1 || response->responses[0].partitions.size() != 1)

@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kStoodStill = 100ms;  // a timer this late means that this process did not run
 
-bool contains(const std::vector<BrokerId>& ids, BrokerId id) {
+bool has_broker(const std::vector<BrokerId>& ids, BrokerId id) {
   return std::find(ids.begin(), ids.end(), id) != ids.end();
 }
 
@@ -228,7 +228,7 @@ void ShardReplicas::apply_topic(const TopicImage& topic) {
 void ShardReplicas::apply_partition(const TopicImage& topic, PartitionId partition, const TopicSettings& settings) {
   const TopicPartition tp{topic.name, partition};
   const PartitionImage& wanted = topic.partitions[static_cast<size_t>(partition)];
-  if (!contains(wanted.replicas, options_.node_id)) {
+  if (!has_broker(wanted.replicas, options_.node_id)) {
     remove(tp);  // also a log that was reassigned while this node was down
     return;
   }

@@ -12,8 +12,6 @@ namespace {
 
 constexpr size_t kParkedMax = 4096;
 
-int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
-
 /// The one partition of a quorum request, or nullptr unless the request names exactly the metadata partition, as
 /// KIP-595 requires.
 template <class Request>

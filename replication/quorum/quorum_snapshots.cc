@@ -18,8 +18,6 @@ constexpr uint64_t kSnapshotBytesMax = 2ull << 30;
 constexpr Duration kRetry{30'000'000};
 constexpr Duration kCheckEvery = std::chrono::seconds(1);  // at most: the check blocks
 
-int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
-
 }  // namespace
 
 // --- at startup

@@ -54,7 +54,7 @@ void print_faults(const NodeStorage& storage, int64_t under, const std::vector<s
                count_text(std::ssize(damaged), "partition"), damaged.size() == 1 ? "has" : "have", first_few(damaged));
 }
 
-Status run(const ClusterOptions& options) {
+Status run_info(const ClusterOptions& options) {
   TRY_ASSIGN(client::Client client, connect(options));
   TRY_ASSIGN(const VoterProblems voters, ask_for_voter_problems(client, Needs::ready_node));
   TRY_ASSIGN(auto metadata, client.metadata(std::nullopt));
@@ -147,7 +147,7 @@ void add_info(Command& app) {
   auto* cmd = app.add_subcommand("info", "Summarize the cluster's nodes, topics and problems");
   auto options = std::make_shared<ClusterOptions>();
   add_cluster_options(*cmd, *options);
-  set_action(*cmd, [options] { return run(*options); });
+  set_action(*cmd, [options] { return run_info(*options); });
 }
 
 }  // namespace weir::cli

@@ -99,7 +99,7 @@ Status check_file(const ProduceArgs& args, const InputOptions& options) {
   return {};
 }
 
-Status run(const ProduceArgs& args) {
+Status run_produce(const ProduceArgs& args) {
   client::ProducerOptions options;
   if (args.acks == "all" || args.acks == "-1")
     options.acks = -1;
@@ -189,7 +189,7 @@ void add_produce(Command& app) {
   cmd->add_flag("--binary", &args->binary, "Take the input as bytes instead of text: only LF ends a line");
   cmd->add_flag("--no-create", &args->no_create, "Fail if the topic does not exist");
   add_cluster_options(*cmd, args->cluster);
-  set_action(*cmd, [args] { return run(*args); });
+  set_action(*cmd, [args] { return run_produce(*args); });
 }
 
 }  // namespace weir::cli

@@ -122,7 +122,7 @@ Status run_script(const SqlArgs& args, const ClusterTables& tables, const std::a
   return run_select(client, tables, std::move(plan), {args.cluster.json, args.follow}, stop);
 }
 
-Status run(const SqlArgs& args) {
+Status run_sql_command(const SqlArgs& args) {
   if (!args.docs.empty()) return update_docs(args.docs);
   auto with_args = [&](const ClusterTables& tables, const std::atomic<bool>& stop) {
     return run_script(args, tables, stop);
@@ -167,7 +167,7 @@ void add_sql(Command& app) {
       ->show_default("");
   set_action(*cmd, [args, cmd] {
     args->timeout_given = cmd->option("--timeout")->given();
-    return run(*args);
+    return run_sql_command(*args);
   });
 }
 

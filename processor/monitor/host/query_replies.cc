@@ -14,7 +14,7 @@ struct ErrorType {
   const char* name;
 };
 
-ErrorType type_of(ErrorCode code) {
+ErrorType error_type_of(ErrorCode code) {
   if (auth::is_denial(code)) return {403, "forbidden"};
   switch (code) {
     case ErrorCode::invalid_argument:
@@ -55,7 +55,7 @@ service::Reply query_reply(std::string_view path, const Result<std::string>& dat
     return {200, std::move(body), "application/json"};
   }
   const Error& error = data.error();
-  const ErrorType type = type_of(error.code);
+  const ErrorType type = error_type_of(error.code);
   const std::string why = error.detail.empty() ? error.message() : error.detail;
   if (!envelope) return service::error_reply(type.status, error_name(error.code), why);
   JsonWriter w;

@@ -13,7 +13,7 @@ namespace {
 constexpr int32_t kCustomBoundsSchema = -53;
 constexpr size_t kSymbolsMax = 1 << 21, kNativeBucketsMax = 1 << 16;
 
-Sample read_sample(proto::Reader in) {
+Sample read_remote_sample(proto::Reader in) {
   Sample sample;
   while (in.next()) {
     if (in.tag_and_type() == proto::fixed(1))
@@ -171,7 +171,7 @@ Status add_points(proto::Reader in, SeriesFields fields, MetricRecord series, Pu
     } else if (histogram) {
       TRY(add_native_histogram(point, series, out));
     } else {
-      series.sample = read_sample(point);
+      series.sample = read_remote_sample(point);
       TRY(out.add(series));
     }
   }

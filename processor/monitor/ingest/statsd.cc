@@ -20,7 +20,7 @@ constexpr std::array<std::pair<double, const char*>, 4> kQuantiles = {
     {{0.5, "0.5"}, {0.9, "0.9"}, {0.95, "0.95"}, {0.99, "0.99"}}};
 
 /// Removes and returns what is before the next `separator`, and the separator itself.
-std::string_view take(std::string_view& text, char separator) {
+std::string_view take_field(std::string_view& text, char separator) {
   const std::string_view out = text.substr(0, text.find(separator));
   text.remove_prefix(std::min(text.size(), out.size() + 1));
   return out;
@@ -41,12 +41,12 @@ Labels name_and_tags(std::string_view text) {
   const size_t begin = text.find_first_of(",#;[");
   if (begin == std::string_view::npos) return whole;
   std::string_view rest = text.substr(begin + 1);
-  std::string_view tags = text[begin] == '[' ? take(rest, ']') : std::exchange(rest, {});
+  std::string_view tags = text[begin] == '[' ? take_field(rest, ']') : std::exchange(rest, {});
   Labels out = {{kMetricName, std::string(text.substr(0, begin)).append(rest)}};
   do {
-    std::string_view tag = take(tags, text[begin] == ';' ? ';' : ',');
+    std::string_view tag = take_field(tags, text[begin] == ';' ? ';' : ',');
     if (tag.find('=') == std::string_view::npos) return whole;
-    std::string name(take(tag, '='));
+    std::string name(take_field(tag, '='));
     out.push_back({std::move(name), std::string(tag)});
   } while (!tags.empty());
   return out;
@@ -63,7 +63,7 @@ Labels with_suffix(Labels labels, std::string_view suffix) {
 
 void StatsdSeries::add(std::string_view packet) {
   while (!packet.empty()) {
-    std::string_view line = take(packet, '\n');
+    std::string_view line = take_field(packet, '\n');
     if (line.ends_with('\r')) line.remove_suffix(1);
     if (line.empty() || add_line(line)) continue;
     ++refused_;
@@ -74,9 +74,9 @@ void StatsdSeries::add(std::string_view packet) {
 /// NAME:VALUE[:VALUE…]|TYPE[|@RATE][|#TAG:VALUE,…]
 bool StatsdSeries::add_line(std::string_view line) {
   const std::string_view text = line;
-  Labels labels = name_and_tags(take(line, ':'));
-  std::string_view values = take(line, '|');
-  const std::string_view type = take(line, '|');
+  Labels labels = name_and_tags(take_field(line, ':'));
+  std::string_view values = take_field(line, '|');
+  const std::string_view type = take_field(line, '|');
   const std::optional<Kind> kind = type == "c"                                  ? std::optional(Kind::counter)
                                    : type == "g"                                ? std::optional(Kind::gauge)
                                    : type == "ms" || type == "h" || type == "d" ? std::optional(Kind::timer)
@@ -86,13 +86,13 @@ bool StatsdSeries::add_line(std::string_view line) {
   double rate = 1;
   bool dogstatsd = false;  // StatsD itself has no other part than the rate
   while (!line.empty()) {
-    std::string_view part = take(line, '|');
+    std::string_view part = take_field(line, '|');
     if (part.starts_with('@')) rate = number(part.substr(1)).value_or(0);
     dogstatsd |= !part.empty() && !part.starts_with('@');
     if (!part.starts_with('#')) continue;
     for (part.remove_prefix(1); !part.empty();) {
-      std::string_view tag = take(part, ',');
-      std::string name(take(tag, ':'));
+      std::string_view tag = take_field(part, ',');
+      std::string name(take_field(tag, ':'));
       labels.push_back({std::move(name), tag.empty() ? "true" : std::string(tag)});
     }
   }
@@ -103,14 +103,14 @@ bool StatsdSeries::add_line(std::string_view line) {
   if (found == series_.end()) {
     needs_room_ |= series_.size() >= kSeriesMax;
     if (series_.size() >= kSeriesMax || !SeriesStore::accepts(labels)) return false;
-    if (std::string_view first = values; *kind != Kind::set && !number(take(first, ':'))) return false;
+    if (std::string_view first = values; *kind != Kind::set && !number(take_field(first, ':'))) return false;
     found = series_.try_emplace(std::move(labels)).first;
     found->second.kind = *kind;
   }
   if (found->second.kind != *kind) return false;
   found->second.idle_flushes = 0;
   bool ok = true;
-  while (!values.empty()) ok &= add_value(found->second, take(values, ':'), rate, dogstatsd);
+  while (!values.empty()) ok &= add_value(found->second, take_field(values, ':'), rate, dogstatsd);
   return ok;
 }
 

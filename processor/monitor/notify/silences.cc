@@ -11,7 +11,7 @@ namespace weir::processor::alert {
 namespace {
 
 constexpr int64_t kKeptMs = 5 * 86'400'000;  // after its end, as in Alertmanager
-constexpr size_t kTextBytesMax = 10'000;
+constexpr size_t kSilenceTextBytesMax = 10'000;
 
 Result<Matchers> compiled(const std::string& text) {
   TRY_ASSIGN(std::vector<LabelMatcher> list, Matchers::parse(text));
@@ -46,8 +46,9 @@ Result<Silence> Silences::complete(Silence s, int64_t now) const {
   auto refuse = [](const std::string& why) { return Error(ErrorCode::invalid_argument, "silence", why); };
   TRY_ASSIGN(const Matchers matchers, compiled(s.matchers));
   if (matchers.match({})) return refuse("it would match every alert; add a matcher such as alertname=\"X\"");
-  if (s.matchers.size() + s.created_by.size() + s.comment.size() > kTextBytesMax)
-    return refuse(fmt::format("its matchers, author and comment have more than {} bytes; shorten them", kTextBytesMax));
+  if (s.matchers.size() + s.created_by.size() + s.comment.size() > kSilenceTextBytesMax)
+    return refuse(
+        fmt::format("its matchers, author and comment have more than {} bytes; shorten them", kSilenceTextBytesMax));
   s.updated_ms = now;
   if (s.starts_ms == 0) s.starts_ms = now;
   if (s.ends_ms <= std::max(now, s.starts_ms)) return refuse("`ends_ms` has to be in the future and after `starts_ms`");

@@ -21,7 +21,7 @@ namespace weir::processor::promql {
 
 namespace {
 
-Error wrong(std::string_view parameter, std::string message) {
+Error wrong_request(std::string_view parameter, std::string message) {
   return Error(ErrorCode::invalid_argument, "promql",
                "invalid parameter \"" + std::string(parameter) + "\": " + std::move(message));
 }
@@ -35,8 +35,8 @@ Result<int64_t> time_of(const ApiRequest& request, std::string_view name, int64_
   if (error == std::errc() && end == text.data() + text.size() && std::abs(seconds) < 1e12)
     return static_cast<int64_t>(std::round(seconds * 1000));
   if (const auto time = parse_time(text)) return *time;
-  return wrong(name,
-               "`" + std::string(text) + "` is neither a number of seconds nor a time such as 2026-01-31T12:00:00Z");
+  return wrong_request(
+      name, "`" + std::string(text) + "` is neither a number of seconds nor a time such as 2026-01-31T12:00:00Z");
 }
 
 /// Seconds, with a fraction, or a duration such as 5m.
@@ -48,7 +48,7 @@ Result<int64_t> duration_of(const ApiRequest& request, std::string_view name) {
     double ms = t.kind == TokenKind::duration ? static_cast<double>(t.ms) : std::round(t.number * 1000);
     if (ms >= 1 && ms < 1e15) return static_cast<int64_t>(ms);
   }
-  return wrong(name, "expected seconds above 0 or a duration such as 5m, found `" + std::string(text) + "`");
+  return wrong_request(name, "expected seconds above 0 or a duration such as 5m, found `" + std::string(text) + "`");
 }
 
 /// The parameter `limit`, and the warnings of one response.
@@ -84,7 +84,7 @@ Result<size_t> limit_of(const ApiRequest& request) {
   if (text.empty() || (request.path == "metadata" && text.starts_with('-'))) return limit;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), limit);
   if (error == std::errc() && end == text.data() + text.size()) return limit;
-  return wrong("limit", "expected a whole number, or 0 for no limit, found `" + std::string(text) + "`");
+  return wrong_request("limit", "expected a whole number, or 0 for no limit, found `" + std::string(text) + "`");
 }
 
 Result<Query> query_of(const ApiRequest& request) {
@@ -105,10 +105,10 @@ Result<std::string> run_query(const ApiRequest& request, const SeriesSource& sou
 
 Result<std::string> run_over(const ApiRequest& request, const SeriesSource& source, int64_t start_ms, int64_t end_ms,
                              int64_t step_ms, const QueryLimits& limits, const ResultNotes& notes) {
-  if (end_ms < start_ms) return wrong("end", "it is before the start");
+  if (end_ms < start_ms) return wrong_request("end", "it is before the start");
   if ((end_ms - start_ms) / step_ms > kStepsMax)
-    return wrong("step",
-                 "a range query gives at most 11,000 points of each series; take a longer step or a shorter time");
+    return wrong_request(
+        "step", "a range query gives at most 11,000 points of each series; take a longer step or a shorter time");
   TRY_ASSIGN(Query query, query_of(request));
   TRY_ASSIGN(Value value, query.over(source, start_ms, end_ms, step_ms, limits));
   notes.finish(value, query, source, end_ms);
@@ -118,7 +118,7 @@ Result<std::string> run_over(const ApiRequest& request, const SeriesSource& sour
 Result<std::string> run_range_query(const ApiRequest& request, const SeriesSource& source, const QueryLimits& limits,
                                     const ResultNotes& notes) {
   for (std::string_view name : {"start", "end", "step"})
-    if (request.get(name).empty()) return wrong(name, "it is missing");
+    if (request.get(name).empty()) return wrong_request(name, "it is missing");
   TRY_ASSIGN(int64_t start_ms, time_of(request, "start", 0));
   TRY_ASSIGN(int64_t end_ms, time_of(request, "end", 0));
   TRY_ASSIGN(int64_t step_ms, duration_of(request, "step"));
@@ -154,11 +154,11 @@ Result<std::vector<Labels>> find_series(const ApiRequest& request, const SeriesS
     if (name != "match[]") continue;
     ++selectors;
     const auto query = Query::parse(text);
-    if (!query) return wrong(name, query.error().detail);
+    if (!query) return wrong_request(name, query.error().detail);
     notes.explain(*query, nullptr, 0);
     const auto* selector = std::get_if<Selector>(&query->tree().node);
     if (!selector || selector->range_ms > 0)
-      return wrong(name, "`" + text + "` is not a selector such as up{job=\"api\"}");
+      return wrong_request(name, "`" + text + "` is not a selector such as up{job=\"api\"}");
     TRY_ASSIGN(std::vector<Labels> fitting, source.find(selector->matchers, start_ms, end_ms));
     const auto added = found.insert(found.end(), std::move_iterator(fitting.begin()),
                                     std::move_iterator(fitting.end()));
@@ -184,7 +184,7 @@ std::vector<std::string> callable_names() {
 }
 
 Result<std::string> series(const ApiRequest& request, const SeriesSource& source, const ResultNotes& notes) {
-  if (request.get("match[]").empty()) return wrong("match[]", "at least one selector is needed");
+  if (request.get("match[]").empty()) return wrong_request("match[]", "at least one selector is needed");
   TRY_ASSIGN(std::vector<Labels> found, find_series(request, source, notes));
   notes.cut(found);
   std::string out = "[";
@@ -225,7 +225,7 @@ std::string unescaped_name(const std::string& name) {
 
 Result<std::string> label_values(const std::string& label, const ApiRequest& request, const SeriesSource& source,
                                  const ResultNotes& notes) {
-  if (!is_utf8_name(label)) return wrong("name", "the name of a label must be UTF-8");
+  if (!is_utf8_name(label)) return wrong_request("name", "the name of a label must be UTF-8");
   TRY_ASSIGN(std::vector<Labels> found, find_series(request, source, notes));
   std::set<std::string_view> values;
   for (const Labels& labels : found)

@@ -11,7 +11,7 @@ namespace weir::processor::promql {
 
 namespace {
 
-void append_number(std::string& out, double value) {
+void append_sample_value(std::string& out, double value) {
   if (std::isnan(value)) {
     out += "NaN";
     return;
@@ -70,7 +70,7 @@ void append_sample(std::string& out, int64_t time_ms, double value) {
   out += '[';
   append_time(out, time_ms);
   out += ",\"";
-  append_number(out, value);
+  append_sample_value(out, value);
   out += "\"]";
 }
 
@@ -78,7 +78,7 @@ void append_sample(std::string& out, int64_t time_ms, double value) {
 
 std::string number_text(double value) {
   std::string out;
-  append_number(out, value);
+  append_sample_value(out, value);
   return out;
 }
 

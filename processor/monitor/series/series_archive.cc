@@ -33,7 +33,7 @@ Status check(const rocksdb::Status& done) {
 }
 
 /// Most significant byte first, so that keys sort as numbers do.
-void append_number(std::string& key, uint64_t number) {
+void append_archived_number(std::string& key, uint64_t number) {
   for (int shift = 56; shift >= 0; shift -= 8) key += static_cast<char>(number >> shift);
 }
 
@@ -45,17 +45,17 @@ uint64_t number_at(std::string_view key, size_t at) {
 
 std::string head_key(const SeriesArchive::SeriesKey& series) {
   std::string key(1, kHeads);
-  append_number(key, series.high);
-  append_number(key, series.low);
+  append_archived_number(key, series.high);
+  append_archived_number(key, series.low);
   return key;
 }
 
 /// By time first: what is old lies in few files, which are deleted as a whole.
 std::string block_key(int64_t first_ms, const SeriesArchive::SeriesKey& series) {
   std::string key(1, kBlocks);
-  append_number(key, static_cast<uint64_t>(first_ms));
-  append_number(key, series.high);
-  append_number(key, series.low);
+  append_archived_number(key, static_cast<uint64_t>(first_ms));
+  append_archived_number(key, series.high);
+  append_archived_number(key, series.low);
   return key;
 }
 
