@@ -1,4 +1,4 @@
-"""Functions over all values of a group: SQL collects them with JSON_ARRAYAGG. See "Functions of your own" in docs/sql.md."""
+"""Functions over all values of a group: SQL collects them with JSON_ARRAYAGG. See "Functions of your own" in docs/functions.md."""
 import json
 
 

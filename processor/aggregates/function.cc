@@ -6,7 +6,7 @@ namespace weir::processor {
 
 namespace {
 
-/// In the order of docs/sql.md.
+/// In the order of docs/functions.md.
 const AggregateFunction* const kFunctions[] = {&kCountAggregate,
                                                &kSumAggregate,
                                                &kAvgAggregate,

@@ -7,7 +7,7 @@
 
 namespace weir::processor::host {
 
-/// Why a job gives rows or not: one cause, as a sentence and as the values for a translation (docs/sql.md).
+/// Why a job gives rows or not: one cause, as a sentence and as the values for a translation (docs/jobs.md).
 struct JobFlow {
   std::string kind;
   bool warns = false;

@@ -18,7 +18,7 @@ struct OutsideTable {
 
 struct OutsideOption {
   const char* name;
-  const char* text;            // what docs/sql.md says
+  const char* text;            // what docs/sinks.md says
   const char* otherwise = "";  // the default
   bool required = false;
   std::vector<const char*> values = {};  // empty: any
@@ -35,7 +35,7 @@ const std::vector<OutsideConnector>& outside_connectors();
 const OutsideConnector* find_outside_connector(const std::string& name);
 /// Why such a table cannot have a PRIMARY KEY, or needs one; otherwise "".
 std::string outside_key_refusal(const OutsideTable& table, bool has_key);
-/// For docs/sql.md.
+/// For docs/sinks.md.
 std::vector<DocRow> outside_option_docs();
 
 }  // namespace weir::processor

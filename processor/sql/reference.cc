@@ -47,7 +47,7 @@ std::vector<DocRow> statement_docs() {
        {}},
       {"DROP {TABLE | VIEW} [IF EXISTS] t", "Lets later statements use the name for something else.", {}},
       {"CREATE [TEMPORARY] FUNCTION f [RETURNS type] AS 'module.function' LANGUAGE {PYTHON | C}",
-       "Makes a function of the node's operator callable, see [below](#functions-of-your-own).",
+       "Declares a [function of your own](functions.md#functions-of-your-own).",
        {}},
       {"INSERT INTO t [(columns)] {SELECT … | VALUES (a, b), …} [ON CONFLICT DO {DEDUPLICATE | NOTHING | ERROR}]",
        "Any query, or several of them for one table. If the rows change, the table needs a PRIMARY KEY, see below. "

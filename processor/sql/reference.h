@@ -6,7 +6,7 @@
 
 namespace weir::processor {
 
-/// The page docs/sql.md with its generated parts, which stand between `<!-- NAME -->` and `<!-- /NAME -->`, as the
+/// A page of the manual with its generated parts, which stand between `<!-- NAME -->` and `<!-- /NAME -->`, as the
 /// tables in the code have them now. Errors: malformed, if a part has no place in the page.
 Result<std::string> update_reference(std::string_view page);
 

@@ -63,7 +63,7 @@ Result<std::optional<processor::CompiledJob>> compile_script(const ClusterTables
   return job.error();
 }
 
-/// Writes the tables of docs/sql.md anew.
+/// Regenerates the tables in a page of the manual.
 Status update_docs(const std::string& path) {
   std::ifstream in(path);
   if (!in) return usage(fmt::format("{} cannot be read", path));
@@ -154,7 +154,7 @@ void add_sql(Command& app) {
   cmd->add_flag("--check", &args->check, "Only compile the script, and compare it with its savepoint if it names one");
   cmd->add_flag("--explain", &args->explain, "Print the steps of the job instead of running it");
   cmd->add_flag("--follow", &args->follow, "Keep reading topics and the tables of jobs after their present end");
-  cmd->add_option("--docs", &args->docs, "Write the tables of functions and settings into this page (docs/sql.md)");
+  cmd->add_option("--docs", &args->docs, "Regenerate the tables in docs/sql.md, functions.md or sinks.md");
   cmd->details(
       "A SELECT may read any topic, and the tables of the cluster's jobs, without CREATE TABLE:\n"
       "  weir sql -e 'SELECT * FROM orders LIMIT 10'\n"

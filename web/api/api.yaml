@@ -21,7 +21,7 @@ tags:
   - name: Transactions
   - name: Jobs
     description: >-
-      [`weir sql` and `weir job`](sql.md#running-a-job) call these routes over the Kafka protocol, so they need no HTTP listener. Any node serves them. With `id` and
+      [`weir sql` and `weir job`](jobs.md) call these routes over the Kafka protocol, so they need no HTTP listener. Any node serves them. With `id` and
       `revision` from `/v1/job-details` in its query, a change applies only to the job as you saw it, and is safe to repeat.
   - name: Dashboard
   - name: Sending metrics

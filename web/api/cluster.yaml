@@ -217,7 +217,7 @@ paths:
       x-access: read
       x-acl: none
       description: >-
-        For [a page whose node has failed](history.md#when-the-pages-node-fails): this node's id and whether it is ready, if `cluster` is its
+        For [a page whose node has failed](dashboard.md#when-the-pages-node-fails): this node's id and whether it is ready, if `cluster` is its
         cluster's id, else 404.
       parameters: [{name: cluster, in: query, required: true, schema: {type: string}, example: MkU3OEVBNTcwNTJENDM2Qg}]
       responses:

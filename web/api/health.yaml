@@ -5,7 +5,7 @@ paths:
       tags: [Health and metrics]
       description: >-
         The [diagnosis](health.md) of the cluster: its status, and its problems with their next steps, worst first.
-        The response is 200 also when the cluster is ill.
+        The response is 200 also when the cluster is unhealthy.
       x-access: read
       x-acl: filtered
       responses:
