@@ -40,7 +40,7 @@ void FetchHandler::finished(FetchOp& op) {
     return;
   }
   // Deferred, so that the reply to the older fetch is sent first.
-  runtime_.defer([this, next = queue->second.front(), weak = ops_.at(queue->second.front())->weak_from_this()] {
+  runtime_.defer([next = queue->second.front(), weak = ops_.at(queue->second.front())->weak_from_this()] {
     if (auto self = weak.lock()) next->start();
   });
 }

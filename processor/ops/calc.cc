@@ -7,7 +7,7 @@ Selection where_true(const Vector& condition, Selection rows, std::vector<uint16
   size_t n = 0;
   rows.each([&](size_t i) {
     into[n] = static_cast<uint16_t>(i);
-    n += !condition.null[i] & (condition.ints[i] != 0);
+    n += int{!condition.null[i]} & (condition.ints[i] != 0);
   });
   return {into.data(), n};
 }

@@ -8,11 +8,8 @@ namespace weir::replication {
 
 /// refuse() builds a response that says `code` for the whole request: in its top-level field, or in each item if it has
 /// none. refusal_of() reads that code back; the controller channel recognizes NOT_CONTROLLER by it.
-namespace refusal_detail {}  // namespace refusal_detail
-
 template <class Response, class Request>
 Response refuse(const Request& request, ErrorCode code, std::string message = {}) {
-  using refusal_detail::number;
   if (message.empty()) message = error_phrase(code);
   Response r;
   if constexpr (requires { r.error_code; }) r.error_code = number(code);

@@ -370,7 +370,7 @@ void Hub::ensure_tick() {
 
 void Hub::tick() {
   for (Audience& audience : audiences_) follow_rights(audience);
-  ticking_ = std::apply([this](auto&... source) { return (keep_fresh(source) | ...); }, sources_);
+  ticking_ = std::apply([this](auto&... source) { return (0 | ... | keep_fresh(source)) != 0; }, sources_);
   if (!ticking_) return;
   loop_->after(std::chrono::milliseconds(kTickMs), [weak = weak_from_this()] {
     if (auto self = weak.lock()) self->tick();

@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "replication/call.h"
 #include "replication/controller/brokers.h"
 #include "replication/controller/elections.h"
 #include "replication/controller/isr_changes.h"
@@ -10,8 +11,6 @@
 #include "replication/controller/topics.h"
 
 namespace weir::replication {
-
-inline int16_t number(ErrorCode c) { return static_cast<int16_t>(c); }
 
 /// A controller's state; what is decided is replayed at once.
 struct ControllerWorld {

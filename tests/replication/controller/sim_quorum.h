@@ -146,7 +146,7 @@ class SimCluster {
 
   /// Runs on the member's own turn, if that life still lasts.
   void later(Member& m, std::function<void(Member&)> act, Duration in = 50us) {
-    world_.schedule_in(in, sim::Trace::other, static_cast<uint32_t>(m.id), [this, &m, life = m.life, act] {
+    world_.schedule_in(in, sim::Trace::other, static_cast<uint32_t>(m.id), [&m, life = m.life, act] {
       if (m.life != life || !m.up()) return;
       m.runtime->post([&m, life, act] {
         if (m.life == life && m.up()) act(m);

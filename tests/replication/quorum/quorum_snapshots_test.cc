@@ -14,7 +14,7 @@ struct Snapshots : ::testing::Test {
   Snapshots() {
     c.tweak = [this](QuorumNodeOptions& o) {
       o.snapshots = {.log_dir = "/data", .log_bytes = 2000};
-      o.on_foreign_metadata = [this](const Error& e) { ADD_FAILURE() << e.message(); };
+      o.on_foreign_metadata = [](const Error& e) { ADD_FAILURE() << e.message(); };
     };
   }
 

@@ -182,7 +182,7 @@ class QuorumWorld {
     check(n);
     if (out.persist && !faults().vote_not_durable) {
       n.cell_writes++;
-      at(ms(random_.below(5)), [this, &n, life = n.life, cell = n.state->cell(), number = ++n.cells_begun] {
+      at(ms(random_.below(5)), [&n, life = n.life, cell = n.state->cell(), number = ++n.cells_begun] {
         if (n.life != life) return;
         if (number > n.cell_on_disk) n.disk_cell = cell, n.cell_written = true, n.cell_on_disk = number;
         if (--n.cell_writes > 0) return;
