@@ -6,6 +6,7 @@
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
 #include "base/wire/field.h"
+#include "base/wire/quorum_structs.h"
 
 namespace weir::wire {
 
@@ -16,18 +17,7 @@ struct AddRaftVoterRequest {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct Listener {
-    std::string name;
-    std::string host;
-    uint16_t port = 0;
-    bool operator==(const Listener&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name);
-      v.field("Host", host);
-      v.field("Port", port);
-    }
-  };
+  using Listener = VoterListener;
 
   std::optional<std::string> cluster_id{std::in_place};
   int32_t timeout_ms = 0;

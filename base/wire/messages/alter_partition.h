@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -46,16 +47,7 @@ struct AlterPartitionRequest {
     }
   };
 
-  struct TopicData {
-    weir::Uuid topic_id;
-    std::vector<PartitionData> partitions;
-    bool operator==(const TopicData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicData = TopicIdEntry<PartitionData>;
 
   int32_t broker_id = 0;
   int64_t broker_epoch = -1;
@@ -96,16 +88,7 @@ struct AlterPartitionResponse {
     }
   };
 
-  struct TopicData {
-    weir::Uuid topic_id;
-    std::vector<PartitionData> partitions;
-    bool operator==(const TopicData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicData = TopicIdEntry<PartitionData>;
 
   int32_t throttle_time_ms = 0;
   int16_t error_code = 0;

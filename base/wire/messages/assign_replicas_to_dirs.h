@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -25,16 +26,7 @@ struct AssignReplicasToDirsRequest {
     }
   };
 
-  struct TopicData {
-    weir::Uuid topic_id;
-    std::vector<PartitionData> partitions;
-    bool operator==(const TopicData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicData = TopicIdEntry<PartitionData>;
 
   struct DirectoryData {
     weir::Uuid id;
@@ -65,27 +57,8 @@ struct AssignReplicasToDirsResponse {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct PartitionData {
-    int32_t partition_index = 0;
-    int16_t error_code = 0;
-    bool operator==(const PartitionData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("PartitionIndex", partition_index);
-      v.field("ErrorCode", error_code);
-    }
-  };
-
-  struct TopicData {
-    weir::Uuid topic_id;
-    std::vector<PartitionData> partitions;
-    bool operator==(const TopicData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using PartitionData = PartitionErrorCode;
+  using TopicData = TopicIdEntry<PartitionData>;
 
   struct DirectoryData {
     weir::Uuid id;

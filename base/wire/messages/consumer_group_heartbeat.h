@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -16,16 +17,7 @@ struct ConsumerGroupHeartbeatRequest {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct TopicPartitions {
-    weir::Uuid topic_id;
-    std::vector<int32_t> partitions;
-    bool operator==(const TopicPartitions&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicPartitions = PartitionsOfTopicId;
 
   std::string group_id;
   std::string member_id;
@@ -60,16 +52,7 @@ struct ConsumerGroupHeartbeatResponse {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct TopicPartitions {
-    weir::Uuid topic_id;
-    std::vector<int32_t> partitions;
-    bool operator==(const TopicPartitions&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicPartitions = PartitionsOfTopicId;
 
   struct Assignment {
     std::vector<TopicPartitions> topic_partitions;

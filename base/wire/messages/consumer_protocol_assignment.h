@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -15,16 +16,7 @@ struct ConsumerProtocolAssignment {
   static constexpr int16_t kMaxVersion = 3;
   static constexpr int16_t kFlexibleSince = kNoVersion;
 
-  struct TopicPartition {
-    std::string topic;
-    std::vector<int32_t> partitions;
-    bool operator==(const TopicPartition&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Topic", topic);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicPartition = PartitionsOfTopic;
 
   std::vector<TopicPartition> assigned_partitions;
   std::optional<std::vector<uint8_t>> user_data;

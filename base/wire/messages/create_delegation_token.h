@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -16,16 +17,7 @@ struct CreateDelegationTokenRequest {
   static constexpr int16_t kMaxVersion = 3;
   static constexpr int16_t kFlexibleSince = 2;
 
-  struct CreatableRenewers {
-    std::string principal_type;
-    std::string principal_name;
-    bool operator==(const CreatableRenewers&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("PrincipalType", principal_type);
-      v.field("PrincipalName", principal_name);
-    }
-  };
+  using CreatableRenewers = TokenPrincipalName;
 
   std::optional<std::string> owner_principal_type{std::in_place};
   std::optional<std::string> owner_principal_name{std::in_place};

@@ -5,7 +5,9 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
+#include "base/wire/share_structs.h"
 
 namespace weir::wire {
 
@@ -25,16 +27,7 @@ struct DeleteShareGroupStateRequest {
     }
   };
 
-  struct DeleteStateData {
-    weir::Uuid topic_id;
-    std::vector<PartitionData> partitions;
-    bool operator==(const DeleteStateData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using DeleteStateData = TopicIdEntry<PartitionData>;
 
   std::string group_id;
   std::vector<DeleteStateData> topics;
@@ -52,29 +45,8 @@ struct DeleteShareGroupStateResponse {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct PartitionResult {
-    int32_t partition = 0;
-    int16_t error_code = 0;
-    std::optional<std::string> error_message;
-    bool operator==(const PartitionResult&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Partition", partition);
-      v.field("ErrorCode", error_code);
-      v.field("ErrorMessage", error_message, always().nullable());
-    }
-  };
-
-  struct DeleteStateResult {
-    weir::Uuid topic_id;
-    std::vector<PartitionResult> partitions;
-    bool operator==(const DeleteStateResult&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using PartitionResult = ShareStateResult;
+  using DeleteStateResult = TopicIdEntry<PartitionResult>;
 
   std::vector<DeleteStateResult> results;
   bool operator==(const DeleteShareGroupStateResponse&) const = default;

@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -45,16 +46,7 @@ struct DescribeClientQuotasResponse {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 1;
 
-  struct EntityData {
-    std::string entity_type;
-    std::optional<std::string> entity_name{std::in_place};
-    bool operator==(const EntityData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("EntityType", entity_type);
-      v.field("EntityName", entity_name, always().nullable());
-    }
-  };
+  using EntityData = QuotaEntityPart;
 
   struct ValueData {
     std::string key;

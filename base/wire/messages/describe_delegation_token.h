@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -16,16 +17,7 @@ struct DescribeDelegationTokenRequest {
   static constexpr int16_t kMaxVersion = 3;
   static constexpr int16_t kFlexibleSince = 2;
 
-  struct DescribeDelegationTokenOwner {
-    std::string principal_type;
-    std::string principal_name;
-    bool operator==(const DescribeDelegationTokenOwner&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("PrincipalType", principal_type);
-      v.field("PrincipalName", principal_name);
-    }
-  };
+  using DescribeDelegationTokenOwner = TokenPrincipalName;
 
   std::optional<std::vector<DescribeDelegationTokenOwner>> owners{std::in_place};
   bool operator==(const DescribeDelegationTokenRequest&) const = default;
@@ -41,16 +33,7 @@ struct DescribeDelegationTokenResponse {
   static constexpr int16_t kMaxVersion = 3;
   static constexpr int16_t kFlexibleSince = 2;
 
-  struct DescribedDelegationTokenRenewer {
-    std::string principal_type;
-    std::string principal_name;
-    bool operator==(const DescribedDelegationTokenRenewer&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("PrincipalType", principal_type);
-      v.field("PrincipalName", principal_name);
-    }
-  };
+  using DescribedDelegationTokenRenewer = TokenPrincipalName;
 
   struct DescribedDelegationToken {
     std::string principal_type;

@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -16,16 +17,7 @@ struct DescribeLogDirsRequest {
   static constexpr int16_t kMaxVersion = 5;
   static constexpr int16_t kFlexibleSince = 2;
 
-  struct DescribableLogDirTopic {
-    std::string topic;
-    std::vector<int32_t> partitions;
-    bool operator==(const DescribableLogDirTopic&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Topic", topic);
-      v.field("Partitions", partitions);
-    }
-  };
+  using DescribableLogDirTopic = PartitionsOfTopic;
 
   std::optional<std::vector<DescribableLogDirTopic>> topics{std::in_place};
   bool operator==(const DescribeLogDirsRequest&) const = default;

@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -16,16 +17,7 @@ struct DescribeProducersRequest {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct TopicRequest {
-    std::string name;
-    std::vector<int32_t> partition_indexes;
-    bool operator==(const TopicRequest&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name);
-      v.field("PartitionIndexes", partition_indexes);
-    }
-  };
+  using TopicRequest = PartitionIndexesOfTopic;
 
   std::vector<TopicRequest> topics;
   bool operator==(const DescribeProducersRequest&) const = default;

@@ -6,6 +6,7 @@
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
 #include "base/wire/field.h"
+#include "base/wire/quorum_structs.h"
 
 namespace weir::wire {
 
@@ -25,16 +26,7 @@ struct DescribeQuorumRequest {
     }
   };
 
-  struct TopicData {
-    std::string topic_name;
-    std::vector<PartitionData> partitions;
-    bool operator==(const TopicData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicName", topic_name);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicData = QuorumTopic<PartitionData>;
 
   std::vector<TopicData> topics;
   bool operator==(const DescribeQuorumRequest&) const = default;
@@ -90,16 +82,7 @@ struct DescribeQuorumResponse {
     }
   };
 
-  struct TopicData {
-    std::string topic_name;
-    std::vector<PartitionData> partitions;
-    bool operator==(const TopicData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicName", topic_name);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicData = QuorumTopic<PartitionData>;
 
   struct Listener {
     std::string name;

@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -25,16 +26,7 @@ struct DescribeTopicPartitionsRequest {
     }
   };
 
-  struct Cursor {
-    std::string topic_name;
-    int32_t partition_index = 0;
-    bool operator==(const Cursor&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicName", topic_name);
-      v.field("PartitionIndex", partition_index);
-    }
-  };
+  using Cursor = TopicPartitionCursor;
 
   std::vector<TopicRequest> topics;
   int32_t response_partition_limit = 2000;
@@ -98,16 +90,7 @@ struct DescribeTopicPartitionsResponse {
     }
   };
 
-  struct Cursor {
-    std::string topic_name;
-    int32_t partition_index = 0;
-    bool operator==(const Cursor&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicName", topic_name);
-      v.field("PartitionIndex", partition_index);
-    }
-  };
+  using Cursor = TopicPartitionCursor;
 
   int32_t throttle_time_ms = 0;
   std::vector<DescribeTopicPartitionsResponseTopic> topics;

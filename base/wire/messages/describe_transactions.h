@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -30,16 +31,7 @@ struct DescribeTransactionsResponse {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct TopicData {
-    std::string topic;
-    std::vector<int32_t> partitions;
-    bool operator==(const TopicData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Topic", topic);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicData = PartitionsOfTopic;
 
   struct TransactionState {
     int16_t error_code = 0;

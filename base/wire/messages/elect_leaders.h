@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -16,16 +17,7 @@ struct ElectLeadersRequest {
   static constexpr int16_t kMaxVersion = 2;
   static constexpr int16_t kFlexibleSince = 2;
 
-  struct TopicPartitions {
-    std::string topic;
-    std::vector<int32_t> partitions;
-    bool operator==(const TopicPartitions&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Topic", topic);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicPartitions = PartitionsOfTopic;
 
   int8_t election_type = 0;
   std::optional<std::vector<TopicPartitions>> topic_partitions{std::in_place};

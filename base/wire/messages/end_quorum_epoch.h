@@ -6,6 +6,7 @@
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
 #include "base/wire/field.h"
+#include "base/wire/quorum_structs.h"
 
 namespace weir::wire {
 
@@ -44,29 +45,8 @@ struct EndQuorumEpochRequest {
     }
   };
 
-  struct TopicData {
-    std::string topic_name;
-    std::vector<PartitionData> partitions;
-    bool operator==(const TopicData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicName", topic_name);
-      v.field("Partitions", partitions);
-    }
-  };
-
-  struct LeaderEndpoint {
-    std::string name;
-    std::string host;
-    uint16_t port = 0;
-    bool operator==(const LeaderEndpoint&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name, since(1));
-      v.field("Host", host, since(1));
-      v.field("Port", port, since(1));
-    }
-  };
+  using TopicData = QuorumTopic<PartitionData>;
+  using LeaderEndpoint = QuorumLeaderEndpoint;
 
   std::optional<std::string> cluster_id;
   std::vector<TopicData> topics;
@@ -86,44 +66,9 @@ struct EndQuorumEpochResponse {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 1;
 
-  struct PartitionData {
-    int32_t partition_index = 0;
-    int16_t error_code = 0;
-    int32_t leader_id = 0;
-    int32_t leader_epoch = 0;
-    bool operator==(const PartitionData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("PartitionIndex", partition_index);
-      v.field("ErrorCode", error_code);
-      v.field("LeaderId", leader_id);
-      v.field("LeaderEpoch", leader_epoch);
-    }
-  };
-
-  struct TopicData {
-    std::string topic_name;
-    std::vector<PartitionData> partitions;
-    bool operator==(const TopicData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicName", topic_name);
-      v.field("Partitions", partitions);
-    }
-  };
-
-  struct NodeEndpoint {
-    int32_t node_id = 0;
-    std::string host;
-    uint16_t port = 0;
-    bool operator==(const NodeEndpoint&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("NodeId", node_id, since(1));
-      v.field("Host", host, since(1));
-      v.field("Port", port, since(1));
-    }
-  };
+  using PartitionData = QuorumEpochResult;
+  using TopicData = QuorumTopic<PartitionData>;
+  using NodeEndpoint = QuorumNodeEndpoint;
 
   int16_t error_code = 0;
   std::vector<TopicData> topics;

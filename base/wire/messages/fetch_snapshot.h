@@ -5,7 +5,9 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
+#include "base/wire/quorum_structs.h"
 
 namespace weir::wire {
 
@@ -16,16 +18,7 @@ struct FetchSnapshotRequest {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct SnapshotId {
-    int64_t end_offset = 0;
-    int32_t epoch = 0;
-    bool operator==(const SnapshotId&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("EndOffset", end_offset);
-      v.field("Epoch", epoch);
-    }
-  };
+  using SnapshotId = QuorumSnapshotId;
 
   struct PartitionSnapshot {
     int32_t partition = 0;
@@ -75,27 +68,8 @@ struct FetchSnapshotResponse {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct SnapshotId {
-    int64_t end_offset = 0;
-    int32_t epoch = 0;
-    bool operator==(const SnapshotId&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("EndOffset", end_offset);
-      v.field("Epoch", epoch);
-    }
-  };
-
-  struct LeaderIdAndEpoch {
-    int32_t leader_id = 0;
-    int32_t leader_epoch = 0;
-    bool operator==(const LeaderIdAndEpoch&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("LeaderId", leader_id);
-      v.field("LeaderEpoch", leader_epoch);
-    }
-  };
+  using SnapshotId = QuorumSnapshotId;
+  using LeaderIdAndEpoch = CurrentLeaderAndEpoch;
 
   struct PartitionSnapshot {
     int32_t index = 0;
@@ -127,18 +101,7 @@ struct FetchSnapshotResponse {
     }
   };
 
-  struct NodeEndpoint {
-    int32_t node_id = 0;
-    std::string host;
-    uint16_t port = 0;
-    bool operator==(const NodeEndpoint&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("NodeId", node_id, since(1));
-      v.field("Host", host, since(1));
-      v.field("Port", port, since(1));
-    }
-  };
+  using NodeEndpoint = QuorumNodeEndpoint;
 
   int32_t throttle_time_ms = 0;
   int16_t error_code = 0;

@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -58,20 +59,7 @@ struct IncrementalAlterConfigsResponse {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 1;
 
-  struct AlterConfigsResourceResponse {
-    int16_t error_code = 0;
-    std::optional<std::string> error_message{std::in_place};
-    int8_t resource_type = 0;
-    std::string resource_name;
-    bool operator==(const AlterConfigsResourceResponse&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("ErrorCode", error_code);
-      v.field("ErrorMessage", error_message, always().nullable());
-      v.field("ResourceType", resource_type);
-      v.field("ResourceName", resource_name);
-    }
-  };
+  using AlterConfigsResourceResponse = AlteredConfigsResult;
 
   int32_t throttle_time_ms = 0;
   std::vector<AlterConfigsResourceResponse> responses;

@@ -5,7 +5,9 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
+#include "base/wire/share_structs.h"
 
 namespace weir::wire {
 
@@ -29,16 +31,7 @@ struct InitializeShareGroupStateRequest {
     }
   };
 
-  struct InitializeStateData {
-    weir::Uuid topic_id;
-    std::vector<PartitionData> partitions;
-    bool operator==(const InitializeStateData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using InitializeStateData = TopicIdEntry<PartitionData>;
 
   std::string group_id;
   std::vector<InitializeStateData> topics;
@@ -56,29 +49,8 @@ struct InitializeShareGroupStateResponse {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct PartitionResult {
-    int32_t partition = 0;
-    int16_t error_code = 0;
-    std::optional<std::string> error_message;
-    bool operator==(const PartitionResult&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Partition", partition);
-      v.field("ErrorCode", error_code);
-      v.field("ErrorMessage", error_message, always().nullable());
-    }
-  };
-
-  struct InitializeStateResult {
-    weir::Uuid topic_id;
-    std::vector<PartitionResult> partitions;
-    bool operator==(const InitializeStateResult&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using PartitionResult = ShareStateResult;
+  using InitializeStateResult = TopicIdEntry<PartitionResult>;
 
   std::vector<InitializeStateResult> results;
   bool operator==(const InitializeShareGroupStateResponse&) const = default;

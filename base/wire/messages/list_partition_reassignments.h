@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -16,16 +17,7 @@ struct ListPartitionReassignmentsRequest {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct ListPartitionReassignmentsTopics {
-    std::string name;
-    std::vector<int32_t> partition_indexes;
-    bool operator==(const ListPartitionReassignmentsTopics&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name);
-      v.field("PartitionIndexes", partition_indexes);
-    }
-  };
+  using ListPartitionReassignmentsTopics = PartitionIndexesOfTopic;
 
   int32_t timeout_ms = 60000;
   std::optional<std::vector<ListPartitionReassignmentsTopics>> topics;

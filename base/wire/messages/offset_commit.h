@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -68,16 +69,7 @@ struct OffsetCommitResponse {
   static constexpr int16_t kMaxVersion = 10;
   static constexpr int16_t kFlexibleSince = 8;
 
-  struct OffsetCommitResponsePartition {
-    int32_t partition_index = 0;
-    int16_t error_code = 0;
-    bool operator==(const OffsetCommitResponsePartition&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("PartitionIndex", partition_index);
-      v.field("ErrorCode", error_code);
-    }
-  };
+  using OffsetCommitResponsePartition = PartitionErrorCode;
 
   struct OffsetCommitResponseTopic {
     std::string name;

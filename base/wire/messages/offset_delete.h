@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -52,16 +53,7 @@ struct OffsetDeleteResponse {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = kNoVersion;
 
-  struct OffsetDeleteResponsePartition {
-    int32_t partition_index = 0;
-    int16_t error_code = 0;
-    bool operator==(const OffsetDeleteResponsePartition&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("PartitionIndex", partition_index);
-      v.field("ErrorCode", error_code);
-    }
-  };
+  using OffsetDeleteResponsePartition = PartitionErrorCode;
 
   struct OffsetDeleteResponseTopic {
     std::string name;

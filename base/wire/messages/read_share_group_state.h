@@ -5,7 +5,9 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
+#include "base/wire/share_structs.h"
 
 namespace weir::wire {
 
@@ -16,27 +18,8 @@ struct ReadShareGroupStateRequest {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct PartitionData {
-    int32_t partition = 0;
-    int32_t leader_epoch = 0;
-    bool operator==(const PartitionData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Partition", partition);
-      v.field("LeaderEpoch", leader_epoch);
-    }
-  };
-
-  struct ReadStateData {
-    weir::Uuid topic_id;
-    std::vector<PartitionData> partitions;
-    bool operator==(const ReadStateData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using PartitionData = ShareStatePartition;
+  using ReadStateData = TopicIdEntry<PartitionData>;
 
   std::string group_id;
   std::vector<ReadStateData> topics;
@@ -54,20 +37,7 @@ struct ReadShareGroupStateResponse {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct StateBatch {
-    int64_t first_offset = 0;
-    int64_t last_offset = 0;
-    int8_t delivery_state = 0;
-    int16_t delivery_count = 0;
-    bool operator==(const StateBatch&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("FirstOffset", first_offset);
-      v.field("LastOffset", last_offset);
-      v.field("DeliveryState", delivery_state);
-      v.field("DeliveryCount", delivery_count);
-    }
-  };
+  using StateBatch = ShareStateBatch;
 
   struct PartitionResult {
     int32_t partition = 0;
@@ -88,16 +58,7 @@ struct ReadShareGroupStateResponse {
     }
   };
 
-  struct ReadStateResult {
-    weir::Uuid topic_id;
-    std::vector<PartitionResult> partitions;
-    bool operator==(const ReadStateResult&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using ReadStateResult = TopicIdEntry<PartitionResult>;
 
   std::vector<ReadStateResult> results;
   bool operator==(const ReadShareGroupStateResponse&) const = default;

@@ -5,7 +5,9 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
+#include "base/wire/share_structs.h"
 
 namespace weir::wire {
 
@@ -16,27 +18,8 @@ struct ReadShareGroupStateSummaryRequest {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct PartitionData {
-    int32_t partition = 0;
-    int32_t leader_epoch = 0;
-    bool operator==(const PartitionData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Partition", partition);
-      v.field("LeaderEpoch", leader_epoch);
-    }
-  };
-
-  struct ReadStateSummaryData {
-    weir::Uuid topic_id;
-    std::vector<PartitionData> partitions;
-    bool operator==(const ReadStateSummaryData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using PartitionData = ShareStatePartition;
+  using ReadStateSummaryData = TopicIdEntry<PartitionData>;
 
   std::string group_id;
   std::vector<ReadStateSummaryData> topics;
@@ -75,16 +58,7 @@ struct ReadShareGroupStateSummaryResponse {
     }
   };
 
-  struct ReadStateSummaryResult {
-    weir::Uuid topic_id;
-    std::vector<PartitionResult> partitions;
-    bool operator==(const ReadStateSummaryResult&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using ReadStateSummaryResult = TopicIdEntry<PartitionResult>;
 
   std::vector<ReadStateSummaryResult> results;
   bool operator==(const ReadShareGroupStateSummaryResponse&) const = default;

@@ -5,7 +5,9 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
+#include "base/wire/share_structs.h"
 
 namespace weir::wire {
 
@@ -16,18 +18,7 @@ struct ShareAcknowledgeRequest {
   static constexpr int16_t kMaxVersion = 2;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct AcknowledgementBatch {
-    int64_t first_offset = 0;
-    int64_t last_offset = 0;
-    std::vector<int8_t> acknowledge_types;
-    bool operator==(const AcknowledgementBatch&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("FirstOffset", first_offset);
-      v.field("LastOffset", last_offset);
-      v.field("AcknowledgeTypes", acknowledge_types);
-    }
-  };
+  using AcknowledgementBatch = ShareAckBatch;
 
   struct AcknowledgePartition {
     int32_t partition_index = 0;
@@ -73,16 +64,7 @@ struct ShareAcknowledgeResponse {
   static constexpr int16_t kMaxVersion = 2;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct LeaderIdAndEpoch {
-    int32_t leader_id = 0;
-    int32_t leader_epoch = 0;
-    bool operator==(const LeaderIdAndEpoch&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("LeaderId", leader_id);
-      v.field("LeaderEpoch", leader_epoch);
-    }
-  };
+  using LeaderIdAndEpoch = CurrentLeaderAndEpoch;
 
   struct PartitionData {
     int32_t partition_index = 0;
@@ -99,31 +81,8 @@ struct ShareAcknowledgeResponse {
     }
   };
 
-  struct ShareAcknowledgeTopicResponse {
-    weir::Uuid topic_id;
-    std::vector<PartitionData> partitions;
-    bool operator==(const ShareAcknowledgeTopicResponse&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
-
-  struct NodeEndpoint {
-    int32_t node_id = 0;
-    std::string host;
-    int32_t port = 0;
-    std::optional<std::string> rack;
-    bool operator==(const NodeEndpoint&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("NodeId", node_id);
-      v.field("Host", host);
-      v.field("Port", port);
-      v.field("Rack", rack, always().nullable());
-    }
-  };
+  using ShareAcknowledgeTopicResponse = TopicIdEntry<PartitionData>;
+  using NodeEndpoint = ShareNodeEndpoint;
 
   int32_t throttle_time_ms = 0;
   int16_t error_code = 0;

@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -32,18 +33,7 @@ struct ShareGroupDescribeResponse {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct TopicPartitions {
-    weir::Uuid topic_id;
-    std::string topic_name;
-    std::vector<int32_t> partitions;
-    bool operator==(const TopicPartitions&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("TopicName", topic_name);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicPartitions = DescribedTopicPartitions;
 
   struct Assignment {
     std::vector<TopicPartitions> topic_partitions;

@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -38,16 +39,7 @@ struct ShareGroupHeartbeatResponse {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct TopicPartitions {
-    weir::Uuid topic_id;
-    std::vector<int32_t> partitions;
-    bool operator==(const TopicPartitions&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicPartitions = PartitionsOfTopicId;
 
   struct Assignment {
     std::vector<TopicPartitions> topic_partitions;

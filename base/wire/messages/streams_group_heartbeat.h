@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "base/wire/common_structs.h"
 #include "base/wire/streams_structs.h"
 
 namespace weir::wire {
@@ -82,16 +83,7 @@ struct StreamsGroupHeartbeatResponse {
     }
   };
 
-  struct TopicPartition {
-    std::string topic;
-    std::vector<int32_t> partitions;
-    bool operator==(const TopicPartition&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Topic", topic);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicPartition = PartitionsOfTopic;
 
   struct EndpointToPartitions {
     StreamsEndpoint user_endpoint;

@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -70,16 +71,7 @@ struct TxnOffsetCommitResponse {
   static constexpr int16_t kMaxVersion = 5;
   static constexpr int16_t kFlexibleSince = 3;
 
-  struct TxnOffsetCommitResponsePartition {
-    int32_t partition_index = 0;
-    int16_t error_code = 0;
-    bool operator==(const TxnOffsetCommitResponsePartition&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("PartitionIndex", partition_index);
-      v.field("ErrorCode", error_code);
-    }
-  };
+  using TxnOffsetCommitResponsePartition = PartitionErrorCode;
 
   struct TxnOffsetCommitResponseTopic {
     std::string name;

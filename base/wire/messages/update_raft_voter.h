@@ -6,6 +6,7 @@
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
 #include "base/wire/field.h"
+#include "base/wire/quorum_structs.h"
 
 namespace weir::wire {
 
@@ -16,29 +17,8 @@ struct UpdateRaftVoterRequest {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct Listener {
-    std::string name;
-    std::string host;
-    uint16_t port = 0;
-    bool operator==(const Listener&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name);
-      v.field("Host", host);
-      v.field("Port", port);
-    }
-  };
-
-  struct KRaftVersionFeature {
-    int16_t min_supported_version = 0;
-    int16_t max_supported_version = 0;
-    bool operator==(const KRaftVersionFeature&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("MinSupportedVersion", min_supported_version);
-      v.field("MaxSupportedVersion", max_supported_version);
-    }
-  };
+  using Listener = VoterListener;
+  using KRaftVersionFeature = KRaftVersionRange;
 
   std::optional<std::string> cluster_id{std::in_place};
   int32_t current_leader_epoch = 0;

@@ -6,6 +6,7 @@
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
 #include "base/wire/field.h"
+#include "base/wire/quorum_structs.h"
 
 namespace weir::wire {
 
@@ -40,16 +41,7 @@ struct VoteRequest {
     }
   };
 
-  struct TopicData {
-    std::string topic_name;
-    std::vector<PartitionData> partitions;
-    bool operator==(const TopicData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicName", topic_name);
-      v.field("Partitions", partitions);
-    }
-  };
+  using TopicData = QuorumTopic<PartitionData>;
 
   std::optional<std::string> cluster_id;
   int32_t voter_id = -1;
@@ -86,29 +78,8 @@ struct VoteResponse {
     }
   };
 
-  struct TopicData {
-    std::string topic_name;
-    std::vector<PartitionData> partitions;
-    bool operator==(const TopicData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicName", topic_name);
-      v.field("Partitions", partitions);
-    }
-  };
-
-  struct NodeEndpoint {
-    int32_t node_id = 0;
-    std::string host;
-    uint16_t port = 0;
-    bool operator==(const NodeEndpoint&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("NodeId", node_id, since(1));
-      v.field("Host", host, since(1));
-      v.field("Port", port, since(1));
-    }
-  };
+  using TopicData = QuorumTopic<PartitionData>;
+  using NodeEndpoint = QuorumNodeEndpoint;
 
   int16_t error_code = 0;
   std::vector<TopicData> topics;

@@ -5,7 +5,9 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
+#include "base/wire/share_structs.h"
 
 namespace weir::wire {
 
@@ -16,20 +18,7 @@ struct WriteShareGroupStateRequest {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct StateBatch {
-    int64_t first_offset = 0;
-    int64_t last_offset = 0;
-    int8_t delivery_state = 0;
-    int16_t delivery_count = 0;
-    bool operator==(const StateBatch&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("FirstOffset", first_offset);
-      v.field("LastOffset", last_offset);
-      v.field("DeliveryState", delivery_state);
-      v.field("DeliveryCount", delivery_count);
-    }
-  };
+  using StateBatch = ShareStateBatch;
 
   struct PartitionData {
     int32_t partition = 0;
@@ -50,16 +39,7 @@ struct WriteShareGroupStateRequest {
     }
   };
 
-  struct WriteStateData {
-    weir::Uuid topic_id;
-    std::vector<PartitionData> partitions;
-    bool operator==(const WriteStateData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using WriteStateData = TopicIdEntry<PartitionData>;
 
   std::string group_id;
   std::vector<WriteStateData> topics;
@@ -77,29 +57,8 @@ struct WriteShareGroupStateResponse {
   static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct PartitionResult {
-    int32_t partition = 0;
-    int16_t error_code = 0;
-    std::optional<std::string> error_message;
-    bool operator==(const PartitionResult&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Partition", partition);
-      v.field("ErrorCode", error_code);
-      v.field("ErrorMessage", error_message, always().nullable());
-    }
-  };
-
-  struct WriteStateResult {
-    weir::Uuid topic_id;
-    std::vector<PartitionResult> partitions;
-    bool operator==(const WriteStateResult&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("TopicId", topic_id);
-      v.field("Partitions", partitions);
-    }
-  };
+  using PartitionResult = ShareStateResult;
+  using WriteStateResult = TopicIdEntry<PartitionResult>;
 
   std::vector<WriteStateResult> results;
   bool operator==(const WriteShareGroupStateResponse&) const = default;

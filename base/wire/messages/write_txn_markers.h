@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -16,16 +17,7 @@ struct WriteTxnMarkersRequest {
   static constexpr int16_t kMaxVersion = 2;
   static constexpr int16_t kFlexibleSince = 1;
 
-  struct WritableTxnMarkerTopic {
-    std::string name;
-    std::vector<int32_t> partition_indexes;
-    bool operator==(const WritableTxnMarkerTopic&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name);
-      v.field("PartitionIndexes", partition_indexes);
-    }
-  };
+  using WritableTxnMarkerTopic = PartitionIndexesOfTopic;
 
   struct WritableTxnMarker {
     int64_t producer_id = 0;
@@ -60,16 +52,7 @@ struct WriteTxnMarkersResponse {
   static constexpr int16_t kMaxVersion = 2;
   static constexpr int16_t kFlexibleSince = 1;
 
-  struct WritableTxnMarkerPartitionResult {
-    int32_t partition_index = 0;
-    int16_t error_code = 0;
-    bool operator==(const WritableTxnMarkerPartitionResult&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("PartitionIndex", partition_index);
-      v.field("ErrorCode", error_code);
-    }
-  };
+  using WritableTxnMarkerPartitionResult = PartitionErrorCode;
 
   struct WritableTxnMarkerTopicResult {
     std::string name;

@@ -5,6 +5,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
 
 namespace weir::wire {
@@ -16,16 +17,7 @@ struct ClientQuotaRecord {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct EntityData {
-    std::string entity_type;
-    std::optional<std::string> entity_name{std::in_place};
-    bool operator==(const EntityData&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("EntityType", entity_type);
-      v.field("EntityName", entity_name, always().nullable());
-    }
-  };
+  using EntityData = QuotaEntityPart;
 
   std::vector<EntityData> entity;
   std::string key;

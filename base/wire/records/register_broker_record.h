@@ -6,6 +6,7 @@
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
 #include "base/wire/field.h"
+#include "base/wire/quorum_structs.h"
 
 namespace weir::wire {
 
@@ -16,33 +17,8 @@ struct RegisterBrokerRecord {
   static constexpr int16_t kMaxVersion = 3;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct BrokerEndpoint {
-    std::string name;
-    std::string host;
-    uint16_t port = 0;
-    int16_t security_protocol = 0;
-    bool operator==(const BrokerEndpoint&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name);
-      v.field("Host", host);
-      v.field("Port", port);
-      v.field("SecurityProtocol", security_protocol);
-    }
-  };
-
-  struct BrokerFeature {
-    std::string name;
-    int16_t min_supported_version = 0;
-    int16_t max_supported_version = 0;
-    bool operator==(const BrokerFeature&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name);
-      v.field("MinSupportedVersion", min_supported_version);
-      v.field("MaxSupportedVersion", max_supported_version);
-    }
-  };
+  using BrokerEndpoint = RegisteredListener;
+  using BrokerFeature = RegisteredFeature;
 
   int32_t broker_id = 0;
   bool is_migrating_zk_broker = false;

@@ -6,6 +6,7 @@
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
 #include "base/wire/field.h"
+#include "base/wire/quorum_structs.h"
 
 namespace weir::wire {
 
@@ -16,33 +17,8 @@ struct RegisterControllerRecord {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct ControllerEndpoint {
-    std::string name;
-    std::string host;
-    uint16_t port = 0;
-    int16_t security_protocol = 0;
-    bool operator==(const ControllerEndpoint&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name);
-      v.field("Host", host);
-      v.field("Port", port);
-      v.field("SecurityProtocol", security_protocol);
-    }
-  };
-
-  struct ControllerFeature {
-    std::string name;
-    int16_t min_supported_version = 0;
-    int16_t max_supported_version = 0;
-    bool operator==(const ControllerFeature&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name);
-      v.field("MinSupportedVersion", min_supported_version);
-      v.field("MaxSupportedVersion", max_supported_version);
-    }
-  };
+  using ControllerEndpoint = RegisteredListener;
+  using ControllerFeature = RegisteredFeature;
 
   int32_t controller_id = 0;
   weir::Uuid incarnation_id;

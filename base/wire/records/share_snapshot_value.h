@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "base/wire/field.h"
+#include "base/wire/share_structs.h"
 
 namespace weir::wire {
 
@@ -11,20 +12,7 @@ struct ShareSnapshotValue {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct StateBatch {
-    int64_t first_offset = 0;
-    int64_t last_offset = 0;
-    int8_t delivery_state = 0;
-    int16_t delivery_count = 0;
-    bool operator==(const StateBatch&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("FirstOffset", first_offset);
-      v.field("LastOffset", last_offset);
-      v.field("DeliveryState", delivery_state);
-      v.field("DeliveryCount", delivery_count);
-    }
-  };
+  using StateBatch = ShareStateBatch;
 
   int32_t snapshot_epoch = 0;
   int32_t state_epoch = 0;
