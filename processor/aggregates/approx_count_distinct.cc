@@ -51,15 +51,13 @@ void load(const AggregateContext& context, uint64_t* s, StateReader& in) {
   change(context, s, [&](HyperLogLog& sketch) { sketch.load(in); });
 }
 
-void release(const AggregateContext& context, uint64_t* s) {
-  auto*& sketch = pointer<HyperLogLog>(s);
-  if (sketch) *context.external_bytes -= kObjectBytes + sketch->bytes();
-  delete sketch;
-  sketch = nullptr;
-}
-
-constexpr AggregateKernel kKernel{
-    .words = 1, .update = update, .merge = merge, .finish = finish, .save = save, .load = load, .release = release};
+constexpr AggregateKernel kKernel{.words = 1,
+                                  .update = update,
+                                  .merge = merge,
+                                  .finish = finish,
+                                  .save = save,
+                                  .load = load,
+                                  .release = release_object<HyperLogLog>};
 
 Status bind(const AggregateArguments& args, AggregateCall& out) {
   out.kernel = &kKernel, out.argument = args.values[0], out.type = kBigint;

@@ -131,13 +131,6 @@ void load_distinct(const AggregateContext& context, uint64_t* s, StateReader& in
   if (auto* set = pointer<DistinctSet>(s); set && was_bitmap) *context.external_bytes += set->condense();
 }
 
-void release(const AggregateContext& context, uint64_t* s) {
-  auto*& set = pointer<DistinctSet>(s);
-  if (set) *context.external_bytes -= kObjectBytes + set->bytes();
-  delete set;
-  set = nullptr;
-}
-
 }  // namespace
 
 constexpr AggregateKernel kDistinctKernel{.words = 1,
@@ -146,7 +139,7 @@ constexpr AggregateKernel kDistinctKernel{.words = 1,
                                           .finish = finish_distinct,
                                           .save = save_distinct,
                                           .load = load_distinct,
-                                          .release = release};
+                                          .release = release_object<DistinctSet>};
 
 void mark_texts(const uint64_t* s, std::vector<uint8_t>& used) {
   if (const auto* set = pointer<DistinctSet>(s)) set->each([&](uint64_t id) { used[id] = 1; });

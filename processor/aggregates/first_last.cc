@@ -95,13 +95,6 @@ void load_text(const AggregateContext& context, uint64_t* s, StateReader& in) {
   set_text(context, s, in.string());
 }
 
-void release_text(const AggregateContext& context, uint64_t* s) {
-  auto*& text = pointer<std::string>(s);
-  if (text) *context.external_bytes -= kObjectBytes + static_cast<int64_t>(text->size());
-  delete text;
-  text = nullptr;
-}
-
 template <bool kLast>
 constexpr AggregateKernel kOfNumbers{.words = 3,
                                      .order = RowOrder::arrival,

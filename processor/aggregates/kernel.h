@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <cstring>
 #include <limits>
+#include <string>
 
 #include "base/util/codec.h"
 #include "processor/aggregates/call.h"
@@ -114,6 +115,21 @@ const T* pointer(const uint64_t* word) {
 /// Estimated bytes of such an object without its contents.
 inline constexpr int64_t kObjectBytes = 64;
 
+/// release() of kernels whose first word points to an object with bytes(), or to a string.
+template <class T>
+void release_object(const AggregateContext& context, uint64_t* s) {
+  auto*& object = pointer<T>(s);
+  if (object) *context.external_bytes -= kObjectBytes + object->bytes();
+  delete object;
+  object = nullptr;
+}
+inline void release_text(const AggregateContext& context, uint64_t* s) {
+  auto*& text = pointer<std::string>(s);
+  if (text) *context.external_bytes -= kObjectBytes + static_cast<int64_t>(text->size());
+  delete text;
+  text = nullptr;
+}
+
 /// Sets a result in the width of its type.
 inline void set_integer(Vector& out, size_t row, int64_t v) {
   out.null[row] = 0, out.ints[row] = wrap_to(out.type.kind, v);
@@ -123,7 +139,8 @@ inline void set_real(Vector& out, size_t row, double v) {
   out.reals[row] = out.type.kind == TypeKind::float_ ? static_cast<double>(static_cast<float>(v)) : v;
 }
 
-/// save() and load() of kernels with a value and a count.
+/// finish(), save() and load() of kernels with a value and a count.
+void finish_value_and_count(const AggregateContext& context, const uint64_t* state, Vector& out, size_t row);
 void save_value_and_count(const AggregateContext& context, const uint64_t* state, StateWriter& out);
 void load_value_and_count(const AggregateContext& context, uint64_t* state, StateReader& in);
 

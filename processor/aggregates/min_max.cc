@@ -47,14 +47,6 @@ void merge_reals(const AggregateContext&, uint64_t* into, const uint64_t* from) 
   into[1] = 1;
 }
 
-void finish_number(const AggregateContext&, const uint64_t* s, Vector& out, size_t row) {
-  if (!s[1]) return;
-  if (out.type.is_float())
-    set_real(out, row, real_of(s[0]));
-  else
-    set_integer(out, row, static_cast<int64_t>(s[0]));
-}
-
 template <bool kMaximum>
 void take_text(const AggregateContext& context, uint64_t* s, std::string_view next) {
   auto*& have = pointer<std::string>(s);
@@ -92,13 +84,6 @@ void load_text(const AggregateContext& context, uint64_t* s, StateReader& in) {
   if (in.u8()) take_text<true>(context, s, in.string());
 }
 
-void release_text(const AggregateContext& context, uint64_t* s) {
-  auto*& text = pointer<std::string>(s);
-  if (text) *context.external_bytes -= kObjectBytes + static_cast<int64_t>(text->size());
-  delete text;
-  text = nullptr;
-}
-
 template <bool kMaximum, class T>
 void finish_counts(const AggregateContext&, const uint64_t* s, Vector& out, size_t row) {
   const auto* counts = pointer<Counts<T>>(s);
@@ -126,7 +111,7 @@ template <bool kMaximum>
 constexpr AggregateKernel kOfIntegers{.words = 2,
                                       .update = update_integers<kMaximum>,
                                       .merge = merge_integers<kMaximum>,
-                                      .finish = finish_number,
+                                      .finish = finish_value_and_count,
                                       .save = save_value_and_count,
                                       .load = load_value_and_count,
                                       .over_changes = &kOfChanges<kMaximum, int64_t>};
@@ -134,7 +119,7 @@ template <bool kMaximum>
 constexpr AggregateKernel kOfReals{.words = 2,
                                    .update = update_reals<kMaximum>,
                                    .merge = merge_reals<kMaximum>,
-                                   .finish = finish_number,
+                                   .finish = finish_value_and_count,
                                    .save = save_value_and_count,
                                    .load = load_value_and_count,
                                    .over_changes = &kOfChanges<kMaximum, double>};

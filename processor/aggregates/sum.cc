@@ -15,6 +15,14 @@ void load_value_and_count(const AggregateContext&, uint64_t* s, StateReader& in)
   s[1] = in.count(0);
 }
 
+void finish_value_and_count(const AggregateContext&, const uint64_t* s, Vector& out, size_t row) {
+  if (!s[1]) return;
+  if (out.type.is_float())
+    set_real(out, row, real_of(s[0]));
+  else
+    set_integer(out, row, static_cast<int64_t>(s[0]));
+}
+
 namespace {
 
 void update_integers(const AggregateContext&, const AggregateInput& in) {
@@ -58,14 +66,6 @@ void take_back_integers(const AggregateContext&, uint64_t* into, const uint64_t*
 void take_back_reals(const AggregateContext&, uint64_t* into, const uint64_t* from) {
   into[1] -= from[1];
   into[0] = into[1] ? word_of(real_of(into[0]) - real_of(from[0])) : 0;
-}
-
-void finish_sum(const AggregateContext&, const uint64_t* s, Vector& out, size_t row) {
-  if (!s[1]) return;
-  if (out.type.is_float())
-    set_real(out, row, real_of(s[0]));
-  else
-    set_integer(out, row, static_cast<int64_t>(s[0]));
 }
 
 void finish_avg(const AggregateContext&, const uint64_t* s, Vector& out, size_t row) {
@@ -141,9 +141,10 @@ constexpr AggregateKernel kernel(RowOrder order, Update update, Merge merge, Fin
           .take_back = integers ? take_back_integers : take_back_reals};
 }
 
-constexpr AggregateKernel kSumOfIntegers = kernel(RowOrder::none, update_integers, merge_integers, finish_sum);
-constexpr AggregateKernel kSumOfDoubles = kernel(RowOrder::lanes, update_reals, merge_reals, finish_sum);
-constexpr AggregateKernel kSumOfFloats = kernel(RowOrder::lanes, update_floats, merge_reals, finish_sum);
+constexpr AggregateKernel kSumOfIntegers = kernel(RowOrder::none, update_integers, merge_integers,
+                                                  finish_value_and_count);
+constexpr AggregateKernel kSumOfDoubles = kernel(RowOrder::lanes, update_reals, merge_reals, finish_value_and_count);
+constexpr AggregateKernel kSumOfFloats = kernel(RowOrder::lanes, update_floats, merge_reals, finish_value_and_count);
 constexpr AggregateKernel kAvgOfIntegers = kernel(RowOrder::none, update_integers, merge_integers, finish_avg);
 constexpr AggregateKernel kSumOfDecimals{.words = 3,
                                          .update = update_decimals,

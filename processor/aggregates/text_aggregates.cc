@@ -112,13 +112,6 @@ void load_texts(const AggregateContext& context, uint64_t* s, StateReader& in) {
   if (uint64_t texts = in.count(10)) change<kDistinct>(context, s, [&](TextList& list) { list.load(in, texts); });
 }
 
-void release(const AggregateContext& context, uint64_t* s) {
-  auto*& list = pointer<TextList>(s);
-  if (list) *context.external_bytes -= kObjectBytes + list->bytes();
-  delete list;
-  list = nullptr;
-}
-
 /// The aggregates differ in what they put on the list, and in how they write it.
 template <bool kDistinct>
 constexpr AggregateKernel of_list(decltype(AggregateKernel::update) update, decltype(AggregateKernel::finish) finish) {
@@ -129,7 +122,7 @@ constexpr AggregateKernel of_list(decltype(AggregateKernel::update) update, decl
           .finish = finish,
           .save = save_texts<kDistinct>,
           .load = load_texts<kDistinct>,
-          .release = release};
+          .release = release_object<TextList>};
 }
 template <bool kDistinct>
 constexpr AggregateKernel kListAgg = of_list<kDistinct>(update<kDistinct>, finish_text<kDistinct>);
