@@ -212,6 +212,7 @@ void MetricIntake::append(const PushPtr& push) {
     });
   }
   writer_.append(push->decoded.batches, lifetime_.guard([this, push](Result<std::vector<Offset>> offsets) {
+    if (!push->respond) return;
     if (!offsets) return finish(push, offsets.error());
     push->offsets = std::move(*offsets);
     node_.runtime.arm_in(push->timer, kStoreWait);
