@@ -29,7 +29,7 @@ struct Error {
     fragment,  // it needs the code's phrase
     reason,    // it replaces the code's phrase, but names no next step
     complete,  // it is the whole message
-    relayed,   // it is the whole message, and comes from a node's route
+    relayed,   // it is the whole message, and comes from a node's route or another server
   };
 
   ErrorCode code = ErrorCode::unknown_server_error;

@@ -64,7 +64,7 @@ Result<LastRows> PostingTarget::take_over(const TargetWriter& writer) {
 }
 
 bool PostingTarget::refuses_all(const Error& refusal) {
-  if (std::string_view(refusal.where) != "HTTP") return false;  // the row was never sent
+  if (refusal.form != Error::Form::relayed) return false;  // the row was never sent
   const HttpReply with_rows = reply_;
   return !post_no_rows() && reply_.status == with_rows.status &&
          without_numbers(reply_.body) == without_numbers(with_rows.body);
@@ -92,7 +92,8 @@ Status PostingTarget::post(std::string body, const HttpHeaders& headers, const s
     said.replace(at, secret_.size(), "***");
   return Error(error_of_status(reply_.status), "HTTP",
                fmt::format("{} answered {}{}{}", request_.url.authority(), reply_.status, said.empty() ? "" : ": ",
-                           said.substr(0, 400)));
+                           said.substr(0, 400)),
+               Error::Form::relayed);
 }
 
 }  // namespace weir::processor
