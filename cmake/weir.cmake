@@ -98,7 +98,7 @@ function(weir_unity target)
 endfunction()
 
 # weir_library(NAME HOT … WARM … COLD … DEPS … EXCLUDE regex…): a static library. Each level lists folders, or patterns of sources without their ".cc".
-# A source belongs to the first level that lists it.
+# A pattern takes its sources out of their folder's level.
 #   HOT    works on each record or sample
 #   WARM   works for each request of a program, or regularly for each partition, group or alert
 #   COLD   runs once for a command or a request of a person
@@ -108,8 +108,12 @@ function(weir_library name)
   target_link_libraries(${name} PUBLIC weir_flags ${ARG_DEPS})
   if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
     list(APPEND ARG_HOT ${ARG_WARM} ${ARG_COLD})
+    set(ARG_WARM "")
+    set(ARG_COLD "")
   endif()
-  set(taken)
+  set(patterns ${ARG_HOT} ${ARG_WARM} ${ARG_COLD})
+  list(TRANSFORM patterns APPEND .cc)
+  file(GLOB singled_out ${patterns})
   foreach(level HOT WARM COLD)
     set(sources)
     foreach(entry ${ARG_${level}})
@@ -117,9 +121,9 @@ function(weir_library name)
       file(GLOB found CONFIGURE_DEPENDS ${path}/*.cc ${path}.cc)
       if(NOT found)
         message(FATAL_ERROR "${name}: no source matches ${entry}")
+      elseif(IS_DIRECTORY ${path})
+        list(REMOVE_ITEM found ${singled_out})
       endif()
-      list(REMOVE_ITEM found ${taken})
-      list(APPEND taken ${found})
       list(APPEND sources ${found})
     endforeach()
     foreach(skip ${ARG_EXCLUDE})

@@ -2,15 +2,20 @@ find_library(WEIR_SIMDJSON simdjson REQUIRED)
 find_library(WEIR_ROARING roaring REQUIRED)
 find_library(WEIR_RE2 re2 REQUIRED)
 find_library(WEIR_ROCKSDB rocksdb REQUIRED)
-weir_library(weir_processor HOT expr aggregates functions formats formats/json formats/csv formats/avro formats/raw ops state job COLD sql plan
+weir_library(weir_processor HOT expr aggregates functions formats formats/json formats/csv formats/avro formats/raw ops state job COLD sql plan job/job_start job/state_*
   DEPS weir_service ${WEIR_SIMDJSON} ${WEIR_XXHASH} ${WEIR_ROARING} ${WEIR_RE2} ${WEIR_CRYPTO} ${WEIR_ROCKSDB})
 # Systems that jobs write to.
 find_library(WEIR_HIREDIS hiredis REQUIRED)
 find_path(WEIR_LIBPQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)  # the library itself is loaded when a job needs it
 weir_library(weir_sinks HOT sinks DEPS weir_series weir_http ${WEIR_HIREDIS} dl)
 target_include_directories(weir_sinks_hot SYSTEM PRIVATE ${WEIR_LIBPQ_INCLUDE})
-weir_library(weir_jobs HOT host/job_bridge host/job_sink host/job_scan_* host/select_run WARM host DEPS weir_sinks weir_log)
+weir_library(weir_jobs HOT host/job_bridge host/job_sink host/job_scan_* COLD host DEPS weir_sinks weir_log)
 find_path(WEIR_PROTOZERO_INCLUDE protozero/pbf_reader.hpp REQUIRED)
 weir_library(weir_series HOT monitor/series monitor/promql DEPS weir_processor)
 find_library(WEIR_YAML yaml-cpp REQUIRED)
-weir_library(weir_monitor HOT monitor/ingest monitor/host monitor/results WARM monitor/alerting monitor/template monitor/alert monitor/notify DEPS weir_series weir_jobs weir_http ${WEIR_YAML})
+weir_library(weir_monitor HOT monitor/ingest monitor/host monitor/results/result_series
+  WARM monitor/template monitor/alert monitor/alerting/alert_desk monitor/alerting/alert_driver monitor/alerting/*_expressions
+       monitor/notify/notifier monitor/notify/inhibition monitor/notify/silences monitor/notify/alert_shares
+  COLD monitor/alerting monitor/notify monitor/results monitor/host/monitoring monitor/alert/rule_file monitor/alert/yaml_* monitor/alert/http_fields
+       monitor/ingest/scrape_config monitor/ingest/target_api monitor/ingest/target_files monitor/ingest/paused_targets
+  DEPS weir_series weir_jobs weir_http ${WEIR_YAML})

@@ -49,7 +49,7 @@ void EventClient::send(const std::shared_ptr<Call>& call) {
     return answered(call, Error(ErrorCode::unknown_topic_or_partition, "events",
                                 "there is no topic " + request.topic + "; create it with retention.ms=-1"));
   request.topic_id = topic->id;
-  const auto partition = partition_of_key(as_bytes(request.key), topic->partitions.size());
+  const auto partition = weir::partition_of_key(as_bytes(request.key), topic->partitions.size());
   request.partition = static_cast<int32_t>(partition);
   const BrokerId leader = topic->partitions[partition].leader;
   auto take = [this, weak = std::weak_ptr(call)](Result<wire::WeirEventsResponse> response) {
