@@ -12,7 +12,7 @@ const std::string kDir = "/data/metadata-snapshots";
 /// Three nodes that take a snapshot after a few changes.
 struct Snapshots : ::testing::Test {
   Snapshots() {
-    c.tweak = [this](QuorumNodeOptions& o) {
+    c.tweak = [](QuorumNodeOptions& o) {
       o.snapshots = {.log_dir = "/data", .log_bytes = 2000};
       o.on_foreign_metadata = [](const Error& e) { ADD_FAILURE() << e.message(); };
     };
