@@ -325,8 +325,10 @@ int64_t SessionAggregate::collect_clusters(SessionKey& key, int64_t w) {
   // Only sessions that have started by now can be part of one that has ended by now.
   seen_.clear();
   key.each([&](Session& s) {
-    if (s.start() - 1 <= w) return seen_.push_back({&s, nullptr});
-    due = std::min(due, s.end), ++clusters_left;
+    if (s.start() - 1 <= w)
+      seen_.emplace_back() = {&s, nullptr};
+    else
+      due = std::min(due, s.end), ++clusters_left;
   });
   std::sort(seen_.begin(), seen_.end(), [](const Part& x, const Part& y) {
     const Session &a = *x.session, &b = *y.session;
@@ -337,7 +339,7 @@ int64_t SessionAggregate::collect_clusters(SessionKey& key, int64_t w) {
     run_.clear();
     int64_t run_end = seen_[i].session->end;
     for (; i < seen_.size() && seen_[i].session->start() <= run_end; ++i) {
-      run_.push_back({seen_[i].session->start(), seen_[i].session->end, &seen_[i]});
+      run_.emplace_back() = {seen_[i].session->start(), seen_[i].session->end, &seen_[i]};
       run_end = std::max(run_end, seen_[i].session->end);
     }
     merge_run();
@@ -368,8 +370,9 @@ void SessionAggregate::merge_run() {
         if (r->start <= first.end && r->watermark < first.end - 1) return true;
     return false;
   };
+  size_t front = 0;  // Merging removes clusters near the front, so the gaps are collected there.
   for (size_t a = 0; a < run_.size();) {
-    size_t b = 0;
+    size_t b = front;
     while (b < run_.size() && (b == a || !is_one(run_[a], run_[b]))) ++b;
     if (b == run_.size()) {
       ++a;
@@ -379,9 +382,10 @@ void SessionAggregate::merge_run() {
     Part** last = &run_[b].parts;  // usually the shorter list
     while (*last) last = &(*last)->next;
     *last = std::exchange(run_[a].parts, run_[b].parts);
-    run_.erase(run_.begin() + static_cast<ptrdiff_t>(b));
-    a = 0;  // a session that did not reach the parts may reach the merged one
+    for (; b > front; --b) run_[b] = run_[b - 1];
+    a = ++front;  // a session that did not reach the parts may reach the merged one
   }
+  run_.erase(run_.begin(), run_.begin() + static_cast<ptrdiff_t>(front));
 }
 
 /// Merges the sessions in `parts_`, and moves the result from the key to `due_`.
@@ -401,7 +405,8 @@ void SessionAggregate::finish(const SessionKey& key, int64_t start, int64_t end)
   if (over_used_ > over_.size()) over_.resize(2 * over_used_);
   copy_bytes(&over_[at], whole.words(), session_words_ * 8);
   copy_bytes(&over_[at] + session_words_, key.name().data(), key.name_size);
-  due_.push_back({end, start, at, key.name_size});
+  // With push_back(), Clang copies the fields through the stack, and waits there for all earlier stores.
+  due_.emplace_back() = {end, start, at, key.name_size};
   clear_reach(whole);
   whole.end = kRemoved;
 }
@@ -476,7 +481,7 @@ void SessionAggregate::emit_due(EvalContext& context) {
       if (!keys_apart_) absorb(words_of(first), words_of(due_[end]));
     for (; i < end; ++i)
       each_group(name_of(due_[i]), words_of(due_[i]), [&](std::string_view key, const uint64_t* state) {
-        rows_.push_back({first.start, first.end, {key, state}});
+        rows_.emplace_back() = {first.start, first.end, {key, state}};
       });
     results_.sort(rows_.data() + from, rows_.size() - from);
   }

@@ -1,5 +1,4 @@
 #pragma once
-#include <deque>
 #include <new>
 #include <string_view>
 #include <vector>
@@ -120,7 +119,7 @@ class SessionAggregate : public Operator {
   std::vector<ResultRows::WindowGroup> rows_;
   std::vector<Part> seen_;  // of the key in collect_due()
   std::vector<Session*> parts_;
-  std::deque<Cluster> run_;  // merging erases near its front
+  std::vector<Cluster> run_;
 };
 
 }  // namespace weir::processor

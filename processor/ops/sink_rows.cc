@@ -118,7 +118,7 @@ void SinkRows::encode(const RowBatch& rows, size_t i, OutputRow& row) {
       row.deletes = true;
   } else if (!row.deletes || node_.merges) {
     if (!ready_.spare_values.empty()) {
-      row.value.swap(ready_.spare_values.back());
+      row.value = std::move(ready_.spare_values.back());
       ready_.spare_values.pop_back();
       row.value.clear();
     }

@@ -64,7 +64,7 @@ inline constexpr uint64_t kPowers[] = {1, 10, 100, 1000, 10'000, 100'000, 1'000'
 
 /// Reads a run of at most `most` digits (8 to 16) at `p` and appends them to `value`. Returns their number; more than
 /// `most` if there are more.
-inline int read_digits(const char* p, int most, uint64_t& value) {
+[[gnu::always_inline]] inline int read_digits(const char* p, int most, uint64_t& value) {
   int total = 0;
 #pragma GCC unroll 3
   for (int n = 8; n == 8 && total <= most; total += n) {
