@@ -324,6 +324,13 @@ Result<ListenPlan> plan_listeners(const config::BrokerConfig& config) {
   for (const std::string& name : plan.controller_names)
     TRY(require_protocol(protocols, "controller.listener.names", name));
   for (const ListenerSpec& listener : plan.open) TRY(check_secured_listener(config, listener.name, plan));
+  for (const auto& [name, value] : config.set) {
+    const auto key = config::listener_key(name);
+    if (key && key->listener != kHttpListener && !protocols.contains(ascii_upper(key->listener)))
+      plan.warnings.push_back(
+          fmt::format("{} has no effect, because there is no listener {}; use a name from `listeners`", name,
+                      ascii_upper(key->listener)));
+  }
   plan.has_peers = std::max(config.controller_quorum_voters.size(), plan.bootstrap_servers.size()) > 1 ||
                    std::ranges::count(config.process_roles, "controller") == 0;
   TRY_ASSIGN(const std::string chosen, chosen_for_brokers(config, plan));

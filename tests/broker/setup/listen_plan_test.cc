@@ -167,6 +167,13 @@ TEST(ListenPlan, ListenersThatCannotServeAreRefused) {
   EXPECT_EQ(refusal(broker_with("CONTROLLER://:1", {{"process.roles", "controller"}})), "accepted");
 }
 
+TEST(ListenPlan, WarnsOfSettingsForAListenerThatDoesNotExist) {
+  const auto p = plan(broker_with("PLAINTEXT://:1", {{"listener.name.peer.ssl.client.auth", "required"},
+                                                     {"listener.name.inside.ssl.client.auth", "required"}}));
+  ASSERT_EQ(p->warnings.size(), 1U);
+  EXPECT_TRUE(has(p->warnings[0], "there is no listener PEER"));
+}
+
 TEST(ListenPlan, IPv6MayHaveAListenerOfItsOwn) {
   const auto p = plan(broker_with("PLAINTEXT://:1,INSIDE://[::1]:1,OUTSIDE://:2"));
   EXPECT_EQ(p->open[0].endpoint.host, "0.0.0.0");
