@@ -5,8 +5,8 @@
 
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
-#include "base/wire/common_structs.h"
 #include "base/wire/field.h"
+#include "base/wire/nested_structs.h"
 
 namespace weir::wire {
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "base/wire/common_structs.h"
+#include "base/wire/nested_structs.h"
 #include "base/wire/streams_structs.h"
 
 namespace weir::wire {
