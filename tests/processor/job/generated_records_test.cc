@@ -118,7 +118,7 @@ TEST(Datagen, RefusesOptionsThatMakeNoSense) {
   EXPECT_EQ(error("v INT", ",'fields.v.kind'='sequence'"), "a sequence needs 'fields.v.start' and 'fields.v.end'");
   EXPECT_EQ(error("v INT", ",'rows-per-second'='0'"),
             "'0' is not a value of 'rows-per-second'; it takes a whole number from 1 to 1000000000");
-  EXPECT_EQ(error("v INT NOT NULL", ",'fields.v.null-rate'='0.5'").substr(0, 17), "'0.5' is no value");
+  EXPECT_EQ(error("v INT NOT NULL", ",'fields.v.null-rate'='0.5'").substr(0, 20), "'0.5' is not a value");
   EXPECT_EQ(error("v ARRAY<STRING>", ",'fields.v.length'='20000'").substr(0, 39),
             "a row of `g` would have more than 1 MiB");
   EXPECT_EQ(generated_rows(datagen_table("v INT", "") + "INSERT INTO g VALUES (1)", 1)[0],
