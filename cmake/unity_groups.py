@@ -49,12 +49,12 @@ def local_names(path):
     return names
 
 
-def group(files):
+def group(files, size=GROUP_SIZE):
     """The files as lists that may each be compiled as one."""
     groups = []  # (files, names, leftovers)
     for path in files:
         names, left = local_names(path), leftovers(path)
-        home = next((g for g in groups if len(g[0]) < GROUP_SIZE and g[2] == left and all(g[1].get(n, d) == d for n, d in names.items())), None)
+        home = next((g for g in groups if len(g[0]) < size and g[2] == left and all(g[1].get(n, d) == d for n, d in names.items())), None)
         if home is None:
             groups.append(home := ([], {}, left))
         home[0].append(path)
