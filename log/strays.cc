@@ -103,7 +103,7 @@ Status StrayDir::flush() {
   Status written = disk_.write_now(file, batches_at_, batches_);
   if (written) written = disk_.sync_now(file);
   disk_.close(file);
-  TRY(written);
+  if (!written) return written.error();
   if (batches_at_ == 0) TRY(disk_.sync_dir_now(path_));
   batches_at_ += std::exchange(batches_, {}).size();
   return {};

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include <fmt/format.h>
+
 #include "base/text/ascii.h"
 #include "base/text/printable.h"
 #include "base/text/time_text.h"

@@ -55,7 +55,7 @@ Status PartitionRecovery::replay_synced(const StoredEntry& entry) {
     const FilePos from = replayed_to_.segment_base == place->segment_base ? replayed_to_.position : 0;
     const std::string copy = strays_.path() + "/" + segment_file_name(place->segment_base, ".log");
     TRY(scan_sound_batches(host_.runtime().disk(), copy, from, place->position, replay));
-    TRY(replayed);
+    if (!replayed) return replayed.error();
     replayed_to_ = *place;
   }
   if (contents_.end() >= entry.offset) return {};

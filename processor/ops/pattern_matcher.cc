@@ -332,7 +332,7 @@ void PatternMatcher::add_rows(Aggregate& aggregate, uint64_t* state, const Parti
 
 int64_t PatternMatcher::bytes(const Partition& partition) const {
   // Without the caches, so that a state takes as much of the budget as in the release that wrote it.
-  const size_t run = sizeof(Run) - sizeof(Run::sums) + node_.steps.size() * sizeof(int64_t);
+  const size_t run = sizeof(Run) - sizeof(decltype(Run::sums)) + node_.steps.size() * sizeof(int64_t);
   const size_t empty = 1024;  // a deque takes 512
   size_t runs = partition.open.size() + partition.found.size() + 1;
   for (const std::vector<Run>& crowd : partition.crowds) runs += crowd.size();
