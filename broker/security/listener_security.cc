@@ -119,6 +119,7 @@ void ListenerSecurity::tick() {
 void ListenerSecurity::reload(std::function<void(Status)> done) {
   next_reload_ = runtime_.now() + kReloadEvery;
   std::vector<std::shared_ptr<tls::Context>> contexts;
+  contexts.reserve(watched_.size());
   for (const Watched& watched : watched_) contexts.push_back(watched.context);
   const auto renewal = std::make_shared<tls::Renewal>(std::move(contexts), pairings_);
   auto prepare = [renewal] { renewal->prepare(); };
