@@ -8,6 +8,7 @@
 #include "base/util/diag.h"
 #include "broker/api/dispatch.h"
 #include "broker/auth/node_authority.h"
+#include "broker/clients/client_table.h"
 #include "broker/context/internal_topics.h"
 #include "broker/context/suspects.h"
 #include "broker/context/topic_creator.h"
@@ -117,6 +118,8 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     std::set<std::string> deleted;
     for (const auto& [name, id] : delta.deleted_topics) deleted.insert(name);
     if (!deleted.empty()) groups_.on_topics_deleted(deleted);
+    if (std::exchange(controller_, image->controller) != image->controller) clients_.on_cluster_change({});
+    if (!delta.changed_topics.empty()) clients_.on_cluster_change(delta.changed_topics);
     waiter_.on_image(*image);
     suspects_.on_image(image);
   }
@@ -203,6 +206,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     transactions_.tick();
     share_states_.tick();
     share_sessions_.tick();
+    clients_.tick(runtime_.now());
     for (auto& l : listeners_) l->close_idle(runtime_.now() - milliseconds(options_.config.connections_max_idle_ms));
     memory_.answers.close_stalled(runtime_.now());
     memory_.peer_answers.close_stalled(runtime_.now());
@@ -218,6 +222,8 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   io::Runtime& runtime_;
   NodeOptions options_;
   std::unique_ptr<NodeAuthority> authority_;
+  ClientTable clients_;
+  BrokerId controller_ = kNoBroker;
   MetadataWaiter waiter_;
   TopicCreator topics_;
   ProducerIds producer_ids_;
@@ -243,7 +249,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   ListenPlan plan_;
   ListenerSecurity security_{runtime_, options_.config, plan_};
   std::optional<PeerSecurity> peer_security_;
-  Throttles throttles_{runtime_, options_.config};
+  Throttles throttles_{runtime_, options_.config, clients_};
   std::unique_ptr<Authenticator> authenticator_;
   std::optional<LoginWatch> login_watch_;
   std::vector<std::unique_ptr<Listener>> listeners_;
@@ -438,6 +444,8 @@ Status NodeImpl::open() {
   if (options_.large_batch_bytes) services_->pool_bytes_min = options_.large_batch_bytes;
   services_->security = &security_;
   services_->throttles = &throttles_;
+  services_->clients = &clients_;
+  services_->connection_quotas = &throttles_.connections().quotas();
   TRY(secure());
   topics_.attach(*services_);
   producer_ids_.attach(*services_);

@@ -1,6 +1,7 @@
 #pragma once
 #include <functional>
 #include <limits>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -33,6 +34,13 @@ struct CompactionCounts {
   uint64_t freed_bytes = 0;
   uint64_t passes = 0;  // that were completed
   uint64_t failed = 0;  // passes
+};
+/// The passes over one log that have failed since the last complete one.
+struct CompactionFailure {
+  int32_t passes = 0;
+  ErrorCode code = ErrorCode::none;
+  std::string why;
+  MonoTime retry_at{0};
 };
 /// How far the compaction of one log is.
 struct CompactionProgress {
@@ -150,6 +158,7 @@ class LogSet {
   /// When the oldest write was issued that is still in flight and holds up acknowledgements, if there is one.
   virtual std::optional<MonoTime> write_pending_since() const { return std::nullopt; }
   virtual CompactionCounts compacted() const { return {}; }
+  virtual std::map<TopicPartition, CompactionFailure> compaction_failures() const { return {}; }
   /// None unless the log is compacted.
   virtual std::optional<CompactionProgress> compaction_progress(const TopicPartition&) { return std::nullopt; }
   virtual ScrubCounts scrubbed() const { return {}; }

@@ -69,6 +69,19 @@ struct EpochEnd {
   LeaderEpoch epoch = kNoLeaderEpoch;  // largest known epoch at or below the requested one; -1 if none
   Offset end_offset = kNoOffset;
 };
+struct OffsetSpan {
+  Offset from = 0, end = 0;
+  bool empty() const { return from >= end; }
+};
+/// The latest run of offsets that were removed from the start of a log for one reason.
+struct Removal {
+  OffsetSpan offsets;
+  MonoTime at{0};  // of its last part
+  void add(OffsetSpan more, MonoTime now) {
+    offsets = {offsets.end == more.from ? offsets.from : more.from, more.end};
+    at = now;
+  }
+};
 struct TimestampOffset {
   WallMillis timestamp = -1;
   Offset offset = kNoOffset;
@@ -160,6 +173,8 @@ class PartitionLog {
   virtual Offset durable_offset() const = 0;
   /// Below this offset, compaction has removed tombstones or transaction markers (format.md §10). Survives a restart.
   virtual Offset purged_offset() const { return 0; }
+  /// What retention has deleted since this process started.
+  virtual Removal expired() const { return {}; }
   /// First offset of the oldest open transaction, if any (the last stable offset is the smaller of it and the high
   /// watermark).
   virtual std::optional<Offset> first_unstable_offset() const = 0;

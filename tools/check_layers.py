@@ -13,7 +13,7 @@ BASE = "base/io base/wire/* base/config base/metrics base/auth base/tls"
 SERVICE = f"{BASE} base/service base/views"
 LOG = "base/io base/wire/* base/metrics log"
 REPLICATION = f"{BASE} log replication"
-BROKER = f"{SERVICE} log replication/* broker/context broker/setup broker/auth"
+BROKER = f"{SERVICE} log replication/* broker/context broker/setup broker/auth broker/clients"
 SQL = "processor processor/expr processor/functions processor/plan"
 MONITOR = f"{SERVICE} base/http processor/monitor/series"
 SERIES_HOST = f"{MONITOR} processor/monitor/alert processor/monitor/ingest processor/monitor/promql processor/monitor/host"
@@ -52,7 +52,10 @@ MAY_USE = {
     "broker/context": f"{SERVICE} log replication/*",
     "broker/setup": f"{SERVICE} log replication/*",
     "broker/security": f"{BROKER} broker/net",
-    "broker/net": f"{BASE} replication",
+    "broker/clients": SERVICE,
+    "broker/client_list": f"{BROKER} broker/local",
+    "broker/losses": f"{BROKER} broker/local broker/group broker/share broker/txn",
+    "broker/net": f"{BASE} replication broker/clients",
     "broker/auth": f"{BASE} base/http",
     "broker/fetch": f"{BASE} replication/partition broker/net",
     "broker/coordinator": BROKER,

@@ -100,6 +100,15 @@ Reply error_reply(const Error& error) {
                      error.detail.empty() ? error.message() : error.detail);
 }
 
+std::string topic_of(const Route& route, std::string_view path) {
+  const Resource& on = route.permission.resource;
+  if (on.type != auth::ResourceType::topic) return {};
+  if (on.named == Resource::Named::here) return on.name;
+  if (on.named == Resource::Named::each && route.path.find("/TOPIC") == std::string::npos) return {};
+  const auto names = match_path(route.path, path);
+  return names && !names->empty() ? names->front() : "";
+}
+
 const Route* RouteTable::find(std::string_view method, std::string_view path) const {
   const auto found = std::ranges::find_if(
       routes_, [&](const Route& r) { return r.method == method && match_path(r.path, path); });

@@ -104,6 +104,9 @@ struct Route {
   bool for_commands = false;  // also served over the Kafka protocol, to the commands of `weir` and to other nodes
 };
 
+/// The topic that a request to the route concerns; empty if its permission and path do not tell.
+std::string topic_of(const Route& route, std::string_view path);
+
 /// Keeps the audit log.
 class Auditor {
  public:

@@ -28,6 +28,12 @@ class Service {
   virtual void add_metrics(metrics::Exposition&) {}
   virtual void add_jobs(JobsView&) {}
   virtual void add_findings(Findings&) {}
+  /// Called every few seconds.
+  virtual void add_losses(std::vector<Loss>&) {}
+  virtual void add_usage(std::vector<Usage>&) {}
+  /// While a service wants it, its node diagnoses the cluster every five seconds, and hands it the result.
+  virtual bool wants_diagnosis() const { return false; }
+  virtual void on_diagnosis(const DiagnosisView&) {}
   /// See Backend::set_series_sink().
   virtual void set_series_sink(const std::shared_ptr<SeriesSink>&) {}
 };

@@ -14,6 +14,7 @@ namespace {
 
 std::atomic<Level> g_level{Level::info};
 std::atomic<int> g_node{0};
+std::atomic<int64_t> g_errors{0};
 std::atomic<void (*)(Level, std::string_view)> g_sink{nullptr};
 
 void to_stderr(Level level, std::string_view text) {
@@ -39,7 +40,9 @@ void set_level(Level level) { g_level = level; }
 bool enabled(Level level) { return level >= g_level.load(std::memory_order_relaxed); }
 void set_node(int node_id) { g_node = node_id; }
 void set_sink(void (*sink)(Level, std::string_view)) { g_sink = sink; }
+int64_t errors_written() { return g_errors; }
 void write(Level level, std::string text) {
+  if (level == Level::error) ++g_errors;
   if (auto sink = g_sink.load())
     sink(level, text);
   else

@@ -1,4 +1,5 @@
 #pragma once
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -16,6 +17,8 @@ bool enabled(Level level);
 void set_node(int node_id);
 void set_sink(void (*sink)(Level, std::string_view line));
 void write(Level level, std::string text);
+/// How many lines of the level `error` this process has written.
+int64_t errors_written();
 
 }  // namespace weir::diag
 

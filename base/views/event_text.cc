@@ -92,6 +92,12 @@ std::string sentence_of(const EventView& e) {
     case EventKind::job_state:
       if (e.state == "failed") return job + " has failed: " + e.reason.value_or("no reason given");
       return job + (e.state == "created" || e.state == "dropped" ? " was " : " is ") + e.state;
+    case EventKind::problem:
+      return (e.state == "ended" ? "over" : e.severity.value_or("warning")) + ": " + e.reason.value_or("");
+    case EventKind::alert:
+      return "alert " + e.subject.value_or("") + (e.state == "firing" ? " is firing" : " is resolved or silenced");
+    case EventKind::drill:
+      return fmt::format("drill {} {}", e.subject.value_or(""), e.state);
     default:
       return e.state;
   }

@@ -40,7 +40,7 @@ struct BlockedView {
 };
 
 struct ButtonView {
-  std::string label;                    // "open", "abort", "resume", "retry", "skip"
+  std::string label;                    // "open", "abort", "resume", "retry", "skip", "acknowledge"
   std::optional<std::string> method{};  // none: `path` is a page
   std::string path{};
   std::optional<NamedValues> body{};
@@ -51,6 +51,12 @@ struct ButtonView {
     v.field("label", label).field("method", method).field("path", path).field("body", body);
     v.field("destructive", destructive);
   }
+};
+
+/// What a finding or a loss concerns. A user who may see all that is named here sees the problem. If nothing is named,
+/// the problem needs Describe on the cluster.
+struct About {
+  std::string topic{}, group{}, job{};
 };
 
 struct ProblemView {
@@ -64,6 +70,10 @@ struct ProblemView {
   ButtonView button;
   std::string link;    // the page that shows the cause
   NamedValues values;  // that the message is made of
+  // Only for making incidents.
+  About about{};
+  std::string effect{};
+  bool of_outage = false;
 
   template <class V>
   void fields(V& v) const {
@@ -73,10 +83,28 @@ struct ProblemView {
   }
 };
 
+/// The problems that have one cause. Each problem above `info` belongs to exactly one incident.
+struct IncidentView {
+  std::string id;                         // the same for as long as the incident lasts
+  Severity severity = Severity::warning;  // of its worst problem
+  std::optional<WallMillis> since_ms;
+  std::string effect;    // what users notice: a row of broker/health/effects.def
+  std::string headline;  // the same as a sentence
+  /// Indexes of the diagnosis's problems. There is at least one cause, and the first one has the next step.
+  std::vector<int32_t> causes, consequences;
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("id", id).field("severity", severity_name(severity)).field("since_ms", since_ms).field("effect", effect);
+    v.field("headline", headline).field("causes", causes).field("consequences", consequences);
+  }
+};
+
 class Sight;
 
 struct DiagnosisView {
-  std::vector<ProblemView> problems;  // worst first
+  std::vector<ProblemView> problems;      // worst first
+  std::vector<IncidentView> incidents{};  // worst first
   /// Makes the diagnosis for a user whose rights are limited. Any thread may call it.
   std::function<DiagnosisView(const DiagnosisView& whole, Sight&)> reduce{};
 
@@ -84,6 +112,7 @@ struct DiagnosisView {
   template <class V>
   void fields(V& v) const {
     v.field("status", worst() == Severity::info ? "ok" : severity_name(worst())).field("problems", problems);
+    v.field("incidents", incidents);
   }
 };
 
@@ -95,6 +124,33 @@ struct Finding {
   Severity severity = Severity::warning;
   WallMillis since_ms = 0;  // 0: unknown
   int64_t count = 1;
+  About about{};
+  std::string next{};      // a command; empty: that of its kind
+  bool of_outage = false;  // a node that is down or cannot write would explain it
+};
+
+/// Something that is gone for good. It stays a problem until somebody acknowledges it (broker/losses).
+///
+/// Any node may report a loss again and again, also after a restart: only what lies beyond the highest `mark` of its
+/// `source` is new. For a counter, `mark` and `count` are its value. For a range of offsets, `mark` is its end.
+struct Loss {
+  std::string kind;  // a LOSS of broker/health/kinds.def
+  std::string subject;
+  std::string source;  // one of the subject's counters or partitions; one that begins anew needs a new name
+  int64_t mark = 0;
+  int64_t count = 0;     // lost up to the mark; 0: the number is unknown
+  std::string detail{};  // what was lost and why, and how to prevent it
+  Severity severity = Severity::warning;
+  About about{};
+};
+
+/// Something that can run out. The diagnosis follows its trend (broker/health/resource_trends.h).
+struct Usage {
+  std::string name;  // "file descriptors", "room for series"
+  int64_t used = 0, limit = 0;
+  std::string remedy{};  // a sentence
+  std::string next{};    // a command
+  About about{};
 };
 
 struct Findings {

@@ -85,6 +85,9 @@ bool Sight::sees_rows(const JobScope& job, std::string_view topic) {
 bool Sight::sees(const EventView& event) {
   if (unlimited_) return true;
   if (event.kind == EventKind::job_state) return sees(event.scope);
+  if (event.kind == EventKind::alert) return sees_cluster(auth::kRules);
+  if (event.kind == EventKind::drill) return sees_cluster(auth::kDrills);
+  if (event.kind == EventKind::problem) return sees_cluster();
   if (!is_about_partitions(event.kind) && !is_about_topics(event.kind)) return event.kind != EventKind::other;
   return std::ranges::any_of(event.topics, [this](const std::string& topic) { return sees_topic(topic); });
 }
@@ -95,7 +98,10 @@ std::vector<EventView> Sight::of(const std::vector<EventView>& whole) {
   for (const EventView& event : whole) {
     if (!sees(event)) continue;
     EventView& e = out.emplace_back(event);
-    if (e.reason && !sees_errors(e.scope)) e.reason = kHiddenReason;
+    if (e.kind == EventKind::problem && e.reason)  // only its first sentence, the effect, has no names
+      e.reason = e.reason->substr(0, e.reason->find('.') + 1), e.subject.reset();
+    else if (e.reason && !sees_errors(e.scope))
+      e.reason = kHiddenReason;
     const bool may_have_more = e.topics.size() >= kEventTopicsMax;
     if (std::erase_if(e.topics, [this](const std::string& topic) { return !sees_topic(topic); }) > 0 || may_have_more) {
       e.count = is_about_topics(e.kind) ? static_cast<int32_t>(e.topics.size()) : 0;
@@ -181,7 +187,7 @@ JobsView Sight::of(const JobsView& whole) {
 }
 
 DiagnosisView Sight::of(const DiagnosisView& whole) {
-  if (unlimited_) return {whole.problems};
+  if (unlimited_) return {whole.problems, whole.incidents};
   return whole.reduce ? whole.reduce(whole, *this) : DiagnosisView();
 }
 

@@ -32,6 +32,12 @@ std::string_view event_kind_name(EventKind kind) {
       return "topic_changed";
     case EventKind::quorum_lost:
       return "quorum_lost";
+    case EventKind::problem:
+      return "problem";
+    case EventKind::alert:
+      return "alert";
+    case EventKind::drill:
+      return "drill";
     case EventKind::other:
       break;
   }

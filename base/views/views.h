@@ -50,8 +50,9 @@ struct NodeView {
   std::optional<int32_t> damaged_replicas;     // with unreadable records that are not yet replaced by another replica's
   std::optional<int32_t> sole_damaged;         // of these, without another replica in sync to copy from
   bool safe_mode = false;
-  bool outdated = false;                // its release does not report all that the diagnosis needs
-  std::optional<int32_t> weir_version;  // the highest level that its release understands
+  bool outdated = false;                  // its release does not report all that the diagnosis needs
+  std::optional<int32_t> weir_version;    // the highest level that its release understands
+  std::optional<int64_t> clock_ahead_ms;  // of the clock of the node that made this view; negative: behind
 
   template <class V>
   void fields(V& v) const {
@@ -66,6 +67,7 @@ struct NodeView {
     v.field("leaders", leaders).field("replicas", replicas).field("storage_problem", storage_problem);
     v.field("damaged_replicas", damaged_replicas).field("sole_damaged", sole_damaged).field("broker", broker);
     v.field("safe_mode", safe_mode).field("outdated", outdated).field("weir_version", weir_version);
+    v.field("clock_ahead_ms", clock_ahead_ms);
   }
 };
 
@@ -257,6 +259,9 @@ enum class EventKind : uint8_t {
   replica_moved,
   topic_changed,
   quorum_lost,
+  problem,
+  alert,
+  drill,
   other,
 };
 
@@ -289,15 +294,17 @@ struct EventView {
   std::vector<std::string> topics{};      // up to 20, those of users first
   std::optional<int32_t> partitions{};    // of a topic that was created or has grown
   std::optional<std::string> job{};
-  std::optional<std::string> reason{};  // why the job failed
-  JobScope scope{};                     // of the job; stored, but not sent to pages
+  std::optional<std::string> reason{};    // why the job failed; the message of a problem
+  JobScope scope{};                       // of the job; stored, but not sent to pages
+  std::optional<std::string> subject{};   // the incident's id, the alert's name or the drill's fault
+  std::optional<std::string> severity{};  // of a problem or an alert
 
   template <class V>
   void fields(V& v) const {
     v.field("seq", seq).field("time_ms", time_ms).field("kind", event_kind_name(kind)).field("text", text);
     v.field("topic", topic).field("partition", partition).field("node", node).field("former_node", former_node);
     v.field("state", state).field("count", count).field("topics", topics).field("partitions", partitions);
-    v.field("job", job).field("reason", reason);
+    v.field("job", job).field("reason", reason).field("subject", subject).field("severity", severity);
   }
 };
 
@@ -374,7 +381,7 @@ struct GroupMemberView {
 
 /// Why records have been waiting for a group for long (broker/health/backlog_watch.h).
 struct BacklogView {
-  std::string kind;  // "behind", "catching_up", "stopped", "idle"
+  std::string kind;  // "behind", "catching_up", "stopped", "idle", "ahead"
   WallMillis since_ms = 0;
   int64_t age_ms = 0;  // of the oldest one
 
@@ -428,6 +435,8 @@ struct JobInputView {
   bool idle = false;                       // has no new records, so the watermark does not wait for it
   std::optional<int64_t> lag_ms;           // age of the newest record read; 0 if there are no more
   std::optional<BrokerId> node;            // that reads the records: the partition's leader, or the job's own node
+  /// The record with the latest event time lies from the first of these offsets to the last; only for the diagnosis.
+  std::optional<Offset> latest_first{}, latest_last{};
 
   template <class V>
   void fields(V& v) const {

@@ -1,10 +1,16 @@
 #pragma once
 #include "base/wire/codec.h"
 #include "base/wire/layout.h"
+#include "base/wire/outcomes.h"
 
 /// Definitions of the templates of codec.h, included only by the files that instantiate them
 /// (messages/instantiate_*.cc), so that a message's header stays cheap.
 namespace weir::wire {
+
+template <class M>
+const Layout& layout_of() {
+  return Layout::of<M>();
+}
 
 template <class M>
 void decode_into(Reader& in, M& message, int16_t version) {
@@ -51,4 +57,5 @@ std::string to_text(const M& message, int16_t version) {
   template ::weir::Result<M> weir::wire::decode<M>(::weir::ConstBytes, int16_t);            \
   template void weir::wire::decode_into<M>(::weir::wire::Reader&, M&, int16_t);             \
   template void weir::wire::encode<M>(::weir::wire::Writer&, const M&, int16_t);            \
+  template const ::weir::wire::Layout& weir::wire::layout_of<M>();                          \
   template std::string weir::wire::to_text<M>(const M&, int16_t);

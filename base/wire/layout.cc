@@ -317,11 +317,30 @@ struct Printer {
   }
 };
 
+std::optional<Layout::Role> role_of_field(std::string_view name, const FieldType& type) {
+  using Role = Layout::Role;
+  if (type.kind == Kind::int16 && name.ends_with("ErrorCode")) return Role::error;
+  if (type.kind == Kind::uuid && name == "TopicId") return Role::topic_id;
+  if ((type.kind == Kind::optional ? type.element->kind : type.kind) == Kind::string) {
+    // In Kafka's responses, a plain Name beside or around an error code is always a topic's.
+    if (name == "Name" || name == "Topic" || name == "TopicName") return Role::topic;
+    if (name == "GroupId") return Role::group;
+    if (name.ends_with("ErrorMessage")) return Role::message;
+  }
+  const FieldType* inner = &type;
+  while (inner->element) inner = inner->element;
+  if (inner->kind != Kind::structure) return std::nullopt;
+  const auto& roles = inner->layout().roles();
+  return !roles.empty() && roles.back().role >= Role::error ? std::optional(Role::nested_errors) : std::nullopt;
+}
+
 }  // namespace
 
 void Layout::add(const char* name, const FieldType& type, const void* value, TaggedFacet facet) {
   const auto offset = static_cast<size_t>(static_cast<const char*>(value) - defaults_);
   (facet.tag < 0 ? untagged_ : tagged_).push_back({name, &type, offset, facet});
+  if (const auto role = role_of_field(name, type))
+    roles_.insert(std::ranges::upper_bound(roles_, *role, {}, &FieldRole::role), {*role, {name, &type, offset, facet}});
 }
 
 void decode_fields(Reader& in, const Layout& layout, void* message, int16_t version, bool flexible) {

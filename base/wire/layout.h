@@ -58,6 +58,12 @@ class Layout {
     size_t offset;  // in the structure
     TaggedFacet facet;
   };
+  /// What a field says about the outcome of a request (outcomes.h).
+  enum class Role : uint8_t { topic, topic_id, group, message, error, nested_errors };
+  struct FieldRole {
+    Role role;
+    Field field;
+  };
 
   template <class S>
   static const Layout& of();
@@ -66,6 +72,8 @@ class Layout {
   const std::vector<Field>& untagged() const { return untagged_; }
   /// By ascending tag.
   const std::vector<Field>& tagged() const { return tagged_; }
+  /// The fields that have a role, in the order of the roles.
+  const std::vector<FieldRole>& roles() const { return roles_; }
   /// A default-constructed structure.
   const char* defaults() const { return defaults_; }
 
@@ -81,6 +89,7 @@ class Layout {
 
   const char* defaults_;
   std::vector<Field> untagged_, tagged_;
+  std::vector<FieldRole> roles_;
 };
 
 /// `message` is a structure with that layout. Errors are in the reader's status.

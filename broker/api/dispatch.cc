@@ -14,7 +14,9 @@
 #include "broker/api/guard.h"
 #include "broker/api/metering.h"
 #include "broker/api/repeated_bytes.h"
+#include "broker/api/tally.h"
 #include "broker/auth/node_authority.h"
+#include "broker/clients/client_table.h"
 #include "broker/net/peer_route.h"
 #include "broker/security/authenticator.h"
 #include "replication/call.h"
@@ -30,7 +32,8 @@ constexpr size_t kRepeatedMax = 32 << 20;
 using Run = void (*)(const ApiRequest&, const Buffer& body, std::shared_ptr<ReplyTicket>);
 
 void refuse_malformed(ReplyTicket& ticket, const ApiRequest& request, const Error& error) {
-  ticket.refuse(fmt::format("{} v{} cannot be read: {}", wire::find_api(request.header.api_key)->name,
+  ticket.refuse(RefusalCause::malformed_request,
+                fmt::format("{} v{} cannot be read: {}", wire::find_api(request.header.api_key)->name,
                             request.version(), error.message()));
 }
 
@@ -42,23 +45,27 @@ Result<Request> decode_request(const Buffer& body, int16_t version) {
   return message;
 }
 
-/// Sends the response to the client.
+/// Counts the response and sends it to the client.
 template <class Response, class Request>
 Reply<Response> sender(const ApiRequest& request, const Request& body, std::shared_ptr<ReplyTicket> ticket) {
   if constexpr (std::is_same_v<Request, wire::ProduceRequest>) {
     if (body.acks == 0) {  // there is no response, so an error closes the connection
-      return [ticket = std::move(ticket)](const Response& response) {
+      return [ticket = std::move(ticket), tally = Tally(request, body)](const Response& response) {
+        tally.add(ticket->connection(), response);
         for (const auto& topic : response.responses) {
           for (const auto& partition : topic.partition_responses) {
-            if (partition.error_code != 0) return ticket->close_connection("acks=0 produce failed");
+            if (partition.error_code != 0) return ticket->close_connection(Closing::refusal_counted);
           }
         }
         ticket->skip();
       };
     }
   }
-  return [ticket = std::move(ticket), version = request.version(), correlation = request.header.correlation_id](
-             Response response) { ticket->reply(wire::encode_response(response, version, correlation)); };
+  return [ticket = std::move(ticket), tally = Tally(request, body), version = request.version(),
+          correlation = request.header.correlation_id](Response response) {
+    tally.add(ticket->connection(), response);
+    ticket->reply(wire::encode_response(response, version, correlation));
+  };
 }
 
 /// The only way to a handler: it enforces the API's row of handlers.def.
@@ -164,7 +171,8 @@ void Dispatcher::hold(Buffer frame, ReplyTicket ticket) {
     if (const auto parsed = wire::parse_request(frame)) warn_of_node(parsed->header, connection);
   }
   if (held_.size() >= kHeldMax) std::erase_if(held_, [](Held& h) { return h.ticket.connection().closed(); });
-  if (held_.size() >= kHeldMax) return ticket.close_connection("the node is starting");
+  if (held_.size() >= kHeldMax)
+    return ticket.connection().refuse_quietly(RefusalCause::node_starting, "the node is starting");
   held_.push_back({std::move(frame), std::move(ticket)});
 }
 
@@ -185,7 +193,7 @@ void Dispatcher::on_frame(Buffer frame, ReplyTicket ticket) {
   const ClientSession& session = ticket.connection().session;
   if (session.sasl && node_->authenticator->intercept(frame, ticket)) return;
   if (!session.authenticated && load_be<int16_t>(frame.data()) != wire::ApiVersionsRequest::kApiKey)
-    return ticket.refuse("it sent a request before it had logged in");
+    return ticket.refuse(RefusalCause::login_failed, "it sent a request before it had logged in");
   if (!ready_ && !may_run_early(frame, ticket.connection())) return hold(std::move(frame), std::move(ticket));
   dispatch(frame, std::move(ticket));
 }
@@ -198,27 +206,33 @@ void Dispatcher::dispatch(const Buffer& frame, ReplyTicket ticket) {
   auto it = table().find(key);
   if (key == wire::ApiVersionsRequest::kApiKey && (version < it->second.range.min || version > it->second.range.max)) {
     wire::RequestHeader header{key, version, load_be<int32_t>(frame.data() + 4), std::nullopt};
+    node_->clients->refused(nullptr, kafka_refusal(*wire::find_api(key), ErrorCode::unsupported_version),
+                            node_->runtime.now());
     return answer_unsupported_api_versions(header, ticket);
   }
+  // The header names the client also if the request is refused.
+  auto parsed = wire::parse_request(frame);
+  ApiRequest request{*node_, parsed ? std::move(parsed->header) : wire::RequestHeader(),
+                     ticket.connection().shared_from_this()};
+  request.from_peer = is_from_peer(request);
+  if (parsed) tally_request(request);
   if (it == table().end() || version < it->second.range.min || version > it->second.range.max ||
       (it->second.controllers_only && !node_->takes_controller_apis(ticket.connection().listener()))) {
     ++refused_;
     const wire::ApiRow* row = wire::find_api(key);
-    return ticket.refuse(
-        fmt::format("{} (key {}) version {} is not served here", row ? row->name : "unknown API", key, version));
+    return ticket.refuse(RefusalCause::unsupported_request, fmt::format("{} (key {}) version {} is not served here",
+                                                                        row ? row->name : "unknown API", key, version));
   }
   if (!is_offered(*node_, ticket.connection(), key)) {
     ++refused_;
     return ticket.refuse(
+        RefusalCause::unsupported_request,
         fmt::format("{} is not served by a controller; clients connect to the brokers", wire::find_api(key)->name));
   }
-  auto parsed = wire::parse_request(frame);
   if (!parsed) {
     ++refused_;
-    return ticket.refuse("the header of its request cannot be read");
+    return ticket.refuse(RefusalCause::malformed_request, "the header of its request cannot be read");
   }
-  ApiRequest request{*node_, std::move(parsed->header), ticket.connection().shared_from_this()};
-  request.from_peer = is_from_peer(request);
   if (!request.unlimited()) warn_of_node(request.header, *request.connection);
   if (request.from_peer)
     request.connection->count_as_peer();
@@ -233,7 +247,12 @@ void Dispatcher::dispatch(const Buffer& frame, ReplyTicket ticket) {
       [run = it->second.run, request, body = parsed->body, shared_ticket] { run(request, body, shared_ticket); });
 }
 
+void Dispatcher::on_refused(Connection& connection, RefusalCause cause, const std::string& why) {
+  tally_refusal(*node_, connection, cause, why);
+}
+
 void Dispatcher::on_closed(Connection& connection) {
+  connection.session.client.reset();
   node_->request_work.closed(connection);
   if (closed) closed(connection);
 }

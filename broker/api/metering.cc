@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/clients/client_table.h"
 #include "broker/fetch/fetch_handler.h"
 
 namespace weir::broker {
@@ -73,6 +74,9 @@ int32_t Bill::settle() {
   if (delays_for_time) delay(auth::Quota::time, time_delay_);
   if (delay_ == Duration{0}) return 0;
   throttles_.note(cause_, delay_);
+  request.node.clients->refused(request.connection->session.client.get(),
+                                quota_refusal(wire::find_api(request.header.api_key)->name, quota_key(cause_), delay_),
+                                request.node.runtime.now());
   request.connection->mute_until(request.node.runtime.now() + delay_);
   return static_cast<int32_t>(delay_ / 1ms);
 }

@@ -49,6 +49,7 @@ WEIR_API(WeirCall, weir_call) {
 WEIR_API(WeirActFor, weir_act_for) {
   if (const Status allowed = may_act_for_others(request); !allowed) return reply({wire_code(allowed.code())});
   request.connection->session.identity = {std::move(body.principal), std::move(body.host)};
+  request.connection->session.client.reset();
   reply({});
 }
 

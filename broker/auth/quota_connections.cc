@@ -43,6 +43,18 @@ void ConnectionQuotas::release(const std::string& listener, const std::string& a
   if (own.use != ListenerUse::controllers && --open_.at(address) == 0) open_.erase(address);
 }
 
+std::vector<ConnectionQuotas::Use> ConnectionQuotas::use() const {
+  std::vector<Use> out{{"connections", "max.connections", node_.open, node_.caps.open}};
+  for (const auto& [name, own] : listeners_)
+    out.push_back({"connections of the listener " + name, "the listener's max.connections", own.open, own.caps.open});
+  int32_t most = 0;
+  for (const auto& [address, open] : open_)
+    if (!overrides_.contains(address)) most = std::max(most, open);
+  out.push_back({"connections from one address", "max.connections.per.ip", most, per_address_});
+  std::erase_if(out, [](const Use& u) { return u.limit == 0 || u.limit == ConnectionCaps::kUnlimited; });
+  return out;
+}
+
 const char* ConnectionQuotas::full(const Scope& listener, const std::string& address) const {
   if (listener.open >= listener.caps.open) return "max.connections of the listener";
   if (listener.use == ListenerUse::clients && node_.open >= node_.caps.open) return "max.connections";

@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/auth/quota.h"
 #include "broker/auth/quota_rate.h"
@@ -47,6 +48,14 @@ class ConnectionQuotas {
   /// Precondition: the listener was added.
   Verdict admit(const std::string& listener, const std::string& address, MonoTime now);
   void release(const std::string& listener, const std::string& address);
+
+  struct Use {
+    std::string what;
+    const char* setting;
+    int32_t open, limit;
+  };
+  /// For each limit that is set. Of the addresses, the one with the most connections.
+  std::vector<Use> use() const;
 
  private:
   struct Scope {

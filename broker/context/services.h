@@ -37,6 +37,8 @@ class NodeAuthority;
 class Authenticator;
 class LoginWatch;
 class Throttles;
+class ClientTable;
+class ConnectionQuotas;
 class ListenerSecurity;
 
 /// How long a client's request waits for the controller.
@@ -104,6 +106,8 @@ struct Services {
   Authenticator* authenticator = nullptr;  // null if no listener has SASL
   LoginWatch* login_watch = nullptr;       // what is wrong with logins
   Throttles* throttles = nullptr;          // the quotas of clients
+  ClientTable* clients = nullptr;          // who they are, and what they were refused
+  const ConnectionQuotas* connection_quotas = nullptr;
   std::function<void(AuditNote)> audit{};  // set by broker/status
   RequestWork request_work{runtime};
   size_t pool_bytes_min = 2 << 20;  // a produce request that costs as much as so many plain bytes is checked in the

@@ -58,6 +58,8 @@ class CoordinatorRuntime : public std::enable_shared_from_this<CoordinatorRuntim
   Offset log_end_offset() const { return partition_->log_end_offset(); }
 
   bool loaded() const { return phase_ == Phase::loaded; }
+  /// How far the load has come.
+  Offset load_offset() const { return next_offset_; }
   Services& node() const { return node_; }
   /// The partition's leader epoch. Precondition: loaded().
   LeaderEpoch coordinator_epoch() const { return partition_->leader_epoch(); }

@@ -51,6 +51,7 @@ class GroupCoordinator {
   /// The same, but an empty id is invalid, too: such a group may have offsets, but no members.
   Result<LedGroups*> find_for_member(const std::string& group) const;
   Services& node() const { return *node_; }
+  const LedPartitions<LedGroups>& led() const { return led_; }
   TopicPatterns& patterns() { return *patterns_; }
 
   /// Writes a transaction's marker, which commits or drops its offsets.

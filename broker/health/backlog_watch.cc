@@ -1,6 +1,8 @@
 #include "broker/health/backlog_watch.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 namespace weir::broker::health {
 namespace {
@@ -21,6 +23,13 @@ int64_t BacklogWatch::Partition::overdue_ms() const {
   return commit_gap_ms == 0 ? kOverdueMs : std::clamp(2 * commit_gap_ms, kOverdueMsMin, kOverdueMs);
 }
 
+/// Commits and ends come from different nodes, so a commit may be ahead for a moment.
+bool BacklogWatch::Partition::stays_ahead(Offset end, WallMillis now) {
+  if (committed <= end || (ahead && ahead->end <= end)) ahead.reset();
+  if (committed > end && !ahead) ahead = Sample{now, *committed, 0};
+  return ahead && now - ahead->at >= kPatienceMsMin;
+}
+
 void BacklogWatch::Partition::step(Offset to, Offset end, WallMillis now) {
   if (waiting.empty()) waits_since = now;
   if (to < position) waiting.clear();  // its offset was reset
@@ -30,7 +39,7 @@ void BacklogWatch::Partition::step(Offset to, Offset end, WallMillis now) {
                    ? now - waits_since
                    : 0;
     commit_gap_ms = moved_ms == 0 ? 0 : now - moved_ms;
-    position = to, moved_ms = waits_since = now, lag_when_moved = end - to;
+    position = to, moved_ms = waits_since = now;
   }
   if (end > to && (waiting.empty() || now - waiting.back().at >= kSampleEveryMs))
     waiting.push_back({now, end, end - to});
@@ -41,7 +50,11 @@ BacklogWatch::Group BacklogWatch::step(Group before, const service::GroupView& g
   Group after;
   int64_t age_ms = 0, lag = 0;
   double gain_per_ms = 0;
-  bool moves = false, has_grown = false;
+  bool moves = false, has_grown = false, is_ahead = false;
+  const int64_t uncommitted_ms = now - group.committed_ms.value_or(0);
+  std::set<std::string_view> read;  // the topics of its members
+  for (const service::GroupOffsetView& o : group.offsets)
+    if (!o.member_id.empty()) read.insert(o.topic);
   for (const service::GroupOffsetView& o : group.offsets) {
     const TopicPartition tp{o.topic, o.partition};
     auto known = before.partitions.extract(tp);
@@ -49,7 +62,7 @@ BacklogWatch::Group BacklogWatch::step(Group before, const service::GroupView& g
       after.partitions.insert(std::move(known));
       continue;
     }
-    if (!o.lag && o.member_id.empty()) continue;
+    if (!o.lag && !read.contains(o.topic)) continue;
     // lag_ms is 0 if only markers and aborted records are left.
     const Offset read_to = o.lag_ms == 0 ? *o.log_end
                            : o.lag       ? *o.log_end - *o.lag
@@ -57,8 +70,13 @@ BacklogWatch::Group BacklogWatch::step(Group before, const service::GroupView& g
                                          : *o.log_end;
     const Offset position = std::min(std::max(read_to, o.log_start.value_or(0)), *o.log_end);
     Partition& p = after.partitions[tp] = known ? std::move(known.mapped())
-                                                : Partition{position, 0, *o.log_end - position, now, 0, {}};
+                                                : Partition{position, 0, *o.log_end, now, 0, {}};
     p.step(position, *o.log_end, now);
+    if (std::exchange(p.committed, o.committed) != o.committed) {
+      const bool came_later = uncommitted_ms <= kCaughtUpMs && o.lag_ms && *o.lag_ms < uncommitted_ms;
+      p.end_at_commit = came_later ? position : *o.log_end;
+    }
+    is_ahead |= p.stays_ahead(*o.log_end, now);
     moves |= now - p.moved_ms <= kMovingMs;
     if (p.waiting.empty()) continue;
     const int64_t waited_ms = now - p.waiting.front().at, oldest_ms = std::max(waited_ms, o.lag_ms.value_or(0));
@@ -67,17 +85,17 @@ BacklogWatch::Group BacklogWatch::step(Group before, const service::GroupView& g
     age_ms = std::max({age_ms, oldest_ms, now - p.waits_since});
     lag += left;
     gain_per_ms += static_cast<double>(p.waiting.front().lag - left) / static_cast<double>(waited_ms);
-    has_grown |= left > p.lag_when_moved;
+    has_grown |= *o.log_end > p.end_at_commit;
   }
-  if (lag == 0) return after;
+  if (lag == 0 && !is_ahead) return after;
   const bool was_behind = before.backlog && before.backlog->kind == "behind";
   const bool catches_up = gain_per_ms * kCatchUpTakesMs / (was_behind ? 2 : 1) >= static_cast<double>(lag);
-  const int64_t uncommitted_ms = now - group.committed_ms.value_or(0);
   moves &= uncommitted_ms <= kMovingMs;  // retention moves a group, too
-  const char* kind = catches_up                                    ? "catching_up"
-                     : !group.members.empty() || moves             ? "behind"
-                     : has_grown && uncommitted_ms <= kAbandonedMs ? "stopped"
-                                                                   : "idle";
+  const char* kind = is_ahead                          ? "ahead"
+                     : catches_up                      ? "catching_up"
+                     : !group.members.empty() || moves ? "behind"
+                     : has_grown                       ? "stopped"
+                                                       : "idle";
   after.backlog = {kind, before.backlog && before.backlog->kind == kind ? before.backlog->since_ms : now, age_ms};
   return after;
 }

@@ -13,17 +13,18 @@ namespace weir::broker::health {
 ///
 /// A partition is overdue when its oldest unread record is kOverdueMs old (less if its members commit often), and has
 /// waited longer than the group usually takes to commit. The wait is measured here, because the timestamps of records
-/// may be anything. Without a commit, only records that arrive while a member has the partition count: it may have
+/// may be anything. Without a commit, only records that arrive while a member reads the topic count: it may have
 /// begun at the end.
 ///
 /// A group with overdue partitions is
 ///   catching_up  if at its present pace it is done within minutes;
 ///   behind       else, if it has members or moves;
-///   stopped      else, if its lag has grown since it last moved, and it has committed within kAbandonedMs;
+///   stopped      else, if records have arrived since its last commit, however long ago that was;
 ///   idle         else.
+/// A group is `ahead` instead if a commit stays beyond the end of its partition.
 class BacklogWatch {
  public:
-  static constexpr int64_t kOverdueMs = 30'000, kAbandonedMs = 3'600'000;
+  static constexpr int64_t kOverdueMs = 30'000;
 
   /// The view needs its lags in time.
   void look(const service::GroupsView& view);
@@ -38,14 +39,17 @@ class BacklogWatch {
   struct Partition {
     Offset position = 0;
     WallMillis moved_ms = 0;
-    int64_t lag_when_moved = 0;
+    Offset end_at_commit = 0;
     WallMillis waits_since = 0;  // records have waited, and it has not moved
     int64_t pause_ms = 0;        // before the last commit, if that caught up
     std::deque<Sample> waiting;  // ends that it has not reached yet, oldest first
     int64_t commit_gap_ms = 0;   // between its last two moves
+    std::optional<Offset> committed{};
+    std::optional<Sample> ahead{};  // a commit that the partition has not reached since
 
     int64_t patience_ms() const;
     int64_t overdue_ms() const;
+    bool stays_ahead(Offset end, WallMillis now);
     void step(Offset to, Offset end, WallMillis now);
   };
   struct Group {

@@ -14,32 +14,6 @@ bool alerts_are_unknown(const Facts& f) {
          std::ranges::count(f.cluster.topics, kAlertsTopic, &service::TopicView::name) > 0;
 }
 
-void add_service_findings(const Facts& f, ProblemList& out) {
-  for (const service::Finding& found : f.findings.found) {
-    // A node that has not joined its cluster knows only what may keep it out.
-    if (f.starting && found.kind != "peer_unreachable" && found.kind != "login_of_node_refused" &&
-        !found.kind.starts_with("certificate_"))
-      continue;
-    // A later release may know more kinds.
-    const auto kind = std::ranges::find(problem_kinds(), found.kind, &ProblemKind::name);
-    if (kind == problem_kinds().end() || !kind->from_service) continue;
-    const bool of_node = found.kind == "scrape_config_refused" || found.kind == "listener_open" ||
-                         found.kind == "records_set_aside" || found.kind == "peer_unreachable" ||
-                         found.kind == "samples_replaced" || found.kind.starts_with("certificate_") ||
-                         found.kind.starts_with("login_");
-    ProblemView& p = out.add(found.kind, found.subject,
-                             of_node
-                                 ? ProblemList::Place{"/cluster", found.kind == "listener_open"
-                                                                      ? "weir config describe broker " + found.subject
-                                                                      : "weir health --wait 1m"}
-                                 : ProblemList::Place{"/alerts", "weir alert ls"},
-                             {{{"name", found.subject}, {"why", found.detail}, {"n", found.count}}});
-    p.severity = found.severity;
-    if (found.since_ms > 0) p.since_ms = found.since_ms;
-  }
-  if (!f.starting && alerts_are_unknown(f)) out.add("alerts_unknown", "alerts", {"/alerts", "weir alert ls"});
-}
-
 }  // namespace
 
 service::DiagnosisView diagnose(const Facts& facts) {
@@ -48,6 +22,7 @@ service::DiagnosisView diagnose(const Facts& facts) {
   add_service_findings(facts, out);
   if (facts.starting) return out.finish();
   add_partition_problems(facts, out);
+  if (alerts_are_unknown(facts)) out.add("alerts_unknown", "alerts", {"/alerts", "weir alert ls"});
   add_transaction_problems(facts, out);
   add_group_problems(facts, out);
   add_job_problems(facts, out);

@@ -18,6 +18,13 @@ service::DiagnosisView diagnose(const Facts& facts);
 /// Whether facts are missing that may be there in a moment, as after the start of a node or a change of leader.
 bool may_be_incomplete(const Facts& facts);
 
+inline constexpr int64_t kClockSkewMsMax = 5000;  // between nodes
+
+inline bool is_lost(const service::QuorumView& quorum) {
+  constexpr int64_t kElectionMs = 1500;  // one takes some hundred milliseconds
+  return !quorum.leader && quorum.leaderless_ms > kElectionMs;
+}
+
 /// Whether a job reads its inputs, or would if it could.
 inline bool is_at_work(const service::JobView& job) {
   return job.state == "running" || job.state == "backfilling" || job.state == "starting";

@@ -12,8 +12,9 @@ namespace {
 
 using service::NodeView;
 
-constexpr int64_t kElectionMs = 1500;  // one takes some hundred milliseconds
 constexpr int64_t kDiskWarningPercent = 90, kDiskCriticalPercent = 97;
+/// The next step where the repair is made on the node's machine, and not by a command of `weir`.
+constexpr const char* kAwaitRepair = "weir health --wait 5m";
 
 ProblemView& add_of_node(ProblemList& out, std::string_view kind, BrokerId node, std::string next,
                          service::NamedValues values = {}) {
@@ -36,9 +37,9 @@ bool is_replaced(const service::QuorumVoterView& voter, const service::QuorumVie
 
 void add_quorum_problems(const Facts& f, ProblemList& out) {
   const service::QuorumView& quorum = f.cluster.quorum;
-  if (!quorum.leader && quorum.leaderless_ms > kElectionMs) {
+  if (is_lost(quorum)) {
     ProblemView& p = out.add("quorum_lost", "quorum",
-                             {"/cluster", is_local_cluster(f.cluster) ? "weir cluster ps" : "weir info"});
+                             {"/cluster", is_local_cluster(f.cluster) ? "weir cluster ps" : kAwaitRepair});
     for (const service::JobView& job : f.jobs.jobs)
       if (is_at_work(job)) p.blocks.push_back({"job", job.name});
   } else if (!quorum.leader) {
@@ -49,7 +50,7 @@ void add_quorum_problems(const Facts& f, ProblemList& out) {
     const auto node = std::ranges::find(f.cluster.nodes, voter.id, &NodeView::id);
     const bool said_to_be_down = node != f.cluster.nodes.end() && !node->alive;
     if (voter.problem && (!quorum.leader || !said_to_be_down))
-      add_of_node(out, "voter_cannot_vote", voter.id, quorum.leader ? "weir quorum" : "weir info",
+      add_of_node(out, "voter_cannot_vote", voter.id, quorum.leader ? "weir quorum" : kAwaitRepair,
                   {{{"why", *voter.problem}}});
     else if (!voter.problem && is_replaced(voter, quorum))
       add_of_node(out, "voter_replaced", voter.id, fmt::format("weir quorum remove {}", voter.id));
@@ -58,7 +59,7 @@ void add_quorum_problems(const Facts& f, ProblemList& out) {
 
 void add_disk_problems(const Facts& f, const NodeView& node, ProblemList& out) {
   if (node.storage_problem) {
-    const char* next = node.storage_problem == "disk full" ? "weir topic ls" : "weir info";
+    const char* next = node.storage_problem == "disk full" ? "weir topic ls" : kAwaitRepair;
     add_of_node(out, "node_cannot_write", node.id, next, {{{"why", *node.storage_problem}}});
   } else if (node.disk_total_bytes > 0 && node.disk_free_bytes) {
     // Rounded down: 99.6 % is not full.
@@ -83,6 +84,20 @@ void add_disk_problems(const Facts& f, const NodeView& node, ProblemList& out) {
   }
 }
 
+/// Compares each clock with the median one, so all nodes blame the same.
+void add_clock_problems(const Facts& f, ProblemList& out) {
+  std::vector<std::pair<int64_t, BrokerId>> clocks;
+  for (const NodeView& node : f.cluster.nodes)
+    if (node.clock_ahead_ms) clocks.emplace_back(*node.clock_ahead_ms, node.id);
+  std::ranges::sort(clocks);
+  for (const auto& [ahead_ms, id] : clocks) {
+    const auto& [median_ms, other] = clocks[(clocks.size() - 1) / 2];
+    if (const int64_t skew_ms = std::abs(ahead_ms - median_ms); skew_ms >= kClockSkewMsMax)
+      add_of_node(out, "clock_skew", id, kAwaitRepair,
+                  {{{"other", other}, {"skew_ms", (skew_ms + 500) / 1000 * 1000}}});
+  }
+}
+
 }  // namespace
 
 void add_node_problems(const Facts& f, ProblemList& out) {
@@ -91,21 +106,25 @@ void add_node_problems(const Facts& f, ProblemList& out) {
     add_of_node(out, "node_starting", f.cluster.local_node, "weir health --wait 1m");
     return;
   }
+  add_clock_problems(f, out);
   const bool local = is_local_cluster(f.cluster);
   for (const NodeView& node : f.cluster.nodes) {
     if (!node.alive) {
-      add_of_node(out, "node_down", node.id, local ? fmt::format("weir cluster start {}", node.id) : "weir info",
-                  {{{"address", fmt::format("{}:{}", node.host, node.port)}}});
+      ProblemView& p = add_of_node(out, "node_down", node.id,
+                                   local ? fmt::format("weir cluster start {}", node.id) : kAwaitRepair,
+                                   {{{"address", fmt::format("{}:{}", node.host, node.port)}}});
+      if (!local) p.message += fmt::format(" Start it on {}; its log says why it ended.", node.host);
     } else if (service::is_silent(node) || !node.uptime_ms) {
-      add_of_node(out, "node_silent", node.id, local ? "weir cluster ps" : "weir info");
+      ProblemView& p = add_of_node(out, "node_silent", node.id, local ? "weir cluster ps" : kAwaitRepair);
+      if (!local) p.message += fmt::format(" Check its process and the network on {}.", node.host);
     }
     if (node.safe_mode) add_of_node(out, "node_safe_mode", node.id, "weir job ls");
     if (node.weir_version && node.weir_version < f.cluster.quorum.weir_version)
-      add_of_node(out, "node_too_old", node.id, "weir info");
+      add_of_node(out, "node_too_old", node.id, kAwaitRepair);
     else if (node.outdated)
-      add_of_node(out, "node_outdated", node.id, "weir info");
+      add_of_node(out, "node_outdated", node.id, kAwaitRepair);
     else if (node.weir_version.value_or(kNewestLevel) < kNewestLevel)
-      add_of_node(out, "node_not_upgraded", node.id, "weir info");
+      add_of_node(out, "node_not_upgraded", node.id, kAwaitRepair);
     add_disk_problems(f, node, out);
   }
 }

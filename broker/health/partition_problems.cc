@@ -78,6 +78,33 @@ void add_moves(const Facts& f, ProblemList& out) {
             {"copying", copying}}});
 }
 
+/// Without a quorum no ISR can shrink, so a write waits for a silent replica, too.
+bool takes_writes(const Facts& f, const service::PartitionJudge& judge, const PartitionView& p) {
+  const PartitionState state = judge.state(p);
+  return state != PartitionState::leaderless && state != PartitionState::under_min_isr &&
+         !(is_lost(f.cluster.quorum) &&
+           judge.in_sync(p) < std::min<int64_t>(std::ssize(p.isr), service::PartitionJudge::replicas(p)));
+}
+
+void add_skew(const Facts& f, ProblemList& out) {
+  constexpr int64_t kRecordsMin = 10'000, kPercentMin = 90, kPartitionsMin = 3;
+  const auto records = [](const PartitionView& p) { return p.log_end.value_or(0) - p.log_start.value_or(0); };
+  const auto& all = f.cluster.partitions;
+  for (auto first = all.begin(), end = first; first != all.end(); first = end) {
+    double sum = 0;
+    bool known = true;
+    for (; end != all.end() && end->topic == first->topic; ++end)
+      sum += static_cast<double>(records(*end)), known &= end->log_end.has_value();
+    if (!known || end - first < kPartitionsMin || sum < kRecordsMin || is_unlisted_topic(first->topic)) continue;
+    const PartitionView& most = *std::ranges::max_element(first, end, {}, records);
+    const auto percent = static_cast<int64_t>(100 * static_cast<double>(records(most)) / sum);
+    if (percent >= kPercentMin && most.records_in_rate > 0)
+      out.add("topic_skewed", most.topic,
+              {"/topics/" + url_encoded(most.topic), command_on("topic describe", most.topic)},
+              {{{"topic", most.topic}, {"partition", most.partition}, {"percent", percent}}});
+  }
+}
+
 }  // namespace
 
 void add_partition_problems(const Facts& f, ProblemList& out) {
@@ -93,9 +120,11 @@ void add_partition_problems(const Facts& f, ProblemList& out) {
     ProblemView& p = out.add(
         kind, "partitions", {"/replication?only=urp", command_on("topic describe", all[0]->topic)},
         {{{"n", std::ssize(all)}, {"of", std::ssize(f.cluster.partitions)}, {"names", partition_names(all)}}});
-    if (state != PartitionState::under_replicated)
-      p.blocks = readers_of(f, all, [](const PartitionView&, std::optional<Offset>) { return true; });
+    const auto is_writable = [&](const PartitionView& one) { return takes_writes(f, judge, one); };
+    p.blocks = readers_of(f, all, [&](const PartitionView& in, std::optional<Offset>) { return !is_writable(in); });
+    if (std::ranges::none_of(f.cluster.partitions, is_writable)) p.effect = "no_writes";
   }
+  add_skew(f, out);
   add_moves(f, out);
 }
 
@@ -131,6 +160,7 @@ void add_transaction_problems(const Facts& f, ProblemList& out) {
                                {"names", partition_names(open.partitions)},
                                {"records", open.records}}});
     p.since_ms = open.oldest->since_ms;
+    p.of_outage = is_lost(f.cluster.quorum);
     // A reader that is past the last stable offset reads uncommitted records.
     p.blocks = readers_of(f, open.partitions, [](const PartitionView& in, std::optional<Offset> position) {
       return position <= in.last_stable;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 
 #include <fmt/format.h>
@@ -14,18 +15,14 @@ namespace weir::broker::health {
 namespace {
 
 constexpr ProblemKind kProblemKinds[] = {
-#define KIND(name, severity, text) {#name, Severity::severity, text, false},
-#define FINDING(name, severity, text) {#name, Severity::severity, text, true},
+#define KIND(name, severity, effect, bond, ...) {#name, Severity::severity, #effect, Bond::bond, __VA_ARGS__},
+#define FINDING(name, severity, effect, bond, page, text) KIND(name, severity, effect, bond, text, true, page)
+#define LOSS(name, severity, effect, bond, page, text) KIND(name, severity, effect, bond, text, true, page, true)
 #include "broker/health/kinds.def"
 #undef KIND
 #undef FINDING
+#undef LOSS
 };
-
-const ProblemKind& kind_named(std::string_view name) {
-  const ProblemKind* found = std::ranges::find(kProblemKinds, name, &ProblemKind::name);
-  CHECK(found != std::end(kProblemKinds), "there is no such kind of problem", name);
-  return *found;
-}
 
 /// `placeholder` is what stands between the braces.
 std::string placeholder_text(std::string_view placeholder, const service::NamedValues& values) {
@@ -67,12 +64,19 @@ void shorten_value(std::string& text) {
 
 std::span<const ProblemKind> problem_kinds() { return kProblemKinds; }
 
+const ProblemKind& kind_named(std::string_view name) {
+  const ProblemKind* found = std::ranges::find(kProblemKinds, name, &ProblemKind::name);
+  CHECK(found != std::end(kProblemKinds), "there is no such kind of problem", name);
+  return *found;
+}
+
 ProblemView& ProblemList::add(std::string_view kind, std::string subject, Place place, service::NamedValues values) {
   for (auto& entry : values.all)
     if (auto* text = std::get_if<std::string>(&entry.second)) shorten_value(*text);
   ProblemView& p = problems_.emplace_back();
   p.kind = kind;
   p.severity = kind_named(kind).severity;
+  p.effect = kind_named(kind).effect;
   p.subject = std::move(subject);
   p.message = message_of(kind_named(kind).text, values);
   p.next = std::move(place.next);
@@ -89,10 +93,11 @@ service::DiagnosisView ProblemList::finish() {
     });
   };
   sort(problems_);
+  std::set<std::pair<std::string, std::string>> listed;
   std::map<std::string, size_t> counts;
   std::map<std::string, ProblemView> first_left_out;
   for (ProblemView& p : std::exchange(problems_, {})) {
-    if (!problems_.empty() && problems_.back().kind == p.kind && problems_.back().subject == p.subject) continue;
+    if (!listed.emplace(p.kind, p.subject).second) continue;
     if (++counts[p.kind] <= kPerKindMax)
       problems_.push_back(std::move(p));
     else
@@ -100,8 +105,10 @@ service::DiagnosisView ProblemList::finish() {
   }
   for (const auto& [kind, p] : first_left_out) {
     const auto left_out = static_cast<int64_t>(counts[kind] - kPerKindMax);
-    add("more", kind, {p.link.substr(0, p.link.find('/', 1)), p.next}, {{{"n", left_out}, {"of", kind}}})
-        .severity = p.severity;
+    ProblemView& more = add("more", kind, {p.link.substr(0, p.link.find('/', 1)), p.next},
+                            {{{"n", left_out}, {"of", kind}}});
+    more.severity = p.severity;
+    more.about = p.about;  // its next step names that
   }
   sort(problems_);
   return {std::exchange(problems_, {})};

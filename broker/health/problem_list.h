@@ -11,15 +11,33 @@ namespace weir::broker::health {
 using service::ProblemView;
 using service::Severity;
 
+/// How a problem joins an incident. The incident's cause is the problem whose bond comes first here.
+enum class Bond : uint8_t {
+  fault,    // of a node: a cause of the outage, of which there is only one
+  outage,   // a part of the outage
+  root,     // explains the other problems of its job or group, and those of the readers that it blocks
+  kind,     // joins the other problems of its kind
+  own,      // joins the other problems of its job or group
+  stalls,   // joins what blocks its job or group, or else as `own`
+  follows,  // joins the outage if there is one, or else as `own`
+  last,     // as `own`, and explains nothing
+};
+
 struct ProblemKind {
   std::string_view name;
   Severity severity;
+  std::string_view effect;  // a row of effects.def
+  Bond bond;
   /// {x} stands for a value, and {n|row|rows} for "1 row" or "2 rows". A value whose name ends in _ms is a duration.
   std::string_view text;
-  bool from_service;
+  bool from_service = false;
+  std::string_view page{};  // of a finding that is about no topic, group or job
+  bool is_loss = false;
 };
 /// Among problems of one severity, this is their order: causes come before their effects.
 std::span<const ProblemKind> problem_kinds();
+/// Precondition: there is such a kind.
+const ProblemKind& kind_named(std::string_view name);
 
 /// Collects problems, and words them.
 class ProblemList {
@@ -46,6 +64,7 @@ std::string first_names(const std::vector<std::string>& names);
 std::string command_on(std::string_view command, std::string_view name);
 
 // The parts of diagnose().
+void add_service_findings(const Facts& facts, ProblemList& out);
 void add_node_problems(const Facts& facts, ProblemList& out);
 void add_partition_problems(const Facts& facts, ProblemList& out);
 void add_transaction_problems(const Facts& facts, ProblemList& out);

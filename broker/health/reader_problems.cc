@@ -47,6 +47,7 @@ class JobProblems {
     ProblemView& p = out_.add(kind, job_.name, {"/jobs/" + url_encoded(job_.name), command_on("job show", job_.name)},
                               std::move(values));
     p.since_ms = since;
+    p.about.job = job_.name;
     return p;
   }
 
@@ -74,10 +75,25 @@ class JobProblems {
     if (t.skipped_rows >= kLateRowsMin && age(t.skipped_since_ms) >= kLateMs &&
         age(t.skipped_last_ms) <= service::kLateStretchMs)
       add("job_skips_records", t.skipped_since_ms, {{{"rows", t.skipped_rows}}});
-    if (job_.watermark_ms > facts_.cluster.time_ms + kWatermarkSkewMs)
-      add("job_watermark_ahead", std::nullopt, {{{"ahead_ms", -age(job_.watermark_ms)}}});
+    if (job_.watermark_ms > facts_.cluster.time_ms + kWatermarkSkewMs) add_wrong_time();
     if (t.refused_ms && age(t.refused_ms) <= kRefusedMs)
       add("sink_refusing", std::nullopt, {{{"rows", job_.refused_rows.value_or(0)}}});
+  }
+
+  void add_wrong_time() {
+    const auto in = std::ranges::max_element(job_.inputs, {}, &service::JobInputView::watermark_ms);
+    const bool has_input = in != job_.inputs.end();
+    const Offset first = has_input ? in->latest_first.value_or(kNoOffset) : kNoOffset;
+    const Offset last = has_input ? in->latest_last.value_or(first) : first;
+    std::string record = has_input ? fmt::format("{}-{}", in->topic, in->partition) : "its input";
+    if (first != kNoOffset)
+      record += first == last ? fmt::format(" at offset {}", first) : fmt::format(" at offsets {} to {}", first, last);
+    ProblemView& p = add("job_watermark_ahead", std::nullopt,
+                         {{{"ahead_ms", -age(job_.watermark_ms)}, {"record", record}}});
+    if (first == kNoOffset) return;
+    p.message += fmt::format(" In 'scan.startup.specific-offsets', that is 'partition:{},offset:{}'.", in->partition,
+                             last + 1);
+    p.next = command_on(fmt::format("consume -p {} -o {} --to {}", in->partition, first, last + 1), in->topic);
   }
 
   void add_wait() {
@@ -127,6 +143,20 @@ class JobProblems {
   ProblemList& out_;
 };
 
+void add_impossible_position(const service::GroupView& g, const std::string& link, ProblemList& out) {
+  const auto o = std::ranges::max_element(g.offsets, {}, [](const auto& at) {
+    return at.log_end && at.committed > at.log_end ? *at.committed - *at.log_end : 0;
+  });
+  if (o == g.offsets.end() || !o->log_end || o->committed <= o->log_end) return;
+  const std::string reset = fmt::format("group reset --topic={} -p {} --to-earliest --dry-run", o->topic, o->partition);
+  out.add("group_ahead", g.group_id, {link, command_on(reset, g.group_id)},
+          {{{"group", g.group_id},
+            {"committed", *o->committed},
+            {"partition", fmt::format("{}-{}", o->topic, o->partition)},
+            {"end", *o->log_end}}})
+      .about.group = g.group_id;
+}
+
 }  // namespace
 
 void add_job_problems(const Facts& f, ProblemList& out) {
@@ -142,13 +172,17 @@ void add_group_problems(const Facts& f, ProblemList& out) {
       if (o.committed || o.member_id.empty() || o.log_end <= o.log_start) continue;
       ++partitions, records += *o.log_end - o.log_start.value_or(0);
     }
-    if (g.backlog) {
+    if (g.backlog && g.backlog->kind == "ahead") {
+      add_impossible_position(g, place.link, out);
+    } else if (g.backlog) {
       ProblemView& p = out.add("group_" + g.backlog->kind, g.group_id, place,
                                {{{"group", g.group_id},
                                  {"age_ms", g.backlog->age_ms},
                                  {"records", g.lag.value_or(0)},
                                  {"uncommitted", records}}});
       p.since_ms = g.backlog->since_ms;
+      p.about.group = g.group_id;
+      p.of_outage = is_lost(f.cluster.quorum);
       if (records > 0) p.message += fmt::format(" Up to {} more wait in partitions without a commit.", records);
     } else if (records > 0 && g.committed_ms && f.cluster.time_ms - g.rebalance_ms.value_or(0) > kFirstCommitMs) {
       out.add("group_uncommitted", g.group_id, place,

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "broker/health/incidents.h"
 #include "broker/health/problem_list.h"
 
 namespace weir::broker::health {
@@ -16,11 +17,17 @@ bool is_of_family(const ProblemView& p, std::initializer_list<std::string_view> 
 }
 
 bool names_resources(const ProblemView& p) {
-  return is_of_family(p, {"partitions_", "replicas_", "transaction_", "job", "sink_", "group_", "quorum_lost"});
+  return !kind_named(p.kind == "more" ? p.subject : p.kind).from_service &&
+         is_of_family(p,
+                      {"topic_", "partitions_", "replicas_", "transaction_", "job", "sink_", "group_", "quorum_lost"});
 }
 
-/// For the problems that name no topic, group or job. A new kind needs Describe on the cluster.
-bool is_problem_seen(const ProblemView& p, const service::Sight& sight) {
+/// For the other problems. One that is about nothing needs Describe on the cluster, unless its kind is listed here.
+bool is_problem_seen(const ProblemView& p, const Facts& seen, service::Sight& sight) {
+  const auto& [topic, group, job] = p.about;
+  if ((!topic.empty() && !sight.sees_topic(topic)) || (!group.empty() && !sight.sees_group(group))) return false;
+  if (!job.empty()) return std::ranges::count(seen.jobs.jobs, job, &service::JobView::name) > 0;
+  if (!topic.empty() || !group.empty()) return true;
   if (is_of_family(p, {"node_starting", "node_down", "node_silent", "node_safe_mode", "electing"})) return true;
   if (is_of_family(p, {"alert", "rule"})) return sight.sees_cluster(auth::kRules);
   if (is_of_family(p, {"receiver_", "notify_"})) return sight.sees_cluster(auth::kReceivers);
@@ -30,6 +37,11 @@ bool is_problem_seen(const ProblemView& p, const service::Sight& sight) {
 /// Replaces a button that the user may not press by a link.
 void offer_only_allowed(ProblemView& p, const auth::Rights& rights) {
   if (!p.button.method) return;
+  if (kind_named(p.kind).is_loss) {
+    if (!rights.may(auth::Operation::alter, auth::ResourceType::cluster, auth::kCluster))
+      p.button = {.label = "open", .path = p.link};
+    return;
+  }
   const bool aborts = p.button.label == "abort";
   const bool allowed = !aborts ? rights.may(auth::Operation::alter, auth::ResourceType::cluster, auth::kJobs)
                        : p.kind == "transaction_open"
@@ -56,10 +68,12 @@ service::DiagnosisView problems_seen(const Facts& facts, const service::Diagnosi
     out.problems.push_back(std::move(p));
   }
   for (const ProblemView& p : whole.problems)
-    if (!names_resources(p) && is_problem_seen(p, sight)) out.problems.push_back(p);
+    if (!names_resources(p) && is_problem_seen(p, seen, sight))
+      offer_only_allowed(out.problems.emplace_back(p), sight.rights());
   std::ranges::stable_sort(out.problems, {}, [](const ProblemView& p) {
     return std::tuple(-static_cast<int>(p.severity), std::ranges::find(problem_kinds(), p.kind, &ProblemKind::name));
   });
+  out.incidents = incidents_of(out.problems);
   return out;
 }
 

@@ -7,6 +7,7 @@
 namespace weir::broker {
 
 class SaslSession;
+struct KnownClient;
 
 /// What is known about the client at the other end of a connection.
 struct ClientSession {
@@ -17,6 +18,10 @@ struct ClientSession {
   std::string software_name, software_version;  // from its ApiVersions request (KIP-511)
   bool told_metadata = false;                   // it has requested metadata on this connection
   bool deleted_topics = false;                  // since it last requested metadata
+  std::string client_id;                        // of its latest request; the beginning of a long one
+  std::shared_ptr<KnownClient> client;  // null before its first request after the login, and for the cluster's own
+  bool is_own = false;                  // another node, or a dashboard
+  bool reached_leader = false;          // it has sent a request that only a leader or coordinator serves
 };
 
 }  // namespace weir::broker

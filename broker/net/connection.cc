@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <utility>
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
@@ -26,7 +27,7 @@ size_t cost_of(const BufferChain& frame) {
 }  // namespace
 
 ReplyTicket::~ReplyTicket() {
-  if (connection_) connection_->close("a request was dropped unanswered");
+  if (connection_) connection_->refuse_quietly(RefusalCause::request_dropped, "a request was dropped unanswered");
 }
 
 void ReplyTicket::reply(BufferChain frame) {
@@ -37,14 +38,14 @@ void ReplyTicket::reply(BufferChain frame) {
 
 void ReplyTicket::skip() { reply({}); }
 
-void ReplyTicket::close_connection(const char* why) {
+void ReplyTicket::close_connection(Closing why) {
   ConnectionPtr c = std::move(connection_);
   c->close(why);
 }
 
-void ReplyTicket::refuse(const std::string& why) {
+void ReplyTicket::refuse(RefusalCause cause, const std::string& why) {
   ConnectionPtr c = std::move(connection_);
-  c->refuse(why);
+  c->refuse(cause, why);
 }
 
 void ReplyTicket::hold_others() { connection_->others_held_ = true; }
@@ -75,10 +76,11 @@ Connection::~Connection() { CHECK(!receiving_ && !sending_, "connection destroye
 
 void Connection::start() { receive(); }
 
-void Connection::close(const char* why) {
+void Connection::close(Closing why) {
   if (closed_) return;
   closed_ = true;
-  WEIR_DEBUG("connection {} closed: {}", peer_.to_string(), why);
+  static constexpr const char* kReasons[] = {"the client left", "idle", "the node stops", "refused"};
+  WEIR_DEBUG("connection {} closed: {}", peer_.to_string(), kReasons[static_cast<size_t>(why)]);
   if (unfinished_ > 0) unfinished_in_->whole(*this, std::exchange(unfinished_, 0));
   memory_.requests.bytes.give(std::exchange(unanswered_bytes_, 0));
   stream_->close();
@@ -91,13 +93,19 @@ void Connection::close(const char* why) {
   runtime_.defer([keep] { keep->handler_.on_closed(*keep); });
 }
 
-void Connection::refuse(const std::string& why) {
+void Connection::refuse(RefusalCause cause, const std::string& why) {
   if (closed_) return;
   if (memory_.refusals.take(runtime_.now())) {
     const std::string software = " (" + session.software_name + " " + session.software_version + ")";
     WEIR_WARN("closing {}{}: {}", peer_.to_string(), session.software_name.empty() ? "" : software, why);
   }
-  close("refused");
+  refuse_quietly(cause, why);
+}
+
+void Connection::refuse_quietly(RefusalCause cause, const std::string& why) {
+  if (closed_) return;
+  handler_.on_refused(*this, cause, why);
+  close(Closing::refusal_counted);
 }
 
 /// A connection with no unsent answers may always accept a request. Before its login, it has one at a time.
@@ -146,7 +154,7 @@ void Connection::close_when_sent() {
 }
 
 void Connection::end_if_sent() {
-  if (ending_ && slots_.empty() && leaving_.empty()) close("its last response is sent");
+  if (ending_ && slots_.empty() && leaving_.empty()) close(Closing::refusal_counted);
 }
 
 void Connection::go_on() {
@@ -177,7 +185,7 @@ void Connection::receive() {
 void Connection::on_received(int32_t result) {
   receiving_ = false;
   auto keep = shared_from_this();
-  if (!closed_ && result <= 0) close(result == 0 ? "end of stream" : "receive failed");
+  if (!closed_ && result <= 0) close(Closing::client_left);
   if (!closed_) {
     last_active_ = runtime_.now();
     handling_ = true;
@@ -199,14 +207,7 @@ void Connection::take_frames() {
       return;
     }
     auto frame = frames_.next();
-    if (!frame) {
-      if (frames_.met_tls())
-        return refuse("it began a TLS handshake, but the listener " + listener_ +
-                      " has no TLS; check its port and security.protocol");
-      return refuse(
-          "request of " + frame.error().detail +
-          (session.authenticated ? " (socket.request.max.bytes)" : " before its login (sasl.server.max.receive.size)"));
-    }
+    if (!frame) return refuse_frame(frame.error());
     if (!*frame) return count_unfinished();
     ++taken;
     memory_.took_one(runtime_.now());
@@ -216,6 +217,19 @@ void Connection::take_frames() {
     memory_.requests.bytes.take((*frame)->size());
     handler_.on_frame(std::move(**frame), ReplyTicket(shared_from_this(), next_number_++));
   }
+}
+
+void Connection::refuse_frame(const Error& error) {
+  if (frames_.met_tls())
+    return refuse(RefusalCause::tls_failed, "it began a TLS handshake, but the listener " + listener_ +
+                                                " has no TLS; check its port and security.protocol");
+  const int32_t length = frames_.refused_length();
+  const RefusalCause cause = length >> 24 >= 'A'                                    ? RefusalCause::not_kafka
+                             : std::cmp_less(length, FrameLimits().frame_bytes_min) ? RefusalCause::malformed_request
+                                                                                    : RefusalCause::request_too_large;
+  refuse(cause, "request of " + error.detail +
+                    (session.authenticated ? " (socket.request.max.bytes)"
+                                           : " before its login (sasl.server.max.receive.size)"));
 }
 
 void Connection::count_unfinished() {
@@ -289,7 +303,7 @@ void Connection::on_sent(int32_t result) {
   auto keep = shared_from_this();
   if (!closed_) {
     if (result < 0) {
-      close("send failed");
+      close(Closing::client_left);
     } else {
       left(chain_size(sending_frames_));
       last_active_ = last_taken_ = runtime_.now();

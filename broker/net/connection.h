@@ -7,6 +7,8 @@
 #include "base/io/runtime.h"
 #include "base/io/stream.h"
 #include "base/util/buffer.h"
+#include "base/util/check.h"
+#include "broker/clients/cause.h"
 #include "broker/net/client_session.h"
 #include "broker/net/frame_reader.h"
 #include "broker/net/net_memory.h"
@@ -15,6 +17,9 @@ namespace weir::broker {
 
 class Connection;
 using ConnectionPtr = std::shared_ptr<Connection>;
+
+/// The reasons to close a connection that need not be counted. Any other is a RefusalCause.
+enum class Closing : uint8_t { client_left, idle, node_stops, refusal_counted };
 
 /// The place of one request in its connection's order of responses. Call reply(), skip(), close_connection() or
 /// refuse() exactly once, at any time, even after the connection has closed. Destroying an unused ticket closes the
@@ -29,14 +34,16 @@ class ReplyTicket {
   void reply(BufferChain frame);
   /// Completes the request without a response (acks=0).
   void skip();
-  /// Closes the connection (a failure with acks=0).
-  void close_connection(const char* why);
-  /// The same, because of what the client sent: see Connection::refuse().
-  void refuse(const std::string& why);
+  /// See Connection::close() and Connection::refuse().
+  void close_connection(Closing why);
+  void refuse(RefusalCause cause, const std::string& why);
   /// Takes no further request of the connection until the response to this one is sent. For responses so large that a
   /// client may have only one at a time.
   void hold_others();
-  Connection& connection() { return *connection_; }
+  Connection& connection() {
+    CHECK(connection_ != nullptr, "ticket used twice");
+    return *connection_;
+  }
 
  private:
   ConnectionPtr connection_;
@@ -48,6 +55,8 @@ class FrameHandler {
  public:
   virtual ~FrameHandler() = default;
   virtual void on_frame(Buffer frame, ReplyTicket ticket) = 0;
+  /// Counts a refusal, just before the connection is closed.
+  virtual void on_refused(Connection& connection, RefusalCause cause, const std::string& why) = 0;
   virtual void on_closed(Connection& connection) = 0;
 };
 
@@ -73,9 +82,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   ~Connection();
 
   void start();
-  void close(const char* why);
-  /// Closes the connection because of what its client did, and logs a warning, rate-limited (log_limit.h).
-  void refuse(const std::string& why);
+  void close(Closing why);
+  /// Counts the refusal, closes the connection, and logs a warning, rate-limited (log_limit.h).
+  void refuse(RefusalCause cause, const std::string& why);
+  /// The same without the warning.
+  void refuse_quietly(RefusalCause cause, const std::string& why);
   bool closed() const { return closed_; }
   size_t open_requests() const { return slots_.size(); }
   /// Takes further requests if there is memory for them now.
@@ -84,7 +95,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void count_as_peer();
   /// Takes no further request before `until`.
   void mute_until(MonoTime until);
-  /// Takes no further request, and closes once the open ones are answered and their responses sent.
+  /// Takes no further request, and closes once the open ones are answered and their responses sent. The caller has
+  /// counted the refusal.
   void close_when_sent();
   /// The sizes of the frames whose length has not arrived yet.
   void limit_frames(size_t least, size_t most) { frames_.set_limits(least, most); }
@@ -120,6 +132,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void receive();
   void on_received(int32_t result);
   void take_frames();
+  void refuse_frame(const Error& error);
   void count_unfinished();
   bool is_peer() const { return answers_ == &memory_.peer_answers; }
   bool may_take();

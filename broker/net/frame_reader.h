@@ -40,6 +40,8 @@ class FrameReader {
   void set_limits(size_t least, size_t most) { limits_.frame_bytes_min = least, limits_.frame_bytes_max = most; }
   /// After an error: whether the length is the beginning of a TLS handshake.
   bool met_tls() const { return length_[0] == 0x16 && length_[1] == 3; }
+  /// After an error of next(): the length that the frame claimed.
+  int32_t refused_length() const { return load_be<int32_t>(length_); }
   /// Starts over for a new stream.
   void reset();
 

@@ -26,7 +26,7 @@ void Listener::close() {
   socket_ = -1;
   entries_.clear();
   pending_.clear();
-  for (const auto& [number, c] : std::exchange(connections_, {})) c->close("the node stops");
+  for (const auto& [number, c] : std::exchange(connections_, {})) c->close(Closing::node_stops);
 }
 
 void Listener::go_on() {
@@ -39,7 +39,7 @@ void Listener::close_idle(MonoTime before) {
   for (const auto& [number, c] : connections_) {
     if (c->last_active() < before) idle.push_back(c);
   }
-  for (const ConnectionPtr& c : idle) c->close("idle");
+  for (const ConnectionPtr& c : idle) c->close(Closing::idle);
   pending_.tick(runtime_.now());
 }
 
@@ -82,14 +82,14 @@ void Listener::admit(Connection& connection, const Status& handshake, const std:
       connection.session.authenticated = true;
     connection.start();
   } else if (handshake.code() == ErrorCode::closed) {  // also a probe, of another node or a load balancer
-    connection.close("end of stream during the TLS handshake");
+    connection.close(Closing::client_left);
   } else if (handshake.code() == ErrorCode::sasl_authentication_failed && guard_.authority) {
     guard_.authority->refused(
         {auth::Refusal::Kind::login, connection.session.identity, "TLS: " + handshake.error().detail});
-    connection.close("its certificate is refused");
+    connection.refuse_quietly(RefusalCause::login_failed, "TLS: " + handshake.error().detail);
   } else {
-    connection.refuse(
-        fmt::format("its TLS handshake on the listener {} has failed: {}", name_, handshake.error().detail));
+    connection.refuse(RefusalCause::tls_failed, fmt::format("its TLS handshake on the listener {} has failed: {}",
+                                                            name_, handshake.error().detail));
   }
 }
 

@@ -25,6 +25,7 @@ void RequestMemory::arrived(Connection& connection, size_t more) {
     // The connection whose request began first and is still incomplete is the slowest.
     Connection& slowest = *growing_.front();
     slowest.refuse(
+        RefusalCause::memory_limit,
         fmt::format("its incomplete request, which holds {} bytes, is the slowest of all that hold {} bytes ({})",
                     slowest.unfinished_bytes(), bytes.limit(), limit_name_));
   }
@@ -47,6 +48,7 @@ void AnswerMemory::close_stalled(MonoTime now) {
     const Duration stalled = now - oldest->last_taken();
     if (stalled < (bytes.used() / 2 >= bytes.limit() ? kStalledAfterInEmergency : kStalledAfter)) return;
     oldest->refuse(
+        RefusalCause::memory_limit,
         fmt::format("it took nothing of {} bytes of answers for {} s, and all clients together hold {} of {} "
                     "bytes (weir.answer.memory.bytes)",
                     oldest->held_bytes(), std::chrono::duration_cast<std::chrono::seconds>(stalled).count(),

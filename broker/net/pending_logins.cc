@@ -28,6 +28,7 @@ void PendingLogins::make_room() {
     if (2 * by_host[p.connection->peer().host] <= most) continue;
     --left;
     p.connection->refuse(
+        RefusalCause::connection_limit,
         fmt::format("it has not authenticated yet, and {} connections of the listener {} wait for that", kMax,
                     p.connection->listener()));
   }
@@ -39,7 +40,8 @@ void PendingLogins::tick(MonoTime now) {
   for (Pending& p : all_) {
     if (p.connection->open_requests() > 0) p.deadline = now + kTimeMax;
     if (now < p.deadline) continue;
-    p.connection->refuse(fmt::format("it has not completed its TLS handshake or login on the listener {} within {} s",
+    p.connection->refuse(RefusalCause::login_timeout,
+                         fmt::format("it has not completed its TLS handshake or login on the listener {} within {} s",
                                      p.connection->listener(), kTimeMax / std::chrono::seconds(1)));
   }
 }

@@ -18,6 +18,7 @@
 #include "broker/auth/http_logins.h"
 #include "broker/auth/node_authority.h"
 #include "broker/auth/sasl_server.h"
+#include "broker/clients/client_table.h"
 #include "broker/context/delayed_tasks.h"
 #include "broker/context/services.h"
 #include "broker/net/connection.h"
@@ -38,6 +39,7 @@ class SaslSession {
   std::shared_ptr<SaslServer> server;
   std::optional<LoginVerdict> login;  // the last that succeeded
   MonoTime ends = MonoTime::max();
+  bool failure_counted = false;
   std::string late_error;  // Kafka reports a changed mechanism in response to the request after the handshake
 };
 
@@ -81,9 +83,13 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
       if (!session.login->stored ||
           (scram ? checks_.stored_credential(user, *scram).has_value() : image->users->contains(user)))
         return false;
+      node_.clients->refused(
+          connection->session.client.get(),
+          connection_refusal(RefusalCause::login_ended, connection->listener(), "its user was deleted"),
+          node_.runtime.now());
       // The open request may be the one that deletes the user.
       connection->close_when_sent();
-      delayed_.after(2s, [connection] { connection->close("its user was deleted"); });
+      delayed_.after(2s, [connection] { connection->close(Closing::refusal_counted); });
       ++closed[user];
       return true;
     });
@@ -107,7 +113,7 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
     const bool is_handshake = key == wire::SaslHandshakeRequest::kApiKey;
     if (session.state == State::complete && !is_handshake) {
       if (node_.runtime.now() < session.ends) return false;
-      return ticket.refuse("its login has expired, and it has not logged in again"), true;
+      return ticket.refuse(RefusalCause::login_ended, "its login has expired, and it has not logged in again"), true;
     }
     if (session.state == State::handshake && key == wire::ApiVersionsRequest::kApiKey && session.versions_left-- > 0)
       return false;
@@ -164,9 +170,10 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
     auto parsed = wire::parse_request(frame);
     const int16_t version = parsed ? parsed->header.api_version : int16_t{-1};
     if (version < Request::kMinVersion || version > Request::kMaxVersion)
-      return ticket.refuse("its login request has an unknown version or a malformed header");
+      return ticket.refuse(RefusalCause::malformed_request,
+                           "its login request has an unknown version or a malformed header");
     const auto request = wire::decode<Request>(parsed->body, version);
-    if (!request) return ticket.refuse("its login request cannot be read");
+    if (!request) return ticket.refuse(RefusalCause::malformed_request, "its login request cannot be read");
     parsed->header.client_id.reset();
     serve(*request, {std::move(ticket), std::move(parsed->header)});
   }
@@ -251,7 +258,7 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
         return refuse(asked, step.message);
       case Step::Kind::undecided:
         return delayed_.after(delay_, [asked, why = step.verdict.reason] {
-          asked.ticket->refuse("its login cannot be checked: " + why);
+          asked.ticket->refuse(RefusalCause::login_undecided, "its login cannot be checked: " + why);
         });
     }
   }
@@ -261,7 +268,7 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
     SaslSession& session = asked.session();
     const LoginVerdict& login = step.verdict;
     if (login.stored && !checks_.users()->contains(login.user))
-      return asked.ticket->refuse("its user was deleted while the login was held back");
+      return asked.ticket->refuse(RefusalCause::login_failed, "its user was deleted while the login was held back");
     if (session.login && session.login->user != login.user) {
       const std::string text = fmt::format("Cannot change principals during re-authentication from User.{}: User.{}",
                                            session.login->user, login.user);
@@ -280,6 +287,7 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
       asked.connection->session.identity.principal = "User:" + login.user;
       asked.connection->session.authenticated = true;
       asked.connection->unlimit_frames();
+      node_.clients->on_login(asked.connection->session.identity, asked.connection->listener());
       record_success({"User:" + login.user, asked.connection->peer().host}, session.realm->mechanism);
     } else {
       ++reauthentications_;
@@ -328,8 +336,9 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
   /// Sends the last response after connection.failed.authentication.delay.ms, and closes the connection.
   void fail(const Asked& asked, BufferChain response) {
     asked.session().state = State::failed;
+    count_failure(*asked.connection, {.host = asked.connection->peer().host}, "its login failed");
     delayed_.after(delay_, [this, asked, response = std::move(response)] {
-      if (response.empty()) return asked.ticket->close_connection("its login failed");
+      if (response.empty()) return asked.ticket->close_connection(Closing::refusal_counted);
       // kafka-python drops a response that it reads together with the end of the stream.
       constexpr Duration kTimeToRead = std::chrono::milliseconds(500);
       asked.connection->mute_until(node_.runtime.now() + 2 * kTimeToRead);
@@ -339,9 +348,19 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
   }
 
   void record(const Connection& connection, const std::string& user, std::string what) {
-    node_.authority.refused({auth::Refusal::Kind::login,
-                             {user.empty() ? auth::kAnonymous : "User:" + user, connection.peer().host},
-                             std::move(what)});
+    const auth::Identity claimed{user.empty() ? auth::kAnonymous : "User:" + user, connection.peer().host};
+    count_failure(connection, claimed, what);
+    node_.authority.refused({auth::Refusal::Kind::login, claimed, std::move(what)});
+  }
+
+  /// Once for a connection. With OAUTHBEARER, a client may leave between the verdict and the last response.
+  void count_failure(const Connection& connection, const auth::Identity& claimed, const std::string& why) {
+    if (std::exchange(connection.session.sasl->failure_counted, true)) return;
+    const MonoTime now = node_.runtime.now();
+    const auto client = connection.session.is_own ? nullptr
+                                                  : node_.clients->client(connection.session.client_id, claimed, now);
+    node_.clients->refused(client.get(), connection_refusal(RefusalCause::login_failed, connection.listener(), why),
+                           now);
   }
 
   /// Clients log in for each connection, so the audit log gets only the first of each hour.

@@ -9,6 +9,7 @@
 #include "base/config/listener_settings.h"
 #include "base/io/os_socket.h"
 #include "base/util/diag.h"
+#include "broker/clients/client_table.h"
 #include "broker/setup/listen_plan.h"
 
 namespace weir::broker {
@@ -56,8 +57,9 @@ QuotaWindows quota_windows(const config::BrokerConfig& config) {
   return {config.quota_window_num, std::chrono::seconds(config.quota_window_size_seconds)};
 }
 
-ConnectionGate::ConnectionGate(io::Runtime& runtime, const config::BrokerConfig& config)
+ConnectionGate::ConnectionGate(io::Runtime& runtime, const config::BrokerConfig& config, ClientTable& clients)
     : runtime_(runtime),
+      clients_(clients),
       quotas_(quota_windows(config), {config.max_connections, config.max_connection_creation_rate},
               config.max_connections_per_ip) {}
 
@@ -120,16 +122,24 @@ void ConnectionGate::set_quotas(const auth::QuotaTable& table) {
 
 void ConnectionGate::admit(const std::string& listener, io::SocketId socket, const io::Endpoint& peer, Serve serve) {
   const ConnectionQuotas::Verdict verdict = quotas_.admit(listener, peer.host, runtime_.now());
-  if (verdict.refused_by != nullptr) return refuse(socket, peer, verdict);
+  if (verdict.refused_by != nullptr) return refuse(listener, socket, peer, verdict);
   std::shared_ptr<void> place(this,
                               [this, listener, address = peer.host](void*) { quotas_.release(listener, address); });
   if (verdict.delay == Duration{0}) return serve(std::move(place));
   ++delayed_;
+  count(peer, quota_refusal("Connect", "max.connection.creation.rate", verdict.delay));
   hold(socket, verdict.delay, [serve = std::move(serve), place = std::move(place)] { serve(place); });
 }
 
-void ConnectionGate::refuse(io::SocketId socket, const io::Endpoint& peer, ConnectionQuotas::Verdict verdict) {
+void ConnectionGate::count(const io::Endpoint& peer, ClientRefusal refusal) {
+  clients_.refused(clients_.client("", {.host = peer.host}, runtime_.now()).get(), std::move(refusal), runtime_.now());
+}
+
+void ConnectionGate::refuse(const std::string& listener, io::SocketId socket, const io::Endpoint& peer,
+                            ConnectionQuotas::Verdict verdict) {
   ++refused_;
+  count(peer,
+        connection_refusal(RefusalCause::connection_limit, listener, std::string(verdict.refused_by) + " is reached"));
   if (runtime_.now() >= log_next_) {
     WEIR_WARN("{} connections were refused, the last one from {}: {} is reached", refused_ - logged_, peer.to_string(),
               verdict.refused_by);

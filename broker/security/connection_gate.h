@@ -16,6 +16,8 @@ class Resolver;
 namespace weir::broker {
 
 struct ListenPlan;
+class ClientTable;
+struct ClientRefusal;
 
 QuotaWindows quota_windows(const config::BrokerConfig& config);
 
@@ -26,7 +28,7 @@ class ConnectionGate {
   /// Takes over the socket. It counts as open for as long as `place` is kept.
   using Serve = std::function<void(std::shared_ptr<void> place)>;
 
-  ConnectionGate(io::Runtime& runtime, const config::BrokerConfig& config);
+  ConnectionGate(io::Runtime& runtime, const config::BrokerConfig& config, ClientTable& clients);
   ~ConnectionGate();
   /// Errors: invalid_config.
   Status configure(const config::BrokerConfig& config, const ListenPlan& plan);
@@ -35,15 +37,19 @@ class ConnectionGate {
   /// Calls `serve` or closes the socket, now or later.
   void admit(const std::string& listener, io::SocketId socket, const io::Endpoint& peer, Serve serve);
 
+  const ConnectionQuotas& quotas() const { return quotas_; }
   uint64_t refused() const { return refused_; }
   uint64_t delayed() const { return delayed_; }
 
  private:
   Status add_override(const std::string& entry);
-  void refuse(io::SocketId socket, const io::Endpoint& peer, ConnectionQuotas::Verdict verdict);
+  void count(const io::Endpoint& peer, ClientRefusal refusal);
+  void refuse(const std::string& listener, io::SocketId socket, const io::Endpoint& peer,
+              ConnectionQuotas::Verdict verdict);
   void hold(io::SocketId socket, Duration delay, std::function<void()> then);
 
   io::Runtime& runtime_;
+  ClientTable& clients_;
   ConnectionQuotas quotas_;
   std::unique_ptr<io::Resolver> resolver_;  // for overrides that name a host
   std::set<io::SocketId> held_;

@@ -55,8 +55,8 @@ class Throttles::Stream : public service::BodyStream {
   std::shared_ptr<BodyStream> body_;
 };
 
-Throttles::Throttles(io::Runtime& runtime, const config::BrokerConfig& config)
-    : runtime_(runtime), simulated_(runtime.backend() == "sim"), connections_(runtime, config) {
+Throttles::Throttles(io::Runtime& runtime, const config::BrokerConfig& config, ClientTable& clients)
+    : runtime_(runtime), simulated_(runtime.backend() == "sim"), connections_(runtime, config, clients) {
   for (const auth::Quota quota : kQuotas) budgets_.emplace_back(quota, quota_windows(config));
 }
 

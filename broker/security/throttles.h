@@ -23,7 +23,7 @@ class Throttles : public service::Meter {
     Duration delay{0};
   };
 
-  Throttles(io::Runtime& runtime, const config::BrokerConfig& config);
+  Throttles(io::Runtime& runtime, const config::BrokerConfig& config, ClientTable& clients);
 
   /// On the event loop, with each image.
   void set_quotas(const std::shared_ptr<const auth::QuotaTable>& table);

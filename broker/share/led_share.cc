@@ -7,6 +7,7 @@
 #include "broker/context/offset_reset.h"
 #include "broker/context/topic_settings.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/share/share_sessions.h"
 #include "broker/share/share_state_client.h"
 
 namespace weir::broker {
@@ -148,6 +149,7 @@ bool LedShare::has_records() const {
 
 void LedShare::acquire(SharePartition::Claim claim, size_t bytes_max, std::function<void(Result<Acquired>)> done) {
   replication::Partition& led = *partition();
+  if (const auto next = state_->next_offset(); next && *next < led.log_start_offset()) led.note_missed(*next);
   if (state_->skip_to(led.log_start_offset())) store();
   const std::optional<Offset> from = state_->next_offset();
   if (!from) return done(Acquired{});
@@ -263,9 +265,11 @@ void LedShare::write() {
       key_,
       {0, state_epoch_, leader_epoch_, records.start(), records.complete_count(),
        records.stored<Request::StateBatch>()},
-      [self = shared_from_this(), waiting = std::exchange(to_store_, {})](Result<Response::PartitionResult> written) {
+      [self = shared_from_this(), given_up = state_->take_given_up(),
+       waiting = std::exchange(to_store_, {})](Result<Response::PartitionResult> written) {
         self->writing_ = false;
         if (!written) self->fail(written.code());
+        if (written && given_up > 0) self->node_.share_sessions.note_given_up(self->key_, given_up);
         for (const Done& done : waiting) done(written ? ErrorCode::none : self->failure_);
         if (self->dirty_ && !self->writing_ && self->failure_ == ErrorCode::none) self->write();
       });

@@ -74,18 +74,19 @@ std::vector<AcquiredRange> SharePartition::acquire(const Claim& claim, Offset fr
   return acquired;
 }
 
-void SharePartition::release(RecordState& state) const {
+void SharePartition::release(RecordState& state, int64_t records) {
   state.delivery = state.count >= limits.deliveries_max ? Delivery::archived : Delivery::available;
+  if (state.delivery == Delivery::archived) given_up_ += records;
   if (faults().release_acknowledges) state.delivery = Delivery::acknowledged;
   state.member.clear();
 }
 
 void SharePartition::apply(Acknowledgement type, Offset from, Offset to, MonoTime now) {
-  records_.each(from, to, [&](Offset, Offset, RecordState& state) {
+  records_.each(from, to, [&](Offset first, Offset end, RecordState& state) {
     if (type == Acknowledgement::renew)
       state.locked_until = now + limits.lock_duration;
     else if (type == Acknowledgement::release)
-      release(state);
+      release(state, end - first);
     else
       state = {type == Acknowledgement::accept ? Delivery::acknowledged : Delivery::archived, state.count};
   });
@@ -117,8 +118,8 @@ ErrorCode SharePartition::acknowledge(const std::string& member, std::span<const
 template <class Predicate>
 bool SharePartition::release_if(const Predicate& wanted) {
   bool changed = false;
-  records_.each(records_.start(), records_.end(), [&](Offset, Offset, RecordState& state) {
-    if (state.delivery == Delivery::acquired && wanted(state)) release(state), changed = true;
+  records_.each(records_.start(), records_.end(), [&](Offset first, Offset end, RecordState& state) {
+    if (state.delivery == Delivery::acquired && wanted(state)) release(state, end - first), changed = true;
   });
   records_.advance();
   return changed;

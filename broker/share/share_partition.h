@@ -2,6 +2,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/util/error.h"
@@ -64,18 +65,21 @@ class SharePartition {
   bool expire_locks(MonoTime now);
   bool skip_to(Offset log_start_offset);
 
+  /// How many records have reached the limit of deliveries since the last call.
+  int64_t take_given_up() { return std::exchange(given_up_, 0); }
   const RecordRanges& records() const { return records_; }
   void check_invariants() const;
   ShareLimits limits;
 
  private:
   void archive(Offset from, Offset to);
-  void release(RecordState& state) const;
+  void release(RecordState& state, int64_t records);
   void apply(Acknowledgement type, Offset from, Offset to, MonoTime now);
   template <class Predicate>
   bool release_if(const Predicate& wanted);
 
   RecordRanges records_;
+  int64_t given_up_ = 0;
 };
 
 }  // namespace weir::broker

@@ -44,18 +44,26 @@ class ShareSessions {
   /// Errors: unknown_topic_id, unknown_topic_or_partition, not_leader_or_follower.
   Result<std::shared_ptr<LedShare>> share_of(ShareSession& session, const TopicIdPartition& tp);
 
+  /// Counts the records that have reached the limit of deliveries, until they are taken.
+  void note_given_up(const ShareKey& key, int64_t records) {
+    if (given_up_.size() < kGivenUpMax || given_up_.contains(key)) given_up_[key] += records;
+  }
+  std::map<ShareKey, int64_t> take_given_up() { return std::exchange(given_up_, {}); }
+
   /// Keeps a waiting request alive until drop(), or until the node ends.
   using Kept = std::list<std::shared_ptr<void>>::iterator;
   Kept keep(std::shared_ptr<void> request) { return requests_.insert(requests_.end(), std::move(request)); }
   void drop(Kept request) { requests_.erase(request); }
 
  private:
+  static constexpr size_t kGivenUpMax = 10'000;
   /// At the limit, closes a session of the user who has most, if `principal` has less than a share.
   bool make_room(const std::string& principal);
 
   Services* node_ = nullptr;
   std::map<std::pair<std::string, std::string>, SessionPtr> sessions_;
   std::map<ShareKey, std::weak_ptr<LedShare>> shares_;
+  std::map<ShareKey, int64_t> given_up_;
   std::list<std::shared_ptr<void>> requests_;
 };
 

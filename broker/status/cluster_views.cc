@@ -100,8 +100,10 @@ std::vector<service::NodeView> ClusterViews::nodes() const {
     n.outdated = n.alive && n.weir_version == kFirstLevel;
     n.leaders = placed[id].first;
     n.replicas = placed[id].second;
-    if (const auto heard = states_.all().find(id); heard != states_.all().end() && n.alive)
+    if (const auto heard = states_.all().find(id); heard != states_.all().end() && n.alive) {
       add_own_figures(n, heard->second.state, image);
+      n.clock_ahead_ms = heard->second.clock_ahead_ms;
+    }
     out.push_back(std::move(n));
   }
   return out;
@@ -230,7 +232,7 @@ service::GroupView ClusterViews::group(const NodeState::GroupState& g,
   if (!g.rebalance_reason.empty()) out.rebalance_ms = g.rebalance_ms;
   if (g.committed_ms > 0) out.committed_ms = g.committed_ms;
   // A later release may know more kinds.
-  for (const char* kind : {"behind", "catching_up", "stopped", "idle"})
+  for (const char* kind : {"behind", "catching_up", "stopped", "idle", "ahead"})
     if (g.backlog == kind) out.backlog = {g.backlog, g.backlog_since_ms, g.backlog_age_ms};
   std::map<TopicPartition, service::GroupOffsetView> offsets;
   std::map<TopicPartition, int64_t> complete;

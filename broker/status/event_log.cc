@@ -127,6 +127,7 @@ std::optional<EventView> parse_event(std::string_view json) {
     v.field("partition", e.partition).field("node", e.node).field("former_node", e.former_node);
     v.field("state", e.state).field("count", e.count).field("topics", e.topics).field("partitions", e.partitions);
     v.field("job", e.job).field("reason", e.reason).field("scope", e.scope);
+    v.field("subject", e.subject).field("severity", e.severity);
   });
   if (!parsed || e.text.empty() || e.count < 1 || !is_plausible_time(e.time_ms)) return std::nullopt;
   for (uint8_t k = 0; k < static_cast<uint8_t>(EventKind::other); ++k)

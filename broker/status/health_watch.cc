@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "broker/health/incidents.h"
 #include "broker/health/seen_problems.h"
 
 namespace weir::broker {
@@ -26,9 +27,11 @@ void HealthWatch::look() {
     facts.findings.evaluates_rules |= heard.state.evaluates_rules;
     for (const NodeState::Finding& f : heard.state.findings) {
       const auto severity = static_cast<service::Severity>(std::clamp<int>(f.severity, 0, 2));
-      facts.findings.found.push_back({f.kind, f.subject, f.detail, severity, f.since_ms, f.count});
+      facts.findings.found.push_back(
+          {f.kind, f.subject, f.detail, severity, f.since_ms, f.count, {f.topic, f.group, f.job}, f.next, f.of_outage});
     }
-    if (id == facts.cluster.local_node) continue;
+    if (id == facts.cluster.local_node || std::abs(heard.clock_ahead_ms.value_or(0)) >= health::kClockSkewMsMax)
+      continue;
     health::ProblemMemory& memory = memories.emplace_back(health::ProblemMemory{heard.state.diagnosed_ms, {}});
     for (const NodeState::KnownProblem& p : heard.state.problems) memory.since_ms[p.key] = p.since_ms;
   }
@@ -37,6 +40,7 @@ void HealthWatch::look() {
   was_incomplete_ = incomplete;
   const auto diagnosis = std::make_shared<service::DiagnosisView>(health::diagnose(facts));
   memory_ = health::date_problems(*diagnosis, std::move(memories), facts.cluster.time_ms);
+  diagnosis->incidents = health::incidents_of(diagnosis->problems);
   diagnosis->reduce = std::bind_front(health::problems_seen, std::move(facts));
   for (const Done& done : std::exchange(waiting_, {})) done(diagnosis);
 }

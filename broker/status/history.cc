@@ -1,9 +1,11 @@
 #include "broker/status/history.h"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 
+#include "base/text/json_fields.h"
 #include "base/views/sight.h"
 #include "broker/status/metadata_events.h"
 #include "broker/status/range_route.h"
@@ -38,6 +40,49 @@ void History::add_routes(service::RouteTable& routes) {
                  range.limit);
   };
   routes.add(range_route("/v1/history", node_.runtime, chronicle_, write, service::kNoResource));
+  routes.add({.method = "POST",
+              .path = "/v1/history/drills",
+              .permission = service::writes(auth::Operation::alter, service::cluster(auth::kDrills), auth::Quota::time),
+              .handle = std::bind_front(&History::note_drill, this),
+              .for_commands = true});
+}
+
+void History::note_drill(const service::Request& request, const service::Respond& respond) {
+  constexpr size_t kNameBytesMax = 64;
+  std::string run, fault, state;
+  const Status parsed = JsonFields::parse(request.body, JsonFields::Check::names, [&](JsonFields& v) {
+    v.field("run", run).field("fault", fault).field("state", state);
+  });
+  if (!parsed) return respond(service::error_reply(parsed.error()));
+  if (run.empty() || fault.empty() || std::max(run.size(), fault.size()) > kNameBytesMax ||
+      std::ranges::count(std::array{"began", "passed", "failed", "ended"}, state) == 0) {
+    return respond(service::error_reply(
+        400, "invalid_request",
+        "give a 'run' and a 'fault' of 1 to 64 bytes, and the 'state' began, passed, failed or ended"));
+  }
+  node_.runtime.post([=, this] {
+    note(run,
+         {.time_ms = node_.runtime.wall_now(), .kind = service::EventKind::drill, .state = state, .subject = fault},
+         false);
+    // The drill may end this node next.
+    chronicle_.sync(
+        [respond](bool stored) { respond(service::json_reply(fmt::format(R"({{"stored":{}}})", stored))); });
+  });
+}
+
+bool History::wants_diagnosis() const {
+  return node_.services().image().controller == node_.node_id() || leaderless_ticks_ >= kTicksToBeSure;
+}
+
+void History::on_diagnosis(const service::DiagnosisView& diagnosis) {
+  const WallMillis now = node_.runtime.wall_now();
+  if (incidents_.missing(diagnosis, now).empty()) return;
+  chronicle_.sync([this, now, seen = service::DiagnosisView{diagnosis.problems, diagnosis.incidents}](bool) {
+    for (const service::EventView& event : incidents_.missing(seen, now)) {
+      note(fmt::format("{}@{}", event.subject.value_or(""), event.time_ms), event, false);
+      incidents_.replay(event);
+    }
+  });
 }
 
 void History::start() {
@@ -64,6 +109,7 @@ void History::take(Offset offset, std::string_view value) {
   auto event = parse_event(value);
   if (!event) return;
   event->seq = static_cast<uint64_t>(offset) + 1;
+  incidents_.replay(*event);
   log_.add(std::move(*event));
 }
 

@@ -7,6 +7,7 @@
 #include "base/util/own_topics.h"
 #include "broker/status/chronicle.h"
 #include "broker/status/event_log.h"
+#include "broker/status/incident_events.h"
 
 namespace weir::broker {
 
@@ -20,6 +21,9 @@ class History final : public service::Service, private Chronicle::Reader {
   void add_routes(service::RouteTable& routes) override;
   void start() override;
   void stop(std::function<void()> done) override;
+  /// The controller notes the incidents. Without a controller, every node does.
+  bool wants_diagnosis() const override;
+  void on_diagnosis(const service::DiagnosisView& diagnosis) override;
 
   /// For the cluster's view. It includes what this node has seen and not yet found in the topic.
   const std::vector<service::EventView>& recent();
@@ -42,11 +46,13 @@ class History final : public service::Service, private Chronicle::Reader {
   void note_jobs();
   void note_quorum();
   void note_damages();
+  void note_drill(const service::Request& request, const service::Respond& respond);
 
   LocalNode& node_;
   const service::ServiceList& services_;
   Chronicle chronicle_;
   EventLog log_;
+  IncidentEvents incidents_;
   std::vector<service::EventView> recent_;
   uint64_t recent_version_ = 0;
   std::map<std::string, SeenJob> jobs_;

@@ -81,7 +81,7 @@ void LagTimes::apply(service::GroupsView& view) {
       if (const auto known = at ? searches_.find(*at) : searches_.end(); known != searches_.end()) {
         const Search& search = known->second;
         if (search.found) o.lag_ms = view.time_ms - std::clamp<WallMillis>(*search.found, 0, view.time_ms - 1);
-        if (!search.found && search.next >= o.log_end) o.lag_ms = 0;
+        if (!search.found && group.lag && search.next >= o.log_end) *group.lag -= *o.lag, o.lag = o.lag_ms = 0;
       }
       if (o.lag_ms) group.lag_ms = std::max(group.lag_ms.value_or(0), *o.lag_ms);
     }

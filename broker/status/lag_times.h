@@ -18,7 +18,8 @@ class LagTimes {
  public:
   explicit LagTimes(broker::Services& node) : node_(node), partitions_(node) {}
 
-  /// Sets each lag_ms of `view` that can be found within kWait, then calls `done`. It is 0 only if no record waits.
+  /// Sets each lag_ms of `view` that can be found within kWait, then calls `done`. It is 0 only if no record waits,
+  /// and then the lag in records becomes 0, too.
   void fill(service::GroupsView view, std::function<void(service::GroupsView)> done);
 
  private:

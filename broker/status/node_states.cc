@@ -50,7 +50,7 @@ void NodeStates::ask(BrokerId id, bool wait, Duration timeout) {
     // An address may lead to another node.
     if (state && state->error_code == 0 && state->node_id == id) {
       contact.silent_since.reset();
-      take(std::move(*state));
+      take(std::move(*state), node_.runtime.now() - asked_at);
     } else if (!contact.silent_since) {
       // Without earlier states, the longer timeout of the first request is added.
       contact.silent_since = timeout == kGatherTimeout ? asked_at : asked_at - timeout;
@@ -61,11 +61,15 @@ void NodeStates::ask(BrokerId id, bool wait, Duration timeout) {
                                answered);
 }
 
-void NodeStates::take(NodeState state) {
+void NodeStates::take(NodeState state, Duration waited) {
   if (!std::ranges::is_sorted(state.partitions, {}, key_of_state))
     std::ranges::sort(state.partitions, {}, key_of_state);
   const BrokerId id = state.node_id;
-  states_[id] = {std::move(state), node_.runtime.now()};
+  const WallMillis now_ms = node_.runtime.wall_now();
+  std::optional<int64_t> ahead_ms;
+  if (state.time_ms > 0)
+    ahead_ms = state.time_ms - std::clamp<WallMillis>(state.time_ms, now_ms - waited.count() / 1'000'000, now_ms);
+  states_[id] = {std::move(state), node_.runtime.now(), ahead_ms};
 }
 
 void NodeStates::gathered() {

@@ -15,6 +15,7 @@ class NodeStates final : public service::PartitionEnds {
   struct Heard {
     NodeState state;
     MonoTime at;
+    std::optional<int64_t> clock_ahead_ms;  // at least; the time that the request took does not count
   };
   NodeStates(Services& node, std::function<NodeState()> own) : node_(node), own_(std::move(own)) {}
 
@@ -40,7 +41,7 @@ class NodeStates final : public service::PartitionEnds {
     std::optional<MonoTime> silent_since;
   };
   void ask(BrokerId id, bool wait, Duration timeout);
-  void take(NodeState state);
+  void take(NodeState state, Duration waited = {});
   void gathered();
 
   Services& node_;

@@ -17,6 +17,22 @@ constexpr Duration kStatusTick = std::chrono::seconds(1);
 constexpr Duration kGroupsLookSoon = std::chrono::milliseconds(1500),
                    kGroupsLookLater = std::chrono::milliseconds(5500);
 constexpr size_t kFewReplicas = 2000;
+/// The diagnosis for the node's own metrics comes every five seconds by default, and then serves the services, too.
+constexpr Duration kDiagnosisFrom = std::chrono::seconds(3), kDiagnosisDue = std::chrono::milliseconds(5500);
+
+/// The commits after which a partition holds only markers and aborted records.
+std::string drained_json(const service::GroupsView& view) {
+  JsonWriter out;
+  out.begin_object().key("positions").begin_array();
+  for (const service::GroupView& group : view.groups) {
+    for (const service::GroupOffsetView& o : group.offsets) {
+      if (o.lag != 0 || o.committed >= o.log_end) continue;
+      out.begin_object().field("group", group.group_id).field("topic", o.topic).field("partition", o.partition);
+      out.field("committed", o.committed).end_object();
+    }
+  }
+  return out.end_array().end_object().take();
+}
 
 }  // namespace
 
@@ -39,6 +55,7 @@ NodeStatus::NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceL
 
 void NodeStatus::set_ready() {
   ready_ = true;
+  handed_at_ = runtime_.now();
   runtime_.arm_in(timer_, kStatusTick);
 }
 
@@ -52,6 +69,16 @@ void NodeStatus::add_routes(service::RouteTable& routes) {
               .path = "/v1/health",
               .permission = service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time),
               .handle = handle,
+              .for_commands = true});
+  const auto drained = [this](const service::Request& request, service::Respond respond) {
+    poll_groups([rights = request.rights, respond = std::move(respond)](const auto& groups) {
+      respond(service::json_reply(drained_json(service::Sight(rights).of(**groups))));
+    });
+  };
+  routes.add({.method = "GET",
+              .path = "/v1/drained",
+              .permission = service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time),
+              .handle = drained,
               .for_commands = true});
 }
 
@@ -73,27 +100,43 @@ NodeState NodeStatus::local_state() {
                               .count = static_cast<int64_t>(strays)});
   out.evaluates_rules = findings.evaluates_rules;
   for (service::Finding& f : findings.found)
-    out.findings.push_back({f.kind, f.subject, f.detail, static_cast<int8_t>(f.severity), f.since_ms, f.count});
+    out.findings.push_back({f.kind, f.subject, f.detail, static_cast<int8_t>(f.severity), f.since_ms, f.count,
+                            f.about.topic, f.about.group, f.about.job, f.next, f.of_outage});
   health_.add_memory(out);
+  out.time_ms = runtime_.wall_now();
   return out;
 }
 
 void NodeStatus::tick() {
   runtime_.arm_in(timer_, kStatusTick);
   own_.tick();
+  if (runtime_.now() - handed_at_ >= kDiagnosisDue &&
+      std::ranges::any_of(services_, &service::Service::wants_diagnosis))
+    diagnose([](const auto&) {});
   if (runtime_.now() < next_groups_look_) return;
   next_groups_look_ = runtime_.now() + kGroupsLookSoon;
   if (node_.services().groups.view().empty()) return;
   states_.refresh([this] { look_at_groups([](const service::GroupsView&) {}); });
 }
 
+void NodeStatus::diagnose(const HealthWatch::Done& done) {
+  health_.diagnose([this, done](const auto& diagnosis) {
+    done(diagnosis);
+    if (!ready_ || stopped_ || runtime_.now() - handed_at_ < kDiagnosisFrom) return;
+    handed_at_ = runtime_.now();
+    for (service::Service* service : services_)
+      if (service->wants_diagnosis()) service->on_diagnosis(*diagnosis);
+  });
+}
+
 void NodeStatus::look_at_groups(std::function<void(service::GroupsView)> done) {
   lag_times_.fill(views_.groups(), [this, done = std::move(done)](service::GroupsView view) {
     backlogs_.look(view);
     set_own_backlogs(view);
+    if (on_groups_ && ready_ && !stopped_) on_groups_(view);
     const bool is_urgent = node_.services().replicas.all().size() <= kFewReplicas &&
                            std::ranges::any_of(view.groups, [&](const service::GroupView& g) {
-                             const bool rests = g.backlog ? g.backlog->kind == "idle"
+                             const bool rests = g.backlog ? g.backlog->kind == "idle" || g.backlog->kind == "stopped"
                                                           : g.members.empty() && g.lag.value_or(0) == 0;
                              return g.coordinator == node_.services().node_id() && !rests;
                            });
@@ -145,12 +188,12 @@ void NodeStatus::poll_jobs(service::ViewCallback<service::JobsView> done) {
 }
 
 void NodeStatus::poll_health(service::ViewCallback<service::DiagnosisView> done) {
-  runtime_.post([this, done = std::move(done)] { health_.diagnose(done); });
+  runtime_.post([this, done = std::move(done)] { diagnose(done); });
 }
 
 void NodeStatus::metrics(std::function<void(std::string)> done) {
   runtime_.post([this, done = std::move(done)] {
-    health_.diagnose([this, done](const auto& diagnosis) { write_metrics(diagnosis, done); });
+    diagnose([this, done](const auto& diagnosis) { write_metrics(diagnosis, done); });
   });
 }
 

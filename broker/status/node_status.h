@@ -11,8 +11,8 @@
 
 namespace weir::broker {
 
-/// Provides what the web server shows. Views are built on the shard's thread, and only when they are requested. The
-/// exception is a node that coordinates groups: it looks at their lag every few seconds.
+/// Provides what the web server shows. Views are built on the shard's thread, and only when they are requested. But
+/// a node that coordinates groups looks at their lag every few seconds, and services may want regular diagnoses.
 class NodeStatus final : public service::Backend {
  public:
   /// `services` may still grow until the node starts.
@@ -21,10 +21,11 @@ class NodeStatus final : public service::Backend {
   /// Called when the node serves clients.
   void set_ready();
   /// Called before the node stops.
-  void stop() { runtime_.disarm(timer_); }
+  void stop() { runtime_.disarm(timer_), stopped_ = true; }
   void set_recent_events(std::function<std::vector<service::EventView>()> get) { recent_events_ = std::move(get); }
   void set_http_url(std::string url) { http_url_ = std::move(url); }
-  /// GET /v1/health.
+  void on_groups(std::function<void(const service::GroupsView&)> look) { on_groups_ = std::move(look); }
+  /// GET /v1/health and /v1/drained.
   void add_routes(service::RouteTable& routes);
   service::PartitionEnds& partition_ends() { return states_; }
   /// For `__weir_metrics`: as metrics(), but only the controller diagnoses the cluster, which asks every node.
@@ -42,6 +43,8 @@ class NodeStatus final : public service::Backend {
   /// What this node tells the others, and itself.
   NodeState local_state();
   void tick();
+  /// Also hands the diagnosis to the services, if their next one is nearly due.
+  void diagnose(const HealthWatch::Done& done);
   /// Precondition: the states were just gathered.
   void look_at_groups(std::function<void(service::GroupsView)> done);
   /// The backlog of a group is what its coordinator says; for this node's groups, that is the latest verdict.
@@ -57,13 +60,15 @@ class NodeStatus final : public service::Backend {
   std::atomic<bool> ready_{false};
   std::string http_url_;
   std::function<std::vector<service::EventView>()> recent_events_;
+  std::function<void(const service::GroupsView&)> on_groups_;
+  bool stopped_ = false;
   OwnState own_;
   NodeStates states_;
   ClusterViews views_;
   LagTimes lag_times_;
   health::BacklogWatch backlogs_;
   HealthWatch health_;
-  MonoTime next_groups_look_;
+  MonoTime next_groups_look_, handed_at_;
   io::Timer timer_{[this] { tick(); }};
 };
 

@@ -1,9 +1,11 @@
 #include "broker/status/process_usage.h"
 
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstdio>
+#include <filesystem>
 
 namespace weir::broker {
 
@@ -14,6 +16,21 @@ int64_t resident_bytes() {
     std::fclose(f);
   }
   return resident * ::sysconf(_SC_PAGESIZE);
+}
+
+int64_t open_descriptors() {
+  struct stat folder {};
+  if (::stat("/proc/self/fd", &folder) == 0 && folder.st_size > 0) return folder.st_size;  // since Linux 6.2
+  int64_t count = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc/self/fd", error), end; at != end; at.increment(error)) ++count;
+  return error == std::errc::too_many_files_open ? usable_descriptors() : count;
+}
+
+int64_t usable_descriptors() {
+  rlimit limit{};
+  const bool limited = ::getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+  return limited ? static_cast<int64_t>(limit.rlim_cur - limit.rlim_cur / 8) : 0;
 }
 
 double cpu_seconds() {

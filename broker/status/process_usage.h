@@ -5,6 +5,9 @@ namespace weir::broker {
 
 /// Of this process.
 int64_t resident_bytes();
+int64_t open_descriptors();
+/// Without the last eighth, where the node may refuse connections.
+int64_t usable_descriptors();
 double cpu_seconds();
 
 }  // namespace weir::broker

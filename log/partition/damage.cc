@@ -39,7 +39,7 @@ void PartitionLogImpl::note_damage(Segment& segment, FilePos at, const Error& wh
   corrupt_said_next_ = now + kSayCorruptEvery;
   WEIR_ERROR(
       "{}: {} is damaged on disk at byte {}: {}. The records there cannot be read from this node until they have been "
-      "fetched from another replica",
+      "fetched from another replica, if there is one",
       id_.tp.to_string(), files_.name_of(segment), at, why.message());
 }
 

@@ -389,6 +389,7 @@ void PartitionLogImpl::tick(WallMillis now, bool retention) {
     Offset start = retention_start(infos, contents_.start, committed, contents_.end(), now, config_);
     if (start > contents_.start) {
       if (start > contents_.active().base && contents_.active().size > 0) roll(contents_.active().records_end, now);
+      expired_.add({contents_.start, start}, host_.runtime().now());
       Status advanced = advance_log_start(start);
       CHECK(advanced.ok(), "retention out of range", start, contents_.start);
     } else if (const Segment& last = contents_.active();

@@ -50,6 +50,7 @@ class PartitionLogImpl final : public PartitionLog,
   Offset durable_log_start_offset() const override { return std::min(journal_.log_start(), contents_.start); }
   Offset log_end_offset() const override { return contents_.end(); }
   Offset durable_offset() const override { return durable_; }
+  Removal expired() const override { return expired_; }
   Offset purged_offset() const override { return contents_.compaction.purged_offset; }
   std::optional<Offset> first_unstable_offset() const override { return contents_.producers.first_unstable_offset(); }
   std::optional<ProducerInfo> producer(ProducerId id) const override { return contents_.producers.describe(id); }
@@ -233,6 +234,7 @@ class PartitionLogImpl final : public PartitionLog,
   bool created_ = false;
   bool configured_ = true;  // false from a start that found the log to the first set_config
   bool retention_due_ = false;
+  Removal expired_;
   bool retired_ = false;
   bool had_damage_ = false;
   bool files_removed_ = false;

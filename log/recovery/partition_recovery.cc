@@ -302,8 +302,8 @@ Status PartitionRecovery::rebuild_indexes(Segment& s, uint64_t size) {
 Status PartitionRecovery::end_at_hole(const std::vector<Offset>& bases, Offset hole, const StoredLog& stored) {
   hole = std::max(hole, stored.log_start);
   WEIR_ERROR(
-      "{}: records from {} to {} are missing on the disk; the log ends at {}, the rest is fetched from the other "
-      "replicas",
+      "{}: records from {} to {} are missing on the disk; the log ends at {}, and the rest is lost unless "
+      "another replica has it",
       log_.id_.tp.to_string(), hole, stored.recovery.offset, hole);
   for (Offset base : bases) {
     bool kept = std::any_of(contents_.segments.begin(), contents_.segments.end(),

@@ -15,8 +15,9 @@ Status PartitionRecovery::take_synced(const SyncedEnd& end) {
   journal_.set_end(contents_.end());
   log_.durable_ = contents_.end();
   if (!whole) {
-    WEIR_ERROR("{}: records from {} to {} are missing or damaged on the disk; they are fetched from the other replicas",
-               log_.id_.tp.to_string(), contents_.end(), end.offset);
+    WEIR_ERROR(
+        "{}: records from {} to {} are missing or damaged on the disk; they are lost unless another replica has them",
+        log_.id_.tp.to_string(), contents_.end(), end.offset);
     also_lost({contents_.epochs.latest(), end.offset});
     if (follows) TRY(keep_records(s.base, s.size));
   }

@@ -69,6 +69,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   std::optional<MonoTime> write_pending_since() const override;
   CompactionCounts compacted() const override { return compactor_.counts(); }
   std::optional<CompactionProgress> compaction_progress(const TopicPartition& tp) override;
+  std::map<TopicPartition, CompactionFailure> compaction_failures() const override { return compactor_.failures(); }
   ScrubCounts scrubbed() const override { return scrubber_.counts(); }
   uint64_t strays() const override { return strays_; }
   uint64_t tail_cache_used() const override { return cache_.used(); }

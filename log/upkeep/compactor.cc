@@ -120,7 +120,7 @@ void Compactor::tick(const std::map<TopicPartition, std::shared_ptr<PartitionLog
     const LogConfig& config = log->config();
     configured = configured && log->configured();
     if (!config.cleanup_compact || log->contents().segments.size() < 2 || log->damaged()) continue;
-    if (auto failed = failed_until_.find(tp); failed != failed_until_.end() && runtime_.now() < failed->second)
+    if (auto failed = failures_.find(tp); failed != failures_.end() && runtime_.now() < failed->second.retry_at)
       continue;
     const Cleanable here = find_cleanable(*log, now);
     if (here.dirty_bytes == 0 || (here.ratio() < config.min_cleanable_dirty_ratio && !here.overdue)) continue;
@@ -316,6 +316,7 @@ void Compactor::finish() {
     WEIR_INFO("{}: compacted up to offset {}, from {} to {} bytes", tp.to_string(), p.work->known_to, p.bytes_before,
               p.bytes_after);
   ++counts_.passes;
+  failures_.erase(tp);
   pass_.reset();
 }
 
@@ -329,7 +330,8 @@ void Compactor::give_up(const Error& error) {
   ++counts_.failed;
   const TopicPartition& tp = pass_->log->topic_partition();
   WEIR_WARN("{}: not compacted: {}; it is tried again in ten minutes", tp.to_string(), error.message());
-  failed_until_[tp] = runtime_.now() + kRestAfterFailure;
+  CompactionFailure& failure = failures_[tp];
+  failure = {failure.passes + 1, error.code, error.message(), runtime_.now() + kRestAfterFailure};
   abandon();
 }
 

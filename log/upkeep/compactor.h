@@ -49,8 +49,9 @@ class Compactor {
   void set_backoff_ms(int64_t ms) { backoff_ms_ = ms; }
   bool busy() const { return pass_ != nullptr; }
   const CompactionCounts& counts() const { return counts_; }
+  const std::map<TopicPartition, CompactionFailure>& failures() const { return failures_; }
   /// The log is removed.
-  void forget(const TopicPartition& tp) { failed_until_.erase(tp); }
+  void forget(const TopicPartition& tp) { failures_.erase(tp); }
   /// No further step. An operation may still be in flight.
   void stop();
   /// Call after stop().
@@ -92,8 +93,8 @@ class Compactor {
   std::shared_ptr<Pass> pass_;
   std::shared_ptr<Pass> in_flight_;  // has an operation of the disk
   std::function<void()> idle_;
-  std::map<TopicPartition, MonoTime> failed_until_;  // logs that could not be read or written
-  uint64_t step_bytes_ = 0;                          // read and written since the last pause
+  std::map<TopicPartition, CompactionFailure> failures_;  // logs that could not be read or written
+  uint64_t step_bytes_ = 0;                               // read and written since the last pause
   std::optional<MonoTime> found_nothing_at_;
   CompactionCounts counts_;
   int64_t backoff_ms_ = 0;

@@ -12,8 +12,9 @@ namespace weir::processor {
 /// field. Not thread-safe.
 class RecordDecoder {
  public:
-  /// skipped: the record gives no row, because it is empty, or broken while the table ignores parse errors.
-  enum class Outcome { decoded, skipped, failed };
+  /// skipped: the record holds no row, like a tombstone or a comment. dropped: it is broken, and the table ignores
+  /// parse errors; that counts as a loss.
+  enum class Outcome { decoded, skipped, dropped, failed };
 
   virtual ~RecordDecoder() = default;
 

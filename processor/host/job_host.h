@@ -38,6 +38,9 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   /// Checkpoints the running jobs and ends them here; the next leader continues them.
   void stop(std::function<void()> done) override;
   void add_jobs(service::JobsView& out) override { out = view(); }
+  void add_findings(service::Findings& out) override { scheduler_.add_findings(out); }
+  void add_losses(std::vector<service::Loss>& out) override { scheduler_.add_losses(out); }
+  void add_usage(std::vector<service::Usage>& out) override { scheduler_.add_usage(out); }
 
   /// Whether the watcher has been told of every job that `__weir_jobs` has before this offset.
   bool has_told_watcher(Offset end) const { return log_->replayed_offset() >= end && scripts_.all_compiled(); }

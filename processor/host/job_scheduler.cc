@@ -74,8 +74,9 @@ void JobScheduler::stop_for_right(const JobDefinition& job, Slot& slot, const st
 }
 
 void JobScheduler::run(const JobDefinition& job, const CompiledScript& script, Slot& slot) {
-  if (const JobStatus& last = parts_.table.status(job.name); last.id == job.id && !last.refused_rows().empty())
-    slot.refused_before = last.refused_rows();
+  const JobStatus& last = parts_.table.status(job.name);
+  if (last.id == job.id && !last.refused_rows().empty()) slot.refused_before = last.refused_rows();
+  slot.losses.begin_run(last.id == job.id ? last : JobStatus());
   RunningJob::Setup setup{parts_.node, parts_.partitions, parts_.store, parts_.threads, subject(job), job};
   setup.sink_subject = subject(job, " (sink)");
   setup.calls_functions = script.calls_functions;
@@ -100,6 +101,8 @@ void JobScheduler::on_info(const std::string& name, processor::JobInfo info) {
       o.refused += before->second;
   info.failure = processor::hide_url_passwords(std::move(info.failure));
   info.waiting_for = processor::hide_url_passwords(std::move(info.waiting_for));
+  for (service::Loss& loss : slot.losses.look(info, loop_.wall_now())) losses_.count(std::move(loss), loop_.wall_now());
+  slot.progress.look(info, loop_.wall_now());
   JobStatus status = status_of(parts_.table.find(name)->definition, info, parts_.node.node_id());
   status.trends = job_trends(parts_.table.status(name), status, loop_.wall_now());
   report(slot, std::move(status));
@@ -110,6 +113,7 @@ void JobScheduler::on_restart(const std::string& name, const processor::JobRunne
   WEIR_INFO("job {}: restarts from its last checkpoint: {}", name, why.why);
   Slot& slot = slots_.at(name);
   slot.running.reset();
+  if (!why.skip) slot.progress.on_restart(loop_.wall_now());
   if (why.skip)
     slot.left_out.push_back(*why.skip);
   else
@@ -129,6 +133,7 @@ void JobScheduler::report(Slot& slot, JobStatus status) {
     slot.over = true;
     slot.running.reset();
   }
+  if (!slot.running) slot.progress = {};
   if (changed) parts_.log.write({record_of(status)}, [](const Status&) {});
 }
 
@@ -199,6 +204,16 @@ void JobScheduler::tick() {
     }
   }
   reconcile();
+}
+
+void JobScheduler::add_findings(service::Findings& out) const {
+  for (const auto& [name, slot] : slots_)
+    if (auto finding = slot.progress.finding(); finding && !slot.over) out.found.push_back(std::move(*finding));
+}
+
+void JobScheduler::add_usage(std::vector<service::Usage>& out) const {
+  for (const auto& [name, slot] : slots_)
+    if (auto usage = slot.progress.usage(); usage && !slot.over) out.push_back(std::move(*usage));
 }
 
 bool JobScheduler::checkpoint(const std::string& name) {

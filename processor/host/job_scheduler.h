@@ -3,7 +3,10 @@
 #include <memory>
 #include <string>
 
+#include "base/service/loss_tally.h"
 #include "base/util/lifetime.h"
+#include "processor/host/job_losses.h"
+#include "processor/host/job_progress.h"
 #include "processor/host/job_scripts.h"
 #include "processor/host/job_store.h"
 #include "processor/host/running_job.h"
@@ -45,6 +48,11 @@ class JobScheduler {
   /// The status of a job whose node is in safe mode.
   JobStatus stopped_status(const JobDefinition& job) const;
 
+  /// For the diagnosis, about the jobs that run here.
+  void add_findings(service::Findings& out) const;
+  void add_usage(std::vector<service::Usage>& out) const;
+  void add_losses(std::vector<service::Loss>& out) const { losses_.add_to(out, loop_.wall_now()); }
+
  private:
   /// One attempt of a job.
   struct Slot {
@@ -56,6 +64,8 @@ class JobScheduler {
     MonoTime not_before;                            // earliest start, after a restart
     std::map<std::string, int64_t> refused_before;  // JobStatus::refused_rows(), before its present run
     std::string written;                            // the last status, without its time
+    JobLosses losses{};
+    JobProgress progress{};
   };
   bool is_over(const JobDefinition& job) const;
   std::string lacking(const JobDefinition& job) const;
@@ -75,6 +85,7 @@ class JobScheduler {
   JobScanClient leaders_;  // of the input partitions
   bool state_dir_cleared_ = false, draining_ = false;
   std::map<std::string, Slot> slots_;  // by the job's name
+  service::LossTally losses_{parts_.node.node_id()};
   io::Timer restart_timer_{[this] { reconcile(); }};
   Lifetime lifetime_;
 };

@@ -42,15 +42,16 @@ struct JobStatus {
     PartitionId partition = 0;
     Number position, lag, read_ms, watermark_ms;
     bool idle = false;
-    std::optional<BrokerId> node;  // that reads it
-    Number end_offset{};           // of a bounded input
+    std::optional<BrokerId> node;          // that reads it
+    Number end_offset{};                   // of a bounded input
+    Number latest_first{}, latest_last{};  // see PartitionProgress
     /// Age at `now` of the newest record read; 0 without lag.
     Number lag_ms(WallMillis now) const;
     template <class V>
     void fields(V& v) const {
       v.field("topic", topic).field("partition", partition).field("position", position).field("lag", lag);
       v.field("read_ms", read_ms).field("watermark_ms", watermark_ms).field("idle", idle).field("node", node);
-      v.field("end_offset", end_offset);
+      v.field("end_offset", end_offset).field("latest_first", latest_first).field("latest_last", latest_last);
     }
   };
   struct Output {

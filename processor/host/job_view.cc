@@ -35,7 +35,9 @@ JobStatus status_of(const JobDefinition& job, const processor::JobInfo& info, Br
                           unless(part.read_timestamp, part.read_timestamp < 0), unless(reached, reached == INT64_MIN),
                           part.progress.status == processor::PartitionStatus::idle,
                           part.scanned_by == kNoBroker ? node : part.scanned_by,
-                          unless(part.progress.end_offset, part.progress.end_offset < 0)});
+                          unless(part.progress.end_offset, part.progress.end_offset < 0),
+                          unless(part.progress.latest_first, part.progress.latest_first < 0),
+                          unless(part.progress.latest_last, part.progress.latest_last < 0)});
     }
   }
   s.watermark_ms = unless(watermark, watermark == INT64_MIN || watermark == INT64_MAX);
@@ -70,6 +72,7 @@ service::JobView job_view(const JobDefinition& job, const JobStatus& s, WallMill
     service::JobInputView& i = v.inputs.emplace_back();
     i.topic = in.topic, i.partition = in.partition, i.position = in.position, i.node = in.node;
     i.lag = in.lag, i.lag_ms = in.lag_ms(now), i.watermark_ms = in.watermark_ms, i.idle = in.idle;
+    i.latest_first = in.latest_first, i.latest_last = in.latest_last;
   }
   for (const JobStatus::Output& o : s.outputs) {
     v.output_topic += (v.output_topic.empty() ? "" : ", ") + o.topic;

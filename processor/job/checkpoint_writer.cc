@@ -59,6 +59,7 @@ void CheckpointWriter::write_if_covered() {
 
 /// Writes the parts one by one, then the checkpoint, which makes them count.
 void CheckpointWriter::write_from(size_t part) {
+  part_began_ = run_.runtime.now();
   if (part == snapshot_->missing.size()) {
     return run_.ask([this](auto done) { store_.write(run_.id, snapshot_->bytes, std::move(done)); },
                     [this](const Status& written) { on_written(written); });
@@ -107,6 +108,7 @@ void CheckpointWriter::add_to(JobInfo& info) const {
   info.last_checkpoint_bytes = last_bytes_;
   info.last_checkpoint_duration = last_duration_;
   info.checkpoints = count_;
+  if (writing_) info.checkpoint_stalled = run_.runtime.now() - part_began_;
 }
 
 }  // namespace weir::processor

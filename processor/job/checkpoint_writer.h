@@ -52,6 +52,7 @@ class CheckpointWriter {
   OutputWriter& outputs_;
   std::optional<Snapshot> snapshot_;
   bool writing_ = false;
+  MonoTime part_began_;
   PartList stored_parts_;  // of the last durable checkpoint
   uint64_t next_part_;
   std::vector<std::function<void(Status)>> savepoints_, next_savepoints_;  // wait for this snapshot; for the next

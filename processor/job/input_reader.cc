@@ -100,6 +100,7 @@ void InputReader::adopt(size_t i, const TopicBounds& topic) {
 void InputReader::skip(const RunContext::Change& lost) {
   Partition& in = topics_[lost.input].parts[lost.partition];
   CHECK(in.held.empty(), "a partition that has lost records is not read");
+  run_.records_gone += std::max<int64_t>(0, lost.next_offset - in.next_fetch);
   in.next_fetch = lost.next_offset;
   in.lost = false;
 }

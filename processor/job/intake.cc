@@ -117,11 +117,13 @@ class Intake::Slot {
     Piece all{task.pieces[0].input, task.pieces[0].partition};
     ScannedGroupsWriter& grouper = get_or_create(input(all).grouper, intake_.job_, plan(all));
     grouper.groups().clear();  // a failure may have ended the last round before they were taken
+    dropped_ = 0;
     for (const Piece& piece : task.pieces) {
       PieceReader& reader = begin(piece);
       do {
         reader.read(1);
         if (reader.size() > 0 && !grouper.add(reader.rows(0))) return std::nullopt;
+        if (reader.size() > 0) dropped_ += reader.rows(0).dropped;
         if (grouper.groups().windows().stats().state_bytes > kTaskStateBytesMax) return std::nullopt;
       } while (reader.more());
       if (reader.failure() || !loaded(piece).damage.empty()) return std::nullopt;
@@ -140,6 +142,7 @@ class Intake::Slot {
     if (!merges || bytes > std::max(kSmallStateBytes, groups.rows_read() * kGroupBytesMax))
       intake_.backoff_rounds_[static_cast<size_t>(first.input)] = kBackoffRounds;
     if (merges) intake_.rows_grouped_ += groups.rows_read();
+    if (merges) intake_.lane_.rows_dropped += dropped_;
     const bool taken = merges ? intake_.lane_.take(*summary_, groups, plan(first).to_windows.back())
                               : take_as_rows(task);
     groups.clear();
@@ -165,6 +168,7 @@ class Intake::Slot {
   Buffer bytes_;  // of a piece whose batches were in a file
   Piece loaded_;  // that piece with its batches
   std::optional<Piece> summary_;
+  int64_t dropped_ = 0;  // of its records
 };
 
 /// Tasks on their way through the workers.

@@ -330,6 +330,8 @@ JobStats JobCore::stats() const {
   s.rows_in = intake_->rows().rows_in;
   s.rows_grouped = intake_->rows_grouped();
   s.rows_skipped = intake_->rows().rows_skipped;
+  s.rows_dropped = intake_->rows().rows_dropped;
+  s.emptied = intake_->rows().null_columns.emptied();
   for (size_t o = 0; o < job_->outputs.size(); ++o)
     if (job_->outputs[o].is_insert()) s.rows_out += rows(static_cast<int>(o));
   s.rows_late = operators.late_rows;

@@ -9,6 +9,7 @@
 #include "base/util/codec.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
+#include "processor/job/null_columns.h"
 #include "processor/job/record_range.h"
 #include "processor/job/side_records.h"
 #include "processor/ops/sink_rows.h"
@@ -45,12 +46,16 @@ struct PartitionProgress {
   Offset end_offset = -1;  // where reading ends; -1: never
   int64_t event_time_watermark = INT64_MIN;
   PartitionStatus status = PartitionStatus::active;
+  Offset latest_first = kNoOffset, latest_last = kNoOffset;  // around the record that set the watermark; not
+                                                             // checkpointed
 };
 
 struct JobStats {
   int64_t rows_in = 0, rows_skipped = 0, rows_late = 0, rows_refused = 0, rows_out = 0;
   int64_t groups = 0, state_bytes = 0;
   int64_t rows_grouped = 0;  // how many of rows_in the workers grouped; not checkpointed
+  int64_t rows_dropped = 0;  // how many of rows_skipped were broken, and are in no other topic; not checkpointed
+  std::optional<NullColumns::Column> emptied{};
 };
 
 /// Of one node of the plan.

@@ -29,7 +29,8 @@ struct JobOutputInfo {
   std::string table, topic;
   int64_t rows = 0;  // emitted
   int64_t acknowledged = 0;
-  int64_t refused = 0;  // by a system outside the cluster, since the job began on this host
+  int64_t refused = 0;         // by a system outside the cluster, since the job began on this host
+  bool keeps_refused = false;  // they go to a topic
 };
 
 /// The record that made a job fail, or the first of the missing records that the job needs.
@@ -63,6 +64,11 @@ struct JobInfo {
   int64_t last_checkpoint_bytes = 0;
   Duration last_checkpoint_duration{};
   int64_t checkpoints = 0;
+  Duration checkpoint_stalled{};  // for how long the store has taken nothing of the one that is being written
+  int64_t records_gone = 0;       // deleted unread, and passed over by this run
+  bool keeps_late = false;        // late records go to a topic
+  int64_t state_bytes_max = 0;    // of a step; 0: state goes to disk
+  std::string emptied_column;     // the name of `stats.emptied`; empty if it is a nested field
   /// Time from the arrival of the record that closes a window to the acknowledgement of its rows, over the last
   /// seconds; -1: no rows.
   int64_t emit_p50_us = -1, emit_p99_us = -1;

@@ -7,6 +7,7 @@
 #include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "processor/job/state_meaning.h"
+#include "processor/plan/refused_rows.h"
 
 namespace weir::processor {
 
@@ -28,6 +29,10 @@ JobRunner::JobRunner(io::Runtime& on, std::string job_id, std::shared_ptr<const 
   if (core->has_ttl()) core->set_state_time(runtime.wall_now());
   for (const std::string& warning : job->warnings) WEIR_WARN("job {}: {}", job->name, warning);
   info_.id = id, info_.name = job->name, info_.sql = job->sql, info_.warnings = job->warnings;
+  info_.keeps_late = std::ranges::any_of(job->inputs, [](const InputPlan& in) { return !in.late_topic.empty(); }) &&
+                     std::ranges::none_of(
+                         job->inputs, [](const InputPlan& in) { return in.table.watermark && in.late_topic.empty(); });
+  if (!on_disk) info_.state_bytes_max = job->state_bytes_max > 0 ? job->state_bytes_max : options.core.state_bytes_max;
 }
 
 JobRunner::~JobRunner() {
@@ -227,9 +232,15 @@ JobInfo JobRunner::info() const {
   out.stats = core->stats();
   out.steps = core->step_stats();
   out.workers = core->workers();
+  out.records_gone = records_gone;
+  if (const auto& column = out.stats.emptied; column && column->index < job->inputs[column->input].table.columns.size())
+    out.emptied_column = job->inputs[column->input].table.columns[column->index].name;
   inputs_.add_to(out);
   if (state_ != JobState::running && state_ != JobState::starting) out.waiting_for.clear();
   outputs_.add_to(out);
+  for (size_t o = 0; o < out.outputs.size(); ++o)
+    if (job->outputs[o].table.outside)
+      out.outputs[o].keeps_refused = !refused_rows(*job->outputs[o].table.outside).topic.empty();
   checkpoints_.add_to(out);
   return out;
 }

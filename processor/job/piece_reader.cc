@@ -58,7 +58,7 @@ DecodedRows& PieceReader::next_rows() {
   rows.context.failed = false;
   rows.context.failure.clear();
   rows.count = 0;
-  rows.skipped = 0;
+  rows.skipped = rows.dropped = 0;
   rows.watermark = nullptr;
   rows.unreadable.clear();
   std::fill(rows.deletes.begin(), rows.deletes.end(), uint8_t{0});
@@ -128,6 +128,7 @@ void PieceReader::open_batch() {
   if (batch.is_control()) return;
   if (!skip_.empty() && skips(batch.base_offset(), batch.end_offset())) {
     rows_[used_ - 1]->skipped += batch.records_count();
+    rows_[used_ - 1]->dropped += batch.records_count();
     return;
   }
   const bool share = piece_->shared && batch.compression() != wire::Compression::none;
@@ -188,7 +189,7 @@ void PieceReader::decode_records(size_t batches_max) {
     }
     const Offset offset = offsets_[at_];
     if (some_skipped && skips(offset, offset + 1))
-      ++rows->skipped;
+      ++rows->skipped, ++rows->dropped;
     else if (!decode(*rows))
       return;
     ++at_;
@@ -213,13 +214,14 @@ bool PieceReader::decode(DecodedRows& rows) {
       failure_ = {offset, offset + 1, rows.reader.failure()};
       return false;
     }
-    if (outcome == TableReader::Outcome::failed && on_error_ == OnError::set_aside)
-      rows.unreadable.emplace_back(offset, rows.reader.failure());
+    const bool aside = outcome == TableReader::Outcome::failed && on_error_ == OnError::set_aside;
+    if (aside) rows.unreadable.emplace_back(offset, rows.reader.failure());
     if (outcome == TableReader::Outcome::decoded) {
       if (!rows.deletes.empty()) rows.deletes[rows.count] = tombstone || rows.reader.takes_back();
       rows.offsets[rows.count++] = offset;
     } else {
       ++rows.skipped;
+      if (!aside && outcome != TableReader::Outcome::skipped) ++rows.dropped;
     }
     within_record_ = rows.reader.has_more();
     if (!within_record_) return true;

@@ -41,11 +41,12 @@ struct DecodedRows {
   std::optional<Evaluator> watermark_expr;  // none: the table has no event time
   EvalContext context;
   size_t count = 0;
-  int64_t skipped = 0;                                     // records before, between and after the rows
-  const Vector* watermark = nullptr;                       // by row; null if the table has no event time
-  std::vector<Offset> offsets;                             // by row: of its record
-  std::vector<uint8_t> deletes;                            // by row of a table that changes: it is taken back
-  Selection readable;                                      // the rows that count
+  int64_t skipped = 0;                // records before, between and after the rows
+  int64_t dropped = 0;                // of those, the ones that are broken and go to no other topic
+  const Vector* watermark = nullptr;  // by row; null if the table has no event time
+  std::vector<Offset> offsets;        // by row: of its record
+  std::vector<uint8_t> deletes;       // by row of a table that changes: it is taken back
+  Selection readable;                 // the rows that count
   std::vector<std::pair<Offset, std::string>> unreadable;  // records that are set aside, and why
   std::vector<uint16_t> readable_rows;
 };

@@ -67,6 +67,7 @@ bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionPr
   const size_t n = from.count;
   if (n == 0) {
     rows_skipped += from.skipped;
+    rows_dropped += from.dropped;
     return true;
   }
   RowBatch rows;
@@ -81,11 +82,20 @@ bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionPr
   });
   if (!from.deletes.empty()) rows.taken_back = from.deletes.data();
   if (!send(piece, rows, from.offsets, -1)) return false;
+  if (w > progress.event_time_watermark) {
+    size_t latest = n - 1;
+    while (from.watermark->null[latest] || from.watermark->ints[latest] != w) --latest;
+    progress.latest_first = progress.latest_last = from.offsets[latest];
+  }
   progress.event_time_watermark = w;
   progress.next_offset = std::max(progress.next_offset, from.offsets[n - 1] + 1);
   if (progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
   rows_in += static_cast<int64_t>(rows.rows.count);
   rows_skipped += from.skipped + static_cast<int64_t>(from.readable.count - rows.rows.count);
+  rows_dropped += from.dropped;
+  for (size_t i = 0; i < n; i += n / NullColumns::kSampleRows + 1)
+    if (from.deletes.empty() || !from.deletes[i])
+      null_columns.look(static_cast<size_t>(piece.input), from.reader.columns(), i);
   return true;
 }
 
@@ -99,8 +109,8 @@ bool RowLane::take(const Piece& piece, const ScannedBatch& scanned, int filter) 
   for (size_t i = 0; i < rows.size; ++i)
     watermark_before_[i] = std::max(progress.event_time_watermark, scanned.watermark_before()[i]);
   if (rows.size > 0 && !send(piece, rows, scanned.offsets(), filter)) return false;
-  if (rows.size > 0) progress.next_offset = std::max(progress.next_offset, scanned.offsets()[rows.size - 1] + 1);
   move(piece, scanned.watermark(), scanned.rows_read(), scanned.records_skipped());
+  if (rows.size > 0) progress.next_offset = std::max(progress.next_offset, scanned.offsets()[rows.size - 1] + 1);
   return true;
 }
 
@@ -121,8 +131,12 @@ bool RowLane::take(const Piece& piece, ScannedGroups& groups, int windows) {
 /// Moves the partition past what its leader has read.
 void RowLane::move(const Piece& piece, int64_t watermark, int64_t rows_read, int64_t skipped) {
   PartitionProgress& progress = partitions_[static_cast<size_t>(piece.input)][static_cast<size_t>(piece.partition)];
+  if (watermark > progress.event_time_watermark)
+    progress.latest_first = progress.next_offset, progress.latest_last = kNoOffset;
   progress.event_time_watermark = std::max(progress.event_time_watermark, watermark);
   progress.next_offset = std::max(progress.next_offset, piece.scanned_to);
+  if (progress.latest_last == kNoOffset && piece.scanned_to > progress.latest_first)
+    progress.latest_last = piece.scanned_to - 1;
   if (rows_read > 0 && progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
   rows_in += rows_read;
   rows_skipped += skipped;

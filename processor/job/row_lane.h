@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "processor/job/job_core.h"
+#include "processor/job/null_columns.h"
 #include "processor/job/piece_reader.h"
 #include "processor/job/scanned_groups.h"
 #include "processor/job/scanned_rows.h"
@@ -37,6 +38,8 @@ class RowLane {
 
   std::optional<Failure> failure;
   int64_t rows_in = 0, rows_skipped = 0;
+  int64_t rows_dropped = 0;  // see JobStats
+  NullColumns null_columns;
   std::vector<LateRow> late;
 
  private:

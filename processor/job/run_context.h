@@ -83,8 +83,9 @@ class RunContext {
   JobRunnerOptions options;
   std::unique_ptr<JobCore> core;
   int64_t unacknowledged_rows = 0;
-  bool unsaved = false;     // something has happened since the last snapshot
-  bool at_barrier = false;  // changes are being made durable: nothing enters the core
+  int64_t records_gone = 0;  // see JobInfo
+  bool unsaved = false;      // something has happened since the last snapshot
+  bool at_barrier = false;   // changes are being made durable: nothing enters the core
 
  protected:
   RunContext(io::Runtime& on, std::string job_id, std::shared_ptr<const CompiledJob> compiled, JobRunnerOptions with)

@@ -71,6 +71,7 @@ bool ScanStage::scan(const Piece& piece, bool grouping) {
     if (reader_.value_bytes() > kValueBytesMax) return false;
     for (size_t i = 0; i < reader_.size(); ++i) {
       const DecodedRows& rows = reader_.rows(i);
+      if (rows.dropped > 0) return false;  // a message does not tell them from tombstones
       rows_read_ += static_cast<int64_t>(rows.readable.count);
       if (!(grouping ? groups_->add(rows) : add(rows))) return false;
     }

@@ -173,6 +173,19 @@ void loss_move(const ControllerContext& c, BrokerId broker, const TopicImage& t,
         t.name, i, broker, t.name, i);
 }
 
+/// The same for a broker whose whole directory is gone or outdated. It does not know what it had, so the metadata marks
+/// the partitions that have no other replica.
+void directory_loss_move(const ControllerContext& c, BrokerId broker, const TopicImage& t, PartitionId i,
+                         MetadataRecords& out) {
+  if (t.partitions[static_cast<size_t>(i)].replicas.size() > 1) return loss_move(c, broker, t, i, out);
+  wire::PartitionChangeRecord r;
+  r.topic_id = t.id;
+  r.partition_id = i;
+  r.leader = kNoBroker;
+  r.leader_recovery_state = 1;
+  out.push_back(r);
+}
+
 /// The changes of partitions for a broker that registers again, according to what has become of each of its logs.
 void restart_moves(const ControllerContext& c, const BrokerImage& known, const wire::BrokerRegistrationRequest& r,
                    MetadataRecords& out) {
@@ -182,7 +195,8 @@ void restart_moves(const ControllerContext& c, const BrokerImage& known, const w
     for (const auto& named : r.lost_logs) lost.insert({named.topic, named.partition});
   for (const auto& named : r.doubtful_logs) doubtful.insert({named.topic, named.partition});
   for_each_partition_of(c.image, known.id, [&](const TopicImage& t, PartitionId i, const PartitionImage& p) {
-    if (all_lost || lost.contains({t.name, i})) return loss_move(c, known.id, t, i, out);
+    if (all_lost) return directory_loss_move(c, known.id, t, i, out);
+    if (lost.contains({t.name, i})) return loss_move(c, known.id, t, i, out);
     const bool in_doubt = (r.all_logs_doubtful || doubtful.contains({t.name, i})) && p.eligible(known.id) &&
                           p.replicas.size() > 1 && !faults().doubt_ignored;
     if (!in_doubt && (known.fenced || !p.in_sync(known.id))) return;
@@ -375,7 +389,7 @@ Result<ControllerDecision<wire::UnregisterBrokerResponse>> decide(const Controll
   }
   // The next broker with this id may come with an empty directory, and nothing would reveal it.
   for_each_partition_of(c.image, b->id, [&](const TopicImage& t, PartitionId i, const PartitionImage&) {
-    loss_move(c, b->id, t, i, d.records);
+    directory_loss_move(c, b->id, t, i, d.records);
   });
   forget_drained(c.image, r.broker_id, d.records);
   wire::UnregisterBrokerRecord record;

@@ -88,6 +88,7 @@ std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now
     elr = eligible_replicas(now, replicas, isr, plan);
   }
   const auto eligible = [&](BrokerId id) { return holds(isr, id) || holds(elr, id); };
+  wire::PartitionChangeRecord r;
   if (leader == kNoBroker && plan.unclean) {
     for (BrokerId r : now.replicas)
       if (plan.may_lead(r) && (leader == kNoBroker || (!trusted(leader) && trusted(r)))) leader = r;
@@ -95,9 +96,9 @@ std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now
     const bool compare = std::ranges::any_of(last_known,
                                              [&](BrokerId id) { return eligible(id) && plan.may_lead(id); });
     if (compare || plan.longest != kNoBroker) leader = plan.longest;
+    if (leader != kNoBroker && !compare) r.leader_recovery_state = 1;
     if (leader != kNoBroker) isr = {leader}, elr.clear();
   }
-  wire::PartitionChangeRecord r;
   r.topic_id = topic;
   r.partition_id = partition;
   if (isr != now.isr) r.isr = isr;

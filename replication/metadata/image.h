@@ -29,6 +29,9 @@ struct PartitionImage {
   LeaderEpoch leader_epoch = 0;
   PartitionEpoch partition_epoch = 0;
   LeaderEpoch unclean_epoch = 0;  // of the last leader that may have lacked committed records when it was elected
+  /// No replica that was known to have all committed records was left at `unclean_epoch`. In the records, this is
+  /// LeaderRecoveryState, which older releases ignore.
+  bool lossy = false;
   bool in_sync(BrokerId id) const { return std::find(isr.begin(), isr.end(), id) != isr.end(); }
   bool in_elr(BrokerId id) const { return std::find(elr.begin(), elr.end(), id) != elr.end(); }
   /// Whether the replica has all committed records, unless it is in doubt.

@@ -127,14 +127,18 @@ void ImageBuilder::apply(const wire::PartitionRecord& r) {
   p.leader_epoch = r.leader_epoch;
   p.partition_epoch = r.partition_epoch;
   p.unclean_epoch = r.unclean_epoch;
+  p.lossy = r.leader_recovery_state == 1;
 }
 
 void ImageBuilder::apply(const wire::PartitionChangeRecord& r) {
   TopicImage* topic = edit_topic(r.topic_id);
   if (!topic || r.partition_id < 0 || static_cast<size_t>(r.partition_id) >= topic->partitions.size()) return;
   PartitionImage& p = topic->partitions[static_cast<size_t>(r.partition_id)];
-  if (r.leader >= 0 && r.leader != p.leader && (!p.eligible(r.leader) || p.in_doubt(r.leader)))
+  const bool lossy = r.leader_recovery_state == 1;
+  if (lossy || (r.leader >= 0 && r.leader != p.leader && (!p.eligible(r.leader) || p.in_doubt(r.leader)))) {
     p.unclean_epoch = p.leader_epoch + 1;
+    p.lossy = lossy;
+  }
   if (r.isr) p.isr = *r.isr;
   if (r.replicas) p.replicas = *r.replicas;
   if (r.adding_replicas) p.adding_replicas = *r.adding_replicas;

@@ -61,6 +61,7 @@ wire::PartitionRecord partition_record(const TopicImage& topic, size_t i) {
   r.leader_epoch = p.leader_epoch;
   r.partition_epoch = p.partition_epoch;
   r.unclean_epoch = p.unclean_epoch;
+  r.leader_recovery_state = p.lossy ? 1 : 0;
   r.directories.assign(p.replicas.size(), Uuid{});
   return r;
 }

@@ -122,6 +122,13 @@ class Partition {
   void add_bytes_out(uint64_t bytes) { bytes_out_ += bytes; }
   uint64_t bytes_out() const { return bytes_out_; }
 
+  /// What DeleteRecords has removed through this process.
+  virtual log::Removal deleted() const = 0;
+  /// A consumer wanted to continue at `from`, which is below the log start.
+  virtual void note_missed(Offset from) = 0;
+  /// The latest of those, each up to the log start at that time.
+  virtual const std::vector<log::OffsetSpan>& missed() const = 0;
+
  protected:
   static class Partition*& watched_by(PartitionWatcher& w) { return w.watched_; }
   static size_t& slot_of(PartitionWatcher& w) { return w.slot_; }

@@ -48,7 +48,18 @@ void RepairDriver::add(Replica& replica) {
   env_.runtime.arm_in(timer_, Duration{0});
 }
 
+/// A hole is a loss if there is no other replica, or once it has been deleted unrepaired.
+void RepairDriver::note_losses(Repair& r) {
+  const PartitionImage* partition = hooks_.partition(r.replica->tp());
+  std::erase_if(r.holes, [&](const log::OffsetSpan& hole) {
+    const bool lost = partition && (partition->replicas.size() == 1 || hole.from < r.replica->log_start_offset());
+    if (lost) r.replica->note_loss(RecordLoss::Cause::damage, hole.end, hole);
+    return lost;
+  });
+}
+
 void RepairDriver::step() {
+  for (const auto& [tp, r] : repairs_) note_losses(*r);
   std::erase_if(repairs_, [](const auto& e) { return !e.second->state.busy() && !e.second->replica->damaged(); });
   if (!repairs_.empty()) env_.runtime.arm_in(timer_, RepairState::kPollInterval);
   for (const auto& [tp, r] : repairs_) {
@@ -94,6 +105,7 @@ void RepairDriver::carry_out(const RepairPtr& r, Action action, const PartitionI
 void RepairDriver::rewrite(const RepairPtr& r, const std::vector<BrokerId>& nodes) {
   rewriting_ = true;
   r->source = kNoBroker;
+  r->all_damaged = true;
   auto fetch = [this, r, nodes](Offset from, std::function<void(Buffer)> done) { fetch_any(r, nodes, from, done); };
   logs_.repair(r->replica->tp(), r->state.missing(), lifetime_.guard(fetch),
                lifetime_.guard([this, r](log::RepairResult result) {
@@ -106,10 +118,12 @@ void RepairDriver::rewrite(const RepairPtr& r, const std::vector<BrokerId>& node
 void RepairDriver::report(Repair& r, const log::RepairResult& result) {
   using Kind = log::RepairResult::Kind;
   const std::string name = r.replica->tp().to_string();
+  std::erase_if(r.holes, [&](const log::OffsetSpan& hole) { return hole.from < result.end && result.from < hole.end; });
   switch (result.kind) {
     case Kind::interrupted:
       return;
     case Kind::incomplete:
+      if (r.all_damaged && result.from < r.replica->high_watermark()) r.holes.push_back({result.from, result.end});
       r.reported = false;  // each segment is named once
       return report_stuck(r,
                           fmt::format("offsets {} to {} cannot be read here, and no other replica has provided them",
@@ -185,7 +199,11 @@ void RepairDriver::fetch_any(const RepairPtr& r, std::vector<BrokerId> nodes, Of
   const BrokerId node = nodes.front();
   nodes.erase(nodes.begin());
   fetch(*r->replica, node, from, [=, this](Result<Buffer> batches) {
-    if (!batches || batches->empty()) return fetch_any(r, nodes, from, done);
+    if (!batches || batches->empty()) {
+      r->all_damaged &= batches.code() == ErrorCode::corrupt_message ||
+                        batches.code() == ErrorCode::kafka_storage_error;
+      return fetch_any(r, nodes, from, done);
+    }
     r->source = node;
     done(std::move(*batches));
   });

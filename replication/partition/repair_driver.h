@@ -32,8 +32,10 @@ class RepairDriver {
   struct Repair {
     std::shared_ptr<Replica> replica;
     RepairState state = {};
-    BrokerId source = kNoBroker;  // the last node to provide records
-    bool reported = false;        // the log already says that the repair is stuck
+    BrokerId source = kNoBroker;           // the last node to provide records
+    bool reported = false;                 // the log already says that the repair is stuck
+    bool all_damaged = false;              // in this rewrite, no replica has failed for another reason than its disk
+    std::vector<log::OffsetSpan> holes{};  // committed records that no replica can read
   };
   using RepairPtr = std::shared_ptr<Repair>;
 
@@ -46,6 +48,7 @@ class RepairDriver {
   /// Reads the leader's records in [from, end), and drops them.
   void check_leader(const RepairPtr& r, BrokerId leader, Offset from, Offset end);
   void leave_isr(const RepairPtr& r);
+  void note_losses(Repair& r);
   void empty(Repair& r);
   /// Asks the nodes in turn until one provides batches.
   void fetch_any(const RepairPtr& r, std::vector<BrokerId> nodes, Offset from, std::function<void(Buffer)> done);

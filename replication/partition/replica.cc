@@ -231,8 +231,9 @@ void Replica::delete_records(Offset to, Duration timeout, std::function<void(Res
   if (role_ != Role::leader) return done(Error(ErrorCode::not_leader_or_follower, "delete records"));
   if (sends_away()) return done(Error(ErrorCode::kafka_storage_error, "delete records"));
   if (to < 0 || to > high_watermark_) return done(Error(ErrorCode::offset_out_of_range, "delete records"));
-  if (to > log_->log_start_offset()) {
+  if (const Offset from = log_->log_start_offset(); to > from) {
     if (Status s = log_->advance_log_start(to); !s) return done(s.error());
+    deleted_.add({from, to}, env_.runtime.now());
     notify();  // ends the followers' long polls: the responses carry the new log start
   }
   // Not the own log start: that may be ahead because of a deletion that is still under way.
@@ -385,6 +386,12 @@ std::optional<Duration> Replica::leader_said(const LeaderSaid& said, Buffer reco
   const auto cut_at = said.error == ErrorCode::offset_out_of_range ? effects.restart_at : effects.truncate_to;
   if (const Offset from = std::max(cut_at.value_or(log.log_end), log.log_start);
       may_be_last_copy(from, effects.truncate_to.has_value())) {
+    // What lies below the leader's log start was deleted on purpose.
+    if (const log::OffsetSpan lost{std::max(from, said.log_start), high_watermark_};
+        effects.truncate_to && !lost.empty()) {
+      const LeaderEpoch last = log_->epoch_of(lost.end - 1).value_or(0);
+      note_loss(RecordLoss::Cause::truncated, last < unclean_epoch_ ? unclean_epoch_ : leader_epoch_, lost);
+    }
     const Status step = log_->set_aside_from(from);
     set_high_watermark(std::min(high_watermark_, log_->log_end_offset()));
     // The leader's next response asks for the rest.
@@ -433,6 +440,11 @@ Status Replica::start_again() {
   return {};
 }
 
+void Replica::note_loss(RecordLoss::Cause cause, int64_t occasion, log::OffsetSpan offsets) {
+  constexpr size_t kLossesMax = 100'000;
+  if (env_.losses.size() < kLossesMax) env_.losses.push_back({tp_, topic_id_, cause, occasion, offsets});
+}
+
 void Replica::leader_committed(Offset high_watermark) {
   set_high_watermark(FollowerState::high_watermark(high_watermark, high_watermark_, log_->log_end_offset()));
 }
@@ -458,6 +470,7 @@ ErrorCode Replica::check_leader_epoch(LeaderEpoch epoch, bool must_lead) const {
 void Replica::read(Offset from, size_t max_bytes, bool at_least_one, Isolation isolation,
                    std::function<void(Result<log::ReadResult>)> done) {
   if (log_ == nullptr) return done(Error(ErrorCode::not_leader_or_follower, "read"));
+  if (from < log_->log_start_offset() && isolation != Isolation::log_end) note_missed(from);
   if (from < log_->log_start_offset() || from > log_->log_end_offset())
     return done(Error(ErrorCode::offset_out_of_range, "read", std::to_string(from)));
   const Offset up_to = isolation == Isolation::log_end          ? log_->log_end_offset()
@@ -467,6 +480,13 @@ void Replica::read(Offset from, size_t max_bytes, bool at_least_one, Isolation i
   if (isolation == Isolation::read_committed && transactions_suspect())
     return done(Error(ErrorCode::corrupt_message, "read", "damage has left the state of transactions in doubt"));
   log_->read({from, up_to, max_bytes, at_least_one, /*sequential=*/true}, std::move(done));
+}
+
+void Replica::note_missed(Offset from) {
+  constexpr size_t kMissedMax = 8;
+  std::erase_if(missed_, [&](const log::OffsetSpan& span) { return span.from == from; });
+  if (missed_.size() == kMissedMax) missed_.erase(missed_.begin());
+  missed_.push_back({from, log_start_offset()});
 }
 
 ErrorCode Replica::read_error(ErrorCode code) const {

@@ -30,6 +30,7 @@ struct ReplicaEnv {
   std::function<void(Replica&)> on_damaged;
   bool has_controller = true;  // this node knows the current controller, as far as it can tell
   Throttle leader_throttle{}, follower_throttle{};
+  std::vector<RecordLoss> losses{};  // until they are taken
 };
 
 /// This node's replica of one partition: its log, driven by IsrState and ProduceWaits on the leader and by
@@ -80,6 +81,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   /// Empties the damaged log, so that it is copied from the leader. Precondition: this is a follower outside the ISR,
   /// so that nobody relies on what it held.
   Status start_again();
+  void note_loss(RecordLoss::Cause cause, int64_t occasion, log::OffsetSpan offsets = {});
 
   // --- Partition
   const TopicPartition& tp() const override { return tp_; }
@@ -105,6 +107,9 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   void delete_records(Offset to, Duration timeout, std::function<void(Result<Offset>)> done) override;
   Status follower_fetched(BrokerId follower, BrokerEpoch broker_epoch, Offset from, Offset log_start) override;
   Throttle* leader_throttle(BrokerId follower) const override;
+  log::Removal deleted() const override { return deleted_; }
+  void note_missed(Offset from) override;
+  const std::vector<log::OffsetSpan>& missed() const override { return missed_; }
   void watch(PartitionWatcher& watcher) override;
   void unwatch(PartitionWatcher& watcher) override;
 
@@ -163,6 +168,8 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   ProduceWaits deletions_;  // here the "high watermark" is deleted_below()
   std::unordered_map<ProduceWaits::Id, std::function<void(Result<Offset>)>> deleting_;
   std::map<BrokerId, Offset> follower_log_starts_;  // as reported in this epoch
+  log::Removal deleted_;
+  std::vector<log::OffsetSpan> missed_;
   FollowerState following_;
   io::Timer timer_;
   std::vector<PartitionWatcher*> watchers_;

@@ -66,6 +66,7 @@ class ShardReplicas final : public ReplicaManager {
     for (auto& [tp, r] : replicas_) all.push_back(r.get());
     return all;
   }
+  std::vector<RecordLoss> take_losses() override { return std::exchange(env_.losses, {}); }
   BrokerId node_id() const override { return options_.node_id; }
   const ImagePtr& image() const override { return image_; }
   void set_disk_stuck(bool stuck) override {
@@ -104,6 +105,7 @@ class ShardReplicas final : public ReplicaManager {
   void arm_watch();
   void look_for_silent();
   void expect_followers(Replica& replica, const PartitionImage& partition);
+  void note_losses(Replica& elected, const PartitionImage& partition);
   void apply_all();
   void apply_topic(const TopicImage& topic);
   void apply_partition(const TopicImage& topic, PartitionId partition, const TopicSettings& settings);
@@ -239,6 +241,7 @@ void ShardReplicas::apply_partition(const TopicImage& topic, PartitionId partiti
   const LeaderEpoch led_epoch = replica->leader_epoch();
   if (wanted.leader == options_.node_id) {
     unfollow(*replica);
+    if (!led) note_losses(*replica, wanted);
     replica->lead(wanted, *image_);
     if (!led || led_epoch != wanted.leader_epoch) expect_followers(*replica, wanted);
   } else if (wanted.leader != kNoBroker) {
@@ -250,6 +253,16 @@ void ShardReplicas::apply_partition(const TopicImage& topic, PartitionId partiti
   if (led && replica->leads() && led_epoch != replica->leader_epoch())
     leadership_changes_.emplace_back(replica->shared_from_this(), true);
   note_leadership(*replica, led);
+}
+
+/// Once a replica leads, nothing restores what it lacks.
+void ShardReplicas::note_losses(Replica& elected, const PartitionImage& partition) {
+  if (partition.lossy) elected.note_loss(RecordLoss::Cause::unclean, partition.unclean_epoch);
+  // A replica that has caught up with another one lacks only records that were never committed.
+  if (partition.replicas.size() > 1 && !(partition.lossy && partition.unclean_epoch == partition.leader_epoch)) return;
+  const Offset end = elected.log_end_offset();
+  if (const auto had = logs_.lost_end(elected.tp()); had && had->end_offset > end)
+    elected.note_loss(RecordLoss::Cause::files, had->epoch, {end, had->end_offset});
 }
 
 Replica* ShardReplicas::ensure(const TopicPartition& tp, const Uuid& id, const TopicSettings& settings) {

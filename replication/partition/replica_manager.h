@@ -8,6 +8,7 @@
 #include "log/log_set.h"
 #include "replication/metadata/image.h"
 #include "replication/partition/partition.h"
+#include "replication/partition/record_loss.h"
 #include "replication/partition/throttle.h"
 #include "replication/transport.h"
 
@@ -73,6 +74,8 @@ class ReplicaManager : public MetadataListener {
   virtual Partition* find(const TopicPartition& tp) = 0;
   virtual Partition* find(const Uuid& topic_id, PartitionId partition) = 0;
   virtual std::vector<Partition*> all() = 0;
+  /// The losses that were found since the last call.
+  virtual std::vector<RecordLoss> take_losses() = 0;
   virtual BrokerId node_id() const = 0;
   /// The latest image received; never null.
   virtual const ImagePtr& image() const = 0;

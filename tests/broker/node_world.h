@@ -30,10 +30,11 @@ class NodeWorld {
  public:
   /// As `target`: the controller listener of the first node.
   static constexpr BrokerId kFirstController = 1000;
+  using MakeServices = decltype(sim::ClusterOptions::services);
 
-  explicit NodeWorld(Settings config = {}, int nodes = 1, int controllers = 0)
+  explicit NodeWorld(Settings config = {}, int nodes = 1, int controllers = 0, const MakeServices& services = {})
       : world(1, {.jitter = false}),
-        cluster(world, options(std::move(config), nodes, controllers)),
+        cluster(world, options(std::move(config), nodes, controllers, services)),
         machine_(world.add_node("client")) {
     diag::set_level(diag::Level::off);
     peers_ = std::make_unique<PeerClient>(machine_.start_shard());
@@ -162,9 +163,10 @@ class NodeWorld {
     };
     CHECK(world.run_until(all_ready), "the nodes serve clients", cluster.start_error());
   }
-  static sim::ClusterOptions options(Settings config, int nodes, int controllers) {
+  static sim::ClusterOptions options(Settings config, int nodes, int controllers, const MakeServices& services) {
     config.emplace("offsets.topic.num.partitions", "1");
-    sim::ClusterOptions all{.nodes = nodes, .config = std::move(config), .controllers = controllers};
+    sim::ClusterOptions all{
+        .nodes = nodes, .config = std::move(config), .controllers = controllers, .services = services};
     for (int i = 0; i < nodes && all.config.contains("replica.selector.class"); ++i)
       all.machine_config[i]["broker.rack"] = "rack" + std::to_string(i + 1);
     return all;

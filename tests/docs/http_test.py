@@ -32,6 +32,7 @@ REFUSED = {
     "POST /v1/login": (409, "logins are off; http_rights_test.py has them"),
     "DELETE /v1/login": (409, "logins are off"),
     "POST /api/v1/write": (415, "protobuf, which metrics_test.py sends"),
+    "POST /v1/health/acknowledge": (404, "nothing was lost"),
     "POST /v1/transactions/abort": (404, "no transaction is open"),
     "POST /v1/drills": (403, "drills are not allowed"),
     "GET /v1/drills/{id}": (403, "drills are not allowed"),

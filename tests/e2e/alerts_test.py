@@ -1,6 +1,6 @@
 """Alerts on real nodes: metrics go in, a rule fires, the receiver hears of it once and of its end, whatever happens to the nodes.
 
-  alerts_test.py [-k life|failovers|unreachable|mails|others] [--kills N]
+  alerts_test.py [-k life|failovers|unreachable|mails|others|incidents] [--kills N]
 """
 import email
 import email.policy
@@ -60,8 +60,9 @@ class Hook:
                     hook.again += 1
                 else:
                     hook.keys.add(key)
-                    hook.first.setdefault(body["groupLabels"]["service"], time.time())
-                    hook.got.append((body["groupLabels"]["service"], body["status"], body))
+                    about = body["groupLabels"].get("service") or body["groupLabels"]["alertname"]
+                    hook.first.setdefault(about, time.time())
+                    hook.got.append((about, body["status"], body))
                 self.send_response(200)
                 self.end_headers()
 
@@ -337,5 +338,16 @@ def others():
             alertmanager.wait()
 
 
+def incidents():
+    """The last of three nodes tells the receiver of the outage, although it can store nothing."""
+    hook = Hook()
+    with Cluster(3) as cluster:
+        call(cluster, 1, "POST", "/v1/alerts/rules?file=notifications", NOTIFICATIONS.replace("URL", hook.url) + "incident_receiver: hook\n", "application/yaml")
+        cluster.kill(2)
+        cluster.kill(3)
+        body = wait_for("the incident", 120, lambda: next((b for _, _, b in hook.got if b["commonLabels"].get("severity") == "critical"), None))
+        assert body["status"] == "firing" and {"summary", "description", "next"} <= set(body["commonAnnotations"]), body
+
+
 if __name__ == "__main__":
-    main([life, failovers, unreachable, mails, others])
+    main([life, failovers, unreachable, mails, others, incidents])

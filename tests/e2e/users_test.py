@@ -64,6 +64,14 @@ def guessing_slows_down(cluster):
     assert "weak" not in weir(cluster, "user", "passwd", "carol", input="three blue herons\n").stdout
 
 
+def refusals_are_listed_by_client(cluster):
+    def errors():
+        return {(c["user"], e["api"], e["error"]) for c in json.loads(weir(cluster, "client", "ls", "--json").stdout)["clients"] for e in c["errors"]}
+    wait_for("the refusals", 30, lambda: errors() >= {("alice", "POST /v1/topics", "403"), ("bob", "Connect", "LOGIN_FAILED")})
+    assert "SHARE_SESSION_LIMIT_REACHED" in weir(cluster, "client", "ls").stdout
+    assert {c["user"] for c in json.loads(call(cluster, "/v1/clients", basic("alice"))[1])["clients"]} == {"alice"}
+
+
 def users_share_a_node():
     settings = {"weir.http.token": "token-of-the-test", "connection.failed.authentication.delay.ms": 0, "group.share.max.share.sessions": 2,
                 "group.share.max.size": 2}
@@ -73,6 +81,7 @@ def users_share_a_node():
         a_share_session_makes_room_for_the_next_user(cluster)
         assert "login_" not in json.dumps(get(cluster, "/v1/health"))
         guessing_slows_down(cluster)
+        refusals_are_listed_by_client(cluster)
 
 
 def a_node_says_which_logins_cannot_work():

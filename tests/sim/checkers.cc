@@ -42,7 +42,7 @@ uint64_t hash_of(const replication::MetadataImage& image) {
     for (uint8_t b : t->id.bytes) h.add(b);
     for (const auto& p : t->partitions) {
       h.add(p.replicas), h.add(p.isr), h.add(p.elr), h.add(p.adding_replicas), h.add(p.removing_replicas);
-      h.add(p.last_known_elr), h.add(static_cast<uint64_t>(p.unclean_epoch));
+      h.add(p.last_known_elr), h.add(static_cast<uint64_t>(p.unclean_epoch)), h.add(p.lossy);
       h.add(static_cast<uint64_t>(p.leader)), h.add(static_cast<uint64_t>(p.leader_epoch)),
           h.add(static_cast<uint64_t>(p.partition_epoch));
     }
@@ -71,6 +71,13 @@ void Checkers::check() {
 
 void Checkers::check_node(int i) {
   broker::Services& s = cluster_.node(i)->services();
+  for (const replication::RecordLoss& loss : s.replicas.take_losses()) {
+    // Damaged records may be deleted while the disks of the other replicas fail, too.
+    if (loss.cause == replication::RecordLoss::Cause::damage && ledger_.disks_rot) continue;
+    world_.fail(fmt::format("{} on node {}: the offsets from {} to {} are reported as lost (cause {})",
+                            loss.tp.to_string(), i + 1, loss.offsets.from, loss.offsets.end,
+                            static_cast<int>(loss.cause)));
+  }
   std::set<const Seen*> held;
   for (replication::Partition* p : s.replicas.all()) {
     const TopicPartition& tp = p->tp();

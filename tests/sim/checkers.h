@@ -18,7 +18,7 @@ class Checkers {
 
   /// One leader per epoch (partitions and quorum); a leader of the quorum never forgets its vote for itself; high
   /// watermarks never fall while a process lives; log start ≤ last stable ≤ high watermark ≤ log end; metadata images
-  /// agree at equal offsets; the logs' own invariants.
+  /// agree at equal offsets; the logs' own invariants; no replica reports a loss.
   void check();
   /// Whether all nodes serve, all replicas are in sync, no transaction is open and all images are equal. `why`: what is
   /// not.

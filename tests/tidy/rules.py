@@ -33,6 +33,15 @@ HOMES = (
     (re.compile(r"compiles_released_script"), (), "ask the binder for its dialect"),
     (re.compile(r"\b(posix_spawnp?|popen)\("), ("base/io/", "tests/"), "start programs with base/io/child_process.h"),
 )
+# Every refusal is counted (broker/clients/README.md), so in broker/ and web/ only these files respond or hang up: (pattern, homes).
+RESPONDERS = ("broker/api/dispatch.", "broker/security/authenticator.", "broker/net/connection.")
+EXITS = (
+    (re.compile(r"\b(ReplyTicket|encode_response|close_when_sent)\b"), RESPONDERS),
+    (re.compile(r"\bClosing::"), (*RESPONDERS, "broker/net/listener.cc")),
+    (re.compile(r"\bmute_until\("), (*RESPONDERS, "broker/api/metering.cc")),
+    (re.compile(r"\bnet\(\)\.close\("), ("broker/net/listener.cc", "broker/net/peer_client.cc", "broker/security/connection_gate.cc")),
+    (re.compile(r'\bhttp::response<|"HTTP/1\.1 '), ("web/http/http_session.cc", "web/http/server.cc")),
+)
 # Names that are a symptom: nobody can say what does not belong there.
 NO_NAMES = re.compile(r"(^|/)(utils?|helpers?|common|misc|manager2)(\.|/|_)")
 SKIP = {"node_modules", "build", "__pycache__", ".git", ".cache", "dist"}
@@ -71,6 +80,8 @@ def text_rules():
             for pattern, home, rule in HOMES:
                 if pattern.search(code) and not path.startswith(home):
                     yield path, number, rule
+            if path.startswith(("broker/", "web/")) and any(p.search(code) and not path.startswith(homes) for p, homes in EXITS):
+                yield path, number, "respond through the handler's reply, or close with Connection::refuse(), so that it is counted"
             if NOT_FINISHED.search(line):
                 yield path, number, "finish it: no note of work left to do stays in the code"
 

@@ -15,7 +15,9 @@
 #include <random>
 #include <thread>
 
+#include "base/text/json_writer.h"
 #include "base/text/url_text.h"
+#include "base/views/clients.h"
 #include "broker/health/diagnosis.h"
 #include "broker/health/problem_clock.h"
 #include "broker/status/event_log.h"
@@ -135,6 +137,10 @@ class DemoBackend final : public Backend {
     for (const char* method : {"POST", "DELETE"}) routes.add({method, "/v1/jobs/*", service::kAnyWrite, command});
     routes.add({"GET", "/v1/moves", service::kAnyRead, [](const Request&, const Respond& respond) {
                   respond(json_reply(R"({"nodes":[],"moves":[],"throttle":null})"));
+                }});
+    routes.add({"GET", "/v1/clients", service::kAnyRead, [this](const Request&, const Respond& respond) {
+                  JsonWriter w;
+                  respond(json_reply(w.value(clients()).take()));
                 }});
     const auto nothing = [](const Request&, const Respond& respond) {
       respond(json_reply(R"({"panels":[],"rows":[],"caveats":[],"jobs":[],"savepoints":[]})"));
@@ -469,6 +475,19 @@ class DemoBackend final : public Backend {
       }
       view.groups.push_back(*group);
     }
+    return view;
+  }
+
+  service::ClientsView clients() const {
+    service::ClientsView view{.time_ms = wall_ms()};
+    if (empty_) return view;
+    const std::string topic = "orders" + long_name_;
+    view.clients = {{"checkout" + long_name_, "shop", "10.0.0.7", "librdkafka 2.0.2", 3, view.time_ms, 80, 235'000, 0},
+                    {"billing", "finance", "10.0.0.9", "", 4, view.time_ms, 20, 0, 235'000}};
+    view.clients[0].topics = {{topic, 235'000, 0, true, false}};
+    view.clients[0].errors = {{"Produce", "MESSAGE_TOO_LARGE", topic, "Raise `max.message.bytes`.", 12, view.time_ms}};
+    view.clients[1].topics = {{topic, 0, 235'000, false, true}};
+    view.clients[1].groups = {"billing"};
     return view;
   }
 

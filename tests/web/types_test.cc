@@ -8,6 +8,7 @@
 #include <type_traits>
 #include <typeindex>
 
+#include "base/views/clients.h"
 #include "web/live/views.h"
 
 namespace weir::web {
@@ -90,7 +91,12 @@ TEST(Types, OfThePageAreThoseOfTheViews) {
   types.add("BlockedView", BlockedView{});
   types.add("ButtonView", ButtonView{});
   types.add("ProblemView", ProblemView{});
-  types.add("DiagnosisView", DiagnosisView{});
+  types.add("IncidentView", service::IncidentView{});
+  types.add("DiagnosisView", service::DiagnosisView{});
+  types.add("ClientTopicView", service::ClientTopicView{});
+  types.add("ClientErrorView", service::ClientErrorView{});
+  types.add("ClientView", service::ClientView{});
+  types.add("ClientsView", service::ClientsView{});
 
   const std::string path = WEIR_SOURCE_DIR "/web/ui/src/types.ts";
   if (std::getenv("WEIR_WRITE_DOCS")) std::ofstream(path) << types.text();

@@ -33,21 +33,6 @@ struct AclArgs {
   }
 };
 
-const char* effect_word(const auth::Acl& acl) { return acl.effect == auth::Effect::deny ? "deny" : "allow"; }
-const char* pattern_word(const auth::Acl& acl) {
-  return acl.pattern == auth::Pattern::prefixed ? "prefixed" : "literal";
-}
-
-void write_acls(JsonWriter& w, const AclSet& acls) {
-  w.begin_array();
-  for (const auth::Acl& acl : acls) {
-    w.begin_object().field("principal", acl.principal).field("host", acl.host).field("effect", effect_word(acl));
-    w.field("operation", auth::name_of(acl.operation)).field("resource_type", auth::name_of(acl.type));
-    w.field("resource_name", acl.name).field("pattern", pattern_word(acl)).end_object();
-  }
-  w.end_array();
-}
-
 /// ACLs that differ only in their operation share a row.
 std::string acl_table(const AclSet& acls) {
   std::map<std::vector<std::string>, std::string> rows;

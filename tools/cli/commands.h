@@ -24,6 +24,7 @@ void add_monitor(Command& app);
 void add_alert(Command& app);
 void add_topic(Command& app);
 void add_group(Command& app);
+void add_client(Command& app);
 void add_produce(Command& app);
 void add_consume(Command& app);
 void add_config(Command& app);

@@ -1,6 +1,7 @@
 #include "tools/cli/diagnosis_report.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -63,6 +64,33 @@ std::string addressed(const std::string& command) {
   return std::string(command).insert(options_end < command.find('\'') ? options_end : command.size(), address);
 }
 
+using Problems = std::vector<const Diagnosis::Problem*>;
+
+/// Without a headline, the only cause takes its place.
+std::string incident_text(const Diagnosis::Incident& incident, const Problems& causes, const Problems& consequences) {
+  const bool bare = incident.headline.empty();
+  std::string out = fmt::format("{:<9} {}\n", printable(incident.severity),
+                                printable(bare ? runnable(causes[0]->message) : incident.headline));
+  std::string_view last_label;
+  std::set<std::string> said;
+  const auto line = [&](std::string_view label, const std::string& text) {
+    if (text.empty() || !said.insert(text).second) return;
+    out += fmt::format("          {:<8}{}\n", std::exchange(last_label, label) == label ? "" : label, printable(text));
+  };
+  for (const auto* p : causes) line("Cause:", bare ? "" : runnable(p->message));
+  const int64_t age_ms = std::max<int64_t>(0, wall_clock_ms() - incident.since_ms) / 1000 * 1000;
+  line("Since:", fmt::format("{} UTC ({})", format_time(incident.since_ms).substr(0, 19),
+                             age_ms > 0 ? duration_text(age_ms) : "just now"));
+  std::set<std::string> blocked;
+  for (const Problems* some : {&causes, &consequences})
+    for (const auto* p : *some)
+      for (const service::BlockedView& b : p->blocks) blocked.insert(b.kind + " " + b.name);
+  line("Blocks:", fmt::format("{}", fmt::join(blocked, ", ")));
+  for (const auto* p : causes) line("Next:", addressed(p->next));
+  for (const auto* p : consequences) line("Also:", runnable(p->message));
+  return out;
+}
+
 }  // namespace
 
 Result<Diagnosis> ask_for_diagnosis(client::Client& client) {
@@ -97,16 +125,19 @@ Diagnosis own_diagnosis(std::string kind, std::string subject, std::string messa
 
 std::string problems_text(const Diagnosis& diagnosis) {
   std::string out;
-  for (const Diagnosis::Problem& p : diagnosis.problems) {
-    const int64_t age_ms = std::max<int64_t>(0, wall_clock_ms() - p.since_ms) / 1000 * 1000;
-    out += fmt::format("{:<9} {}\n", printable(p.severity), printable(runnable(p.message)));
-    out += fmt::format("          Since:  {} UTC ({})\n", format_time(p.since_ms).substr(0, 19),
-                       age_ms > 0 ? duration_text(age_ms) : "just now");
-    std::string blocked;
-    for (const service::BlockedView& b : p.blocks) blocked += (blocked.empty() ? "" : ", ") + b.kind + " " + b.name;
-    if (!blocked.empty()) out += fmt::format("          Blocks: {}\n", printable(blocked));
-    out += fmt::format("          Next:   {}\n", printable(addressed(p.next)));
-  }
+  std::set<const Diagnosis::Problem*> folded;
+  const auto take = [&](const std::vector<int32_t>& indexes) {
+    Problems some;
+    for (const int32_t i : indexes)
+      if (i >= 0 && i < std::ssize(diagnosis.problems)) some.push_back(&diagnosis.problems[static_cast<size_t>(i)]);
+    folded.insert(some.begin(), some.end());
+    return some;
+  };
+  for (const Diagnosis::Incident& incident : diagnosis.incidents)
+    if (const Problems causes = take(incident.causes); !causes.empty())
+      out += incident_text(incident, causes, take(incident.consequences));
+  for (const Diagnosis::Problem& p : diagnosis.problems)
+    if (!folded.contains(&p)) out += incident_text({p.severity, "", p.since_ms, {}, {}}, {&p}, {});
   return out;
 }
 

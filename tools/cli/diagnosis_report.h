@@ -28,13 +28,24 @@ struct Diagnosis {
       v.field("message", message).field("blocks", blocks).field("next", next).field("values", values);
     }
   };
+  struct Incident {
+    std::string severity, headline;
+    int64_t since_ms = 0;
+    std::vector<int32_t> causes, consequences;
+    template <class V>
+    void fields(V& v) const {
+      v.field("severity", severity).field("headline", headline).field("since_ms", since_ms).field("causes", causes);
+      v.field("consequences", consequences);
+    }
+  };
   std::string status;
   std::vector<Problem> problems;
-  std::string json;  // the whole document, on one line
+  std::vector<Incident> incidents;  // none from older nodes
+  std::string json;                 // the whole document, on one line
 
   template <class V>
   void fields(V& v) const {
-    v.field("status", status).field("problems", problems);
+    v.field("status", status).field("problems", problems).field("incidents", incidents);
   }
 };
 
@@ -45,7 +56,7 @@ Result<Diagnosis> ask_for_diagnosis(client::Client& client);
 /// A critical diagnosis with one problem that the command has found itself.
 Diagnosis own_diagnosis(std::string kind, std::string subject, std::string message);
 
-/// Each problem with its time, whom it blocks, and the next step. Safe for a terminal.
+/// Each incident with its causes, next steps and consequences, and then the other problems. Safe for a terminal.
 std::string problems_text(const Diagnosis& diagnosis);
 
 }  // namespace weir::cli

@@ -6,10 +6,14 @@
 #include <fmt/format.h>
 
 #include "base/text/duration.h"
+#include "base/text/json_writer.h"
+#include "base/text/printable.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/diagnosis_report.h"
 #include "tools/cli/node_storage.h"
 #include "tools/cli/session.h"
+#include "tools/client/route_call.h"
+#include "tools/manage/quantities.h"
 
 /// `weir health`: the diagnosis of the cluster, with an exit code for scripts.
 namespace weir::cli {
@@ -18,6 +22,7 @@ namespace {
 struct HealthArgs {
   ClusterOptions cluster;
   std::string wait = "0";
+  std::string kind, subject;  // of a loss
 };
 
 std::optional<int64_t> health_wait_ms(const std::string& text) { return parse_duration(text, DurationStyle::command); }
@@ -66,12 +71,30 @@ int show_health(const HealthArgs& args) {
   if (diagnosis->status == "ok" && !may_describe_cluster(*client))
     fmt::print(stderr, "weir: this user lacks Describe on the cluster, and sees only some of its problems\n");
   const auto ill = std::ranges::count_if(diagnosis->problems, [](const auto& p) { return p.severity != "info"; });
+  const auto incidents = std::ssize(diagnosis->incidents);
   if (args.cluster.json)
     fmt::print("{}\n", diagnosis->json);
   else
-    fmt::print("{}: {} problem{}\n{}{}", diagnosis->status, ill == 0 ? "no" : std::to_string(ill), ill == 1 ? "" : "s",
+    fmt::print("{}: {} problem{}{}\n{}{}", diagnosis->status, ill == 0 ? "no" : std::to_string(ill),
+               ill == 1 ? "" : "s",
+               incidents > 0 && incidents < ill ? " in " + manage::count_text(incidents, "incident") : "",
                diagnosis->problems.empty() ? "" : "\n", problems_text(*diagnosis));
   return is_final() ? 0 : 1;
+}
+
+Status acknowledge_loss(const HealthArgs& args) {
+  ClusterOptions options = args.cluster;
+  options.timeout_s = std::max(options.timeout_s, ClusterOptions().timeout_s);  // the node waits for a commit
+  TRY_ASSIGN(client::Client client, connect(options));
+  const std::string
+      body = JsonWriter().begin_object().field("kind", args.kind).field("subject", args.subject).end_object().take();
+  TRY_ASSIGN(const std::string json, client::call_route(client, "", {"POST", "/v1/health/acknowledge", "", body}));
+  if (args.cluster.json)
+    fmt::print("{}", json);
+  else
+    fmt::print("Acknowledged {} of {}. A further loss will be reported again.\n", printable(args.kind),
+               printable(args.subject));
+  return {};
 }
 
 }  // namespace
@@ -91,6 +114,11 @@ void add_health(Command& app) {
       "Exit code 0: the status is ok; 1: it is warning or critical; 3: no node can be reached.\n"
       "With --wait, the exit code is also 0 if the only warning is a listener without authentication.");
   cmd->on_run([args] { return show_health(*args); });
+  auto* sub = cmd->add_subcommand("acknowledge", "Accept a loss, so that it is no longer a problem");
+  sub->add_option("KIND", &args->kind, "Kind of the problem, such as records_lost")->required();
+  sub->add_option("SUBJECT", &args->subject, "Its subject, such as the topic; `weir health` shows both")->required();
+  add_cluster_options(*sub, args->cluster);
+  set_action(*sub, [args] { return acknowledge_loss(*args); });
 }
 
 }  // namespace weir::cli

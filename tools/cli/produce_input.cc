@@ -28,6 +28,24 @@ bool ends_in_quotes(std::string_view line, bool quoted) {
   return quoted;
 }
 
+/// Whether `line` begins with a JSON object or array that has the position `at` inside it.
+bool lies_in_leading_json(std::string_view line, size_t at) {
+  const size_t begin = line.find_first_not_of(" \t");
+  if (begin > at || (line[begin] != '{' && line[begin] != '[')) return false;
+  size_t depth = 0;
+  bool quoted = false;
+  for (size_t i = begin; i < line.size(); ++i) {
+    const char c = line[i];
+    if (c == '"') quoted = !quoted;
+    if (c == '\\') ++i;
+    if (quoted) continue;
+    if (c == '{' || c == '[') ++depth;
+    // A separator may begin with the closing bracket, as "] " does in "[42] started".
+    if ((c == '}' || c == ']') && --depth == 0) return at < i && manage::is_json_container(line.substr(0, i + 1));
+  }
+  return false;
+}
+
 }  // namespace
 
 Status ProduceInput::line(std::string_view text, int64_t number) {
@@ -37,7 +55,7 @@ Status ProduceInput::line(std::string_view text, int64_t number) {
     if (!options_.kind) options_.kind = exported ? Kind::records : Kind::lines;
     wraps_export_ = exported && options_.kind == Kind::lines && !options_.kind_was_named;
   }
-  if (options_.kind == Kind::lines) return value(text);
+  if (options_.kind == Kind::lines) return value(text, number);
   if (options_.kind == Kind::csv) return csv_line(text, number);
   if (text.find_first_not_of(" \t\r") == std::string_view::npos) return {};
   auto incoming = manage::parse_record_json(text, wall_clock_ms());
@@ -55,19 +73,20 @@ Status ProduceInput::csv_line(std::string_view text, int64_t number) {
   const bool quoted = ends_in_quotes(text, !row_.empty());
   if (row_.empty()) row_number_ = number;
   row_ += text;
-  if (!quoted) return value(std::exchange(row_, {}));
+  if (!quoted) return value(std::exchange(row_, {}), row_number_);
   row_ += '\n';
   return row_.size() > kHeldBytesMax ? finish() : Status();
 }
 
-Status ProduceInput::value(std::string_view text) {
+Status ProduceInput::value(std::string_view text, int64_t number) {
   const std::string& separator = options_.key_separator;
   const size_t at = separator.empty() ? std::string_view::npos : text.find(separator);
-  if (at != std::string_view::npos && !separated_ && separator_is_word() && manage::is_json_container(text)) {
-    return manage::usage(
-        fmt::format("-k is the text between a line's key and its value, and `{}` would cut a JSON value in two; --key "
-                    "{} sets the key of every record",
-                    separator, shell_word(separator)));
+  if (at != std::string_view::npos && lies_in_leading_json(text, at)) {
+    return manage::usage(fmt::format(
+        "-k is the text between a line's key and its value, and `{}` would cut a JSON value in two in line {}; {}",
+        separator, number,
+        separator_is_word() ? fmt::format("--key {} sets the key of every record", shell_word(separator))
+                            : "choose a separator that the JSON does not contain, such as a tab"));
   }
   manage::IncomingRecord incoming;
   if (at != std::string_view::npos) {

@@ -36,7 +36,7 @@ class ProduceInput {
   std::string doubt() const;
 
  private:
-  Status value(std::string_view text);
+  Status value(std::string_view text, int64_t number);
   Status csv_line(std::string_view text, int64_t number);
   /// Whether the separator looks like what kcat's -k takes.
   bool separator_is_word() const;

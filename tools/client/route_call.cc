@@ -12,7 +12,7 @@ Error relayed(ErrorCode code, std::string text) { return {code, "node says", std
 Result<Connection*> node_with_routes(Client& client, const std::string& state_topic) {
   const auto serves = [](const Result<Connection*>& c) { return c && (*c)->has_api(wire::WeirCallRequest::kApiKey); };
   // Most users may not describe that topic.
-  if (!client.options().connection.has_identity())
+  if (!state_topic.empty() && !client.options().connection.has_identity())
     if (const auto leader = client.leader({state_topic, 0}))
       if (auto connection = client.node(*leader); serves(connection)) return connection;
   if (auto connection = client.any(); !connection || serves(connection)) return connection;

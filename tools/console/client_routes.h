@@ -7,6 +7,7 @@ namespace weir::console {
 void add_topic_routes(service::RouteTable& routes, ClientWork& work);
 void add_group_routes(service::RouteTable& routes, ClientWork& work);
 void add_record_routes(service::RouteTable& routes, ClientWork& work);
+void add_cluster_routes(service::RouteTable& routes, ClientWork& work);
 void add_move_routes(service::RouteTable& routes, ClientWork& work);
 
 }  // namespace weir::console

@@ -20,7 +20,7 @@ constexpr int64_t kRecordsByDefault = 100;
 /// The first three may be repeated.
 constexpr auto kRecordParameters = std::to_array<std::string_view>(
     {"partition", "header", "field", "key", "key_base64", "all_partitions", "contains", "pattern", "from", "to",
-     "order", "limit", "cursor", "live", "uncommitted", "format"});
+     "order", "limit", "cursor", "live", "uncommitted", "format", "preview"});
 
 class RecordParameters {
  public:
@@ -98,6 +98,10 @@ Result<RecordRequest> RecordRequest::parse(const std::string& topic, std::string
   TRY(read_record_conditions(given, query));
   TRY_ASSIGN(const size_t format, given.choice("format", {"json", "progress", "jsonl", "csv"}));
   out.format = static_cast<Format>(format);
+  if (given.has("preview")) {
+    if (out.is_download()) return manage::usage("a download has whole records, so it takes no `preview`");
+    TRY_ASSIGN(out.preview_bytes, parameter_number<size_t>("preview", given.text("preview"), 1));
+  }
   // A file has no place to say which partitions were left out.
   query.all_partitions = query.all_partitions || out.is_download();
   TRY_ASSIGN(query.live, given.flag("live"));

@@ -12,6 +12,7 @@ struct RecordRequest {
   enum class Format : uint8_t { json, progress, jsonl, csv };
   Format format = Format::json;
   manage::RecordQuery query;
+  size_t preview_bytes = SIZE_MAX;
 
   bool is_download() const { return format == Format::jsonl || format == Format::csv; }
   /// A parameter without a value is taken as missing. Errors: invalid_argument.

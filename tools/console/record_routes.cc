@@ -71,7 +71,7 @@ class SearchResponse {
   bool write(PartitionId partition, const wire::RecordView& record) {
     if (request_.format == Format::csv) return output_.write(manage::record_csv(partition, record));
     const auto topic = request_.is_download() ? std::optional<std::string_view>(request_.query.topic) : std::nullopt;
-    const std::string json = manage::record_json(topic, partition, record);
+    const std::string json = manage::record_json(topic, partition, record, request_.preview_bytes);
     if (request_.format != Format::json) return output_.write(json + "\n");
     return output_.write((search_.progress().found == 1 ? "\n" : ",\n") + json);
   }

@@ -6,9 +6,11 @@
 #include <fmt/ranges.h>
 
 #include "base/text/duration.h"
+#include "base/text/json_writer.h"
 #include "base/util/clock.h"
 #include "tools/client/consumer.h"
 #include "tools/client/producer.h"
+#include "tools/client/route_call.h"
 #include "tools/drill/belongings.h"
 #include "tools/drill/faults.h"
 #include "tools/drill/job_check.h"
@@ -62,6 +64,7 @@ class Drill {
           "ack-before-isr` shows a drill that fails",
           options_.mutation));
     }
+    tell_history(report_.passed() || report_.outcome() == "failed" ? report_.outcome() : "ended");
     if (Status saved = save(); !saved) note(saved.error().detail);
     if (done) return std::move(report_);
     for (const std::string& line : report_.notes) say(line);
@@ -71,6 +74,7 @@ class Drill {
  private:
   Status carry_out() {
     TRY(prepare());
+    tell_history("began");
     load_.emplace(target_, watch_, kind_ ? 300 : 1000);
     TRY(start_transactions());
     TRY(await(kStartMs, "preparing", "the first acknowledgements", [&] {
@@ -122,6 +126,18 @@ class Drill {
     out.connection = {.connect_timeout_ms = 2000, .request_timeout_ms = 5000, .client_id = "weir-drill"};
     out.connection.security = options_.security;
     return out;
+  }
+
+  /// The drill goes on without the event if the nodes are older, or the user lacks Alter on weir:drills.
+  void tell_history(std::string_view state) {
+    if ((kind_ && options_.dir.empty()) || abandoned() || (state != "began" && !in_history_)) return;
+    client::ClientOptions options = client_options();
+    options.stop = nullptr;  // also after Ctrl-C
+    options.retry_ms = 2000;
+    client::Client client(options);
+    JsonWriter body;
+    body.begin_object().field("run", report_.run).field("fault", report_.drill).field("state", state).end_object();
+    in_history_ = static_cast<bool>(client::call_route(client, "", {"POST", "/v1/history/drills", "", body.take()}));
   }
 
   void add_problem(const std::string& text) {
@@ -428,7 +444,7 @@ class Drill {
   Belongings belongings_;
   std::optional<Load> load_;
   std::map<int, int> hits_;
-  bool has_belongings_ = false, job_started_ = false, stopping_ = false, load_ended_ = false;
+  bool has_belongings_ = false, job_started_ = false, stopping_ = false, load_ended_ = false, in_history_ = false;
   int64_t saved_ms_ = 0;
   JobCheck job_;
   Report report_;

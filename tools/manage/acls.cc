@@ -70,6 +70,21 @@ Status change_acls(client::Client& client, const std::set<auth::Acl>& acls, std:
 
 }  // namespace
 
+const char* effect_word(const auth::Acl& acl) { return acl.effect == auth::Effect::deny ? "deny" : "allow"; }
+const char* pattern_word(const auth::Acl& acl) {
+  return acl.pattern == auth::Pattern::prefixed ? "prefixed" : "literal";
+}
+
+void write_acls(JsonWriter& w, const std::set<auth::Acl>& acls) {
+  w.begin_array();
+  for (const auth::Acl& acl : acls) {
+    w.begin_object().field("principal", acl.principal).field("host", acl.host).field("effect", effect_word(acl));
+    w.field("operation", auth::name_of(acl.operation)).field("resource_type", auth::name_of(acl.type));
+    w.field("resource_name", acl.name).field("pattern", pattern_word(acl)).end_object();
+  }
+  w.end_array();
+}
+
 Result<std::set<auth::Acl>> list_acls(client::Client& client) {
   return client.retry([&]() -> Result<std::set<auth::Acl>> {
     TRY_ASSIGN(client::Connection * node, client.any());

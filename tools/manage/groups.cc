@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/json_fields.h"
 #include "base/wire/messages/consumer_group_describe.h"
 #include "base/wire/messages/consumer_protocol_assignment.h"
 #include "base/wire/messages/delete_groups.h"
@@ -13,6 +14,7 @@
 #include "base/wire/messages/offset_fetch.h"
 #include "base/wire/messages/share_group_describe.h"
 #include "base/wire/messages/streams_group_describe.h"
+#include "base/wire/messages/weir_call.h"
 #include "tools/manage/errors.h"
 #include "tools/manage/quantities.h"
 
@@ -148,6 +150,32 @@ class GroupReader {
   std::map<TopicPartition, GroupPartition> partitions_;
 };
 
+/// Consumers need not commit past markers and aborted records. A node that can tell says where nothing else is left.
+void leave_out_markers(Survey& survey, std::vector<Group>& groups) {
+  struct Drained {
+    std::string group;
+    TopicPartition tp;
+    Offset committed = 0;
+    void fields(JsonFields& v) const {
+      v.field("group", group).field("topic", tp.topic).field("partition", tp.partition).field("committed", committed);
+    }
+  };
+  const auto lagging = std::ranges::find_if(groups, [](const Group& g) { return g.lag().records > 0; });
+  if (lagging == groups.end()) return;
+  const auto node = survey.client().coordinator(lagging->name);
+  if (!node || !(*node)->has_api(wire::WeirCallRequest::kApiKey)) return;
+  const auto response = (*node)->call<wire::WeirCallRequest, wire::WeirCallResponse>(
+      {"GET", "/v1/drained", "", "", {}});
+  std::vector<Drained> all;
+  if (!response || !JsonFields::parse(std::string(response->body.begin(), response->body.end()),
+                                      JsonFields::Check::none, [&](JsonFields& v) { v.field("positions", all); }))
+    return;
+  for (const Drained& at : all)
+    for (Group& group : std::ranges::equal_range(groups, at.group, {}, &Group::name))
+      for (GroupPartition& p : std::ranges::equal_range(group.partitions, at.tp, {}, &GroupPartition::tp))
+        if (p.committed == at.committed) p.lag = 0;
+}
+
 void add_lag(Survey& survey, std::vector<Group>& groups) {
   Survey::Partitions all;
   for (Group& group : groups) {
@@ -174,6 +202,7 @@ void add_lag(Survey& survey, std::vector<Group>& groups) {
       (p.committed ? p.lag : p.uncommitted) = std::min(unread, p.lag.value_or(unread));
     }
   }
+  leave_out_markers(survey, groups);
 }
 
 }  // namespace

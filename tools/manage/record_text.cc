@@ -51,6 +51,26 @@ void write_headers(JsonWriter& w, const std::vector<wire::RecordHeaderView>& hea
   w.end_array();
 }
 
+/// Returns whether bytes were dropped. Text ends with a whole character, so that it remains text.
+bool keep_first_bytes(std::optional<ConstBytes>& bytes, size_t count) {
+  if (!bytes || bytes->size() <= count) return false;
+  const std::string_view text = as_string(*bytes);
+  const size_t broken = find_invalid_utf8(text.substr(0, count));
+  bytes = bytes->first(broken < count && utf8_length(text.substr(broken)) > 0 ? broken : count);
+  return true;
+}
+
+/// Leaves out the headers that do not fit. A short one may follow a stack trace.
+bool keep_small_headers(std::vector<wire::RecordHeaderView>& headers, size_t room) {
+  const auto too_large = [&room](const wire::RecordHeaderView& header) {
+    const size_t size = 1 + header.key.size() + (header.value ? header.value->size() : 0);
+    if (size > room) return true;
+    room -= size;
+    return false;
+  };
+  return std::erase_if(headers, too_large) > 0;
+}
+
 /// JSON need not escape the C1 and bidi controls, but may. They have two or three bytes, and begin with one of these.
 std::string with_controls_escaped(std::string json) {
   const auto may_be_control = [](char c) { return c == '\xC2' || c == '\xD8' || c == '\xE2'; };
@@ -150,6 +170,7 @@ Result<std::optional<int64_t>> read_whole_number(simdjson::dom::object from, std
 Result<IncomingRecord> read_record(JsonElement from, WallMillis now_ms) {
   simdjson::dom::object fields;
   if (from.get(fields)) return usage("a record must be a JSON object");
+  if (!fields["cut"].error()) return usage("this is only the beginning of a record; search without `preview`");
   for (const auto field : fields) {
     if (std::ranges::count(kRecordFields, field.key) == 0) {
       return usage(fmt::format("a record has no field `{}`; it has key, value, headers, timestamp and partition",
@@ -172,8 +193,12 @@ Result<IncomingRecord> read_record(JsonElement from, WallMillis now_ms) {
 
 }  // namespace
 
-std::string record_json(std::optional<std::string_view> topic, PartitionId partition, const wire::RecordView& record) {
-  const std::vector<wire::RecordHeaderView> headers = record.headers();
+std::string record_json(std::optional<std::string_view> topic, PartitionId partition, const wire::RecordView& whole,
+                        size_t bytes_max) {
+  wire::RecordView record = whole;
+  std::vector<wire::RecordHeaderView> headers = whole.headers();
+  bool cut = keep_small_headers(headers, bytes_max);
+  for (auto* bytes : {&record.key, &record.value}) cut = keep_first_bytes(*bytes, bytes_max) || cut;
   JsonWriter w;
   w.begin_object();
   if (topic) w.field("topic", *topic);
@@ -185,6 +210,10 @@ std::string record_json(std::optional<std::string_view> topic, PartitionId parti
   if (is_binary(record.value)) write_bytes(w.key("value_base64"), record.value, true);
   if (std::ranges::any_of(headers, [](const auto& h) { return is_binary(as_bytes(h.key)) || is_binary(h.value); }))
     write_headers(w.key("headers_base64"), headers, true);
+  if (cut) {
+    w.key("cut").begin_object().field("value_bytes", uint64_t{whole.value ? whole.value->size() : 0});
+    w.field("headers", whole.header_count).end_object();
+  }
   return with_controls_escaped(w.end_object().take());
 }
 

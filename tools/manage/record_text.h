@@ -1,4 +1,5 @@
 #pragma once
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,7 +12,10 @@ namespace weir::manage {
 
 /// One line of JSON, without `topic` if that is not given. Bytes that are not UTF-8 become U+FFFD; `key_base64`,
 /// `value_base64` or `headers_base64` then has them exactly. No character is left that a terminal would obey.
-std::string record_json(std::optional<std::string_view> topic, PartitionId partition, const wire::RecordView& record);
+/// The key, the value and all headers together keep at most `bytes_max` each. A record that loses something has the
+/// field `cut`, so it cannot be written back by mistake.
+std::string record_json(std::optional<std::string_view> topic, PartitionId partition, const wire::RecordView& whole,
+                        size_t bytes_max = SIZE_MAX);
 
 inline constexpr std::string_view kRecordCsvHeader = "partition,offset,timestamp,time,key,value,headers\r\n";
 /// One row, for people and their spreadsheets: it is not exact.

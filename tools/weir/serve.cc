@@ -21,9 +21,11 @@
 #include "base/util/clock.h"
 #include "base/util/diag.h"
 #include "base/util/process_memory.h"
+#include "broker/client_list/client_list.h"
 #include "broker/events/event_api.h"
 #include "broker/events/event_store.h"
 #include "broker/local/local_node.h"
+#include "broker/losses/loss_ledger.h"
 #include "broker/node.h"
 #include "broker/security/authenticator.h"
 #include "broker/security/listener_security.h"
@@ -34,6 +36,7 @@
 #include "broker/status/audit_log.h"
 #include "broker/status/history.h"
 #include "broker/status/node_status.h"
+#include "broker/status/node_trends.h"
 #include "processor/functions/user_function.h"
 #include "processor/host/job_host.h"
 #include "processor/monitor/alerting/alert_host.h"
@@ -388,6 +391,7 @@ void configure_jobs(processor::host::JobHost& jobs, const ServeOptions& options)
 }
 
 void add_action_routes(service::RouteTable& routes, console::ClientWork& client_work, const ServeOptions& options) {
+  console::add_cluster_routes(routes, client_work);
   console::add_topic_routes(routes, client_work);
   console::add_group_routes(routes, client_work);
   console::add_record_routes(routes, client_work);
@@ -521,12 +525,16 @@ Status serve(const ServeOptions& options) {
   broker::AuditLog audit(local, !options.memory_only);
   broker::History history(local, services, !options.memory_only);
   status.set_recent_events([&history] { return history.recent(); });
+  broker::LossLedger losses(local, services, !options.memory_only);
+  status.on_groups([&losses](const service::GroupsView& groups) { losses.look_at(groups); });
+  broker::ClientList clients(local);
+  broker::NodeTrends trends(node.services(), services, machine_memory());
   std::shared_ptr<const client::Security> own_security;
   console::ClientWork client_work(rt, [&] { return way_to_cluster(node, opened.plan, own_security); });
   console::PanelStore panels(local);
   Reloader reloader(rt, reloaded_parts(node.services(), *monitoring));
-  services = {&audit,       &history, &jobs,   &selects,     monitoring.get(), &queries, &notifications,
-              &event_store, &events,  &alerts, &client_work, &panels,          &reloader};
+  services = {&audit,  &history, &jobs,        &selects, monitoring.get(), &queries, &notifications, &event_store,
+              &events, &alerts,  &client_work, &panels,  &reloader,        &clients, &losses,        &trends};
 
   monitor::add_window_routes(local.routes, rt, jobs, selects);
   add_action_routes(local.routes, client_work, options);

@@ -6,6 +6,7 @@
 #include "base/auth/guessing.h"
 #include "base/util/diag.h"
 #include "broker/auth/node_authority.h"
+#include "broker/client_list/http_tally.h"
 #include "broker/security/authenticator.h"
 #include "broker/security/listener_security.h"
 #include "broker/security/login_watch.h"
@@ -49,6 +50,7 @@ Result<WebUrls> start_web(web::WebServer& server, broker::Services& node, servic
   if (!config.weir_http_token.empty()) options.token = config.weir_http_token;
   options.authority = &node.authority;
   options.logins = node.authenticator;
+  options.on_exchanges = broker::http_tally(node);
   const bool secured = node.authority.enforces() || node.security->plan().authenticates_clients(config);
   options.login_required = config.weir_http_login == "auto" ? secured : config.weir_http_login == "required";
   if (std::ranges::any_of(at, &web::Endpoint::https)) {

@@ -19,9 +19,43 @@ paths:
                 properties:
                   status: {type: string, enum: [ok, warning, critical]}
                   problems: {type: array, items: {$ref: '#/components/schemas/Problem'}}
+                  incidents: {type: array, items: {$ref: '#/components/schemas/Incident'}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/drained:
+    get:
+      operationId: listDrainedPositions
+      tags: [Health and metrics]
+      description: The `positions` of groups that are below the end of a partition, but have no record left to read. `weir group` gives them a lag of 0.
+      x-access: read
+      x-acl: filtered
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [positions]
+                properties:
+                  positions:
+                    type: array
+                    items:
+                      type: object
+                      properties: {group: {type: string}, topic: {type: string}, partition: {type: integer}, committed: {type: integer}}
         default: {$ref: '#/components/responses/Error'}
 components:
   schemas:
+    Incident:
+      type: object
+      required: [id, severity, effect, headline, causes, consequences]
+      properties:
+        id: {type: string}
+        severity: {type: string, enum: [warning, critical]}
+        since_ms: {type: [integer, 'null']}
+        effect: {type: string}
+        headline: {type: string}
+        causes: {type: array, items: {type: integer}, description: Indexes of the problems.}
+        consequences: {type: array, items: {type: integer}}
     Problem:
       type: object
       required: [kind, severity, subject, since_ms, message, blocks, next, button, link, values]

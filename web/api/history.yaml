@@ -21,6 +21,29 @@ paths:
                 required: [events, more, complete]
                 properties: {events: {type: array, items: {$ref: '#/components/schemas/EventView'}}, more: {type: boolean}, complete: {type: boolean}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/history/drills:
+    post:
+      operationId: noteDrill
+      tags: [History]
+      x-access: write
+      x-acl: Alter on weir:drills
+      description: Adds the beginning or the end of a drill to the history, as `weir drill` does. If `stored` is false, the node writes the event once it can.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [run, fault, state]
+              properties: {run: {type: string}, fault: {type: string}, state: {type: string, enum: [began, passed, failed, ended]}}
+            example: {run: 5f3a09c1, fault: kill, state: began}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [stored], properties: {stored: {type: boolean}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/audit:
     get:
       operationId: listAuditedActions
@@ -62,6 +85,8 @@ components:
         partitions: {type: [integer, 'null']}
         job: {type: [string, 'null']}
         reason: {type: [string, 'null']}
+        subject: {type: [string, 'null']}
+        severity: {type: [string, 'null']}
     AuditedAction:
       type: object
       required: [id, time_ms, node, method, path]

@@ -25,6 +25,7 @@ paths:
         - {name: cursor, in: query, schema: {type: string}, description: The `next` of a response to the same search.}
         - {name: live, in: query, schema: {type: boolean}, description: 'Goes on with new records, until the limit is reached or the reader leaves.'}
         - {name: uncommitted, in: query, schema: {type: boolean}, description: Includes records of open and aborted transactions.}
+        - {name: preview, in: query, schema: {type: integer, minimum: 1}, description: 'At most this many bytes of each key, value and list of headers. Not for downloads.'}
         - {name: format, in: query, schema: {type: string, enum: [json, progress, jsonl, csv], default: json}}
       responses:
         '200':
@@ -101,3 +102,7 @@ components:
         key_base64: {type: string, description: 'The exact bytes, if they are not UTF-8.'}
         value_base64: {type: string}
         headers_base64: {type: array, items: {type: array, items: {type: [string, 'null']}}}
+        cut:
+          type: object
+          description: Only if `preview` left something out. It has the whole record's figures. Such a record cannot be written.
+          properties: {value_bytes: {type: integer}, headers: {type: integer}}

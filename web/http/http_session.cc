@@ -22,15 +22,14 @@ constexpr const char* kContentSecurityPolicy =
     "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors "
     "'none'";
 
+constexpr size_t kCountedTextMax = 1000;
 constexpr auto kLoginWaitMax = std::chrono::duration_cast<std::chrono::milliseconds>(auth::GuessPace::kWaitMax);
 
 class HttpSession final : public Session, public std::enable_shared_from_this<HttpSession> {
  public:
   HttpSession(ServerCore& core, uint64_t id, WebStream stream) : core_(core), id_(id), stream_(std::move(stream)) {
     error_code ignored;
-    asio::ip::address peer = stream_.socket().remote_endpoint(ignored).address();
-    if (peer.is_v6() && peer.to_v6().is_v4_mapped())
-      peer = asio::ip::make_address_v4(asio::ip::v4_mapped, peer.to_v6());
+    const asio::ip::address peer = peer_of(stream_.socket());
     peer_loopback_ = peer.is_loopback();
     peer_address_ = peer.to_string();
     stream_.socket().set_option(asio::ip::tcp::no_delay(true), ignored);
@@ -66,6 +65,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     };
     if (result == WebStream::Handshake::bad_certificate) {
       record_refusal(stream_.failure());
+      count(401, stream_.failure());
       return finish();
     }
     // Without a principal, the client can still log in in another way.
@@ -111,8 +111,14 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     http_version_ = request.version();
     head_ = request.method() == http::verb::head;
     pins_https_ = stream_.tls() != nullptr && may_pin_https(to_std(request[http::field::host]));
+    const AccessRequest sender = access();
+    exchange_ = core_.routes.classify(to_std(request.method_string()), to_std(request.target()),
+                                      to_std(request[http::field::content_type]));
+    exchange_.agent = to_std(request[http::field::user_agent]).substr(0, kCountedTextMax);
+    exchange_.from_browser = sender.from_page || exchange_.agent.starts_with("Mozilla/");
+    exchange_.has_credentials = sender.authorization.has_value();
     if (core_.options.login_required) stream_.expires_after(core_.options.request_timeout + kLoginWaitMax);
-    core_.routes.admit(to_std(request.method_string()), to_std(request.target()), access(),
+    core_.routes.admit(to_std(request.method_string()), to_std(request.target()), sender,
                        [weak = weak_from_this()](Admission admission) {
                          if (const auto self = weak.lock()) self->on_admission(std::move(admission));
                        });
@@ -121,6 +127,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   void on_admission(Admission admission) {
     if (core_.options.login_required) stream_.expires_after(core_.options.request_timeout);
     caller_ = std::move(admission.caller);
+    if (caller_ && !caller_->rights.of_node()) exchange_.who = caller_->rights.who();
     if (admission.refusal) {
       keep_alive_ = keep_alive_ && parser_->is_done();  // its body stays unread
       return reply(std::move(*admission.refusal));
@@ -201,6 +208,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     if (caller_) waiting_since_ms_.reset();
     in.address = peer_address_;
     in.body = std::move(parser_->get().body());
+    exchange_.bytes_in = in.body.size();
     answered_ = false;
     core_.routes.handle(std::move(in), sender, caller_, [weak = weak_from_this()](HttpReply out) {
       // Called on the web thread while the core lives; the session may have closed meanwhile.
@@ -210,8 +218,17 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     if (!answered_) stream_.expires_never();
   }
 
+  void count(int status, std::string_view body) {
+    exchange_.who.host = peer_address_;
+    exchange_.status = status;
+    exchange_.bytes_out = body.size();
+    if (status >= 400) exchange_.error_body = body.substr(0, kCountedTextMax);
+    core_.count(std::exchange(exchange_, {}));
+  }
+
   void reply(HttpReply out) {
     if (std::exchange(answered_, true) && response_) return;
+    count(out.status, out.body);
     waiting_since_ms_ = core_.loop->now_ms();
     http::response<http::string_body> response;
     response.version(http_version_);
@@ -329,7 +346,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   size_t body_limit_ = 0;
   int64_t linger_until_ms_ = 0;
   std::string peer_address_, certified_;
-  std::optional<Caller> caller_;  // of the latest request
+  service::HttpExchange exchange_;  // until its response
+  std::optional<Caller> caller_;    // of the latest request
   std::optional<int64_t> waiting_since_ms_;
   unsigned http_version_ = 11;
   bool peer_loopback_ = false, keep_alive_ = false, head_ = false, gzip_ = false, answered_ = true, pins_https_ = false;

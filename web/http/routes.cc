@@ -122,6 +122,22 @@ bool Routes::takes_large_body(std::string_view target) const {
   return route && route->large_body;
 }
 
+service::HttpExchange Routes::classify(std::string_view method, std::string_view target,
+                                       std::string_view content_type) const {
+  using Purpose = service::HttpExchange::Purpose;
+  const std::string_view path = target.substr(0, target.find('?'));
+  const Route* route = path.starts_with('/') ? table_.find(method == "HEAD" ? "GET" : method, path) : nullptr;
+  // Protobuf for an unknown path comes from an agent with a wrong URL, not from a person or a scanner.
+  if (!route)
+    return {.purpose = content_type.starts_with("application/x-protobuf") ? Purpose::writes : Purpose::no_route};
+  const auth::Quota quota = route->permission.quota;
+  return {route->method + " " + route->path,
+          quota == auth::Quota::produce ? Purpose::writes
+          : quota == auth::Quota::fetch ? Purpose::reads
+                                        : Purpose::other,
+          service::topic_of(*route, path).substr(0, 300)};
+}
+
 Respond Routes::on_web_thread(Done done) const {
   return [loop = loop_, done = std::move(done)](Reply reply) {
     loop->post([done, reply = std::move(reply)] { done(reply); });

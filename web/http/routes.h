@@ -44,6 +44,8 @@ class Routes {
   const AccessRules& rules() const { return rules_; }
   /// Whether the target takes metrics, whose bodies may be larger than others.
   bool takes_large_body(std::string_view target) const;
+  /// Fills in the route, the purpose and the topic.
+  service::HttpExchange classify(std::string_view method, std::string_view target, std::string_view content_type) const;
 
  private:
   void tell_readiness(const std::string& query, Done done);

@@ -98,7 +98,10 @@ void ServerCore::accept(tcp::acceptor& acceptor, bool https) {
     // The second half is the reserve for users' shares.
     if (sessions.size() < options.connections_max * (options.login_required ? 2 : 1) || make_room()) {
       add_http(std::move(socket), https);
-    } else if (!https) {
+      return accept(acceptor, https);
+    }
+    count({.who = {.host = peer_of(socket).to_string()}, .status = 503, .error_body = "too many connections are open"});
+    if (!https) {
       static constexpr std::string_view kFull =
           "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nRetry-After: 5\r\nConnection: close\r\n\r\n";
       error_code ignored;
@@ -123,6 +126,18 @@ void ServerCore::watch_logins() {
 }
 
 void ServerCore::remove(uint64_t id) { sessions.erase(id); }
+
+void ServerCore::count(service::HttpExchange exchange) {
+  constexpr size_t kAtOnceMax = 256;
+  const bool of_program = !exchange.from_browser && exchange.purpose != service::HttpExchange::Purpose::no_route;
+  if (!options.on_exchanges || (exchange.status < 400 && !of_program)) return;
+  const auto pass_on = [this] {
+    if (!exchanges.empty()) options.on_exchanges(std::exchange(exchanges, {}));
+  };
+  if (exchanges.empty()) loop->after(std::chrono::milliseconds(100), pass_on);
+  exchanges.push_back(std::move(exchange));
+  if (exchanges.size() == kAtOnceMax) pass_on();
+}
 
 bool ServerCore::has_room(const Caller& caller, size_t limit) const {
   if (sessions.size() <= limit) return true;

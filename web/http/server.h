@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/auth/logins.h"
+#include "base/service/http_exchange.h"
 #include "base/service/routes.h"
 #include "base/tls/context.h"
 #include "base/util/result.h"
@@ -35,6 +36,7 @@ struct WebOptions {
   auth::Logins* logins = nullptr;           // null: there are no users with passwords or JSON Web Tokens
   std::shared_ptr<const tls::Context> tls;  // needed for endpoints with https
   std::vector<std::string> allowed_hosts;   // further names under which browsers may reach this server
+  service::HttpExchangeSink on_exchanges;   // gets every refusal, and what programs were served
   size_t connections_max = 512;
   size_t subscriptions_max = 32;  // per WebSocket
   size_t header_bytes_max = 16 * 1024;

@@ -20,6 +20,14 @@ namespace weir::web {
 
 inline std::string_view to_std(boost::beast::string_view text) { return {text.data(), text.size()}; }
 
+inline boost::asio::ip::address peer_of(const boost::asio::ip::tcp::socket& socket) {
+  boost::system::error_code ignored;
+  const auto peer = socket.remote_endpoint(ignored).address();
+  if (peer.is_v6() && peer.to_v6().is_v4_mapped())
+    return boost::asio::ip::make_address_v4(boost::asio::ip::v4_mapped, peer.to_v6());
+  return peer;
+}
+
 /// A connection, owned by the core's table until it closes. Its pending I/O keeps it alive, too; a pending response
 /// from the backend does not.
 class Session {
@@ -50,6 +58,8 @@ struct ServerCore {
   void accept(boost::asio::ip::tcp::acceptor& acceptor, bool https);
   void add_http(boost::asio::ip::tcp::socket socket, bool https);
   void remove(uint64_t id);
+  /// Passes it on with others, so that a request does not cost the event loop a wake-up.
+  void count(service::HttpExchange exchange);
   void close_all();
   /// Closes the connections that keep sending to somebody whose login has ended, for as long as there are connections.
   void watch_logins();
@@ -73,6 +83,7 @@ struct ServerCore {
   Routes routes;
   std::vector<boost::asio::ip::tcp::acceptor> acceptors;
   std::map<uint64_t, std::shared_ptr<Session>> sessions;
+  std::vector<service::HttpExchange> exchanges;
   uint64_t next_session = 1;
   bool closing = false, watching_logins = false;
 };

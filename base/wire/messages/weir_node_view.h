@@ -237,6 +237,8 @@ struct WeirNodeViewResponse {
     int8_t severity = 0;
     int64_t since_ms = 0;
     int64_t count = 0;
+    std::string topic{}, group{}, job{}, next{};
+    bool of_outage = false;
     bool operator==(const Finding&) const = default;
     template <class V>
     void fields(V& v) {
@@ -246,6 +248,11 @@ struct WeirNodeViewResponse {
       v.field("Severity", severity);
       v.field("SinceMs", since_ms);
       v.field("Count", count);
+      v.field("Topic", topic, always().tagged(0));
+      v.field("Group", group, always().tagged(1));
+      v.field("Job", job, always().tagged(2));
+      v.field("Next", next, always().tagged(3));
+      v.field("OfOutage", of_outage, always().tagged(4));
     }
   };
 
@@ -291,6 +298,7 @@ struct WeirNodeViewResponse {
   std::vector<ShareOffset> share_offsets;
   std::vector<Finding> findings;
   bool evaluates_rules = false;
+  int64_t time_ms = 0;  // by its clock
   bool operator==(const WeirNodeViewResponse&) const = default;
   template <class V>
   void fields(V& v) {
@@ -323,6 +331,7 @@ struct WeirNodeViewResponse {
     v.field("ShareOffsets", share_offsets, always().tagged(9));
     v.field("Findings", findings, always().tagged(10));
     v.field("EvaluatesRules", evaluates_rules, always().tagged(11));
+    v.field("TimeMs", time_ms, always().tagged(12));
   }
 };
 

@@ -43,7 +43,7 @@ CsvDecoder::CsvDecoder(const CsvFormat& format, const std::vector<RecordField>& 
 }
 
 Outcome CsvDecoder::broken(std::string why) {
-  if (format_.ignore_parse_errors) return Outcome::skipped;
+  if (format_.ignore_parse_errors) return Outcome::dropped;
   failure_ = std::move(why);
   return Outcome::failed;
 }

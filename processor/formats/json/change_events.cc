@@ -112,7 +112,7 @@ RecordDecoder::Outcome ChangeDecoder::decode(std::string_view value, size_t /*re
   }
   if (failure_.empty()) return changes_.empty() ? Outcome::skipped : Outcome::decoded;
   changes_.clear();
-  return format_.ignore_parse_errors ? Outcome::skipped : Outcome::failed;
+  return format_.ignore_parse_errors ? Outcome::dropped : Outcome::failed;
 }
 
 RecordDecoder::Outcome ChangeDecoder::decode_next(size_t row) {

@@ -477,7 +477,7 @@ struct JsonDecoder::Impl {
 
   Outcome broken(const char* why) {
     more = false;
-    if (format.ignore_parse_errors) return Outcome::skipped;
+    if (format.ignore_parse_errors) return Outcome::dropped;
     failure = std::string("the record is not a JSON object: ") + why;
     return Outcome::failed;
   }
@@ -523,7 +523,7 @@ struct JsonDecoder::Impl {
       if (!text->accept('}')) return broken("an object needs `,` or `}`");
     }
     if (!format.fail_on_missing_field || found == o.fields.size()) return Outcome::decoded;
-    if (format.ignore_parse_errors) return Outcome::skipped;  // only jobs of release 6ccb596 have both options
+    if (format.ignore_parse_errors) return Outcome::dropped;  // only jobs of release 6ccb596 have both options
     size_t f = 0;
     while (seen[f]) ++f;
     failure = "field `" + o.fields[f].path + "` is missing";

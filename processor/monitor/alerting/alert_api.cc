@@ -177,6 +177,13 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
     if (const std::string kind = kind_beyond(call.level, **parsed); !kind.empty())
       return fail(409, "unsupported_version",
                   "`" + kind + "_configs` needs 0.3.0 on all nodes; apply the file again when they are upgraded");
+    if ((*parsed)->has_incidents && call.level < kFieldsLevel)
+      return fail(409, "unsupported_version",
+                  "`incident_receiver` needs 0.3.0 on all nodes; apply the file again when they are upgraded");
+    if ((*parsed)->has_incidents && !call.rights.unlimited())
+      return fail(
+          Error(ErrorCode::cluster_authorization_failed, "notifications",
+                "only super users may set `incident_receiver`, because an incident may name any topic, group or job"));
     service::Access access = access_of(**parsed);
     if (*whole != *text) access.uses.insert(auth::kSecrets);  // a proxy, for example, would get to see them
     if (const Status allowed = access.require(call.rights); !allowed) return fail(allowed.error());

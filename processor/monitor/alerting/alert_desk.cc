@@ -43,13 +43,6 @@ std::string generator_url(std::string base, const Rule& rule) {
   return base + (rule.expr.size() > kExprBytesMax ? "/alerts" : "/query?expr=" + url_encoded(rule.expr));
 }
 
-/// They do not count for the fingerprint, so an alert still ends after they have changed.
-void add_external_labels(Alert& report, const Labels& external) {
-  if (!external.empty()) report.id = report.identity();
-  for (const Label& l : external)
-    if (label_value(report.labels, l.name).empty()) set_label(report.labels, l.name, l.value);
-}
-
 /// Those of a rule's series ALERTS; empty without an authorizer.
 std::string sources_of_alerts(const ActiveRule& rule) {
   if (rule.sources.empty()) return {};
@@ -87,9 +80,17 @@ std::optional<AlertRequest> AlertRequest::of_record(std::string_view json) {
   return r;
 }
 
+void add_external_labels(Alert& report, const Labels& external) {
+  if (!external.empty()) report.id = report.identity();
+  for (const Label& l : external)
+    if (label_value(report.labels, l.name).empty()) set_label(report.labels, l.name, l.value);
+}
+
 void append(AlertDesk::Decision& decision, AlertDesk::Decision more) {
   std::move(more.records.begin(), more.records.end(), std::back_inserter(decision.records));
   std::move(more.notifications.begin(), more.notifications.end(), std::back_inserter(decision.notifications));
+  for (auto& [name, lost] : more.lost)
+    decision.lost[name] = {decision.lost[name].count + lost.count, std::move(lost.why)};
 }
 
 // Replaying.

@@ -124,6 +124,8 @@ class AlertDesk {
   Notifier notifier_;
 };
 
+/// They do not count for the fingerprint, so an alert still ends after they have changed.
+void add_external_labels(Alert& report, const Labels& external);
 /// Adds what `more` decided to `decision`.
 void append(AlertDesk::Decision& decision, AlertDesk::Decision more);
 

@@ -32,6 +32,10 @@ constexpr Duration kAdviceTime = std::chrono::seconds(3);
 /// While series are missing: how often to look, and how often to record why.
 constexpr int64_t kMissingPollMs = 100;
 constexpr Duration kExplainEvery = std::chrono::seconds(5);
+/// How often the metrics that rules name are looked for.
+constexpr Duration kMetricsCheck = std::chrono::seconds(30);
+/// In place of a term, for notifications that are not on record.
+constexpr uint64_t kSentDirectly = UINT64_MAX;
 /// For the response of a node that is about to exit.
 constexpr Duration kLastResponse = std::chrono::milliseconds(200);
 
@@ -44,6 +48,8 @@ std::vector<AlertRecord> refusal_records(const std::string& request_key, const A
   const std::string key = std::string(kRefusedKind) + request_key.substr(kRequestKind.size());
   return {{key, fmt::format("{} {}", reply.status, reply.json)}, {key, std::nullopt}, {request_key, std::nullopt}};
 }
+
+std::vector<AlertRecord> routing_marks(const std::string& why) { return {{AlertDesk::kConfigCrashKey, why}}; }
 
 void set_warnings(ApiReply& reply, const std::vector<std::string>& warnings) {
   if (!warnings.empty())
@@ -133,6 +139,8 @@ void AlertDriver::set_defaults(const RuleDefaults& defaults) {
 void AlertDriver::reset() {
   desk_ = AlertDesk(PromqlExpressions::check, options_);
   requests_.clear();
+  incidents_.reset();
+  without_metrics_.clear();
   held_.clear();
   term_ = 0;
   explain_at_.reset();
@@ -168,24 +176,27 @@ Status AlertDriver::guard(const std::string& subject, Marks marks, Done caller, 
 
 void AlertDriver::decide(const std::function<AlertDesk::Decision()>& step) {
   // A rule's work has a subject of its own. What remains follows from the configuration of notifications.
-  const auto marks = [](const std::string& why) { return AlertHost::Records{{AlertDesk::kConfigCrashKey, why}}; };
   AlertDesk::Decision decision;
-  if (const Status decided = guard("alert routing", marks, nullptr, [&] { decision = step(); }); !decided) {
+  if (const Status decided = guard("alert routing", routing_marks, nullptr, [&] { decision = step(); }); !decided) {
     // The desk may have replayed records that will never be written.
     WEIR_ERROR("alerts: this node reads {} again: {}", kAlertsTopic, decided.error().detail);
     reset();
     return on_loop([](AlertHost& host) { host.log_->start_over(); });
   }
-  if (const auto& owner = desk_.config_owner(); owner && !decision.notifications.empty()) {
-    const AlertViewer viewer = viewer_for(service::rights_of(node_, owner));
-    for (Notification& n : decision.notifications) {
-      n.owner = owner;
-      std::erase_if(n.alerts, [&](const Notification::Item& item) { return !viewer.sees(item.alert); });
-    }
-  }
-  if (!decision.records.empty() || !decision.notifications.empty())
+  set_owner(decision.notifications, desk_.config_owner());
+  if (!decision.records.empty() || !decision.notifications.empty() || !decision.lost.empty())
     on_loop([term = term_, d = std::move(decision)](AlertHost& host) mutable { host.commit(term, std::move(d)); });
   write_series(desk_.recorded().take_unwritten(runtime_.wall_now()));
+}
+
+void AlertDriver::set_owner(std::vector<Notification>& notifications,
+                            const std::optional<service::Owner>& owner) const {
+  if (!owner || notifications.empty()) return;
+  const AlertViewer viewer = viewer_for(service::rights_of(node_, owner));
+  for (Notification& n : notifications) {
+    n.owner = owner;
+    std::erase_if(n.alerts, [&](const Notification::Item& item) { return !viewer.sees(item.alert); });
+  }
 }
 
 AlertViewer AlertDriver::viewer_for(const auth::Rights& rights) const {
@@ -196,6 +207,7 @@ AlertViewer AlertDriver::viewer_for(const auth::Rights& rights) const {
 
 void AlertDriver::take(std::vector<AlertRecord> records) {
   for (AlertRecord& r : records) {
+    (void)contain("alerts", [&] { return incidents_.replay(r), Status(); });
     if (r.key.starts_with(kRefusedKind)) {
       const auto waiting = waiting_.find(std::string(kRequestKind) + r.key.substr(kRefusedKind.size()));
       if (waiting != waiting_.end() && r.value && r.value->size() > 4)
@@ -223,6 +235,7 @@ void AlertDriver::replay(const AlertRecord& record) {
 
 void AlertDriver::lead(uint64_t term) {
   term_ = term;
+  metrics_checked_ = runtime_.now();
   if (!node_.safe_mode)
     WEIR_INFO("alerts: this node evaluates {} rule files and sends the notifications", desk_.files().size());
   decide([&] { return desk_.take_over(runtime_.wall_now()); });
@@ -333,6 +346,7 @@ void AlertDriver::carry_out(const std::string& key, const std::string& json) {
     decision->records.push_back({key, std::nullopt});
   // A rule that crashed this node before the response left would be applied again by a caller that retries.
   if (!file.empty()) desk_.hold(held_[key] = file, true);
+  if (!file.empty()) without_metrics_.clear();
   decide([&] { return std::move(*decision); });
   schedule();
 }
@@ -389,7 +403,29 @@ void AlertDriver::lose_patience() {
 
 // Evaluating and notifying.
 
+void AlertDriver::take_incidents(std::vector<Alert> alerts) {
+  const int64_t now = runtime_.wall_now();
+  for (Alert& alert : alerts) {
+    alert.generator_url = options_.external_url;
+    add_external_labels(alert, options_.defaults.external_labels);
+  }
+  incidents_.look(std::move(alerts), now);
+  if (term_ != 0) decide([&] { return desk_.notifier().receive(incidents_.reports(desk_.notifier(), now), now); });
+  schedule();
+  std::vector<Notification> direct;
+  const Status routed = guard("alert routing", routing_marks, nullptr, [&] { direct = incidents_.send_directly(now); });
+  if (!routed) WEIR_ERROR("alerts: incidents cannot be routed: {}", routed.error().detail);
+  if (direct.empty()) return;
+  set_owner(direct, incidents_.config_owner());
+  on_loop([direct = std::move(direct)](AlertHost& host) { host.send(kSentDirectly, direct); });
+}
+
 void AlertDriver::finished(uint64_t term, const std::string& receiver, const Outcome& outcome) {
+  if (term == kSentDirectly) {
+    WEIR_WARN("alerts: an incident is missing from {}, so this node notifies `{}` by itself: {}", kAlertsTopic,
+              receiver, outcome.problem.empty() ? "delivered" : outcome.problem);
+    return incidents_.finished(outcome, runtime_.wall_now());
+  }
   if (term != term_) return;
   auto& count = figures_.notifications[receiver];
   if (!outcome.retrying) ++(outcome.problem.empty() ? count.delivered : count.failed);
@@ -418,6 +454,16 @@ void AlertDriver::tick(const SeriesStore& source) {
   decide([&] { return evaluate(source, now); });
   if (term_ == 0) return;
   decide([&] { return desk_.notifier().tick(now); });
+  // With an authorizer, not everybody may know which metrics there are.
+  if (runtime_.now() >= metrics_checked_ + kMetricsCheck && monitor_.caught_up() && !node_.authority.enforces()) {
+    metrics_checked_ = runtime_.now();
+    const auto& stored = source.index().values(kMetricName);
+    without_metrics_ = rules_without_metrics(desk_, [&](const std::string& expr) {
+      for (const std::string& metric : expressions_.needed_metrics(expr))
+        if (!stored.contains(metric) && metric != kAlertsMetric) return metric;
+      return std::string();
+    });
+  }
   if (now >= told_ms_ + kFiguresMs || now < told_ms_) tell_figures(now);
   schedule();
 }
@@ -525,6 +571,7 @@ void AlertDriver::tell_figures(int64_t now) {
 
 void AlertDriver::tell_findings(int64_t now) {
   std::vector<service::Finding> found = alert_findings(desk_, now, !node_.authority.enforces());
+  found.insert(found.end(), without_metrics_.begin(), without_metrics_.end());
   if (const auto& owner = desk_.config_owner()) {
     const AlertViewer viewer = viewer_for(service::rights_of(node_, owner));
     if (!std::ranges::all_of(desk_.notifier().unattended(now), [&](const Alert* a) { return viewer.sees(*a); }))

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "processor/monitor/alerting/alert_host.h"
+#include "processor/monitor/alerting/incident_alerts.h"
 #include "processor/monitor/alerting/promql_expressions.h"
 #include "processor/monitor/alerting/rule_tests.h"
 
@@ -37,6 +38,7 @@ class AlertDriver {
   void close();
   void take(std::vector<processor::alert::AlertRecord> records);
   void lead(uint64_t term);
+  void take_incidents(std::vector<processor::alert::Alert> alerts);
   /// After a crash, `done` may be called twice.
   void call(processor::alert::ApiCall call, const Done& done);
   void finished(uint64_t term, const std::string& receiver, const processor::alert::Outcome& outcome);
@@ -60,6 +62,9 @@ class AlertDriver {
   void decide(const std::function<processor::alert::AlertDesk::Decision()>& step);
 
   processor::alert::AlertViewer viewer_for(const auth::Rights& rights) const;
+  /// Leaves out the alerts that the owner of the configuration may not see.
+  void set_owner(std::vector<processor::alert::Notification>& notifications,
+                 const std::optional<service::Owner>& owner) const;
   void replay(const processor::alert::AlertRecord& record);
   /// Compares the rules of a reply with the series that the caller may see, and then submits it.
   void advise(const auth::Rights& rights, processor::alert::ApiReply reply, const Done& done);
@@ -89,6 +94,9 @@ class AlertDriver {
   processor::alert::AlertDesk desk_;
   PromqlExpressions expressions_;
   RuleTests tests_;
+  processor::alert::IncidentAlerts incidents_;
+  std::vector<service::Finding> without_metrics_;  // rules
+  MonoTime metrics_checked_;
   std::vector<std::pair<std::string, std::string>> requests_;  // not carried out yet, in order
   std::map<std::string, Waiting> waiting_;                     // by the key of their request
   std::map<std::string, std::string> held_;  // the same: rule files whose request is not committed yet

@@ -27,7 +27,33 @@ std::string sentence_of_alert(const Alert& alert) {
   return {};
 }
 
+/// Whether the time from the rule's last evaluation to its next is far beyond its interval.
+bool misses_evaluations(const ActiveGroup& group, const ActiveRule& rule, int64_t now) {
+  if (rule.evaluated_ms == 0 || rule.off || !rule.error.empty() || group.held) return false;
+  const int64_t gap_ms = std::max({now, group.time_ms, rule.rest_until_ms}) - rule.evaluated_ms;
+  return gap_ms - group.interval_ms() >= std::max(group.interval_ms(), RuleSchedule::kCatchUpMs);
+}
+
 }  // namespace
+
+std::vector<service::Finding> rules_without_metrics(
+    const AlertDesk& desk, const std::function<std::string(const std::string& expr)>& missing) {
+  constexpr size_t kNotesMax = 5;
+  std::vector<service::Finding> out;
+  for (const ActiveGroup& group : desk.groups()) {
+    for (const auto& rule : group.rules) {
+      if (out.size() == kNotesMax) return out;
+      if (const std::string metric = missing(rule->state.rule().expr); !metric.empty())
+        out.push_back({.kind = "not_advancing",
+                       .subject = "Rule " + rule->state.rule().name,
+                       .detail = "It can find nothing, because there is no metric `" + metric +
+                                 "`. Check that name, and the metric's sender.",
+                       .severity = service::Severity::info,
+                       .next = "weir alert ls"});
+    }
+  }
+  return out;
+}
 
 std::vector<service::Finding> alert_findings(const AlertDesk& desk, int64_t now, bool with_texts) {
   const auto shown = [with_texts](const std::string& text) {
@@ -40,6 +66,14 @@ std::vector<service::Finding> alert_findings(const AlertDesk& desk, int64_t now,
   for (const ActiveGroup& group : desk.groups())
     for (const auto& rule : group.rules)
       if (!rule->error.empty()) out.push_back({"rule_broken", rule->state.rule().name, shown(rule->error)});
+  for (const ActiveGroup& group : desk.groups())
+    if (desk.rules().paused().empty() &&
+        std::ranges::any_of(group.rules, [&](const auto& rule) { return misses_evaluations(group, *rule, now); }))
+      out.push_back({.kind = "not_advancing",
+                     .subject = with_texts ? "Rule group " + group.group.name : "A rule group",
+                     .detail = "It misses evaluations, because rules take too long. Select fewer series or shorter "
+                               "ranges, or raise its `interval`.",
+                     .next = "weir alert ls"});
   for (const auto& [name, drop] : desk.notifier().recent_drops()) out.push_back({"alert_dropped", name, drop.why});
   if (!desk.config_problem().empty()) out.push_back({"notify_config_refused", "notifications", desk.config_problem()});
   for (const auto& [receiver, why] : desk.notifier().disabled()) out.push_back({"receiver_disabled", receiver, why});
@@ -49,7 +83,7 @@ std::vector<service::Finding> alert_findings(const AlertDesk& desk, int64_t now,
   std::map<std::string, service::Finding> firing;
   for (const Alert* alert : desk.notifier().unattended(now)) {
     const service::Severity severity = severity_of_alert(*alert);
-    if (severity == service::Severity::info) continue;
+    if (severity == service::Severity::info || alert->sender == kIncidentSender) continue;
     const std::string name(label_value(alert->labels, kAlertName));
     service::Finding& all = firing[name];
     if (all.kind.empty()) all = {"alert_firing", name, "", service::Severity::info, alert->starts_ms, 0};

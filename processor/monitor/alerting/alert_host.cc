@@ -124,6 +124,11 @@ void AlertHost::add_findings(service::Findings& out) {
   out.found.insert(out.found.end(), findings_->begin(), findings_->end());
 }
 
+void AlertHost::on_diagnosis(const service::DiagnosisView& diagnosis) {
+  if (lifetime_.ended() || !wants_diagnosis()) return;
+  run([alerts = alerts_of_incidents(diagnosis)](AlertDriver& d) { d.take_incidents(alerts); });
+}
+
 void AlertHost::run(std::function<void(AlertDriver&)> task) {
   if (!driver_) return;
   monitor_.runtime().post(driver_->lifetime().guard([&driver = *driver_, task = std::move(task)] { task(driver); }));
@@ -162,6 +167,7 @@ Status AlertHost::replay(const wire::RecordView& record, bool) {
       !is_mark(key))
     return Error(ErrorCode::invalid_record, "alerts", "only the leader writes such records; use `weir alert` instead");
   const AlertRecord& r = replayed_.emplace_back(alert_record_of(record));
+  if (r.key == "notifications") names_incidents_ = r.value && r.value->find(kIncidentKey) != std::string::npos;
   r.value ? (void)(current_[r.key] = r) : (void)current_.erase(r.key);
   return {};
 }
@@ -184,6 +190,11 @@ void AlertHost::write(std::vector<service::StateRecord> records, service::StateL
 
 void AlertHost::commit(uint64_t term, Notifier::Decision decision) {
   if (term != term_) return;
+  // Whoever may describe the cluster sees the loss, but may not know rules and receivers.
+  for (const auto& [name, lost] : decision.lost)
+    losses_.count({"alerts_lost", node_.authority.enforces() ? "users" : name, "notifier", 0, lost.count, lost.why},
+                  node_.runtime.wall_now());
+  if (decision.records.empty() && decision.notifications.empty()) return;
   if (alert_faults().notified_before_record) send(term, std::exchange(decision.notifications, {}));
   std::vector<service::StateRecord> records;
   std::ranges::transform(decision.records, std::back_inserter(records),

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/service/loss_tally.h"
 #include "base/service/service.h"
 #include "base/util/lifetime.h"
 #include "base/util/own_topics.h"
@@ -39,6 +40,9 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   void stop(std::function<void()> done) override;
   void add_metrics(metrics::Exposition& out) override;
   void add_findings(service::Findings& out) override;
+  void add_losses(std::vector<service::Loss>& out) override { losses_.add_to(out, node_.runtime.wall_now()); }
+  bool wants_diagnosis() const override { return names_incidents_ && !node_.safe_mode && node_.topic(kAlertsTopic); }
+  void on_diagnosis(const service::DiagnosisView& diagnosis) override;
 
   /// Handles a request of the API. From any thread; `done` is called on any. It sees every change that was carried out
   /// before, if the leader can be reached. Changes are answered when they are carried out.
@@ -93,6 +97,8 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   io::Timer calls_timer_{[this] { admit_calls(); }};
   std::vector<std::function<void()>> mark_again_;
   io::Timer mark_timer_;
+  bool names_incidents_ = false;  // the last configuration may have kIncidentKey; this outlasts a reset
+  service::LossTally losses_{node_.node_id()};
   AlertFigures figures_;
   std::optional<std::vector<service::Finding>> findings_;  // only while it leads
   Offset replayed_most_ = 0;                               // also before it started over

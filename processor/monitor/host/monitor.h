@@ -48,6 +48,8 @@ class Monitor {
   /// The dashboard gets the results of jobs from here: see service::Backend::set_series_sink().
   void set_series_sink(std::shared_ptr<service::SeriesSink> sink);
   const processor::SeriesUsage& usage() const { return usage_; }
+  const processor::SeriesLimits& limits() const { return options_.limits; }
+  std::vector<RecordFeed::Trouble> troubles() const { return feed_.troubles(); }
 
   /// From any thread: whether the series hold everything that the topics had at the start, or when damage was found.
   /// Errors: broker_not_available; its detail tells users what is missing.

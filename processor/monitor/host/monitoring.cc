@@ -164,7 +164,19 @@ void Monitoring::stop(std::function<void()> done) {
   done();
 }
 
+void Monitoring::add_losses(std::vector<service::Loss>& out) {
+  if (statsd_) {
+    const StatsdListener::Dropped dropped = statsd_->take_dropped();
+    writer_.count_dropped(MetricWriter::Drop::statsd_line, dropped.lines);
+    writer_.count_dropped(MetricWriter::Drop::statsd_packet, dropped.packets);
+  }
+  writer_.add_losses(out);
+  watch_.add_losses(out);
+}
+
 void Monitoring::add_findings(service::Findings& out) {
+  watch_.add_findings(out);
+  scraper_.add_findings(out);
   if (const auto& refusals = scraper_.list().refusals; !refusals.empty())
     out.found.push_back({"scrape_config_refused", std::to_string(node_.node_id()), refusals.front()});
   // With ACLs, not everybody may know the metric's name.

@@ -3,6 +3,7 @@
 
 #include "base/service/service.h"
 #include "processor/monitor/host/monitor.h"
+#include "processor/monitor/host/series_watch.h"
 #include "processor/monitor/ingest/metric_intake.h"
 #include "processor/monitor/ingest/scraper.h"
 #include "processor/monitor/ingest/statsd_listener.h"
@@ -28,6 +29,8 @@ class Monitoring final : public service::Service {
   void stop(std::function<void()> done) override;
   void add_metrics(metrics::Exposition& out) override;
   void add_findings(service::Findings& out) override;
+  void add_losses(std::vector<service::Loss>& out) override;
+  void add_usage(std::vector<service::Usage>& out) override { watch_.add_usage(out); }
 
   Monitor& monitor() { return monitor_; }
   MetricWriter& writer() { return writer_; }
@@ -44,6 +47,7 @@ class Monitoring final : public service::Service {
 
   const service::Node& node_;
   Monitor monitor_;
+  SeriesWatch watch_{node_, monitor_};
   const SampleStore store_;
   MetricWriter writer_;
   MetricIntake intake_;

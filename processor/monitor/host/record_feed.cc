@@ -11,7 +11,7 @@ namespace weir::processor::monitor {
 namespace {
 
 constexpr size_t kFeedBytes = 256 << 10, kRowBytes = 1 << 20;  // of one read
-constexpr Duration kErrorPause = std::chrono::seconds(1);
+constexpr Duration kErrorPause = std::chrono::seconds(1), kFeedBehind = std::chrono::seconds(30);
 /// After more rows than a page can show. If it sees less than a tenth of them anyway, a smaller sample will do.
 constexpr Duration kRowPause = std::chrono::milliseconds(500), kFloodPause = 4 * kRowPause;
 constexpr Offset kFloodRows = 10 * RecordFeed::kBacklogRows;
@@ -42,10 +42,17 @@ struct RecordFeed::Reader : std::enable_shared_from_this<Reader> {
       : target(std::move(t)), pause([this, &feed] { feed.begin(shared_from_this()); }) {}
   /// Whether the next rows will soon come with this one's records.
   bool is_at_rows() const { return next != kNoOffset && next <= rows->next && rows->next - next <= kBacklogRows; }
+  void aim_at(Offset end, MonoTime now) {
+    if (!goal_since && next < end) goal = end, goal_since = now;
+  }
 
   const service::ReadTarget target;
   Offset next = kNoOffset;
   Offset first_end = kNoOffset;  // end of the partition when it was first read
+  bool is_new = false;           // the partition was created while its topic was followed
+  Offset gap_from = 0, gap_end = 0;
+  Offset goal = 0;                     // an end of the partition
+  std::optional<MonoTime> goal_since;  // none: the series have all records before it
   bool active = true;
   std::string error;  // of the last attempt
   io::Timer pause;
@@ -62,7 +69,7 @@ RecordFeed::RecordFeed(service::Node& node, Duration history, Take take)
       const auto topic = node_.topic(target.tp.topic);
       return !topic || topic->id != target.topic_id;
     });
-    for (const std::string& topic : topics_) look_for_partitions(topic);
+    for (const std::string& topic : topics_) look_for_partitions(topic, true);
   });
 }
 
@@ -88,10 +95,19 @@ std::string RecordFeed::missing() const {
   return out;
 }
 
+std::vector<RecordFeed::Trouble> RecordFeed::troubles() const {
+  std::vector<Trouble> out;
+  for (const auto& [target, r] : readers_)
+    if (const bool behind = r->goal_since && node_.runtime.now() - *r->goal_since >= kFeedBehind;
+        behind || r->gap_end > 0)
+      out.push_back({target, behind, r->gap_from, r->gap_end});
+  return out;
+}
+
 void RecordFeed::follow(const std::string& topic, std::map<service::ReadTarget, Offset> starts) {
   if (lifetime_.ended() || !topics_.insert(topic).second) return;
   starts_.merge(starts);
-  look_for_partitions(topic);
+  look_for_partitions(topic, false);
 }
 
 void RecordFeed::show(const std::string& topic, bool shown) {
@@ -119,7 +135,7 @@ void RecordFeed::drop_readers(const std::function<bool(const service::ReadTarget
   });
 }
 
-void RecordFeed::look_for_partitions(const std::string& topic) {
+void RecordFeed::look_for_partitions(const std::string& topic, bool are_new) {
   const auto found = node_.topic(topic);
   if (!found) return;
   for (size_t i = 0; i < found->partitions; ++i) {
@@ -127,6 +143,7 @@ void RecordFeed::look_for_partitions(const std::string& topic) {
     auto [entry, added] = readers_.try_emplace(target);
     if (!added) continue;
     entry->second = std::make_shared<Reader>(*this, target);
+    entry->second->is_new = are_new;
     if (const auto start = starts_.extract(target)) entry->second->next = start.mapped();
     node_.runtime.defer([this, reader = entry->second] {
       if (reader->active) begin(reader);
@@ -147,7 +164,11 @@ void RecordFeed::begin(const ReaderPtr& reader) {
       reader->next = kNoOffset;  // the partition has lost records
     if (reader->first_end == kNoOffset || reader->first_end > bounds->high_watermark)
       reader->first_end = bounds->high_watermark;
+    if (first <= bounds->log_start_offset && std::max<Offset>(reader->next, 0) < bounds->log_start_offset)
+      reader->gap_from = reader->next, reader->gap_end = bounds->log_start_offset;
     reader->next = std::clamp(std::max(reader->next, first), bounds->log_start_offset, bounds->high_watermark);
+    if (reader->next == bounds->high_watermark) reader->goal_since.reset();
+    reader->aim_at(bounds->high_watermark, node_.runtime.now());
     read(reader);
   });
 }
@@ -161,12 +182,15 @@ void RecordFeed::try_later(Reader& reader, const Error& error) {
 
 void RecordFeed::read(const ReaderPtr& reader) {
   if (!reader->active) return;
+  if (reader->next >= reader->goal) reader->goal_since.reset();
   partitions_->read(reader->target, reader->next, kFeedBytes, [this, reader](Result<service::ReadBatches> got) {
     if (!reader->active) return;
     if (!got) return try_later(*reader, got.error());
     reader->error.clear();
+    reader->aim_at(got->high_watermark, node_.runtime.now());
     const Offset from = std::exchange(reader->next, end_of_batches(got->buffers, reader->next));
     Records records{reader->target, std::move(got->buffers), reader->next, from};
+    records.live_from = reader->is_new ? 0 : reader->first_end;
     if (Rows* rows = reader->rows.get(); rows && !rows->apart && rows->next < reader->next) {
       records.shown_from = rows->next;
       count_rows(*rows, reader->next);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/service/node.h"
 #include "base/util/lifetime.h"
@@ -29,6 +30,7 @@ class RecordFeed {
     Offset next = 0;            // the one after the last
     Offset from = kNone;        // the first one that is new to the series
     Offset shown_from = kNone;  // the first one for the dashboard
+    Offset live_from = kNone;   // the first one that was written while the feed followed the topic
   };
   using Take = std::function<void(Records records, std::shared_ptr<const void> done)>;
   /// `history`: how old the first records may be.
@@ -45,11 +47,19 @@ class RecordFeed {
   /// all have been handed over.
   std::string missing() const;
 
+  struct Trouble {
+    service::ReadTarget target;
+    bool behind = false;  // records have waited for long
+    /// These were deleted before they were read, and may not have been too old. From kNoOffset: before the first read.
+    Offset gap_from = 0, gap_end = 0;
+  };
+  std::vector<Trouble> troubles() const;
+
  private:
   struct Reader;
   struct Rows;
   using ReaderPtr = std::shared_ptr<Reader>;
-  void look_for_partitions(const std::string& topic);
+  void look_for_partitions(const std::string& topic, bool are_new);
   void drop_readers(const std::function<bool(const service::ReadTarget&)>& which);
   void begin(const ReaderPtr& reader);
   void read(const ReaderPtr& reader);

@@ -4,6 +4,7 @@
 #include <fstream>
 
 #include <fmt/format.h>
+#include <algorithm>
 
 #include "base/util/diag.h"
 #include "processor/monitor/ingest/telemetry.h"
@@ -45,11 +46,20 @@ std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, 
     wire::BatchIterator batches(bytes);
     while (const auto batch = batches.next()) {
       if (batch->is_control()) continue;
+      const auto before = series_->store().outcomes();
       const Status done = attempt_batch(records.target, batch->base_offset(),
                                         [&] { add_batch(*batch, records, meaning, shown); });
-      if (succeeded(batch->base_offset(), batch->end_offset(), done)) continue;
-      series_->store().count_malformed();
-      read_.failed.push_back(batch->base_offset());
+      if (!succeeded(batch->base_offset(), batch->end_offset(), done)) {
+        series_->store().count_malformed();
+        read_.failed.push_back(batch->base_offset());
+      }
+      if (batch->base_offset() < records.live_from) continue;
+      // Every other outcome is a loss. add_batch() decides on old samples.
+      for (size_t i = 0; i < before.size(); ++i)
+        if (const auto outcome = static_cast<SampleOutcome>(i); outcome != SampleOutcome::added &&
+                                                                outcome != SampleOutcome::too_old &&
+                                                                series_->store().outcomes()[i] > before[i])
+          read_.lost_before[i] = batch->end_offset();
     }
   }
   if (for_series)
@@ -95,10 +105,14 @@ void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Rec
     if (!record->value) continue;
     const std::string_view json = as_string(*record->value);
     const bool is_new = record->offset >= records.from, is_shown = record->offset >= records.shown_from;
-    if (is_new && meaning.metrics)
-      if (const SampleOutcome outcome = add_record(store, json, record->timestamp, meaning.sources);
-          outcome != SampleOutcome::added)
-        read_.left_out.emplace_back(record->offset, outcome);
+    if (is_new && meaning.metrics) {
+      const SampleOutcome outcome = add_record(store, json, record->timestamp, meaning.sources);
+      if (outcome != SampleOutcome::added) read_.left_out.emplace_back(record->offset, outcome);
+      Offset& lost_before = read_.lost_before[static_cast<size_t>(outcome)];
+      if (outcome == SampleOutcome::too_old && record->offset >= std::max(records.live_from, lost_before) &&
+          !is_repetition(store, json, record->timestamp, meaning.sources))
+        lost_before = batch.end_offset();
+    }
     const bool has_samples = is_new && !meaning.metrics;
     if (meaning.rows && (has_samples || is_shown))
       meaning.rows->read(json, record->timestamp, has_samples ? &store : nullptr, is_shown ? &shown : nullptr);

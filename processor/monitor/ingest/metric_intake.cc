@@ -202,6 +202,7 @@ void MetricIntake::decode(const PushPtr& push, size_t partitions) {
 
 void MetricIntake::append(const PushPtr& push) {
   for (size_t i = 0; i < refused_.size(); ++i) refused_[i] += push->decoded.refused[i];
+  writer_.count_dropped(MetricWriter::Drop::pushed, push->decoded.metrics.refused(), push->decoded.metrics.why());
   if (store_.on_read) {
     push->reading = store_.on_read([this, &p = *push](const RecordsRead& read) {
       if (read.tp.topic != writer_.topic()) return;

@@ -1,7 +1,9 @@
 #include "processor/monitor/ingest/metric_writer.h"
 
 #include <fmt/format.h>
+#include <array>
 
+#include "base/text/printable.h"
 #include "base/util/contain.h"
 #include "base/util/gather.h"
 #include "base/util/murmur2.h"
@@ -12,6 +14,15 @@ namespace {
 
 constexpr size_t kBatchBytes = 512 << 10;  // before compression
 constexpr Duration kTimeout = std::chrono::seconds(10);
+
+constexpr std::array kDropTexts = {
+    "They were pushed over HTTP and refused; their sender was told why.",
+    "They were scraped and not kept; GET /api/v1/targets shows the target.",
+    "StatsD lines were malformed, changed the type of a series, or were beyond 20,000 series. The node's log quotes "
+    "one; correct its sender.",
+    "StatsD packets came faster than they were read. Put more lines into each packet, or raise net.core.rmem_max.",
+    "The topic did not take them in time, so their series have a gap."};
+static_assert(kDropTexts.size() == static_cast<size_t>(MetricWriter::Drop::count));
 
 /// Producers with Kafka's partitioner send records with the same key to the same partition.
 std::string key_of(const processor::Labels& labels) {
@@ -30,7 +41,29 @@ void MetricWriter::stop() {
   partitions_->close();
 }
 
+void MetricWriter::count_dropped(Drop drop, size_t samples, std::string_view why) {
+  if (samples == 0) return;
+  const auto index = static_cast<size_t>(drop);
+  std::string detail = kDropTexts[index];
+  if (!why.empty() && !node_.authority.enforces()) detail += " The last reason: " + printable(why.substr(0, 300)) + ".";
+  // What keeps a topic from being written is a problem of its own for as long as it lasts.
+  const auto severity = drop == Drop::unwritten ? service::Severity::info : service::Severity::warning;
+  losses_.count({"samples_lost",
+                 topic_,
+                 fmt::format("intake {}", index),
+                 0,
+                 static_cast<int64_t>(samples),
+                 std::move(detail),
+                 severity,
+                 {.topic = topic_}},
+                node_.runtime.wall_now());
+}
+
 void MetricWriter::write(Metrics metrics, std::function<void(Status)> done) {
+  done = [this, alive = lifetime_.watch(), samples = metrics.size(), tell = std::move(done)](const Status& written) {
+    if (!written && alive) count_dropped(Drop::unwritten, samples, written.error().message());
+    tell(written);
+  };
   const auto shared = std::make_shared<const Metrics>(std::move(metrics));
   node_.runtime.post([this, alive = lifetime_.watch(), shared, done = std::move(done)] {
     if (!alive) return done(ErrorCode::broker_not_available);

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/service/loss_tally.h"
 #include "base/service/node.h"
 #include "base/util/lifetime.h"
 #include "processor/monitor/series/metric_record.h"
@@ -26,6 +27,12 @@ class MetricWriter {
   void stop();
   const std::string& topic() const { return topic_; }
 
+  /// Where samples get lost on their way to the topic.
+  enum class Drop : uint8_t { pushed, scraped, statsd_line, statsd_packet, unwritten, count };
+  /// `why` may name series, so it is left out where there is an authorizer.
+  void count_dropped(Drop drop, size_t samples, std::string_view why = {});
+  void add_losses(std::vector<service::Loss>& out) const { losses_.add_to(out, node_.runtime.wall_now()); }
+
   // The three steps of write(), for callers that are on the encoder's thread anyway.
   struct Batch {
     PartitionId partition = 0;
@@ -46,6 +53,7 @@ class MetricWriter {
   io::Runtime& encoder_;
   const std::string topic_;
   const std::unique_ptr<service::Partitions> partitions_;
+  service::LossTally losses_{node_.node_id()};
   Lifetime lifetime_;
 };
 

@@ -116,6 +116,7 @@ ScrapedSeries::Records ScrapedSeries::update(const ScrapeTarget& target, Scraped
     else if (!verdict.present)
       out.records.push_back(std::move(record));
   }
+  out.dropped = up ? left_out : page.after_relabeling;
   if (left_out > 0) out.warning.insert(0, fmt::format("{} samples were left out: ", left_out));
   const auto report = [&](const char* name, double value) {
     MetricRecord& r = out.records.emplace_back(MetricRecord{target.labels, {page.time_ms, value}, "gauge"});

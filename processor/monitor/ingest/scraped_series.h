@@ -31,6 +31,7 @@ class ScrapedSeries {
   struct Records {
     std::vector<MetricRecord> records;
     std::string warning;  // about samples that the store does not keep
+    size_t dropped = 0;   // those, or all that were read from a page that is refused
   };
   /// The page's samples, the ends of the series that it no longer has, `up` and the series about the scrape.
   Records update(const ScrapeTarget& target, ScrapedPage page, const SampleStore::Judge& judge);

@@ -5,6 +5,7 @@
 
 #include "base/service/subject.h"
 #include "base/text/json_text.h"
+#include "base/text/printable.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "base/util/murmur2.h"
@@ -16,6 +17,9 @@ namespace {
 constexpr Duration kFilesPoll = std::chrono::seconds(1);
 /// While the list of paused targets gets a new leader, scrapes are skipped rather than reported as failed.
 constexpr Duration kPausesWait = std::chrono::seconds(30);
+/// A target is down once its scrapes have failed for so long. Only so many are named.
+constexpr int64_t kTargetDownMs = 20'000;
+constexpr size_t kTargetsDownMax = 50;
 
 /// Decides which node scrapes a target, and when. Nodes of all releases must agree on it.
 std::string placement_key(const HttpUrl& url) {
@@ -71,6 +75,7 @@ struct Scrape : std::enable_shared_from_this<Scrape> {
     TargetHealth health{outcome.time_ms, outcome.seconds, outcome.error};
     ScrapedSeries::Records records = series->update(*target, std::move(outcome), judge);
     health.warning = std::move(records.warning);
+    health.dropped = records.dropped;
     loop->post([done = done, health, batches = MetricWriter::encode(records.records, partitions, health.time_ms)] {
       done(health, batches);
     });
@@ -97,6 +102,7 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
   }
   void stop() {
     *wanted_ = false;
+    scraper_.down_.erase(url_);
     runtime_.disarm(timer_);
   }
   /// Also ends the target's series.
@@ -133,6 +139,7 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
       if (!scraper_.node_.topic(scraper_.writer_.topic())) scraper_.writer_.open([](const Result<size_t>&) {});
       series_.reset();
       health_ = {};
+      follow_failures();
       return;
     }
     busy_ = true;
@@ -171,20 +178,45 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
     s->page = {.time_ms = runtime_.wall_now(), .error = obstacle(pauses_read)};
     s->done = [self = shared_from_this()](const TargetHealth& health, const MetricWriter::Batches& batches) {
       if (!*self->wanted_) return;
-      self->scraper_.writer_.append(batches, [self, health](const Result<std::vector<Offset>>& written) {
-        if (*self->wanted_) self->on_written(health, written ? Status() : written.error());
+      size_t samples = 0;
+      for (const MetricWriter::Batch& batch : batches) samples += batch.records.size();
+      self->scraper_.writer_.append(batches, [self, health, samples](const Result<std::vector<Offset>>& written) {
+        if (*self->wanted_) self->on_written(health, samples, written ? Status() : written.error());
       });
     };
     scraper_.parser_.post([s, fetch = scraper_.options_.fetch] { s->begin(fetch); });
   }
 
-  void on_written(TargetHealth health, const Status& written) {
+  void follow_failures() {
+    if (health_.error.empty() || scraper_.node_.safe_mode) {
+      failing_since_ms_.reset();
+      scraper_.down_.erase(url_);
+      return;
+    }
+    if (!failing_since_ms_) failing_since_ms_ = health_.time_ms;
+    if (health_.time_ms - *failing_since_ms_ < kTargetDownMs) return;
+    if (scraper_.down_.size() >= kTargetsDownMax && !scraper_.down_.contains(url_)) return;
+    const bool hides = scraper_.node_.authority.enforces();
+    scraper_.down_[url_] = {
+        .kind = "not_advancing",
+        .subject = hides ? "A scrape target" : "Scrape target " + target_->url.authority(),
+        .detail = fmt::format("Its scrapes fail: {}. Repair it, or remove it from the targets.",
+                              hides ? "GET /api/v1/targets tells why" : printable(health_.error.substr(0, 300))),
+        .since_ms = *failing_since_ms_,
+        .of_outage = true};
+  }
+
+  void on_written(TargetHealth health, size_t samples, const Status& written) {
+    scraper_.writer_.count_dropped(MetricWriter::Drop::scraped, health.dropped,
+                                   target_->url.authority() + ": " + health.error + health.warning);
+    if (!written) scraper_.writer_.count_dropped(MetricWriter::Drop::unwritten, samples, written.error().message());
     if (!written) health.error = "its samples cannot be written: " + written.error().message();
     if (!health.error.empty() && health_.error.empty())
       WEIR_WARN("{} cannot be scraped: {}", url_, json_text(health.error));
     if (health.error.empty() && !health_.error.empty()) WEIR_INFO("{} can be scraped again", url_);
     if (!health.warning.empty() && health_.warning.empty()) WEIR_WARN("{}: {}", url_, json_text(health.warning));
     health_ = std::move(health);
+    follow_failures();
     busy_ = false;
     if (due_) begin();  // a scrape that times out ends just after the next one is due
   }
@@ -198,6 +230,7 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
   std::shared_ptr<ScrapedSeries> series_;  // belongs to the parser's thread
   const std::shared_ptr<std::atomic<bool>> wanted_ = std::make_shared<std::atomic<bool>>(true);
   TargetHealth health_;
+  std::optional<WallMillis> failing_since_ms_;
   std::optional<MonoTime> pauses_deadline_;
   int64_t slot_ = 0;
   bool due_ = false, busy_ = false;
@@ -256,6 +289,10 @@ void Scraper::set_targets(TargetList list) {
     loop->set_target(target);
   }
   for (const auto& [id, loop] : gone) loop->remove();
+}
+
+void Scraper::add_findings(service::Findings& out) const {
+  for (const auto& [url, finding] : down_) out.found.push_back(finding);
 }
 
 BrokerId Scraper::node_of(const ScrapeTarget& target) const {

@@ -18,6 +18,7 @@ struct TargetHealth {
   WallMillis time_ms = 0;  // 0: there was none
   double seconds = 0;
   std::string error{}, warning{};
+  size_t dropped = 0;  // samples
 };
 
 /// Scrapes targets at regular times, each from one node of the cluster: the one that leads the partition of the
@@ -46,6 +47,8 @@ class Scraper {
   BrokerId node_of(const ScrapeTarget& target) const;
   TargetHealth health(const ScrapeTarget& target) const;
   PausedTargets& paused() { return paused_; }
+  /// The targets that this node keeps failing to scrape.
+  void add_findings(service::Findings& out) const;
   /// Called whenever the files have been read. Before start().
   void on_rule_defaults(std::function<void(const alert::RuleDefaults&)> tell) { tell_rules_ = std::move(tell); }
 
@@ -62,6 +65,7 @@ class Scraper {
   TargetList list_;
   std::function<void(const alert::RuleDefaults&)> tell_rules_;
   std::map<std::string, std::shared_ptr<Loop>> loops_;  // by ScrapeTarget::id()
+  std::map<std::string, service::Finding> down_;        // by URL
   io::Timer files_timer_{[this] { look_at_files(); }};
   Lifetime lifetime_;
 };

@@ -1,5 +1,6 @@
 #include "processor/monitor/ingest/statsd_listener.h"
 
+#include <linux/sock_diag.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -84,6 +85,14 @@ uint16_t StatsdListener::port() const {
   return ntohs(reinterpret_cast<const sockaddr_in&>(at).sin_port);
 }
 
+StatsdListener::Dropped StatsdListener::take_dropped() {
+  uint32_t memory[SK_MEMINFO_VARS] = {};
+  socklen_t size = sizeof memory;
+  const bool known = ::getsockopt(socket_, SOL_SOCKET, SO_MEMINFO, memory, &size) == 0;
+  const uint32_t packets = known ? memory[SK_MEMINFO_DROPS] : dropped_packets_;
+  return {dropped_lines_.exchange(0), packets - std::exchange(dropped_packets_, packets)};
+}
+
 void StatsdListener::run(service::Subject& subject, BrokerId node, int64_t interval_ms) {
   processor::StatsdSeries series;
   processor::TargetSeries target(processor::Labels{{"node", std::to_string(node)}});
@@ -115,11 +124,13 @@ void StatsdListener::run(service::Subject& subject, BrokerId node, int64_t inter
     pollfd fds[] = {{socket_, POLLIN, 0}, {stop_, POLLIN, 0}};
     ::poll(fds, 2, static_cast<int>(std::clamp<WallMillis>(next - now, 0, 1000)));
     if (fds[1].revents != 0) return;
+    const uint64_t refused = series.refused();
     for (int i = 0; i < kPacketsPerTurn; ++i) {
       const ssize_t size = ::recv(socket_, packet.data(), packet.size(), 0);
       if (size < 0) break;
       attempt([&] { series.add({packet.data(), static_cast<size_t>(size)}); });
     }
+    dropped_lines_ += series.refused() - refused;
   }
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <thread>
@@ -20,6 +21,12 @@ class StatsdListener {
   ~StatsdListener();
   /// The port that it listens on, if the endpoint's was 0.
   uint16_t port() const;
+  struct Dropped {
+    size_t lines = 0;
+    size_t packets = 0;  // for which the socket's buffer had no room
+  };
+  /// Since the previous call.
+  Dropped take_dropped();
 
  private:
   StatsdListener(int socket, int stop, service::Node& node, Duration interval, std::function<void(Metrics)> write);
@@ -27,6 +34,8 @@ class StatsdListener {
 
   const int socket_, stop_;
   const std::function<void(Metrics)> write_;
+  std::atomic<size_t> dropped_lines_ = 0;
+  uint32_t dropped_packets_ = 0;  // that take_dropped() has returned
   std::thread thread_;
 };
 

@@ -182,6 +182,8 @@ Notifier::Decision Notifier::receive(std::vector<Alert> reports, int64_t now) {
     if (taken) continue;
     const std::string shown = printable(name);
     if (drops_.size() < kDropsShownMax || drops_.contains(shown)) drops_[shown] = {taken.error().detail, now};
+    Lost& lost = out.lost[drops_.contains(shown) && !shown.empty() ? shown : "others"];
+    lost = {lost.count + 1, fmt::format("An alert was not taken, because {}.", taken.error().detail)};
     out.dropped = Error(taken.code(), "alerts",
                         fmt::format("{} of {} alerts are dropped, such as `{}`: {}", ++dropped, reports.size(), shown,
                                     taken.error().detail));
@@ -433,6 +435,7 @@ void Notifier::settle(const std::string& key, Decision& out) {
 void Notifier::leave_group(const std::string& key, const std::string& id, Decision& out) {
   Alert alert = alerts_.at(id);
   add_told(id, key, alert);
+  count_untold(id, key, out);
   std::erase(alert.groups, key);
   emit("alert/" + id, alert.groups.empty() ? std::nullopt : std::optional(to_json(alert)), out);
   if (alert.groups.empty()) keep_ended(id, std::move(alert), out);
@@ -445,6 +448,20 @@ void Notifier::add_told(const std::string& id, const std::string& group, Alert& 
   for (const Channel& channel : channels_of(of->second))
     if (told(channel_key(group, channel)).delivered.mentions(id))
       alert.told.push_back(channel_name(of->second.receiver, channel));
+}
+
+/// Counts an alert that is given up, for each channel that has failed to deliver its start or its end.
+void Notifier::count_untold(const std::string& id, const std::string& group, Decision& out) const {
+  const auto of = groups_.find(group);
+  if (of == groups_.end()) return;
+  for (const Channel& channel : channels_of(of->second)) {
+    const Told& told = this->told(channel_key(group, channel));
+    if (!told.failed.mentions(id) || (told.delivered.mentions(id) && !channel.send_resolved)) continue;
+    Lost& lost = out.lost[of->second.receiver];
+    lost = {lost.count + 1,
+            "Alerts have ended before this receiver could be reached, and are not sent again. Repair it, or give it a "
+            "second channel."};
+  }
 }
 
 /// Remembers an alert for those who look later.
@@ -470,8 +487,11 @@ void Notifier::drop_old(int64_t now, Decision& out) {
   for (const auto& [id, times] : starts_)
     if (times.back() <= now - config_->flapping.within_ms) old.push_back("starts/" + id);
   for (const std::string& id : silences_.outdated(now)) old.push_back("silence/" + id);
-  for (const auto& [id, alert] : alerts_)
-    if (alert.resolved(now - kEndedKeptMs)) old.push_back("alert/" + id);
+  for (const auto& [id, alert] : alerts_) {
+    if (!alert.resolved(now - kEndedKeptMs)) continue;
+    old.push_back("alert/" + id);
+    for (const std::string& group : alert.groups) count_untold(id, group, out);
+  }
   for (const auto& [key, alert] : ended_)
     if (alert.resolved(now - kEndedKeptMs)) old.push_back("ended/" + key);
   for (std::string& key : old) emit(std::move(key), std::nullopt, out);
@@ -652,6 +672,11 @@ Result<Notifier::Decision> Notifier::configure(const std::string& text, int64_t 
   Decision out;
   emit("notifications", text, out);
   while (!disabled_.empty()) emit("disabled/" + disabled_.begin()->first, std::nullopt, out);
+  // Nothing would end them, and they would take the routes of other alerts.
+  std::vector<std::string> incidents;
+  for (const auto& [id, alert] : alerts_)
+    if (!config_->has_incidents && alert.sender == kIncidentSender) incidents.push_back(id);
+  for (const std::string& id : incidents) emit("alert/" + id, std::nullopt, out);
   regroup(now, out);
   return out;
 }

@@ -24,10 +24,16 @@ namespace weir::processor::alert {
 /// docs/notifications.md lists the differences from Alertmanager.
 class Notifier {
  public:
+  /// Alerts of which somebody will never be told.
+  struct Lost {
+    int64_t count = 0;
+    std::string why;  // sentences
+  };
   struct Decision {
     std::vector<AlertRecord> records;
     std::vector<Notification> notifications;
-    std::optional<Error> dropped{};  // if receive() has not taken all reports
+    std::optional<Error> dropped{};      // if receive() has not taken all reports
+    std::map<std::string, Lost> lost{};  // by the name of the alerts, or of their receiver
   };
   /// An Alertmanager keeps alerts only in memory, so it gets them again within this time, as from Prometheus.
   static constexpr int64_t kResendMs = 60'000;
@@ -86,6 +92,8 @@ class Notifier {
   /// The firing alerts that are not silenced, inhibited or acknowledged.
   std::vector<const Alert*> unattended(int64_t now) const;
   size_t firing(int64_t now) const;
+  /// By fingerprint, including those whose end has not been sent yet.
+  const std::map<std::string, Alert>& alerts() const { return alerts_; }
   size_t alerts_dropped() const { return alerts_dropped_; }
   struct Drop {
     std::string why;
@@ -177,6 +185,7 @@ class Notifier {
   void tell(const std::string& group, const Channel& channel, const Notice& notice, int64_t repeat_ms, Decision& out);
   void settle(const std::string& key, Decision& out);
   void leave_group(const std::string& key, const std::string& id, Decision& out);
+  void count_untold(const std::string& id, const std::string& group, Decision& out) const;
   void keep_ended(const std::string& id, Alert alert, Decision& out);
   void forget_group(const std::string& key, Decision& out);
   void drop_old(int64_t now, Decision& out);

@@ -49,6 +49,7 @@ class ConfigReader {
     if (origin_ == NotifyConfig::Origin::stored && config_.route.matchers.match({})) config_.route.matchers = {};
     if (!config_.route.matchers.empty())
       file_.mistake("route", "the first route gets every alert, so it cannot have matchers");
+    if (file_.has(kIncidentKey)) add_incident_route();
     file_.done();
     return std::move(config_);
   }
@@ -110,6 +111,27 @@ class ConfigReader {
     fields.done();
   }
 
+  void check_receiver(YamlFields& fields, const char* key, const std::string& wanted) {
+    if (config_.receivers.contains(wanted)) return;
+    std::vector<std::string> names;
+    for (const auto& [name, receiver] : config_.receivers) names.push_back(name);
+    fields.mistake(key, fmt::format("there is no receiver `{}`{}", wanted, name_hint(wanted, names)));
+  }
+
+  void add_incident_route() {
+    Route route;
+    route.receiver = file_.text(kIncidentKey);
+    check_receiver(file_, kIncidentKey, route.receiver);
+    route.matchers = *Matchers::compile({{kAlertName, LabelMatcher::Kind::equal, kIncidentAlert}});
+    route.alertmanager_key = route.key += "/" + route.matchers.text();
+    route.group_by = {kAlertName, "incident"};
+    route.group_wait_ms = 0;  // the diagnosis has grouped, and the incident has lasted
+    route.group_interval_ms = 10'000;
+    route.repeat_interval_ms = config_.route.repeat_interval_ms;
+    config_.route.routes.insert(config_.route.routes.begin(), std::move(route));
+    config_.has_incidents = true;
+  }
+
   Route read_route(const YAML::Node& node, const Route* parent, int depth) {
     YamlFields fields(node, "a route", mistake_);
     Route route;
@@ -132,12 +154,7 @@ class ConfigReader {
     if (!parent) fields.require("receiver");
     if (std::string own = fields.text("receiver", route.receiver); !own.empty() || config_.receivers.contains(own))
       route.receiver = std::move(own);
-    if ((parent || fields.has("receiver")) && !config_.receivers.contains(route.receiver)) {
-      std::vector<std::string> names;
-      for (const auto& [name, receiver] : config_.receivers) names.push_back(name);
-      fields.mistake("receiver",
-                     fmt::format("there is no receiver `{}`{}", route.receiver, name_hint(route.receiver, names)));
-    }
+    if (parent || fields.has("receiver")) check_receiver(fields, "receiver", route.receiver);
     if (fields.has("group_by")) {
       const std::vector<std::string> names = fields.texts("group_by");
       route.group_by_all = names == std::vector<std::string>{"..."};

@@ -68,6 +68,10 @@ struct Flapping {
   int64_t within_ms = 3'600'000;
 };
 
+/// The key that turns the incidents of the diagnosis into alerts; their name; their Alert::sender.
+inline constexpr const char *kIncidentKey = "incident_receiver", *kIncidentAlert = "WeirIncident",
+                            *kIncidentSender = "diagnosis";
+
 /// Who is notified about which alerts, and when. Written like Alertmanager's configuration file.
 struct NotifyConfig {
   Route route;
@@ -77,6 +81,7 @@ struct NotifyConfig {
   Flapping flapping;
   int64_t resolve_timeout_ms = 5 * 60'000;  // ends alerts that other programs no longer report
   bool lacks_templates = false;             // it names files in `templates`, and none came with it
+  bool has_incidents = false;               // it has kIncidentKey, for which the first of `route.routes` stands
 
   /// A stored configuration stays in force even if it has a URL or a template that would be refused today; only that
   /// channel fails.

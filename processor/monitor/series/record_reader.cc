@@ -93,6 +93,15 @@ void set_sources(Labels& labels, std::string_view sources) {
   set_label(labels, kSourcesLabel, sources.empty() && like_nodes ? ":" : sources);  // a source that needs no right
 }
 
+bool is_repetition(const SeriesStore& store, std::string_view json, int64_t written_ms,
+                   std::optional<std::string_view> sources) {
+  auto record = parse_metric_record(json, written_ms);
+  if (!record || record->delta_since_ms) return false;
+  if (sources) set_sources(record->labels, *sources);
+  return is_stale(record->sample.value) ||
+         store.last_sample(record->labels, record->sample.time_ms, record->sample.time_ms);
+}
+
 SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t written_ms,
                          std::optional<std::string_view> sources) {
   const auto parts = split(json);

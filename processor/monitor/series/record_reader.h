@@ -16,6 +16,8 @@ struct RecordsRead {
   Offset next = 0;
   std::vector<std::pair<Offset, SampleOutcome>> left_out{};  // of the records since the last time
   std::vector<Offset> failed{};  // batches, by base offset, at which an exception was thrown
+  /// By outcome: the end of the last batch with a sample that is lost; 0: none. Replays and repetitions do not count.
+  std::array<Offset, kSampleOutcomes.size()> lost_before{};
 };
 
 /// Replaces the kSourcesLabel that a sender may have chosen, also by an empty one. The nodes' own series have none, so
@@ -27,5 +29,9 @@ void set_sources(Labels& labels, std::string_view sources);
 /// `sources`: see set_sources().
 SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t written_ms,
                          std::optional<std::string_view> sources = std::nullopt);
+
+/// Whether the store has a sample for the record's series and time, as when a new leader evaluates a rule again.
+bool is_repetition(const SeriesStore& store, std::string_view json, int64_t written_ms,
+                   std::optional<std::string_view> sources);
 
 }  // namespace weir::processor

@@ -228,6 +228,12 @@ void SeriesStore::drop_first_block(Stored& series) {
   first_blocks_.insert(std::move(listed));
 }
 
+void SeriesStore::count_cut(HistoryCut reason, int64_t last_ms) {
+  if (is_too_old(last_ms)) return;
+  int64_t& least_ms = cut_at_age_ms_[static_cast<size_t>(reason)];
+  least_ms = std::clamp<int64_t>(now_ms_ - last_ms, 1, least_ms == 0 ? INT64_MAX : least_ms);
+}
+
 void SeriesStore::keep_to_budget() {
   if (bytes() > limits_.bytes_max && archive_) free_samples();
   while (bytes() > limits_.bytes_max || disk_bytes_ > limits_.disk_bytes_max) {
@@ -235,6 +241,7 @@ void SeriesStore::keep_to_budget() {
       for (const auto& series : by_id_)
         if (series) close_block(*series);
     if (first_blocks_.empty()) return;
+    count_cut(HistoryCut::samples_full, first_blocks_.begin()->first);
     drop_first_block(*by_id_[first_blocks_.begin()->second]);
   }
 }

@@ -47,12 +47,27 @@ inline constexpr std::array<std::string_view, 6> kSampleOutcomes = {"added",    
 /// Why a sample is not kept and what helps, as the rest of a sentence that begins with "it".
 std::string_view refusal_text(SampleOutcome outcome);
 
+/// Why samples that were kept are dropped before they are too old.
+enum class HistoryCut : uint8_t { samples_full, labels_full, disk_failed, count };
+
+/// Live series, and how many of their size there is room for.
+struct SeriesRoom {
+  struct Part {
+    size_t used = 0, limit = 1;
+  };
+  Part all, fullest_metric;
+  std::string metric;
+};
+
 struct SeriesUsage {
   size_t series = 0, bytes = 0, disk_bytes = 0;
   std::array<uint64_t, kSampleOutcomes.size()> samples{};  // by outcome
   uint64_t replaced = 0;          // values that another one for the same series and time has overwritten
   std::string replaced_metric{};  // of the last of them
   std::string advice{};           // see SeriesStore::set_advice()
+  /// By reason: the least age at which a sample was dropped; 0: none was.
+  using Cuts = std::array<int64_t, static_cast<size_t>(HistoryCut::count)>;
+  Cuts cut_at_age_ms{};
   uint64_t count(SampleOutcome outcome) const { return samples[static_cast<size_t>(outcome)]; }
 };
 
@@ -126,8 +141,11 @@ class SeriesStore final : public SeriesSource {
                                    int64_t end_ms) const override;
 
   SeriesUsage usage() const {
-    return {by_hash_.size(), bytes(), disk_bytes_, samples_, replaced_, replaced_metric_, advice_};
+    return {by_hash_.size(), bytes(), disk_bytes_, samples_, replaced_, replaced_metric_, advice_, cut_at_age_ms_};
   }
+  const std::array<uint64_t, kSampleOutcomes.size()>& outcomes() const { return samples_; }
+  /// Looks at every metric.
+  SeriesRoom room() const;
 
   /// For SeriesReader. Ids are used again, so a reader that pauses notes how many series had been created().
   const LabelIndex& index() const { return index_; }
@@ -202,6 +220,7 @@ class SeriesStore final : public SeriesSource {
   void add_block(Stored& series, Block block);
   void drop_first_block(Stored& series);
   void keep_to_budget();
+  void count_cut(HistoryCut reason, int64_t last_ms);
   size_t label_bytes() const { return series_bytes_ + index_.bytes(); }
   size_t bytes() const { return label_bytes() + block_bytes_; }
 
@@ -244,6 +263,7 @@ class SeriesStore final : public SeriesSource {
   mutable Status archive_status_;
   SeriesId next_saved_ = 0;
   std::array<uint64_t, kSampleOutcomes.size()> samples_{};
+  SeriesUsage::Cuts cut_at_age_ms_{};
   uint64_t replaced_ = 0;
   bool updates_expected_ = false;
   std::string replaced_metric_, advice_;

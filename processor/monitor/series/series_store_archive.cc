@@ -18,7 +18,8 @@ Status SeriesStore::load(const std::function<void()>& progressed) {
   std::unordered_map<Key, Stored*, KeyHash> by_key;
   TRY(archive_->each_head([&](const Key& key, const SeriesArchive::Head& head) {
     const size_t brought = index_.bytes_to_add(head.labels), labels = head.labels.size();
-    if (!accepts(head.labels) || label_bytes() + brought + cost_of(labels, 0) > limits_.bytes_max / 2) return;
+    if (!accepts(head.labels) || label_bytes() + brought + cost_of(labels, 0) > limits_.bytes_max / 2)
+      return count_cut(HistoryCut::labels_full, head.latest.count() > 0 ? head.latest.last_ms() : now_ms_);
     Stored& series = create(head.labels, brought + cost_of(labels, kRecentMax));
     series.source = head.source;
     by_key[key] = &series;
@@ -105,7 +106,8 @@ void SeriesStore::free_samples() {
   std::sort(all.begin(), all.end(), [](const Loaded& a, const Loaded& b) { return a.last_ms < b.last_ms; });
   for (const Loaded& l : all) {
     if (bytes() <= limits_.bytes_max / 10 * 9) return;
-    if (l.block->disk_bytes == 0) (void)archive_block(LabelIndex::labels_of(l.series->labels), *l.block);
+    if (l.block->disk_bytes == 0 && !archive_block(LabelIndex::labels_of(l.series->labels), *l.block))
+      count_cut(HistoryCut::disk_failed, l.last_ms);
     block_bytes_ -= l.block->samples.bytes();
     l.block->samples.unload();
   }

@@ -72,6 +72,23 @@ bool SeriesStore::has_place(std::string_view metric, size_t share, size_t metric
   return fits(usage());
 }
 
+SeriesRoom SeriesStore::room() const {
+  const auto part = [this](const MetricUsage& live, size_t divisor) {
+    const size_t fit = live.bytes == 0 ? SIZE_MAX : limits_.bytes_max / 2 / (live.bytes / live.series);
+    return SeriesRoom::Part{live.series, std::max<size_t>(std::min(limits_.series_max, fit) / divisor, 1)};
+  };
+  SeriesRoom out;
+  MetricUsage all;
+  for (const auto& [name, live] : metrics_) {
+    all = {all.series + live.series, all.bytes + live.bytes};
+    const SeriesRoom::Part own = part(live, 2);
+    if (own.used * out.fullest_metric.limit > out.fullest_metric.used * own.limit)
+      out.fullest_metric = own, out.metric = name;
+  }
+  out.all = part(all, 1);
+  return out;
+}
+
 /// Removes the series that ended first, except `keep`, until labels may take `bytes` more. False if that is not enough.
 bool SeriesStore::free_label_bytes(size_t bytes, const Stored* keep) {
   while (label_bytes() + bytes > limits_.bytes_max / 2) {
@@ -79,7 +96,9 @@ bool SeriesStore::free_label_bytes(size_t bytes, const Stored* keep) {
     auto first = ended_.begin();
     if (first != ended_.end() && by_id_[first->second].get() == keep) ++first;
     if (first == ended_.end()) return false;
-    if (label_bytes() + bytes > limits_.bytes_max / 2) remove(*by_id_[first->second]);
+    if (label_bytes() + bytes <= limits_.bytes_max / 2) break;
+    count_cut(HistoryCut::labels_full, by_id_[first->second]->latest.time_ms);
+    remove(*by_id_[first->second]);
   }
   return true;
 }

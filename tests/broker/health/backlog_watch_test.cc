@@ -106,13 +106,30 @@ TEST(BacklogWatch, WithoutACommitOnlyNewRecordsCount) {
   EXPECT_EQ(r.run(40), (Verdicts{"fine", "behind"}));
 }
 
-TEST(BacklogWatch, AGroupWithoutMembersHasStoppedAndIsIdleAfterAnHour) {
+TEST(BacklogWatch, AGroupWithoutMembersHasStoppedHoweverLongAgo) {
   Reader r;
   r.run(20);
   r.member = false, r.consumed = 0;
   EXPECT_EQ(r.run(600), (Verdicts{"fine", "stopped"}));
-  EXPECT_EQ(r.run(3600), (Verdicts{"stopped", "idle"}));
+  EXPECT_EQ(r.run(7200), Verdicts{"stopped"});
+  r.watch = {};  // another node coordinates it
+  EXPECT_EQ(r.run(20), (Verdicts{"fine", "stopped"}));
+  EXPECT_EQ((Reader{.produced = 0, .member = false}.run(7200)), Verdicts{"fine"});
   EXPECT_EQ((Reader{.produced = 0, .consumed = 0, .member = false, .end = 9000}.run(60)), (Verdicts{"fine", "idle"}));
+}
+
+TEST(BacklogWatch, ACommitThatStaysBeyondTheEndIsAhead) {
+  const auto is_ahead = [](Offset beyond) {
+    BacklogWatch watch;
+    for (int64_t second = 0; second < 20; ++second) {
+      const service::GroupOffsetView o{
+          .topic = "t", .committed = 10 * second + beyond, .log_end = 10 * second, .lag = 0};
+      watch.look({second * 1000, {{.group_id = "g", .offsets = {o}}}});
+    }
+    return watch.backlog_of("g") && watch.backlog_of("g")->kind == "ahead";
+  };
+  EXPECT_TRUE(is_ahead(5000));
+  EXPECT_FALSE(is_ahead(5)) << "the end was read a moment before the commit";
 }
 
 }  // namespace

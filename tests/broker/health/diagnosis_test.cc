@@ -8,6 +8,7 @@
 
 #include "base/text/json_writer.h"
 #include "base/views/partition_judge.h"
+#include "broker/health/incidents.h"
 #include "broker/health/problem_clock.h"
 #include "broker/health/problem_list.h"
 
@@ -335,7 +336,97 @@ TEST(Diagnosis, HasEachKindInTheManualAndInChinese) {
   for (const ProblemKind& kind : problem_kinds()) {
     EXPECT_NE(manual.find("`" + std::string(kind.name) + "`"), std::string::npos) << kind.name;
     EXPECT_NE(chinese.find("  " + std::string(kind.name) + ":"), std::string::npos) << kind.name;
+    EXPECT_NE(chinese.find("  " + std::string(kind.effect) + ":"), std::string::npos) << kind.name;
+    EXPECT_EQ(incidents_of({{.kind = std::string(kind.name), .effect = std::string(kind.effect)}}).at(0).effect,
+              kind.effect);
   }
+}
+
+TEST(Diagnosis, OfClocksPositionsAndSkew) {
+  static const auto set_clocks = [](Facts& f, int64_t second, int64_t third) {
+    node(f, 1).clock_ahead_ms = 0, node(f, 2).clock_ahead_ms = second, node(f, 3).clock_ahead_ms = third;
+  };
+  expect_all({
+      {"a little", [](Facts& f) { set_clocks(f, -900, 900); }, {}},
+      {"another node", [](Facts& f) { set_clocks(f, 0, 600'000); }, {"warning clock_skew 3"}},
+      {"this node", [](Facts& f) { set_clocks(f, 600'000, 600'000); }, {"warning clock_skew 1"}},
+      {"beyond the end",
+       [](Facts& f) { f.groups.groups[0].backlog = {"ahead"}, f.groups.groups[0].offsets[1].committed = 900; },
+       {"warning group_ahead g"}},
+      {"one key",
+       [](Facts& f) {
+         for (auto& p : f.cluster.partitions) p.log_end = p.partition == 1 ? 50'000 : 9, p.records_in_rate = 1;
+       },
+       {"info topic_skewed t"}},
+      {"the loss of a dropped job",
+       [](Facts& f) { f.findings.found = {{.kind = "job_rows_lost", .about = {.job = "x"}}}; },
+       {}},
+  });
+}
+
+TEST(Diagnosis, OfALossOffersToAcknowledgeIt) {
+  Facts f = fine();
+  f.findings.found = {{"records_unread", "-a b"}};
+  const ProblemView p = diagnose(f).problems.at(0);
+  EXPECT_EQ(p.next, "weir health acknowledge records_unread -- '-a b'");
+  EXPECT_EQ(json_of(p.button.body), R"({"kind":"records_unread","subject":"-a b"})");
+}
+
+/// "effect: cause cause +consequences"
+Texts incidents(const Facts& f) {
+  const std::vector<ProblemView> problems = diagnose(f).problems;
+  Texts out;
+  for (const service::IncidentView& incident : incidents_of(problems)) {
+    out.push_back(incident.effect + ":");
+    for (const int32_t i : incident.causes) out.back() += " " + problems.at(static_cast<size_t>(i)).kind;
+    out.back() += " +" + std::to_string(incident.consequences.size());
+  }
+  return out;
+}
+
+TEST(Incidents, TwoDeadNodesAreOneWhateverTheMinimumOfReplicas) {
+  for (const int32_t min_isr : {1, 2}) {
+    Facts f = fine();
+    f.cluster.topics[0].min_insync_replicas = min_isr;
+    node(f, 2).silent_ms = node(f, 3).silent_ms = 9000;
+    f.cluster.quorum.voters[1].problem = f.cluster.quorum.voters[2].problem = "down";
+    lose_leader(f, 9000), lag(f, 9000);
+    f.groups.groups[0].backlog = {"behind"};
+    f.findings.found = {{.kind = "writes_refused", .of_outage = true}};
+    EXPECT_EQ(incidents(f), Texts{"no_writes: node_silent node_silent +8"});
+  }
+}
+
+TEST(Incidents, AnOutageHidesNothingThatItDoesNotExplain) {
+  Facts f = fine();
+  node(f, 3).alive = false, first(f).isr = {1, 2}, job(f).state = "failed";
+  f.groups.groups[0].backlog = {"behind"};
+  f.findings.found = {{"writes_refused", "t"}};
+  EXPECT_EQ(incidents(f), (Texts{"job_stands: job_failed +0", "less_safe: node_down +1",
+                                 "readers_wait: group_behind +0", "writes_fail: writes_refused +0"}));
+}
+
+TEST(Incidents, AnOldLossHidesNothingNew) {
+  Facts f = fine();
+  f.groups.groups[0].backlog = {"stopped", kNow};
+  f.findings.found = {{.kind = "records_unread", .since_ms = kNow, .about = {.group = "g"}},
+                      {.kind = "records_lost", .subject = "a", .since_ms = kNow},
+                      {.kind = "records_lost", .subject = "b", .since_ms = kNow}};
+  EXPECT_EQ(incidents(f), (Texts{"records_gone: records_lost records_lost +0", "records_missed: group_stopped +1"}));
+  f.findings.found[0].since_ms = f.findings.found[1].since_ms = kNow - 3'600'000;
+  EXPECT_EQ(incidents(f).size(), 4U);
+}
+
+TEST(Incidents, ATransactionOrAWrongTimeIsOne) {
+  Facts f = fine();
+  hold(f, 8000, "tx"), lag(f, 9000);
+  f.groups.groups[0].backlog = {"behind"};
+  EXPECT_EQ(incidents(f), Texts{"readers_wait: transaction_open +2"});
+  f = fine();
+  drop_late(f, 70, 0), job(f).watermark_ms = job(f).inputs[1].watermark_ms = kNow + 86'400'000;
+  job(f).inputs[1].latest_first = 17;
+  EXPECT_EQ(incidents(f), Texts{"results_partial: job_watermark_ahead +1"});
+  EXPECT_EQ(diagnose(f).problems.at(1).next, "weir consume -p 1 -o 17 --to 18 t");
 }
 
 TEST(ProblemClock, AllNodesTakeTheEarliestTimeThatStillCounts) {

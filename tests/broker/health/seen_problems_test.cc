@@ -57,5 +57,15 @@ TEST_F(SeenProblems, NameAndCountOnlyWhatTheUserSees) {
                     HasSubstr("/v1/jobs/paused/resume"), Not(HasSubstr("secret-job"))));
 }
 
+TEST_F(SeenProblems, AFindingNeedsTheRightsOnAllThatItIsAbout) {
+  facts.findings.found = {{.kind = "records_lost", .subject = "open", .about = {.topic = "open"}},
+                          {.kind = "records_lost", .subject = "secret", .about = {.topic = "secret"}},
+                          {.kind = "records_unread", .subject = "secret-group", .about = {"open", "secret-group"}},
+                          {.kind = "job_rows_lost", .subject = "secret-job", .about = {.job = "secret-job"}}};
+  EXPECT_THAT(seen({"Describe open", "Describe weir:jobs", "Describe kafka-cluster"}),
+              AllOf(HasSubstr("records of open are gone"), Not(HasSubstr("secret")), Not(HasSubstr("POST"))));
+  EXPECT_THAT(seen({"Alter kafka-cluster"}), HasSubstr("/v1/health/acknowledge"));
+}
+
 }  // namespace
 }  // namespace weir::broker::health

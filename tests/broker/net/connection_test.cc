@@ -111,6 +111,7 @@ struct ConnectionTest : testing::Test, FrameHandler {
     else
       waiting.push_back(std::move(ticket));
   }
+  void on_refused(Connection&, RefusalCause, const std::string&) override {}
   void on_closed(Connection& connection) override { listener.forget(connection); }
   Client* client() { return clients.emplace_back(std::make_unique<Client>(*world, listener.endpoint())).get(); }
   void answer_first(size_t bytes) {

@@ -1,6 +1,7 @@
 #include "broker/security/connection_gate.h"
 
 #include "base/wire/messages/api_versions.h"
+#include "broker/clients/client_table.h"
 #include "broker/setup/listen_plan.h"
 #include "tests/broker/quota_world.h"
 
@@ -57,7 +58,8 @@ TEST(ConnectionGate, BadSettingsAreRefusedByName) {
     std::vector<std::string> warnings;
     const auto config = config::make_broker_config({{key, value}}, warnings);
     ASSERT_TRUE(config.ok()) << value;
-    const Status status = ConnectionGate(world->runtime(), *config).configure(*config, ListenPlan{});
+    ClientTable clients;
+    const Status status = ConnectionGate(world->runtime(), *config, clients).configure(*config, ListenPlan{});
     ASSERT_FALSE(status.ok()) << value;
     EXPECT_TRUE(status.error().detail.starts_with(key)) << status.error().detail;
   }

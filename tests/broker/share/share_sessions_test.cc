@@ -78,6 +78,18 @@ TEST_F(ShareFetches, LocksRunOutOnTime) {
   EXPECT_NEAR((w.world.now() - second) / 1ms, 15'000, 50);
 }
 
+TEST_F(ShareFetches, RecordsThatReachTheLimitOfDeliveriesAreCounted) {
+  ASSERT_EQ(w.configure(replication::ConfigType::group, "g", {{"share.delivery.count.limit", "2"}}), 0);
+  for (int delivery = 0; delivery < 2; ++delivery) {
+    EXPECT_TRUE(w.node().services().share_sessions.take_given_up().empty());
+    EXPECT_EQ(fetch("a", 10), (Ranges{{0, 9}}));
+    w.world.run_for(31s);
+  }
+  const auto given_up = w.node().services().share_sessions.take_given_up();
+  ASSERT_EQ(given_up.size(), 1U);
+  EXPECT_EQ(given_up.begin()->second, 10);
+}
+
 TEST_F(ShareFetches, AChangedConfigAppliesToTheNextFetch) {
   EXPECT_EQ(fetch("a", 10), (Ranges{{0, 9}}));
   ASSERT_EQ(w.configure(replication::ConfigType::group, "g", {{"share.record.lock.duration.ms", "15000"}}), 0);

@@ -19,7 +19,7 @@ Table table_of(Type type, CsvFormat format) {
 std::string again(const Table& table, std::string_view record) {
   TableReader reader(table, {0, 1, 2});
   auto outcome = reader.decode(record, record.size(), 0);
-  if (outcome == TableReader::Outcome::skipped) return "none";
+  if (outcome == TableReader::Outcome::skipped || outcome == TableReader::Outcome::dropped) return "none";
   if (outcome == TableReader::Outcome::failed) return "error: " + reader.failure();
   std::string out;
   TableWriter(table).append(out, reader.columns(), 0);

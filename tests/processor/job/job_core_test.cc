@@ -232,5 +232,29 @@ TEST(Workers, ShareBatchesWithMoreRowsThanAreReadAhead) {
   for (int workers : {2, 4}) expect_same(run(counting_script(), input, workers), one, std::to_string(workers));
 }
 
+constexpr const char* kLenientSums = R"(
+CREATE TABLE ev (ts BIGINT, v INT, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK FOR et AS et)
+WITH ('connector' = 'kafka', 'topic' = 'ev', 'properties.bootstrap.servers' = 'x', 'format' = 'json',
+      'scan.startup.mode' = 'earliest-offset', 'json.ignore-parse-errors' = 'true');
+CREATE TABLE sums (v INT) WITH ('connector' = 'print');
+INSERT INTO sums SELECT SUM(v) FROM TABLE(TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '1' SECOND))
+GROUP BY window_start, window_end;)";
+
+TEST(JobCoreStats, OnlyBrokenRecordsCountAsDropped) {
+  for (const int workers : {1, 3}) {
+    const JobStats stats = run(kLenientSums, {{0, {R"({"ts":1,"v":1})", "", "[]", "text"}}, {1, {"{"}}}, workers).stats;
+    EXPECT_EQ(stats.rows_skipped, 4);
+    EXPECT_EQ(stats.rows_dropped, 2);
+  }
+}
+
+TEST(JobCoreStats, AColumnIsEmptiedOnlyIfItWasHardlyEverNull) {
+  const Batch whole{0, std::vector<std::string>(12, R"({"ts":1,"v":1})")};
+  const Batch renamed{0, std::vector<std::string>(12, R"({"ts":1,"w":1})")};
+  EXPECT_EQ(run(kLenientSums, {whole, renamed}, 1, 1).stats.emptied.value().index, 1u);
+  EXPECT_FALSE(run(kLenientSums, {whole, renamed, whole, renamed}, 1, 1).stats.emptied);
+  EXPECT_FALSE(run(kLenientSums, {renamed}, 1, 1).stats.emptied);
+}
+
 }  // namespace
 }  // namespace weir::processor

@@ -217,7 +217,7 @@ TEST(Topics, DeletedByNameOrId) {
 }
 
 TEST(Topics, StateTopicsAreNeitherDeletedNorGrown) {
-  for (const std::string name : {"__weir_jobs", "__weir_alerts", "__weir_panels", "__weir_targets"}) {
+  for (const std::string name : {"__weir_jobs", "__weir_alerts", "__weir_panels", "__weir_losses", "__weir_targets"}) {
     ControllerWorld w;
     const Uuid id = w.create(name, 1, 1).topic_id;
     EXPECT_EQ(w.builder.state().config(ConfigType::topic, name), (ConfigMap{{"cleanup.policy", "compact"}}));

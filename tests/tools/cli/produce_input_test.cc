@@ -32,6 +32,19 @@ TEST(ProduceInput, AKeyGivenAsSeparatorIsNoticed) {
   EXPECT_EQ(records_of_input({.key_separator = ":", .empty_is_null = true}, {"v", "a:"}), "null=v;a=null;");
 }
 
+TEST(ProduceInput, NoSeparatorCutsJsonInAnyLine) {
+  for (const std::string separator : {"123", ":", "订单"}) {
+    for (const std::string& rest : {std::string(), std::string(","), separator + "{}"}) {
+      const std::string line = R"( {"\"}":[123],"of":"订单"})" + rest;
+      EXPECT_THAT(records_of_input({.key_separator = separator}, {"k" + separator + "v", line}),
+                  testing::AllOf(testing::StartsWith("k=v;error"), testing::HasSubstr("line 2")));
+    }
+  }
+  EXPECT_EQ(records_of_input({.key_separator = "\t", .empty_is_null = true}, {"[1]\t", "\t[2]", "[3]\t[\t4]", "\t"}),
+            "[1]=null;=[2];[3]=[\t4];=null;");
+  EXPECT_EQ(records_of_input({.key_separator = ":"}, {R"(k:{"a":1})", "[a:b]"}), R"(k={"a":1};[a=b];)");
+}
+
 TEST(ProduceInput, TheFirstLineTellsAnExportFromOrdinaryJson) {
   const std::string
       exported = R"({"topic":"t","partition":0,"offset":1,"timestamp":2,"key":"k","value":"v","headers":[]})";

@@ -18,6 +18,15 @@ TEST(RecordText, JsonHasNullsAndTheExactBytes) {
             "\"\xef\xbf\xbd\\\"\",\"headers\":[[\"h\",\"1\"],[\"n\",null]],\"value_base64\":\"/yI=\"}");
 }
 
+TEST(RecordText, APreviewKeepsWholeCharactersAndCannotBeWritten) {
+  const MadeRecord record({"\xff\xff\xff\xff\xff", "温度", 1, {{"trace", "long"}, {"h", "1"}, {"i", "2"}}});
+  const std::string json = record_json("t", 3, record.view(), 4);
+  EXPECT_THAT(json, testing::EndsWith(R"("value":"温","headers":[["h","1"]],"key_base64":"/////w==",)"
+                                      R"("cut":{"value_bytes":6,"headers":3}})"));
+  EXPECT_THAT(parse_record_json(json, 0).error().detail, testing::HasSubstr("without `preview`"));
+  EXPECT_EQ(record_json("t", 3, record.view(), 16), record_json("t", 3, record.view()));
+}
+
 TEST(RecordText, AnyRecordComesBackExactlyAndIsSafeToPrint) {
   std::mt19937 random(1);
   const std::vector<std::string> pieces = {"a",        "\"",   "\\",       "\n",           std::string(1, '\0'),

@@ -210,5 +210,11 @@ TEST_F(AlertDeskTest, AReceiverThatAnOlderNodeLacksIsRefused) {
   EXPECT_EQ(answer(apply, desk_, accept, 0).status, 409);
 }
 
+TEST_F(AlertDeskTest, AGroupThatMissesEvaluationsIsAFinding) {
+  until(10);
+  EXPECT_TRUE(alert_findings(desk_, 20'000, true).empty());
+  EXPECT_EQ(alert_findings(desk_, 25'000, true).at(0).subject, "Rule group g");
+}
+
 }  // namespace
 }  // namespace weir::processor::alert

@@ -159,5 +159,26 @@ TEST_F(ScraperTest, AnExceptionFailsOneScrapeAndACrashPausesTheTarget) {
   EXPECT_EQ(next().error, "");
 }
 
+TEST_F(ScraperTest, APageBeyondItsLimitIsALossAndItsTargetAFinding) {
+  reply = HttpReply{200, "a 1\nb 2\n"};
+  start("static_configs: [{targets: ['a:1']}], sample_limit: 1");
+  const auto down = [&] {
+    service::Findings findings;
+    scraper->add_findings(findings);
+    return findings.found.size();
+  };
+  next();
+  std::vector<service::Loss> losses;
+  writer.add_losses(losses);
+  EXPECT_EQ(losses.at(0).count, 2);
+  EXPECT_THAT(losses.at(0).detail, HasSubstr("sample_limit"));
+  EXPECT_EQ(down(), 0u);
+  w.nodes.world.run_for(24s);
+  EXPECT_EQ(down(), 1u);
+  reply = HttpReply{200, "a 1\n"};
+  next();
+  EXPECT_EQ(down(), 0u);
+}
+
 }  // namespace
 }  // namespace weir::processor::monitor

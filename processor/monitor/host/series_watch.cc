@@ -1,0 +1,152 @@
+#include "processor/monitor/host/series_watch.h"
+
+#include <algorithm>
+#include <bit>
+
+#include <fmt/format.h>
+
+#include "base/text/duration.h"
+#include "base/util/diag.h"
+#include "base/util/own_topics.h"
+
+namespace weir::processor::monitor {
+namespace {
+
+/// A topic is silent after three times its longest pause, if it has had enough pauses to tell.
+constexpr Duration kSilenceMin = std::chrono::seconds(30), kPauseMin = std::chrono::milliseconds(500);
+constexpr int64_t kPausesMin = 5;
+
+constexpr std::array kHistoryCuts = {
+    "Their room in memory and on disk is full. Raise weir.series.memory.bytes, or lower weir.series.retention.ms.",
+    "Their series had ended, and new ones needed the memory. Remove labels whose values keep changing, or raise "
+    "weir.series.memory.bytes.",
+    "Memory is full, and the folder `series` cannot be written. Check the disk."};
+static_assert(kHistoryCuts.size() == static_cast<size_t>(HistoryCut::count));
+
+}  // namespace
+
+SeriesWatch::SeriesWatch(const service::Node& node, Monitor& monitor)
+    : node_(node),
+      monitor_(monitor),
+      losses_(node.node_id()),
+      reading_(monitor.on_read([this](const RecordsRead& read) { on_read(read); })) {}
+
+bool SeriesWatch::has_metrics(const std::string& topic) const {
+  return std::ranges::count(monitor_.metric_topics(), topic) > 0;
+}
+
+/// The results of a job become series unasked, and are complete in their topic.
+service::Severity SeriesWatch::severity_for(const std::string& topic) const {
+  return has_metrics(topic) ? service::Severity::warning : service::Severity::info;
+}
+
+void SeriesWatch::on_read(const RecordsRead& read) {
+  note_cuts();
+  const std::string& name = read.tp.topic;
+  for (size_t i = 0; i < read.lost_before.size(); ++i) {
+    const auto topic = read.lost_before[i] > 0 ? node_.topic(name) : std::nullopt;
+    if (!topic) continue;
+    const auto outcome = static_cast<SampleOutcome>(i);
+    losses_.note(
+        {"samples_lost",
+         name,
+         fmt::format("{}/{}/{}", topic->id.to_string(), read.tp.partition, kSampleOutcomes[i]),
+         read.lost_before[i],
+         0,
+         fmt::format(
+             "A record in the batch that ends at offset {} of partition {} {}{}.", read.lost_before[i] - 1,
+             read.tp.partition, refusal_text(outcome),
+             outcome == SampleOutcome::malformed ? "; send JSON with a `name` and a number as its `value`" : ""),
+         severity_for(name),
+         {.topic = name}},
+        node_.runtime.wall_now());
+  }
+  if (!has_metrics(name) || name == kMetricsTopic || !monitor_.caught_up()) return;
+  const MonoTime now = node_.runtime.now();
+  Rhythm& rhythm = rhythms_.try_emplace(name, Rhythm{now}).first->second;
+  if (const Duration pause = now - rhythm.last; pause >= kPauseMin)
+    rhythm = {now, std::max(rhythm.longest_pause, pause), rhythm.pauses + 1};
+}
+
+/// A full store drops samples for good. So that is a new loss only with other limits, or when the history has halved.
+void SeriesWatch::note_cuts() {
+  const SeriesLimits& limits = monitor_.limits();
+  for (size_t i = 0; i < cuts_.size(); ++i) {
+    const int64_t age_ms = monitor_.usage().cut_at_age_ms[i], before_ms = std::exchange(cuts_[i], age_ms);
+    if (age_ms == 0 || age_ms == before_ms) continue;
+    const int64_t unit_ms = age_ms < 3'600'000 ? 60'000 : 3'600'000, shown_ms = (age_ms / unit_ms + 1) * unit_ms;
+    std::string detail = fmt::format("Samples were dropped after less than {} instead of {}. {}",
+                                     duration_text(shown_ms), duration_text(limits.retention_ms), kHistoryCuts[i]);
+    if (before_ms == 0) WEIR_WARN("metrics: {}", detail);
+    const auto halvings = std::bit_width(static_cast<uint64_t>(limits.retention_ms / shown_ms) | 1);
+    losses_.note({"history_lost", "metrics", fmt::format("{}/{}/{}", i, limits.retention_ms, limits.bytes_max),
+                  static_cast<int64_t>(halvings), 0, std::move(detail)},
+                 node_.runtime.wall_now());
+  }
+}
+
+void SeriesWatch::note_gap(const RecordFeed::Trouble& trouble) {
+  const std::string& topic = trouble.target.tp.topic;
+  // Nobody knows the age of what was gone before the first read.
+  const bool known = trouble.gap_from != kNoOffset;
+  if (!known && (!has_metrics(topic) || topic == kMetricsTopic)) return;
+  losses_.note({known ? "samples_lost" : "history_lost",
+                topic,
+                fmt::format("{}/{}/deleted", trouble.target.topic_id.to_string(), trouble.target.tp.partition),
+                trouble.gap_end,
+                known ? trouble.gap_end - trouble.gap_from : 0,
+                fmt::format("Records were deleted before node {} had read them, so its queries and alerts may lack "
+                            "them. Keep the topic's records for as long as weir.series.retention.ms.",
+                            node_.node_id()),
+                known ? severity_for(topic) : service::Severity::info,
+                {.topic = topic}},
+               node_.runtime.wall_now());
+}
+
+void SeriesWatch::add_losses(std::vector<service::Loss>& out) {
+  for (const RecordFeed::Trouble& trouble : monitor_.troubles())
+    if (trouble.gap_end > 0) note_gap(trouble);
+  losses_.add_to(out, node_.runtime.wall_now());
+}
+
+void SeriesWatch::add_findings(service::Findings& out) const {
+  std::set<std::string> behind;
+  for (const RecordFeed::Trouble& trouble : monitor_.troubles())
+    if (trouble.behind) behind.insert(trouble.target.tp.topic);
+  const auto add = [&](const std::string& topic, const char* subject, std::string detail, service::Severity severity) {
+    out.found.push_back({.kind = "not_advancing",
+                         .subject = subject + topic,
+                         .detail = std::move(detail),
+                         .severity = severity,
+                         .about = {.topic = topic},
+                         .next = fmt::format("weir topic describe {}{}", topic.starts_with('-') ? "-- " : "", topic),
+                         .of_outage = true});
+  };
+  for (const std::string& topic : behind)
+    add(topic, "Reading the samples of ",
+        fmt::format("Node {} is more than 30 s behind, so its queries and alerts lack the newest ones. Unless it has "
+                    "just started, send fewer samples or simplify costly rules.",
+                    node_.node_id()),
+        severity_for(topic));
+  for (const auto& [topic, rhythm] : rhythms_)
+    if (rhythm.pauses >= kPausesMin && !behind.contains(topic) && node_.topic(topic) &&
+        node_.runtime.now() - rhythm.last > std::max(kSilenceMin, 3 * rhythm.longest_pause))
+      add(topic, "Topic ", "Its samples used to come regularly, and have stopped. Check their senders.",
+          service::Severity::info);
+}
+
+void SeriesWatch::add_usage(std::vector<service::Usage>& out) {
+  if (!monitor_.caught_up()) return;  // loading the history is not a trend
+  monitor_.run([&loop = node_.runtime, take = lifetime_.guard([this](const SeriesRoom& room) { room_ = room; })](
+                   const SeriesStore& store) { loop.post(std::bind_front(take, store.room())); });
+  if (room_.all.used == 0) return;
+  const std::string remedy = fmt::format(
+      "At the limit, new series are refused. Remove labels with many different values{}, or raise "
+      "weir.series.memory.bytes.",
+      monitor_.keeps_apart() ? "" : " from `" + room_.metric.substr(0, 100) + "`");
+  for (const auto& [name, part] :
+       {std::pair("room for series", room_.all), std::pair("room for the series of one metric", room_.fullest_metric)})
+    out.push_back({name, static_cast<int64_t>(part.used), static_cast<int64_t>(part.limit), remedy});
+}
+
+}  // namespace weir::processor::monitor

@@ -1,0 +1,166 @@
+#include "broker/client_list/client_list.h"
+
+#include <gmock/gmock.h>
+
+#include "base/text/json_fields.h"
+#include "base/text/json_writer.h"
+#include "base/wire/messages/metadata.h"
+#include "base/wire/messages/offset_commit.h"
+#include "broker/client_list/client_views.h"
+#include "broker/client_list/http_tally.h"
+#include "broker/client_list/refusal_text.h"
+#include "tests/base/service/listed_rights.h"
+#include "tests/broker/quota_world.h"
+
+namespace weir::broker {
+namespace {
+
+using testing::HasSubstr;
+
+struct ClientListTest : testing::Test {
+  Services& node() { return w.node().services(); }
+  int64_t total(const char* api, const char* error) {
+    return ClientTable::Totals(node().clients->totals())[{api, error}];
+  }
+  std::string problems() {
+    std::string out;
+    for (const service::Finding& f : refusal_findings(*node().clients, true, node().runtime.now(), 0))
+      out += f.kind + " " + f.subject + ": " + f.detail + " > " + f.next + "\n";
+    return out;
+  }
+  service::ClientsView view(const auth::Rights& rights = {}) {
+    return clients_view(*node().clients, rights, node().runtime.now(), 0);
+  }
+  void for_seconds(int seconds, const std::function<void()>& step) {
+    for (int i = 0; i <= seconds; i += 2) step(), w.world.run_for(2s);
+  }
+
+  NodeWorld w{{{"auto.create.topics.enable", "false"}, {"socket.request.max.bytes", "2000000"}}};
+};
+
+TEST_F(ClientListTest, RefusedWritesNameTheClientAndTheRemedy) {
+  w.create("t", 1, {{"max.message.bytes", "200"}});
+  for_seconds(10, [&] { w.produce("t", 100), w.produce("t"); });
+  EXPECT_THAT(problems(),
+              testing::MatchesRegex("writes_refused t: Client client at .* gets MESSAGE_TOO_LARGE for Produce.*"
+                                    "raise .* > weir config describe topic t --all\n"));
+  const service::ClientView client = view().clients.at(0);
+  EXPECT_EQ(client.connections, 1);
+  EXPECT_NEAR(client.topics.at(0).bytes_in_rate, 500, 250);
+  EXPECT_EQ(client.errors.at(0).count, 6);
+  EXPECT_TRUE(client.errors.at(0).lasting);
+
+  QuotaCaller other(w, "c", "app");
+  other.produce_without_acks(1000);
+  w.world.run_for(1s);
+  EXPECT_EQ(total("Produce", "MESSAGE_TOO_LARGE"), 7);
+}
+
+TEST_F(ClientListTest, AMissingTopicLastsUntilItIsCreated) {
+  wire::MetadataRequest request;
+  request.topics.emplace().emplace_back().name = "t";
+  for_seconds(20, [&] { w.call<wire::MetadataResponse>(request, 12); });
+  EXPECT_THAT(problems(), HasSubstr("requests_refused clients of t:"));
+  w.create("t");
+  EXPECT_EQ(problems(), "");
+}
+
+TEST_F(ClientListTest, RefusedCommitsLastUntilOneSucceeds) {
+  w.create("t");
+  wire::OffsetCommitRequest good{.group_id = "g"};
+  good.topics.emplace_back().name = "t";
+  good.topics[0].partitions.emplace_back();
+  wire::OffsetCommitRequest stale = good;
+  stale.generation_id_or_member_epoch = 7;
+  stale.member_id = "gone";
+  w.create("__consumer_offsets");
+  w.world.run_for(1s);
+  for_seconds(20, [&] { w.call<wire::OffsetCommitResponse>(stale, 8); });
+  EXPECT_THAT(problems(), testing::MatchesRegex("requests_refused group g: .* > weir group describe g\n"));
+  w.call<wire::OffsetCommitResponse>(good, 8);
+  EXPECT_EQ(problems(), "");
+  EXPECT_THAT(view().clients.at(0).groups, testing::ElementsAre("g"));
+}
+
+TEST_F(ClientListTest, ATopicIsNamedAlsoIfTheRequestHasItsId) {
+  w.create("t");
+  wire::FetchRequest request;
+  request.topics.push_back({"", w.id_of("t"), {{.fetch_offset = 99, .partition_max_bytes = 1000}}});
+  for_seconds(20, [&] { w.call<wire::FetchResponse>(request, 13); });
+  EXPECT_THAT(problems(), testing::MatchesRegex("reads_refused t: .*OFFSET_OUT_OF_RANGE.*"));
+}
+
+TEST_F(ClientListTest, ClosedConnectionsAndDelaysAreCounted) {
+  w.create("t");
+  QuotaCaller large(w, "a", "large"), fast(w, "b", "fast");
+  EXPECT_FALSE(large.ask<wire::ProduceResponse>(large.produce_request(2'000'000), 9).ok());
+  EXPECT_EQ(total("Connect", "REQUEST_TOO_LARGE"), 1);
+  set_quota(w, kEveryUser, auth::kProducerByteRate, 1000);
+  fast.produce(100'000);
+  w.world.run_for(25s);
+  EXPECT_THAT(problems(), testing::MatchesRegex("client_throttled client fast: .*producer_byte_rate.*"));
+}
+
+TEST_F(ClientListTest, OnlyProgramsThatStayRefusedOverHttpAreAProblem) {
+  const service::HttpExchange refused{.route = "POST /w",
+                                      .purpose = service::HttpExchange::Purpose::writes,
+                                      .topic = "m",
+                                      .agent = "agent",
+                                      .who = {.host = "h"},
+                                      .status = 401,
+                                      .error_body = error_json("code", "log in")};
+  service::HttpExchange page = refused, served = refused;
+  page.from_browser = served.has_credentials = true;
+  served.who.principal = "User:alice";
+  served.status = 204;
+  const auto sink = http_tally(node());
+  for_seconds(12, [&] { sink({page}); });
+  EXPECT_EQ(problems(), "");
+  for_seconds(12, [&] { sink({refused, served}); });
+  EXPECT_EQ(problems(), "");
+  for_seconds(12, [&] { sink({refused}); });
+  EXPECT_THAT(problems(), HasSubstr("writes_refused m: Client agent at h gets 401 for POST /w. Cause: log in."));
+  EXPECT_EQ(total("POST /w", "401"), 21);
+}
+
+TEST_F(ClientListTest, UsersSeeNoNameThatTheyMayNotDescribe) {
+  w.create("secret", 1, {{"max.message.bytes", "200"}});
+  w.call<wire::WeirActForResponse>(wire::WeirActForRequest{"User:alice", "h"}, 0);
+  w.produce("secret", 100);
+  service::ListedRights acls;
+  const auto seen_by = [&](const char* user) { return JsonWriter().value(view(acls.rights_of(user))).take(); };
+  EXPECT_TRUE(view(acls.rights_of("bob")).clients.empty());
+  acls.allow("bob Describe kafka-cluster");
+  for (const char* user : {"alice", "bob"})
+    EXPECT_THAT(seen_by(user), testing::AllOf(HasSubstr("MESSAGE_TOO_LARGE"), testing::Not(HasSubstr("secret"))));
+  acls.allow("bob Describe secret");
+  EXPECT_THAT(seen_by("bob"), HasSubstr("secret"));
+}
+
+TEST(ClientList, AddsUpAllNodesAndNamesThoseThatAreMissing) {
+  sim::SimWorld world(1);
+  sim::SimCluster cluster(world,
+                          {.nodes = 3, .services = {[](LocalNode& n) { return std::make_unique<ClientList>(n); }}});
+  cluster.start_all();
+  for (int i = 0; i < 3; ++i) {
+    ASSERT_TRUE(world.run_until([&] { return cluster.node(i)->ready(); }));
+    const Services& node = cluster.node(i)->services();
+    node.clients->refused(node.clients->client("app", {}, node.runtime.now()).get(), quota_refusal("Fetch", "q", 1s),
+                          node.runtime.now());
+  }
+  world.run_for(2s);
+  cluster.kill(2);
+  std::string json;
+  LocalNode& asked = cluster.local(0);
+  asked.runtime.post([&] {
+    asked.routes.call({"GET", "/v1/clients"}, [&](const service::Reply& r) { json = r.body; });
+  });
+  ASSERT_TRUE(world.run_until([&] { return !json.empty(); }));
+  const auto view = JsonFields::parse<service::ClientsView>(json);
+  ASSERT_EQ(view->clients.size(), 1U) << json;
+  EXPECT_EQ(view->clients[0].errors.at(0).count, 2);
+  EXPECT_THAT(view->missing_nodes, testing::ElementsAre(3));
+}
+
+}  // namespace
+}  // namespace weir::broker
