@@ -257,12 +257,38 @@ await test('an alert is told on each page, and can be silenced', async () => {
   await page.waitForSelector('[data-chart="Error rate"] [aria-label*="ErrorsHigh > 5"]');
   await page.close();
 });
+await test('the wall counts alike everywhere, has one time axis, and leads to a client with errors', async () => {
+  const page = await open(demo, '/');
+  await page.locator('.controls select').selectOption('Topics and clients');
+  await page.getByText('All 15 partitions').waitFor();
+  await page.getByText('15 / 15 in sync').waitFor();
+  await page.waitForFunction(
+    () => new Set([...document.querySelectorAll('.plot')].map((p) => p.dataset.time)).size === 1,
+  );
+  await page.locator('.top-lists tbody tr:first-child', { hasText: 'nightly-export' }).waitFor();
+  await page.locator('.top-lists').getByText('MESSAGE_TOO_LARGE').click();
+  assert.match(
+    await page.textContent('.clients tbody'),
+    /^checkout.*librdkafka.*writesorders.*Raise max.message.bytes.$/,
+  );
+  await page.close();
+});
+await test('two dead nodes are one incident, which fills the width of the wall', async () => {
+  const page = await open(demo, '/');
+  for (const command of ['kill 2', 'kill 3', 'quorum lost']) demo.say(command);
+  await page.locator('.band.crit strong', { hasText: 'No write with acks=all succeeds' }).waitFor();
+  assert.match(await page.textContent('.causes'), /Node 2 is down.*weir .*Node 3 is down/);
+  assert.ok((await page.locator('.band').boundingBox()).width > 1400);
+  await page.click('.others > summary');
+  await page.locator('.incidents details [data-kind=quorum_lost]').waitFor();
+  await page.close();
+});
 await demo.stop();
 
 const empty = await startDemo('--empty');
 await test('empty pages say what to type', async () => {
   for (const [path, command] of [
-    ['/', 'weir sql -f'],
+    ['/', 'weir produce'],
     ['/replication', 'kcat -b'],
     ['/topics', 'kcat -b'],
     ['/groups', 'kcat -b'],

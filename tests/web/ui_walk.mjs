@@ -22,6 +22,8 @@ const paths = [
   '/query?expr=up',
   '/query?in=sql&expr=SELECT+1',
 ];
+/** No trouble changes more of these than their headline. */
+const calmPaths = [...paths, '/?show=topics', '/clients'];
 const widths = [390, 1440, 2560];
 
 /** Follows a link inside the open page: loading each of hundreds of views would take minutes. */
@@ -89,9 +91,9 @@ async function walk(name, page, headline, { trouble = true, at = paths, connecti
       wrong.push(...(await look(name, page, path)));
       if (path !== '/') continue;
       if (await page.$('.others')) {
-        await page.click('.others summary');
+        await page.click('.others > summary');
         wrong.push(...(await look(name, page, path, 'more')));
-        await page.click('.others summary');
+        await page.click('.others > summary');
       }
       if (trouble) continue;
       await page.keyboard.press('?');
@@ -115,7 +117,7 @@ async function troubles(demo, page) {
       ['/', '/jobs', job],
     ],
     ['alert', 'alert', 'payments fails 8.2% of its requests', 'alert over', ['/', '/alerts', '/jobs']],
-    ['node hung', 'hang 3', 'have no leader', 'start 3'],
+    ['node hung', 'hang 3', 'Node 3 does not respond', 'start 3'],
     ['quorum lost', 'quorum lost', 'lost its majority', 'quorum back'],
     ['disk full', 'disk full', 'The disk of node 2 is 95 % full', 'disk free', ['/', '/cluster']],
     ['disk read-only', 'disk failed', 'Node 2 cannot write: log directory failed', 'disk free', ['/', '/cluster']],
@@ -140,7 +142,7 @@ async function sizes() {
   ]) {
     const demo = await startDemo(...args);
     const page = await open(browser, demo);
-    await walk(name, page, headline, { trouble: false });
+    await walk(name, page, headline, { trouble: false, at: calmPaths });
     await page.close();
     await demo.stop();
   }
@@ -150,7 +152,7 @@ async function sizes() {
 const browser = await launch();
 const calm = await startDemo('--calm');
 const page = await open(browser, calm);
-await walk('calm', page, 'partitions are in sync', { trouble: false });
+await walk('calm', page, 'partitions are in sync', { trouble: false, at: calmPaths });
 // Two browsers, because one does not draw the tab that is behind another.
 await Promise.all([troubles(calm, page), sizes()]);
 await browser.close();

@@ -36,7 +36,7 @@ await withCluster(['--set', `weir.scrape.config.file=${scrapes}`], async (cluste
     (await Promise.all(nodes.map(async (n) => (await fetch(`${url(n)}/metrics`)).text()))).join('');
   const well = () => weir(['health', '--wait', '1m']);
   const unfold = async () => {
-    if (!(await page.locator('.others[open]').count())) await page.click('.others summary');
+    if (!(await page.locator('.others[open]').count())) await page.click('.others > summary');
   };
   /** Waits until the command, the page and the metrics have the problem, and returns it. */
   async function named(kind, subject) {
@@ -44,7 +44,8 @@ await withCluster(['--set', `weir.scrape.config.file=${scrapes}`], async (cluste
       (await health()).problems.find((p) => p.kind === kind && p.subject === subject),
     );
     await unfold();
-    await page.locator(`.others [data-kind=${kind}]`).getByText(found.next).first().waitFor();
+    // It may be folded under its cause.
+    await page.locator(`.others [data-kind=${kind}]`).getByText(found.next).first().waitFor({ state: 'attached' });
     assert.match(await metrics([1]), new RegExp(`weir_health_problem{kind="${kind}",[^}]*subject="${subject}"} 1`));
     return found;
   }
@@ -69,7 +70,7 @@ await withCluster(['--set', `weir.scrape.config.file=${scrapes}`], async (cluste
 
   await test('a cluster that is well says so', async () => {
     assert.equal(await well(), 'ok: no problems\n');
-    assert.deepEqual(await get('/v1/health', 2), { status: 'ok', problems: [] });
+    assert.deepEqual(await get('/v1/health', 2), { status: 'ok', problems: [], incidents: [] });
     assert.equal((await attempt(['health', '--wait', 'soon'])).code, 2);
     await go('/');
     await page.waitForSelector('.health.ok');
@@ -163,7 +164,7 @@ while True: write(2); c.poll(0); time.sleep(0.2)`);
     await until('its verdict', async () => (await get('/v1/groups/queue')).backlog);
     assert.match((await health()).problems.find((p) => p.subject === 'queue').kind, /^group_(stopped|behind)$/);
     assert.match(await metrics(), /weir_group_lag_records{group="queue",topic="orders",partition="0"} \d{4}/);
-    await page.click('.others summary');
+    await page.click('.others > summary');
     await page.locator('.title .tag.warn').getByText('Stable · behind').waitFor();
     await page.locator('.facts').getByText('≥').waitFor();
     await page.locator('.lag-trend canvas').waitFor();

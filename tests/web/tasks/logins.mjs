@@ -47,6 +47,20 @@ await withCluster(['--secure'], async ({ dir, weir, page, go, url, look }) => {
     await look('admin');
   });
 
+  await test('the admin sees users, ACLs and the settings of a broker, but no secret', async () => {
+    await weir(['acl', 'allow', 'bob', '--topic', 'shop.', '--prefix', '--operation', 'Read']);
+    await go('/cluster/access');
+    await page.getByRole('row', { name: /alice SCRAM-SHA-256/ }).waitFor();
+    await page.getByRole('row', { name: /User:bob allow Read Topic shop/ }).waitFor();
+    await look('access');
+    await go('/cluster/2');
+    await page.getByRole('row', { name: /^node.id 2/ }).waitFor();
+    await page.locator('[data-chart=Memory]:not([data-points="0"])').waitFor();
+    assert.doesNotMatch(await shown(), /password="/);
+    await look('node');
+    await go('/jobs/counts');
+  });
+
   await test('a user without rights gets calm pages without any name', async () => {
     await button('Log out').click();
     await logIn('alice');
@@ -56,6 +70,7 @@ await withCluster(['--secure'], async ({ dir, weir, page, go, url, look }) => {
       ['Cluster', 'need Describe on the cluster'],
       ['Replication', 'No topics that you may see'],
       ['Groups', 'No consumer groups that you may see'],
+      ['Clients', /No clients that you may see|Only with errors/],
       ['Alerts', 'weir acl allow alice --view rules'],
       ['Drills', 'weir acl allow alice --view drills'],
       ['History', 'node 2 is up'],

@@ -207,6 +207,21 @@ await withCluster([], async ({ weir, attempt, start, python, page, go, get, url,
     assert.match((await start('/usr/bin/python3', onTerminal).done).out, /">\\x1b\[2J\\xe2\\x80\\xae\r\n$/);
   });
 
+  await test('the list has previews, an opened record is whole, and fields become columns', async () => {
+    const [{ value, cut }] = (await search('odd', 'contains=xxx&preview=5')).records;
+    assert.deepEqual([value, cut], ['xxxxx', { value_bytes: 900_000, headers: 0 }]);
+    assert.equal((await post('posted', await search('odd', 'preview=5'))).status, 400);
+    assert.match((await search('odd', 'preview=5&format=jsonl')).error.message, /whole records/);
+    await Promise.all([page.waitForRequest(/records.*preview=/), go('/topics/odd')]);
+    await panel.locator('.record > summary', { hasText: 'xxx' }).click();
+    await panel.getByText('879 KiB').waitFor();
+    await go('/topics/orders?columns=order');
+    await button('Columns').click();
+    await panel.getByLabel('user.name').check();
+    await panel.locator('.record-fields', { hasText: '119Zoë' }).waitFor();
+    await look('columns');
+  });
+
   await test('a write says which records it wrote, and bad requests write none', async () => {
     await create('small', 1, '-c', 'max.message.bytes=1000');
     const records = [600, 600, 2000, 1].map((size) => ({ value: 'x'.repeat(size) }));

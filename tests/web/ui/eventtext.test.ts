@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inChinese } from '../../../web/ui/src/eventtext';
+import { inChinese, isInternalRoutine } from '../../../web/ui/src/eventtext';
 import type { EventView } from '../../../web/ui/src/types';
 
 const nothing = {
@@ -11,6 +11,8 @@ const nothing = {
   partitions: null,
   job: null,
   reason: null,
+  subject: null,
+  severity: null,
 };
 const said = (kind: string, fields: Partial<EventView>) =>
   inChinese({ seq: 1, time_ms: 0, kind, text: '', state: '', count: 1, topics: [], ...nothing, ...fields });
@@ -36,4 +38,17 @@ test('events are told in Chinese from their fields', () => {
 test('an event of an unknown kind keeps the sentence of the node', () => {
   assert.equal(said('other', { node: 1 }), undefined);
   assert.equal(said('other', { topics: ['a'] }), undefined);
+});
+
+test('problems, alerts and drills are events', () => {
+  assert.equal(said('problem', { state: 'ended', job: 'copy', reason: 'Why.' }), '故障已结束：Why.');
+  assert.equal(said('alert', { state: 'firing', subject: 'Slow' }), '告警 Slow 已触发');
+  assert.equal(said('drill', { state: 'passed', subject: 'new' }), '演练“new”已通过');
+});
+
+test('only routine that concerns no topic of a user is left out', () => {
+  const hidden = (kind: string, ...topics: string[]) => isInternalRoutine({ kind, topics } as EventView);
+  assert.ok(hidden('replica_moved', '__weir_jobs', '__consumer_offsets'));
+  assert.ok(!hidden('replica_moved', 'orders', '__weir_jobs'));
+  assert.ok(!hidden('replica_damaged', '__weir_jobs') && !hidden('node_down'));
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   copyOf,
+  fieldsOf,
   hex,
   jsonTree,
   originsOf,
@@ -54,4 +55,20 @@ test('typed times are local, and come back as they were shown', () => {
   assert.equal(typedBound('2026-01-31'), `@${+new Date(2026, 0, 31)}`);
   assert.equal(typedBound('1970-01-01T00:00:01Z'), '@1000');
   for (const text of ['5m', '2026', '-3', '']) assert.equal(typedBound(text), text);
+});
+
+test('fields keep their digits, and a preview gives none that it has only in part', () => {
+  const value = '{"id":12345678901234567890,"user":{"name":"a\\",}","tags":[1,2]},"price":1.10}';
+  const whole = fieldsOf({ value } as TopicRecord);
+  assert.deepEqual(Object.fromEntries(whole), {
+    id: '12345678901234567890',
+    'user.name': 'a\\",}',
+    'user.tags': '[…]',
+    price: '1.10',
+  });
+  for (let n = 0; n < value.length; n++) {
+    const fields = fieldsOf({ value: value.slice(0, n), cut: {} } as TopicRecord);
+    assert.equal(fields.has('id'), n > value.indexOf(','));
+    for (const [path, text] of fields) assert.equal(text, whole.get(path));
+  }
 });

@@ -20,6 +20,7 @@ import { Cluster } from './pages/cluster';
 import { Replication } from './pages/replication';
 import { Topics } from './pages/topics';
 import { Groups } from './pages/groups';
+import { Clients } from './pages/clients';
 import { Jobs } from './pages/jobs';
 import { Alerts } from './pages/alerts';
 import { Query } from './pages/query';
@@ -32,6 +33,7 @@ const views: Record<Page, () => ComponentChildren> = {
   replication: Replication,
   topics: Topics,
   groups: Groups,
+  clients: Clients,
   jobs: Jobs,
   alerts: Alerts,
   query: Query,

@@ -1,5 +1,6 @@
-// An event in Chinese, from its fields. The English sentence comes from the node (base/views/event_text.cc).
+// What an event's fields say, also in Chinese. The English sentence comes from the node (base/views/event_text.cc).
 import type { EventView } from './types';
+import { zh as drillsZh } from './strings/drills';
 
 const topicsNamed = 3;
 const topicsKept = 20;
@@ -25,8 +26,28 @@ const downStates: Record<string, string> = {
   removed: '已从集群中移除',
 };
 
+const subjectStates: Record<string, string> = {
+  began: '已开始',
+  ended: '已结束',
+  firing: '已触发',
+  resolved: '已恢复或已静默',
+  passed: '已通过',
+  failed: '未通过',
+};
+
+/** It only says that replicas or leaders of internal topics have changed, or the like. Lists leave it out by default. */
+export const isInternalRoutine = (e: EventView) =>
+  /^(topic_|isr_|leader_change|replica_moved)/.test(e.kind) &&
+  e.topics.length > 0 &&
+  e.topics.every((name) => name.startsWith('__'));
+
 /** Undefined if the page does not know such an event. */
 export function inChinese(e: EventView): string | undefined {
+  const outcome = (subjectStates[e.state] ?? e.state) + (e.reason ? `：${e.reason}` : '');
+  if (e.kind === 'problem') return `故障${outcome}`;
+  if (e.kind === 'alert') return `告警 ${e.subject} ${outcome}`;
+  if (e.kind === 'drill')
+    return `演练“${(drillsZh as Record<string, string>)[`drillName_${e.subject}`] ?? e.subject}”${outcome}`;
   if (e.job !== null) return `作业 ${e.job} ${jobStates[e.state] ?? e.state}${e.reason ? `：${e.reason}` : ''}`;
   const node = `节点 ${e.node}`;
   if (!e.topics.length) {

@@ -1,4 +1,23 @@
 // Numbers for people. Unknown is "–", never 0.
+import { signal } from '@preact/signals';
+
+/** strings.ts chooses it. */
+export const language = signal<'en' | 'zh'>('en');
+const unitsZh: Record<string, string> = {
+  ms: '毫秒',
+  s: '秒',
+  m: '分钟',
+  min: '分',
+  h: '小时',
+  d: '天',
+  w: '周',
+  y: '年',
+};
+/** Translates the units of time in "3 min 5 s", "15m" or "KiB/s". */
+export const timeUnits = (text: string) =>
+  language.value === 'zh' ? text.replace(/[a-z]+/gi, (unit) => unitsZh[unit] ?? unit) : text;
+export const dateLocale = () => (language.value === 'zh' ? 'zh-CN' : 'en-GB');
+
 export const unknown = '–';
 type N = number | null | undefined;
 const known = (n: N): n is number => n !== null && n !== undefined && Number.isFinite(n);
@@ -44,8 +63,8 @@ export function bytes(n: N): string {
   }
   return `${i === 0 || n >= 100 ? Math.round(n) : n.toFixed(n >= 10 ? 1 : 2)} ${units[i]}`;
 }
-export const byteRate = (n: N) => (known(n) ? bytes(n) + '/s' : unknown);
-export const rate = (n: N) => (known(n) ? num(n) + '/s' : unknown);
+export const byteRate = (n: N) => (known(n) ? bytes(n) + timeUnits('/s') : unknown);
+export const rate = (n: N) => (known(n) ? num(n) + timeUnits('/s') : unknown);
 export function pct(n: N, digits = 2): string {
   if (!known(n)) return unknown;
   const p = n * 100;
@@ -53,9 +72,12 @@ export function pct(n: N, digits = 2): string {
 }
 export function ms(n: N): string {
   if (!known(n)) return unknown;
-  return n >= 10_000 ? (n / 1000).toFixed(1) + ' s' : num(n) + ' ms';
+  return timeUnits(n >= 10_000 ? (n / 1000).toFixed(1) + ' s' : num(n) + ' ms');
 }
-export function duration(n: N): string {
+export const duration = (n: N) => timeUnits(englishDuration(n));
+/** Of a setting: "2 s" and "7 d" instead of "2.0 s" and "7 d 0 h". */
+export const roundDuration = (n: N) => timeUnits(englishDuration(n).replace(/\.0| 0 \w+$/, ''));
+function englishDuration(n: N): string {
   if (!known(n)) return unknown;
   const s = Math.floor(n / 1000);
   if (n < 1000) return `${Math.round(n)} ms`;
@@ -71,7 +93,7 @@ export function moment(t: N, now = Date.now()): string {
     today = new Date(now);
   if (at.toDateString() === today.toDateString()) return clock(t);
   const year = at.getFullYear() === today.getFullYear() ? undefined : 'numeric';
-  return `${at.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year })} ${clock(t)}`;
+  return `${at.toLocaleDateString(dateLocale(), { day: 'numeric', month: 'short', year })} ${clock(t)}`;
 }
 export const clock = (t: N) => (known(t) ? new Date(t).toLocaleTimeString('en-GB') : unknown);
 

@@ -1,13 +1,20 @@
 // The headline: the server's diagnosis, unless the page cannot trust it because its node is silent. Pure.
+import { int } from './fmt';
 import type { ConnectionState } from './live';
 import type { Key } from './strings';
-import type { DiagnosisView, HealthView, Maybe, NodeView, ProblemView, QuorumView } from './types';
+import type { DiagnosisView, HealthView, IncidentView, Maybe, NodeView, ProblemView, QuorumView } from './types';
 
 export type Level = 'ok' | 'warn' | 'crit' | 'idle';
+export interface Incident extends Omit<IncidentView, 'causes' | 'consequences'> {
+  causes: ProblemView[];
+  consequences: ProblemView[];
+}
 /** A problem that the server has `found`, or a sentence of the page's own. */
 export interface Problem {
   level: Level;
   found?: ProblemView;
+  /** The incident whose first cause that is. */
+  incident?: Incident;
   key?: Key;
   /** `ago` is a duration. */
   values?: Record<string, string | number>;
@@ -26,6 +33,8 @@ export interface Facts {
   localNode?: Maybe<number>;
   health?: HealthView;
   diagnosis?: DiagnosisView;
+  /** Of the users' topics, if the page has their list. */
+  partitions?: number;
   /** The user does not see every topic. */
   limited?: boolean;
 }
@@ -59,7 +68,7 @@ export function oldAge(result: Result, now: number): number | null {
   return age > Math.max(10_000, 3 * result.windowMs + 5000) ? age : null;
 }
 
-export const levelOfProblem = ({ severity }: ProblemView): Level =>
+export const levelOfProblem = ({ severity }: { severity: string }): Level =>
   severity === 'critical' ? 'crit' : severity === 'warning' ? 'warn' : 'idle';
 
 /** The problems of a job or group and those that block it, worst first. */
@@ -69,21 +78,40 @@ export const concerning = (problems: ProblemView[], kind: 'job' | 'group', name:
 /** No illness, but "all in order" would leave out what explains the figures. */
 const worthTelling = new Set(['electing', 'partitions_moving', 'job_quiet', 'job_waiting']);
 
+/** Each incident, then the problems that belong to none: notes, and all those of a node of an older release. */
+function byCause({ problems, incidents = [] }: DiagnosisView): Problem[] {
+  const at = (indexes: number[]) => indexes.map((i) => problems[i]);
+  const entry = (found: ProblemView, incident?: Incident) => ({
+    level: levelOfProblem(incident ?? found),
+    found,
+    incident,
+    href: found.link,
+  });
+  const taken = new Set(incidents.flatMap((i) => [...i.causes, ...i.consequences]));
+  return [
+    ...incidents.map((i) =>
+      entry(problems[i.causes[0]], { ...i, causes: at(i.causes), consequences: at(i.consequences) }),
+    ),
+    ...problems.filter((_, i) => !taken.has(i)).map((found) => entry(found)),
+  ];
+}
+
 /** Never empty: the first is the headline, the others are what is wrong besides. */
 export function problemsOf(f: Facts): Problem[] {
   const { health, diagnosis } = f;
   if (!health)
     return [f.silenceMs > silenceMax ? { level: 'crit', key: 'notReached' } : { level: 'idle', key: 'waiting' }];
   // When a node stops responding, everything that it reported is out of date.
-  if (f.connection !== 'live' || f.silenceMs > silenceMax) {
-    const level = f.silenceMs > silenceMax ? 'crit' : 'warn';
-    return [{ level, key: 'noAnswer', values: { n: f.localNode ?? '–', ago: f.silenceMs }, href: '/cluster' }];
-  }
+  const values = { n: f.localNode ?? '–', ago: f.silenceMs };
+  if (f.silenceMs > silenceMax) return [{ level: 'crit', key: 'noAnswer', values, href: '/cluster' }];
+  if (f.connection !== 'live') return [{ level: 'warn', key: 'connectionLost', values, href: '/cluster' }];
   if (!diagnosis) return [{ level: 'idle', key: 'waiting' }];
-  const all = diagnosis.problems.map((found): Problem => ({ level: levelOfProblem(found), found, href: found.link }));
+  const all = byCause(diagnosis);
   const first = diagnosis.status === 'ok' ? all.find((p) => worthTelling.has(p.found!.kind)) : all[0];
   const empty = f.limited ? 'healthyHidden' : 'healthyEmpty';
-  const key = !health.partitions ? empty : health.nodes === 1 ? 'healthyOne' : 'healthy';
-  const well: Problem = { level: 'ok', key, values: { p: health.partitions, n: health.nodes } };
+  const p = f.partitions;
+  const key = !p ? empty : health.nodes === 1 ? 'healthyOne' : p === 1 ? 'healthySingle' : 'healthy';
+  const well: Problem =
+    p === undefined ? { level: 'idle', key: 'waiting' } : { level: 'ok', key, values: { p: int(p), n: health.nodes } };
   return [first ?? well, ...all.filter((p) => p !== first)];
 }

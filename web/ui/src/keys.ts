@@ -26,6 +26,7 @@ const goKeys: Record<string, Page> = {
   r: 'replication',
   t: 'topics',
   g: 'groups',
+  l: 'clients',
   j: 'jobs',
   a: 'alerts',
   q: 'query',

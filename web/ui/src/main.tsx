@@ -15,6 +15,8 @@ import './styles/drills.css';
 import './styles/history.css';
 import './styles/moves.css';
 import './styles/login.css';
+import './styles/clients.css';
+import './styles/cluster.css';
 import { App, LoginPage } from './app';
 import { arrive, startFailover } from './failover';
 import { connect, dropConnection, wireStats } from './live';

@@ -5,6 +5,7 @@ import type { AlertList, RuleGroups, Silence } from './alerts';
 import { locked, may } from './login';
 import { read, Refusal } from './request';
 import { paused } from './store';
+import type { ClientsView } from './types';
 
 const periodMs = 3000;
 
@@ -48,7 +49,10 @@ export class Poll<T> {
     if (this.users) this.timer = window.setTimeout(() => this.ask(), wait);
   }
   acquire() {
-    if (this.users++ === 0) void this.ask();
+    if (this.users++ > 0) return;
+    // An old answer must not pass for the present one.
+    if (Date.now() - this.answeredAt > 3 * periodMs) this.answer.value = undefined;
+    void this.ask();
   }
   release() {
     if (--this.users === 0) window.clearTimeout(this.timer);
@@ -56,6 +60,7 @@ export class Poll<T> {
 }
 
 export const alertPoll = new Poll<AlertList>('/v1/alerts', 'Describe weir:rules');
+export const clientPoll = new Poll<ClientsView>('/v1/clients');
 export const rulePoll = new Poll<RuleGroups>('/api/v1/rules', 'Describe weir:rules');
 export const silencePoll = new Poll<{ silences: Silence[] }>('/v1/alerts/silences', 'Describe weir:rules');
 

@@ -11,6 +11,8 @@ export interface TopicRecord {
   key_base64?: string;
   value_base64?: string;
   headers_base64?: [string, string | null][];
+  /** This is only a preview of a record with so many bytes and headers. */
+  cut?: { value_bytes: number; headers: number };
 }
 export const placeOf = (record: TopicRecord) => `${record.partition}/${record.offset}`;
 
@@ -54,6 +56,39 @@ export function jsonTree(text: string): JsonNode | undefined {
     }
   }
   return open[0].children![0];
+}
+
+/** The beginning of a JSON text up to its last comma, with the brackets closed. */
+function closedJson(text: string): string {
+  let [closers, closed] = ['', ''];
+  for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|[{}[\],]/g)) {
+    if (token === '{' || token === '[') closers = (token === '{' ? '}' : ']') + closers;
+    else if (token === '}' || token === ']') closers = closers.slice(1);
+    else if (token === ',') closed = text.slice(0, index) + closers;
+  }
+  return closed;
+}
+
+const fieldDepthMax = 4;
+/** The fields of a JSON object by their paths, such as "user.id". Of a preview, those that it has in full. */
+export function fieldsOf({ value, cut }: TopicRecord): Map<string, string> {
+  const fields = new Map<string, string>();
+  const add = (parent: JsonNode, path: string[]) => {
+    for (const node of parent.children!) {
+      const { name, token, children } = node;
+      if (token === '{' && children!.length && path.length < fieldDepthMax) add(node, [...path, name!]);
+      else
+        fields.set(
+          [...path, name].join('.'),
+          children
+            ? token + (children.length ? '…' : '') + (token === '{' ? '}' : ']')
+            : token.replace(/^"(.+)"$/, '$1'),
+        );
+    }
+  };
+  const tree = jsonTree(value ?? '') ?? (cut && jsonTree(closedJson(value ?? '')));
+  if (tree?.token === '{') add(tree, []);
+  return fields;
 }
 
 /** The headers in which Weir's jobs, Kafka Connect, Kafka Streams and Spring name the topic of a dead letter. */

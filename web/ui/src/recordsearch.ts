@@ -1,7 +1,7 @@
 // A search of a topic, which runs on the node and is read while it runs.
 import { signal } from '@preact/signals';
 import { placeOf, type TopicRecord } from './records';
-import { api, send } from './request';
+import { api, request, send } from './request';
 import { t } from './strings';
 
 interface Report {
@@ -20,12 +20,23 @@ interface Report {
 }
 
 export const pageRecords = 50;
+const previewBytes = 4096;
 const liveRecords = 100;
 /** Records a second. Above this, reading all of them would make the page slow, and late. */
 const liveRateMax = 2000;
 
 export const recordsPath = (topic: string, query: Record<string, string> = {}) =>
   api`/v1/topics/${topic}/records` + `?${new URLSearchParams(query)}`.replace(/^\?$/, '');
+
+/** Fetches what the list has left out of a record. */
+export async function wholeRecord(topic: string, record: TopicRecord): Promise<TopicRecord> {
+  if (!record.cut) return record;
+  const { partition, offset, timestamp } = record;
+  const query = { partition: `${partition}`, from: `${offset}`, limit: '1', uncommitted: 'true' };
+  const [whole] = (await request<{ records: TopicRecord[] }>(recordsPath(topic, query))).records;
+  if (whole?.offset !== offset || whole.timestamp !== timestamp) throw new Error(t('recGone'));
+  return whole;
+}
 
 /** The JSON lines of a response, as they arrive. */
 export async function* jsonLines<T>(path: string, signal: AbortSignal): AsyncGenerator<T[]> {
@@ -82,7 +93,7 @@ export class RecordSearch {
   };
 
   private async *read(more: Record<string, string>, signal: AbortSignal) {
-    const path = recordsPath(this.topic, { ...this.query, ...more, format: 'progress' });
+    const path = recordsPath(this.topic, { ...this.query, ...more, format: 'progress', preview: `${previewBytes}` });
     for await (const lines of jsonLines<TopicRecord | Report>(path, signal)) {
       const report = lines.filter((line) => 'search' in line).at(-1);
       yield lines.filter((line) => 'offset' in line);

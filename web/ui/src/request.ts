@@ -29,14 +29,17 @@ async function refusalOf(response: Response): Promise<Refusal> {
   return new Refusal(user ? t('lacksRight', { user, right }) : message, response.status, answer);
 }
 
+/** In place of the browser's own wording. */
+function unanswered(cause: Error): never {
+  throw new Error(t(cause.name === 'TimeoutError' ? 'timedOut' : 'notReached'), { cause });
+}
+
 /** A response of status 2xx, whose body is still unread. Throws a Refusal, or an Error if the node is not reached. */
 export async function send(path: string, init: RequestInit = {}): Promise<Response> {
   for (;;) {
     const headers = new Headers({ ...fromPage, ...(init.headers as Record<string, string>) });
     if (token) headers.set('Authorization', `Bearer ${token}`);
-    const response = await fetch(path, { ...init, headers }).catch(() => {
-      throw new Error(t('notReached'));
-    });
+    const response = await fetch(path, { ...init, headers }).catch(unanswered);
     if (response.ok) return response;
     const refusal = await refusalOf(response);
     if (response.status === 401 && path !== '/v1/login') void refreshLogin();
@@ -48,7 +51,7 @@ export async function send(path: string, init: RequestInit = {}): Promise<Respon
 }
 
 export const request = async <T>(path: string, init?: RequestInit) =>
-  parseExact(await (await send(path, init)).text()) as T;
+  parseExact(await (await send(path, init)).text().catch(unanswered)) as T;
 /** For what is asked again and again: a node that hangs must not keep the page waiting. */
 export const read = <T>(path: string) => request<T>(path, { signal: AbortSignal.timeout(10_000) });
 export const change = <T = unknown>(method: 'POST' | 'DELETE', path: string, body?: object) =>

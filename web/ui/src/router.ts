@@ -9,6 +9,7 @@ export const pages = [
   'replication',
   'topics',
   'groups',
+  'clients',
   'jobs',
   'alerts',
   'query',
@@ -18,7 +19,7 @@ export const pages = [
 export type Page = (typeof pages)[number];
 
 /** A path that was typed or cut off may hold a "%" that escapes nothing: it then stands for itself. */
-function decode(text: string): string {
+export function decode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

@@ -19,7 +19,7 @@ export function diagnosis() {
 }
 
 /** Never empty; the first is the headline. */
-export function currentProblems() {
+export function currentProblems(partitions?: number) {
   const cluster = channel('cluster');
   cluster.version.value;
   return problemsOf({
@@ -29,6 +29,7 @@ export function currentProblems() {
     localNode: cluster.get<MetaView>('meta')?.local_node,
     health: lastMessageAt.value < shownAt.value ? undefined : cluster.get<HealthView>('health'),
     diagnosis: diagnosis(),
+    partitions,
     limited: limited.value,
   });
 }

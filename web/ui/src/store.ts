@@ -42,6 +42,13 @@ export class ChannelStore {
       this.link.end();
       this.link = null;
     }
+    // The next page must not take an old list for the present one.
+    if (!this.users) {
+      this.items = new Map();
+      this.position = {};
+      this.missed = false;
+      this.version.value = 0;
+    }
   }
   acquire() {
     this.users++;

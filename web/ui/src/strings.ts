@@ -1,8 +1,9 @@
 // Every word on the page, in both languages; strings/ has those of single features. fill() replaces the placeholders.
-import { signal } from '@preact/signals';
-import { fill } from './fmt';
+import { fill, language, timeUnits } from './fmt';
 import * as actions from './strings/actions';
 import * as authoring from './strings/authoring';
+import * as clients from './strings/clients';
+import * as cluster from './strings/cluster';
 import * as drills from './strings/drills';
 import * as forms from './strings/forms';
 import * as health from './strings/health';
@@ -18,7 +19,6 @@ const en = {
   cluster: 'Cluster',
   replication: 'Replication',
   topics: 'Topics',
-  topicCount: '{n|topic|topics}',
   groups: 'Groups',
   jobs: 'Jobs',
   live: 'Live',
@@ -83,8 +83,6 @@ const en = {
   emptyJobsText:
     'Start the example: it counts requests per service in two-second windows, and its rows appear here as windows close.',
   emptyJobsRows: 'Waiting for the first window to close',
-  emptyJobsRowsText:
-    'The job runs. A row appears as soon as the watermark passes the end of a window. If nothing comes, send some events:',
   emptyTopics: 'No topics yet',
   emptyTopicsText: 'A topic is made by the first record that is sent to it:',
   emptyGroups: 'No consumer groups yet',
@@ -207,7 +205,7 @@ const en = {
   backfilling: 'backfilling',
   keysTitle: 'Keyboard',
   keySearch: 'Filter the list',
-  keyGo: 'Go to wall, cluster, replication, topics, groups, jobs, alerts, query, drills, history',
+  keyGo: 'Go to wall, cluster, replication, topics, groups, clients, jobs, alerts, query, drills, history',
   keyKiosk: 'Full screen wall',
   keyPause: 'Pause and resume',
   keyTheme: 'Change theme',
@@ -234,7 +232,7 @@ const en = {
   asOf: 'Figures of {t}, {ago} ago',
   logReads: 'Log reads',
   nodesUp: 'Nodes up',
-  partitionsInSync: 'Replicas in sync',
+  partitionsInSync: 'Partitions in sync',
   ofTotal: 'of {n}',
   byNode: 'by node',
   allKeys: 'All keys ({n})',
@@ -356,6 +354,8 @@ const en = {
   allAlerts: 'All alerts',
   ...actions.en,
   ...authoring.en,
+  ...clients.en,
+  ...cluster.en,
   ...drills.en,
   ...forms.en,
   ...health.en,
@@ -372,7 +372,6 @@ const zh: Partial<Record<Key, string>> = {
   cluster: '集群',
   replication: '副本',
   topics: '主题',
-  topicCount: '{n} 个主题',
   groups: '消费组',
   jobs: '作业',
   live: '实时',
@@ -436,7 +435,6 @@ const zh: Partial<Record<Key, string>> = {
   emptyJobs: '还没有作业输出结果',
   emptyJobsText: '启动示例：按两秒窗口统计各服务的请求，窗口关闭时结果会显示在这里。',
   emptyJobsRows: '等待第一个窗口关闭',
-  emptyJobsRowsText: '作业正在运行。水位线越过窗口终点后即出现一行。若一直没有，请发送一些事件：',
   emptyTopics: '还没有主题',
   emptyTopicsText: '向主题发送第一条记录即可创建：',
   emptyGroups: '还没有消费组',
@@ -555,7 +553,7 @@ const zh: Partial<Record<Key, string>> = {
   backfilling: '回填中',
   keysTitle: '键盘',
   keySearch: '筛选列表',
-  keyGo: '前往大屏、集群、副本、主题、消费组、作业、告警、查询、演练、历史',
+  keyGo: '前往大屏、集群、副本、主题、消费组、客户端、作业、告警、查询、演练、历史',
   keyKiosk: '全屏大屏',
   keyPause: '暂停与继续',
   keyTheme: '切换主题色',
@@ -582,7 +580,7 @@ const zh: Partial<Record<Key, string>> = {
   asOf: '数据时间 {t}，{ago} 前',
   logReads: '日志读取',
   nodesUp: '在线节点',
-  partitionsInSync: '同步副本',
+  partitionsInSync: '同步分区',
   ofTotal: '共 {n}',
   byNode: '按节点',
   allKeys: '全部 {n} 个键',
@@ -703,6 +701,8 @@ const zh: Partial<Record<Key, string>> = {
   allAlerts: '全部告警',
   ...actions.zh,
   ...authoring.zh,
+  ...clients.zh,
+  ...cluster.zh,
   ...drills.zh,
   ...forms.zh,
   ...health.zh,
@@ -720,9 +720,8 @@ const saved = (() => {
     return null;
   }
 })();
-export const language = signal<'en' | 'zh'>(
-  saved === 'zh' || (!saved && navigator.language.startsWith('zh')) ? 'zh' : 'en',
-);
+export { language };
+if (saved === 'zh' || (!saved && navigator.language.startsWith('zh'))) language.value = 'zh';
 language.subscribe((l) => {
   document.documentElement.lang = l === 'zh' ? 'zh-CN' : 'en';
 });
@@ -744,3 +743,5 @@ export const phrase = (text: string) =>
   language.value === 'zh' && Object.hasOwn(phrasesZh, text) ? phrasesZh[text] : text;
 /** A word that comes from the server: translated if it is known, else as it is. */
 export const word = (text: string) => (text in en ? t(text as Key) : text);
+/** Of "15m" or "all". */
+export const rangeText = (range: string) => (range === 'all' ? t('allTime') : timeUnits(range));

@@ -56,6 +56,7 @@ export interface NodeView {
   safe_mode: boolean;
   outdated: boolean;
   weir_version: Maybe<number>;
+  clock_ahead_ms: Maybe<number>;
 }
 export interface QuorumVoterView {
   id: number;
@@ -88,6 +89,8 @@ export interface EventView {
   partitions: Maybe<number>;
   job: Maybe<string>;
   reason: Maybe<string>;
+  subject: Maybe<string>;
+  severity: Maybe<string>;
 }
 export interface ReplicaView {
   broker: number;
@@ -281,7 +284,53 @@ export interface ProblemView {
   link: string;
   values: Record<string, string | number>;
 }
+export interface IncidentView {
+  id: string;
+  severity: string;
+  since_ms: Maybe<number>;
+  effect: string;
+  headline: string;
+  causes: number[];
+  consequences: number[];
+}
 export interface DiagnosisView {
   status: string;
   problems: ProblemView[];
+  incidents: IncidentView[];
+}
+export interface ClientTopicView {
+  topic: string;
+  bytes_in_rate: number;
+  bytes_out_rate: number;
+  writes: boolean;
+  reads: boolean;
+}
+export interface ClientErrorView {
+  api: string;
+  error: string;
+  topic: Maybe<string>;
+  message: string;
+  count: number;
+  last_ms: number;
+  lasting: boolean;
+}
+export interface ClientView {
+  client_id: string;
+  user: string;
+  host: string;
+  library: string;
+  connections: number;
+  last_ms: number;
+  requests_rate: number;
+  bytes_in_rate: number;
+  bytes_out_rate: number;
+  topics: ClientTopicView[];
+  groups: string[];
+  errors: ClientErrorView[];
+}
+export interface ClientsView {
+  time_ms: number;
+  clients: ClientView[];
+  left_out: number;
+  missing_nodes: number[];
 }

@@ -1,10 +1,13 @@
-import { AccessNote, Events, Meter, Panel, Tag, Waiting, newest } from '../parts/bits';
+import { AccessNote, Events, Meter, Missing, Panel, Tag, Waiting, newest } from '../parts/bits';
 import { byteRate, bytes, duration, int, ms, pct, rate, unknown } from '../fmt';
 import { diskUsed, isSilent, replacedVoters, voteProblem } from '../headline';
 import { useChannel } from '../store';
 import { t } from '../strings';
 import type { EventView, HealthView, MetaView, NodeView, QuorumView } from '../types';
 import { may } from '../login';
+import { BrokerSettings, UsersAndAcls } from '../parts/configuration';
+import { NodeTrends } from '../parts/trends';
+import { route } from '../router';
 
 function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noVote?: string }) {
   const silent = isSilent(node);
@@ -87,6 +90,7 @@ function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noV
                 : `${bytes(node.disk_used_bytes)} ${t('used')}, ${bytes(node.disk_free_bytes)} ${t('free')}`}
               {full !== null && ` (${t('nodeFull', { u: Math.floor(full * 100) })})`}
             </span>
+            {!route.value.name && <a href={`/cluster/${node.id}`}>{t('nodeMore')}</a>}
           </div>
         </>
       )}
@@ -169,18 +173,40 @@ export function Cluster() {
   const nodes = store.list<NodeView>('node/').sort((a, b) => a.id - b.id);
   if (!meta || !health) return <Waiting />;
   const figures = may('Describe kafka-cluster');
+  const card = (n: NodeView) => (
+    <NodeCard key={n.id} node={n} local={n.id === meta.local_node} noVote={voteProblem(quorum, n.id)} />
+  );
+  const { name } = route.value;
+  if (name) {
+    const node = nodes.find((n) => String(n.id) === name);
+    if (!node && name !== 'access') return <Missing what={t('node')} name={name} all={t('nodes')} href="/cluster" />;
+    return (
+      <>
+        <div class="title">
+          <a class="back" href="/cluster">
+            {t('cluster')}
+          </a>
+          <h1>{node ? `${t('node')} ${name}` : t('access')}</h1>
+        </div>
+        {node ? <div class="nodes">{card(node)}</div> : <UsersAndAcls />}
+        {node && (figures ? <NodeTrends id={node.id} /> : <AccessNote text="hiddenFigures" />)}
+        {node?.broker && node.alive && <BrokerSettings id={node.id} />}
+      </>
+    );
+  }
   return (
     <>
       <div class="title">
         <h1>{t('cluster')}</h1>
         <code class="muted">{meta.cluster_id}</code>
+        {figures && (
+          <a class="title-end" href="/cluster/access">
+            {t('access')}
+          </a>
+        )}
       </div>
       {!figures && <AccessNote text="hiddenFigures" />}
-      <div class="nodes">
-        {nodes.map((n) => (
-          <NodeCard key={n.id} node={n} local={n.id === meta.local_node} noVote={voteProblem(quorum, n.id)} />
-        ))}
-      </div>
+      <div class="nodes">{nodes.map(card)}</div>
       <div class={figures ? 'halves' : 'spaced'}>
         {quorum && figures && <Quorum quorum={quorum} />}
         <Panel title={t('events')} class="feed long">

@@ -2,14 +2,15 @@ import { useMemo } from 'preact/hooks';
 import { moment } from '../fmt';
 import { Icon, Prose, Tag, Waiting, eventText, levelOfEvent } from '../parts/bits';
 import { Failure } from '../parts/forms';
-import { DataTable, type Column } from '../parts/table';
+import { DataTable, QueryCheck, type Column } from '../parts/table';
 import { Poll, usePoll } from '../poll';
 import { route, setQuery } from '../router';
 import { nodeTime } from '../status';
-import { t, word } from '../strings';
+import { rangeText, t, word } from '../strings';
 import type { EventView, Maybe } from '../types';
 import { may } from '../login';
 import { NoAccess } from '../parts/login';
+import { isInternalRoutine } from '../eventtext';
 
 interface AuditedAction {
   id: string;
@@ -51,7 +52,9 @@ const eventColumns = (): Column<EventView>[] => [
     show: (e) => (
       <span class="told">
         <Icon level={levelOfEvent(e)} />
-        {eventText(e)}
+        <span>
+          <Prose text={eventText(e)} />
+        </span>
       </span>
     ),
     wide: true,
@@ -120,15 +123,23 @@ export function History() {
     ['', t('events')],
     ['actions', t('auditLog')],
   ];
-  const ranges = [...[...hoursOf.keys()].map((r) => [r, r]), ['', t('historyAll')]];
+  const ranges = [...[...hoursOf.keys()].map((r) => [r, rangeText(r)]), ['', t('historyAll')]];
+  const all = listing?.events ?? [];
   const table = {
     id: '',
     start: '-time',
     label: t(show ? 'auditLog' : 'events'),
-    tools: <Choice name="range" label={t('range')} chosen={range} options={ranges} />,
+    tools: (
+      <>
+        <Choice name="range" label={t('range')} chosen={range} options={ranges} />
+        {!show && (
+          <QueryCheck name="internal" label={`${t('showInternal')} (${all.filter(isInternalRoutine).length})`} />
+        )}
+      </>
+    ),
   };
   // Among lines of the same time, the last comes first.
-  const events = [...(listing?.events ?? [])].reverse();
+  const events = all.filter((e) => query.get('internal') === '1' || !isInternalRoutine(e)).reverse();
   const actions = [...(listing?.actions ?? [])].reverse();
   return (
     <div class="past">

@@ -31,7 +31,7 @@ import {
 import { route, setQuery } from '../router';
 import { looksLikeSql, sqlName } from '../scripts';
 import { repeat } from '../poll';
-import { t, type Key } from '../strings';
+import { rangeText, t, type Key } from '../strings';
 import { may } from '../login';
 
 const ranges = { '5m': 300, '15m': 900, '1h': 3600, '6h': 21600, '24h': 86400, all: Infinity };
@@ -141,7 +141,7 @@ export function Query() {
           <div class="segments" role="group" aria-label={t('range')}>
             {rangesOf(language).map((r) => (
               <button key={r} aria-pressed={r === range} onClick={() => setQuery('range', r === '1h' ? '' : r)}>
-                {r === 'all' ? t('allTime') : r}
+                {rangeText(r)}
               </button>
             ))}
           </div>

@@ -286,6 +286,7 @@ export function Replication() {
   const events = newest(
     cluster.list<EventView>('event/').filter((e) => replicationKinds.has(e.kind)),
     60,
+    internal,
   );
   return (
     <>

@@ -3,28 +3,25 @@ import { useState } from 'preact/hooks';
 import { AccessNote, Empty, Icon, Missing, Panel, Tag, Waiting, stateLevel, stateText } from '../parts/bits';
 import { Figures } from '../parts/preview';
 import { Records } from '../parts/records';
-import { DataTable, type Column } from '../parts/table';
+import { DataTable, QueryCheck, type Column } from '../parts/table';
 import { CreateTopic, TopicActions } from '../parts/topicactions';
 import { TopicSettings } from '../parts/topicsettings';
 import { TopicUsers } from '../parts/topicusers';
 import { OpenTransactions } from '../parts/transactions';
 import { api } from '../request';
-import { byteRate, bytes, compact, duration, int, rate, unknown } from '../fmt';
-import { route, setQuery } from '../router';
+import { byteRate, bytes, compact, int, num, roundDuration, timeUnits, unknown } from '../fmt';
+import { route } from '../router';
 import { useChannel } from '../store';
 import { t, type Key } from '../strings';
 import type { PartitionState, PartitionView, TopicView } from '../types';
 import { exampleCommands } from '../examples';
 import { limited, may, mayOn } from '../login';
 import { NothingSeen } from '../parts/login';
+import { TopicTrends } from '../parts/trends';
 
 const retention = (topic: TopicView) => {
   const time =
-    topic.retention_ms === null
-      ? unknown
-      : topic.retention_ms < 0
-        ? t('forever')
-        : duration(topic.retention_ms).replace(' 0 h', '');
+    topic.retention_ms === null ? unknown : topic.retention_ms < 0 ? t('forever') : roundDuration(topic.retention_ms);
   return topic.retention_bytes !== null && topic.retention_bytes >= 0
     ? `${time}, ${bytes(topic.retention_bytes)}`
     : time;
@@ -69,9 +66,9 @@ function columns(): Column<TopicView>[] {
     { id: 'rf', title: t('factor'), value: (r) => r.replication_factor, number: true },
     {
       id: 'rate',
-      title: t('records') + '/s',
+      title: t('records') + timeUnits('/s'),
       value: (r) => r.records_in_rate,
-      show: (r) => rate(r.records_in_rate).replace('/s', ''),
+      show: (r) => num(r.records_in_rate),
       number: true,
     },
     {
@@ -124,16 +121,7 @@ export function Topics() {
           columns={columns()}
           rowKey={(r) => r.name}
           href={(r) => `/topics/${encodeURIComponent(r.name)}`}
-          tools={
-            <label class="check">
-              <input
-                type="checkbox"
-                checked={internal}
-                onChange={(e) => setQuery('internal', e.currentTarget.checked ? '1' : '')}
-              />
-              {t('showInternal')}
-            </label>
-          }
+          tools={<QueryCheck name="internal" label={t('showInternal')} />}
         />
       )}
       {!rows.length && limited.value && <NothingSeen of="topics" />}
@@ -210,16 +198,17 @@ function Topic({ topic }: { topic: TopicView }) {
         )}
       </div>
       <OpenTransactions topic={topic.name} now={now} held={partitions.some(isHeld)} />
-      <dl class="facts row panel">
-        {facts.map(([k, v]) => (
-          <div key={k}>
-            <dt>{k}</dt>
-            <dd>{v}</dd>
-          </div>
-        ))}
-      </dl>
       <div class="topic-page">
-        <div>
+        <dl class="facts row panel">
+          {facts.map(([k, v]) => (
+            <div key={k}>
+              <dt>{k}</dt>
+              <dd>{v}</dd>
+            </div>
+          ))}
+        </dl>
+        <TopicTrends topic={topic.name} />
+        <div class="topic-records">
           {mayOn(topic, 'Read') ? (
             <Records
               key={emptied}
@@ -235,7 +224,7 @@ function Topic({ topic }: { topic: TopicView }) {
           )}
         </div>
         <div class="topic-side">
-          <Panel title={t('topicUsers')}>
+          <Panel title={t('topicUsers')} side={<a href={api`/clients?q=${topic.name}`}>{t('clients')}</a>}>
             <TopicUsers topic={topic.name} />
           </Panel>
           {mayOn(topic, 'DescribeConfigs') ? (

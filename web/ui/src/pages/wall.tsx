@@ -19,13 +19,16 @@ import { usePoll } from '../poll';
 import { rangeMs, stepOf, wallRanges } from '../ranges';
 import { route, setQuery } from '../router';
 import { keepMs, seriesLoaded, seriesVersion, tables } from '../series';
-import { figuresAge, isIncomplete, nodeTime } from '../status';
+import { currentProblems, figuresAge, isIncomplete, nodeTime } from '../status';
 import { channel, paused, setPaused, useChannel } from '../store';
-import { t } from '../strings';
+import { rangeText, t } from '../strings';
 import type { EventView, HealthView, JobView, TopicView } from '../types';
 import { resetZoom, zoom } from '../zoom';
 import { limited, may } from '../login';
 import { NothingSeen } from '../parts/login';
+import { TimeAxis } from '../parts/timeaxis';
+import { TopLists } from '../parts/toplists';
+import { countsOf } from '../overview';
 
 /** Request figures first, then the oldest job: one that is added later does not take the wall over. */
 function ranked(): TableSeries[] {
@@ -55,9 +58,10 @@ function Controls({ range, shown, all }: { range: string; shown?: TableSeries; a
   const zoomed = zoom.value;
   const hasSeveral = (job: string) => all.filter((s) => s.schema.job === job).length > 1;
   const nameOf = ({ schema: { job, table } }: TableSeries) => (hasSeveral(job) ? `${job} · ${table}` : job);
-  const show = ({ schema: { job, table } }: TableSeries) => {
-    setQuery('job', job);
-    setQuery('table', hasSeveral(job) ? table : '');
+  const show = (series?: TableSeries) => {
+    setQuery('show', series ? '' : 'topics');
+    setQuery('job', series?.schema.job ?? '');
+    setQuery('table', series && hasSeveral(series.schema.job) ? series.schema.table : '');
   };
   const choose = (r: string) => {
     resetZoom();
@@ -76,15 +80,20 @@ function Controls({ range, shown, all }: { range: string; shown?: TableSeries; a
       <div class="segments" role="group" aria-label={t('range')}>
         {[...new Set([...wallRanges, range])].map((r) => (
           <button key={r} aria-pressed={r === range && !zoomed} onClick={() => choose(r)}>
-            {r === 'all' ? t('allTime') : r}
+            {rangeText(r)}
           </button>
         ))}
       </div>
-      {shown && all.length > 1 && (
-        <select aria-label={t('job')} value={nameOf(shown)} onChange={(e) => show(all[e.currentTarget.selectedIndex])}>
+      {all.length > 0 && (
+        <select
+          aria-label={t('job')}
+          value={shown ? nameOf(shown) : ''}
+          onChange={(e) => show(all[e.currentTarget.selectedIndex])}
+        >
           {all.map((s) => (
             <option key={s.schema.t}>{nameOf(s)}</option>
           ))}
+          <option value="">{t('wallTraffic')}</option>
         </select>
       )}
       <Button
@@ -140,21 +149,31 @@ function fullGrid(charts: number) {
   return { '--columns': String(columns), '--last': String(columns - ((charts - 1) % columns)) };
 }
 
+/** A component of its own, so that the clock does not draw the whole wall again. */
+const WallHeadline = ({ partitions }: { partitions?: number }) => (
+  <Headline wall problems={currentProblems(partitions)} />
+);
+
 export function Wall() {
   const cluster = useChannel('cluster');
-  const topics = useChannel('topics').list<TopicView>('topic/');
+  const topicStore = useChannel('topics');
+  const topics = topicStore.list<TopicView>('topic/');
+  // All counts of the wall leave out internal topics.
+  const userTopics = topics.filter((topic) => !topic.internal);
+  const totals = topicStore.version.value ? countsOf(userTopics) : undefined;
   const panels = usePoll(panelPoll)?.panels;
   const { query } = route.value;
   const range = rangeMs(query.get('range') ?? '') >= 1000 ? query.get('range')! : '15m';
   const spanMs = rangeMs(range);
   const list = ranked();
   const ofJob = list.filter((s) => s.schema.job === query.get('job'));
-  const table = ofJob.find((s) => s.schema.table === query.get('table')) ?? ofJob[0] ?? list[0];
+  const chosen = ofJob.find((s) => s.schema.table === query.get('table')) ?? ofJob[0] ?? list[0];
+  const table = query.get('show') === 'topics' ? undefined : chosen;
   const charted = useCharted(table, spanMs);
   // Tiles and the table of keys show the newest window, whatever the charts show.
   const frame = useMemo(
     () =>
-      charted && frameOf(table, Math.min(spanMs, keepMs), charted.frame.xs.length ? charted.frame.labels : undefined),
+      charted && frameOf(table!, Math.min(spanMs, keepMs), charted.frame.xs.length ? charted.frame.labels : undefined),
     [charted?.frame],
   );
   const health = cluster.get<HealthView>('health');
@@ -167,8 +186,8 @@ export function Wall() {
     };
   }, [age]);
   const events = newest(cluster.list<EventView>('event/'), 80);
-  const started = !!panels?.length || topics.some((topic) => !topic.internal);
-  const nothing = seriesLoaded.value && !frame;
+  const started = !!panels?.length || userTopics.length > 0;
+  const nothing = seriesLoaded.value && !!totals && !frame;
   const counts = chartCounts(charted?.frame ?? null, panels?.length ?? 0);
   const unread = !panels && panelPoll.problem.value && t('panelsUnread', { why: panelPoll.problem.value });
 
@@ -176,7 +195,7 @@ export function Wall() {
     <div class={`wall ${age === null ? '' : 'old'}`}>
       <h1 class="sr">{t('wall')}</h1>
       <div class="bar">
-        <Headline />
+        <WallHeadline partitions={totals?.partitions} />
         <Controls range={range} shown={table} all={list} />
       </div>
       {(unread || charted?.missing) && (
@@ -185,29 +204,33 @@ export function Wall() {
         </p>
       )}
       {nothing && isIncomplete() && <Incomplete />}
+      {nothing && !chosen && tables.size > 0 && <p class="muted">{t('emptyJobsRows')}</p>}
       {(frame || started) && (
         <div class="figures">
           {age !== null && (
             <p class="age">{t('asOf', { t: moment(table!.newestEnd, nodeTime()), ago: duration(age) })}</p>
           )}
-          <Tiles frame={frame} health={health} history={history} />
+          <Tiles frame={frame} health={health} counts={totals} history={history} />
         </div>
       )}
+      {nothing && started && <TopLists topics={userTopics} />}
       {frame || started ? (
         <div class="main">
           <div class="charts" style={fullGrid(counts.own + counts.cluster)}>
-            {panels?.map((panel) => (
-              <PinnedPanel key={panel.id} panel={panel} wallRange={range} />
-            ))}
-            {charted && (
-              <JobCharts
-                frame={charted.frame}
-                step={charted.step}
-                range={spanMs / 1000}
-                until={age === null ? null : nodeTime() / 1000}
-              />
-            )}
-            <ClusterCharts count={counts.cluster} history={history} range={spanMs / 1000} />
+            <TimeAxis range={spanMs / 1000}>
+              {panels?.map((panel) => (
+                <PinnedPanel key={panel.id} panel={panel} wallRange={range} />
+              ))}
+              {charted && (
+                <JobCharts
+                  frame={charted.frame}
+                  step={charted.step}
+                  range={spanMs / 1000}
+                  until={age === null ? null : nodeTime() / 1000}
+                />
+              )}
+              <ClusterCharts count={counts.cluster} history={history} range={spanMs / 1000} />
+            </TimeAxis>
           </div>
           <aside>
             <FiringPanel />
@@ -215,32 +238,29 @@ export function Wall() {
             <Panel
               title={t('isrStrip')}
               side={
-                health && (
+                totals && (
                   <a href="/replication">
-                    {int(health.in_sync)} / {int(health.replicas)} {t('inSync')}
+                    {int(totals.inSync)} / {int(totals.partitions)} {t('inSync')}
                   </a>
                 )
               }
             >
               <IsrStrip topics={topics} />
             </Panel>
-            <Panel title={t('events')} side={<a href="/cluster">{t('allEvents')}</a>} class="feed">
+            <Panel title={t('events')} side={<a href="/history">{t('allEvents')}</a>} class="feed">
               <Events events={events} />
             </Panel>
           </aside>
         </div>
       ) : null}
-      {nothing && !isIncomplete() && !panels?.length && !(kiosk.value && started) && <NoResults hasTopics={started} />}
+      {nothing && !isIncomplete() && !started && <NoTopics />}
     </div>
   );
 }
 
-function NoResults({ hasTopics }: { hasTopics: boolean }) {
-  if (limited.value && !tables.size) return <NothingSeen of={hasTopics ? 'results' : 'topics'} />;
-  const { send, sql } = exampleCommands();
-  return tables.size ? (
-    <Empty title={t('emptyJobsRows')} text={t('emptyJobsRowsText')} commands={[send]} />
+const NoTopics = () =>
+  limited.value ? (
+    <NothingSeen of="topics" />
   ) : (
-    <Empty title={t('emptyJobs')} text={t('emptyJobsText')} commands={[send, sql]} />
+    <Empty title={t('emptyTopics')} text={t('emptyTopicsText')} commands={[exampleCommands().hello]} />
   );
-}

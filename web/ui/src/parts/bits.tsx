@@ -1,7 +1,7 @@
 // Small things every page uses.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { inChinese } from '../eventtext';
+import { inChinese, isInternalRoutine } from '../eventtext';
 import { moment } from '../fmt';
 import { diskCrit, diskWarn, type Level } from '../headline';
 import { limited } from '../login';
@@ -111,7 +111,7 @@ export function Empty({ title, text, commands }: { title: string; text: string; 
       </svg>
       <h2>{title}</h2>
       <p>{text}</p>
-      {commands.map((c) => (
+      {commands.filter(Boolean).map((c) => (
         <div class="command" key={c}>
           <code>{c}</code>
           <CopyButton text={() => c} />
@@ -149,6 +149,8 @@ const eventLevel: Record<string, Level> = {
   quorum_lost: 'crit',
   log_dir_offline: 'crit',
   replica_damaged: 'warn',
+  problem: 'warn',
+  alert: 'warn',
   isr_expand: 'ok',
   node_up: 'ok',
 };
@@ -162,7 +164,7 @@ export function Events({ events }: { events: EventView[] }) {
           <Icon level={levelOfEvent(e)} />
           <span>
             <span class="sr">{word(`ev_${e.kind}`)}: </span>
-            {eventText(e)}
+            <Prose text={eventText(e)} />
           </span>
         </li>
       ))}
@@ -170,11 +172,24 @@ export function Events({ events }: { events: EventView[] }) {
   );
 }
 export const eventText = (e: EventView) => (language.value === 'zh' && inChinese(e)) || e.text;
-const stateLevels: Record<string, Level> = { failed: 'crit', recovered: 'ok', stopped: 'warn', removed: 'idle' };
-export const levelOfEvent = (e: EventView): Level => stateLevels[e.state] ?? eventLevel[e.kind] ?? 'idle';
+const stateLevels: Record<string, Level> = {
+  failed: 'crit',
+  recovered: 'ok',
+  stopped: 'warn',
+  removed: 'idle',
+  ended: 'ok',
+  resolved: 'ok',
+  passed: 'ok',
+};
+export const levelOfEvent = (e: EventView): Level =>
+  stateLevels[e.state] ??
+  (e.severity === 'critical' ? 'crit' : e.severity === 'info' ? 'idle' : (eventLevel[e.kind] ?? 'idle'));
 /** Newest first. */
-export const newest = (events: EventView[], count: number) =>
-  [...events].sort((a, b) => b.time_ms - a.time_ms || b.seq - a.seq).slice(0, count);
+export const newest = (events: EventView[], count: number, internal = false) =>
+  events
+    .filter((e) => internal || !isInternalRoutine(e))
+    .sort((a, b) => b.time_ms - a.time_ms || b.seq - a.seq)
+    .slice(0, count);
 
 /** How full a disk is. */
 export function Meter({ value, of, label }: { value: number | null; of: number | null; label: string }) {

@@ -6,13 +6,14 @@ import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { t } from '../strings';
 import { isDark } from '../theme';
-import { clock, moment } from '../fmt';
+import { clock, dateLocale, moment } from '../fmt';
 import { marks, wantMarks } from '../marks';
 import type { EventView } from '../types';
 import { resetZoom, zoom } from '../zoom';
 import { eventText } from './bits';
 import { drawAreas, drawThresholds, withLimits, type Limits } from './drawlimits';
 import { drawMarks, followPointer, moveByKey, nearestLine } from './pointing';
+import { useTimeAxis } from './timeaxis';
 
 // Okabe and Ito's palette, in an order whose neighbours differ most; the second round of every pair differs by its dashes too.
 export const palettes = {
@@ -95,6 +96,10 @@ export interface ChartProps extends FrameProps {
   axis?: (v: number) => string;
   /** Right edge, seconds; by default the newest row. */
   end?: number;
+  /** It does not take the TimeAxis around it. */
+  ownAxis?: boolean;
+  /** Lies over the plot, and says why values are missing. */
+  note?: string;
   /** Whole numbers: no tick between them. */
   whole?: boolean;
   bytes?: boolean;
@@ -161,7 +166,8 @@ function Tip({
   );
 }
 
-export function Chart(props: ChartProps) {
+export function Chart(given: ChartProps) {
+  const props = { ...given, ...useTimeAxis(given.xs, given.span, given.ownAxis) };
   const { title, xs, labels, columns, format, onPick } = props;
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
@@ -173,7 +179,7 @@ export function Chart(props: ChartProps) {
     off = hidden.value;
   const zoomed = zoom.value;
   const [from, to] = shownTime(props);
-  const shape = labels.join('\n') + dark + table;
+  const shape = labels.join('\n') + dark + table + dateLocale();
 
   useEffect(() => {
     if (!box.current || table) return;
@@ -228,7 +234,7 @@ export function Chart(props: ChartProps) {
                 if (u.valToPos(s, 'x') < rem * 1.5) return '';
                 const d = new Date(s * 1000);
                 if (d.toTimeString().startsWith('00:00:00'))
-                  return d.toLocaleDateString('en-GB', {
+                  return d.toLocaleDateString(dateLocale(), {
                     day: 'numeric',
                     month: 'short',
                     year: d.getFullYear() === new Date().getFullYear() ? undefined : '2-digit',
@@ -309,7 +315,7 @@ export function Chart(props: ChartProps) {
 
   useEffect(() => {
     plot.current?.setData([xs, ...columns] as uPlot.AlignedData);
-  }, [xs, columns, shape, zoomed, marks.value, JSON.stringify(props.limits)]);
+  }, [xs, columns, shape, from, to, marks.value, JSON.stringify(props.limits)]);
   useEffect(() => wantMarks(Math.floor(from * 1000), zoomed?.to), [from, zoomed]);
   useEffect(() => {
     labels.forEach((l, k) => {
@@ -392,6 +398,7 @@ export function Chart(props: ChartProps) {
       ) : (
         <div
           class="plot"
+          data-time={`${from}_${to}`}
           ref={box}
           role="img"
           tabIndex={0}
@@ -407,6 +414,7 @@ export function Chart(props: ChartProps) {
           onKeyDown={onKeyDown}
         />
       )}
+      {!table && props.note && <span class="chart-note">{props.note}</span>}
       {!table && props.children}
       {cursor && cursor.i < xs.length && !table && pointed.value === box.current && <Tip {...props} cursor={cursor} />}
       <figcaption class="sr">{summary + thresholds}</figcaption>

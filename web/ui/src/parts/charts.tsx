@@ -1,6 +1,6 @@
 // The wall's trends: the figures of the job's table by key, then those of the cluster by node.
 import { useMemo, useState } from 'preact/hooks';
-import { byteRate, compact, duration, moment, ms, num, pct, plain, rate } from '../fmt';
+import { byteRate, compact, moment, ms, num, pct, plain, rate, roundDuration, timeUnits } from '../fmt';
 import type { Labels } from '../alerts';
 import { metricOf, ownColumn, thin, withGaps, type Frame } from '../frame';
 import type { History, NodeFigure, TopicFigure } from '../history';
@@ -33,11 +33,11 @@ const round = (text: string) => text.replace(/\.0+ /, ' ');
 type Look = Pick<ChartProps, 'title' | 'format'> & Partial<ChartProps> & { unit: string };
 
 function looks(frame: Frame): [string, Look][] {
-  const unit = frame.windowMs > 0 ? t('perWindow', { w: duration(frame.windowMs).replace(/\.0| 0 s$/, '') }) : '';
+  const unit = frame.windowMs > 0 ? t('perWindow', { w: roundDuration(frame.windowMs) }) : '';
   const known: [string, Look][] = [
     ['throughput', { title: t('throughput'), unit: t('perSecond'), format: num, axis: compact }],
-    ['p95', { title: t('p95Response'), unit: 'ms', format: ms, axis: compact }],
-    ['avg', { title: t('avgResponse'), unit: 'ms', format: ms, axis: compact }],
+    ['p95', { title: t('p95Response'), unit: timeUnits('ms'), format: ms, axis: compact }],
+    ['avg', { title: t('avgResponse'), unit: timeUnits('ms'), format: ms, axis: compact }],
     [
       'error_rate',
       {
@@ -108,6 +108,12 @@ export function chartCounts(frame: Frame | null, panels: number) {
   return { own, cluster: may('Describe kafka-cluster') ? wanted : Math.min(wanted, 2 - (own % 2)) };
 }
 
+/** The lines of a query within the zoom, or else the last `range` seconds. */
+export async function readLines(query: (stepMs: number) => string, range: number) {
+  const to = Math.min(zoom.peek()?.to ?? Infinity, nodeTime());
+  return linesOf((await readSeries(query, Math.min(to - 1, zoom.peek()?.from ?? to - range * 1000), to)).value);
+}
+
 type ClusterLook = Look & { metric: string } & ({ topics: TopicFigure } | { nodes: NodeFigure });
 
 /** The kept metrics up to where the page's own samples begin. */
@@ -118,13 +124,10 @@ function ClusterChart({ look, history, range }: { look: ClusterLook; history: Hi
     return `sum ${byNode ? 'by (node) ' : ''}(${rates})`;
   };
   const ask = async () => {
-    const to = Math.min(zoom.peek()?.to ?? Infinity, nodeTime());
-    const lines = linesOf(
-      (await readSeries(query, Math.min(to - 1, zoom.peek()?.from ?? to - range * 1000), to)).value,
-    );
+    const lines = await readLines(query, range);
     return { ...align(lines), nodes: lines.map((l) => Number(l.metric.node)) };
   };
-  const past = useAnswer(JSON.stringify(zoom.value ?? range), ask, () => 60_000).value;
+  const { value: past, at } = useAnswer(JSON.stringify(zoom.value ?? range), ask, () => 60_000);
   const older = past?.xs.filter((x) => x < (history.xs[0] ?? Infinity)) ?? [];
   const before = (k: number) => older.map((_, i) => past!.columns[k]?.[i] ?? null);
   const xs = [...older, ...history.xs];
@@ -141,6 +144,7 @@ function ClusterChart({ look, history, range }: { look: ClusterLook; history: Hi
           : [[...before(0), ...history.ofTopics(look.topics)]]
       }
       span={span}
+      note={!at || xs.length < 2 ? t('chartLoading') : ''}
     />
   );
 }

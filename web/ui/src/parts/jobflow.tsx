@@ -1,7 +1,7 @@
 // Why a job is slow or silent: the node's verdict, and the course of the job's own metrics.
 import { useEffect, useState } from 'preact/hooks';
 import { runPromql } from '../ask';
-import { compact, duration, int, moment, plain } from '../fmt';
+import { compact, duration, int, moment, plain, timeUnits } from '../fmt';
 import type { JobFlow } from '../jobdetails';
 import { align, linesOf, type Line } from '../results';
 import { route, setQuery } from '../router';
@@ -84,7 +84,7 @@ export function JobHistory({ job }: { job: string }) {
         <div class="segments" role="group" aria-label={t('range')}>
           {all.map((r) => (
             <button key={r} aria-pressed={r === range} onClick={() => setQuery('range', r === '5m' ? '' : r)}>
-              {r}
+              {timeUnits(r)}
             </button>
           ))}
         </div>
@@ -102,7 +102,7 @@ export function JobHistory({ job }: { job: string }) {
               labels={names.map((name) => t(name))}
               {...align(drawn)}
               format={format}
-              axis={format === seconds ? (v) => (Math.abs(v) < 120 ? `${plain(v)} s` : seconds(v)) : plain}
+              axis={format === seconds ? (v) => (Math.abs(v) < 120 ? timeUnits(`${plain(v)} s`) : seconds(v)) : plain}
               span={ranges[range]}
               end={nodeTime() / 1000}
               whole={format === compact}

@@ -1,5 +1,5 @@
 import { levelOf, nameOf, urgent, type Alert } from '../alerts';
-import { clock, compact, moment, num, pct, plain } from '../fmt';
+import { clock, compact, moment, num, pct, plain, timeUnits } from '../fmt';
 import { hasRequestLayout, ownColumn, type Frame } from '../frame';
 import { alertPoll } from '../poll';
 import { t } from '../strings';
@@ -39,10 +39,10 @@ export function KeyTable({ frame }: { frame: Frame }) {
   const { totals } = frame;
   const requests = hasRequestLayout(frame.table);
   const ofRequests: KeyColumn[] = [
-    { id: 'throughput', title: '/s', format: num, total: totals.throughput },
+    { id: 'throughput', title: timeUnits('/s'), format: num, total: totals.throughput },
     { id: 'errors', title: t('errors'), format: compact, total: totals.errors },
     { id: 'error_rate', title: '%', format: percent, total: totals.errorRate },
-    { id: 'avg', title: 'avg', format: num, total: totals.avg },
+    { id: 'avg', title: t('averageShort'), format: num, total: totals.avg },
     { id: 'p95', title: 'p95', format: num, total: totals.p95 },
   ];
   // Other columns have no total: a sum of averages or of maxima would mean nothing.

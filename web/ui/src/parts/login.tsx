@@ -162,7 +162,6 @@ const nothingSeen: Record<string, [title: Key, options?: string]> = {
   topics: ['hiddenTopics', '--topic NAME --consumer'],
   groups: ['hiddenGroups', '--group NAME --operation Describe'],
   jobs: ['hiddenJobs'],
-  results: ['hiddenResults'],
 };
 /** In place of an empty list, for a user who does not see everything. */
 export function NothingSeen({ of }: { of: keyof typeof nothingSeen }) {

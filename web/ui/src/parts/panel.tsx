@@ -10,7 +10,7 @@ import { readSeries, readTopics } from '../reads';
 import { api } from '../request';
 import { align, isNumber, linesOf, lookOfQuery, tableOf, type PromResult, type SqlResult } from '../results';
 import { nodeTime } from '../status';
-import { t } from '../strings';
+import { rangeText, t } from '../strings';
 import { now } from '../time';
 import { zoom } from '../zoom';
 import { Waiting } from './bits';
@@ -138,7 +138,7 @@ export function PinnedPanel({ panel, wallRange }: { panel: PanelView; wallRange:
   const rows = value?.rows;
   const cut = rows && (!rows.complete || (!lines && rows.rows.length > rowsMax));
   const notes = [
-    (panel.range || language === 'sql') && (range === 'all' ? t('allTime') : range),
+    (panel.range || language === 'sql') && rangeText(range),
     lines && lines.count > lines.labels.length && t('panelSomeLines', { n: lines.labels.length, all: lines.count }),
     cut && t('panelFirstRows', { n: int(lines ? rows.rows.length : Math.min(rowsMax, rows.rows.length)) }),
   ];
@@ -157,6 +157,7 @@ export function PinnedPanel({ panel, wallRange }: { panel: PanelView; wallRange:
       <LimitedChart
         {...lines}
         {...{ title, tools, span, end }}
+        ownAxis={range !== wallRange || span > rangeMs(range) / 1000 + 60}
         unit={unit(rows ? '' : since)}
         expr={rows ? '' : query}
         lineOf={(of) => lines.metrics!.findIndex((m) => hasLabels(m, of) && hasLabels(of, m))}

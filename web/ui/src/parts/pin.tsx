@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { Poll } from '../poll';
 import { wallRanges } from '../ranges';
 import { api, change, read } from '../request';
-import { t } from '../strings';
+import { rangeText, t } from '../strings';
 import type { Language } from './code';
 import { Field, FormDialog } from './forms';
 
@@ -56,7 +56,7 @@ export function PanelDialog(props: { panel: Partial<PanelView>; onClose: () => v
           <select value={range} onChange={(e) => setRange(e.currentTarget.value)}>
             {[...new Set(['', ...wallRanges, range])].map((r) => (
               <option key={r} value={r}>
-                {r === 'all' ? t('panelAllRecords') : r || t('panelWallRange')}
+                {r === 'all' ? t('panelAllRecords') : rangeText(r) || t('panelWallRange')}
               </option>
             ))}
           </select>

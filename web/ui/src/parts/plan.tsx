@@ -1,8 +1,9 @@
 // The steps of a job's plan as trees: each output first, below it the steps whose rows it takes.
-import { bytes, int, moment } from '../fmt';
+import { bytes, int, moment, timeUnits } from '../fmt';
 import type { StepFigures } from '../jobdetails';
 import type { JobStepView, JobView } from '../types';
-import { phrase, t } from '../strings';
+import { language, phrase, t } from '../strings';
+import { planInChinese } from '../strings/phrases';
 
 type Inputs = JobView['inputs'];
 
@@ -21,6 +22,13 @@ const figuresOf = ({ keys, state_bytes, late, due_ms }: StepFigures) =>
     .filter(Boolean)
     .join(' · ');
 
+function keptText(keeps: string) {
+  const [what, ttl] = keeps.split('with a TTL of ');
+  return ttl && language.value === 'zh'
+    ? phrase(what + 'for ever').replace('永久', `TTL ${timeUnits(ttl)}`)
+    : phrase(keeps);
+}
+
 export function Plan({ steps, from, figures }: { steps: JobStepView[]; from: Inputs; figures?: StepFigures[] }) {
   const readers = steps.map((_, i) => steps.filter((s) => s.inputs.includes(i)).length);
   const shown = new Set<number>();
@@ -33,9 +41,9 @@ export function Plan({ steps, from, figures }: { steps: JobStepView[]; from: Inp
     return (
       <li key={i}>
         {readers[i] > 1 && <span class="number">{i + 1}</span>}
-        <b>{title}</b> <span>{details}</span>
+        <b>{title}</b> <span>{language.value === 'zh' ? planInChinese(details) : details}</span>
         {nodes.length > 0 && <small>{t(nodes.length === 1 ? 'onNode' : 'onNodes', { n: nodes.join(', ') })}</small>}
-        {keeps && <small>{t('keeps', { what: phrase(keeps) })}</small>}
+        {keeps && <small>{t('keeps', { what: keptText(keeps) })}</small>}
         {own && <small class="figures">{figuresOf(own)}</small>}
         {inputs.length > 0 && <ul>{inputs.map(step)}</ul>}
       </li>

@@ -47,6 +47,16 @@ export function ProblemButton({ problem }: { problem: ProblemView }) {
   return <Opens label={name} dialog={ask} />;
 }
 
+export const NextStep = ({ problem }: { problem: ProblemView }) => (
+  <div class="step">
+    <div class="command">
+      <code>{problem.next}</code>
+      <CopyButton text={() => problem.next} />
+    </div>
+    <ProblemButton problem={problem} />
+  </div>
+);
+
 /** `onLeave` is called when one of its links is followed. */
 export const ProblemList = ({ problems, onLeave }: { problems: ProblemView[]; onLeave?: () => void }) => (
   <ul class="problems" aria-label={t('problemList')}>
@@ -66,13 +76,7 @@ export const ProblemList = ({ problems, onLeave }: { problems: ProblemView[]; on
               </a>
             ))}
           </p>
-          <div class="step">
-            <div class="command">
-              <code>{p.next}</code>
-              <CopyButton text={() => p.next} />
-            </div>
-            <ProblemButton problem={p} />
-          </div>
+          <NextStep problem={p} />
         </div>
       </li>
     ))}

@@ -1,6 +1,6 @@
 // The conditions of a search. They are kept in the page's query, under the names that the route takes.
 import type { RefObject } from 'preact';
-import { useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { shownBound, typedBound } from '../records';
 import { t, type Key } from '../strings';
 import { Field } from './forms';
@@ -44,9 +44,19 @@ export function RecordForm({ form, query, partitions, onSearch }: Props) {
       title: t('recBoundHint'),
       disabled: !!query.live,
     });
+  // Where there is little room, the other conditions are folded until they are wanted.
+  const [unfolded, setUnfolded] = useState(false);
+  const folded =
+    !unfolded && !['key', 'key_base64', 'header', 'field', 'from', 'to', 'partition'].some((name) => query[name]);
   const text = query.pattern ? `/${query.pattern}/` : query.contains;
   return (
-    <form ref={form} class="record-form" role="search" aria-label={t('records')} onSubmit={submit}>
+    <form
+      ref={form}
+      class={`record-form ${folded ? 'folded' : ''}`}
+      role="search"
+      aria-label={t('records')}
+      onSubmit={submit}
+    >
       {input('text', 'recContains', t('recContainsHint'), text, { type: 'search' })}
       {input('key', 'recKey', query.key_base64 ? t('recBinary') : '')}
       {input('header', 'recHeader', 'name=value')}
@@ -66,6 +76,9 @@ export function RecordForm({ form, query, partitions, onSearch }: Props) {
         </select>
       </Field>
       <button class="control primary">{t('recSearch')}</button>
+      <button type="button" class="quiet unfold" onClick={() => setUnfolded(true)}>
+        {t('recMoreConditions')}
+      </button>
     </form>
   );
 }

@@ -12,6 +12,7 @@ import { Failure, Opens } from './forms';
 import { RecordForm } from './recordform';
 import { RecordList } from './recordlist';
 import { ProduceDialog, SendDialog } from './recordsend';
+import { ColumnChoice, chosenColumns } from './recordcolumns';
 
 type Query = Record<string, string>;
 
@@ -41,6 +42,7 @@ export function Records(props: { topic: string; partitions: number; total: Maybe
   }, [topic, JSON.stringify(query), round]);
   const form = useRef<HTMLFormElement>(null);
   const [opened, setOpened] = useState(0);
+  const [choosing, setChoosing] = useState(false);
   const [done, setDone] = useState('');
   const [sending, setSending] = useState<{ records: TopicRecord[]; search?: Query }>();
   useEffect(() => {
@@ -128,6 +130,9 @@ export function Records(props: { topic: string; partitions: number; total: Maybe
         </span>
         {records.length > 0 && (
           <span>
+            <button class="quiet" aria-expanded={choosing} onClick={() => setChoosing(!choosing)}>
+              {t('recColumns')}
+            </button>
             {quiet('recSendAgain', sendAll)}
             {(['jsonl', 'csv'] as const).map((format) => (
               <a key={format} class="quiet" href={recordsPath(topic, { ...stored, order: 'oldest', format })} download>
@@ -166,9 +171,12 @@ export function Records(props: { topic: string; partitions: number; total: Maybe
           {t('recUncommittedNote')} {quiet('recCommitted', () => change({ uncommitted: '' }))}
         </p>
       )}
+      {choosing && records.length > 0 && <ColumnChoice records={records} />}
       {records.length > 0 ? (
         <RecordList
           key={round}
+          topic={topic}
+          columns={chosenColumns()}
           records={records}
           onToggle={(open) => setOpened((n) => n + (open ? 1 : -1))}
           actions={(record) => (

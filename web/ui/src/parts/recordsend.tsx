@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { int } from '../fmt';
 import { copyOf, originsOf, visible, type TopicRecord } from '../records';
-import { jsonLines, recordsPath } from '../recordsearch';
+import { jsonLines, recordsPath, wholeRecord } from '../recordsearch';
 import { change } from '../request';
 import { useChannel } from '../store';
 import { t } from '../strings';
@@ -82,7 +82,7 @@ export function SendDialog(props: WriteProps & { records: TopicRecord[]; search?
     try {
       for await (const found of scope === 'all' ? jsonLines<TopicRecord>(all, closed.signal) : [records])
         for (const record of found) {
-          const copy = copyOf(record, keep);
+          const copy = copyOf(await wholeRecord(props.topic, record), keep);
           const length = JSON.stringify(copy).length;
           if (size + length > 500_000) await flush();
           batch.push(copy);

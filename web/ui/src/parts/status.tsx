@@ -7,39 +7,51 @@ import { route } from '../router';
 import { currentProblems, diagnosis, figuresAge } from '../status';
 import { paused } from '../store';
 import { t, word, type Key } from '../strings';
-import type { JobView } from '../types';
+import type { JobView, ProblemView } from '../types';
 import { Icon, Prose, Tag } from './bits';
-import { ProblemButton, ProblemList, problemText } from './problems';
+import { ProblemButton, problemText } from './problems';
+import { IncidentList, WallIncident, effectText, wallCausesMax } from './incidents';
 
 function textOf({ found, key, values }: Problem) {
   if (found) return problemText(found);
   return t(key!, values && 'ago' in values ? { ...values, ago: duration(Number(values.ago)) } : values);
 }
 
-/** What is wrong, worst first, in one sentence that leads to the cause; the whole list unfolds. */
-export function Headline({ problems = currentProblems() }: { problems?: Problem[] }) {
+/** The worst incident, or one sentence; the whole list unfolds. On the `wall`, trouble is a band that can be read from afar. */
+export function Headline({ problems, wall }: { problems: Problem[]; wall?: boolean }) {
   const [open, setOpen] = useState(false);
-  const [first] = problems;
+  const [first, ...others] = problems;
+  const { incident, found, level } = first;
+  const band = wall && (level === 'crit' || (level === 'warn' && found));
+  const spread = band && incident;
   const text = textOf(first);
-  const found = problems.flatMap((p) => p.found ?? []);
-  const more = problems.length - 1;
+  const folded: [Key, number][] = [
+    ['incidentCauses', (incident?.causes.length ?? 0) - (spread ? wallCausesMax : 1)],
+    ['incidentConsequences', incident?.consequences.length ?? 0],
+    [incident ? 'incidentOthers' : 'moreProblems', others.filter((p) => p.level !== 'idle').length],
+    ['problemNotes', others.filter((p) => p.level === 'idle').length],
+  ];
   const Sentence = first.href ? 'a' : 'span';
   return (
-    <div class={`health ${first.level}`}>
-      <Icon level={first.level} />
+    <div class={`health ${level} ${band ? 'band' : ''}`}>
+      <Icon level={level} />
       <p role="status" title={text.replaceAll('`', '')}>
-        <Sentence href={first.href}>
-          <Prose text={text} />
-        </Sentence>
+        {incident && <strong>{effectText(incident)} </strong>}
+        {!spread && (
+          <Sentence href={first.href}>
+            <Prose text={text} />
+          </Sentence>
+        )}
       </p>
-      {found.length > 0 && (
+      {spread && <WallIncident incident={incident} others={others} />}
+      {problems.some((p) => p.found) && (
         <div class="health-end">
-          {first.found && <ProblemButton key={first.found.kind + first.found.subject} problem={first.found} />}
+          {found && !spread && <ProblemButton key={found.kind + found.subject} problem={found} />}
           <details class="others" open={open} onToggle={(e) => setOpen(e.currentTarget.open)}>
             <summary>
-              {more ? t(first.found ? 'moreProblems' : 'problemNotes', { n: more }) : t('problemDetails')}
+              {folded.flatMap(([key, n]) => (n > 0 ? t(key, { n }) : [])).join(' · ') || t('problemDetails')}
             </summary>
-            {open && <ProblemList problems={found} onLeave={() => setOpen(false)} />}
+            {open && <IncidentList problems={problems} onLeave={() => setOpen(false)} />}
           </details>
         </div>
       )}
@@ -58,8 +70,9 @@ const onOwnPage = new Set([
 export function Alert() {
   const { page, name } = route.value;
   const here = name ? `/${page}/${name}` : `/${page}`;
+  const isHere = ({ kind, link }: ProblemView) => onOwnPage.has(kind) && decodeURIComponent(link) === here;
   const problems = currentProblems().filter(
-    ({ found }) => !found || !onOwnPage.has(found.kind) || decodeURIComponent(found.link) !== here,
+    ({ found, incident }) => !found || !(incident?.causes ?? [found]).every(isHere),
   );
   const level = problems[0]?.level;
   return level === 'crit' || level === 'warn' ? <Headline problems={problems} /> : null;
@@ -70,8 +83,11 @@ export const troubleOf = (kind: 'job' | 'group', name: string) =>
   concerning(diagnosis()?.problems ?? [], kind, name).find((p) => p.severity !== 'info');
 
 /** In a word. */
-export const troubleWord = ({ kind, values }: { kind: string; values: object }, of: 'job' | 'group') =>
-  of in values ? word(`trouble_${kind}`) : t('troubleBlocked');
+export function troubleWord({ kind, values }: { kind: string; values: object }, of: 'job' | 'group') {
+  if (!(of in values)) return t('troubleBlocked');
+  const key = `trouble_${kind}`;
+  return word(key) === key ? t('troubleOther') : word(key);
+}
 
 const jobLevels: Record<string, Level> = { running: 'ok', backfilling: 'ok', finished: 'idle', failed: 'crit' };
 

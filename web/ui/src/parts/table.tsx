@@ -156,3 +156,15 @@ export function Search() {
     </label>
   );
 }
+
+/** A checkbox whose state is `name=1` in the URL. */
+export const QueryCheck = ({ name, label }: { name: string; label: string }) => (
+  <label class="check">
+    <input
+      type="checkbox"
+      checked={route.value.query.get(name) === '1'}
+      onChange={(e) => setQuery(name, e.currentTarget.checked ? '1' : '')}
+    />
+    {label}
+  </label>
+);

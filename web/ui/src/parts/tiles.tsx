@@ -1,7 +1,8 @@
 // The row of figures on the wall: what the job's table has, filled up with what is known of the cluster.
-import { byteRate, compact, ms, pct, plain, rate } from '../fmt';
+import { byteRate, compact, ms, pct, plain, rate, timeUnits } from '../fmt';
 import { ownColumn, type Frame } from '../frame';
 import type { History } from '../history';
+import type { Counts } from '../overview';
 import { t } from '../strings';
 import type { HealthView } from '../types';
 import { Spark } from './chart';
@@ -31,7 +32,10 @@ function change(trend: Trend, xs: number[], ratio?: boolean): { text: string; wa
   if (now === null || then === null) return null;
   const d = ratio ? (now - then) * 100 : then === 0 ? 0 : ((now - then) / Math.abs(then)) * 100;
   if (Math.abs(d) < (ratio ? 0.005 : 0.5)) return { text: t('steady'), way: 0 };
-  return { text: `${d > 0 ? '+' : '−'}${Math.abs(d).toFixed(ratio ? 2 : 1)} ${ratio ? 'pp' : '%'}`, way: Math.sign(d) };
+  return {
+    text: `${d > 0 ? '+' : '−'}${Math.abs(d).toFixed(ratio ? 2 : 1)} ${ratio ? t('percentagePoints') : '%'}`,
+    way: Math.sign(d),
+  };
 }
 
 function Tile({ label, text, note, trend, xs, good, ratio, live, short }: TileProps) {
@@ -65,10 +69,11 @@ function Tile({ label, text, note, trend, xs, good, ratio, live, short }: TilePr
 
 const tilesMax = 6;
 
-export function Tiles({ frame, health, history }: { frame: Frame | null; health?: HealthView; history: History }) {
+export function Tiles(props: { frame: Frame | null; health?: HealthView; counts?: Counts; history: History }) {
+  const { frame, health, counts, history } = props;
   const tiles: TileProps[] = [];
   const last = (trend: Trend) => trend[trend.length - 1] ?? null;
-  const perSecond = (v: number | null) => rate(v).replace('/s', ' /s');
+  const perSecond = (v: number | null) => rate(v).replace('/', ' /');
   if (frame) {
     const { throughput, successRate, errorRate, avg, p95, slowest } = frame.totals;
     const xs = frame.xs;
@@ -87,7 +92,8 @@ export function Tiles({ frame, health, history }: { frame: Frame | null; health?
   }
   const { xs } = history;
   const records = last(history.ofTopics('records_in_rate'));
-  const recordsNote = records === null ? undefined : `${compact(Math.round(records))} ${t('records').toLowerCase()}/s`;
+  const recordsNote =
+    records === null ? undefined : `${compact(Math.round(records))} ${t('records').toLowerCase()}${timeUnits('/s')}`;
   const figure = (label: string, trend: Trend, format: (v: number | null) => string, note?: string): TileProps => ({
     label,
     trend,
@@ -100,7 +106,7 @@ export function Tiles({ frame, health, history }: { frame: Frame | null; health?
     figure(t('logReads'), history.ofTopics('bytes_out_rate'), byteRate),
     figure(t('kafkaRequests'), history.ofNodes('requests_rate'), perSecond),
   ];
-  if (health) {
+  if (health && counts) {
     const share = (label: string, n: number, all: number): TileProps => ({
       label,
       text: compact(n),
@@ -108,13 +114,9 @@ export function Tiles({ frame, health, history }: { frame: Frame | null; health?
       short: n < all,
     });
     cluster.push(
-      share(t('partitionsInSync'), health.in_sync, health.replicas),
+      share(t('partitionsInSync'), counts.inSync, counts.partitions),
       share(t('nodesUp'), health.nodes_alive, health.nodes),
-      {
-        label: t('partitions'),
-        text: compact(health.partitions),
-        note: t('topicCount', { n: compact(health.topics) }),
-      },
+      { label: t('topics'), text: compact(counts.topics) },
     );
   }
   return (

@@ -129,6 +129,11 @@ export function TopicSettings({ topic }: { topic: TopicView }) {
       side={!topic.internal && mayOn(topic, 'AlterConfigs') && <Opens label={t('changeSettings')} dialog={dialog} />}
     >
       <PreviewState of={loaded} />
+      {loaded.error && (
+        <button class="quiet" onClick={() => setEdits(edits + 1)}>
+          {t('tryAgain')}
+        </button>
+      )}
       <dl class="setting-list">
         {split(loaded.answer?.settings ?? [])[0].map((s) => (
           <div key={s.name} title={s.documentation}>

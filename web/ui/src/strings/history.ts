@@ -24,6 +24,9 @@ export const en = {
   pageKeepsText: 'Node {n} does not respond. Moving would discard what you have typed; copy it first.',
   pageMoveTo: 'Move to node {n}',
   pageOpenNode: 'Open node {n}',
+  ev_problem: 'Problem',
+  ev_alert: 'Alert',
+  ev_drill: 'Drill',
 };
 
 export const zh: Record<keyof typeof en, string> = {
@@ -52,4 +55,7 @@ export const zh: Record<keyof typeof en, string> = {
   pageKeepsText: '节点 {n} 无响应。转到其他节点会丢失已输入的内容，请先复制。',
   pageMoveTo: '转到节点 {n}',
   pageOpenNode: '打开节点 {n}',
+  ev_problem: '故障',
+  ev_alert: '告警',
+  ev_drill: '演练',
 };

@@ -72,6 +72,10 @@ export const en = {
   recSentSoFar: 'Sent so far: {n}',
   recSent: 'Sent {n|record|records} to {topic}.',
   recSentSome: 'Sending to {topic} stopped after at least {n|record|records}.',
+  recGone: 'This record has been deleted since the search.',
+  recColumns: 'Columns',
+  recMoreConditions: 'More conditions',
+  recNoFields: 'These values have no JSON fields.',
 };
 
 export const zh: Record<keyof typeof en, string> = {
@@ -148,4 +152,8 @@ export const zh: Record<keyof typeof en, string> = {
   recSentSoFar: '已发送 {n} 条',
   recSent: '已向 {topic} 发送 {n} 条记录。',
   recSentSome: '向 {topic} 的发送已中止，至少已发送 {n} 条记录。',
+  recGone: '该记录在搜索之后已被删除。',
+  recColumns: '列',
+  recMoreConditions: '更多条件',
+  recNoFields: '这些值没有 JSON 字段。',
 };

@@ -1,0 +1,33 @@
+// The choice of JSON fields that the list of records shows as columns. It is in the URL.
+import { useMemo } from 'preact/hooks';
+import { fieldsOf, visible, type TopicRecord } from '../records';
+import { decode, route, setQuery } from '../router';
+import { t } from '../strings';
+
+const offeredMax = 60;
+
+export const chosenColumns = () => route.value.query.get('columns')?.split(',').filter(Boolean).map(decode) ?? [];
+
+export function ColumnChoice({ records }: { records: TopicRecord[] }) {
+  const found = useMemo(
+    () => [...new Set(records.flatMap((r) => [...fieldsOf(r).keys()]))].filter(Boolean).slice(0, offeredMax),
+    [records],
+  );
+  const chosen = chosenColumns();
+  const offered = [...new Set([...found, ...chosen])];
+  const toggle = (path: string) => {
+    const paths = chosen.includes(path) ? chosen.filter((other) => other !== path) : [...chosen, path];
+    setQuery('columns', paths.map((one) => one.replace(/[%,]/g, encodeURIComponent)).join());
+  };
+  return (
+    <div class="record-note record-columns" role="group" aria-label={t('recColumns')}>
+      {offered.map((path) => (
+        <label key={path} class="check">
+          <input type="checkbox" checked={chosen.includes(path)} onChange={() => toggle(path)} />
+          {visible(path)}
+        </label>
+      ))}
+      {!offered.length && t('recNoFields')}
+    </div>
+  );
+}
