@@ -18,7 +18,8 @@ struct OutcomeWalk {
   void structure(const Layout& layout, const char* object, Outcome outcome) const {
     outcome.message = {};
     for (const auto& [role, field] : layout.roles()) {
-      if (!field.facet.present(version)) continue;
+      // The operator is told the reason even if the client's version has no room for it.
+      if (role != Role::message && !field.facet.present(version)) continue;
       const char* value = object + field.offset;
       switch (role) {
         case Role::topic:

@@ -77,6 +77,8 @@ RefusalAdvice advice_on(const ClientRefusal& r) {
       return {"Give all members the same protocol and assignor, or use another group.id.", group};
     case group_max_size_reached:
       return {"Run fewer members, or raise the node's limit for the size of groups.", group};
+    case illegal_sasl_state:
+      return {"It logs in where no login is expected; correct its security.protocol or port."};
     case invalid_session_timeout:
       return {"Change the consumer's session.timeout.ms."};
     case invalid_transaction_timeout:
