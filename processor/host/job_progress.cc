@@ -142,9 +142,9 @@ service::Finding JobProgress::of_silence() const {
   const int64_t read = stats.rows_in - read_at_last_row_;
   service::Finding f = found(
       "job_without_output", last_.name,
-      fmt::format("None of the last {} has passed its WHERE, join or deduplication; the {} before them gave {} rows. "
+      fmt::format("None of the last {} records has passed its WHERE, join or deduplication. "
                   "If it should write some, compare the newest records with its columns and conditions.",
-                  read, read_at_last_row_, stats.rows_out),
+                  read),
       silent_.first_ms);
   const double share = static_cast<double>(stats.rows_out) / static_cast<double>(read_at_last_row_ + 1);
   // With state, what has passed once may rightly not pass again.

@@ -1,7 +1,7 @@
 #include "processor/monitor/host/series_watch.h"
 
 #include <algorithm>
-#include <bit>
+#include <cmath>
 
 #include <fmt/format.h>
 
@@ -68,7 +68,7 @@ void SeriesWatch::on_read(const RecordsRead& read) {
     rhythm = {now, std::max(rhythm.longest_pause, pause), rhythm.pauses + 1};
 }
 
-/// A full store drops samples for good. So that is a new loss only with other limits, or when the history has halved.
+/// A full store drops samples for good. So that is a new loss only with other limits, or with a sixth less history.
 void SeriesWatch::note_cuts() {
   const SeriesLimits& limits = monitor_.limits();
   for (size_t i = 0; i < cuts_.size(); ++i) {
@@ -78,9 +78,9 @@ void SeriesWatch::note_cuts() {
     std::string detail = fmt::format("Samples were dropped after less than {} instead of {}. {}",
                                      duration_text(shown_ms), duration_text(limits.retention_ms), kHistoryCuts[i]);
     if (before_ms == 0) WEIR_WARN("metrics: {}", detail);
-    const auto halvings = std::bit_width(static_cast<uint64_t>(limits.retention_ms / shown_ms) | 1);
+    const double steps = 4 * std::log2(static_cast<double>(limits.retention_ms) / static_cast<double>(shown_ms));
     losses_.note({"history_lost", "metrics", fmt::format("{}/{}/{}", i, limits.retention_ms, limits.bytes_max),
-                  static_cast<int64_t>(halvings), 0, std::move(detail)},
+                  1 + static_cast<int64_t>(std::max(steps, 0.0)), 0, std::move(detail)},
                  node_.runtime.wall_now());
   }
 }

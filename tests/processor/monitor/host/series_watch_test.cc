@@ -47,7 +47,7 @@ TEST_F(SeriesWatchTest, ASampleThatComesTwiceIsNotLost) {
 
 TEST_F(SeriesWatchTest, AHistoryThatStaysShortIsOneLoss) {
   std::vector<std::string> records;
-  for (int64_t age = 40'000; age > 30'000; --age) records.push_back(record(age * 1000));
+  for (int64_t age = 40'000; age > 30'000; --age) records.push_back(record(30'000'000 + age * 10));
   const service::Loss first = losses_after({records.begin(), records.begin() + 7000}).at(0);
   EXPECT_EQ(first.kind, "history_lost");
   const service::Loss second = losses_after({records.begin() + 7000, records.end()}).at(0);
