@@ -66,6 +66,13 @@ void LossBook::merge(const LossAccount& account, bool logged, WallMillis now) {
   entry->unsent = logged ? entry->account != account : entry->unsent || entry->account != before;
 }
 
+std::vector<service::Finding> LossBook::findings(WallMillis now) const {
+  std::vector<service::Finding> out;
+  for (const auto& [key, entry] : entries)
+    if (auto finding = entry.account.finding(now)) out.push_back(std::move(*finding));
+  return out;
+}
+
 const LossAccount* LossBook::find(const Key& key) const {
   const auto found = entries.find(key);
   return found == entries.end() ? nullptr : &found->second.account;

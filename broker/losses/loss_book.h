@@ -25,6 +25,7 @@ class LossBook {
   /// Takes another copy of an account. `logged`: it is the last record of the log.
   void merge(const LossAccount& account, bool logged, WallMillis now);
   const LossAccount* find(const Key& key) const;
+  std::vector<service::Finding> findings(WallMillis now) const;
 
   std::map<Key, Entry> entries;
 

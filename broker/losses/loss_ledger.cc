@@ -33,6 +33,8 @@ void LossLedger::start() {
   if (lifetime_.ended()) return;
   running_ = true;
   store_.start();
+  // Other nodes may have taken an acknowledgement meanwhile, and they show what is open.
+  if (node_.services().image().brokers.size() == 1) open_at_start_ = book_.findings(node_.runtime.wall_now());
   tick();
 }
 
@@ -100,11 +102,7 @@ void LossLedger::look_at(const service::GroupsView& groups) {
 }
 
 std::vector<service::Finding> LossLedger::open_losses() const {
-  std::vector<service::Finding> out;
-  if (!store_.loaded()) return out;
-  for (const auto& [key, entry] : book_.entries)
-    if (auto finding = entry.account.finding(node_.runtime.wall_now())) out.push_back(std::move(*finding));
-  return out;
+  return store_.loaded() ? book_.findings(node_.runtime.wall_now()) : open_at_start_;
 }
 
 void LossLedger::add_findings(service::Findings& findings) {

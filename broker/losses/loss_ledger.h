@@ -51,6 +51,7 @@ class LossLedger final : public service::Service {
   UnreadWatch unread_{node_, book_};
   StalledUpkeep upkeep_{node_.services()};
   std::vector<service::Finding> stalled_;
+  std::vector<service::Finding> open_at_start_;  // shown until the log is loaded
   std::map<std::string, MonoTime> job_missing_since_;
   DelayedTasks delayed_{node_.runtime};
   io::Timer timer_{[this] { tick(); }};

@@ -11,8 +11,8 @@
 namespace weir::broker {
 namespace {
 
-constexpr const char* kUnsentLossesCell = "unsent-losses";
-constexpr size_t kUnsentLossesBytesMax = 128 << 10;
+constexpr const char* kLossesCell = "open-losses";
+constexpr size_t kLossesCellBytes = 128 << 10;
 constexpr uint64_t kLossesShrinkBytes = 16 << 20;
 constexpr Duration kLossesWriteEvery = 10s, kLossesCatchUpMax = 5s, kLossesPoll = 50ms;
 
@@ -41,15 +41,15 @@ Result<LossAccount> LossStore::parse(std::string_view json) {
 }
 
 void LossStore::start() {
-  std::istringstream unsent{std::string(as_string(node_.services().logs.read_cell(kUnsentLossesCell)))};
-  for (std::string line; std::getline(unsent, line);)
+  std::istringstream lines{std::string(as_string(node_.services().logs.read_cell(kLossesCell)))};
+  for (std::string line; std::getline(lines, line);)
     if (const auto account = parse(line)) book_.merge(*account, false, node_.runtime.wall_now());
   if (stored_) log_->start();
   catch_up([this](const Status&) { loaded_ = true; });
 }
 
 void LossStore::stop() {
-  save_unsent();
+  save_cell();
   lifetime_.end();
   log_->stop();
   partitions_->close();
@@ -59,7 +59,7 @@ void LossStore::stop() {
 
 void LossStore::tick() {
   if (!stored_) return;
-  save_unsent();
+  save_cell();
   if (!loaded_ || writing_ > 0) return;
   const bool due = node_.runtime.now() >= next_write_;
   if (due) next_write_ = node_.runtime.now() + kLossesWriteEvery;
@@ -70,23 +70,26 @@ void LossStore::tick() {
   for (const LossAccount& account : accounts) write(account, lifetime_.guard([this](const Status&) { --writing_; }));
 }
 
-void LossStore::save_unsent() {
+void LossStore::save_cell() {
   if (!stored_) return;
   std::string lines;
-  for (const auto& [key, entry] : book_.entries) {
-    if (!entry.unsent) continue;
-    const std::string line = JsonWriter().value(entry.account).take() + "\n";
-    if (lines.size() + line.size() <= kUnsentLossesBytesMax) lines += line;
+  for (const bool unsent : {true, false}) {
+    for (const auto& [key, entry] : book_.entries) {
+      if (entry.unsent != unsent || lines.size() >= kLossesCellBytes) continue;
+      if (unsent || entry.account.finding(node_.runtime.wall_now()))
+        lines += JsonWriter().value(entry.account).take() + "\n";
+    }
   }
   // On a full disk, the journal's last room is for the metadata.
   log::LogSet& logs = node_.services().logs;
-  if (logs.storage() == log::StorageState::writable && as_string(logs.read_cell(kUnsentLossesCell)) != lines)
-    logs.write_cell(kUnsentLossesCell, as_bytes(lines), [](const Status&) {});
+  if (logs.storage() == log::StorageState::writable && as_string(logs.read_cell(kLossesCell)) != lines)
+    logs.write_cell(kLossesCell, as_bytes(lines), [](const Status&) {});
 }
 
 void LossStore::write(const LossAccount& account, const Done& done) {
   const auto written = [this, alive = lifetime_.watch(), account, done](const Status& status) {
     if (alive && status) book_.merge(account, false, node_.runtime.wall_now());
+    if (alive && writing_ == 0) save_cell();
     done(status ? Status() : losses_unavailable());
   };
   if (!stored_) return written({});

@@ -8,8 +8,8 @@
 
 namespace weir::broker {
 
-/// Keeps a LossBook in `__weir_losses`, which every node follows and appends to. What is not there yet is kept in a
-/// cell of the log directory. Lives on the event loop.
+/// Keeps a LossBook in `__weir_losses`, which every node follows and appends to. What is open or not there yet is also
+/// kept in a cell of the log directory. Lives on the event loop.
 class LossStore final : private service::StateLog::Follower {
  public:
   using Done = service::StateLog::Done;
@@ -37,7 +37,7 @@ class LossStore final : private service::StateLog::Follower {
     bool asking = false;
   };
   void end_waits();
-  void save_unsent();
+  void save_cell();
 
   void on_reset() override;
   Status replay(const wire::RecordView& record, bool again) override;

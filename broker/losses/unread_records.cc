@@ -10,6 +10,7 @@ namespace {
 
 /// By default, consumers commit every 5 s, and Kafka Streams every 30 s.
 constexpr int64_t kReaderAwayMs = 7000, kReaderStuckMs = 33'000;
+constexpr int64_t kReaderLagsMs = 1000;
 constexpr int64_t kReaderUnusedMs = 3'600'000;
 /// What was removed this long before the first look has been judged by an earlier coordinator.
 constexpr int64_t kRemovalJudgedMs = 60'000;
@@ -26,12 +27,15 @@ void UnreadRecords::look(Look next) {
     if (!last_) first_look_ms_ = next.time_ms;
     waits_since_ms_ = next.time_ms;
     record_seen_ = left_backlog_ = false;
+    lagged_ = std::exchange(lags_, last_ && at.committed < last_->at.log_start);
   }
   if (next_ >= *at.log_start && at.lag_ms) {
     record_seen_ = *at.lag_ms > 0;
     left_backlog_ = record_seen_ && next.time_ms - *at.lag_ms < next.committed_ms - kReaderAwayMs;
     if (!record_seen_) next_ = std::max(next_, *at.log_end), waits_since_ms_ = next.time_ms;
   }
+  lags_ |= next.time_ms - at.lag_ms.value_or(0) < next.committed_ms - kReaderLagsMs;
+  if (next.time_ms - std::min(next.committed_ms, waits_since_ms_) >= kReaderAwayMs) stopped_at_ = *at.committed;
   last_ = std::move(next);
   if (!suspect()) unjudged_from_ = next_;
 }
@@ -43,7 +47,6 @@ void UnreadRecords::judge(const RemovedOffsets& removed, WallMillis acknowledged
   const bool unused = away && (last_->group.starts_with("console-consumer-") ||
                                (!left_backlog_ && now - last_->committed_ms >= kReaderUnusedMs));
   const Offset unjudged = std::exchange(unjudged_from_, next_);
-  const Offset judged_commit = std::exchange(judged_commit_, *last_->at.committed);
   if (away && acknowledged_ms > last_->committed_ms) return;  // until it returns
   for (const bool expired : {true, false}) {
     const RemovedOffsets::Span& gone = expired ? removed.expired : removed.deleted;
@@ -58,7 +61,8 @@ void UnreadRecords::judge(const RemovedOffsets& removed, WallMillis acknowledged
     } else {
       // A consumer that returns asks for its commit, which may lie before markers.
       for (const RemovedOffsets::Span& missed : removed.missed)
-        if (missed.from >= unjudged || missed.from == judged_commit) add(std::max(missed.from, unjudged), missed.end);
+        if (missed.from == stopped_at_ || (missed.from >= unjudged && (last_->alone || lags_ || lagged_)))
+          add(std::max(missed.from, unjudged), missed.end);
     }
   }
 }

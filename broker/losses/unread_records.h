@@ -33,7 +33,8 @@ struct RemovedOffsets {
 /// Follows one group in one partition, and decides what was deleted before the group had read it. Pure.
 ///
 /// A commit below the log start is no proof, since consumers read ahead of their commits. It counts once it stands
-/// still. While it moves, only the reads that the leader had to refuse count.
+/// still. While it moves, only the reads that the leader had to refuse count. A read does not name its group, so
+/// among several groups it counts for those that lag or had stopped at that offset.
 class UnreadRecords {
  public:
   struct Look {
@@ -41,6 +42,7 @@ class UnreadRecords {
     Uuid topic_id;
     service::GroupOffsetView at;  // with a commit and both ends of the log
     WallMillis time_ms = 0, committed_ms = 0;
+    bool alone = true;  // no other group has a commit in the partition
   };
 
   void look(Look next);
@@ -55,10 +57,12 @@ class UnreadRecords {
 
   std::optional<Look> last_;
   Offset next_ = 0;  // the commit, or the end of the markers and aborted records that follow it
-  Offset unjudged_from_ = 0, judged_commit_ = kNoOffset;
+  Offset unjudged_from_ = 0;
   WallMillis first_look_ms_ = 0, waits_since_ms_ = 0;
-  bool record_seen_ = false;   // at or after next_
-  bool left_backlog_ = false;  // that record was there well before the commit
+  bool lags_ = false, lagged_ = false;  // at this commit; at the one before
+  Offset stopped_at_ = kNoOffset;       // the latest commit that has stood still
+  bool record_seen_ = false;            // at or after next_
+  bool left_backlog_ = false;           // that record was there well before the commit
 };
 
 }  // namespace weir::broker

@@ -30,6 +30,10 @@ WallMillis time_of_commit(const Services& node, const service::GroupView& group,
 }  // namespace
 
 void UnreadWatch::look_at(const service::GroupsView& view) {
+  std::map<std::pair<std::string_view, PartitionId>, int> commits;
+  for (const service::GroupView& group : view.groups)
+    for (const service::GroupOffsetView& at : group.offsets)
+      commits[{at.topic, at.partition}] += at.committed.has_value();
   auto before = std::exchange(readers_, {});
   std::map<BrokerId, std::set<std::string>> suspects;
   for (const service::GroupView& group : view.groups) {
@@ -42,7 +46,8 @@ void UnreadWatch::look_at(const service::GroupsView& view) {
       if (!at.log_start || !at.log_end) continue;
       const TopicPartition tp{at.topic, at.partition};
       UnreadRecords& reader = readers[group.group_id];
-      reader.look({group.group_id, topic->id, at, view.time_ms, time_of_commit(node_.services(), group, tp)});
+      reader.look({group.group_id, topic->id, at, view.time_ms, time_of_commit(node_.services(), group, tp),
+                   commits[{at.topic, at.partition}] == 1});
       if (reader.suspect()) suspects[node_.leader(tp)].insert(at.topic);
     }
   }

@@ -120,7 +120,10 @@ TEST(LossLedger, EachLossOfTheOnlyReplicaCountsOnce) {
   for (const int records : {100, 30}) {
     ASSERT_EQ(l.w.produce("t", records), 0);
     l.restart_without("/data/t-0");
-    l.w.restart();
+    l.w.cluster.kill(0);
+    l.w.cluster.start(0);
+    ASSERT_TRUE(l.w.world.run_until([&] { return l.w.node().ready(); }));
+    EXPECT_NE(l.shown(), "") << "not even for a moment";
     EXPECT_EQ(l.after(2s), fmt::format("records_lost t {};", records));
     EXPECT_EQ(l.acknowledge("records_lost", "t"), 200);
     l.w.restart();

@@ -58,6 +58,15 @@ TEST_F(Unread, AConsumerThatIsAheadOfItsCommitsLosesOnlyWhatItWasRefused) {
   EXPECT_EQ(after(35, 500), "warning 50") << "it is stuck";
 }
 
+TEST_F(Unread, ARefusedReadCountsOnlyForTheGroupsThatLag) {
+  group.alone = false;
+  removed.missed = {{10, 50}};
+  EXPECT_EQ(after(3, 50), "");
+  commit(100);
+  group.at.lag_ms = 5000;
+  EXPECT_EQ(after(1, 50), "warning 40");
+}
+
 TEST_F(Unread, ADrainedGroupThatIsOutOfUseIsInfo) {
   after(1, 0);
   EXPECT_EQ(after(7200, 50), "info 40");
