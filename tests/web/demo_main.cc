@@ -19,6 +19,7 @@
 #include "base/text/url_text.h"
 #include "base/views/clients.h"
 #include "broker/health/diagnosis.h"
+#include "broker/health/incidents.h"
 #include "broker/health/problem_clock.h"
 #include "broker/status/event_log.h"
 #include "tests/base/service/any_permission.h"
@@ -186,6 +187,7 @@ class DemoBackend final : public Backend {
     std::lock_guard lock(mutex_);
     DiagnosisView view = broker::health::diagnose({cluster(), groups(), jobs(), {alerts_.findings(), true}});
     problems_ = broker::health::date_problems(view, {problems_}, wall_ms());
+    view.incidents = broker::health::incidents_of(view.problems);
     done(std::make_shared<const DiagnosisView>(std::move(view)));
   }
   void set_series_sink(std::shared_ptr<SeriesSink> sink) override {

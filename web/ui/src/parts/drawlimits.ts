@@ -52,6 +52,7 @@ export const drawAreas = (u: uPlot, areas: Limits['areas'], colorOf: (k: number)
 /** Thresholds with their names at the left: the newest values are at the right. */
 export const drawThresholds = (u: uPlot, thresholds: Threshold[], format: (v: number) => string, font: string) =>
   inside(u, (_x, y) => {
+    if (!u.root.isConnected) return; // uPlot draws what was pending even after it was destroyed
     const { ctx, bbox } = u;
     const dot = devicePixelRatio;
     const paper = getComputedStyle(u.root.closest('.chart')!).backgroundColor;

@@ -29,7 +29,7 @@ function TrendChart({ trend: [title, query, unit, look], range }: { trend: Trend
       {...look}
       {...(value ?? { xs: [], labels: [], columns: [] })}
       span={range}
-      note={error ?? (!value ? t('chartLoading') : value.xs.length ? '' : t('trendEmpty'))}
+      note={error ?? (!value ? t('chartLoading') : value.columns.flat().some((v) => v !== null) ? '' : t('trendEmpty'))}
     />
   );
 }

@@ -153,7 +153,7 @@ export const zh: Record<keyof typeof en, string> = {
   recSent: '已向 {topic} 发送 {n} 条记录。',
   recSentSome: '向 {topic} 的发送已中止，至少已发送 {n} 条记录。',
   recGone: '该记录在搜索之后已被删除。',
-  recColumns: '列',
+  recColumns: '选择列',
   recMoreConditions: '更多条件',
   recNoFields: '这些值没有 JSON 字段。',
 };
