@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/health/problem_list.h"
+
 namespace weir::broker {
 namespace {
 
@@ -36,12 +38,13 @@ void IncidentEvents::replay(const EventView& event) {
 std::vector<EventView> IncidentEvents::missing(const service::DiagnosisView& diagnosis, WallMillis now) {
   std::map<Key, EventView> present;
   for (const service::IncidentView& incident : diagnosis.incidents) {
-    const EventView e = beginning_of(incident, diagnosis.problems.at(static_cast<size_t>(incident.causes.at(0))), now);
-    present.try_emplace({e.kind, e.subject.value_or("")}, e);
+    const service::ProblemView& cause = diagnosis.problems.at(static_cast<size_t>(incident.causes.at(0)));
+    const EventView e = beginning_of(incident, cause, now);
+    const bool may_pass = e.kind == EventKind::problem && !health::kind_named(cause.kind).is_loss;
+    if (!may_pass || std::abs(now - e.time_ms) >= kLastsMs) present.try_emplace({e.kind, e.subject.value_or("")}, e);
   }
   std::vector<EventView> out;
   for (auto& [key, e] : present) {
-    if (e.kind == EventKind::problem && std::abs(now - e.time_ms) < kLastsMs) continue;
     if (const auto known = known_.find(key); known != known_.end()) {
       const EventView& last = known->second.last;
       if (is_open(last) && (last.severity == "critical" || e.severity != "critical")) continue;

@@ -121,11 +121,13 @@ void NodeStatus::tick() {
 
 void NodeStatus::diagnose(const HealthWatch::Done& done) {
   health_.diagnose([this, done](const auto& diagnosis) {
+    const bool has_more = std::exchange(incidents_, diagnosis->incidents.size()) < diagnosis->incidents.size();
+    if (ready_ && !stopped_ && (has_more || runtime_.now() - handed_at_ >= kDiagnosisFrom)) {
+      handed_at_ = runtime_.now();
+      for (service::Service* service : services_)
+        if (service->wants_diagnosis()) service->on_diagnosis(*diagnosis);
+    }
     done(diagnosis);
-    if (!ready_ || stopped_ || runtime_.now() - handed_at_ < kDiagnosisFrom) return;
-    handed_at_ = runtime_.now();
-    for (service::Service* service : services_)
-      if (service->wants_diagnosis()) service->on_diagnosis(*diagnosis);
   });
 }
 

@@ -43,7 +43,7 @@ class NodeStatus final : public service::Backend {
   /// What this node tells the others, and itself.
   NodeState local_state();
   void tick();
-  /// Also hands the diagnosis to the services, if their next one is nearly due.
+  /// Also hands the diagnosis to the services, if it has a new incident or their next one is nearly due.
   void diagnose(const HealthWatch::Done& done);
   /// Precondition: the states were just gathered.
   void look_at_groups(std::function<void(service::GroupsView)> done);
@@ -62,6 +62,7 @@ class NodeStatus final : public service::Backend {
   std::function<std::vector<service::EventView>()> recent_events_;
   std::function<void(const service::GroupsView&)> on_groups_;
   bool stopped_ = false;
+  size_t incidents_ = 0;  // of the last diagnosis
   OwnState own_;
   NodeStates states_;
   ClusterViews views_;
