@@ -21,7 +21,7 @@ constexpr Duration kFindingsCachedFor = 300ms;  // by broker/status
 constexpr Duration kJobGoneAfter = 60s;         // a host that is still loading lists no jobs
 
 service::Reply ledger_not_running() {
-  return service::error_reply(Error(ErrorCode::broker_not_available, "losses", "this node is starting or stopping"));
+  return service::error_reply(Error(ErrorCode::leader_not_available, "losses", "this node is starting or stopping"));
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ service::StateRecord record_of_account(const LossAccount& account) {
 }
 
 Error losses_unavailable() {
-  return {ErrorCode::broker_not_available, "losses",
+  return {ErrorCode::leader_not_available, "losses",
           fmt::format("{} is not available; solve the other problems of `weir health` first", kLossesTopic)};
 }
 
@@ -96,7 +96,7 @@ void LossStore::write(const LossAccount& account, const Done& done) {
   // Older nodes would let users read and change the topic.
   if (node_.weir_version() < kFieldsLevel)
     return done(
-        Error(ErrorCode::broker_not_available, "losses", "a loss can be acknowledged once all nodes are upgraded"));
+        Error(ErrorCode::leader_not_available, "losses", "a loss can be acknowledged once all nodes are upgraded"));
   log_->request(record_of_account(account), written);
 }
 
