@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "base/text/ip_address.h"
 #include "broker/clients/client_table.h"
 #include "replication/call.h"
 
@@ -124,8 +125,12 @@ void Tally::look_at(const ApiRequest& request, const wire::MetadataRequest& body
   const io::Endpoint& used = connection.local();
   const bool same_host = told->host == used.host ||
                          (told->host == "localhost" && (used.host == "127.0.0.1" || used.host == "::1"));
-  if (!same_host || told->port != used.port)
-    node_->clients->suspect(unreached_address(connection.listener(), told->to_string()), node_->runtime.now());
+  if (same_host && told->port == used.port) return;
+  ClientRefusal sign = unreached_address(connection.listener(), told->to_string());
+  // A name may stand for the very address that the client has used.
+  if (told->port == used.port && told->host != "localhost" && canonical_ip(told->host).empty())
+    sign.severity = service::Severity::info;
+  node_->clients->suspect(std::move(sign), node_->runtime.now());
 }
 
 bool Tally::settles(Connection& connection, const wire::ProduceResponse& response) const {

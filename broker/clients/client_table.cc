@@ -26,6 +26,10 @@ ClientTable::Runs::key_type run_key(const auth::Identity& who, const ClientRefus
           kept_text(who.host)};
 }
 
+size_t topic_hash(std::string_view name, const Uuid& id) {
+  return name.empty() ? std::hash<Uuid>()(id) : std::hash<std::string_view>()(name);
+}
+
 struct Evictable {
   std::string_view holder;
   std::tuple<bool, size_t, MonoTime> worth;
@@ -47,6 +51,7 @@ std::set<const void*> worth_keeping(std::vector<Evictable> all) {
 }  // namespace
 
 KnownClient::Topic* KnownClient::find_topic(std::string_view name, const Uuid& topic_id) {
+  if (topics.size() == kTopicsMax && !listed_[topic_hash(name, topic_id) % listed_.size()]) return nullptr;
   for (size_t tried = 0; tried < topics.size(); ++tried, ++found_at_) {
     if (found_at_ >= topics.size()) found_at_ = 0;
     Topic& topic = topics[found_at_];
@@ -58,7 +63,11 @@ KnownClient::Topic* KnownClient::find_topic(std::string_view name, const Uuid& t
 KnownClient::Topic* KnownClient::add_topic(const std::string& name, const Uuid& topic_id) {
   Topic* topic = find_topic(name, {});
   if (!topic && topics.size() < kTopicsMax) topic = &topics.emplace_back(Topic{name});
-  if (topic) topic->id = topic_id;
+  if (!topic || topic->id == topic_id) return topic;
+  topic->id = topic_id;
+  listed_.reset();
+  for (size_t i = 0; topics.size() == kTopicsMax && i < kTopicsMax; ++i)
+    listed_.set(topic_hash(topics[i].name, {}) % listed_.size()).set(topic_hash("", topics[i].id) % listed_.size());
   return topic;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 #include <array>
+#include <bitset>
 #include <functional>
 #include <map>
 #include <memory>
@@ -91,7 +92,8 @@ struct KnownClient {
   void on_success(std::string_view api, const std::function<bool(const ClientRefusal&)>& succeeded, MonoTime now);
 
  private:
-  size_t found_at_ = 0;  // requests name their topics in the same order, so the search goes on from there
+  std::bitset<2048> listed_;  // hashes of the names and ids in a full list, which spare other topics the search
+  size_t found_at_ = 0;       // requests name their topics in the same order, so the search goes on from there
 };
 
 /// The clients of a node, and what it has refused them. Pure: time comes in as a parameter.

@@ -349,7 +349,10 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
 
   void record(const Connection& connection, const std::string& user, std::string what) {
     const auth::Identity claimed{user.empty() ? auth::kAnonymous : "User:" + user, connection.peer().host};
-    count_failure(connection, claimed, what);
+    // A name that no user has may be a password in the wrong field, so only the audit log gets it.
+    const Realm* realm = connection.session.sasl->realm;
+    const bool known = node_.quorum.image()->users->contains(user) || (realm && realm->passwords.contains(user));
+    count_failure(connection, known ? claimed : auth::Identity{.host = claimed.host}, what);
     node_.authority.refused({auth::Refusal::Kind::login, claimed, std::move(what)});
   }
 

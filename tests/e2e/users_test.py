@@ -67,6 +67,9 @@ def guessing_slows_down(cluster):
 def refusals_are_listed_by_client(cluster):
     def errors():
         return {(c["user"], e["api"], e["error"]) for c in json.loads(weir(cluster, "client", "ls", "--json").stdout)["clients"] for e in c["errors"]}
+    with cluster.conn(None) as c:
+        assert log_in(c, "PLAIN", plain("a-password", "bob"))[0] == FAILED
+    assert ("ANONYMOUS", "Connect", "LOGIN_FAILED") in errors() and "a-password" not in str(errors())
     wait_for("the refusals", 30, lambda: errors() >= {("alice", "POST /v1/topics", "403"), ("bob", "Connect", "LOGIN_FAILED")})
     assert "SHARE_SESSION_LIMIT_REACHED" in weir(cluster, "client", "ls").stdout
     assert {c["user"] for c in json.loads(call(cluster, "/v1/clients", basic("alice"))[1])["clients"]} == {"alice"}

@@ -36,7 +36,7 @@ bool is_sample_seen(std::string_view line, service::Sight& sight, const service:
   const auto has = [&](std::string_view name) { return labels->contains(name); };
   SampleLabels& of = *labels;
   if (metric == name_of(metrics::Metric::build_info)) return true;
-  if (metric == name_of(metrics::Metric::health_problem)) {
+  if (has("subject")) {  // of a problem or a loss
     return std::ranges::any_of(diagnosis.problems, [&](const service::ProblemView& p) {
       return p.kind == of["kind"] && p.subject == of["subject"];
     });

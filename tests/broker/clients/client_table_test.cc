@@ -115,6 +115,16 @@ TEST_F(ClientTableTest, AListenerFailsUntilSomebodyLogsIn) {
   EXPECT_FALSE(lasts());
 }
 
+TEST_F(ClientTableTest, AFullListOfTopicsFindsItsOwn) {
+  KnownClient client;
+  for (uint64_t i = 0; i < 100; ++i) client.add_topic(std::to_string(i), Uuid::from_random(i, i));
+  for (uint64_t i = 0; i < 100; ++i) {
+    const KnownClient::Topic* expected = i < KnownClient::kTopicsMax ? &client.topics[i] : nullptr;
+    EXPECT_EQ(client.find_topic(std::to_string(i), {}), expected);
+    EXPECT_EQ(client.find_topic("", Uuid::from_random(i, i)), expected);
+  }
+}
+
 TEST_F(ClientTableTest, OneLongDelayLasts) {
   refuse(quota_refusal("Produce", "producer_byte_rate", 300s));
   EXPECT_EQ(repeat(1, [] {}), 20);
