@@ -4,6 +4,7 @@
 
 #include "base/util/own_topics.h"
 #include "broker/share/share_sessions.h"
+#include "log/losses.h"
 
 namespace weir::broker {
 namespace {
@@ -43,9 +44,21 @@ const char* remedy_of_loss(const std::string& topic) {
 
 }  // namespace
 
+BrokerLosses::BrokerLosses(Services& node)
+    : node_(node),
+      started_ms_(node.runtime.wall_now()),
+      found_at_start_(log::Losses::decode(node.logs.read_cell(log::Losses::kCell), node.logs.directory_id()).lost) {}
+
 std::vector<service::Loss> BrokerLosses::take() {
   std::vector<service::Loss> out;
-  for (const replication::RecordLoss& loss : node_.replicas.take_losses()) {
+  std::vector<replication::RecordLoss> found = node_.replicas.take_losses();
+  std::ranges::move(std::exchange(earlier_, {}), std::back_inserter(found));
+  for (const replication::RecordLoss& loss : found) {
+    if (loss.cause == replication::RecordLoss::Cause::files && !found_at_start_.contains(loss.tp) &&
+        node_.quorum.cluster_version().level() < kFieldsLevel) {
+      if (std::ranges::count(earlier_, loss.tp, &replication::RecordLoss::tp) == 0) earlier_.push_back(loss);
+      continue;
+    }
     const replication::PartitionImage* placed = node_.image().partition(loss.tp);
     const bool sole = placed && placed->replicas.size() == 1;
     out.push_back(

@@ -6,6 +6,7 @@
 namespace weir::broker {
 namespace {
 
+constexpr size_t kSharedSources = 61;
 constexpr int64_t kLossFigureMax = int64_t{1} << 53;  // the sum over an account's sources cannot overflow
 
 }  // namespace
@@ -27,15 +28,20 @@ void LossAccount::Source::merge(const Source& other) {
 
 bool LossAccount::add(const service::Loss& loss, WallMillis now) {
   if (loss.mark < 0) return false;
-  const auto place = [&] { return std::ranges::lower_bound(sources, loss.source, {}, &Source::name); };
-  if (place() == sources.end() || place()->name != loss.source) {
-    if (sources.size() == kSourcesMax) {
-      // A recent source may still be reported, and would then count as new each time.
-      const auto oldest = std::ranges::min_element(sources, {}, &Source::grew_ms);
-      if (now - kFadeMs < oldest->grew_ms) return false;
-      sources.erase(oldest);
-    }
-    sources.insert(place(), {loss.source});
+  std::string name = loss.source;
+  const auto place = [&] { return std::ranges::lower_bound(sources, name, {}, &Source::name); };
+  const auto is_new = [&] { return place() == sources.end() || place()->name != name; };
+  const auto oldest = [&] { return std::ranges::min_element(sources, {}, &Source::grew_ms); };
+  // A recent source may still be reported, and would count as new each time that it was forgotten. So further sources
+  // share a few marks, which makes their count too low.
+  if (is_new() && sources.size() >= kSourcesMax - kSharedSources && now - kFadeMs < oldest()->grew_ms) {
+    size_t shared = 0;
+    for (const char c : name) shared = (shared * 31 + static_cast<uint8_t>(c)) % kSharedSources;
+    name = "*" + std::to_string(shared);
+  }
+  if (is_new()) {
+    if (sources.size() == kSourcesMax) sources.erase(oldest());
+    sources.insert(place(), {name});
   }
   Source& source = *place();
   if (loss.mark <= source.mark) return false;

@@ -102,7 +102,12 @@ void LossLedger::look_at(const service::GroupsView& groups) {
 }
 
 std::vector<service::Finding> LossLedger::open_losses() const {
-  return store_.loaded() ? book_.findings(node_.runtime.wall_now()) : open_at_start_;
+  std::vector<service::Finding> out = store_.loaded() ? book_.findings(node_.runtime.wall_now()) : open_at_start_;
+  // Nothing can be acknowledged during an upgrade, so only lost records hold it up.
+  if (!out.empty() && node_.weir_version() < kFieldsLevel)
+    for (service::Finding& loss : out)
+      if (loss.kind != "records_lost") loss.severity = service::Severity::info;
+  return out;
 }
 
 void LossLedger::add_findings(service::Findings& findings) {

@@ -59,10 +59,10 @@ void LossStore::stop() {
 
 void LossStore::tick() {
   if (!stored_) return;
-  save_cell();
-  if (!loaded_ || writing_ > 0) return;
-  const bool due = node_.runtime.now() >= next_write_;
+  const bool due = loaded_ && node_.runtime.now() >= next_write_;
   if (due) next_write_ = node_.runtime.now() + kLossesWriteEvery;
+  if (due || std::ranges::any_of(book_.entries, [](const auto& e) { return e.second.urgent; })) save_cell();
+  if (!loaded_ || writing_ > 0) return;
   std::vector<LossAccount> accounts;
   for (auto& [key, entry] : book_.entries)
     if ((std::exchange(entry.urgent, false) || due) && entry.unsent) accounts.push_back(entry.account);
@@ -72,14 +72,13 @@ void LossStore::tick() {
 
 void LossStore::save_cell() {
   if (!stored_) return;
+  std::multimap<std::pair<service::Severity, bool>, const LossAccount*, std::greater<>> worst_first;
+  for (const auto& [key, entry] : book_.entries)
+    if (const auto open = entry.account.finding(node_.runtime.wall_now()); open || entry.unsent)
+      worst_first.insert({{open ? open->severity : service::Severity::info, entry.unsent}, &entry.account});
   std::string lines;
-  for (const bool unsent : {true, false}) {
-    for (const auto& [key, entry] : book_.entries) {
-      if (entry.unsent != unsent || lines.size() >= kLossesCellBytes) continue;
-      if (unsent || entry.account.finding(node_.runtime.wall_now()))
-        lines += JsonWriter().value(entry.account).take() + "\n";
-    }
-  }
+  for (const auto& [rank, account] : worst_first)
+    if (lines.size() < kLossesCellBytes) lines += JsonWriter().value(*account).take() + "\n";
   // On a full disk, the journal's last room is for the metadata.
   log::LogSet& logs = node_.services().logs;
   if (logs.storage() == log::StorageState::writable && as_string(logs.read_cell(kLossesCell)) != lines)

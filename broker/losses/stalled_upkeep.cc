@@ -56,8 +56,7 @@ void StalledUpkeep::add_compactions(std::vector<service::Finding>& out) const {
          .detail = fmt::format("It fails on node {}: {}. Check that node's disk; it tries again every ten minutes.",
                                node_.node_id(), failure.why),
          .count = failure.passes,
-         .about = {.topic = tp.topic},
-         .next = "weir topic describe " + tp.topic});
+         .about = {.topic = tp.topic}});
   }
 }
 

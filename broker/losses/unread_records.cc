@@ -10,6 +10,7 @@ namespace {
 
 /// By default, consumers commit every 5 s, and Kafka Streams every 30 s.
 constexpr int64_t kReaderAwayMs = 7000, kReaderStuckMs = 33'000;
+constexpr int64_t kCommitGapMsMax = 600'000;  // a longer one was a break
 constexpr int64_t kReaderLagsMs = 1000;
 constexpr int64_t kReaderUnusedMs = 3'600'000;
 /// What was removed this long before the first look has been judged by an earlier coordinator.
@@ -19,6 +20,8 @@ constexpr int64_t kRemovalJudgedMs = 60'000;
 
 void UnreadRecords::look(Look next) {
   const service::GroupOffsetView& at = next.at;
+  if (const int64_t gap_ms = last_ ? next.committed_ms - last_->committed_ms : 0; gap_ms > 0)
+    patience_ms_ = gap_ms <= kCommitGapMsMax ? gap_ms * 3 / 2 : 0;
   if (!last_ || last_->at.committed != at.committed) {
     // A group that is moved back below the log start has not lost what lies in between.
     const bool back = last_ && at.committed < last_->at.committed;
@@ -42,7 +45,7 @@ void UnreadRecords::look(Look next) {
 
 void UnreadRecords::judge(const RemovedOffsets& removed, WallMillis acknowledged_ms, std::vector<service::Loss>& out) {
   const WallMillis now = last_->time_ms;
-  const bool away = last_->at.member_id.empty() && now - last_->committed_ms >= kReaderAwayMs;
+  const bool away = last_->at.member_id.empty() && now - last_->committed_ms >= std::max(kReaderAwayMs, patience_ms_);
   // Kafka's console consumer makes up a group for each run.
   const bool unused = away && (last_->group.starts_with("console-consumer-") ||
                                (!left_backlog_ && now - last_->committed_ms >= kReaderUnusedMs));
@@ -56,7 +59,7 @@ void UnreadRecords::judge(const RemovedOffsets& removed, WallMillis acknowledged
       // A single offset may be the marker after the last record that the group has read.
       if (end - from > (record_seen_ ? 0 : 1)) out.push_back(loss(cause, from, end));
     };
-    if (away || now - waits_since_ms_ >= kReaderStuckMs) {
+    if (away || now - waits_since_ms_ >= std::max(kReaderStuckMs, patience_ms_)) {
       if (now - gone.ago_ms > first_look_ms_ - kRemovalJudgedMs) add(next_, *last_->at.log_start);
     } else {
       // A consumer that returns asks for its commit, which may lie before markers.

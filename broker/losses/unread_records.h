@@ -59,6 +59,7 @@ class UnreadRecords {
   Offset next_ = 0;  // the commit, or the end of the markers and aborted records that follow it
   Offset unjudged_from_ = 0;
   WallMillis first_look_ms_ = 0, waits_since_ms_ = 0;
+  int64_t patience_ms_ = 0;             // follows the time between its last two commits
   bool lags_ = false, lagged_ = false;  // at this commit; at the one before
   Offset stopped_at_ = kNoOffset;       // the latest commit that has stood still
   bool record_seen_ = false;            // at or after next_

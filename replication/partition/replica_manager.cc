@@ -257,7 +257,10 @@ void ShardReplicas::apply_partition(const TopicImage& topic, PartitionId partiti
 
 /// Once a replica leads, nothing restores what it lacks.
 void ShardReplicas::note_losses(Replica& elected, const PartitionImage& partition) {
-  if (partition.lossy) elected.note_loss(RecordLoss::Cause::unclean, partition.unclean_epoch);
+  // The first leaders may end before they have stored the loss.
+  constexpr LeaderEpoch kReportingEpochs = 4;
+  if (partition.lossy && partition.leader_epoch - partition.unclean_epoch < kReportingEpochs)
+    elected.note_loss(RecordLoss::Cause::unclean, partition.unclean_epoch);
   // A replica that has caught up with another one lacks only records that were never committed.
   if (partition.replicas.size() > 1 && !(partition.lossy && partition.unclean_epoch == partition.leader_epoch)) return;
   const Offset end = elected.log_end_offset();

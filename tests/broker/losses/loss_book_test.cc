@@ -46,6 +46,15 @@ TEST(LossAccount, AnAcknowledgementDoesNotCoverWhatAnotherNodeAddsMeanwhile) {
   EXPECT_EQ(merged.finding(3)->count, 2);
 }
 
+TEST(LossAccount, SourcesBeyondTheLimitRaiseItOnce) {
+  LossAccount account{"k", "s"};
+  for (int i = 0; i < 1000; ++i) account.add({"k", "s", std::to_string(i), 1, 1}, 1);
+  account.acknowledge(2);
+  for (int i = 0; i < 1000; ++i) EXPECT_FALSE(account.add({"k", "s", std::to_string(i), 1, 1}, 3));
+  EXPECT_TRUE(account.add({"k", "s", "new", 5, 5}, 4));
+  EXPECT_TRUE(account.is_valid());
+}
+
 TEST(LossBook, FurtherSubjectsShareAnAccountUntilThereIsRoom) {
   LossBook book;
   for (size_t i = 0; i < LossBook::kSubjectsMax + 5; ++i) book.add({"k", std::to_string(i), "a", 1, 1}, 1);

@@ -67,6 +67,13 @@ TEST_F(Unread, ARefusedReadCountsOnlyForTheGroupsThatLag) {
   EXPECT_EQ(after(1, 50), "warning 40");
 }
 
+TEST_F(Unread, AGroupThatCommitsRarelyGetsMoreTime) {
+  after(60, 0);
+  commit(100);
+  EXPECT_EQ(after(65, 150), "");
+  EXPECT_EQ(after(30, 150), "warning 50");
+}
+
 TEST_F(Unread, ADrainedGroupThatIsOutOfUseIsInfo) {
   after(1, 0);
   EXPECT_EQ(after(7200, 50), "info 40");
