@@ -138,6 +138,11 @@ while True: c.poll(1)`);
     await page.locator('[data-kind=job_failed]').getByRole('button', { name: 'Skip the record' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Skip the record' }).click();
     await until('the rest', async () => (await get('/v1/jobs/fragile')).lag === 0);
+    await named('job_rows_lost', 'windows');
+    await page.$$eval('.incidents details', (all) => all.forEach((folded) => (folded.open = true)));
+    const loss = page.locator('[data-kind=job_rows_lost]', { hasText: 'Job windows' });
+    await loss.getByRole('button', { name: 'Acknowledge the loss' }).click();
+    await loss.waitFor({ state: 'detached' });
     for (const name of ['fragile', 'windows', 'courier']) await weir(['job', 'drop', name, '--yes']);
   });
 

@@ -75,7 +75,7 @@ function columns(): Column<ClientView>[] {
       show: (c) => (
         <>
           <b>{visible(c.client_id) || t('unnamed')}</b>
-          <small>{visible([c.user, c.host].filter(Boolean).join(' · '))}</small>
+          <small>{visible([c.user !== 'ANONYMOUS' && c.user, c.host].filter(Boolean).join(' · '))}</small>
         </>
       ),
     },

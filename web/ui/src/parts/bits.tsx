@@ -162,7 +162,7 @@ export function Events({ events }: { events: EventView[] }) {
         <li key={e.seq} class={levelOfEvent(e)}>
           <time dateTime={new Date(e.time_ms).toISOString()}>{moment(e.time_ms)}</time>
           <Icon level={levelOfEvent(e)} />
-          <span>
+          <span title={eventText(e)}>
             <span class="sr">{word(`ev_${e.kind}`)}: </span>
             <Prose text={eventText(e)} />
           </span>
