@@ -85,6 +85,7 @@ class AlertDesk {
   RecordedSeries& recorded() { return recorded_; }
   /// Recording rules report this until the next call.
   void set_write_status(Status written) { written_ = std::move(written); }
+  bool writes_fail() const { return !written_; }
 
   /// What keeps rules or notifications from working, in sentences for people.
   std::vector<std::string> problems(const RuleSet::ErrorOf& error_of = &ActiveRule::error) const;

@@ -65,7 +65,11 @@ std::vector<service::Finding> alert_findings(const AlertDesk& desk, int64_t now,
   for (const auto& [file, why] : desk.rules().unreadable()) out.push_back({"rule_file_unreadable", file, why});
   for (const ActiveGroup& group : desk.groups())
     for (const auto& rule : group.rules)
-      if (!rule->error.empty()) out.push_back({"rule_broken", rule->state.rule().name, shown(rule->error)});
+      if (!rule->error.empty())
+        out.push_back({.kind = "rule_broken",
+                       .subject = rule->state.rule().name,
+                       .detail = shown(rule->error),
+                       .of_outage = rule->state.rule().records && desk.writes_fail()});
   for (const ActiveGroup& group : desk.groups())
     if (desk.rules().paused().empty() &&
         std::ranges::any_of(group.rules, [&](const auto& rule) { return misses_evaluations(group, *rule, now); }))
