@@ -60,7 +60,9 @@ void add_quorum_problems(const Facts& f, ProblemList& out) {
 void add_disk_problems(const Facts& f, const NodeView& node, ProblemList& out) {
   if (node.storage_problem) {
     const char* next = node.storage_problem == "disk full" ? "weir topic ls" : kAwaitRepair;
-    add_of_node(out, "node_cannot_write", node.id, next, {{{"why", *node.storage_problem}}});
+    ProblemView& p = add_of_node(out, "node_cannot_write", node.id, next, {{{"why", *node.storage_problem}}});
+    const auto writes = [](const NodeView& n) { return n.alive && n.broker && !n.storage_problem; };
+    if (node.leaders > 0) p.effect = std::ranges::any_of(f.cluster.nodes, writes) ? "writes_fail" : "no_writes";
   } else if (node.disk_total_bytes > 0 && node.disk_free_bytes) {
     // Rounded down: 99.6 % is not full.
     const int64_t percent = (*node.disk_total_bytes - *node.disk_free_bytes) * 100 / *node.disk_total_bytes;

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "base/text/shell_word.h"
 #include "base/text/time_text.h"
 
 namespace weir::processor::host {
@@ -16,7 +15,7 @@ constexpr int64_t kStandingRatio = 100;
 /// Where today's seconds end up if they are read as milliseconds.
 constexpr int64_t kSecondsFromMs = 1'000'000'000, kSecondsToMs = 10'000'000'000;
 /// A filter that has passed this share of the records is not a rare one. It is named after so many missing rows.
-constexpr double kCommonShare = 0.1, kMissedRows = 10;
+constexpr double kCommonShare = 0.4, kMissedRows = 10;
 
 struct SlowestInput {
   int64_t event_ms = INT64_MAX;  // of its fastest partition
@@ -32,10 +31,6 @@ SlowestInput slowest_input(const JobInfo& info) {
     if (event_ms != INT64_MIN && event_ms < out.event_ms) out = {event_ms, input.topic};
   }
   return out;
-}
-
-std::string show_command(const std::string& job) {
-  return fmt::format("weir job show {}{}", job.starts_with('-') ? "-- " : "", shell_word(job));
 }
 
 }  // namespace
@@ -87,8 +82,7 @@ service::Finding JobProgress::found(const char* kind, std::string subject, std::
           .subject = std::move(subject),
           .detail = std::move(detail),
           .since_ms = since_ms,
-          .about = {.job = last_.name},
-          .next = show_command(last_.name)};
+          .about = {.job = last_.name}};
 }
 
 std::optional<service::Finding> JobProgress::finding() const {
@@ -164,7 +158,7 @@ std::optional<service::Usage> JobProgress::usage() const {
                         used,
                         last_.state_bytes_max,
                         "The job fails at the limit. Set 'table.exec.state.ttl', or raise 'weir.job.state.bytes.max'.",
-                        show_command(last_.name),
+                        "",
                         {.job = last_.name}};
 }
 

@@ -90,12 +90,35 @@ bool SeriesRights::sees_job(std::string_view name, const Labels& labels) {
 bool SeriesRights::sees_problem(const Labels& labels) {
   const std::string_view kind = label_value(labels, "kind"), subject = label_value(labels, "subject");
   if (kind.starts_with("job_") || kind.starts_with("sink_")) return sees_job(subject, labels);
-  if (kind.starts_with("group_")) return sight_.sees_group(subject);
+  if (kind.starts_with("group_") || kind == "records_unread") return sight_.sees_group(subject);
+  if (kind == "records_lost" || kind == "topic_skewed") return sight_.sees_topic(subject);
   if (kind == "transaction_open")
     return rights().may(auth::Operation::describe, auth::ResourceType::transactional_id, subject);
   const auto begins = [&](const char* word) { return kind.starts_with(word); };
   if (std::ranges::any_of(std::array{"alert_", "rule_", "receiver_"}, begins)) return sight_.sees_cluster(auth::kRules);
-  return !kind.empty();
+  // The subject of any other kind may hold any name.
+  constexpr std::array kWithoutNames{"node_",
+                                     "quorum_",
+                                     "electing",
+                                     "voter_",
+                                     "peer_",
+                                     "partitions_",
+                                     "replicas_",
+                                     "disk_",
+                                     "clock_",
+                                     "certificate_",
+                                     "listener_",
+                                     "login",
+                                     "scrape_",
+                                     "notify_",
+                                     "rules_",
+                                     "jobs_",
+                                     "alerts_unknown",
+                                     "transaction_orphaned",
+                                     "records_set_aside",
+                                     "samples_replaced",
+                                     "more"};
+  return sight_.unlimited() || std::ranges::any_of(kWithoutNames, begins);
 }
 
 }  // namespace weir::processor::monitor

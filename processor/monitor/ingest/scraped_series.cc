@@ -89,7 +89,7 @@ ScrapedSeries::Records ScrapedSeries::update(const ScrapeTarget& target, Scraped
                                              const SampleStore::Judge& judge) {
   ++round_;
   Records out;
-  size_t added = 0, left_out = 0;
+  size_t added = 0, left_out = 0, doubled = 0;
   const bool up = page.error.empty();
   if (!up) page.lines.clear();
   for (auto& [record, has_time] : page.lines) {
@@ -110,13 +110,14 @@ ScrapedSeries::Records ScrapedSeries::update(const ScrapeTarget& target, Scraped
     Seen& seen = entry->second;
     added += is_new ? 1 : 0;
     const bool repeated = seen.round == round_ && seen.time_ms == record.sample.time_ms;
-    seen = {round_, record.sample.time_ms, !has_time || target.job->track_timestamps_staleness};
+    doubled += repeated && is_same_value(seen.value, record.sample.value) ? 1 : 0;
+    seen = {round_, record.sample.time_ms, !has_time || target.job->track_timestamps_staleness, record.sample.value};
     if (repeated || (verdict.present && !is_same_value(*verdict.present, record.sample.value)))
       leave_out("a series has two samples with the same time");
     else if (!verdict.present)
       out.records.push_back(std::move(record));
   }
-  out.dropped = up ? left_out : page.after_relabeling;
+  out.dropped = up ? left_out - doubled : page.after_relabeling;
   if (left_out > 0) out.warning.insert(0, fmt::format("{} samples were left out: ", left_out));
   const auto report = [&](const char* name, double value) {
     MetricRecord& r = out.records.emplace_back(MetricRecord{target.labels, {page.time_ms, value}, "gauge"});

@@ -43,6 +43,7 @@ class ScrapedSeries {
     uint64_t round = 0;
     int64_t time_ms = 0;
     bool ends = false;  // it gets a stale marker when it is missing
+    double value = 0;
   };
   struct Hash {
     size_t operator()(const Labels& labels) const { return hash_labels(labels); }

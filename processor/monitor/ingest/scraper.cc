@@ -187,7 +187,7 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
     scraper_.parser_.post([s, fetch = scraper_.options_.fetch] { s->begin(fetch); });
   }
 
-  void follow_failures() {
+  void follow_failures(bool unwritten = false) {
     if (health_.error.empty() || scraper_.node_.safe_mode) {
       failing_since_ms_.reset();
       scraper_.down_.erase(url_);
@@ -203,7 +203,7 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
         .detail = fmt::format("Its scrapes fail: {}. Repair it, or remove it from the targets.",
                               hides ? "GET /api/v1/targets tells why" : printable(health_.error.substr(0, 300))),
         .since_ms = *failing_since_ms_,
-        .of_outage = true};
+        .of_outage = unwritten};
   }
 
   void on_written(TargetHealth health, size_t samples, const Status& written) {
@@ -216,7 +216,7 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
     if (health.error.empty() && !health_.error.empty()) WEIR_INFO("{} can be scraped again", url_);
     if (!health.warning.empty() && health_.warning.empty()) WEIR_WARN("{}: {}", url_, json_text(health.warning));
     health_ = std::move(health);
-    follow_failures();
+    follow_failures(!written);
     busy_ = false;
     if (due_) begin();  // a scrape that times out ends just after the next one is due
   }

@@ -55,7 +55,7 @@ TEST_F(JobProgressTest, TheSilentSideOfAJoinIsNamed) {
 TEST_F(JobProgressTest, OnlyAFilterThatUsedToPassMuchWarns) {
   info.stats.rows_out = 1;
   EXPECT_EQ(after(100), "note");
-  EXPECT_EQ(after(100, [&] { info.stats.rows_out += 5; }), "");
+  EXPECT_EQ(after(100, [&] { info.stats.rows_out += 9; }), "");
   EXPECT_THAT(after(35), testing::HasSubstr("None of the last 350"));
   info.state = JobState::paused;
   EXPECT_EQ(after(1), "");

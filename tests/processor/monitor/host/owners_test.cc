@@ -342,6 +342,7 @@ TEST(Owners, SeriesWithEqualLabelsKeepTheirOwnReaders) {
   push("__weir_metrics", "weir_replica_size_bytes", R"("topic":"open")", 1);
   push("__weir_metrics", "weir_job_lag_records", R"("job":"j")", 1);
   push("__weir_metrics", "weir_health_problem", R"("kind":"job_paused","subject":"j")", 1);
+  push("__weir_metrics", "weir_losses", R"("kind":"of_a_later_release","subject":"secret")", 1);
   push("__weir_metrics", "weir_requests_total", "", 1);
   const std::string own = R"(count({__name__=~"weir_.+"}))";
   w.allow("bob", Op::describe, "open");
