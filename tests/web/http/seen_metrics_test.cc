@@ -38,6 +38,19 @@ TEST(SeenMetrics, AreThoseOfWhatTheUserMayDescribe) {
   EXPECT_EQ(seen_metrics(all.text(), service::Sight(acls.rights_of("alice")), jobs, diagnosis), expected.text());
 }
 
+TEST(SeenMetrics, ALossIsShownOnlyWithItsProblem) {
+  service::ListedRights acls;
+  acls.allow("alice Describe kafka-cluster");
+  service::DiagnosisView diagnosis;
+  diagnosis.problems.emplace_back().kind = "records_lost";
+  diagnosis.problems[0].subject = "hers";
+  const auto loss = [](const std::string& topic) {
+    return R"(weir_losses{kind="records_lost",subject=")" + topic + "\"} 1\n";
+  };
+  EXPECT_EQ(seen_metrics(loss("hers") + loss("secret"), service::Sight(acls.rights_of("alice")), {}, diagnosis),
+            loss("hers"));
+}
+
 TEST(SeenMetrics, NoNameOfAGroupPassesForAnother) {
   constexpr std::array kPieces{"mine", "\"", ",", "group=\"", "}", "{", "\n", " ", "\\", "\x01"};
   std::mt19937 random(7);
