@@ -141,6 +141,9 @@ std::string who_gets_what(const RefusalRun& run) {
 std::string explain_refusal(const ClientRefusal& refusal, bool may_quote) {
   std::string cause = may_quote || refusal.detail_is_safe ? refusal.detail : "";
   if (cause.empty() && refusal.code != ErrorCode::none) cause = error_phrase(refusal.code);
+  // An error's message begins with the part of the node that made it.
+  if (const size_t phrase = cause.find(fmt::format(": {}", error_phrase(refusal.code))); phrase < cause.find(' '))
+    cause.erase(0, phrase + 2);
   if (cause.ends_with('.')) cause.pop_back();
   return (cause.empty() ? "" : "Cause: " + excerpt_of(cause, 180) + ". ") + advice_on(refusal).remedy;
 }

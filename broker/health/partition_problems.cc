@@ -120,6 +120,8 @@ void add_partition_problems(const Facts& f, ProblemList& out) {
     ProblemView& p = out.add(
         kind, "partitions", {"/replication?only=urp", command_on("topic describe", all[0]->topic)},
         {{{"n", std::ssize(all)}, {"of", std::ssize(f.cluster.partitions)}, {"names", partition_names(all)}}});
+    if (const auto internal = std::ranges::count_if(all, [](const auto* one) { return is_unlisted_topic(one->topic); }))
+      p.message += fmt::format(" That includes {} of internal topics.", internal);
     const auto is_writable = [&](const PartitionView& one) { return takes_writes(f, judge, one); };
     p.blocks = readers_of(f, all, [&](const PartitionView& in, std::optional<Offset>) { return !is_writable(in); });
     if (std::ranges::none_of(f.cluster.partitions, is_writable)) p.effect = "no_writes";

@@ -132,7 +132,8 @@ export const problemsZh: Record<string, string> = {
   transaction_orphaned:
     '生产者 {producer} 有一个协调器未记录的事务尚未结束，阻塞了 {names} 的 read_committed 读取：其后有 {records} 条记录在等待。',
   job_stopped: '作业 {job} 已停止：运行它的节点 {node} 无响应。',
-  job_watermark_ahead: '由于 {record} 的时间有误，作业 {job} 的水位线超前当前时间 {ahead_ms}。当前的记录会被视为迟到。请删除作业，并从该记录之后重新启动。',
+  job_watermark_ahead:
+    '由于 {record} 的时间有误，作业 {job} 的水位线超前当前时间 {ahead_ms}。当前的记录会被视为迟到。请删除作业，并从该记录之后重新启动。',
   sink_failing: '作业 {job} 无法写出结果：{why}',
   sink_refusing: '作业 {job} 的输出目标正在拒收数据：已拒收 {rows} 行。',
   job_waiting: '作业 {job} 正在等待：{what}。',
@@ -142,7 +143,8 @@ export const problemsZh: Record<string, string> = {
   job_starting: '作业 {job} 已启动 {age_ms}，仍未就绪。',
   job_paused: '作业 {job} 已暂停。',
   group_behind: '消费组 {group} 落后 {age_ms}：{records} 条记录待消费。',
-  group_stopped: '消费组 {group} 没有成员，积压持续增加：{records} 条记录待消费，最早的已等待 {age_ms}。请启动其消费者；若不再需要，请删除该消费组。',
+  group_stopped:
+    '消费组 {group} 没有成员，积压持续增加：{records} 条记录待消费，最早的已等待 {age_ms}。请启动其消费者；若不再需要，请删除该消费组。',
   alert_firing: '{name} 正在触发（{n} 个告警）。{why}',
   alert_dropped: '名为 {name} 的告警被丢弃，无人收到通知：{why}',
   rule_broken: '规则 {name} 无法求值，其告警保持原状：{why}',
@@ -183,7 +185,8 @@ export const problemsZh: Record<string, string> = {
   job_without_output: '作业 {name} 在读取记录，却没有输出。{why}',
   resource_running_out: '资源即将耗尽：{why}',
   node_logs_errors: '节点 {name} 持续记录错误。{why}',
-  group_ahead: '消费组 {group} 在 {partition} 提交了偏移量 {committed}，而该分区止于 {end}，新记录会被跳过。请停止消费者并重置偏移量。',
+  group_ahead:
+    '消费组 {group} 在 {partition} 提交了偏移量 {committed}，而该分区止于 {end}，新记录会被跳过。请停止消费者并重置偏移量。',
   clock_skew: '节点 {node} 与节点 {other} 的时钟相差 {skew_ms}。请同步时钟，例如使用 NTP。',
   topic_skewed: '{topic} 有 {percent} % 的记录位于分区 {partition}，消费者无法分担负载。请检查生产者使用的键。',
   more: '另有 {n} 个 {of} 类问题。',
