@@ -4,6 +4,10 @@
 #include <set>
 #include <utility>
 
+#include <fmt/format.h>
+
+#include "broker/health/problem_list.h"
+
 namespace weir::broker::health {
 namespace {
 
@@ -12,10 +16,29 @@ constexpr int64_t kSampleEveryMs = 1000, kCaughtUpMs = 10'000, kMovingMs = 20'00
 /// A group that is behind has to be twice as fast as that, so that the verdict does not flap.
 constexpr double kCatchUpTakesMs = 300'000;
 
+/// Streams and the sinks of Connect commit so rarely by default that they would seem behind until that is learned.
+int64_t known_commit_interval_ms(const service::GroupView& group) {
+  if (group.members.empty()) return 0;
+  if (group.group_id.starts_with("connect-") || group.members[0].client_id.starts_with("connector-consumer-"))
+    return 60'000;
+  return group.type == "streams" || group.protocol == "stream" ? 30'000 : 0;
+}
+
+service::Finding stuck_at(const std::string& group, const TopicPartition& tp, Offset offset, WallMillis since_ms) {
+  return {.kind = "group_stuck",
+          .subject = group,
+          .detail = fmt::format("offset {} of {}. Its consumer hangs, fails at that record, or does not commit. See "
+                                "the consumer's log; `weir group reset --shift-by 1` skips a record.",
+                                offset, tp.to_string()),
+          .since_ms = since_ms,
+          .about = {tp.topic, group},
+          .next = command_on(fmt::format("consume -p {} -o {} -n 1", tp.partition, offset), tp.topic)};
+}
+
 }  // namespace
 
 int64_t BacklogWatch::Partition::patience_ms() const {
-  return std::clamp(pause_ms + pause_ms / 2, kPatienceMsMin, kPatienceMsMax);
+  return std::clamp(std::max(pause_ms, usual_pause_ms) * 3 / 2, kPatienceMsMin, kPatienceMsMax);
 }
 
 /// The gap between two commits is never less than the group's interval, however few records there are.
@@ -53,8 +76,11 @@ BacklogWatch::Group BacklogWatch::step(Group before, const service::GroupView& g
   bool moves = false, has_grown = false, is_ahead = false;
   const int64_t uncommitted_ms = now - group.committed_ms.value_or(0);
   std::set<std::string_view> read;  // the topics of its members
-  for (const service::GroupOffsetView& o : group.offsets)
+  for (const service::GroupOffsetView& o : group.offsets) {
     if (!o.member_id.empty()) read.insert(o.topic);
+    const auto known = before.last_partitions.find(o.topic);
+    after.last_partitions[o.topic] = known == before.last_partitions.end() ? o.partition : known->second;
+  }
   for (const service::GroupOffsetView& o : group.offsets) {
     const TopicPartition tp{o.topic, o.partition};
     auto known = before.partitions.extract(tp);
@@ -62,7 +88,8 @@ BacklogWatch::Group BacklogWatch::step(Group before, const service::GroupView& g
       after.partitions.insert(std::move(known));
       continue;
     }
-    if (!o.lag && !read.contains(o.topic)) continue;
+    const bool was_added = o.partition > after.last_partitions[o.topic];
+    if (!o.lag && !read.contains(o.topic) && !was_added) continue;
     // lag_ms is 0 if only markers and aborted records are left.
     const Offset read_to = o.lag_ms == 0 ? *o.log_end
                            : o.lag       ? *o.log_end - *o.lag
@@ -71,6 +98,7 @@ BacklogWatch::Group BacklogWatch::step(Group before, const service::GroupView& g
     const Offset position = std::min(std::max(read_to, o.log_start.value_or(0)), *o.log_end);
     Partition& p = after.partitions[tp] = known ? std::move(known.mapped())
                                                 : Partition{position, 0, *o.log_end, now, 0, {}};
+    p.usual_pause_ms = known_commit_interval_ms(group);
     p.step(position, *o.log_end, now);
     if (std::exchange(p.committed, o.committed) != o.committed) {
       const bool came_later = uncommitted_ms <= kCaughtUpMs && o.lag_ms && *o.lag_ms < uncommitted_ms;
@@ -81,6 +109,8 @@ BacklogWatch::Group BacklogWatch::step(Group before, const service::GroupView& g
     if (p.waiting.empty()) continue;
     const int64_t waited_ms = now - p.waiting.front().at, oldest_ms = std::max(waited_ms, o.lag_ms.value_or(0));
     if (waited_ms < p.patience_ms() || oldest_ms < (o.member_id.empty() ? kOverdueMs : p.overdue_ms())) continue;
+    if (o.lag && !o.member_id.empty() && !after.stuck && now - p.waits_since >= std::max(kOverdueMs, p.patience_ms()))
+      after.stuck = stuck_at(group.group_id, tp, position, p.waits_since);
     const int64_t left = *o.log_end - position;
     age_ms = std::max({age_ms, oldest_ms, now - p.waits_since});
     lag += left;
@@ -111,6 +141,12 @@ void BacklogWatch::look(const service::GroupsView& view) {
 std::optional<service::BacklogView> BacklogWatch::backlog_of(const std::string& group) const {
   const auto found = groups_.find(group);
   return found == groups_.end() ? std::nullopt : found->second.backlog;
+}
+
+std::optional<service::Finding> BacklogWatch::stuck(const std::string& group) const {
+  const auto found = groups_.find(group);
+  const bool is_behind = found != groups_.end() && found->second.backlog && found->second.backlog->kind == "behind";
+  return is_behind ? found->second.stuck : std::nullopt;
 }
 
 }  // namespace weir::broker::health

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/util/topic_partition.h"
+#include "base/views/problems.h"
 #include "base/views/views.h"
 
 namespace weir::broker::health {
@@ -13,8 +14,8 @@ namespace weir::broker::health {
 ///
 /// A partition is overdue when its oldest unread record is kOverdueMs old (less if its members commit often), and has
 /// waited longer than the group usually takes to commit. The wait is measured here, because the timestamps of records
-/// may be anything. Without a commit, only records that arrive while a member reads the topic count: it may have
-/// begun at the end.
+/// may be anything. Without a commit, only records that arrive while a member reads the topic, or in a partition that
+/// was added since, count: it may have begun at the end.
 ///
 /// A group with overdue partitions is
 ///   catching_up  if at its present pace it is done within minutes;
@@ -29,6 +30,8 @@ class BacklogWatch {
   /// The view needs its lags in time.
   void look(const service::GroupsView& view);
   std::optional<service::BacklogView> backlog_of(const std::string& group) const;
+  /// Set if the group is behind, and a member has not got past one record for kOverdueMs.
+  std::optional<service::Finding> stuck(const std::string& group) const;
 
  private:
   struct Sample {
@@ -45,6 +48,7 @@ class BacklogWatch {
     std::deque<Sample> waiting;  // ends that it has not reached yet, oldest first
     int64_t commit_gap_ms = 0;   // between its last two moves
     std::optional<Offset> committed{};
+    int64_t usual_pause_ms = 0;     // of its kind of client
     std::optional<Sample> ahead{};  // a commit that the partition has not reached since
 
     int64_t patience_ms() const;
@@ -55,6 +59,8 @@ class BacklogWatch {
   struct Group {
     std::map<TopicPartition, Partition> partitions;
     std::optional<service::BacklogView> backlog;
+    std::optional<service::Finding> stuck;
+    std::map<std::string, PartitionId> last_partitions;  // of its topics, when it was first seen on them
   };
   static Group step(Group before, const service::GroupView& group, WallMillis now);
 

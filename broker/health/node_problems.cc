@@ -61,6 +61,9 @@ void add_disk_problems(const Facts& f, const NodeView& node, ProblemList& out) {
   if (node.storage_problem) {
     const char* next = node.storage_problem == "disk full" ? "weir topic ls" : kAwaitRepair;
     ProblemView& p = add_of_node(out, "node_cannot_write", node.id, next, {{{"why", *node.storage_problem}}});
+    if (node.storage_problem == "disk full" && node.disk_free_bytes > node.disk_total_bytes.value_or(0) / 2)
+      p.message += " Most of its space is free, so check its inodes (df -i), its quotas and weir.free.bytes.floor.",
+          p.next = kAwaitRepair;
     const auto writes = [](const NodeView& n) { return n.alive && n.broker && !n.storage_problem; };
     if (node.leaders > 0) p.effect = std::ranges::any_of(f.cluster.nodes, writes) ? "writes_fail" : "no_writes";
   } else if (node.disk_total_bytes > 0 && node.disk_free_bytes) {

@@ -168,8 +168,13 @@ void add_group_problems(const Facts& f, ProblemList& out) {
   for (const service::GroupView& g : f.groups.groups) {
     const ProblemList::Place place{"/groups/" + url_encoded(g.group_id), command_on("group describe", g.group_id)};
     int64_t partitions = 0, records = 0;  // that members read without a commit
+    std::vector<std::string> unassigned;
     for (const service::GroupOffsetView& o : g.offsets) {
-      if (o.committed || o.member_id.empty() || o.log_end <= o.log_start) continue;
+      if (o.committed || o.log_end <= o.log_start) continue;
+      if (o.member_id.empty()) {
+        unassigned.push_back(fmt::format("{}-{}", o.topic, o.partition));
+        continue;
+      }
       ++partitions, records += *o.log_end - o.log_start.value_or(0);
     }
     if (g.backlog && g.backlog->kind == "ahead") {
@@ -184,6 +189,9 @@ void add_group_problems(const Facts& f, ProblemList& out) {
       p.about.group = g.group_id;
       p.of_outage = is_lost(f.cluster.quorum);
       if (records > 0) p.message += fmt::format(" Up to {} more wait in partitions without a commit.", records);
+      if (!unassigned.empty() && g.backlog->kind == "behind")
+        p.message += fmt::format(" Nobody reads {}: assign all partitions, or restart the consumers.",
+                                 first_names(unassigned));
     } else if (records > 0 && g.committed_ms && f.cluster.time_ms - g.rebalance_ms.value_or(0) > kFirstCommitMs) {
       out.add("group_uncommitted", g.group_id, place,
               {{{"group", g.group_id}, {"n", partitions}, {"records", records}}});

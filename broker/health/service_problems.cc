@@ -22,6 +22,13 @@ ProblemList::Place place_of(const ProblemKind& kind, const Finding& found) {
                                                                  : "weir health --wait 1m"};
 }
 
+/// A short delay is a quota's purpose, unless the client's group falls behind.
+bool starves_group(const Facts& f, const Finding& found) {
+  return found.kind == "client_throttled" && std::ranges::any_of(f.groups.groups, [&](const service::GroupView& g) {
+           return g.group_id == found.about.group && g.backlog && g.backlog->kind == "behind";
+         });
+}
+
 bool still_matters(const Facts& f, const Finding& found) {
   // A node that has not joined its cluster knows only what may keep it out.
   if (f.starting)
@@ -42,7 +49,7 @@ void add_service_findings(const Facts& f, ProblemList& out) {
     const std::string why = is_counted ? fmt::format("Lost: {}. {}", found.count, found.detail) : found.detail;
     ProblemView& p = out.add(found.kind, found.subject, place_of(*kind, found),
                              {{{"name", found.subject}, {"why", why}, {"n", found.count}}});
-    p.severity = found.severity;
+    p.severity = starves_group(f, found) ? Severity::warning : found.severity;
     p.about = found.about;
     p.of_outage = found.of_outage;
     if (found.since_ms > 0) p.since_ms = found.since_ms;

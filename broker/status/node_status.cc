@@ -90,6 +90,8 @@ NodeState NodeStatus::local_state() {
     if (const auto backlog = backlogs_.backlog_of(g.group_id))
       g.backlog = backlog->kind, g.backlog_since_ms = backlog->since_ms, g.backlog_age_ms = backlog->age_ms;
   service::Findings findings{node_.services().login_watch->findings()};
+  for (const NodeState::GroupState& g : out.groups)
+    if (const auto stuck = backlogs_.stuck(g.group_id)) findings.found.push_back(*stuck);
   for (service::Service* service : services_) service->add_findings(findings);
   node_.services().security->add_findings(findings);
   if (const uint64_t strays = node_.services().logs.strays(); strays > 0)

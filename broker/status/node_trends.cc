@@ -1,5 +1,7 @@
 #include "broker/status/node_trends.h"
 
+#include <sys/statvfs.h>
+
 #include <algorithm>
 #include <set>
 
@@ -35,6 +37,9 @@ void NodeTrends::add_usage(std::vector<service::Usage>& out) {
     const auto total = static_cast<int64_t>(space->total_bytes - space->reserved_bytes);
     out.push_back({health::ResourceTrends::kDisk, total - static_cast<int64_t>(space->free_bytes), total,
                    "Shorten the retention of the largest topics, or make room on the disk.", "weir topic ls"});
+    if (struct statvfs disk{}; ::statvfs(dir.c_str(), &disk) == 0)
+      out.push_back({"inodes", static_cast<int64_t>(disk.f_files - disk.f_ffree), static_cast<int64_t>(disk.f_files),
+                     "Remove small files from the disk of its log directory (df -i), or use larger segments."});
   }
 }
 

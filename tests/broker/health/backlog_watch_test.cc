@@ -19,6 +19,8 @@ struct Reader {
   int64_t second = 0, committed_s = 0;
   std::vector<Offset> ends{};  // by second
   BacklogWatch watch{};
+  std::string client_id{};
+  std::optional<Offset> added_end{};  // of a second partition, which nobody reads
 
   /// The verdicts during that time, without repetitions.
   Verdicts run(int64_t seconds) {
@@ -36,7 +38,8 @@ struct Reader {
                               : record_age_ms.value_or(1000 * (ends.end() - std::ranges::upper_bound(ends, committed)));
       }
       service::GroupView group{.group_id = "g", .offsets = {o}, .committed_ms = kStart + committed_s * 1000};
-      group.members.resize(member ? 1 : 0);
+      group.members.resize(member ? 1 : 0, {.client_id = client_id});
+      if (added_end) group.offsets.push_back({.topic = "t", .partition = 1, .log_end = *added_end += produced});
       watch.look({kStart + second * 1000, {group}});
       const std::string verdict = watch.backlog_of("g") ? watch.backlog_of("g")->kind : "fine";
       if (out.empty() || out.back() != verdict) out.push_back(verdict);
@@ -93,6 +96,25 @@ TEST(BacklogWatch, LearnsThatAGroupCommitsRarely) {
   EXPECT_EQ(r.run(600), Verdicts{"fine"});
   r.consumed = 0;
   EXPECT_EQ(r.run(120), (Verdicts{"fine", "behind"}));
+}
+
+TEST(BacklogWatch, KnowsThatConnectCommitsRarely) {
+  EXPECT_EQ((Reader{.commit_every_s = 60, .client_id = "connector-consumer-files-0"}.run(600)), Verdicts{"fine"});
+}
+
+TEST(BacklogWatch, TellsAStuckConsumerFromASlowOne) {
+  Reader slow{.consumed = 1}, stuck{.consumed = 0};
+  slow.run(40), stuck.run(40);
+  EXPECT_FALSE(slow.watch.stuck("g"));
+  EXPECT_EQ(stuck.watch.stuck("g").value().next, "weir consume -p 0 -o 1000 -n 1 t");
+}
+
+TEST(BacklogWatch, AnAddedPartitionMustBeReadButNotOneThatWasAlwaysLeftOut) {
+  EXPECT_EQ((Reader{.member = false, .added_end = 0}.run(600)), Verdicts{"fine"});
+  Reader r{.member = false};
+  r.run(10);
+  r.added_end = 0;
+  EXPECT_EQ(r.run(40), (Verdicts{"fine", "behind"}));
 }
 
 TEST(BacklogWatch, AMarkerAtTheEndIsNoBacklog) {
