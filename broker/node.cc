@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/io/refused_accepts.h"
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "broker/api/dispatch.h"
@@ -198,6 +199,17 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     if (auto at = storage_.wake_at()) runtime_.arm(storage_timer_, *at);
   }
 
+  void count_refused_accepts() {
+    const int64_t count = io::take_refused_accepts();
+    if (count == 0) return;
+    ClientRefusal refusal = connection_refusal(RefusalCause::connection_limit,
+                                               "node " + std::to_string(services_->node_id()),
+                                               "the node has no file descriptors to spare");
+    refusal.remedy = "Look for a client that leaks connections, or raise the limit on open files.";
+    clients_.refused(nullptr, refusal, runtime_.now(), count);
+    clients_.suspect(std::move(refusal), runtime_.now());
+  }
+
   void tick() {
     logs_->set_compaction_backoff_ms(broker_number(services_->image(), options_.config, "log.cleaner.backoff.ms"));
     logs_->tick();
@@ -206,6 +218,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     transactions_.tick();
     share_states_.tick();
     share_sessions_.tick();
+    count_refused_accepts();
     clients_.tick(runtime_.now());
     for (auto& l : listeners_) l->close_idle(runtime_.now() - milliseconds(options_.config.connections_max_idle_ms));
     memory_.answers.close_stalled(runtime_.now());

@@ -16,8 +16,10 @@
 #include <map>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 #include "base/io/disk.h"
+#include "base/io/refused_accepts.h"
 #include "base/io/runtime.h"
 #include "base/util/diag.h"
 
@@ -147,6 +149,10 @@ void set_receive_low_water_mark(int fd, size_t bytes) {
   ::setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &value, sizeof value);
 }
 
+static thread_local int64_t refused_accepts = 0;
+
+int64_t take_refused_accepts() { return std::exchange(refused_accepts, 0); }
+
 bool refuse_last_descriptors(int fd) {
   // Descriptors are given out lowest first, so a high one shows how many are left.
   constexpr rlim_t kReservedMax = 1024;
@@ -155,6 +161,7 @@ bool refuse_last_descriptors(int fd) {
   const rlim_t reserved = std::min(limit.rlim_cur / 8, kReservedMax);
   if (static_cast<rlim_t>(fd) < limit.rlim_cur - reserved) return false;
   ::close(fd);
+  ++refused_accepts;
   constexpr time_t kSayEvery = 10;
   static std::atomic<time_t> said_next{0};
   timespec now{};

@@ -89,12 +89,11 @@ void tally_refusal(Services& node, const Connection& connection, RefusalCause ca
   const ClientSession& session = connection.session;
   const MonoTime now = node.runtime.now();
   const auto client = session.is_own ? nullptr : node.clients->client(session.client_id, session.identity, now);
-  node.clients->refused(client.get(), connection_refusal(cause, connection.listener(), why), now);
+  ClientRefusal refusal = connection_refusal(cause, connection.listener(), why);
+  if (cause == RefusalCause::login_failed && !session.sasl)
+    refusal.remedy = "The client needs a valid certificate that the node trusts.";
+  node.clients->refused(client.get(), std::move(refusal), now);
 }
-
-void Tally::set_group(const std::string& group) { group_ = group; }
-
-void Tally::set_group(const std::optional<std::string>& group) { group_ = group.value_or(""); }
 
 void Tally::look_at(const ApiRequest& request, const wire::ProduceRequest& body) {
   KnownClient* client = request.connection->session.client.get();
@@ -217,6 +216,7 @@ void Tally::add_outcomes(Connection& connection, const wire::Layout& layout, con
     ClientRefusal refusal = kafka_refusal(row, outcome.code);
     refusal.topic = outcome.topic;
     refusal.group = outcome.group;
+    refusal.transactional_id = transactional_id_;
     refusal.detail = outcome.message;
     const bool listed = !is_expected(*node_, connection.session, api, refusal);
     node_->clients->refused(listed ? client : nullptr, std::move(refusal), now, count);

@@ -1,6 +1,7 @@
 #pragma once
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/wire/outcomes.h"
 #include "broker/api/handlers.h"
@@ -19,7 +20,10 @@ class Tally {
   template <class Request>
   Tally(const ApiRequest& request, const Request& body)
       : node_(&request.node), api_(Request::kApiKey), version_(request.version()) {
-    if constexpr (requires { body.group_id; }) set_group(body.group_id);
+    if constexpr (requires { body.group_id; }) group_ = text_of(body.group_id);
+    if constexpr (requires { body.transactional_id; }) transactional_id_ = text_of(body.transactional_id);
+    if constexpr (requires { body.v3_and_below_transactional_id; })
+      transactional_id_ = body.v3_and_below_transactional_id;
     if constexpr (requires { look_at(request, body); }) look_at(request, body);
   }
 
@@ -33,8 +37,8 @@ class Tally {
   }
 
  private:
-  void set_group(const std::string& group);
-  void set_group(const std::optional<std::string>& group);
+  static std::string_view text_of(const std::string& text) { return text; }
+  static std::string_view text_of(const std::optional<std::string>& text) { return text ? text_of(*text) : ""; }
   void look_at(const ApiRequest& request, const wire::ProduceRequest& body);
   void look_at(const ApiRequest& request, const wire::FindCoordinatorRequest& body);
   void look_at(const ApiRequest& request, const wire::MetadataRequest& body);
@@ -48,7 +52,7 @@ class Tally {
 
   Services* node_;
   int16_t api_, version_;
-  std::string group_;
+  std::string group_, transactional_id_;
 };
 
 }  // namespace weir::broker

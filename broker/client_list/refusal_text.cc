@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
 
@@ -26,12 +27,23 @@ std::string command_on(const char* command, const std::string& name, const char*
   return fmt::format("weir {} {}{}", command, shell_word(name), options);
 }
 
+bool is_own_damage(const ClientRefusal& r) {
+  return r.code == ErrorCode::corrupt_message && r.kind == ClientRefusal::Kind::reads;
+}
+
 RefusalAdvice advice_on(const ClientRefusal& r) {
   using enum ErrorCode;
   const std::string settings = command_on("config describe topic", r.topic, " --all");
   const std::string topic = command_on("topic describe", r.topic), group = command_on("group describe", r.group);
   if (r.remedy) return {r.remedy, r.kind == ClientRefusal::Kind::logins ? "weir history --actions" : ""};
-  if (auth::is_denial(r.code)) return {"Grant the right with `weir acl allow`, or stop the client.", "weir acl ls"};
+  if (auth::is_denial(r.code))
+    return {"Remove any ACL that denies it (`weir acl rm`), grant the right (`weir acl allow`), or stop the client.",
+            "weir acl ls"};
+  if (is_own_damage(r))
+    return {
+        "The damage is on the node's disk. Unless a replica repairs it, move the consumer past the damaged offsets "
+        "with `weir group seek`.",
+        topic};
   switch (r.code) {
     case message_too_large:
       return {"Send smaller batches, or raise the topic's max.message.bytes.", settings};
@@ -44,6 +56,8 @@ RefusalAdvice advice_on(const ClientRefusal& r) {
               settings};
     case corrupt_message:
       return {"Check the client's library and network, and the node's log."};
+    case kafka_storage_error:
+      return {"Check the node's disk, and see its log.", topic};
     case unknown_topic_or_partition:
     case unknown_topic_id:
     case invalid_topic_exception:
@@ -86,8 +100,7 @@ RefusalAdvice advice_on(const ClientRefusal& r) {
     case producer_fenced:
     case invalid_producer_epoch:
     case invalid_txn_state:
-      return {"Give each producer a transactional.id of its own, and commit within transaction.timeout.ms.",
-              "weir transaction ls"};
+      return {"Give each producer a transactional.id of its own, and commit within transaction.timeout.ms."};
     case concurrent_transactions:
     case unstable_offset_commit:
       return {"End the transaction that is still open.", "weir transaction ls"};
@@ -97,7 +110,7 @@ RefusalAdvice advice_on(const ClientRefusal& r) {
     case throttling_quota_exceeded:
       return {"Raise the quota, or make the client ask for less.", "weir quota ls"};
     default:
-      return {r.is_retried() ? "Its retries do not help; see the other problems, and the node's log."
+      return {r.is_retried() ? "The client retries in vain; see the other problems, and the node's log."
                              : "Correct the client's settings or what it sends.",
               group.empty() ? topic : group};
   }
@@ -121,19 +134,26 @@ std::pair<std::string_view, std::string> problem_of_run(const RefusalRun& run) {
   if (r.kind == Kind::writes && !r.topic.empty()) return {"writes_refused", r.topic};
   if (r.kind == Kind::reads && !r.topic.empty()) return {"reads_refused", r.topic};
   if (!r.group.empty() && !run.groups_vary) return {"requests_refused", "group " + r.group};
-  if (!r.topic.empty()) return {"requests_refused", "clients of " + r.topic};
+  if (!r.topic.empty()) return {"requests_refused", "clients that use " + r.topic};
   return {r.kind == Kind::throttled ? "client_throttled" : "requests_refused",
-          run.ids_vary || run.client_id.empty() ? "clients at " + run.who.host : "client " + run.client_id};
+          run.ids_vary() || run.client_id.empty() ? "clients at " + run.who.host : "client " + run.client_id};
 }
 
 std::string who_gets_what(const RefusalRun& run) {
   const ClientRefusal& r = run.latest;
-  if (run.who.host.empty()) return "No new client gets through.";
+  if (run.who.host.empty()) return r.listener.empty() ? "" : "No new client gets through. ";
   const std::string client = run.client_id.empty() ? "A client" : "Client " + excerpt_of(run.client_id, 60);
   const std::string user = run.who.principal == auth::kAnonymous ? "" : " of user " + excerpt_of(run.who.name(), 40);
-  return fmt::format("{}{} at {}{} {}{}{}.", client, user, excerpt_of(run.who.host, 45),
-                     run.ids_vary ? " and others get" : " gets", r.error, r.listener.empty() ? " for " + r.api : "",
+  return fmt::format("{}{} at {}{} {}{}{}. ", client, user, excerpt_of(run.who.host, 45),
+                     run.ids_vary() ? " and others get" : " gets", r.error, r.listener.empty() ? " for " + r.api : "",
                      run.groups_vary ? ", in several groups" : "");
+}
+
+/// The group that a quota holds back, if this node knows one.
+std::string throttled_group(const ClientTable& table, const RefusalRun& run) {
+  if (run.latest.kind != ClientRefusal::Kind::throttled || run.latest.api == "Produce") return {};
+  const auto client = table.clients().find({run.client_id, run.who.principal, run.who.host});
+  return client == table.clients().end() || client->second->groups.empty() ? "" : client->second->groups.back();
 }
 
 }  // namespace
@@ -145,7 +165,13 @@ std::string explain_refusal(const ClientRefusal& refusal, bool may_quote) {
   if (const size_t phrase = cause.find(fmt::format(": {}", error_phrase(refusal.code))); phrase < cause.find(' '))
     cause.erase(0, phrase + 2);
   if (cause.ends_with('.')) cause.pop_back();
-  return (cause.empty() ? "" : "Cause: " + excerpt_of(cause, 180) + ". ") + advice_on(refusal).remedy;
+  // The name of a setting keeps its spelling.
+  if (cause.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == cause.find(' '))
+    cause.replace(0, 1, ascii_upper(cause.substr(0, 1)));
+  if (!cause.empty()) cause = excerpt_of(cause, 180) + ". ";
+  if (may_quote && !refusal.transactional_id.empty())
+    cause += "The transactional id is " + excerpt_of(refusal.transactional_id, 60) + ". ";
+  return cause + advice_on(refusal).remedy;
 }
 
 std::vector<service::Finding> refusal_findings(const ClientTable& table, bool may_quote, MonoTime now,
@@ -170,15 +196,17 @@ std::vector<service::Finding> refusal_findings(const ClientTable& table, bool ma
     if (of_kind.size() == kRefusalFindingsMax) continue;
     of_kind[subject] = out.size();
     const std::string next = advice_on(r).next;
+    // With ACLs, a group would show the quota's problem to all who may describe that group.
+    const std::string group = may_quote && r.group.empty() ? throttled_group(table, *run) : r.group;
     out.push_back({.kind = std::string(kind),
                    .subject = printable(subject),
-                   .detail = who_gets_what(*run) + " " + explain_refusal(r, may_quote),
+                   .detail = who_gets_what(*run) + explain_refusal(r, may_quote),
                    .severity = now < run->severe_until ? service::Severity::warning : service::Severity::info,
-                   .since_ms = now_ms - (now - run->recurrence.since()) / 1ms,
+                   .since_ms = now_ms - (now - run->began) / 1ms,
                    .count = run->count,
-                   .about = {r.topic, r.group},
+                   .about = {r.topic, group},
                    .next = next.empty() ? "weir client ls" : next,
-                   .of_outage = r.nature == ClientRefusal::Nature::outage});
+                   .of_outage = r.nature == ClientRefusal::Nature::outage || is_own_damage(r)});
   }
   return out;
 }

@@ -17,6 +17,7 @@ std::string kept_text(std::string_view text) { return std::string(text.substr(0,
 
 /// Only what is retried depends on the state of a group. Otherwise groups do not matter, since many are random.
 ClientTable::Runs::key_type run_key(const auth::Identity& who, const ClientRefusal& r) {
+  if (who.host.empty() && !r.transactional_id.empty()) return {r.error, r.api, kept_text(r.transactional_id)};
   return {r.error,
           r.api,
           r.topic,
@@ -87,7 +88,8 @@ void KnownClient::add_group(std::string_view group) {
 
 bool KnownClient::Refused::lasts(MonoTime now) const {
   const auto of = run.lock();
-  return of && of->recurrence.lasts(now) && last >= of->recurrence.since() && now - last <= Recurrence::kPauseMax;
+  return of && (count > 1 || of->ids_vary()) && of->recurrence.lasts(now) && last >= of->recurrence.since() &&
+         now - last <= Recurrence::kPauseMax;
 }
 
 bool KnownClient::has_lasting_error(MonoTime now) const {
@@ -138,22 +140,41 @@ void ClientTable::refused(KnownClient* client, ClientRefusal refusal, MonoTime n
 
 std::shared_ptr<RefusalRun> ClientTable::extend_run(const auth::Identity& who, const std::string& client_id,
                                                     ClientRefusal refusal, MonoTime now, int64_t count) {
-  for (std::string* text : {&refusal.topic, &refusal.group, &refusal.detail})
+  for (std::string* text : {&refusal.topic, &refusal.group, &refusal.transactional_id, &refusal.detail})
     if (text->size() > kClientTextMax) *text = kept_text(*text);
   if (runs_.size() >= kKeptMax + kKeptMax / 4) trim_runs(now);
   std::shared_ptr<RefusalRun>& run = runs_[run_key(who, refusal)];
   // Not make_shared: the clients' weak pointers would keep its memory.
   if (!run) run.reset(new RefusalRun{.who = who});
   const bool goes_on = run->recurrence.is_open(now);
-  run->ids_vary = goes_on && (run->ids_vary || run->client_id != client_id);
+  if (goes_on) refusal.topic = run->latest.topic;  // those of transactions vary
+  run->id_changes = goes_on ? run->id_changes + (run->client_id == client_id ? 0 : 1) : 0;
   run->groups_vary = goes_on && (run->groups_vary || run->latest.group != refusal.group);
   run->count = (goes_on ? run->count : 0) + count;
   run->client_id = client_id;
   run->last = now;
   if (refusal.severity > service::Severity::info) run->severe_until = now + Recurrence::kPauseMax;
-  run->recurrence.add(now, refusal.patience);
   run->latest = std::move(refusal);
+  recur(*run, now);
   return run;
+}
+
+void ClientTable::recur(RefusalRun& run, MonoTime now) {
+  const bool lasted = run.recurrence.lasts(now);
+  run.recurrence.add(now, run.latest.patience);
+  if (!run.recurrence.lasts(now)) return;
+  run.lasted_at = now;
+  if (lasted) return;
+  // A client that gives up one request and fails with the next still has the same problem.
+  const auto concern = [](const RefusalRun& r) {
+    return std::tie(r.latest.kind, r.latest.topic, r.latest.group, r.latest.listener, r.who);
+  };
+  run.began = run.recurrence.since();
+  for (const auto& [key, other] : runs_) {
+    if (other->lasted_at >= run.recurrence.since() - Recurrence::kQuietMin && other->recurrence.is_open(now) &&
+        concern(*other) == concern(run))
+      run.began = std::min(run.began, other->began);
+  }
 }
 
 void ClientTable::end_run(const auth::Identity& who, const ClientRefusal& refusal) {
@@ -184,7 +205,7 @@ void ClientTable::on_cluster_change(const std::vector<std::string>& topics) {
 
 void ClientTable::tick(MonoTime now) {
   for (const auto& [key, run] : runs_)
-    if (now - run->last < std::min(run->latest.delay, kHeldBackMax)) run->recurrence.add(now, run->latest.patience);
+    if (now - run->last < std::min(run->latest.delay, kHeldBackMax)) recur(*run, now);
   if (now < next_expiry_) return;
   next_expiry_ = now + kKeptFor / 10;
   const MonoTime oldest = now - kKeptFor;

@@ -43,13 +43,19 @@ class RecentRate {
 /// The same refusal, again and again, for one user and host. Client ids do not matter, since many are random.
 struct RefusalRun {
   ClientRefusal latest;
-  auth::Identity who;  // no host: anybody on the listener
+  auth::Identity who;  // no host: anybody on the listener, or with the transactional id
   std::string client_id;
-  bool ids_vary = false, groups_vary = false;
+  int64_t id_changes = 0;
+  bool groups_vary = false;
   int64_t count = 0;
   MonoTime last;
   MonoTime severe_until{INT64_MIN};  // a warning until then: the delays of a quota vary
   Recurrence recurrence;
+  MonoTime began;  // while it lasts: when it began, or the run that it continues
+  MonoTime lasted_at{INT64_MIN};
+
+  /// A stray request of another client makes two changes.
+  bool ids_vary() const { return id_changes > 2; }
 };
 
 /// All connections with one client id, user and host. Each of them holds a pointer to it.
@@ -112,7 +118,7 @@ class ClientTable {
 
   /// Without a client or a kind of problem, it only adds to the totals.
   void refused(KnownClient* client, ClientRefusal refusal, MonoTime now, int64_t count = 1);
-  /// Follows a sign that a listener serves nobody.
+  /// Follows a sign that belongs to no known client, such as that a listener serves nobody.
   void suspect(ClientRefusal sign, MonoTime now) { extend_run({}, "", std::move(sign), now, 1); }
   /// Ends the run of such refusals, if a success can. An empty identity ends a suspicion.
   void end_run(const auth::Identity& who, const ClientRefusal& refusal);
@@ -133,6 +139,7 @@ class ClientTable {
  private:
   std::shared_ptr<RefusalRun> extend_run(const auth::Identity& who, const std::string& client_id, ClientRefusal refusal,
                                          MonoTime now, int64_t count);
+  void recur(RefusalRun& run, MonoTime now);
   void trim_clients(MonoTime now);
   void trim_runs(MonoTime now);
 

@@ -115,7 +115,7 @@ ClientRefusal quota_refusal(std::string_view api, std::string_view quota, Durati
           .patience = kRetryPatience,
           .severity = delay >= kStarvingDelay ? service::Severity::warning : service::Severity::info,
           .code = ErrorCode::throttling_quota_exceeded,
-          .detail = std::string(quota) + " delays it by " + std::to_string(delay / 1ms) + " ms",
+          .detail = "the quota " + std::string(quota) + " delays it by " + std::to_string(delay / 1ms) + " ms",
           .detail_is_safe = true,
           .delay = delay};
 }
@@ -141,6 +141,19 @@ ClientRefusal http_refusal(const service::HttpExchange& exchange) {
     out.kind = RefusalKind::requests;
   }
   return out;
+}
+
+ClientRefusal aborted_transaction(std::string transactional_id, std::string topic) {
+  return {.api = "EndTxn",
+          .error = "ABORTED",
+          .kind = RefusalKind::writes,
+          .nature = RefusalNature::outage,
+          .patience = kLongPatience,
+          .remedy = "See in the producer's log why it aborts, restarts or exceeds its transaction.timeout.ms.",
+          .topic = std::move(topic),
+          .transactional_id = std::move(transactional_id),
+          .detail = "every transaction of a producer is aborted, so read_committed consumers get none of its records",
+          .detail_is_safe = true};
 }
 
 ClientRefusal unreached_address(std::string listener, std::string_view address) {

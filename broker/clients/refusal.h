@@ -28,6 +28,7 @@ struct ClientRefusal {
   ErrorCode code = ErrorCode::none;  // if it has one, or one that means the same
   const char* remedy = nullptr;      // null: that of the code
   std::string topic{}, group{}, listener{};
+  std::string transactional_id{};
   std::string detail{};         // the node's own words
   bool detail_is_safe = false;  // it quotes no record, and names nothing but the topic and the client
   Duration delay{0};            // for which a quota holds the client back
@@ -43,6 +44,8 @@ ClientRefusal kafka_refusal(const wire::ApiRow& api, ErrorCode code);
 ClientRefusal connection_refusal(RefusalCause cause, std::string listener, std::string detail);
 ClientRefusal quota_refusal(std::string_view api, std::string_view quota, Duration delay);
 ClientRefusal http_refusal(const service::HttpExchange& exchange);
+/// A transaction is aborted, by whomever. A commit with the same id ends the run.
+ClientRefusal aborted_transaction(std::string transactional_id, std::string topic);
 /// Clients ask a listener where topics are, but none arrives at the address that it advertises.
 ClientRefusal unreached_address(std::string listener, std::string_view address);
 

@@ -11,8 +11,11 @@ namespace {
 
 std::string cause_of_loss(const replication::RecordLoss& loss, BrokerId node, bool sole) {
   using Cause = replication::RecordLoss::Cause;
-  const std::string offsets = fmt::format("Offsets {} to {} of partition {}", loss.offsets.from, loss.offsets.end - 1,
-                                          loss.tp.partition);
+  const std::string offsets = loss.offsets.end - loss.offsets.from == 1
+                                  ? fmt::format("The contents of offset {} of partition {}", loss.offsets.from,
+                                                loss.tp.partition)
+                                  : fmt::format("Offsets {} to {} of partition {}", loss.offsets.from,
+                                                loss.offsets.end - 1, loss.tp.partition);
   switch (loss.cause) {
     case Cause::files:
       return fmt::format(

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/wire/records/transaction_log_key.h"
+#include "broker/clients/client_table.h"
 #include "broker/context/faults.h"
 #include "broker/context/topic_creator.h"
 #include "broker/txn/txn_participant.h"
@@ -24,6 +25,14 @@ size_t transaction_bytes(const std::string& id) { return sizeof(Transaction) + 9
 
 CoordinatorRecord record_of(const std::string& id, const Transaction& txn) {
   return make_record(wire::TransactionLogKey{id}, txn.to_record());
+}
+
+/// Aborts cause no error, but are a problem if no commit comes between them.
+void tally_outcome(Services& node, const std::string& id, const Transaction& txn) {
+  if (txn.state == TxnState::prepare_commit) return node.clients->end_run({}, aborted_transaction(id, ""));
+  const auto written = std::ranges::find_if(txn.partitions, [](const auto& tp) { return !tp.topic.starts_with("__"); });
+  if (written != txn.partitions.end())
+    node.clients->suspect(aborted_transaction(id, written->topic), node.runtime.now());
 }
 
 }  // namespace
@@ -105,6 +114,7 @@ void LedTransactions::resume(const std::string& id) {
 // --- markers
 
 void LedTransactions::begin_markers(const std::string& id) {
+  tally_outcome(node(), id, transactions_.at(id));
   auto markers = std::make_shared<Markers>(Markers{id, transactions_.at(id).partitions});
   if (faults().complete_before_markers && markers->missing.size() > 1) markers->missing.erase(markers->missing.begin());
   send_markers(markers);

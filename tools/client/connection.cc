@@ -79,8 +79,9 @@ Error Connection::closed_by_broker() {
   }
   if (responses_ == 0) {
     return refused(ErrorCode::connection_failed,
-                   " closes the connection at the first request: it is not a Kafka listener, has too many "
-                   "connections, or expects TLS. For TLS, " +
+                   " closes the connection at the first request: it is not a Kafka listener, expects TLS, or is out of "
+                   "file descriptors or connections (max.connections). For a node that is full, see its log or its "
+                   "dashboard, or ask another node with -b. For TLS, " +
                        how_to_secure("set security.protocol to SSL or SASL_SSL"));
   }
   if (auto why = responses_ == 1 ? login_needed() : std::nullopt) return std::move(*why);

@@ -6,6 +6,7 @@
 #include <deque>
 #include <numeric>
 
+#include "base/io/refused_accepts.h"
 #include "tests/base/io/backend.h"
 
 namespace weir::io {
@@ -198,6 +199,7 @@ TEST_P(NetTest, ConnectionsAreRefusedBeforeFilesCannotBeOpened) {
     refused = received.back().times > 0;
   }
   EXPECT_TRUE(refused);
+  EXPECT_EQ(take_refused_accepts(), 1);
   EXPECT_GT(clients.size(), 50u);
   EXPECT_TRUE(disk().open(dir() + "/file", OpenMode::read_write).ok());
   for (SocketId client : clients) net().close(client);

@@ -4,6 +4,9 @@
 
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
+#include "base/wire/messages/add_partitions_to_txn.h"
+#include "base/wire/messages/end_txn.h"
+#include "base/wire/messages/init_producer_id.h"
 #include "base/wire/messages/metadata.h"
 #include "base/wire/messages/offset_commit.h"
 #include "broker/client_list/client_views.h"
@@ -27,6 +30,14 @@ struct ClientListTest : testing::Test {
     for (const service::Finding& f : refusal_findings(*node().clients, true, node().runtime.now(), 0))
       out += f.kind + " " + f.subject + ": " + f.detail + " > " + f.next + "\n";
     return out;
+  }
+  service::Finding finding(bool may_quote) {
+    return refusal_findings(*node().clients, may_quote, node().runtime.now(), 0).at(0);
+  }
+  void keep_refusing(const ClientRefusal& refusal) {
+    const auto client = node().clients->client("app", {.host = "h"}, node().runtime.now());
+    client->add_group("g");
+    for_seconds(20, [&] { node().clients->refused(client.get(), refusal, node().runtime.now()); });
   }
   service::ClientsView view(const auth::Rights& rights = {}) {
     return clients_view(*node().clients, rights, node().runtime.now(), 0);
@@ -60,7 +71,7 @@ TEST_F(ClientListTest, AMissingTopicLastsUntilItIsCreated) {
   wire::MetadataRequest request;
   request.topics.emplace().emplace_back().name = "t";
   for_seconds(20, [&] { w.call<wire::MetadataResponse>(request, 12); });
-  EXPECT_THAT(problems(), HasSubstr("requests_refused clients of t:"));
+  EXPECT_THAT(problems(), HasSubstr("requests_refused clients that use t:"));
   w.create("t");
   EXPECT_EQ(problems(), "");
 }
@@ -80,6 +91,53 @@ TEST_F(ClientListTest, RefusedCommitsLastUntilOneSucceeds) {
   w.call<wire::OffsetCommitResponse>(good, 8);
   EXPECT_EQ(problems(), "");
   EXPECT_THAT(view().clients.at(0).groups, testing::ElementsAre("g"));
+}
+
+TEST_F(ClientListTest, AbortsLastUntilACommitAndNameTheTransactionalId) {
+  w.create("t");
+  w.create("__transaction_state");
+  w.world.run_for(1s);
+  wire::AddPartitionsToTxnRequest add{.v3_and_below_transactional_id = "pay", .v3_and_below_topics = {{"t", {0}}}};
+  const auto begin = [&] {
+    const auto producer = w.call<wire::InitProducerIdResponse>(wire::InitProducerIdRequest{"pay", 500}, 2);
+    add.v3_and_below_producer_id = producer.producer_id;
+    add.v3_and_below_producer_epoch = producer.producer_epoch;
+    w.call<wire::AddPartitionsToTxnResponse>(add, 3);
+  };
+  const auto end = [&](bool commit) {
+    w.call<wire::EndTxnResponse>(
+        wire::EndTxnRequest{"pay", add.v3_and_below_producer_id, add.v3_and_below_producer_epoch, commit}, 3);
+  };
+  for (const bool aborts_itself : {true, false}) {
+    for_seconds(40, [&] {
+      begin();
+      if (aborts_itself) end(false);
+    });
+    EXPECT_THAT(problems(), testing::MatchesRegex("writes_refused t: Every transaction .* id is pay.*"));
+    EXPECT_THAT(finding(false).detail, testing::Not(HasSubstr("pay")));
+    w.world.run_for(15s);
+    begin(), end(true);
+    w.world.run_for(1s);
+    EXPECT_EQ(problems(), "");
+    for_seconds(40, [&] { begin(), end(false), w.world.run_for(1s), begin(), end(true); });
+    EXPECT_EQ(problems(), "");
+  }
+  --add.v3_and_below_producer_epoch;
+  for_seconds(20, [&] { w.call<wire::AddPartitionsToTxnResponse>(add, 3); });
+  EXPECT_THAT(problems(), testing::MatchesRegex(".*PRODUCER_FENCED.* id is pay.* > weir client ls\n"));
+}
+
+TEST_F(ClientListTest, AQuotaConcernsTheClientsGroupUnlessThatWidensWhoSeesIt) {
+  keep_refusing(quota_refusal("Fetch", "q", 1s));
+  EXPECT_EQ(finding(true).kind, "client_throttled");
+  EXPECT_EQ(finding(true).about.group, "g");
+  EXPECT_EQ(finding(false).about.group, "");
+}
+
+TEST_F(ClientListTest, ACorruptReadIsTheNodesDamage) {
+  keep_refusing(kafka_refusal(*wire::find_api(wire::FetchRequest::kApiKey), ErrorCode::corrupt_message));
+  EXPECT_TRUE(finding(true).of_outage);
+  EXPECT_THAT(problems(), HasSubstr("past the damaged offsets"));
 }
 
 TEST_F(ClientListTest, ATopicIsNamedAlsoIfTheRequestHasItsId) {
@@ -119,7 +177,7 @@ TEST_F(ClientListTest, OnlyProgramsThatStayRefusedOverHttpAreAProblem) {
   for_seconds(12, [&] { sink({refused, served}); });
   EXPECT_EQ(problems(), "");
   for_seconds(12, [&] { sink({refused}); });
-  EXPECT_THAT(problems(), HasSubstr("writes_refused m: Client agent at h gets 401 for POST /w. Cause: log in."));
+  EXPECT_THAT(problems(), HasSubstr("writes_refused m: Client agent at h gets 401 for POST /w. Log in."));
   EXPECT_EQ(total("POST /w", "401"), 21);
 }
 

@@ -92,6 +92,20 @@ TEST_F(ClientTableTest, RandomIdsAndGroupsAreOneRefusal) {
   EXPECT_EQ(repeat(2, [&] { refuse(denied, denied.group += "x"); }), 10);
 }
 
+TEST_F(ClientTableTest, AStrayRequestIsNotBlamed) {
+  refuse(too_large), refuse(too_large, "stray");
+  repeat(1, [&] { refuse(too_large); });
+  EXPECT_FALSE(table.runs().begin()->second->ids_vary());
+  EXPECT_FALSE(table.client("stray", {"User:alice", "h"}, now)->has_lasting_error(now));
+}
+
+TEST_F(ClientTableTest, AProblemKeepsItsStartWhenTheRequestChanges) {
+  const MonoTime start = now;
+  for (const auto api : {wire::ApiKey::Heartbeat, wire::ApiKey::JoinGroup})
+    for (int i = 0; i < 20; ++i) refuse(of(api, ErrorCode::group_authorization_failed, "")), pass(1);
+  for (const auto& [key, run] : table.runs()) EXPECT_EQ(run->began.ns, start.ns);
+}
+
 TEST_F(ClientTableTest, AFloodIsBoundedAndHidesNothing) {
   int number = 0;
   const auto flood = [&](const std::string& user) {
