@@ -27,8 +27,8 @@ int64_t known_commit_interval_ms(const service::GroupView& group) {
 service::Finding stuck_at(const std::string& group, const TopicPartition& tp, Offset offset, WallMillis since_ms) {
   return {.kind = "group_stuck",
           .subject = group,
-          .detail = fmt::format("offset {} of {}. Its consumer hangs, fails at that record, or does not commit. See "
-                                "the consumer's log; `weir group reset --shift-by 1` skips a record.",
+          .detail = fmt::format("offset {} of {}. Its consumer hangs, fails at that record, or does not commit: see "
+                                "the consumer's log. If the record is at fault, `weir group reset` can skip it.",
                                 offset, tp.to_string()),
           .since_ms = since_ms,
           .about = {tp.topic, group},

@@ -64,7 +64,7 @@ void ResourceTrends::look(const std::vector<service::Usage>& all) {
 
 void ResourceTrends::add_findings(BrokerId node, std::vector<service::Finding>& out) const {
   for (const auto& [name, t] : trends_) {
-    const int64_t percent = percent_of(t.usage.used, t.usage.limit);
+    const int64_t percent = percent_of(std::min(t.usage.used, t.usage.limit), t.usage.limit);
     if (!t.runs_out && (percent < kNearlyFullPercent || name == kDisk)) continue;
     const int64_t left_ms = t.left_ms.value_or(0), unit_ms = left_ms < 120'000     ? kStepMs
                                                              : left_ms < 7'200'000 ? 60'000

@@ -27,7 +27,7 @@ bool is_problem_seen(const ProblemView& p, const Facts& seen, service::Sight& si
   const auto& [topic, group, job] = p.about;
   if ((!topic.empty() && !sight.sees_topic(topic)) || (!group.empty() && !sight.sees_group(group))) return false;
   if (!job.empty()) return std::ranges::count(seen.jobs.jobs, job, &service::JobView::name) > 0;
-  if (!topic.empty() || !group.empty()) return true;
+  if (!topic.empty() || !group.empty()) return p.kind != "client_throttled" || sight.sees_cluster();
   if (is_of_family(p, {"node_starting", "node_down", "node_silent", "node_safe_mode", "electing"})) return true;
   if (is_of_family(p, {"alert", "rule"})) return sight.sees_cluster(auth::kRules);
   if (is_of_family(p, {"receiver_", "notify_"})) return sight.sees_cluster(auth::kReceivers);

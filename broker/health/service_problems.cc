@@ -23,10 +23,15 @@ ProblemList::Place place_of(const ProblemKind& kind, const Finding& found) {
 }
 
 /// A short delay is a quota's purpose, unless the client's group falls behind.
-bool starves_group(const Facts& f, const Finding& found) {
-  return found.kind == "client_throttled" && std::ranges::any_of(f.groups.groups, [&](const service::GroupView& g) {
-           return g.group_id == found.about.group && g.backlog && g.backlog->kind == "behind";
-         });
+void blame_quota(const Facts& f, ProblemView& throttled) {
+  const auto is_throttled = [&](const service::GroupMemberView& m) {
+    return throttled.subject == "client " + m.client_id;
+  };
+  for (const service::GroupView& g : f.groups.groups) {
+    if (g.backlog && g.backlog->kind == "behind" &&
+        (g.group_id == throttled.about.group || std::ranges::any_of(g.members, is_throttled)))
+      throttled.severity = Severity::warning, throttled.about.group = g.group_id;
+  }
 }
 
 bool still_matters(const Facts& f, const Finding& found) {
@@ -49,9 +54,10 @@ void add_service_findings(const Facts& f, ProblemList& out) {
     const std::string why = is_counted ? fmt::format("Lost: {}. {}", found.count, found.detail) : found.detail;
     ProblemView& p = out.add(found.kind, found.subject, place_of(*kind, found),
                              {{{"name", found.subject}, {"why", why}, {"n", found.count}}});
-    p.severity = starves_group(f, found) ? Severity::warning : found.severity;
+    p.severity = found.severity;
     p.about = found.about;
     p.of_outage = found.of_outage;
+    if (p.kind == "client_throttled") blame_quota(f, p);
     if (found.since_ms > 0) p.since_ms = found.since_ms;
     if (!found.next.empty()) p.next = found.next;
     if (!kind->is_loss) continue;

@@ -417,6 +417,15 @@ TEST(Incidents, AnOldLossHidesNothingNew) {
   EXPECT_EQ(incidents(f).size(), 4U);
 }
 
+TEST(Incidents, AQuotaIsTheCauseOnceItsGroupFallsBehind) {
+  Facts f = fine();
+  f.groups.groups[0].members[0].client_id = "biller";
+  f.findings.found = {{"client_throttled", "client biller", "", Severity::info}};
+  EXPECT_EQ(incidents(f), Texts());
+  f.groups.groups[0].backlog = {"behind"};
+  EXPECT_EQ(incidents(f), Texts{"readers_wait: client_throttled +1"});
+}
+
 TEST(Incidents, ATransactionOrAWrongTimeIsOne) {
   Facts f = fine();
   hold(f, 8000, "tx"), lag(f, 9000);
