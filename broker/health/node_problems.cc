@@ -121,7 +121,7 @@ void add_node_problems(const Facts& f, ProblemList& out) {
       if (!local) p.message += fmt::format(" Start it on {}; its log says why it ended.", node.host);
     } else if (service::is_silent(node) || !node.uptime_ms) {
       ProblemView& p = add_of_node(out, "node_silent", node.id, local ? "weir cluster ps" : kAwaitRepair);
-      if (!local) p.message += fmt::format(" Check its process and the network on {}.", node.host);
+      p.message += fmt::format(" Check its process on {}, and the network between the nodes.", node.host);
     }
     if (node.safe_mode) add_of_node(out, "node_safe_mode", node.id, "weir job ls");
     if (node.weir_version && node.weir_version < f.cluster.quorum.weir_version)

@@ -171,10 +171,8 @@ void add_group_problems(const Facts& f, ProblemList& out) {
     std::vector<std::string> unassigned;
     for (const service::GroupOffsetView& o : g.offsets) {
       if (o.committed || o.log_end <= o.log_start) continue;
-      if (o.member_id.empty()) {
-        unassigned.push_back(fmt::format("{}-{}", o.topic, o.partition));
-        continue;
-      }
+      if (o.member_id.empty() && !(g.backlog && g.backlog->kind == "behind")) continue;
+      if (o.member_id.empty()) unassigned.push_back(fmt::format("{}-{}", o.topic, o.partition));
       ++partitions, records += *o.log_end - o.log_start.value_or(0);
     }
     if (g.backlog && g.backlog->kind == "ahead") {
@@ -189,7 +187,7 @@ void add_group_problems(const Facts& f, ProblemList& out) {
       p.about.group = g.group_id;
       p.of_outage = is_lost(f.cluster.quorum);
       if (records > 0) p.message += fmt::format(" Up to {} more wait in partitions without a commit.", records);
-      if (!unassigned.empty() && g.backlog->kind == "behind")
+      if (!unassigned.empty())
         p.message += fmt::format(" Nobody reads {}: assign all partitions, or restart the consumers.",
                                  first_names(unassigned));
     } else if (records > 0 && g.committed_ms && f.cluster.time_ms - g.rebalance_ms.value_or(0) > kFirstCommitMs) {
