@@ -143,6 +143,11 @@ while True: c.poll(1)`);
     const loss = page.locator('[data-kind=job_rows_lost]', { hasText: 'Job windows' });
     await loss.getByRole('button', { name: 'Acknowledge the loss' }).click();
     await loss.waitFor({ state: 'detached' });
+    const acknowledge = ['health', 'acknowledge', 'job_rows_lost', 'windows'];
+    await produce('clicks', 20, { ts: Date.now() });
+    assert.equal((await named('job_rows_lost', 'windows')).next, `weir ${acknowledge.join(' ')}`);
+    assert.match(await weir(acknowledge), /^Acknowledged/);
+    assert.equal((await attempt(['health', 'acknowledge', 'records_lost', 'clicks'])).code, 1);
     for (const name of ['fragile', 'windows', 'courier']) await weir(['job', 'drop', name, '--yes']);
   });
 
