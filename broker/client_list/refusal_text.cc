@@ -9,6 +9,7 @@
 #include "base/text/ascii.h"
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
+#include "base/text/shortened.h"
 
 namespace weir::broker {
 namespace {
@@ -117,12 +118,7 @@ RefusalAdvice advice_on(const ClientRefusal& r) {
 }
 
 /// A client's text, short enough to leave room for the remedy.
-std::string excerpt_of(std::string_view text, size_t bytes_max) {
-  std::string out = printable(text);
-  if (out.size() <= bytes_max) return out;
-  while ((out[bytes_max] & 0xC0) == 0x80) --bytes_max;
-  return out.substr(0, bytes_max) + "…";
-}
+std::string excerpt_of(std::string_view text, size_t bytes_max) { return shortened(printable(text), bytes_max); }
 
 /// The kind and the subject, which stay the same while client ids and groups change.
 std::pair<std::string_view, std::string> problem_of_run(const RefusalRun& run) {

@@ -9,6 +9,7 @@
 
 #include "base/text/duration.h"
 #include "base/text/shell_word.h"
+#include "base/text/shortened.h"
 #include "base/util/check.h"
 
 namespace weir::broker::health {
@@ -53,13 +54,6 @@ std::string message_of(std::string_view text, const service::NamedValues& values
   return out.erase(out.find_last_not_of(' ') + 1);
 }
 
-void shorten_value(std::string& text) {
-  if (text.size() <= ProblemList::kValueBytesMax) return;
-  size_t end = ProblemList::kValueBytesMax;
-  while (end > 0 && (static_cast<uint8_t>(text[end]) & 0xc0) == 0x80) --end;
-  text.erase(end).append("…");
-}
-
 }  // namespace
 
 std::span<const ProblemKind> problem_kinds() { return kProblemKinds; }
@@ -72,7 +66,7 @@ const ProblemKind& kind_named(std::string_view name) {
 
 ProblemView& ProblemList::add(std::string_view kind, std::string subject, Place place, service::NamedValues values) {
   for (auto& entry : values.all)
-    if (auto* text = std::get_if<std::string>(&entry.second)) shorten_value(*text);
+    if (auto* text = std::get_if<std::string>(&entry.second)) *text = shortened(std::move(*text), kValueBytesMax);
   ProblemView& p = problems_.emplace_back();
   p.kind = kind;
   p.severity = kind_named(kind).severity;

@@ -119,7 +119,6 @@ void SeriesWatch::add_findings(service::Findings& out) const {
                          .detail = std::move(detail),
                          .severity = severity,
                          .about = {.topic = topic},
-                         .next = fmt::format("weir topic describe {}{}", topic.starts_with('-') ? "-- " : "", topic),
                          .of_outage = true});
   };
   for (const std::string& topic : behind)
