@@ -24,7 +24,7 @@ OutputRow row(int64_t sequence) {
 }
 
 /// A system that keeps rows, and whose next calls can fail.
-struct World {
+struct TargetWorld {
   std::vector<int64_t> rows;
   std::vector<Status> failures;  // of the next writes; the rows arrive nevertheless if `applied`
   bool applied = false, knows_rows = true;
@@ -38,7 +38,7 @@ struct World {
 
 class FakeTarget final : public Target {
  public:
-  explicit FakeTarget(World& w) : w_(w) {}
+  explicit FakeTarget(TargetWorld& w) : w_(w) {}
   Result<LastRows> take_over(const TargetWriter&) override {
     ++w_.connections;
     if (w_.rows.empty() || !w_.knows_rows) return LastRows();
@@ -64,11 +64,11 @@ class FakeTarget final : public Target {
   bool may_misjudge() const override { return w_.may_misjudge; }
 
  private:
-  World& w_;
+  TargetWorld& w_;
 };
 
 struct Driver {
-  explicit Driver(World& w, TargetThread::SetAside set_aside = nullptr)
+  explicit Driver(TargetWorld& w, TargetThread::SetAside set_aside = nullptr)
       : thread(
             "test", [&w] { return Result<std::unique_ptr<Target>>(std::make_unique<FakeTarget>(w)); },
             std::move(set_aside)) {}
@@ -88,7 +88,7 @@ struct Driver {
 const Error kLost(ErrorCode::connection_failed, "fake", "lost");
 
 TEST(TargetThread, WritesRowsInOrder) {
-  World w;
+  TargetWorld w;
   Driver d(w);
   ASSERT_TRUE(d.take_over().ok());
   EXPECT_TRUE(d.append({row(1), row(2)}).ok());
@@ -97,7 +97,7 @@ TEST(TargetThread, WritesRowsInOrder) {
 }
 
 TEST(TargetThread, TriesAgainAfterALostConnection) {
-  World w;
+  TargetWorld w;
   Driver d(w);
   ASSERT_TRUE(d.take_over().ok());
   w.failures = {kLost, kLost};
@@ -108,7 +108,7 @@ TEST(TargetThread, TriesAgainAfterALostConnection) {
 }
 
 TEST(TargetThread, DoesNotRepeatRowsWhoseAnswerWasLost) {
-  World w;
+  TargetWorld w;
   Driver d(w);
   ASSERT_TRUE(d.take_over().ok());
   w.failures = {kLost};
@@ -118,7 +118,7 @@ TEST(TargetThread, DoesNotRepeatRowsWhoseAnswerWasLost) {
 }
 
 TEST(TargetThread, NamesTheRefusedRow) {
-  World w;
+  TargetWorld w;
   w.refused = {3};
   Driver d(w);
   ASSERT_TRUE(d.take_over().ok());
@@ -129,7 +129,7 @@ TEST(TargetThread, NamesTheRefusedRow) {
 }
 
 TEST(TargetThread, SetsRefusedRowsAsideAndWritesTheOthersInOrder) {
-  World w;
+  TargetWorld w;
   w.refused = {1, 4, 5};
   std::vector<int64_t> aside;
   Driver d(w, [&](const OutputRow& r, const std::string& why, const std::function<void(Status)>& done) {
@@ -147,7 +147,7 @@ TEST(TargetThread, SetsRefusedRowsAsideAndWritesTheOthersInOrder) {
 }
 
 TEST(TargetThread, SetsARowAsideOnceAlthoughTheConnectionIsLostBehindIt) {
-  World w;
+  TargetWorld w;
   w.refused = {2};
   w.knows_rows = false;
   int aside = 0;
@@ -166,7 +166,7 @@ void leave_out(const OutputRow&, const std::string&, const std::function<void(St
 
 TEST(TargetThread, AnErrorOfAllRowsEndsTheOutput) {
   for (const bool may_misjudge : {false, true}) {
-    World w;
+    TargetWorld w;
     w.refused = {1, 2}, w.refuses_all = true, w.may_misjudge = may_misjudge;
     Driver d(w, leave_out);
     ASSERT_TRUE(d.take_over().ok());
@@ -175,7 +175,7 @@ TEST(TargetThread, AnErrorOfAllRowsEndsTheOutput) {
 }
 
 TEST(TargetThread, RowsThatAreTakenOutweighATargetThatMayMisjudge) {
-  World w;
+  TargetWorld w;
   w.refused = {1, 3, 4, 5, 6, 7}, w.refuses_all = w.may_misjudge = true;
   Driver d(w, leave_out);
   ASSERT_TRUE(d.take_over().ok());
@@ -184,7 +184,7 @@ TEST(TargetThread, RowsThatAreTakenOutweighATargetThatMayMisjudge) {
 }
 
 TEST(TargetThread, EndsIfARefusedRowCannotBeSetAside) {
-  World w;
+  TargetWorld w;
   w.refused = {2};
   Driver d(w, [&](const OutputRow&, const std::string&, const std::function<void(Status)>& done) {
     done(ErrorCode::invalid_producer_epoch);
@@ -195,7 +195,7 @@ TEST(TargetThread, EndsIfARefusedRowCannotBeSetAside) {
 }
 
 TEST(TargetThread, WritesNothingAfterAnErrorThatLasts) {
-  World w;
+  TargetWorld w;
   w.refused = {2};
   Driver d(w);
   ASSERT_TRUE(d.take_over().ok());
@@ -205,7 +205,7 @@ TEST(TargetThread, WritesNothingAfterAnErrorThatLasts) {
 }
 
 TEST(TargetThread, RepeatsOnlyThePartThatFailed) {
-  World w;
+  TargetWorld w;
   w.knows_rows = false;
   w.rows_max = 2;
   w.applied = true;
@@ -217,7 +217,7 @@ TEST(TargetThread, RepeatsOnlyThePartThatFailed) {
 }
 
 TEST(TargetThread, LearnsHowLargeAWriteMayBe) {
-  World w;
+  TargetWorld w;
   w.rows_max = 2;
   Driver d(w);
   ASSERT_TRUE(d.take_over().ok());
@@ -229,7 +229,7 @@ TEST(TargetThread, LearnsHowLargeAWriteMayBe) {
 }
 
 TEST(TargetThread, AnExceptionBecomesTheErrorOfTheOutput) {
-  World w;
+  TargetWorld w;
   w.throws = true;
   Driver d(w);
   ASSERT_TRUE(d.take_over().ok());
@@ -241,7 +241,7 @@ TEST(TargetThread, AnExceptionBecomesTheErrorOfTheOutput) {
 TEST(TargetThread, WorksForTheSubjectThatCreatesIt) {
   sim::SimWorld cluster(1);
   const auto subject = service::Subject::make(cluster.add_node("n").start_shard(), "job j");
-  World w;
+  TargetWorld w;
   std::optional<Driver> d;
   ASSERT_TRUE(subject->attempt([&] { d.emplace(w); }).ok());
   ASSERT_TRUE(d->take_over().ok());
@@ -250,7 +250,7 @@ TEST(TargetThread, WorksForTheSubjectThatCreatesIt) {
 }
 
 TEST(TargetThread, ErrorsAreOneLineOfText) {
-  World w;
+  TargetWorld w;
   w.failures = {Error(ErrorCode::invalid_config, "fake", "a\n\x1B[2J")};
   Driver d(w);
   ASSERT_TRUE(d.take_over().ok());
