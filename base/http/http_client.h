@@ -54,6 +54,7 @@ struct HttpReply {
   bool cut = false;  // the body is longer than `reply_bytes_max`, and this is its beginning
   std::string content_type{}, location{};
   std::chrono::seconds retry_after{0};  // 0: the server named no time
+  std::string etag{};
 };
 
 class HttpTransfer;

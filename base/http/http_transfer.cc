@@ -133,6 +133,8 @@ size_t HttpTransfer::on_header(char* data, size_t size, size_t count, void* self
   if (line.starts_with("HTTP/")) transfer.reply_ = {};
   if (std::string type, location; RE2::FullMatch(line, kField, &type, &location))
     (type.empty() ? transfer.reply_.location : transfer.reply_.content_type) = type + location;
+  static const RE2 kEtag(R"((?i)etag:\s*(.*?)\s*)");
+  RE2::FullMatch(line, kEtag, &transfer.reply_.etag);
   const long status = transfer.handle_.status();
   const bool last = line == "\r\n" || line == "\n";
   if (last || line.starts_with("HTTP/")) transfer.head_complete_ = last && status / 100 != 1;

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "base/text/saved_text.h"
-#include "tools/backup/s3_store.h"
+#include "tools/client/client.h"
 #include "tools/cluster/client_files.h"
 
 namespace weir::backup {
@@ -88,13 +88,44 @@ class DirectoryStore final : public Store {
   const Path root_;
 };
 
+class S3Store final : public Store {
+ public:
+  explicit S3Store(s3::Bucket bucket) : bucket_(std::move(bucket)) {}
+
+  Status put(const std::string& name, std::string_view bytes) override {
+    return retried([&] { return bucket_.put(name, bytes); });
+  }
+  Result<std::string> get(const std::string& name) override {
+    return retried([&] { return bucket_.get(name, kObjectBytesMax); });
+  }
+  Status remove(const std::string& name) override {
+    return retried([&] { return bucket_.remove(name); });
+  }
+  Result<std::vector<StoredObject>> list(const std::string& folder) override {
+    return retried([&] { return bucket_.list(folder); });
+  }
+
+ private:
+  template <class Call>
+  auto retried(const Call& call) -> decltype(call()) {
+    auto result = call();
+    // Until the server has answered, a wrong address is likelier than an outage.
+    client::Patience patience(bucket_.reached() ? 60'000 : 2'000, 5'000);
+    while (!result && error_is_retriable(result.error().code) && patience.pause()) result = call();
+    return result;
+  }
+
+  s3::Bucket bucket_;
+};
+
 }  // namespace
+
+std::unique_ptr<Store> s3_store(s3::Bucket bucket) { return std::make_unique<S3Store>(std::move(bucket)); }
 
 Result<std::unique_ptr<Store>> open_store(const std::string& target) {
   if (target.starts_with("s3://")) {
-    TRY_ASSIGN(S3Place place, s3_place(target, [](const char* name) { return std::getenv(name); }));
-    return s3_store(std::move(place),
-                    [http = std::make_shared<HttpClient>()](HttpRequest r) { return http->send(std::move(r)); });
+    TRY_ASSIGN(s3::Bucket bucket, s3::Bucket::open(target));
+    return s3_store(std::move(bucket));
   }
   std::error_code error;
   auto root = std::filesystem::absolute(target, error);

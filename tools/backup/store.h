@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/s3/bucket.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
 
@@ -12,11 +13,7 @@ namespace weir::backup {
 
 inline constexpr size_t kObjectBytesMax = size_t{1} << 30;
 
-struct StoredObject {
-  std::string name;
-  uint64_t bytes = 0;
-  WallMillis modified = 0;  // by the store's clock
-};
+using StoredObject = s3::Object;
 
 /// Where backups are kept: whole objects with names such as "data/0a1b". Calls block, and repeat what may pass by
 /// itself. Every error names the object. Not thread-safe.
@@ -36,5 +33,6 @@ class Store {
 
 /// `target` is a directory, which the first put() creates, or s3://BUCKET/PREFIX. Errors: invalid_argument.
 Result<std::unique_ptr<Store>> open_store(const std::string& target);
+std::unique_ptr<Store> s3_store(s3::Bucket bucket);
 
 }  // namespace weir::backup

@@ -9,7 +9,6 @@
 #include <map>
 
 #include "base/text/time_text.h"
-#include "tools/backup/s3_store.h"
 
 namespace weir::backup {
 namespace {
@@ -46,22 +45,23 @@ TEST(DirectoryStore, IsNotWhatAMistypedUrlGets) {
 
 class S3 : public ::testing::Test {
  protected:
-  Result<S3Place> place(const std::string& target) {
-    return s3_place(target, [&](const char* name) { return variables[name]; });
+  Result<s3::Place> place(const std::string& target) {
+    return s3::place_of(target, [&](const char* name) { return variables[name]; });
   }
   std::string address(const std::string& target) {
     const auto found = place(target);
     return found ? found->url.authority() + found->url.target + found->prefix : found.error().detail;
   }
   /// Gets `replies` in turn.
-  std::unique_ptr<Store> store() {
-    return s3_store(*place("s3://b/x=1"), [this](const HttpRequest& request) -> Result<HttpReply> {
-      asked.push_back(request.method + " " + request.url.target);
-      HttpReply reply = replies.at(0);
-      replies.pop_front();
-      return reply;
-    });
+  s3::Bucket bucket() {
+    return {*place("s3://b/x=1"), [this](const HttpRequest& request) -> Result<HttpReply> {
+              asked.push_back(request.method + " " + request.url.target);
+              HttpReply reply = replies.at(0);
+              replies.pop_front();
+              return reply;
+            }};
   }
+  std::unique_ptr<Store> store() { return s3_store(bucket()); }
   static HttpReply error(unsigned status, const std::string& code) {
     return {status, "<Error><Code>" + code + "</Code></Error>"};
   }
@@ -80,7 +80,7 @@ TEST_F(S3, SignsLikeTheExampleInAmazonsManual) {
   HttpRequest request{.url = *HttpUrl::parse("https://examplebucket.s3.amazonaws.com/?max-keys=2&prefix=J"),
                       .method = "GET"};
   variables["AWS_SECRET_ACCESS_KEY"] = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY\r";
-  sign_for_s3(request, *place("s3://examplebucket"), *parse_time("2013-05-24"));
+  s3::sign(request, *place("s3://examplebucket"), *parse_time("2013-05-24"));
   EXPECT_THAT(request.headers.back().second,
               HasSubstr("34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"));
 }
@@ -114,6 +114,39 @@ TEST_F(S3, RepeatsOnlyWhatMayPass) {
   EXPECT_EQ(store()->get("a").error().code, ErrorCode::not_found);
   EXPECT_EQ(store()->get("a").error().code, ErrorCode::io_error);
   EXPECT_THAT(store()->get("a").error().detail, HasSubstr("AWS_SECRET_ACCESS_KEY"));
+}
+
+TEST_F(S3, CompletesAnUploadOnlyIfTheBodySaysSo) {
+  replies = {{200, "<InitiateMultipartUploadResult><UploadId>u+</UploadId></InitiateMultipartUploadResult>"},
+             error(500, "InternalError"),
+             {.status = 200, .body = "", .etag = "e"}};
+  s3::Upload upload = *bucket().begin_upload("a");
+  EXPECT_FALSE(bucket().add_part(upload, "bytes"));
+  EXPECT_TRUE(bucket().add_part(upload, "bytes"));
+  EXPECT_EQ(asked.back(), "PUT /x%3D1/a?partNumber=1&uploadId=u%2B");
+  replies = {error(200, "InternalError"), {200, "  "}};
+  while (!replies.empty()) EXPECT_TRUE(error_is_retriable(bucket().complete(upload).code()));
+  replies = {{200, "<?xml version='1.0'?>  <CompleteMultipartUploadResult/>"}, error(404, "NoSuchUpload")};
+  EXPECT_TRUE(bucket().complete(upload));
+  EXPECT_EQ(bucket().complete(upload).code(), ErrorCode::not_found);
+}
+
+TEST_F(S3, ListsAllPagesOfUploads) {
+  const auto listing = [](const std::string& rest) {
+    return HttpReply{
+        200, "<ListMultipartUploadsResult><Upload><Key>x=1/a</Key></Upload>" + rest + "</ListMultipartUploadsResult>"};
+  };
+  replies = {listing("<IsTruncated>true</IsTruncated><NextUploadIdMarker>u</NextUploadIdMarker>"), listing("")};
+  EXPECT_EQ(bucket().uploads("")->size(), 2U);
+  EXPECT_EQ(asked.back(), "GET /?key-marker=&prefix=x%3D1%2F&upload-id-marker=u&uploads=");
+}
+
+TEST_F(S3, ReadsARangeOfTheListedObjectOrFails) {
+  replies = {{206, "bc"}, {200, "abcd"}, error(412, "PreconditionFailed")};
+  const s3::Object object{"a", 4, 0, "e"};
+  EXPECT_EQ(*bucket().get_range(object, 1, 2), "bc");
+  EXPECT_EQ(bucket().get_range(object, 1, 2).code(), ErrorCode::malformed);
+  EXPECT_EQ(bucket().get_range(object, 1, 2).code(), ErrorCode::not_found);
 }
 
 }  // namespace

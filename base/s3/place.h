@@ -1,28 +1,23 @@
 #pragma once
 #include <functional>
-#include <memory>
 #include <string>
 
 #include "base/http/http_client.h"
-#include "tools/backup/store.h"
+#include "base/util/types.h"
 
-namespace weir::backup {
+namespace weir::s3 {
 
-struct S3Place {
+struct Place {
   std::string bucket, prefix;  // a prefix ends in a slash
   HttpUrl url;                 // of the bucket, ending in a slash
   std::string region, key_id, secret, token, ca_file;
-  int retry_ms = 60'000;
 };
 
 /// Reads s3://BUCKET/PREFIX and the AWS_* variables; `variable` returns null for one that is not set.
-Result<S3Place> s3_place(const std::string& target, const std::function<const char*(const char*)>& variable);
+Result<Place> place_of(const std::string& target, const std::function<const char*(const char*)>& variable);
 
 /// Adds the headers of Signature Version 4. Precondition: the query is encoded and sorted, and the names of headers are
 /// in lower case. libcurl could sign, but its versions disagree on paths and queries.
-void sign_for_s3(HttpRequest& request, const S3Place& place, WallMillis now);
+void sign(HttpRequest& request, const Place& place, WallMillis now);
 
-using SendHttp = std::function<Result<HttpReply>(HttpRequest)>;
-std::unique_ptr<Store> s3_store(S3Place place, SendHttp send);
-
-}  // namespace weir::backup
+}  // namespace weir::s3

@@ -1,0 +1,71 @@
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/s3/place.h"
+
+namespace weir::s3 {
+
+struct Object {
+  std::string name;
+  uint64_t bytes = 0;
+  WallMillis modified = 0;  // by the store's clock
+  std::string etag{};
+};
+
+/// An object that nobody sees until it is completed.
+struct Upload {
+  std::string name, id;
+  std::vector<std::string> etags{};  // of its parts
+};
+
+/// The objects below a prefix, with names relative to it. Calls block, and make one attempt. Not thread-safe.
+///
+/// Every error names the object and the next step. It is retriable if it may pass, and not_found only if the server
+/// says that there is no such object or upload.
+class Bucket {
+ public:
+  using Send = std::function<Result<HttpReply>(HttpRequest)>;
+  Bucket(Place place, Send send) : place_(std::move(place)), send_(std::move(send)) {}
+  /// s3://BUCKET/PREFIX, with the AWS_* variables of this process. Errors: invalid_argument.
+  static Result<Bucket> open(const std::string& target);
+
+  Status put(const std::string& name, std::string_view bytes);
+  Result<std::string> get(const std::string& name, size_t bytes_max);
+  /// Exactly `bytes` bytes, which the object must have. Errors: also not_found if it no longer has its `etag`.
+  Result<std::string> get_range(const Object& object, uint64_t from, size_t bytes);
+  /// Succeeds if there is no such object.
+  Status remove(const std::string& name);
+  /// The objects whose names begin with `start`, sorted. It stops once it has more than `count_max`.
+  Result<std::vector<Object>> list(const std::string& start, size_t count_max = SIZE_MAX);
+
+  Result<Upload> begin_upload(const std::string& name);
+  /// An upload has up to 10,000 parts, and all but the last have at least 5 MiB. A failed call may be repeated.
+  Status add_part(Upload& upload, std::string_view bytes);
+  /// For an upload that is complete already, some servers answer not_found, as for one that was aborted.
+  Status complete(const Upload& upload);
+  /// Succeeds if there is no such upload.
+  Status abort(const Upload& upload);
+  /// The open uploads whose names begin with `start`, without their parts. MinIO finds them only by a whole name.
+  Result<std::vector<Upload>> uploads(const std::string& start);
+
+  /// Whether the server has ever answered.
+  bool reached() const { return reached_; }
+
+ private:
+  HttpRequest request_for(std::string_view method, const std::string& name, const std::string& query = "") const;
+  Error failure(ErrorCode code, const std::string& name, std::string_view verb, const std::string& why) const;
+  Error bad_reply(const std::string& name, std::string_view verb) const;
+  Result<HttpReply> call(HttpRequest request, const std::string& name, std::string_view verb);
+  Result<HttpReply> write(const std::string& name, const std::string& query, std::string_view bytes);
+  Status erase(const std::string& name, const std::string& query);
+  Result<HttpReply> page(const std::string& start, const std::string& query);
+
+  Place place_;
+  Send send_;
+  bool reached_ = false;
+};
+
+}  // namespace weir::s3
