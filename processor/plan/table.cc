@@ -107,6 +107,14 @@ std::vector<RecordField> Table::key_fields() const { return fields_named(columns
 
 std::vector<RecordField> Table::primary_key_fields() const { return fields_named(columns, primary_key, 0); }
 
+std::vector<RecordField> Table::partition_fields() const { return fields_named(columns, partition_columns, 0); }
+
+std::vector<RecordField> Table::file_fields() const {
+  std::vector<RecordField> out = value_fields();
+  std::erase_if(out, [this](const RecordField& f) { return std::ranges::count(partition_columns, f.name) > 0; });
+  return out;
+}
+
 std::vector<Type> Table::value_types() const {
   std::vector<Type> out;
   for (const TableColumn& c : columns) out.push_back(metadata_type(c));

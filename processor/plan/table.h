@@ -41,7 +41,7 @@ struct TableColumn {
   bool not_null = false;    // as declared, or in the PRIMARY KEY
   bool elements_not_null = false;
   bool refuses_null = false;  // of an output: a NULL fails the job
-  std::string event_key{};    // of Metadata::event: see formats/json/change_events.h
+  std::string event_key{};    // of Metadata::event: see formats/json/change_events.h, or `file.…`
 
   bool is_written() const { return !computed && !is_virtual; }
   /// What the elements of a collection are, without a name.
@@ -120,6 +120,7 @@ struct CsvFormat {
   bool trim_spaces = false, empty_is_null = false;
   bool allow_trailing_delimiter = true, ignore_more_fields = false, needs_all_fields = false;
   bool times_as_in_json = false;  // neither 2024-3-5 nor 10:11, as in release 0.2.0
+  bool of_file = false;           // an empty field is NULL unless it is text, and a timestamp may have a `T`
   // For writing.
   bool short_decimals = false;   // 1E+5 instead of 100000.00
   bool quotes_decimals = false;  // like texts, as in releases 6ccb596 and 5c46bfa
@@ -196,9 +197,11 @@ struct Table {
   bool exactly_once = false;                          // 'sink.delivery-guarantee' demands it
   std::shared_ptr<const GeneratedTable> generated{};  // 'connector' = 'datagen'; then `topic` is no topic's name,
                                                       // either
+  std::vector<std::string> partition_columns{};       // PARTITIONED BY
 
   Envelope envelope() const;
   bool has_connector(std::string_view name) const { return outside && outside->connector == name; }
+  bool has_files() const { return has_connector("filesystem"); }
   /// Whether the rows of its records change those before them.
   bool gives_changes() const { return upsert || envelope() != Envelope::none; }
   /// Whether it takes changing rows without a key: each change, also a row that is taken back, is written by itself.
@@ -208,6 +211,9 @@ struct Table {
   std::vector<RecordField> value_fields() const;
   std::vector<RecordField> key_fields() const;
   std::vector<RecordField> primary_key_fields() const;
+  /// Of a `filesystem` table: the columns in the names of its folders, and the other ones of value_fields().
+  std::vector<RecordField> partition_fields() const;
+  std::vector<RecordField> file_fields() const;
   /// The types of all values of a record, by number.
   std::vector<Type> value_types() const;
 };

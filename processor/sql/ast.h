@@ -127,6 +127,7 @@ struct CreateTable {
   std::optional<Name> watermark_column;
   ExprPtr watermark;
   std::vector<Name> primary_key;
+  std::vector<Name> partitioned_by;
   std::vector<Option> options;
 };
 
@@ -254,6 +255,7 @@ enum class OnConflict { deduplicate, nothing, error };
 
 struct Insert {
   TableName table;
+  std::vector<std::pair<Name, ExprPtr>> partition;  // PARTITION (column = value); null: the query gives the value
   std::vector<Name> columns;
   std::unique_ptr<Select> select;
   std::optional<Position> explain;  // of EXPLAIN
