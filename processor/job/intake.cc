@@ -201,7 +201,7 @@ Intake::Intake(const CompiledJob& job, const JobCoreOptions& options, OperatorGr
       partitions_(partitions),
       side_(side),
       scans_(scans),
-      lane_(graph, partitions, side, job.zone.get(), options.keep_late),
+      lane_(graph, partitions, side, job, options.keep_late),
       backoff_rounds_(job.inputs.size()) {}
 
 Intake::~Intake() = default;

@@ -23,9 +23,15 @@ uint64_t stream_of_row(const Piece& piece, const std::vector<Offset>& offsets, s
 
 }  // namespace
 
-RowLane::RowLane(OperatorGraph& graph, Partitions& partitions, SideRecords& side, const TimeZone* zone, bool keep_late)
-    : graph_(graph), partitions_(partitions), side_(side), keep_late_(keep_late), watermark_before_(kBatchRows) {
-  context_.zone = zone;
+RowLane::RowLane(OperatorGraph& graph, Partitions& partitions, SideRecords& side, const CompiledJob& job,
+                 bool keep_late)
+    : trail(job),
+      graph_(graph),
+      partitions_(partitions),
+      side_(side),
+      keep_late_(keep_late),
+      watermark_before_(kBatchRows) {
+  context_.zone = job.zone.get();
 }
 
 bool RowLane::fail(const Piece& piece, Offset from, Offset end, const std::string& why) {

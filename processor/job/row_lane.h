@@ -6,6 +6,7 @@
 #include "processor/job/job_core.h"
 #include "processor/job/null_columns.h"
 #include "processor/job/piece_reader.h"
+#include "processor/job/read_trail.h"
 #include "processor/job/scanned_groups.h"
 #include "processor/job/scanned_rows.h"
 #include "processor/ops/journal.h"
@@ -26,7 +27,7 @@ class RowLane {
   };
 
   /// The arguments must outlive the lane.
-  RowLane(OperatorGraph& graph, Partitions& partitions, SideRecords& side, const TimeZone* zone, bool keep_late);
+  RowLane(OperatorGraph& graph, Partitions& partitions, SideRecords& side, const CompiledJob& job, bool keep_late);
 
   /// Takes the rows that the reader holds of a piece, and moves the partition past them. False after a failure: the
   /// partition is then where the same records can be taken again.
@@ -45,6 +46,7 @@ class RowLane {
   int64_t rows_in = 0, rows_skipped = 0;
   int64_t rows_dropped = 0;  // see JobStats
   NullColumns null_columns;
+  ReadTrail trail;
   std::vector<LateRow> late;
 
  private:

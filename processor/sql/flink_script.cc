@@ -124,7 +124,7 @@ Result<std::string> flink_script(std::string_view script, const std::string& boo
     if (const auto* table = std::get_if<ast::CreateTable>(&s)) {
       const ast::Option* connector = connector_of(*table);
       if (connector && (connector->value == "redis" || connector->value == "http" || connector->value == "influxdb" ||
-                        connector->value == "prometheus"))
+                        connector->value == "prometheus" || connector->value == "cassandra"))
         return sql_error(connector->value_at, "Flink has no connector '" + connector->value + "' of its own");
       for (const ast::Option& o : table->options)
         if (o.key.ends_with("csv.header"))
