@@ -86,20 +86,21 @@ void JobChanges::apply() {
     if (!lost) return;  // the next round tries again
     outputs_.give_up_replay();
   }
-  any |= end_journal_replay();
-  if (run_.ended()) return;
+  any |= end_replay();
   for (const Change& c : std::exchange(changes_, {})) any |= apply(c);
   if (!any) return;
   run_.at_barrier = true;
   checkpoints_.take_snapshot();
 }
 
-/// Drops the notes that no row can need any more. False if there are none.
-bool JobChanges::end_journal_replay() {
-  Journal* journal = run_.core->journal();
-  if (!journal || !journal->replays() || !inputs_.has_read_again()) return false;
-  if (const Status restated = run_.core->restate_keys(); !restated) return run_.fail(restated.error()), false;
+/// Once the inputs have been read again, undoes stale rows and drops the notes that no row can need any more. True if
+/// there were such notes.
+bool JobChanges::end_replay() {
+  if (!run_.core->replays() || !inputs_.has_read_again()) return false;
+  run_.core->end_replay();
   outputs_.emit(run_.runtime.now());
+  Journal* journal = run_.core->journal();
+  if (!journal || !journal->replays()) return false;
   journal->forget();
   return true;
 }

@@ -34,7 +34,7 @@ class JobChanges {
  private:
   void check_idle();
   void look_for_partitions();
-  bool end_journal_replay();
+  bool end_replay();
   bool apply(const Change& change);
 
   RunContext& run_;

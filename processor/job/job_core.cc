@@ -13,6 +13,7 @@
 #include "processor/ops/state_ttl.h"
 #include "processor/plan/journaled_steps.h"
 #include "processor/source.h"
+#include "processor/sql/dialect.h"
 #include "processor/state/checkpoint_version.h"
 
 namespace weir::processor {
@@ -34,7 +35,9 @@ JobCore::JobCore(std::shared_ptr<const CompiledJob> job, JobCoreOptions options)
   if (auto set = job_->settings.find(kWorkersSetting); set != job_->settings.end())
     options_.workers = std::stoi(set->second);
   context_.zone = job_->zone.get();
-  if (options_.journaled && has_journal(*job_)) journal_ = std::make_unique<Journal>(job_->nodes.size());
+  const bool may_note = options_.journaled && (options_.level >= kFieldsLevel || job_->dialect >= Dialect::v0_3);
+  if (may_note && (has_journal(*job_) || std::ranges::count(undo_steps(*job_), true) > 0))
+    journal_ = std::make_unique<Journal>(job_->nodes.size());
   graph_ = std::make_unique<OperatorGraph>(*job_, options_.state_bytes_max, ready_, options_.disk.get(),
                                            options_.around, journal_.get());
   ttl_ = std::make_unique<StateTtl>(job_->state_ttl_ms);
@@ -44,7 +47,7 @@ JobCore::JobCore(std::shared_ptr<const CompiledJob> job, JobCoreOptions options)
   for (size_t i = 0; i < job_->inputs.size(); ++i)
     scans_.push_back(may_scan ? processor::scan_plan(*job_, i) : std::nullopt);
   intake_ = std::make_unique<Intake>(*job_, options_, *graph_, partitions_, side_, scans_);
-  if (journal_) intake_->rows().note_failures(journal_->failures(), options_.ignore_errors);
+  if (journal_ && has_journal(*job_)) intake_->rows().note_failures(journal_->failures(), options_.ignore_errors);
 }
 
 JobCore::~JobCore() = default;
@@ -111,14 +114,19 @@ Status JobCore::give_early_rows() {
   return flush_all();
 }
 
-Status JobCore::restate_keys() {
-  for (size_t n = 0; n < job_->nodes.size(); ++n) {
-    const auto* sink = job_->nodes[n].as<SinkNode>();
-    if (!sink) continue;
-    while (const auto key = journal_->tape(n).next(0)) graph_->sink(sink->output).restate(key->value);
-    journal_->tape(n).use_up();
-  }
-  return flush_all();
+bool JobCore::load_undo_notes() {
+  for (int o = 0; o < std::ssize(job_->outputs); ++o)
+    if (!graph_->sink(o).load_undo()) return false;
+  return true;
+}
+
+void JobCore::undo_stale_rows() {
+  for (int o = 0; o < std::ssize(job_->outputs); ++o) graph_->sink(o).undo();
+}
+
+void JobCore::end_replay() {
+  graph_->set_replaying(replays_ = false);
+  undo_stale_rows();
 }
 
 void JobCore::skip_sequences(int output, int64_t lane, int64_t sequence) {
@@ -274,11 +282,6 @@ std::vector<OutputRow> JobCore::take_output() {
   if (!ready_.rows.empty() && is_full()) ready_.rows.clear();  // they may lack what was refused
   std::vector<OutputRow> rows = std::exchange(ready_.rows, {});
   ready_.rows.reserve(rows.size());  // growing would move the rows several times
-  for (size_t r = 0; journal_ && r < rows.size(); ++r) {
-    const OutputPlan& output = job_->outputs[static_cast<size_t>(rows[r].output)];
-    const auto node = static_cast<size_t>(output.node);
-    if (output.updating && job_->nodes[node].as<SinkNode>()->notes_keys) journal_->tape(node).note(0, {*rows[r].key});
-  }
   return rows;
 }
 
@@ -311,7 +314,7 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
       out.u8(static_cast<uint8_t>(p.status));
     }
   }
-  if (journal_) journal_->save(out);
+  if (journal_ && has_journal(*job_)) journal_->save(out);
   graph_->checkpoint(out);
   ttl_->save(out);
   if (out.bytes().size() > kLastPartBytes) out.end_part();
@@ -343,12 +346,13 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
       partitions.push_back(progress);
     }
   }
-  if (!writer && journal_) journal_->load(in);
+  if (!writer && journal_ && has_journal(*job_)) journal_->load(in);
   if (writer && options_.journaled && has_journal(*writer)) Journal(writer->nodes.size()).load(in);
   if (!(version == StateVersion::first ? graph_->restore_first_version(in) : graph_->restore(in, writer))) return bad;
   ttl_->load(in);
   if (!in.ok() || !in.at_end()) return bad;
   refused_before_ = graph_->stats().refused_rows;
+  graph_->set_replaying(replays_ = options_.journaled && !writer);
   return {};
 }
 

@@ -9,6 +9,7 @@
 #include "base/util/codec.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
+#include "base/util/version_levels.h"
 #include "processor/job/null_columns.h"
 #include "processor/job/record_range.h"
 #include "processor/job/side_records.h"
@@ -90,7 +91,8 @@ struct JobCoreOptions {
   size_t shared_bytes_min = 256 << 10;         // less at once is not worth waking other workers for
   std::shared_ptr<DiskState> disk;  // takes state beyond the memory of operators that can use it; may be null
   Surroundings around{};
-  bool journaled = false;  // the caller stores the entries of journal()
+  bool journaled = false;            // the caller stores the entries of journal()
+  WeirVersion level = kNewestLevel;  // of the cluster: nodes of older releases do not keep a journal
 };
 
 /// A job without a clock, and without I/O but for its state on disk: batches in, rows out. The same records of
@@ -138,8 +140,15 @@ class JobCore {
   void follow_ttl(int64_t ms);
   /// Null if the job has none.
   Journal* journal() const { return journal_.get(); }
-  /// Gives the present row, or a deletion, for each key that the journal says an earlier host has written.
-  Status restate_keys();
+  /// Called when the journal has the entries of earlier hosts. False: they are damaged.
+  bool load_undo_notes();
+  /// Gives the present row, or a deletion, for each key that only earlier hosts have written since the checkpoint. With
+  /// a journal, it must precede each checkpoint.
+  void undo_stale_rows();
+  /// Whether records may come that an earlier host has read: from restore() until end_replay(), which undoes stale
+  /// rows.
+  bool replays() const { return replays_; }
+  void end_replay();
   /// Gives the present results of open windows, if the script asks for early rows.
   Status give_early_rows();
   /// True when a call has stopped because many rows are ready. Until resume() has made it false, only take_output() and
@@ -231,6 +240,7 @@ class JobCore {
   std::vector<int> waiting_inputs_;  // to be advanced after resume()
   bool clock_moved_ = false;         // follow_clock() has not seen it yet
   bool clock_ended_ = false;         // all windows over processing time have fired
+  bool replays_ = false;
 };
 
 }  // namespace weir::processor

@@ -28,6 +28,7 @@ Buffer journal_part(ConstBytes entry, size_t at) {
 
 void JournalWriter::read(const std::function<void()>& done) {
   if (!run_.core->journal()) return done();
+  run_.unsaved = true;  // the store keeps only a journal that the checkpoint names
   run_.ask([this](auto listed) { store_.list_journal(run_.id, std::move(listed)); },
            [this, done](Result<std::vector<uint64_t>> ids) {
              if (!ids) return run_.fail(ids.error());
@@ -49,7 +50,8 @@ void JournalWriter::read_next(const std::function<void()>& done) {
 Status JournalWriter::restore(uint64_t first_part) {
   const Error bad(ErrorCode::corrupt_message, "checkpoint",
                   "its journal is damaged; start the job again under another name");
-  if (!run_.core->journal()) return bad;
+  if (!run_.core->journal()) return {};  // this node has not learned the level of the cluster yet
+  run_.unsaved = false;
   durable_ = begun_ = first_part;
   std::string entry;
   for (const Buffer& part : std::exchange(stored_, {})) {
@@ -68,7 +70,7 @@ Status JournalWriter::restore(uint64_t first_part) {
     run_.core->journal()->load(in);
     if (!in.ok() || !in.at_end()) return bad;
   }
-  return {};
+  return run_.core->load_undo_notes() ? Status() : bad;
 }
 
 bool JournalWriter::sync() {

@@ -217,6 +217,7 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
       in_step_(find_in_step(job.nodes)) {
   const std::vector<bool> merged = find_merged(job.nodes);
   const auto shifts = union_lane_shifts(job);
+  const std::vector<bool> undone = journal ? undo_steps(job) : std::vector<bool>(job.nodes.size());
   std::vector<Operator*> exits;  // by node: where its rows come out
   for (const PlanNode& node : job.nodes) {
     const TimeZone* clock = clocks_[operators_.size()];
@@ -224,7 +225,9 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
     const int64_t bytes = its_disk && job.state_bytes_max == 0 ? kBytesWithDisk : state_bytes_max;
     const bool aggregates = node.as<WindowAggregateNode>() || node.as<OverNode>();
     bytes_max_.push_back(aggregates && !its_disk && !job.released ? bytes : INT64_MAX);
-    std::unique_ptr<Operator> op = make_operator(clock ? with_local_time(node) : node, bytes, its_disk);
+    PlanNode adapted = clock ? with_local_time(node) : node;
+    adapted.takes_back |= undone[operators_.size()];
+    std::unique_ptr<Operator> op = make_operator(adapted, bytes, its_disk);
     if (node.as<UnionNode>()) op = std::make_unique<UnionAll>(shifts[operators_.size()]);
     JournalTape* tape = journal ? &journal->tape(operators_.size()) : nullptr;
     if (node.as<StampNode>())
@@ -243,6 +246,7 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
       auto output = static_cast<size_t>(end->output);
       auto sink = std::make_unique<SinkRows>(*end, job.outputs[output].table, state_bytes_max, ready);
       if (job.released) sink->accept_nulls();
+      if (undone[operators_.size()]) sink->note_undo(*tape);
       sinks_[output] = sink.get();
       op = std::move(sink);
     }
@@ -410,6 +414,11 @@ Error OperatorGraph::result_row_error(size_t node, const std::string& why) const
           "a result row of `" + job_.outputs[static_cast<size_t>(sink->output)].table.name + "`: " + why);
   }
   return Error::complete(ErrorCode::invalid_record, "job", "a result row: " + why);
+}
+
+void OperatorGraph::set_replaying(bool on) {
+  for (const auto& op : operators_)
+    if (auto* top = dynamic_cast<TopRows*>(op.get())) top->set_replaying(on);
 }
 
 void OperatorGraph::age_by(StateTtl& ttl) {

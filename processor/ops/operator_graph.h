@@ -63,6 +63,9 @@ class OperatorGraph {
   /// The present results of open windows; see Operator.
   Status early(EvalContext& context);
 
+  /// See TopRows.
+  void set_replaying(bool on);
+
   /// Lets the state of the operators expire. `ttl` must not be used after the graph's end.
   void age_by(StateTtl& ttl);
 

@@ -6,6 +6,7 @@
 #include "processor/expr/text.h"
 #include "processor/ops/group_table.h"
 #include "processor/ops/key_ages.h"
+#include "processor/ops/undo_notes.h"
 
 namespace weir::processor {
 
@@ -55,17 +56,22 @@ SinkRows::SinkRows(const SinkNode& node, const Table& table, int64_t state_bytes
   for (const TableColumn& column : table.columns) nulls_.emplace_back(column.type, 1).null[0] = 1;
 }
 
+SinkRows::~SinkRows() = default;
+
 void SinkRows::batch(int /*port*/, const RowBatch& rows) {
   if (rows.rows.count == 0) return;
   if (node_.merges && node_.by_primary_key) return rows.rows.each([&](size_t i) { log_merged(rows, i); });
-  if ((rows.taken_back && !writer_.logs_changes()) || node_.merges || !changes_.empty())
-    return rows.rows.each([&](size_t i) { encode(rows, i, changes_.emplace_back()); });
+  if ((rows.taken_back && !writer_.logs_changes()) || node_.merges || !changes_.empty()) {
+    rows.rows.each([&](size_t i) { encode(rows, i, changes_.emplace_back()); });
+    return note_old_rows(rows, changes_);
+  }
   int64_t& sequence = sequences_[node_.unordered ? kUnorderedLane : rows.lane];
   rows.rows.each([&](size_t i) {
     OutputRow& row = ready_.rows.emplace_back();
     encode(rows, i, row);
     row.sequence = ++sequence;
   });
+  note_old_rows(rows, ready_.rows);
   if (ready_.on_batch && ready_.rows.size() >= kBatchRows) ready_.on_batch();
 }
 
@@ -233,9 +239,39 @@ void SinkRows::expire() {
   });
 }
 
-void SinkRows::restate(std::string_view key) {
-  changes_.push_back(
-      {.value = std::string(kUnseenValue), .key = std::string(key), .output = node_.output, .deletes = true});
+void SinkRows::note_undo(JournalTape& tape) { undo_ = std::make_unique<UndoNotes>(tape); }
+
+/// `encoded` ends with these rows. The first change of a key takes back the row that it had, if any. With `merges`, the
+/// checkpoint has that row.
+void SinkRows::note_old_rows(const RowBatch& rows, const std::vector<OutputRow>& encoded) {
+  if (!undo_) return;
+  size_t next = encoded.size() - rows.rows.count;
+  std::string value;
+  rows.rows.each([&](size_t i) {
+    const std::string& key = *encoded[next++].key;
+    if (!undo_->writes(key)) return;
+    if (node_.merges || !rows.taken_back || !rows.taken_back[i] || !writer_.has_value(rows.columns.at, i))
+      return undo_->note(key, std::nullopt);
+    value.clear();
+    writer_.append(value, rows.columns.at, i);
+    undo_->note(key, value);
+  });
+  undo_->flush();
+}
+
+bool SinkRows::load_undo() {
+  return !undo_ || undo_->load([this](std::string_view key) -> UndoNotes::Value {
+    const auto known = kept_.find(std::string(key));
+    if (known == kept_.end() || known->second.empty() || known->second.back() == kKeptNullValue) return std::nullopt;
+    return known->second.back();
+  });
+}
+
+void SinkRows::undo() {
+  if (!undo_) return;
+  undo_->undo([this](std::string_view key, UndoNotes::Value before) {
+    put({.value = std::string(before.value_or("")), .key = std::string(key), .deletes = !before});
+  });
 }
 
 void SinkRows::put(OutputRow row) {

@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -13,6 +14,9 @@
 #include "processor/sink.h"
 
 namespace weir::processor {
+
+class JournalTape;
+class UndoNotes;
 
 /// The rows of all outputs that have not been taken yet.
 struct ReadyRows {
@@ -34,6 +38,7 @@ struct ReadyRows {
 class SinkRows : public Operator {
  public:
   SinkRows(const SinkNode& node, const Table& table, int64_t state_bytes_max, ReadyRows& ready);
+  ~SinkRows() override;
 
   /// For a job whose release did not enforce NOT NULL.
   void accept_nulls() { writer_.accept_nulls(); }
@@ -49,8 +54,10 @@ class SinkRows : public Operator {
   bool restore(StateReader& in) override;
   OperatorStats stats() const override { return {0, refused_rows_, static_cast<int64_t>(kept_.size()), bytes_}; }
 
-  /// Lets the next flush() write what the table has for the key, or its deletion. Needs `merges`.
-  void restate(std::string_view key);
+  /// From here on, notes what the table had for each key that is written. See UndoNotes, also for the next two.
+  void note_undo(JournalTape& tape);
+  bool load_undo();
+  void undo();
   /// Numbers a row that does not come from an operator and appends it to `ready`.
   void put(OutputRow row);
 
@@ -63,6 +70,7 @@ class SinkRows : public Operator {
 
  private:
   void encode(const RowBatch& rows, size_t i, OutputRow& row);
+  void note_old_rows(const RowBatch& rows, const std::vector<OutputRow>& encoded);
   void merge(OutputRow& row);
   void log_merged(const RowBatch& rows, size_t i);
   void check_conflict(const std::string& key, EvalContext& context) const;
@@ -80,6 +88,7 @@ class SinkRows : public Operator {
   // The values of all rows by key, if several may have the same; never iterated but for checkpoints.
   std::unordered_map<std::string, std::vector<std::string>> kept_;
   int64_t bytes_ = 0, refused_rows_ = 0;
+  std::unique_ptr<UndoNotes> undo_;  // may be null
 };
 
 }  // namespace weir::processor

@@ -46,7 +46,7 @@ std::vector<TopRows::First> TopRows::first_of(const Rows& rows) const {
   stop_if_overdue();
   std::vector<First> out;
   for (auto it = rows.begin(); it != rows.end() && out.size() < limit_; ++it)
-    out.emplace_back(it->second, ages_ ? it->first : std::string());
+    out.emplace_back(it->second, ages_ || gives_equal_ ? it->first : std::string());
   return out;
 }
 

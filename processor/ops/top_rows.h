@@ -22,6 +22,9 @@ namespace weir::processor {
 class TopRows : public Operator {
  public:
   TopRows(const PlanNode& node, int64_t state_bytes_max);
+  /// While set, a row is given even if it replaces an equal one: an earlier host may have written a third between them.
+  /// The tables behind other plans have undo notes for that.
+  void set_replaying(bool on) { gives_equal_ = on && !takes_back_ && !over_changes_; }
 
   void prepare(int port, const RowBatch& rows, EvalContext& context) override;
   void batch(int port, const RowBatch& rows) override;
@@ -38,8 +41,8 @@ class TopRows : public Operator {
   static int64_t cost(const Rows::value_type& row) {
     return static_cast<int64_t>(row.first.size() + row.second.size()) + 100;
   }
-  /// One of the first rows: its values and, only with a TTL, its place. A row that is written again then counts as
-  /// changed, and so stays alive in the operators behind this one.
+  /// One of the first rows: its values and, only with a TTL or gives_equal_, its place. A row that is written again
+  /// then counts as changed, and so stays alive in the operators behind this one.
   using First = std::pair<std::string, std::string>;
   struct Coming {
     const std::string* key;
@@ -60,6 +63,7 @@ class TopRows : public Operator {
   // The last row to arrive replaces the one before it, which nobody needs to know. The state then only spares writing
   // equal rows and settles the order of partitions of the input, so a full state drops keys and refuses no row.
   bool may_drop_keys_;
+  bool gives_equal_ = false;
   int64_t bytes_max_;
   RowKeys partition_, order_;
   KeptColumns kept_;

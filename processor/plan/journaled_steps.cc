@@ -4,7 +4,6 @@
 #include <set>
 
 #include "processor/functions/stamped.h"
-#include "processor/plan/prune.h"
 
 namespace weir::processor {
 
@@ -13,7 +12,6 @@ namespace {
 /// How the rows of a node come.
 struct RowFlow {
   bool changes = false, unordered = false;
-  bool has_kept_values = false;
   bool mixed = false;           // they are unordered because two ways share a lane
   std::set<int> lanes;          // the inputs in whose lanes they still are
   int64_t ways = 1;             // lanes for each partition
@@ -75,23 +73,29 @@ std::vector<RowFlow> plan_value_memories(CompiledJob& job) {
   std::vector<RowFlow> flows = row_flows(job);
   for (size_t n = 0; n < flows.size(); ++n) {
     PlanNode& node = job.nodes[n];
-    RowFlow& flow = flows[n];
-    for (const int input : node.inputs)
-      flow.has_kept_values |= flow.changes && flows[static_cast<size_t>(input)].has_kept_values;
+    const RowFlow& flow = flows[n];
     if (auto* lookup = std::get_if<LookupNode>(&node.step)) lookup->memory = {true, flow.unordered, flow.changes};
     if (auto* stamp = std::get_if<StampNode>(&node.step)) {
       const bool is_read = std::count(node.needed.end() - kStampColumns, node.needed.end(), true) > 0;
       const bool notes = is_read && (!flow.changes || node.takes_back);
       stamp->memory = {notes, notes && flow.unordered, notes && flow.changes};
     }
-    if (const ValueMemory* memory = value_memory(node)) flow.has_kept_values |= memory->keeps;
   }
   return flows;
 }
 
+/// Whether the last step before a table writes each key again that it wrote for the same records before a restart.
+/// Filters and sinks that merge set `takes_back`, and make a source with a key keep its rows.
+bool writes_all_keys_again(const PlanNode& node) {
+  if (const auto* latest = node.as<LatestNode>()) return !latest->key.empty() && !latest->memory.keeps_rows;
+  const auto* groups = node.as<WindowAggregateNode>();
+  const auto* rank = node.as<WindowRankNode>();
+  return !node.takes_back && ((groups && !groups->over_changes) || (rank && !rank->over_changes));
+}
+
 }  // namespace
 
-void plan_journal(CompiledJob& job, bool may_merge) {
+void plan_journal(CompiledJob& job, bool) {
   if (job.dialect < Dialect::v0_3) return;
   const std::vector<RowFlow> flows = plan_value_memories(job);
   if (job.purpose == ScriptPurpose::rows) return;
@@ -100,11 +104,22 @@ void plan_journal(CompiledJob& job, bool may_merge) {
     const RowFlow& flow = flows[static_cast<size_t>(output.node)];
     auto& sink = std::get<SinkNode>(job.nodes[static_cast<size_t>(output.node)].step);
     sink.unordered |= (journaled ? flow.unordered : flow.mixed) && !output.updating;
-    if (flow.has_kept_values && output.table.upsert && may_merge) sink.merges = sink.notes_keys = true;
   }
-  if (!journaled) return;
-  prune(job);  // such a sink needs the rows that are replaced
-  plan_value_memories(job);
+}
+
+std::vector<bool> undo_steps(const CompiledJob& job) {
+  const std::vector<RowFlow> flows = row_flows(job);
+  std::vector<bool> steps(job.nodes.size());
+  for (const OutputPlan& output : job.outputs) {
+    const auto sink = static_cast<size_t>(output.node);
+    if (!output.updating || !output.table.upsert || output.table.has_connector("blackhole") || !flows[sink].changes)
+      continue;
+    size_t from = sink;
+    while (from == sink || job.nodes[from].as<CalcNode>() || job.nodes[from].as<StampNode>())
+      from = static_cast<size_t>(job.nodes[from].inputs[0]);
+    if (!writes_all_keys_again(job.nodes[from])) steps[sink] = steps[from] = true;
+  }
+  return steps;
 }
 
 bool has_journal(const CompiledJob& job) {

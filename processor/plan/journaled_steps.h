@@ -6,10 +6,13 @@
 namespace weir::processor {
 
 /// Decides what the stamps, lookups and sinks of a pruned plan note and keep, and which sinks get rows in no fixed
-/// order. `may_merge`: sinks may be made to keep their rows.
-void plan_journal(CompiledJob& job, bool may_merge);
-/// Whether the job's rows depend on more than the logs, so that it has a journal (job/format.md).
+/// order.
+void plan_journal(CompiledJob& job, bool = false);
+/// Whether the job's rows depend on more than the logs, so that its checkpoints hold notes of a journal
+/// (job/format.md).
 bool has_journal(const CompiledJob& job);
+/// By node: the sinks that need undo notes (job/format.md), and the steps that have to give them the replaced rows.
+std::vector<bool> undo_steps(const CompiledJob& job);
 /// By node and input: what a UNION ALL adds to the lanes of its rows; empty if nothing. Two ways from one partition
 /// take turns batch by batch, so only in lanes of their own is their order fixed.
 std::vector<std::vector<int64_t>> union_lane_shifts(const CompiledJob& job);
