@@ -56,6 +56,8 @@ class Node {
   virtual std::optional<Topic> topic(const std::string& name) const = 0;
   virtual std::set<std::string> topic_names() const = 0;
   virtual BrokerCount brokers() const = 0;
+  virtual bool is_compacted(const std::string& topic) const = 0;
+  virtual std::string cluster_id() const = 0;
   /// kNoBroker if there is no such partition, or it has no leader.
   virtual BrokerId leader(const TopicPartition& tp) const = 0;
   /// Calls `changed` at the end of each turn in which topic(), leader() or somebody's rights may have changed.
@@ -80,6 +82,8 @@ class Node {
                     std::function<void(Result<wire::WeirScanResponse>)> done) = 0;
   /// Null: the requests of other nodes are refused.
   virtual void serve_scans(ScanService* scans) = 0;
+  /// `may_write` decides on each write of a client whose id begins with kFlinkClientPrefix. Null: all are refused.
+  virtual void fence_flink(std::function<bool(std::string_view client_id)> may_write) = 0;
 };
 
 }  // namespace weir::service

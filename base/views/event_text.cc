@@ -90,6 +90,7 @@ std::string sentence_of(const EventView& e) {
     case EventKind::log_dir_offline:
       return node + (e.state == "recovered" ? " can write again" : " cannot write to its log directory");
     case EventKind::job_state:
+      if (e.state == "handed_over") return job + " was handed over to Flink at " + e.reason.value_or("");
       if (e.state == "failed") return job + " has failed: " + e.reason.value_or("no reason given");
       return job + (e.state == "created" || e.state == "dropped" ? " was " : " is ") + e.state;
     case EventKind::problem:

@@ -100,7 +100,7 @@ std::vector<EventView> Sight::of(const std::vector<EventView>& whole) {
     EventView& e = out.emplace_back(event);
     if (e.kind == EventKind::problem && e.reason)  // only its first sentence, the effect, has no names
       e.reason = e.reason->substr(0, e.reason->find('.') + 1), e.subject.reset();
-    else if (e.reason && !sees_errors(e.scope))
+    else if (e.reason && e.state != "handed_over" && !sees_errors(e.scope))
       e.reason = kHiddenReason;
     const bool may_have_more = e.topics.size() >= kEventTopicsMax;
     if (std::erase_if(e.topics, [this](const std::string& topic) { return !sees_topic(topic); }) > 0 || may_have_more) {
@@ -177,6 +177,7 @@ JobsView Sight::of(const JobsView& whole) {
     JobView& j = out.jobs.emplace_back(job);
     if (std::erase_if(j.inputs, [this](const JobInputView& in) { return !sees_topic(in.topic); }) > 0)
       j.lag = j.lag_ms = std::nullopt;
+    if (j.handover && !sees_group(j.handover->group)) j.handover->group.clear();
     if (sees_errors(scope)) continue;
     if (j.error) j.error = kHiddenReason;
     // What follows the name of a sink's table is the sink's error.

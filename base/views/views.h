@@ -296,7 +296,7 @@ struct EventView {
   std::vector<std::string> topics{};      // up to 20, those of users first
   std::optional<int32_t> partitions{};    // of a topic that was created or has grown
   std::optional<std::string> job{};
-  std::optional<std::string> reason{};    // why the job failed; the message of a problem
+  std::optional<std::string> reason{};    // why the job failed, or where it went; the message of a problem
   JobScope scope{};                       // of the job; stored, but not sent to pages
   std::optional<std::string> subject{};   // the incident's id, the alert's name or the drill's fault
   std::optional<std::string> severity{};  // of a problem or an alert
@@ -491,6 +491,32 @@ struct JobTrendsView {
 /// Such a stretch is over after so long without a lost row.
 inline constexpr int64_t kLateStretchMs = 60'000;
 
+/// Where a job has gone.
+struct JobHandoverView {
+  std::string flink_url, flink_job;  // the SQL Gateway, and Flink's id of the job
+  std::string group;                 // to which Flink commits its offsets
+  WallMillis time_ms = 0;
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("flink_url", flink_url).field("flink_job", flink_job).field("group", group).field("time_ms", time_ms);
+  }
+};
+
+/// The part files of all outputs of a job.
+struct JobFilesView {
+  int64_t published = 0, published_bytes = 0;  // since it began on this node
+  int64_t open = 0;
+  int64_t pending_rows = 0;        // that readers do not see yet
+  int64_t waiting_partitions = 0;  // for their success file
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("published", published).field("published_bytes", published_bytes).field("open", open);
+    v.field("pending_rows", pending_rows).field("waiting_partitions", waiting_partitions);
+  }
+};
+
 struct JobView {
   std::string name;
   std::string state;                 // "running", "paused", "failed", "starting", "finished", "backfilling"
@@ -530,6 +556,9 @@ struct JobView {
   std::optional<std::string> owner{};  // "User:alice"; none: the cluster
   /// All that its script reads and writes, also before it has started. Both are empty if they are not known.
   std::vector<std::string> input_topics{}, output_topics{};
+  std::optional<JobHandoverView> handover{};  // then its state is "handed_over"
+  std::optional<JobFilesView> files{};
+  bool held = false;  // it is paused for a handover; only for the diagnosis
 
   JobScope scope() const { return {owner, input_topics, output_topics}; }
   template <class V>
@@ -549,6 +578,7 @@ struct JobView {
     v.field("lag_ms", lag_ms).field("waiting_for", waiting_for).field("plan", plan).field("way_forward", way_forward);
     v.field("warnings", warnings).field("trends", trends).field("owner", owner);
     v.field("input_topics", input_topics).field("output_topics", output_topics);
+    v.field("handover", handover).field("files", files);
   }
 };
 

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/service/flink_clients.h"
 #include "base/util/flatten.h"
 #include "base/wire/record_batch.h"
 #include "broker/api/produce_checks.h"
@@ -152,6 +153,12 @@ void append_in_transaction(const std::shared_ptr<Pending>& p, const Target& targ
   });
 }
 
+bool is_fenced_flink(const ApiRequest& request) {
+  const auto& id = request.header.client_id;
+  return id && id->starts_with(service::kFlinkClientPrefix) &&
+         !(request.node.flink_may_write && request.node.flink_may_write(*id));
+}
+
 void produce_one(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& body,
                  const wire::ProduceRequest::TopicProduceData& topic,
                  const wire::ProduceRequest::PartitionProduceData& data, size_t t, size_t i) {
@@ -179,6 +186,8 @@ void produce_one(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& 
   }
   if (const std::string& mark = partition->copy_mark(); !mark.empty())  // before the partition joins a transaction
     return fail(ErrorCode::policy_violation, replication::refusal_of_copy(known->name, mark).detail);
+  if (is_fenced_flink(p->request))  // with the error that all clients retry
+    return fail(ErrorCode::not_enough_replicas, "Weir has not handed its job over to this Flink job");
   if (records.empty()) return fail(ErrorCode::invalid_record, "the request holds no records");
   if (several_batches(records))
     return fail(ErrorCode::invalid_record, "the request holds more than one record batch for the partition");

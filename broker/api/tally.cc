@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "base/service/flink_clients.h"
 #include "base/text/ip_address.h"
 #include "broker/clients/client_table.h"
 #include "replication/call.h"
@@ -46,6 +47,9 @@ struct TopicErrors {
 /// Errors that say nothing about a client's health, although the same error of another request would.
 bool is_expected(const Services& node, const ClientSession& session, wire::ApiKey api, const ClientRefusal& refusal) {
   if (session.client_id == "weir-drill") return true;
+  // The fence of a handover has a finding of its own.
+  if (refusal.code == ErrorCode::not_enough_replicas && session.client_id.starts_with(service::kFlinkClientPrefix))
+    return true;
   // A command shows its error to the person who typed it, and looks for internal topics that it can do without.
   if (session.software_name == "weir" &&
       (!is_flow_api(api) ||

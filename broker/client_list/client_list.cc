@@ -34,11 +34,13 @@ struct ClientGathering {
 };
 
 /// Each node reduces its own list to the user's rights.
-void gather_clients(LocalNode& node, const auth::Rights& rights, bool only_here, const service::Respond& respond) {
+void gather_clients(LocalNode& node, const auth::Rights& rights, std::string_view query,
+                    const service::Respond& respond) {
+  const std::string prefix = query_value(query, "prefix");
   const Services& parts = node.services();
   const auto gathering = std::make_shared<ClientGathering>(ClientGathering{respond});
-  gathering->views.push_back(clients_view(*parts.clients, rights, node.runtime.now(), node.runtime.wall_now()));
-  if (only_here) return gathering->arrived();
+  gathering->views.push_back(clients_view(*parts.clients, rights, node.runtime.now(), node.runtime.wall_now(), prefix));
+  if (query_value(query, "local") == "true") return gathering->arrived();
   std::map<BrokerId, bool> alive;
   const replication::VoterSet voters = parts.quorum.voters();
   for (const replication::Voter& voter : voters.all()) alive[voter.id] = true;
@@ -49,8 +51,9 @@ void gather_clients(LocalNode& node, const auth::Rights& rights, bool only_here,
     if (!is_alive) continue;
     ++gathering->due;
     node.call(
-        id, {.method = "GET", .path = kClientsPath, .query = "local=true", .rights = rights}, kClientsTimeout,
-        [gathering, from = id](const Result<service::Reply>& reply) {
+        id,
+        {.method = "GET", .path = kClientsPath, .query = "local=true&prefix=" + url_encoded(prefix), .rights = rights},
+        kClientsTimeout, [gathering, from = id](const Result<service::Reply>& reply) {
           if (auto view = JsonFields::parse<service::ClientsView>(reply && reply->status == 200 ? reply->body : "")) {
             gathering->views.push_back(std::move(*view));
             gathering->missing.erase(from);
@@ -65,8 +68,9 @@ void gather_clients(LocalNode& node, const auth::Rights& rights, bool only_here,
 
 void ClientList::add_routes(service::RouteTable& routes) {
   const auto handle = [&node = node_](const service::Request& request, const service::Respond& respond) {
-    node.runtime.post([&node, rights = request.rights, only_here = query_value(request.query, "local") == "true",
-                       respond] { gather_clients(node, rights, only_here, respond); });
+    node.runtime.post([&node, rights = request.rights, query = request.query, respond] {
+      gather_clients(node, rights, query, respond);
+    });
   };
   routes.add({.method = "GET",
               .path = kClientsPath,

@@ -74,13 +74,14 @@ void add_client(ClientView& sum, const ClientView& part) {
 
 }  // namespace
 
-service::ClientsView clients_view(const ClientTable& table, const auth::Rights& rights, MonoTime now,
-                                  WallMillis now_ms) {
+service::ClientsView clients_view(const ClientTable& table, const auth::Rights& rights, MonoTime now, WallMillis now_ms,
+                                  std::string_view id_prefix) {
   service::Sight sight(rights);
   const bool sees_all = sight.sees_cluster();
   service::ClientsView out{.time_ms = now_ms};
   std::multimap<ClientRank, const std::shared_ptr<KnownClient>*, std::greater<>> ranked;
   for (const auto& [key, c] : table.clients()) {
+    if (!c->id.starts_with(id_prefix)) continue;
     // Whoever is refused before the login counts as anonymous, too.
     if (!sees_all && (c->who.principal != rights.who().principal ||
                       (c->who.principal == auth::kAnonymous && c->who != rights.who())))

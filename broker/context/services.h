@@ -119,6 +119,8 @@ struct Services {
   std::function<wire::WeirNodeViewResponse(const wire::WeirNodeViewRequest&)> node_view{};
   /// Serves a request of a command or of another node; set by broker/local.
   std::function<void(service::Request, service::Respond)> call_route{};
+  /// See service::Node::fence_flink().
+  std::function<bool(std::string_view client_id)> flink_may_write{};
   service::ScanService* scans = nullptr;  // set while the node runs jobs
   EventService* events = nullptr;         // set while the node serves clients
 

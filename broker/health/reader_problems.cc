@@ -16,6 +16,7 @@ using service::JobView;
 constexpr int64_t kJobWaitMs = 4000, kJobStartMs = 10'000, kJobLagMs = 30'000, kJobQuietMs = 30'000;
 constexpr int64_t kJobLaggingMs = 5000;  // a job that keeps up has nothing to read now and then
 constexpr int64_t kLateMs = 3000, kLateRowsMin = 5, kRefusedMs = 60'000;
+constexpr int64_t kHandoverMs = 300'000, kFlinkSilentMs = 120'000;
 constexpr int64_t kWatermarkSkewMs = 60'000;  // between clocks, and between partitions
 constexpr int64_t kFirstCommitMs = 7000;      // clients commit every five seconds by default
 
@@ -25,6 +26,8 @@ class JobProblems {
   JobProblems(const Facts& facts, const JobView& job, ProblemList& out) : facts_(facts), job_(job), out_(out) {}
 
   void find() {
+    if (job_.handover) return add_silence_of_flink(*job_.handover);
+    if (job_.held && age(job_.since_ms) < kHandoverMs) return;
     if (!job_.warnings.empty()) add("job_warning", job_.created_ms, {{{"why", job_.warnings[0]}}});
     if (job_.state == "failed") return add_failure();
     if (job_.state == "paused") return offer_resume(add("job_paused", job_.since_ms), "resume");
@@ -62,6 +65,21 @@ class JobProblems {
     const auto offers = [&](std::string_view words) { return job_.way_forward.find(words) != std::string::npos; };
     if (offers(" --skip 1` ")) return offer_resume(p, "skip", " --skip 1", {{{"skip", 1}}});
     if (offers("` tries again")) offer_resume(p, "retry");
+  }
+
+  /// Flink commits with each checkpoint. Its silence does no harm while no record waits.
+  void add_silence_of_flink(const service::JobHandoverView& to) {
+    if (to.group.empty()) return;  // the user may not see it
+    const auto group = std::ranges::find(facts_.groups.groups, to.group, &service::GroupView::group_id);
+    const bool known = group != facts_.groups.groups.end();
+    const WallMillis since = known ? group->committed_ms.value_or(to.time_ms) : to.time_ms;
+    if (known ? !group->backlog || (group->backlog->kind != "stopped" && group->backlog->kind != "idle")
+              : age(since) < kFlinkSilentMs)
+      return;
+    ProblemView& p = add("job_silent_in_flink", since,
+                         {{{"url", to.flink_url}, {"id", to.flink_job}, {"age_ms", age(since)}}});
+    p.about.group = to.group;
+    p.of_outage = !known;  // its coordinator may be away
   }
 
   void add_lost_rows() {
@@ -129,8 +147,11 @@ class JobProblems {
     const bool stuck = std::min(age(t.lagging_since_ms), age(t.input_ms)) > kJobLagMs;
     const bool lags = job_.state == "running" && age(t.lagging_since_ms) > kJobLaggingMs && job_.lag_ms > kJobLagMs;
     if (stuck || lags) {
-      add("job_behind", std::nullopt,
+      ProblemView& p = add(
+          "job_behind", std::nullopt,
           {{{"age_ms", std::max(job_.lag_ms.value_or(0), age(t.input_ms))}, {"records", job_.lag.value_or(0)}}});
+      for (const service::Finding& found : facts_.findings.found)
+        if (found.kind == "job_saturated" && found.about.job == job_.name) p.next = found.next;
     } else if (age(t.input_ms) > kJobQuietMs) {
       if (job_.watermark_ms && job_.lag == 0) add("job_quiet", t.input_ms, {{{"age_ms", age(t.input_ms)}}});
     } else if (const service::JobInputView* in = job_.state == "running" ? silent_input() : nullptr) {

@@ -4,6 +4,7 @@
 #include "base/wire/messages/weir_call.h"
 #include "broker/auth/node_authority.h"
 #include "broker/context/topic_creator.h"
+#include "broker/context/topic_settings.h"
 #include "broker/local/local_state_log.h"
 #include "broker/local/partition_client.h"
 #include "replication/call.h"
@@ -40,6 +41,10 @@ service::BrokerCount LocalNode::brokers() const {
   service::BrokerCount count{node_.image().brokers.size()};
   for (const auto& [id, broker] : node_.image().brokers) count.up += !broker->fenced;
   return count;
+}
+
+bool LocalNode::is_compacted(const std::string& topic) const {
+  return topic_settings(node_.image(), node_.config, topic).log.cleanup_compact;
 }
 
 BrokerId LocalNode::leader(const TopicPartition& tp) const {

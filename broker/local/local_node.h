@@ -20,6 +20,8 @@ class LocalNode final : public service::Node, private replication::MetadataListe
   WeirVersion weir_version() const override;
   std::set<std::string> topic_names() const override;
   service::BrokerCount brokers() const override;
+  bool is_compacted(const std::string& topic) const override;
+  std::string cluster_id() const override { return node_.image().cluster_id; }
   BrokerId leader(const TopicPartition& tp) const override;
   Subscription on_metadata(std::function<void()> changed) override { return listeners_->add(std::move(changed)); }
   void ensure_topic(const std::string& name, std::function<void(ErrorCode)> done) override;
@@ -38,6 +40,9 @@ class LocalNode final : public service::Node, private replication::MetadataListe
   void scan(BrokerId node, wire::WeirScanRequest request, Duration timeout,
             std::function<void(Result<wire::WeirScanResponse>)> done) override;
   void serve_scans(service::ScanService* scans) override { node_.scans = scans; }
+  void fence_flink(std::function<bool(std::string_view)> may_write) override {
+    node_.flink_may_write = std::move(may_write);
+  }
 
  private:
   void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta& delta) override;

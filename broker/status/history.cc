@@ -166,7 +166,8 @@ void History::note_jobs() {
     if (!changed || is.state == "starting") continue;
     // A job that has caught up keeps the time of its start.
     const bool timed = is.since_ms > 0 && (first_sight || is.since_ms != was.since_ms);
-    add(job.name, is, is.state, is.since_ms, timed ? is.since_ms : view.time_ms, job.error);
+    add(job.name, is, is.state, is.since_ms, timed ? is.since_ms : view.time_ms,
+        job.handover ? job.handover->flink_url : job.error);
   }
   std::erase_if(jobs_, [&](const auto& named) {
     if (named.second.missed_ticks < kTicksToBeSure) return false;

@@ -80,7 +80,7 @@ void add_quorum(Exposition& out, broker::Services& s) {
 std::optional<BrokerId> reporter_of(const service::JobView& job, const replication::MetadataImage& image) {
   const replication::BrokerImage* own = job.node ? image.broker(*job.node) : nullptr;
   const replication::PartitionImage* jobs = image.partition({kJobsTopic, 0});
-  const bool stands = job.state == "failed" || job.state == "paused";
+  const bool stands = job.state == "failed" || job.state == "paused" || job.handover;
   return stands && jobs && (!own || own->fenced) ? jobs->leader : job.node;
 }
 
@@ -102,6 +102,12 @@ void add_jobs(Exposition& out, const service::JobsView& jobs, Services& node) {
     add(Metric::job_lookup_misses, job.lookup_misses);
     if (job.lookup_wait_ms)
       out.add(Metric::job_lookup_wait, static_cast<double>(*job.lookup_wait_ms) / 1000, {job.name});
+    if (job.files) {
+      add(Metric::job_published_files, job.files->published);
+      add(Metric::job_published, job.files->published_bytes);
+      add(Metric::job_open_files, job.files->open);
+      add(Metric::job_unpublished_rows, job.files->pending_rows);
+    }
     add(Metric::job_lag, job.lag);
     if (job.lag_ms) out.add(Metric::job_lag_time, static_cast<double>(*job.lag_ms) / 1000, {job.name});
     add(Metric::job_state_size, job.state_bytes);

@@ -76,7 +76,7 @@ struct JobStatus {
   };
 
   std::string id;     // empty: there is no status
-  std::string state;  // a JobState, or "stopped" by safe mode
+  std::string state;  // a JobState, "handed_over", or "stopped" by safe mode
   std::optional<std::string> error, waiting_for;
   int64_t attempt = 0;
   std::optional<Broken> broken;
@@ -96,12 +96,14 @@ struct JobStatus {
   std::vector<std::string> printed;   // the last rows of tables with 'connector' = 'print'
   std::vector<std::string> warnings;  // what its user should know although it has not failed
   service::JobTrendsView trends;
+  std::optional<service::JobFilesView> files{};
+  std::string held{};  // the attempt of a handover for which it has stopped at a checkpoint
 
   /// Errors: malformed.
   static Result<JobStatus> parse(std::string_view json);
   std::string to_json() const;
 
-  bool is_final() const { return state == "finished" || state == "failed"; }
+  bool is_final() const { return state == "finished" || state == "failed" || state == "handed_over"; }
   /// Corrects the lag where the runner cannot know it: the job does not run, or an open transaction hides records.
   void count_waiting(const service::PartitionEnds& ends);
   /// Of all inputs.
@@ -126,6 +128,7 @@ struct JobStatus {
     v.field("warnings", warnings).field("trends", trends).field("culprit", culprit);
     v.field("lookup_keys", lookup_keys).field("lookup_cache_hits", lookup_cache_hits);
     v.field("lookup_misses", lookup_misses).field("lookup_wait_ms", lookup_wait_ms);
+    v.field("files", files).field("held", held);
   }
 };
 

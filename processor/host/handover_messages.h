@@ -1,0 +1,46 @@
+#pragma once
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+/// The documents of the routes /v1/jobs/NAME/handover/…, for the node and for the command.
+namespace weir::processor::host {
+
+struct HandoverRequest {
+  std::string attempt{};                 // of the plan; for all other steps
+  std::string flink_url{}, flink_job{};  // for commit
+  /// See FlinkTarget. Without `bootstrap`, a reply has no statements.
+  std::string bootstrap{}, registry_url{};
+  std::map<std::string, std::string> properties{}, settings{};
+  int32_t parallelism = 1;
+  template <class V>
+  void fields(V& v) const {
+    v.field("attempt", attempt).field("bootstrap", bootstrap);
+    v.field("flink_url", flink_url).field("flink_job", flink_job);
+    v.field("registry_url", registry_url).field("parallelism", parallelism);
+    v.field("properties", properties).field("settings", settings);
+  }
+};
+
+struct HandoverReply {
+  std::string attempt{};
+  std::string state{};  // "planned", "holding", "held", "committed", "aborted"
+  int64_t lease_ms = 0;
+  std::string client_id{};  // the group of Flink's consumers, and the beginning of the ids of its clients
+  /// These come with "planned" and "held". Only the statements of "held" may be run.
+  std::string mode{};   // "stateless", "windows", "read_again"
+  std::string start{};  // a sentence that says where Flink begins
+  std::vector<std::string> differences{};
+  std::vector<std::string> statements{};  // that prepare the session
+  std::string explain{}, insert{};
+  bool flink_reads = false;  // a client of this attempt has fetched from the cluster
+  template <class V>
+  void fields(V& v) const {
+    v.field("attempt", attempt).field("state", state).field("lease_ms", lease_ms).field("client_id", client_id);
+    v.field("mode", mode).field("start", start).field("differences", differences).field("statements", statements);
+    v.field("explain", explain).field("insert", insert).field("flink_reads", flink_reads);
+  }
+};
+
+}  // namespace weir::processor::host
