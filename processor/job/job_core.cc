@@ -14,6 +14,7 @@
 #include "processor/plan/journaled_steps.h"
 #include "processor/source.h"
 #include "processor/sql/dialect.h"
+#include "processor/sql/settings.h"
 #include "processor/state/checkpoint_version.h"
 
 namespace weir::processor {
@@ -57,7 +58,8 @@ const CompiledJob& JobCore::job() const { return *job_; }
 void JobCore::set_partitions(int input, const std::vector<PartitionProgress>& partitions) {
   auto& have = partitions_[static_cast<size_t>(input)];
   CHECK(partitions.size() >= have.size(), "partitions never go away");
-  for (size_t p = have.size(); p < partitions.size(); ++p) have.push_back(partitions[p]);
+  for (size_t p = have.size(); p < partitions.size(); ++p)
+    set_partition(input, static_cast<PartitionId>(p), partitions[p]);
 }
 
 const std::vector<PartitionProgress>& JobCore::partitions(int input) const {
@@ -73,6 +75,7 @@ void JobCore::set_partition(int input, PartitionId partition, const PartitionPro
   auto& have = partitions_[static_cast<size_t>(input)];
   auto p = static_cast<size_t>(partition);
   CHECK(p <= have.size(), "partitions are added in order", partition, have.size());
+  intake_->rows().trail.place(input, p, have, progress);
   if (p == have.size()) have.emplace_back();
   have[p] = progress;
 }
@@ -317,6 +320,10 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
   if (journal_ && has_journal(*job_)) journal_->save(out);
   graph_->checkpoint(out);
   ttl_->save(out);
+  if (options_.journaled && job_->dialect >= Dialect::v0_3) {  // no older release reads it
+    if (!ttl_->is_used()) out.count(0);
+    intake_->rows().trail.save(out, partitions_);
+  }
   if (out.bytes().size() > kLastPartBytes) out.end_part();
   return out.sealed();
 }
@@ -350,6 +357,7 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
   if (writer && options_.journaled && has_journal(*writer)) Journal(writer->nodes.size()).load(in);
   if (!(version == StateVersion::first ? graph_->restore_first_version(in) : graph_->restore(in, writer))) return bad;
   ttl_->load(in);
+  intake_->rows().trail.load(in, partitions_, writer && has_setting(*job_, kAcceptChanges, "true"));
   if (!in.ok() || !in.at_end()) return bad;
   refused_before_ = graph_->stats().refused_rows;
   graph_->set_replaying(replays_ = options_.journaled && !writer);
@@ -383,6 +391,13 @@ std::vector<StepStats> JobCore::step_stats() const {
     const OperatorStats s = graph_->stats(n);
     out.push_back({s.late_rows, s.groups, s.state_bytes, graph_->due(n)});
   }
+  return out;
+}
+
+JobPosition JobCore::position() const {
+  JobPosition out{.inputs = intake_->rows().trail.positions(partitions_), .skipped = options_.skip};
+  for (size_t n = 0; n < job_->nodes.size(); ++n)
+    out.steps.push_back({graph_->step(n).fired(), graph_->step(n).oldest_session()});
   return out;
 }
 

@@ -34,6 +34,7 @@ class Journal;
 class OperatorGraph;
 class StateTtl;
 class StoredBatches;
+struct JobPosition;
 
 /// A record that came too late for all its windows.
 struct LateRow {
@@ -208,6 +209,8 @@ class JobCore {
 
   JobStats stats() const;
   std::vector<StepStats> step_stats() const;
+  /// Not while busy(). Takes a pass over all open sessions.
+  JobPosition position() const;
   /// The sequence of the last row of an output's lane; 0 before the first.
   int64_t row_sequence(int output, int64_t lane) const;
   /// How many rows an output has had.

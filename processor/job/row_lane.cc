@@ -12,6 +12,7 @@ namespace weir::processor {
 
 namespace {
 
+constexpr size_t kMarksPerBatch = 16;
 constexpr const char* kLateReason = "it came after its windows had closed";
 
 /// Names a row in the journal. A record may have several.
@@ -112,6 +113,10 @@ bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionPr
     while (from.watermark->null[latest] || from.watermark->ints[latest] != w) --latest;
     progress.latest_first = progress.latest_last = from.offsets[latest];
   }
+  for (size_t k = 0; k < rows.rows.count; k += rows.rows.count / kMarksPerBatch + 1) {
+    const size_t i = rows.rows.rows ? rows.rows.rows[k] : k;
+    trail.note(piece.input, static_cast<size_t>(piece.partition), from.offsets[i], watermark_before_[i]);
+  }
   progress.event_time_watermark = w;
   progress.next_offset = std::max(progress.next_offset, from.offsets[n - 1] + 1);
   if (progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
@@ -160,6 +165,8 @@ void RowLane::move(const Piece& piece, int64_t watermark, int64_t rows_read, int
     progress.latest_first = progress.next_offset, progress.latest_last = kNoOffset;
   progress.event_time_watermark = std::max(progress.event_time_watermark, watermark);
   progress.next_offset = std::max(progress.next_offset, piece.scanned_to);
+  if (piece.scanned_to > 0)
+    trail.note(piece.input, static_cast<size_t>(piece.partition), piece.scanned_to, progress.event_time_watermark);
   if (progress.latest_last == kNoOffset && piece.scanned_to > progress.latest_first)
     progress.latest_last = piece.scanned_to - 1;
   if (rows_read > 0 && progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;

@@ -106,6 +106,10 @@ class Operator {
   virtual bool restore(StateReader& in) { return in.ok(); }
 
   virtual OperatorStats stats() const { return {}; }
+  /// If it holds rows until their window closes: EventTimeProgress::fired.
+  virtual int64_t fired() const { return kNoWatermark; }
+  /// The earliest start of an open session. Takes a pass over the state.
+  virtual int64_t oldest_session() const { return kEndOfInput; }
 
  protected:
   void prepare_next(const RowBatch& rows, EvalContext& context) {

@@ -80,6 +80,7 @@ class OperatorGraph {
 
   SinkRows& sink(int output) const { return *sinks_[static_cast<size_t>(output)]; }
   const std::optional<LookupStats>& lookups() const { return lookups_; }
+  const Operator& step(size_t node) const { return *operators_[node]; }
   OperatorStats stats() const;
   OperatorStats stats(size_t node) const { return operators_[node]->stats(); }
   /// The watermark of the inputs, in UTC, at which the node next releases rows; see Operator.

@@ -491,6 +491,12 @@ void SessionAggregate::emit_due(EvalContext& context) {
   over_used_ = 0;
 }
 
+int64_t SessionAggregate::oldest_session() const {
+  int64_t oldest = kEndOfInput;
+  keys_.each([&](SessionKey& key) { key.each([&](Session& s) { oldest = std::min(oldest, s.start()); }); });
+  return oldest;
+}
+
 void SessionAggregate::checkpoint(StateWriter& out) const {
   progress_.save(out);
   aggregates_.save_dictionary(out);

@@ -32,6 +32,8 @@ class SessionAggregate : public Operator {
   void watermark(int64_t w, EvalContext& context) override;
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
+  int64_t fired() const override { return progress_.fired; }
+  int64_t oldest_session() const override;
   OperatorStats stats() const override { return {progress_.late_rows, progress_.refused_rows, groups_, state_bytes()}; }
 
  private:

@@ -48,8 +48,9 @@ void StateTtl::save(StateWriter& out) const {
 
 void StateTtl::load(StateReader& in) {
   // A host of an older release has written no ages. Nothing has expired yet, so the sweep lets all keys begin to age.
-  if (in.at_end()) return sweep();
-  if (in.count(1) != ages_.size()) return in.fail();
+  const uint64_t stored = in.at_end() ? 0 : in.count(1);
+  if (stored == 0) return sweep();
+  if (stored != ages_.size()) return in.fail();
   for (KeyAges& ages : ages_) ages.load(in);
 }
 

@@ -46,6 +46,7 @@ class WindowAggregate : public Operator {
   void merge(WindowAggregate& part, int64_t watermark_before);
   /// Forgets all rows.
   void clear();
+  int64_t fired() const override { return progress_.fired; }
   OperatorStats stats() const override {
     return {progress_.late_rows, progress_.refused_rows, groups_.groups(), groups_.bytes()};
   }

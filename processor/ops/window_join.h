@@ -17,6 +17,7 @@ class WindowJoin : public Operator {
   void watermark(int64_t w, EvalContext& context) override;
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
+  int64_t fired() const override { return progress_.fired; }
   OperatorStats stats() const override {
     return {progress_.late_rows, progress_.refused_rows, budget_.rows, budget_.bytes};
   }
