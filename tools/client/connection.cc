@@ -1,9 +1,6 @@
 #include "tools/client/connection.h"
 
 #include <fcntl.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -21,44 +18,13 @@ namespace {
 // Kafka's default for socket.request.max.bytes is 100 MiB; a response above this is garbage, or not Kafka's at all.
 constexpr int32_t kFrameBytesMax = 256 << 20;
 
-/// A connected non-blocking socket, or -errno.
-int connect_to(const addrinfo& address, int timeout_ms) {
-  int fd = ::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (fd < 0) return -errno;
-  int code = ::connect(fd, address.ai_addr, address.ai_addrlen) == 0 ? 0 : errno;
-  if (code == EINPROGRESS) {
-    pollfd wait{fd, POLLOUT, 0};
-    int n;
-    do n = ::poll(&wait, 1, timeout_ms);
-    while (n < 0 && errno == EINTR);
-    socklen_t size = sizeof code;
-    if (n == 0)
-      code = ETIMEDOUT;
-    else if (n < 0)
-      code = errno;
-    else if (::getsockopt(fd, SOL_SOCKET, SO_ERROR, &code, &size) != 0)
-      code = errno;
-  }
-  if (code != 0) return ::close(fd), -code;
-  int one = 1;
-  ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-  return fd;
-}
-
 }  // namespace
 
 Result<std::unique_ptr<Connection>> Connection::open(const io::Endpoint& to, const ConnectionOptions& options) {
-  addrinfo hints{}, *found = nullptr;
-  hints.ai_socktype = SOCK_STREAM;
-  std::string host = to.host.empty() ? "127.0.0.1" : to.host;
-  if (int code = ::getaddrinfo(host.c_str(), std::to_string(to.port).c_str(), &hints, &found); code != 0) {
-    return Error(ErrorCode::connection_failed, "client", to.to_string() + ": " + ::gai_strerror(code));
-  }
-  int fd = -ECONNREFUSED;
-  for (const addrinfo* a = found; a && fd < 0; a = a->ai_next) fd = connect_to(*a, options.connect_timeout_ms);
-  ::freeaddrinfo(found);
-  if (fd < 0) return Error(ErrorCode::connection_failed, "client", to.to_string() + ": " + os_error(-fd));
-  std::unique_ptr<Connection> connection(new Connection(fd, to, options));
+  const Result<int> fd = tls::connect_socket(to.host.empty() ? "127.0.0.1" : to.host, to.port,
+                                             options.connect_timeout_ms);
+  if (!fd) return Error(fd.code(), "client", to.to_string() + ": " + fd.error().detail);
+  std::unique_ptr<Connection> connection(new Connection(*fd, to, options));
   if (connection->uses_tls()) TRY(connection->start_tls());
   TRY(connection->handshake());
   if (connection->uses_sasl()) TRY(connection->log_in());
@@ -152,11 +118,11 @@ Status Connection::wait_for(short events, int64_t deadline_ms) {
     pollfd wait{socket_.fd(), events, 0};
     int n = ::poll(&wait, 1, static_cast<int>(std::min<int64_t>(left, options_.abandon ? 100 : 1'000'000)));
     if (n > 0) return {};
-    if (n < 0 && errno != EINTR) return fail(ErrorCode::connection_failed, os_error(errno));
+    if (n < 0 && errno != EINTR) return fail(ErrorCode::connection_failed, tls::os_error(errno));
   }
 }
 
-Status Connection::follow(const Socket::Step& step, int64_t deadline_ms) {
+Status Connection::follow(const tls::Socket::Step& step, int64_t deadline_ms) {
   if (step.closed) return closed_by_broker();
   if (step.wait_for != 0) return wait_for(step.wait_for, deadline_ms);
   if (step.failure.empty()) return {};
@@ -177,7 +143,7 @@ Status Connection::write(const BufferChain& frame, int64_t deadline_ms) {
   if (broken_) return fail(ErrorCode::connection_failed, "the connection is broken");
   for (size_t i = 0; i < frame.size(); ++i) {
     for (ConstBytes rest = frame[i].bytes(); !rest.empty();) {
-      const Socket::Step step = socket_.write(rest, i + 1 < frame.size());
+      const tls::Socket::Step step = socket_.write(rest, i + 1 < frame.size());
       TRY(follow(step, deadline_ms));
       rest = rest.subspan(step.bytes);
     }
@@ -187,7 +153,7 @@ Status Connection::write(const BufferChain& frame, int64_t deadline_ms) {
 
 Status Connection::read_exactly(Bytes into, int64_t deadline_ms) {
   while (!into.empty()) {
-    const Socket::Step step = socket_.read(into);
+    const tls::Socket::Step step = socket_.read(into);
     TRY(follow(step, deadline_ms));
     into = into.subspan(step.bytes);
   }

@@ -8,10 +8,10 @@
 
 #include "base/auth/rights.h"
 #include "base/io/net.h"
+#include "base/tls/socket.h"
 #include "base/util/clock.h"
 #include "base/wire/frame.h"
 #include "tools/client/security.h"
-#include "tools/client/socket.h"
 
 namespace weir::client {
 
@@ -112,7 +112,7 @@ class Connection {
   /// The error for a response whose first bytes are not a plausible length.
   Error not_kafka(ConstBytes prefix);
   /// Waits as the step asks, or returns its error.
-  Status follow(const Socket::Step& step, int64_t deadline_ms);
+  Status follow(const tls::Socket::Step& step, int64_t deadline_ms);
   Error closed_by_broker();
 
   // In login.cc.
@@ -130,7 +130,7 @@ class Connection {
 
   static constexpr int64_t kNever = INT64_MAX;
 
-  Socket socket_;
+  tls::Socket socket_;
   io::Endpoint peer_;
   ConnectionOptions options_;
   std::map<int16_t, Range> versions_;

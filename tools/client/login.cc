@@ -34,7 +34,7 @@ Status Connection::start_tls() {
   const std::string& host = other == options_.certificate_hosts.end() ? peer_.host : other->second;
   socket_.encrypt(options_.security->tls->session(host.empty() ? "127.0.0.1" : host));
   for (const int64_t deadline_ms = mono_clock_ms() + options_.request_timeout_ms;;) {
-    const Socket::Step step = socket_.handshake();
+    const tls::Socket::Step step = socket_.handshake();
     if (step.bytes > 0) return {};
     if (step.closed) {
       return refused(

@@ -1,5 +1,8 @@
-#include "tools/client/socket.h"
+#include "base/tls/socket.h"
 
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <poll.h>
@@ -13,7 +16,7 @@
 
 #include "base/text/ascii.h"
 
-namespace weir::client {
+namespace weir::tls {
 namespace {
 
 /// OpenSSL's socket BIO, but for its write(), which would raise SIGPIPE.
@@ -44,6 +47,30 @@ Socket::Step plain_step(ssize_t result, short events) {
   return {.failure = os_error(errno)};
 }
 
+/// A connected non-blocking socket, or -errno.
+int connect_to(const addrinfo& address, int timeout_ms) {
+  int fd = ::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (fd < 0) return -errno;
+  int code = ::connect(fd, address.ai_addr, address.ai_addrlen) == 0 ? 0 : errno;
+  if (code == EINPROGRESS) {
+    pollfd wait{fd, POLLOUT, 0};
+    int n;
+    do n = ::poll(&wait, 1, timeout_ms);
+    while (n < 0 && errno == EINTR);
+    socklen_t size = sizeof code;
+    if (n == 0)
+      code = ETIMEDOUT;
+    else if (n < 0)
+      code = errno;
+    else if (::getsockopt(fd, SOL_SOCKET, SO_ERROR, &code, &size) != 0)
+      code = errno;
+  }
+  if (code != 0) return ::close(fd), -code;
+  int one = 1;
+  ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+  return fd;
+}
+
 int at_most_int(size_t size) { return static_cast<int>(std::min<size_t>(size, INT_MAX)); }
 
 }  // namespace
@@ -53,12 +80,24 @@ std::string os_error(int code) {
   return ascii_lower(text.substr(0, 1)) + text.substr(1);
 }
 
+Result<int> connect_socket(const std::string& host, uint16_t port, int timeout_ms) {
+  addrinfo hints{}, *found = nullptr;
+  hints.ai_socktype = SOCK_STREAM;
+  if (int code = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found); code != 0)
+    return Error(ErrorCode::connection_failed, "socket", ::gai_strerror(code));
+  int fd = -ECONNREFUSED;
+  for (const addrinfo* a = found; a && fd < 0; a = a->ai_next) fd = connect_to(*a, timeout_ms);
+  ::freeaddrinfo(found);
+  if (fd < 0) return Error(ErrorCode::connection_failed, "socket", os_error(-fd));
+  return fd;
+}
+
 Socket::~Socket() {
   session_.reset();
   ::close(fd_);
 }
 
-void Socket::encrypt(tls::Session session) {
+void Socket::encrypt(Session session) {
   session_ = std::move(session);
   BIO* bio = BIO_new(quiet_socket_method());
   BIO_set_fd(bio, fd_, BIO_NOCLOSE);
@@ -98,8 +137,8 @@ Socket::Step Socket::tls_step(int result) {
     case SSL_ERROR_SYSCALL:
       return {.closed = true};
     default:
-      return {.failure = tls::failure_of(*session_)};
+      return {.failure = failure_of(*session_)};
   }
 }
 
-}  // namespace weir::client
+}  // namespace weir::tls

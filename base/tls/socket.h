@@ -5,7 +5,7 @@
 #include "base/tls/context.h"
 #include "base/util/bytes.h"
 
-namespace weir::client {
+namespace weir::tls {
 
 /// A connected socket that never blocks, with or without TLS. Writing to it never raises SIGPIPE.
 class Socket {
@@ -25,7 +25,7 @@ class Socket {
   Socket& operator=(const Socket&) = delete;
 
   /// From here on, everything goes through the session, beginning with handshake().
-  void encrypt(tls::Session session);
+  void encrypt(Session session);
   /// `bytes` is 1 when it is complete.
   Step handshake();
   Step read(Bytes into);
@@ -38,10 +38,13 @@ class Socket {
   Step tls_step(int result);
 
   int fd_;
-  tls::Session session_;
+  Session session_;
 };
+
+/// A descriptor for a Socket. Blocks, for `timeout_ms` at each address of the host. Errors: connection_failed.
+Result<int> connect_socket(const std::string& host, uint16_t port, int timeout_ms);
 
 /// "connection refused"
 std::string os_error(int code);
 
-}  // namespace weir::client
+}  // namespace weir::tls
