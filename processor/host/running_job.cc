@@ -168,6 +168,16 @@ void RunningJob::checkpoint(const std::function<void()>& done) {
   });
 }
 
+void RunningJob::hold(const std::function<void(const processor::JobInfo&)>& done) {
+  link_->runtime->post([link = link_, place = place_, done] {
+    if (!place->parts) return;
+    processor::JobRunner& runner = *place->parts->runner;
+    runner.hold([link, &runner, done](const Status& held) {
+      if (held) link->to_owner([done, info = runner.info()](RunningJob&) { done(info); });
+    });
+  });
+}
+
 void RunningJob::look() {
   if (asked_) {
     const std::string outside = place_->wait.what();

@@ -212,6 +212,14 @@ void JobRunner::pause() {
   changes_.watch_inputs();
 }
 
+void JobRunner::hold(const std::function<void(Status)>& done) {
+  if (ended()) return;
+  if (state_ == JobState::starting || at_barrier || core->busy() || !outputs_.replayed())
+    return retry([this, done] { hold(done); });
+  pause();
+  if (advance()) checkpoints_.savepoint(done);  // a barrier may have ended during an earlier pause
+}
+
 void JobRunner::resume() {
   pause_wanted_ = false;
   if (state_ != JobState::paused) return;

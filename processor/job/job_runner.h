@@ -28,6 +28,9 @@ class JobRunner final : private RunContext {
   /// Stops reading, finishes writing pending rows, and checkpoints. While the job is starting: lets it begin paused.
   void pause();
   void resume();
+  /// Pauses at a point where the outputs have exactly the rows of the records that were read. Calls `done` when a new
+  /// checkpoint of that point is durable.
+  void hold(const std::function<void(Status)>& done);
   /// Takes a checkpoint now; calls `done` when it is durable.
   void savepoint(std::function<void(Status)> done) { checkpoints_.savepoint(std::move(done)); }
   /// Stops for good and deletes the checkpoint. Rows already written stay.
