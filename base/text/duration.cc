@@ -5,6 +5,8 @@
 #include <charconv>
 #include <limits>
 
+#include "base/text/ascii.h"
+
 namespace weir {
 namespace {
 
@@ -67,6 +69,26 @@ std::string duration_text(int64_t ms) {
     ms %= unit.ms;
   }
   return out;
+}
+
+std::optional<int64_t> parse_memory_size(std::string_view text) {
+  const auto skip_blanks = [&] { text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size())); };
+  skip_blanks();
+  uint64_t count = 0;
+  const auto number = std::from_chars(text.data(), text.data() + text.size(), count);
+  if (number.ec != std::errc()) return std::nullopt;
+  text.remove_prefix(static_cast<size_t>(number.ptr - text.data()));
+  skip_blanks();
+  const std::string unit = ascii_upper(text.substr(0, text.find_last_not_of(kBlanks) + 1));
+  int shift = 0;
+  for (const std::string_view names :
+       {"  B BYTES ", " K KB KIB KIBIBYTES ", " M MB MIB MEBIBYTES ", " G GB GIB GIBIBYTES ", " T TB TIB TEBIBYTES "}) {
+    if (unit.find(' ') == unit.npos && names.find(" " + unit + " ") != names.npos &&
+        count <= uint64_t{INT64_MAX} >> shift)
+      return static_cast<int64_t>(count << shift);
+    shift += 10;
+  }
+  return std::nullopt;
 }
 
 }  // namespace weir

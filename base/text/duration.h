@@ -15,5 +15,7 @@ enum class DurationStyle : uint8_t {
 std::optional<int64_t> parse_duration(std::string_view text, DurationStyle style = DurationStyle::prometheus);
 /// The shortest text in Prometheus' style. Precondition: `ms` is not negative.
 std::string duration_text(int64_t ms);
+/// A size as Flink writes it: "128MB", "1 g", or a number of bytes. Units are powers of 1,024.
+std::optional<int64_t> parse_memory_size(std::string_view text);
 
 }  // namespace weir
