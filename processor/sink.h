@@ -84,6 +84,33 @@ inline bool lost_output(ErrorCode code) {
          code == ErrorCode::inconsistent_topic_id;
 }
 
+/// Follows the rows of a snapshot to an output that takes part in checkpoints.
+struct SinkBarrier {
+  int64_t watermark = INT64_MIN;  // only late rows before it can follow
+  bool closes = false;            // all rows are to be published
+  bool last = false;              // no row follows
+};
+
+/// What a checkpoint keeps of such an output.
+struct SinkNote {
+  std::string bytes{};
+  bool has_drafts = false;  // it names rows that readers cannot see yet
+};
+struct PreparedOutput {
+  SinkNote note{};
+  std::optional<SinkNote> once_published{};  // replaces it; none: there is nothing to publish
+  WallMillis due_ms = INT64_MAX;             // when it needs another barrier, even without rows
+};
+
+/// The part files of an output, since this host began.
+struct FileFigures {
+  int64_t published = 0, published_bytes = 0;
+  int64_t open = 0, pending_rows = 0;  // not visible yet
+  int64_t waiting_partitions = 0;      // for their success file
+  int64_t lost_rows = 0;               // given up with --skip-lost
+  std::string warning{};
+};
+
 /// Where a job's rows go. Calls follow the same rules as Source's.
 class Sink {
  public:
@@ -104,6 +131,7 @@ class Sink {
     Uuid id;
     std::string job_header;
     std::vector<Offset> from;
+    std::string note{};  // SinkNote::bytes of the checkpoint
   };
   /// Takes over the job's outputs. By the time `done` is called, earlier hosts can no longer write rows, and all rows
   /// that they wrote are committed. The result is what each partition of each output holds. Must complete before the
@@ -117,6 +145,15 @@ class Sink {
   using Appended = std::function<void(Result<Offset>)>;
   virtual void append(const std::string& topic, PartitionId partition, const std::string& job_header,
                       std::span<const OutputRow> rows, Appended done) = 0;
+
+  /// Makes the rows so far durable, but not visible. Errors: as append().
+  using Prepared = std::function<void(Result<PreparedOutput>)>;
+  virtual void prepare(const std::string& /*topic*/, const SinkBarrier& /*barrier*/, const Prepared& done) {
+    done(PreparedOutput());
+  }
+  /// Called whenever a checkpoint with one of the last prepare()'s notes is durable. Errors: as append().
+  virtual void publish(const std::string& /*topic*/, const std::function<void(Status)>& done) { done({}); }
+  virtual std::optional<FileFigures> file_figures(const std::string& /*topic*/) const { return std::nullopt; }
 
   /// Why rows have to wait, for people; "" if they do not.
   virtual std::string waiting_for() const { return {}; }

@@ -2,6 +2,8 @@
 
 #include "base/text/characters.h"
 #include "base/util/gather.h"
+#include "processor/formats/part_row.h"
+#include "processor/plan/file_options.h"
 #include "processor/sql/settings.h"
 
 namespace weir::processor::host {
@@ -16,11 +18,25 @@ Error error_of_outside_table(const std::string& table, const Error& error) {
           "cannot write to table `" + table + "`: " + (error.detail.empty() ? error.message() : system + error.detail)};
 }
 
+std::vector<OutputRow> packs_of_rows(std::span<const OutputRow> rows) {
+  constexpr size_t kPackBytes = 64 << 10;
+  std::vector<OutputRow> packs;
+  while (!rows.empty()) {
+    size_t count = 0, bytes = 0;
+    while (count < rows.size() && bytes < kPackBytes) bytes += sizeof(uint32_t) + rows[count++].value.size();
+    std::string& pack = packs.emplace_back().value;
+    pack.reserve(bytes);
+    for (const OutputRow& row : rows.first(count)) pack_row(pack, row.value);
+    rows = rows.subspan(count);
+  }
+  return packs;
+}
+
 }  // namespace
 
-JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const processor::FileAccess& access)
+JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const processor::FileAccess& access,
+                 const TargetJob& rules)
     : worker_(ends.worker), topics_(ends), from_savepoint_(!savepoint_of(job).empty()) {
-  const TargetJob rules{job.zone, job.released};
   for (const processor::OutputPlan& o : job.outputs) {
     if (!o.table.outside) continue;
     const processor::RefusedRows refused = processor::refused_rows(*o.table.outside);
@@ -28,6 +44,7 @@ JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const proce
     out.table = o.table.name;
     out.updating = o.updating;
     out.prints = o.table.has_connector("print");
+    out.packs = writes_part_files(o.table);
     out.error_topic = refused.topic;
     out.thread = std::make_unique<processor::TargetThread>(
         "job " + job.name + ", table " + o.table.name,
@@ -95,6 +112,7 @@ void JobSink::take_over(const std::string& job_id, std::vector<Output> outputs, 
     Output output = std::move(outputs[o]);
     if (const auto target = targets_.find(output.topic); target != targets_.end()) {
       target->second.job_header = output.job_header;
+      target->second.note = output.note;
       claim->places.push_back(o);
       claim->outside.push_back(&target->second);
       if (target->second.error_topic.empty()) continue;
@@ -115,7 +133,7 @@ void JobSink::take_over_targets(const std::shared_ptr<Claim>& claim) {
   const auto ask = [&](size_t i, auto found) {
     const Outside& out = *claim->outside[i];
     out.thread->take_over(
-        {out.job_header, topics_.epoch(), out.updating, from_savepoint_ || !topics_.is_first_writer()},
+        {out.job_header, topics_.epoch(), out.updating, from_savepoint_ || !topics_.is_first_writer(), {}, out.note},
         [&out, &worker = worker_, alive = lifetime_.watch(), found](Result<processor::LastRows> last) {
           worker.post([&out, alive, found, last = std::move(last)] {
             if (alive) last ? found(last) : found(error_of_outside_table(out.table, last.error()));
@@ -136,14 +154,39 @@ void JobSink::append(const std::string& topic, PartitionId partition, const std:
   if (target == targets_.end()) return topics_.append(topic, partition, job_header, rows, std::move(done));
   const Outside& out = target->second;
   if (out.prints) remember_printed(rows);
-  out.thread->append({rows.begin(), rows.end()},
-                     [&out, &worker = worker_, alive = lifetime_.watch(), done = std::move(done)](Status s) {
-                       worker.post([&out, alive, done, s = std::move(s)] {
-                         if (!alive) return;
-                         if (!s) return done(error_of_outside_table(out.table, s.error()));
-                         done(out.error_end);
-                       });
-                     });
+  out.thread->append(
+      out.packs ? packs_of_rows(rows) : std::vector(rows.begin(), rows.end()),
+      from_target(out, [&out, done = std::move(done)](const Status& s) { s ? done(out.error_end) : done(s.error()); }));
+}
+
+/// Brings an answer from the target's thread to this one.
+std::function<void(Status)> JobSink::from_target(const Outside& out, std::function<void(Status)> done) {
+  return [&out, &worker = worker_, alive = lifetime_.watch(), done = std::move(done)](Status s) {
+    worker.post([&out, alive, done, s = std::move(s)] {
+      if (alive) done(s ? s : error_of_outside_table(out.table, s.error()));
+    });
+  };
+}
+
+void JobSink::prepare(const std::string& topic, const SinkBarrier& barrier, const Prepared& done) {
+  const Outside& out = targets_.at(topic);
+  const auto prepared = std::make_shared<PreparedOutput>();
+  const auto task = [prepared, barrier](Target& target) -> Status {
+    TRY_ASSIGN(*prepared, target.prepare(barrier));
+    return {};
+  };
+  out.thread->run(
+      task, from_target(out, [prepared, done](const Status& s) { s ? done(std::move(*prepared)) : done(s.error()); }));
+}
+
+void JobSink::publish(const std::string& topic, const std::function<void(Status)>& done) {
+  const Outside& out = targets_.at(topic);
+  out.thread->run(&Target::publish, from_target(out, done));
+}
+
+std::optional<FileFigures> JobSink::file_figures(const std::string& topic) const {
+  const auto target = targets_.find(topic);
+  return target == targets_.end() ? std::nullopt : target->second.thread->file_figures();
 }
 
 /// They become part of the job's status, which is written every second.

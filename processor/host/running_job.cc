@@ -35,6 +35,7 @@ struct RunningJob::Link : std::enable_shared_from_this<Link> {
   }
 
   Setup setup;
+  const std::string cluster_id = setup.node.cluster_id();
   const Registries registries = Registries::of(setup.node, service::rights_of(setup.node, setup.definition.owner),
                                                setup.access);
   const std::unique_ptr<io::Runtime> runtime;
@@ -90,8 +91,9 @@ struct RunningJob::Place {
     };
     const BridgeEnds ends{setup.node, setup.partitions, setup.checkpoints, *link.runtime,
                           std::shared_ptr<const bool>(link.shared_from_this(), &link.ended)};
+    const TargetJob rules{job->zone, job->released, link.cluster_id, setup.state_dir, d.skip_lost};
     std::unique_ptr<JobSink> sink;
-    setup.sink_subject->run([&] { sink = std::make_unique<JobSink>(ends, *job, setup.access); });
+    setup.sink_subject->run([&] { sink = std::make_unique<JobSink>(ends, *job, setup.access, rules); });
     if (!sink) return;
     parts = std::make_unique<Parts>(ends, setup, std::move(sink));
     parts->runner = std::make_unique<processor::JobRunner>(*link.runtime, d.id, job, parts->source, *parts->sink,

@@ -26,9 +26,11 @@ void CheckpointWriter::take_regularly() {
 
 void CheckpointWriter::take() {
   if (run_.ended() || run_.state() == JobState::starting || busy() || run_.core->busy()) return;
-  if (!run_.unsaved && !savepoint_waits() && !run_.core->finished()) return;
+  if (!run_.unsaved && !savepoint_waits() && !run_.core->finished() && !closes_next_ && !outputs_.commits().is_due())
+    return;
   // A checkpoint cannot tell which of these rows were produced again, so it waits until all were.
   if (!outputs_.awaits_unordered_rows(inputs_.has_read_again())) take_snapshot();
+  closes_next_ = false;
 }
 
 void CheckpointWriter::take_snapshot() {
@@ -42,9 +44,7 @@ void CheckpointWriter::take_snapshot() {
     if (!disk->status()) return run_.fail(disk->status().error());
   }
   StateWriter out;
-  out.u8(kCheckpointVersion);
   parts.list.journal = outputs_.journal().cut();
-  parts.list.save(out);
   inputs_.save(out);
   outputs_.save(out);
   out.string(as_string(core.bytes()));
@@ -52,11 +52,28 @@ void CheckpointWriter::take_snapshot() {
                        outputs_.emitted(),           run_.runtime.now(),    run_.core->finished()};
   run_.unsaved = false;
   savepoints_ = std::exchange(next_savepoints_, {});
+  snapshot_->closes = std::exchange(closes_next_, false);
+  outputs_.commits().prepare(snapshot_->closes || !savepoints_.empty(), snapshot_->last, [this] { on_notes(); });
+}
+
+void CheckpointWriter::on_notes() {
+  NewParts notes({}, next_part_);
+  for (const auto& [output, note] : outputs_.commits().notes()) {
+    const Buffer all = Buffer::copy_of(as_bytes(note.bytes));
+    if (!all.empty())
+      notes.take_file(note_file(output, note.has_drafts), all.size(), false,
+                      [all](uint64_t at, size_t bytes) { return all.slice(at, bytes); });
+  }
+  std::erase_if(snapshot_->parts.files, [](const PartList::File& f) { return output_of_note(f.name).has_value(); });
+  std::ranges::move(notes.list.files, std::back_inserter(snapshot_->parts.files));
+  std::ranges::move(notes.missing, std::back_inserter(snapshot_->missing));
+  snapshot_->prepared = true;
   write_if_covered();
 }
 
 void CheckpointWriter::write_if_covered() {
-  if (!snapshot_ || writing_ || !outputs_.acknowledged(snapshot_->rows)) return;
+  if (!snapshot_ || !snapshot_->prepared || !outputs_.acknowledged(snapshot_->rows)) return;
+  snapshot_->prepared = false;
   writing_ = true;
   write_from(0);
 }
@@ -65,7 +82,13 @@ void CheckpointWriter::write_if_covered() {
 void CheckpointWriter::write_from(size_t part) {
   part_began_ = run_.runtime.now();
   if (part == snapshot_->missing.size()) {
-    return run_.ask([this](auto done) { store_.write(run_.id, snapshot_->bytes, std::move(done)); },
+    StateWriter list;
+    list.u8(kCheckpointVersion);
+    snapshot_->parts.save(list);
+    Buffer whole = Buffer::allocate(list.bytes().size() + snapshot_->bytes.size());
+    std::ranges::copy(snapshot_->bytes.bytes(), std::ranges::copy(list.bytes(), whole.data()).out);
+    snapshot_->bytes_written += static_cast<int64_t>(whole.size());
+    return run_.ask([this, whole](auto done) { store_.write(run_.id, whole, std::move(done)); },
                     [this](const Status& written) { on_written(written); });
   }
   const Result<Buffer> bytes = std::exchange(snapshot_->missing[part].read, nullptr)();
@@ -78,9 +101,15 @@ void CheckpointWriter::write_from(size_t part) {
 void CheckpointWriter::on_written(const Status& written) {
   writing_ = false;
   if (!written) return run_.fail({written.code(), "job", "cannot write the checkpoint: " + written.error().message()});
+  snapshot_->missing.clear();
+  // Written again without the published files, the checkpoint does not depend on what becomes of them.
+  outputs_.commits().publish([this](bool changed) { changed ? on_notes() : on_published(); });
+}
+
+void CheckpointWriter::on_published() {
   ++count_;
   last_ms_ = run_.runtime.wall_now();
-  last_bytes_ = snapshot_->bytes_written + static_cast<int64_t>(snapshot_->bytes.size());
+  last_bytes_ = snapshot_->bytes_written;
   last_duration_ = run_.runtime.now() - snapshot_->taken;
   stored_parts_ = std::move(snapshot_->parts);
   const bool last = snapshot_->last;

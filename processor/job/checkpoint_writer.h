@@ -6,7 +6,7 @@
 namespace weir::processor {
 
 /// Decides when a job's state is stored. A snapshot is taken at once, and written as a checkpoint when the sink has
-/// acknowledged all rows before it. There is one at a time.
+/// acknowledged all rows before it. There is one at a time, and it ends when the outputs have published what it covers.
 class CheckpointWriter {
  public:
   /// Parts get ids from `first_part` on.
@@ -24,6 +24,9 @@ class CheckpointWriter {
   void take_snapshot();
   void write_if_covered();
   void savepoint(std::function<void(Status)> done);
+  /// Lets the next snapshot publish all rows. is_closing() until it has.
+  void close_outputs() { closes_next_ = !outputs_.commits().empty(); }
+  bool is_closing() const { return closes_next_ || (snapshot_ && snapshot_->closes); }
   /// Answers the savepoints that wait.
   void abandon(const Error& why);
 
@@ -35,23 +38,27 @@ class CheckpointWriter {
 
  private:
   struct Snapshot {
-    Buffer bytes;
+    Buffer bytes;  // behind the list of parts
     PartList parts;
     std::vector<NewParts::Part> missing;  // parts that the store does not have yet
     std::vector<int64_t> rows;            // OutputWriter::emitted()
     MonoTime taken;
     bool last = false;  // the job has finished
     int64_t bytes_written = 0;
+    bool closes = false;
+    bool prepared = false;  // the outputs' notes are ready to be written
   };
   void write_from(size_t part);
   void on_written(const Status& written);
+  void on_notes();
+  void on_published();
 
   RunContext& run_;
   CheckpointStore& store_;
   InputReader& inputs_;
   OutputWriter& outputs_;
   std::optional<Snapshot> snapshot_;
-  bool writing_ = false;
+  bool writing_ = false, closes_next_ = false;
   MonoTime part_began_;
   PartList stored_parts_;  // of the last durable checkpoint
   uint64_t next_part_;

@@ -31,6 +31,7 @@ struct JobOutputInfo {
   int64_t acknowledged = 0;
   int64_t refused = 0;         // by a system outside the cluster, since the job began on this host
   bool keeps_refused = false;  // they go to a topic
+  std::optional<FileFigures> files{};
 };
 
 /// The record that made a job fail, or the first of the missing records that the job needs.

@@ -91,6 +91,13 @@ void JobRunner::start() {
 
 void JobRunner::on_started() {
   outputs_.begin();
+  if (start_.leaves_drafts()) {
+    info_.warnings.emplace_back(
+        "Some rows before the savepoint are in unpublished files below another 'path'. Start a job with that path from "
+        "the savepoint to publish them.");
+    WEIR_WARN("job {}: {}", job->name, info_.warnings.back());
+  }
+  if (pause_wanted_) checkpoints_.close_outputs();
   set_state(pause_wanted_ ? JobState::paused : JobState::running);
   // Partitions with nothing to read end at once.
   for (int i = 0; i < std::ssize(job->inputs); ++i) {
@@ -106,6 +113,8 @@ void JobRunner::on_started() {
   changes_.watch_inputs();
   changes_.watch_clock();
   changes_.apply();
+  // The drafts of earlier hosts are removed with this host's first checkpoint.
+  if (checkpoints_.is_closing() || outputs_.commits().is_due()) checkpoints_.take();
   inputs_.fetch_all();
   maybe_finish();
 }
@@ -195,7 +204,8 @@ void JobRunner::on_checkpoint(bool last) {
   if (state_ == JobState::starting) return on_started();
   if (last) return set_state(JobState::finished);
   if (at_barrier) end_barrier();
-  if (checkpoints_.savepoint_waits()) checkpoints_.take();
+  if (checkpoints_.savepoint_waits() || checkpoints_.is_closing()) checkpoints_.take();
+  if (state_ == JobState::paused && !outputs_.commits().empty() && observer_.on_state) observer_.on_state(info());
   changes_.apply();
   maybe_finish();
 }
@@ -207,6 +217,7 @@ void JobRunner::maybe_finish() {
 void JobRunner::pause() {
   pause_wanted_ = true;
   if (!running()) return;
+  checkpoints_.close_outputs();
   set_state(JobState::paused);
   checkpoints_.take();
   changes_.watch_inputs();
@@ -241,6 +252,7 @@ void JobRunner::drop(std::function<void()> done) {
 JobInfo JobRunner::info() const {
   JobInfo out = info_;
   out.state = over_ ? JobState::starting : state_;
+  if (out.state == JobState::paused && checkpoints_.is_closing()) out.state = JobState::running;
   out.catching_up = state_ == JobState::running && !caught_up_ && inputs_.lag() > 0;
   out.stats = core->stats();
   out.steps = core->step_stats();

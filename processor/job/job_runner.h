@@ -26,6 +26,7 @@ class JobRunner final : private RunContext {
   /// Starts a new job, or continues one that has a checkpoint in the store. Call once.
   void start();
   /// Stops reading, finishes writing pending rows, and checkpoints. While the job is starting: lets it begin paused.
+  /// info() shows the pause once all part files are published.
   void pause();
   void resume();
   /// Pauses at a point where the outputs have exactly the rows of the records that were read. Calls `done` when a new

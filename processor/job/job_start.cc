@@ -12,6 +12,15 @@ namespace weir::processor {
 void JobStart::start() {
   if (uses_rocksdb(*run_.job) && !run_.options.core.disk)
     return run_.fail({ErrorCode::unsupported, "job", "'state.backend.type' = 'rocksdb' needs a node with a disk"});
+  if (outputs_.commits().empty()) return read_checkpoint();
+  // An earlier run on this node may have published the files of a checkpoint that the store has yet to show.
+  run_.ask([this](auto done) { store_.list_journal(run_.id, std::move(done)); },
+           [this](const Result<std::vector<uint64_t>>& settled) {
+             settled ? read_checkpoint() : run_.fail(settled.error());
+           });
+}
+
+void JobStart::read_checkpoint() {
   const auto read = [this](auto done) { store_.read_latest(run_.id, std::move(done)); };
   run_.ask(read, [this](Result<std::optional<Buffer>> last) {
     if (!last) return run_.fail(last.error());
@@ -74,6 +83,11 @@ Status JobStart::take_part(Buffer part) {
   if (s.parts.size() < s.list.state.size()) return s.parts.push_back(std::move(part)), Status();
   const PartList::File& file = s.list.files[s.files];
   TRY_ASSIGN(const Buffer bytes, unpack_part(file.parts[s.file_parts++], part));
+  if (const auto output = output_of_note(file.name)) {
+    if (!outputs_.commits().restore(*output, bytes, s.writer ? &*s.writer : nullptr))
+      leaves_drafts_ |= file.name == note_file(*output, true);
+    return {};
+  }
   if (!run_.options.core.disk) return Error(ErrorCode::malformed, "checkpoint", "its contents do not fit the job");
   return run_.options.core.disk->restore_file(file.name, bytes);
 }

@@ -14,6 +14,8 @@ class JobStart {
   /// Ends in on_started(), on_checkpoint() or a failure.
   void start();
   bool state_lost() const { return state_lost_; }
+  /// The savepoint names drafts in a folder that this job does not write to.
+  bool leaves_drafts() const { return leaves_drafts_; }
 
  private:
   /// The last checkpoint or a savepoint, as it comes from the store.
@@ -27,6 +29,7 @@ class JobStart {
     size_t file_parts = 0;        // of the next one
   };
 
+  void read_checkpoint();
   void read_savepoint(const std::string& name);
   void begin_with(Stored stored);
   void read_parts();
@@ -42,7 +45,7 @@ class JobStart {
   OutputWriter& outputs_;
   CheckpointWriter& checkpoints_;
   std::unique_ptr<Stored> stored_;  // until it is restored
-  bool restored_ = false, state_lost_ = false;
+  bool restored_ = false, state_lost_ = false, leaves_drafts_ = false;
   size_t awaited_ = 0;  // inputs
 };
 

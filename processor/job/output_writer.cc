@@ -90,6 +90,7 @@ void OutputWriter::take_over() {
   for (size_t o = 0; o < topics_.size(); ++o)
     claims.push_back(
         {table(o).topic, topics_[o].id, job_header_value(run_.id, static_cast<int>(o)), topics_[o].positions});
+  for (const auto& [o, note] : commits_.notes()) claims[o].note = note.bytes;
   sink_.take_over(run_.id, std::move(claims), run_.guard([this](Result<std::vector<std::vector<WrittenRows>>> written) {
     if (written) return on_taken_over(std::move(*written));
     if (lost_output(written.code())) return run_.restart({written.error().message()});
@@ -268,6 +269,8 @@ void OutputWriter::add_to(JobInfo& info) const {
   for (size_t o = 0; o < topics_.size(); ++o)
     info.outputs.push_back({table(o).name, table(o).topic, run_.core->rows(static_cast<int>(o)),
                             topics_[o].acknowledged_rows, sink_.refused_rows(table(o).topic)});
+  for (JobOutputInfo& out : info.outputs)
+    if ((out.files = sink_.file_figures(out.topic))) info.records_gone += out.files->lost_rows;
   info.printed = sink_.printed_rows();
   info.emit_p50_us = latency_.quantile_us(0.5, run_.runtime.now());
   info.emit_p99_us = latency_.quantile_us(0.99, run_.runtime.now());

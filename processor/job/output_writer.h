@@ -5,6 +5,7 @@
 
 #include "base/metrics/recent_latency.h"
 #include "processor/job/journal_writer.h"
+#include "processor/job/output_commits.h"
 #include "processor/job/run_context.h"
 #include "processor/sink.h"
 
@@ -20,6 +21,7 @@ class OutputWriter {
   void close() { sink_.close(); }
   /// Rows wait for it.
   JournalWriter& journal() { return journal_; }
+  OutputCommits& commits() { return commits_; }
 
   /// Its part of a checkpoint (state/format.md). That of another job, `writer`, is passed over. False: it does not fit.
   void save(StateWriter& out) const;
@@ -80,6 +82,7 @@ class OutputWriter {
   RunContext& run_;
   Sink& sink_;
   JournalWriter& journal_;
+  OutputCommits commits_{run_, sink_, journal_};
   std::vector<Topic> topics_;
   bool replayed_ = false;
   mutable metrics::RecentLatency latency_;

@@ -119,7 +119,7 @@ class FileTarget final : public Target {
     output_ = writer.output;
     if (const LastRows* known = progress.find(output_)) last_ = *known;
     progress.set(output_, last_);
-    TRY(prepare(progress));
+    TRY(announce(progress));
     TRY(commit());
     return last_;
   }
@@ -140,7 +140,7 @@ class FileTarget final : public Target {
     }
     progress.size += std::ssize(lines);
     progress.set(output_, last);
-    TRY(prepare(progress));
+    TRY(announce(progress));
     TRY(write_durably(file, name_, lines));
     TRY(commit());
     last_ = std::move(last);
@@ -178,7 +178,7 @@ class FileTarget final : public Target {
     progress.inode = found.st_ino;
     if (agrees || output_.empty()) return progress;
     if (!progress.find(output_)) progress.set(output_, last_);
-    TRY(prepare(progress));  // otherwise the next host could not tell where the next write began
+    TRY(announce(progress));  // otherwise the next host could not tell where the next write began
     TRY(commit());
     return progress;
   }
@@ -222,7 +222,7 @@ class FileTarget final : public Target {
     return ::fdatasync(file.get()) == 0 ? Status() : system_error(path_of(name));
   }
 
-  Status prepare(const FileProgress& progress) const {
+  Status announce(const FileProgress& progress) const {
     ::unlinkat(folder_.get(), next_name_.c_str(), 0);  // a crash may have left it
     OpenFile file;
     TRY(open_regular(next_name_, O_WRONLY | O_CREAT | O_EXCL, file));

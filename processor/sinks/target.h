@@ -25,6 +25,7 @@ struct TargetWriter {
   bool updating = false;
   bool repeats = false;    // an earlier host, or the job that this one replaces, may have written the first rows
   std::stop_token stop{};  // nobody waits for the target any more
+  std::string note{};      // SinkNote::bytes of the checkpoint
 };
 
 inline constexpr size_t kTargetRowsMax = 1000;
@@ -50,6 +51,11 @@ class Target {
   /// invalid_record, the same rows come again in smaller parts.
   virtual Status write(std::span<const OutputRow> rows) = 0;
 
+  /// See Sink. After a retriable error, take_over() and the same call follow.
+  virtual Result<PreparedOutput> prepare(const SinkBarrier& /*barrier*/) { return PreparedOutput(); }
+  virtual Status publish() { return {}; }
+  virtual std::optional<FileFigures> file_figures() const { return std::nullopt; }
+
   /// Whether the system would meet any rows with `refusal`, the error of the last write. It may ask the system.
   virtual bool refuses_all(const Error& /*refusal*/) { return false; }
   /// Whether refuses_all() can be true of a system that takes other rows.
@@ -68,6 +74,9 @@ struct TargetJob {
   std::shared_ptr<const TimeZone> zone{};  // of TIMESTAMP values; null: UTC
   /// Release 5c46bfa has stored the job, so its keys and types have to match what that release wrote.
   bool released = false;
+  std::string cluster_id{};
+  std::string spool_dir{};  // for files on their way to S3; empty: the system's temporary folder
+  bool skip_lost = false;
 };
 
 using MadeTarget = Result<std::unique_ptr<Target>>;

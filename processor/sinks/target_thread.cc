@@ -39,6 +39,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   struct Request {
     std::vector<OutputRow> rows;
     std::function<void(Status)> done;
+    Task task{};  // instead of rows
   };
 
   Core(std::string n, Make m, SetAside a) : name(std::move(n)), make(std::move(m)), set_aside(std::move(a)) {}
@@ -47,6 +48,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   void run() {
     const Status served = contained([this] { return serve(), Status(); });
     if (!served && subject) tell_owner([&] { subject->fail(served.error().detail, [] {}); });
+    target.reset();  // it may block, so the owner's thread must not do it
   }
 
   void serve() {
@@ -55,8 +57,9 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
       changed.wait(lock, [this] { return closed() || taken_over || !requests.empty(); });
       if (closed()) return;
       const bool begins = taken_over != nullptr;
+      const Task task = begins ? nullptr : requests.front().task;
       lock.unlock();
-      begins ? begin() : write_next();
+      begins ? begin() : task ? run_task(task) : write_next();
     }
   }
 
@@ -86,6 +89,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   void set_called_at(std::optional<SteadyClock::time_point> time) {
     const std::lock_guard lock(mutex);
     called_at = time;
+    if (target && !time) file_figures = target->file_figures();
   }
 
   void tell_owner(const std::function<void()>& callback) {
@@ -134,7 +138,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   std::vector<OutputRow> take_rows(size_t& count) {
     const std::lock_guard lock(mutex);
     std::vector<OutputRow> out;
-    for (count = 0; count < requests.size() && out.size() < kTargetRowsMax; ++count) {
+    for (count = 0; count < requests.size() && !requests[count].task && out.size() < kTargetRowsMax; ++count) {
       std::vector<OutputRow> rows = std::move(requests[count].rows);
       if (out.empty())
         out = std::move(rows);
@@ -161,6 +165,21 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
       rest = rest.subspan(size);
     }
     if (outcome && !rows.empty() && keeps_refusing() && target->may_misjudge()) end_with(require_row_at_fault());
+    answer(count);
+  }
+
+  void run_task(const Task& task) {
+    while (outcome) {
+      const Status s = call([&] { return task(*target); });
+      if (s) break;
+      end_with(wait_out(s.error()));
+      if (outcome) end_with(connect());
+    }
+    set_problem({});
+    answer(1);
+  }
+
+  void answer(size_t count) {
     for (; count > 0; --count) {
       std::unique_lock lock(mutex);
       const auto done = std::move(requests.front().done);
@@ -262,6 +281,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   std::string problem;
   std::optional<SteadyClock::time_point> called_at;
   int64_t refused_rows = 0;
+  std::optional<FileFigures> file_figures;
   std::optional<Status> kept;  // what became of the row that is being set aside
   // Only the thread uses these.
   std::unique_ptr<Target> target;
@@ -298,6 +318,17 @@ void TargetThread::append(std::vector<OutputRow> rows, std::function<void(Status
   const std::lock_guard lock(core_->mutex);
   core_->requests.push_back({std::move(rows), std::move(done)});
   core_->changed.notify_all();
+}
+
+void TargetThread::run(Task task, std::function<void(Status)> done) {
+  const std::lock_guard lock(core_->mutex);
+  core_->requests.push_back({{}, std::move(done), std::move(task)});
+  core_->changed.notify_all();
+}
+
+std::optional<FileFigures> TargetThread::file_figures() const {
+  const std::lock_guard lock(core_->mutex);
+  return core_->file_figures;
 }
 
 std::string TargetThread::problem() const {

@@ -28,6 +28,10 @@ class TargetThread {
   void take_over(TargetWriter writer, std::function<void(Result<LastRows>)> done);
   /// Calls are answered in their order. Errors: likewise; after one, no later row is written.
   void append(std::vector<OutputRow> rows, std::function<void(Status)> done);
+  /// Calls `task` between the rows before and after it, and again after retriable errors. Errors: as append().
+  using Task = std::function<Status(Target&)>;
+  void run(Task task, std::function<void(Status)> done);
+  std::optional<FileFigures> file_figures() const;
   /// Why rows have to wait, for people: the last error, or an answer that takes long. "" if they do not.
   std::string problem() const;
   /// How many rows were set aside.

@@ -12,7 +12,7 @@ namespace weir::processor {
 namespace {
 
 constexpr uint64_t kFilePartBytes = 1 << 20;
-const std::string kJournalFile = "journal/";
+const std::string kJournalFile = "journal/", kNoteFile = "note/", kDraftsFile = "drafts/";
 
 std::array<uint64_t, 2> hash_of_part(ConstBytes bytes) {
   XXH128_hash_t h = XXH3_128bits(bytes.data(), bytes.size());
@@ -82,6 +82,22 @@ std::optional<uint64_t> journal_start(ConstBytes checkpoint) {
   StateReader in(checkpoint);
   PartList parts;
   return in.u8() == kCheckpointVersion && parts.load(in) ? parts.journal : std::nullopt;
+}
+
+std::string note_file(size_t output, bool has_drafts) {
+  return (has_drafts ? kDraftsFile : kNoteFile) + std::to_string(output);
+}
+
+std::optional<size_t> output_of_note(const std::string& file) {
+  if (!file.starts_with(kNoteFile) && !file.starts_with(kDraftsFile)) return std::nullopt;
+  return std::strtoull(file.c_str() + file.find('/') + 1, nullptr, 10);
+}
+
+bool has_drafts(ConstBytes checkpoint) {
+  StateReader in(checkpoint);
+  PartList parts;
+  return in.u8() == kCheckpointVersion && parts.load(in) &&
+         std::ranges::any_of(parts.files, [](const PartList::File& f) { return f.name.starts_with(kDraftsFile); });
 }
 
 NewParts::NewParts(const PartList& stored, uint64_t& next_id) : next_id_(next_id) {

@@ -40,6 +40,13 @@ std::vector<uint64_t> named_parts(ConstBytes checkpoint);
 std::optional<uint64_t> journal_start(ConstBytes checkpoint);
 inline bool is_in_journal(std::optional<uint64_t> start, uint64_t part) { return start && part - *start <= UINT32_MAX; }
 
+/// The note of an output (SinkNote) is stored as a file with this name.
+std::string note_file(size_t output, bool has_drafts);
+/// The output whose note a file is, if any.
+std::optional<size_t> output_of_note(const std::string& file);
+/// Whether some of the rows before a checkpoint are in files that readers cannot see yet.
+bool has_drafts(ConstBytes checkpoint);
+
 /// Collects the parts of a new checkpoint, and finds those that are in the store already.
 class NewParts final : public PartSink {
  public:
