@@ -35,6 +35,7 @@ struct RunningJob::Link : std::enable_shared_from_this<Link> {
   }
 
   Setup setup;
+  const WeirVersion level = setup.node.weir_version();
   const std::string cluster_id = setup.node.cluster_id();
   const Registries registries = Registries::of(setup.node, service::rights_of(setup.node, setup.definition.owner),
                                                setup.access);
@@ -71,6 +72,7 @@ struct RunningJob::Place {
     const auto job = link.registries.connected(std::move(*compiled));
     processor::JobRunnerOptions options;
     options.core.workers = link.workers;
+    options.core.level = link.level;
     options.core.pool = link.pool.get();
     options.core.ignore_errors = d.ignore_errors;
     options.core.skip = setup.left_out;

@@ -34,6 +34,8 @@ void CheckpointWriter::take() {
 }
 
 void CheckpointWriter::take_snapshot() {
+  run_.core->undo_stale_rows();
+  outputs_.emit(run_.runtime.now());
   NewParts parts(stored_parts_, next_part_);
   inputs_.copies().save(*run_.core, parts);
   const Buffer core = run_.core->checkpoint(&parts);
