@@ -182,6 +182,13 @@ void RunningJob::hold(const std::function<void(const processor::JobInfo&)>& done
   });
 }
 
+void RunningJob::position(const std::function<void(const processor::JobPosition&)>& done) {
+  link_->runtime->post([link = link_, place = place_, done] {
+    if (!place->parts || place->parts->runner->state() == processor::JobState::starting) return;
+    link->to_owner([done, at = place->parts->runner->position()](RunningJob&) { done(at); });
+  });
+}
+
 void RunningJob::look() {
   if (asked_) {
     const std::string outside = place_->wait.what();

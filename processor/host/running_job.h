@@ -47,6 +47,8 @@ class RunningJob {
   void checkpoint(const std::function<void()>& done);
   /// See JobRunner::hold(). `done` is called on the event loop, unless the run ends first, and may destroy the run.
   void hold(const std::function<void(const processor::JobInfo&)>& done);
+  /// `done` is called likewise, but not while the job starts.
+  void position(const std::function<void(const processor::JobPosition&)>& done);
   /// Asks the runner for its state, which goes to `on_info`. Called every second.
   void look();
   /// A function, or the wait for another system, keeps the job from pausing.

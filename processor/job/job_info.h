@@ -60,6 +60,7 @@ struct JobInfo {
   JobStats stats;
   std::vector<StepStats> steps;  // by node of the plan
   int workers = 1;               // that share its records
+  int64_t busy_ms = 0;           // for which this run has worked on records
   WallMillis started_ms = 0;
   WallMillis last_checkpoint_ms = 0;  // 0: none yet
   int64_t last_checkpoint_bytes = 0;

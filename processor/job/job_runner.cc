@@ -126,6 +126,7 @@ void JobRunner::on_records() {
   const InputReader::Round round = inputs_.take_round();
   const WallMillis began_ms = runtime.wall_now();  // now() stands still during a turn
   process(round);
+  info_.busy_ms += runtime.wall_now() - began_ms;
   checkpoint_wait_ = std::chrono::milliseconds(std::min((runtime.wall_now() - began_ms) / kRoundPerWait, kWaitMsMax));
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 #include "processor/job/job_changes.h"
+#include "processor/job/job_position.h"
 #include "processor/job/job_start.h"
 
 namespace weir::processor {
@@ -38,6 +39,7 @@ class JobRunner final : private RunContext {
   void drop(std::function<void()> done);
 
   using RunContext::state;
+  JobPosition position() const { return core->position(); }
   JobInfo info() const;
 
  private:
