@@ -98,7 +98,8 @@ struct BrokerConfig {
 #define BROKER(identifier, type, ...) type identifier{};
 #include "base/config/keys.def"
   Values set;
-  Values files;  // for those in `set` that are the whole content of a file: its path
+  Values files;        // for those in `set` that are the whole content of a file: its path
+  std::string path{};  // of the properties file, if there is one
 };
 struct TopicConfig {
 #define TOPIC(identifier, type, ...) type identifier{};

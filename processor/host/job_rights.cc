@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text/url_text.h"
+#include "processor/plan/file_options.h"
 #include "processor/plan/journaled_steps.h"
 #include "processor/plan/refused_rows.h"
 #include "processor/plan/topic_set.h"
@@ -24,6 +25,7 @@ void add_outside_access(const Table& declared, service::Access& access) {
     access.uses.insert(auth::kFiles);
   else if (table.connector != "print" && table.connector != "blackhole")
     access.uses.insert(auth::kNetwork);
+  if (!s3_url(table.option("path")).empty()) access.uses.insert({auth::kNetwork, auth::kSecrets});  // the node's login
   for (const auto& [option, file] : table.options)
     if ((option.ends_with("-file") && !file.empty()) ||
         (option == "url" && path_decode(file).find("sslkey") != std::string::npos))  // libpq's key file

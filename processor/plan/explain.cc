@@ -222,7 +222,8 @@ class Explainer {
     for (size_t k = 0; k < on.size(); ++k) on[k] += " = " + given.columns[lookup.left_columns + lookup.key_columns[k]];
     if (lookup.condition) on.push_back(expr_text(*lookup.condition, given));
     out.title = lookup.outer ? "LEFT LOOKUP JOIN" : "LOOKUP JOIN";
-    out.details = join(on, " AND ") + (lookup_cache_options(*lookup.table->outside) ? " (jdbc, cached)" : " (jdbc)");
+    out.details = join(on, " AND ") + " (" + lookup.table->outside->connector +
+                  (lookup_cache_options(*lookup.table->outside) ? ", cached)" : ")");
     if (lookup.memory.keeps) out.keeps = "the matches of each row, for ever";
     return given;
   }

@@ -6,6 +6,7 @@
 #include "base/text/ascii.h"
 #include "base/text/duration.h"
 #include "processor/expr/text.h"
+#include "processor/plan/file_options.h"
 #include "processor/plan/refused_rows.h"
 
 namespace weir::processor {
@@ -64,6 +65,15 @@ std::vector<OutsideOption> flink_jdbc_options() {
                                     added_option("filter.handling.policy", "", {}, {"ALWAYS", "NEVER"})};
   for (const auto& [form, of_form] : names)
     for (const char* name : of_form) out.push_back(added_option(name, "", form));
+  return out;
+}
+
+/// Those of Flink's `filesystem`, which docs/files.md and docs/file-reads.md describe.
+std::vector<OutsideOption> flink_file_options() {
+  std::vector<OutsideOption> out = file_sink_options();
+  for (OutsideOption& o : out) o.since_v0_3 = true;
+  for (const char* name : {"source.monitor-interval", "source.path.regex-pattern", "source.report-statistics"})
+    out.push_back(added_option(name, ""));
   return out;
 }
 
@@ -167,9 +177,13 @@ std::vector<OutsideConnector> connectors_with_own_options() {
         {.name = "time",
          .text = "the column with the time (default: the end of the window, or else the time of writing)"}}},
       {"filesystem",
-       "a file `TABLE.jsonl` on the node that runs the job, with a row on each line. Each row is written once",
-       {{.name = "path", .text = "an existing folder in which [jobs may write](#files)", .required = true},
-        {.name = "format", .text = "`json`", .otherwise = "json", .values = {"json"}}}},
+       "[files](files.md) in a folder of the node that runs the job, or in S3, with Flink's further options. Each row "
+       "is written once. CSV and JSON can also be [read](file-reads.md)",
+       {{.name = "path", .text = "a folder that [jobs may use](#files), or `s3://BUCKET/PREFIX`", .required = true},
+        {.name = "format",
+         .text = "`json`, `csv` or [`parquet`](parquet.md)",
+         .otherwise = "json",
+         .values = {"json", "csv", "parquet"}}}},
       {"blackhole",
        "nowhere, as in Flink: for measuring a query without its output. It takes rows that change, too",
        {}},
@@ -186,6 +200,8 @@ std::vector<OutsideConnector> all_connectors() {
   std::vector<OutsideConnector> out = connectors_with_own_options();
   for (OutsideConnector& c : out) {
     if (c.name == std::string_view("jdbc")) std::ranges::copy(flink_jdbc_options(), std::back_inserter(c.options));
+    if (c.name == std::string_view("filesystem"))
+      std::ranges::copy(flink_file_options(), std::back_inserter(c.options));
     if (takes_requests(c.name)) c.options.insert(c.options.end(), request_options().begin(), request_options().end());
     if (may_refuse_rows(c.name)) c.options.insert(c.options.end(), refusal_options().begin(), refusal_options().end());
   }

@@ -34,6 +34,30 @@ bool is_in_log_directory(fs::path folder) {
   return true;
 }
 
+bool is_in_any(const fs::path& path, const std::vector<std::string>& places) {
+  return std::ranges::any_of(places, [&](const std::string& place) {
+    return !place.empty() && !place.starts_with("s3://") && is_within(path, real_path(place));
+  });
+}
+
+Error outside_allowed(const std::string& path, const std::vector<std::string>& dirs) {
+  return {ErrorCode::invalid_config, "file",
+          fmt::format("'path' = '{}' is outside the folders that weir.sinks.dirs allows; choose one below {}", path,
+                      fmt::join(dirs, " or "))};
+}
+
+/// Why a path is not read unless the operator has named a folder that holds it; otherwise null.
+const char* why_not_public(const fs::path& path) {
+  for (const char* folder : {"/etc", "/proc", "/sys", "/dev", "/run"})
+    if (is_within(path, folder)) return "it is in a folder of the system";
+  for (const fs::path& part : path)
+    if (part.native().starts_with('.')) return "it is hidden, or in a hidden folder";
+  for (const char* ending :
+       {".properties", ".conf", ".yml", ".yaml", ".env", ".pem", ".key", ".p12", ".jks", ".keytab"})
+    if (path.extension() == ending) return "such files hold settings or keys";
+  return nullptr;
+}
+
 }  // namespace
 
 FileAccess FileAccess::of_command() {
@@ -60,16 +84,48 @@ Result<std::string> FileAccess::sink_folder(const std::string& path) const {
   std::error_code missing;
   fs::path folder = fs::canonical(path, missing);
   if (missing) folder = real_path(path);
-  const auto holds_folder = [&](const std::string& dir) { return is_within(folder, real_path(dir)); };
-  if (!sink_dirs.empty() && std::ranges::none_of(sink_dirs, holds_folder))
-    return Error(ErrorCode::invalid_config, "file",
-                 fmt::format("'path' = '{}' is outside the folders that weir.sinks.dirs allows; choose one below {}",
-                             path, fmt::join(sink_dirs, " or ")));
+  if (!sink_dirs.empty() && !is_in_any(folder, sink_dirs)) return outside_allowed(path, sink_dirs);
   if (is_in_log_directory(folder))
     return Error(ErrorCode::invalid_config, "file",
                  fmt::format("'path' = '{}' is in a log directory; choose a folder outside it", path));
   if (missing) return Error(ErrorCode::connection_failed, "file", path + ": " + missing.message());
   return folder.string();
+}
+
+Result<std::string> FileAccess::source_path(const std::string& path) const {
+  std::error_code missing;
+  fs::path real = fs::canonical(path, missing);
+  if (missing) real = real_path(path);
+  const auto refused = [&](const std::string& why) {
+    return Error(ErrorCode::invalid_config, "file", path + " cannot be read: " + why);
+  };
+  if (!sink_dirs.empty() && !is_in_any(real, sink_dirs)) return outside_allowed(path, sink_dirs);
+  if (is_in_log_directory(real) || is_in_any(real, {secrets_dir}) || is_in_any(real, private_files))
+    return refused("a node's logs, settings and secrets are closed to SQL; keep data in a folder of its own");
+  const char* or_allow = on_node ? ", or name its folder in weir.sinks.dirs" : "";
+  if (const char* why = sink_dirs.empty() ? why_not_public(real) : nullptr)
+    return refused(fmt::format("{}; move the data{}", why, or_allow));
+  if (missing)
+    return refused(missing.message() + (on_node ? "; it has to be on each node that may run the script, or in S3"
+                                                : "; `weir sql` runs a SELECT on this machine"));
+  const fs::file_status status = fs::status(real, missing);
+  if (fs::is_directory(status)) return real.string();
+  if (!fs::is_regular_file(status)) return refused("it is not a regular file; save the data in one");
+  if (on_node && sink_dirs.empty() && (status.permissions() & fs::perms::others_read) == fs::perms::none)
+    return refused(fmt::format("its mode does not let everybody read it; run `chmod a+r` on it{}", or_allow));
+  return real.string();
+}
+
+Status FileAccess::check_s3(const std::string& url) const {
+  const std::string folder = url + "/";
+  const bool allowed = folder.find("/../") == std::string::npos &&
+                       std::ranges::any_of(sink_dirs, [&](const std::string& dir) {
+                         return folder.starts_with(dir.ends_with('/') ? dir : dir + "/");
+                       });
+  if (allowed || sink_dirs.empty()) return {};
+  Error refused = outside_allowed(url, sink_dirs);
+  refused.detail += ", or add it to that setting";
+  return refused;
 }
 
 }  // namespace weir::processor

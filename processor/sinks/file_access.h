@@ -12,6 +12,7 @@ struct FileAccess {
   std::vector<std::string> sink_dirs{};  // weir.sinks.dirs; empty: no limit
   bool any_secret = false;               // the job is exempt from the rule about secrets_dir
   bool on_node = true;
+  std::vector<std::string> private_files{};  // the node's settings, and the files that they name
 
   /// For a SELECT that `weir sql` runs by itself: the secrets folder is that of its own environment.
   static FileAccess of_command();
@@ -22,6 +23,10 @@ struct FileAccess {
   /// The folder that a file sink names as its `path`, without symbolic links. Errors: invalid_config if jobs may not
   /// write there; connection_failed if it does not exist, which may change.
   Result<std::string> sink_folder(const std::string& path) const;
+  /// A file or folder that a table reads, without symbolic links. Errors: invalid_config, also if it does not exist.
+  Result<std::string> source_path(const std::string& path) const;
+  /// Errors: invalid_config if jobs may not use s3://BUCKET/PREFIX.
+  Status check_s3(const std::string& url) const;
 };
 
 }  // namespace weir::processor

@@ -7,6 +7,7 @@
 #include "processor/plan/prune.h"
 #include "processor/plan/topic_set.h"
 #include "processor/sql/change_plan.h"
+#include "processor/sql/file_table.h"
 #include "processor/sql/outside_options.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/script_binder.h"
@@ -143,10 +144,12 @@ Status ScriptBinder::finish() {
   merge_equal_steps(job_);
   prune(job_);
   plan_database_inputs(job_);
+  warn_of_uncommitted_partitions(job_);
   TRY(finish_stamps(job_));
   plan_changes(job_);
   for (InputPlan& input : job_.inputs)
-    if (input.table.source.idle_timeout_ms == 0) input.table.source.idle_timeout_ms = idle_timeout_ms_;
+    if (input.table.source.idle_timeout_ms == 0 && !input.table.has_files())
+      input.table.source.idle_timeout_ms = idle_timeout_ms_;
   if (!job_.settings.count("pipeline.name"))
     for (const OutputPlan& o : job_.outputs) job_.name += (job_.name.empty() ? "" : "+") + o.table.name;
   return job_.purpose == ScriptPurpose::rows ? Status{} : add_side_outputs();

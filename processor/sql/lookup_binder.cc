@@ -5,6 +5,7 @@
 #include "processor/expr/text.h"
 #include "processor/functions/stamped.h"
 #include "processor/sql/coercion.h"
+#include "processor/sql/file_table.h"
 #include "processor/sql/join_conditions.h"
 #include "processor/sql/table_options.h"
 #include "processor/sql/type_binder.h"
@@ -79,12 +80,12 @@ bool finds_one_row(const LookupNode& step) {
   });
 }
 
-/// The `jdbc` table whose rows these are; null if there is none.
+/// The database table or the files whose rows these are; null if there is none.
 const Table* database_table(const Relation& rows, const Catalog& catalog) {
   const PlanNode* node = &catalog.node(rows.node);
   if (node->as<LatestNode>()) node = &catalog.node(node->inputs[0]);
   const auto* scan = node->as<ScanNode>();
-  return scan && catalog.table(scan->input).has_connector("jdbc") ? &catalog.table(scan->input) : nullptr;
+  return scan && catalog.table(scan->input).outside ? &catalog.table(scan->input) : nullptr;
 }
 
 }  // namespace
@@ -93,13 +94,14 @@ Result<Relation> bind_lookup_join(const ast::Join& join, const ast::Expr* where,
                                   Catalog& catalog) {
   const Table* table = database_table(right, catalog);
   if (!table)
-    return sql_error(
-        join.with->as_of->at,
-        "only the plain rows of a table with 'connector' = 'jdbc' can be looked up as of the processing time; join "
-        "others as of an event time, or without FOR SYSTEM_TIME AS OF");
+    return sql_error(join.with->as_of->at,
+                     "only the plain rows of a table with 'connector' = 'jdbc' or 'filesystem' can be looked up as of "
+                     "the processing time; join "
+                     "others as of an event time, or without FOR SYSTEM_TIME AS OF");
   TRY(require_journal(left.dialect, join.at, "a lookup join"));
   const auto read = std::make_shared<Table>(*table);
   read->upsert = false, read->key_format.reset();  // these are for writing
+  if (read->has_files()) plan_file_records(*read);
   LookupNode step{read, join.kind == ast::JoinKind::left};
   TRY(apply_lookup_hint(join.with->lookup_hint, step));
   TRY_ASSIGN(const CommonColumns common, common_columns(join, left, right));

@@ -97,7 +97,7 @@ class ObstacleFinder {
       if (!replaced_.contains(name.text)) continue;
       // A stand-in has the columns, but is either written or read, and has neither options nor versions.
       const bool is_target = insert && insert->table.text == name.text;
-      if (table || has_word(piece, "OPTIONS") ||
+      if (table || has_word(piece, "OPTIONS") || (is_target && !insert->partition.empty()) ||
           (!is_target && (written_.contains(name.text) || has_word(piece, "SYSTEM_TIME"))))
         return false;
     }
@@ -130,6 +130,7 @@ class ObstacleFinder {
     if (!written_.contains(table.name.text))
       table.options = {{"connector", "kafka", {}, {}}, {"topic", "__stand_in", {}, {}}, {"format", "json", {}, {}}};
     for (ast::Column& column : table.columns) column.metadata.reset();
+    table.partitioned_by.clear();
     return report(binder_.check(statement));
   }
 

@@ -20,7 +20,34 @@ namespace {
 /// Why a table cannot take rows, whatever they are; otherwise "".
 std::string write_refusal(const Table& t) {
   if (t.generated) return "`" + t.name + "` has 'connector' = 'datagen': a job can read it, but not write to it";
+  if (const auto* csv = std::get_if<CsvFormat>(&t.format); csv && csv->of_file && csv->header)
+    return "files are written without a header; remove 'csv.header' from `" + t.name + "`";
   return format_write_refusal(t);
+}
+
+/// Adds the values of PARTITION (…) to the query, and their columns to `given`.
+Status add_partition_values(const ast::Insert& i, const Table& t, std::vector<size_t>& given, Relation& query) {
+  std::vector<size_t> fixed;
+  for (const auto& [name, value] : i.partition) {
+    if (std::ranges::count(t.partition_columns, name.text) == 0)
+      return sql_error(name.at, "`" + t.name + "` is not PARTITIONED BY `" + name.text + "`" +
+                                    name_hint(name.text, t.partition_columns));
+    if (!value) continue;
+    const auto c = static_cast<size_t>(std::ranges::find(t.columns, name.text, &TableColumn::name) - t.columns.begin());
+    if (std::ranges::count(fixed, c) > 0) return sql_error(name.at, "column `" + name.text + "` is there twice");
+    TRY_ASSIGN(ExprPtr constant, bind_over(*value, Relation(query.dialect), t.name));
+    if (unstamped_call(constant))
+      return sql_error(value->at, "PARTITION takes constants; give other values in the SELECT");
+    TRY_ASSIGN(constant, exact_cast(constant, t.columns[c].type, false, value->at));
+    query.columns.push_back({name.text, std::move(constant), Relation::Role::plain, value->at});
+    fixed.push_back(c);
+    std::erase(given, c);
+  }
+  if (const size_t selected = query.columns.size() - fixed.size(); !fixed.empty() && selected != given.size())
+    return sql_error(i.select->at, "besides those of PARTITION, the table takes " + std::to_string(given.size()) +
+                                       " columns, the SELECT gives " + std::to_string(selected));
+  given.insert(given.end(), fixed.begin(), fixed.end());
+  return {};
 }
 
 }  // namespace
@@ -56,6 +83,7 @@ Status ScriptBinder::insert(const ast::Insert& i) {
   const Table t = tables_[static_cast<size_t>(sink)];  // binding the query may add tables
   TRY_ASSIGN(std::vector<size_t> given, inserted_columns(i, t));
   TRY_ASSIGN(Relation query, bind_select(*i.select, *this));
+  TRY(add_partition_values(i, t, given, query));
   return write({*i.select, i.table, t, std::move(given), i.on_conflict, i.conflict_at}, std::move(query));
 }
 

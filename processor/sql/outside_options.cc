@@ -11,8 +11,11 @@
 #include "base/text/ascii.h"
 #include "base/text/duration.h"
 #include "processor/expr/text.h"
+#include "processor/formats/parquet/parquet_options.h"
+#include "processor/plan/file_options.h"
 #include "processor/plan/point_role.h"
 #include "processor/sql/diagnostic.h"
+#include "processor/sql/file_table.h"
 #include "processor/sql/format_options.h"
 #include "processor/sql/jdbc_url.h"
 #include "processor/sql/passwords.h"
@@ -137,6 +140,14 @@ std::string points_refusal(const Table& table) {
   return {};
 }
 
+/// What the list of a table's files depends on. Each input has a list of its own.
+std::string identity_of_files(const Table& table, ptrdiff_t input) {
+  std::string out = fmt::format("{} {}", input, table.time_column);
+  for (const auto& [key, value] : table.outside->options)
+    if (!value.empty()) out += '\0' + key + '\0' + value;
+  return out;
+}
+
 }  // namespace
 
 std::vector<std::string> parts_between(const std::string& text, char separator) {
@@ -156,6 +167,8 @@ Result<OutsideTable> bind_outside_options(const ast::Name& table, const OutsideC
   for (const OutsideOption& o : connector.options) out.options[names.emplace_back(o.name)] = o.otherwise;
   for (const ast::Option& o : options) {
     if (o.key == "connector") continue;
+    out.options[o.key] = o.value;
+    if (out.connector == "filesystem" && is_file_format_option(o.key)) continue;
     const auto known = std::ranges::find(connector.options, o.key, &OutsideOption::name);
     if (known == connector.options.end()) {
       const std::string near = nearest_name(o.key, names);
@@ -166,11 +179,7 @@ Result<OutsideTable> bind_outside_options(const ast::Name& table, const OutsideC
       return sql_error(o.key_at, "'" + o.key + "' needs the rules of release 0.3.0");
     if (dialect == Dialect::v0_2 && o.key == "url" && is_mysql_url(o.value))
       return sql_error(o.key_at, "MySQL needs the rules of release 0.3.0");
-    if (out.connector == "filesystem" && o.key == "format" && o.value != "json")
-      return sql_error(o.value_at, "files are written as 'json' only; for '" + o.value +
-                                       "', write to a topic, and let Kafka Connect or Flink store it");
     TRY(check_outside_value(*known, o));
-    out.options[o.key] = o.value;
   }
   for (const OutsideOption& o : connector.options)
     if (o.required && out.options[o.name].empty())
@@ -179,6 +188,8 @@ Result<OutsideTable> bind_outside_options(const ast::Name& table, const OutsideC
 }
 
 bool is_outside_tuning(std::string_view connector, std::string_view key) {
+  if (connector == "filesystem")
+    return key == "source.report-statistics" || is_file_tuning(key) || is_parquet_tuning(key);
   static const RE2 kTuning(
       R"(driver|compatible-mode|(sink|connection|filter)\..*|lookup.max-retries|scan.(fetch-size|auto-commit))");
   return connector == "jdbc" && RE2::FullMatch({key.data(), key.size()}, kTuning);
@@ -196,16 +207,19 @@ void plan_database_inputs(CompiledJob& job) {
     for (const char* option : {"table-name", "username", "scan.partition.column", "scan.partition.lower-bound",
                                "scan.partition.upper-bound"})
       rows += '\0' + table.outside->option(option);
+    if (table.has_files()) rows = identity_of_files(table, &input - job.inputs.data());
     for (const RecordField& f : table.value_fields()) rows += '\0' + f.name + '\0' + type_name(f.column->type);
     table.topic += fmt::format(":{:08x}", XXH3_64bits(rows.data(), rows.size()) >> 32);
     table.upsert = false;
     table.key_format.reset();
     table.key_columns.clear();
     table.source.bounded = BoundedMode::latest;
+    if (table.has_files()) plan_file_records(table);
   }
 }
 
 std::string outside_table_refusal(const Table& table) {
+  if (table.has_files()) return file_columns_refusal(table);
   for (const auto refusal : {url_refusal, login_refusal, limits_refusal, reading_refusal})
     if (std::string why = refusal(*table.outside); !why.empty()) return why;
   return table.has_connector("influxdb") || table.has_connector("prometheus") ? points_refusal(table) : "";

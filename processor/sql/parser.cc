@@ -321,7 +321,7 @@ Result<CreateTable> Parser::create_table() {
   CreateTable table;
   TRY_ASSIGN(table.if_not_exists, if_not_exists());
   TRY_ASSIGN(table.name, object_name("the table's name"));
-  const bool copies = at("WITH") || at("LIKE");  // columns come from LIKE or AS
+  const bool copies = at("WITH") || at("LIKE") || at("PARTITIONED");  // columns come from LIKE or AS
   if (at("AS")) return sql_error(peek().at, "expected WITH ('connector' = 'kafka', 'topic' = …) before AS SELECT");
   if (!copies) {
     TRY(expect("(", "before the columns"));
@@ -331,12 +331,14 @@ Result<CreateTable> Parser::create_table() {
     if (!accept(")")) return unexpected("`,` or `)` after the column");
   }
   if (accept("COMMENT")) take();
-  if (at("PARTITIONED") || at("DISTRIBUTED"))
-    return sql_error(
-        peek().at,
-        peek().shown() +
-            " is not supported: a topic has its own partitions; for partitioned files, use Kafka Connect, or " +
-            kRunOnFlink);
+  if (at("DISTRIBUTED"))
+    return sql_error(peek().at,
+                     peek().shown() + " is not supported: a topic has its own partitions; files take PARTITIONED BY");
+  if (accept("PARTITIONED")) {
+    TRY(expect("BY", "after PARTITIONED"));
+    if (!at("(")) return unexpected("`(` after PARTITIONED BY");
+    TRY_ASSIGN(table.partitioned_by, column_names());
+  }
   if (accept("WITH")) {
     TRY_ASSIGN(table.options, options("WITH"));
   } else if (!at("LIKE")) {
@@ -365,7 +367,7 @@ Result<Like> Parser::like() {
     const std::vector<std::string> parts = {"ALL",     "CONSTRAINTS", "DISTRIBUTION", "GENERATED",
                                             "OPTIONS", "PARTITIONS",  "METADATA",     "WATERMARKS"};
     if (std::find(parts.begin(), parts.end(), peek().upper) == parts.end())
-      return unexpected("ALL, CONSTRAINTS, GENERATED, METADATA, OPTIONS or WATERMARKS");
+      return unexpected("ALL, CONSTRAINTS, GENERATED, METADATA, OPTIONS, PARTITIONS or WATERMARKS");
     const std::string part = take().upper;
     // A part may follow that is taken all the same: EXCLUDING ALL INCLUDING GENERATED.
     std::erase_if(out.excluded, [&](const std::string& e) { return e == part || part == "ALL"; });
@@ -517,10 +519,14 @@ Result<std::vector<Option>> Parser::options(std::string_view behind) {
 
 Result<Statement> Parser::insert() {
   TRY(expect("INSERT"));
-  if (at("OVERWRITE")) return sql_error(peek().at, "INSERT OVERWRITE is not supported: a topic is appended to");
+  if (at("OVERWRITE"))
+    return sql_error(
+        peek().at,
+        "INSERT OVERWRITE is not supported: a job only appends; write INSERT INTO a new topic or an empty folder");
   TRY(expect("INTO", "after INSERT"));
   Insert insert;
   TRY_ASSIGN(insert.table, table_name("the table to insert into"));
+  if (accept("PARTITION")) TRY(partition_values(insert));
   if (!at_query()) {
     TRY_ASSIGN(insert.columns, column_names());
   }
@@ -534,6 +540,18 @@ Result<Statement> Parser::insert() {
   }
   if (at("ON")) TRY(on_conflict(insert));
   return Statement(std::move(insert));
+}
+
+/// (column [= value], …)
+Status Parser::partition_values(Insert& insert) {
+  TRY(expect("(", "after PARTITION"));
+  do {
+    auto& [column, value] = insert.partition.emplace_back();
+    TRY_ASSIGN(column, name("a column of PARTITIONED BY"));
+    if (!accept("=")) continue;
+    TRY_ASSIGN(value, expression());
+  } while (accept(","));
+  return expect(")", "after the values of PARTITION");
 }
 
 /// ON CONFLICT DO {DEDUPLICATE | NOTHING | ERROR}

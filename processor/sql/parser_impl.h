@@ -55,6 +55,7 @@ class Parser {
   Result<bool> if_not_exists();
   Result<ast::Statement> drop();
   Status ignored_statement();
+  Status partition_values(ast::Insert& insert);
   Status on_conflict(ast::Insert& insert);
   Status table_element(ast::CreateTable& table);
   Result<std::vector<ast::Option>> options(std::string_view behind);

@@ -53,12 +53,12 @@ class ScriptBinder : public Catalog {
     std::vector<const ast::Column*> columns;
     const ast::Name* watermark_column = nullptr;
     const ast::Expr* watermark = nullptr;
-    std::vector<ast::Name> primary_key;
+    std::vector<ast::Name> primary_key, partitioned_by;
     std::vector<ast::Option> options;
   };
   Result<Declaration> declaration_of(const ast::CreateTable& from);
   Status create_table(const ast::CreateTable& statement);
-  static Status take_key(const ast::Name& table, const std::vector<ast::Name>& primary_key, Table& t);
+  Status take_key(const ast::Name& table, const std::vector<ast::Name>& primary_key, Table& t) const;
   /// CREATE TABLE … AS SELECT: a table with the columns of the query, and an INSERT.
   Status create_table_as(const ast::CreateTable& from);
   Status watermark(const Declaration& from, Table& t, Relation& r);

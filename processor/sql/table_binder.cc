@@ -5,6 +5,7 @@
 #include "processor/sql/corrections.h"
 #include "processor/sql/datagen_binder.h"
 #include "processor/sql/expr_binder.h"
+#include "processor/sql/file_table.h"
 #include "processor/sql/script_binder.h"
 #include "processor/sql/script_limits.h"
 #include "processor/sql/stamps.h"
@@ -24,18 +25,37 @@ void number_row_fields(TableColumn& row, int& next_number) {
 
 constexpr size_t kStepsMax = 10'000;  // subqueries beside GROUP BY are bound twice, and so are those within them
 
-/// Makes `column` a METADATA column that gives a part of the change event, and returns its value in the declared type.
-Result<ExprPtr> bind_event_metadata(const ast::Name& key, Envelope envelope, TableColumn& column, int number) {
+/// Makes `column` a METADATA column that tells of the change event or the file, and returns its value in the declared
+/// type.
+Result<ExprPtr> bind_event_metadata(const ast::Name& key, const Table& table, TableColumn& column, int number) {
+  static const std::vector<EventMetadata> kOfFiles = {{.key = "path", .type = kString},
+                                                      {.key = "name", .type = kString},
+                                                      {.key = "size", .type = kBigint},
+                                                      {.key = "modification-time", .type = kTimestampLtz3}};
+  const bool files = table.has_files();
   std::string keys;
-  for (const EventMetadata& m : event_metadata(envelope)) {
-    const std::string name = "value." + std::string(m.key);
+  for (const EventMetadata& m : files ? kOfFiles : event_metadata(table.envelope())) {
+    const std::string name = (files ? "file." : "value.") + std::string(m.key);
     keys += (keys.empty() ? "'" : ", '") + name + "'";
     if (key.text != name) continue;
     column.metadata = Metadata::event;
     column.event_key = m.key;
     return exact_cast(make_column(number, m.type), std::exchange(column.type, m.type), false, key.at);
   }
-  return sql_error(key.at, "these change events have no metadata '" + key.text + "'; there are " + keys);
+  return sql_error(key.at, (files ? "files have no metadata '" : "these change events have no metadata '") + key.text +
+                               "'; there are " + keys);
+}
+
+Status check_outside_read(const ast::Name& name, const Table& table, Dialect dialect) {
+  const bool files = table.has_files();
+  if (dialect < Dialect::v0_3 || !(files || table.has_connector("jdbc")))
+    return sql_error(name.at, "`" + name.text + "` lies outside the cluster: a job can write to it, but not read it");
+  for (const TableColumn& column : table.columns)
+    if (column.metadata != Metadata::none && column.metadata != Metadata::event)
+      return sql_error(name.at, (files ? "files have only the METADATA 'file.…'" : "a database has no METADATA") +
+                                    ("; remove column `" + column.name + "` to read the table"));
+  const std::string why = files ? file_read_refusal(table) : "";
+  return why.empty() ? Status() : sql_error(name.at, "`" + name.text + "` cannot be read: " + why);
 }
 
 }  // namespace
@@ -57,11 +77,7 @@ Result<Relation> ScriptBinder::relation(const ast::TableName& name) {
   if (!name.hints.empty()) {
     TRY_ASSIGN(t, table_with(t, name));
   }
-  if (const Table& read = table(t); read.outside && !(read.has_connector("jdbc") && job_.dialect >= Dialect::v0_3))
-    return sql_error(name.at, "`" + name.text + "` lies outside the cluster: a job can write to it, but not read it");
-  for (const TableColumn& column : table(t).columns)
-    if (table(t).outside && column.metadata != Metadata::none)
-      return sql_error(name.at, "a database has no METADATA; remove column `" + column.name + "` to read the table");
+  if (table(t).outside) TRY(check_outside_read(name, table(t), job_.dialect));
   columns_read_ += relations_[static_cast<size_t>(t)].columns.size();
   Relation rows = relations_[static_cast<size_t>(t)];
   stamp_rows(rows, *this);
@@ -118,6 +134,7 @@ Result<int> ScriptBinder::table_with(int table, const ast::TableName& name) {
   changed.time = tables_[t].time;
   changed.watermark = tables_[t].watermark;
   changed.primary_key = tables_[t].primary_key;
+  changed.partition_columns = tables_[t].partition_columns;
   const auto declaration = declarations_.find(changed.name);
   if (!changed.generated != !tables_[t].generated || changed.envelope() != tables_[t].envelope())
     return sql_error(name.at,
@@ -195,12 +212,14 @@ Result<ScriptBinder::Declaration> ScriptBinder::declaration_of(const ast::Create
     if (excludes("OPTIONS")) out.options.clear();
     if (excludes("WATERMARKS")) out.watermark_column = nullptr, out.watermark = nullptr;
     if (excludes("CONSTRAINTS")) out.primary_key.clear();
+    if (excludes("PARTITIONS")) out.partitioned_by.clear();
     if (excludes("GENERATED")) std::erase_if(out.columns, [](const ast::Column* c) { return c->computed != nullptr; });
     if (excludes("METADATA")) std::erase_if(out.columns, [](const ast::Column* c) { return c->metadata.has_value(); });
   }
   for (const ast::Column& c : from.columns) out.columns.push_back(&c);
   if (from.watermark_column) out.watermark_column = &*from.watermark_column, out.watermark = from.watermark.get();
   if (!from.primary_key.empty()) out.primary_key = from.primary_key;
+  if (!from.partitioned_by.empty()) out.partitioned_by = from.partitioned_by;
   out.options = effective_options(std::move(out.options), from.options, job_.dialect);
   return out;
 }
@@ -228,8 +247,9 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
       column.is_virtual = c.is_virtual;
       const int number = static_cast<int>(t.columns.size());
       ExprPtr value;
-      if (c.metadata && t.envelope() != Envelope::none && c.metadata->text.starts_with("value.")) {
-        TRY_ASSIGN(value, bind_event_metadata(*c.metadata, t.envelope(), column, number));
+      if (c.metadata && ((t.envelope() != Envelope::none && c.metadata->text.starts_with("value.")) ||
+                         (t.has_files() && job_.dialect >= Dialect::v0_3 && c.metadata->text.starts_with("file.")))) {
+        TRY_ASSIGN(value, bind_event_metadata(*c.metadata, t, column, number));
       } else {
         if (c.metadata) TRY(bind_metadata(*c.metadata, column));
         value = column_value(column, number);
@@ -268,6 +288,7 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
     column->not_null = true;
   }
   TRY(take_key(table_name, from.primary_key, t));
+  TRY(bind_partition_columns(from.partitioned_by, t, job_.dialect));
   if (t.generated) TRY(bind_datagen(table_name, from.columns, from.options, t));
   TRY(check_formats(table_name, t, job_.dialect));
   if (from.watermark_column) TRY(watermark(from, t, r));
@@ -276,9 +297,9 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
   return {};
 }
 
-Status ScriptBinder::take_key(const ast::Name& table, const std::vector<ast::Name>& primary_key, Table& t) {
+Status ScriptBinder::take_key(const ast::Name& table, const std::vector<ast::Name>& primary_key, Table& t) const {
   for (const ast::Name& key : primary_key) t.primary_key.push_back(key.text);
-  if (t.outside) {
+  if (t.outside && !(t.has_files() && job_.dialect >= Dialect::v0_3)) {
     const std::string refusal = outside_key_refusal(*t.outside, !t.primary_key.empty());
     if (!refusal.empty()) return sql_error(table.at, refusal);
     t.upsert = !t.primary_key.empty() && !t.has_connector("print");
@@ -315,6 +336,7 @@ Status ScriptBinder::create_table_as(const ast::CreateTable& from) {
   for (const ast::Name& key : from.primary_key)
     if (!has_column(t, key.text)) return unknown_column_error(key.at, key.text, name_hint(key.text, r.names()));
   TRY(take_key(from.name, from.primary_key, t));
+  TRY(bind_partition_columns(from.partitioned_by, t, job_.dialect));
   TRY(check_formats(from.name, t, job_.dialect));
   const int table = add_table(std::move(t), std::move(r), options);
   return write({*from.as, from.name, tables_[static_cast<size_t>(table)], given}, std::move(query));

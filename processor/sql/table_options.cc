@@ -10,6 +10,7 @@
 #include "base/util/own_topics.h"
 #include "processor/expr/text.h"
 #include "processor/plan/topic_set.h"
+#include "processor/sql/file_table.h"
 #include "processor/sql/format_options.h"
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/outside_options.h"
@@ -333,6 +334,9 @@ Status apply_outside_options(const ast::Name& name, const OutsideConnector& conn
                                   "' = 'none' exclude each other: a row that ends the job goes nowhere");
   table.topic = outside.connector + ":" + table.name;
   table.format = JsonFormat{};
+  if (outside.connector == "filesystem") {
+    TRY_ASSIGN(table.format, bind_file_format(options, dialect));
+  }
   table.outside = std::make_shared<const OutsideTable>(std::move(outside));
   return {};
 }

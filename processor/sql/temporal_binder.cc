@@ -74,7 +74,7 @@ Result<Relation> bind_temporal_join(const ast::Join& join, const ast::Expr* wher
   }
   if (time ? time->role == Role::processing_time : is_processing_time(as_of))
     return bind_lookup_join(join, where, std::move(left), right, catalog);
-  if (right.table >= 0 && catalog.table(right.table).outside)
+  if (right.table >= 0 && catalog.table(right.table).has_connector("jdbc"))
     return sql_error(as_of.at, "a database has only its present rows; join it as of a column such as pt AS PROCTIME()");
   if (left.updating) return sql_error(join.at, "the rows on the left of FOR SYSTEM_TIME AS OF must not change");
   if (!time || time->role != Role::time)

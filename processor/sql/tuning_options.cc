@@ -4,6 +4,7 @@
 #include <array>
 #include <set>
 
+#include "processor/sql/file_table.h"
 #include "processor/sql/outside_options.h"
 #include "processor/sql/parser.h"
 
@@ -33,6 +34,7 @@ std::vector<ast::Option> effective_options(std::vector<ast::Option> options, con
     (same == options.end() ? options.emplace_back() : *same) = o;
   }
   if (dialect < Dialect::v0_3) return options;
+  rename_old_file_options(options);
   const std::string connector = connector_in(options);
   std::erase_if(options, [&](const ast::Option& o) { return only_tunes(connector, o.key); });
   return options;

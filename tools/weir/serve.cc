@@ -386,7 +386,12 @@ std::string folder_in_log_dir(const ServeOptions& options, const char* name) {
 
 void configure_jobs(processor::host::JobHost& jobs, const ServeOptions& options) {
   const char* secrets_dir = std::getenv("WEIR_SECRETS_DIR");
-  jobs.set_file_access({secrets_dir ? secrets_dir : "", options.config.weir_sinks_dirs});
+  processor::FileAccess access{secrets_dir ? secrets_dir : "", options.config.weir_sinks_dirs};
+  access.private_files = {options.config.path};
+  for (const auto& [key, path] : options.config.files) access.private_files.push_back(path);
+  for (const auto& [key, path] : options.config.set)
+    if (key.ends_with(".location") || key.ends_with(".file")) access.private_files.push_back(path);
+  jobs.set_file_access(std::move(access));
   jobs.set_script_trial(
       {{"/proc/self/exe", processor::host::ScriptTrial::kArgument}, folder_in_log_dir(options, "tried-scripts")});
 }
@@ -487,6 +492,7 @@ Result<config::BrokerConfig> load_config(const std::string& path, const std::vec
   if (const char* java_options = std::getenv("KAFKA_OPTS")) TRY(auth::add_jaas_file(java_options, *config));
   if (config->node_id < 0)
     return Error(ErrorCode::invalid_config, "config", fmt::format("{}: node.id is missing", path));
+  config->path = path;
   keep_literal_log_dir(std::move(literal), *config);
   return config;
 }
