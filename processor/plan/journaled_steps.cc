@@ -95,7 +95,7 @@ bool writes_all_keys_again(const PlanNode& node) {
 
 }  // namespace
 
-void plan_journal(CompiledJob& job, bool) {
+void plan_journal(CompiledJob& job) {
   if (job.dialect < Dialect::v0_3) return;
   const std::vector<RowFlow> flows = plan_value_memories(job);
   if (job.purpose == ScriptPurpose::rows) return;

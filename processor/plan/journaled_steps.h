@@ -7,7 +7,7 @@ namespace weir::processor {
 
 /// Decides what the stamps, lookups and sinks of a pruned plan note and keep, and which sinks get rows in no fixed
 /// order.
-void plan_journal(CompiledJob& job, bool = false);
+void plan_journal(CompiledJob& job);
 /// Whether the job's rows depend on more than the logs, so that its checkpoints hold notes of a journal
 /// (job/format.md).
 bool has_journal(const CompiledJob& job);

@@ -6,6 +6,7 @@
 #include "base/text/ascii.h"
 #include "base/text/duration.h"
 #include "processor/expr/text.h"
+#include "processor/plan/cassandra_options.h"
 #include "processor/plan/file_options.h"
 #include "processor/plan/refused_rows.h"
 
@@ -111,7 +112,9 @@ bool takes_requests(std::string_view connector) {
   return connector == "http" || connector == "influxdb" || connector == "prometheus";
 }
 
-bool may_refuse_rows(std::string_view connector) { return connector == "jdbc" || takes_requests(connector); }
+bool may_refuse_rows(std::string_view connector) {
+  return connector == "jdbc" || connector == "cassandra" || takes_requests(connector);
+}
 
 std::vector<OutsideConnector> connectors_with_own_options() {
   return {
@@ -145,6 +148,7 @@ std::vector<OutsideConnector> connectors_with_own_options() {
         {.name = "encoding",
          .text = "`raw` (the default) or `json`: the [form of keys and fields](#redis)",
          .values = {"raw", "json"}}}},
+      cassandra_connector(),
       {"http",
        "POST requests with up to 1,000 rows. After a failure, rows may come again; they have the same ids",
        {{.name = "url", .text = "`http://…` or `https://…`", .required = true},
@@ -225,8 +229,8 @@ std::string outside_key_refusal(const OutsideTable& table, bool has_key) {
   const std::string& command = table.option("command");
   const bool needs_key = command == "HSET" || command == "SET";
   if (needs_key && !has_key) return "'command' = '" + command + "' needs PRIMARY KEY (…) NOT ENFORCED";
-  if (!has_key || needs_key || table.connector == "jdbc" || table.connector == "blackhole" ||
-      table.connector == "print")
+  if (!has_key || needs_key || table.connector == "jdbc" || table.connector == "cassandra" ||
+      table.connector == "blackhole" || table.connector == "print")
     return {};
   return "PRIMARY KEY has no effect: rows cannot be replaced with " +
          (command.empty() ? "'connector' = '" + table.connector : "'command' = '" + command) + "'";
@@ -246,7 +250,7 @@ std::vector<DocRow> outside_option_docs() {
   }
   out.push_back({"http, influxdb, prometheus", "these also have options for their [requests](#http)", ""});
   for (const OutsideOption& o : request_options()) add(o);
-  out.push_back({"jdbc, http, influxdb, prometheus",
+  out.push_back({"jdbc, cassandra, http, influxdb, prometheus",
                  "these also have options for [rows that the system refuses](#rows-that-a-system-refuses)", ""});
   for (const OutsideOption& o : refusal_options()) add(o);
   return out;

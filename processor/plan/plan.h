@@ -232,7 +232,6 @@ struct SinkNode {     // one column for each of the output's table
   bool keeps_equal = false;     // with `merges`: equal rows are rows of their own, told apart by a number in the key
   bool unordered = false;       // the order of the rows depends on how records arrived
   bool by_primary_key = false;  // change events: it is the key for `merges`, and chooses the partition
-  bool notes_keys = false;      // with `merges`: the journal has the keys that were written
 };
 inline constexpr int kWindowStartColumn = 0, kWindowEndColumn = 1, kWindowTimeColumn = 2, kFirstKeyColumn = 3;
 

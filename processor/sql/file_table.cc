@@ -44,6 +44,10 @@ Result<Format> bind_file_format(const std::vector<ast::Option>& options, Dialect
     const bool is_url = o.key == "path" && (local_path(o.value) != o.value || !s3_url(o.value).empty());
     if (dialect < Dialect::v0_3 && (is_url || is_file_format_option(o.key) || (o.key == "format" && name != "json")))
       return sql_error(o.key_at, "'" + o.key + "' = '" + o.value + "' needs the rules of release 0.3.0");
+    if (dialect >= Dialect::v0_3 && o.key == "path" && !is_url && o.value.find("://") != std::string::npos)
+      return sql_error(
+          o.value_at,
+          "'path' is a local path, file:///… or s3://…; mount other file systems, or use their interface for S3");
     if (!is_file_format_option(o.key)) continue;
     if (!o.key.starts_with(name + "."))
       return sql_error(o.key_at, "option '" + o.key + "' has no effect: the format is '" + name + "'");

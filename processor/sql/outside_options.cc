@@ -12,6 +12,7 @@
 #include "base/text/duration.h"
 #include "processor/expr/text.h"
 #include "processor/formats/parquet/parquet_options.h"
+#include "processor/plan/cassandra_options.h"
 #include "processor/plan/file_options.h"
 #include "processor/plan/point_role.h"
 #include "processor/sql/diagnostic.h"
@@ -37,6 +38,10 @@ std::string url_refusal(const OutsideTable& table) {
   }
   if (table.connector == "redis") {
     const auto checked = redis_address(url);
+    return checked ? "" : checked.error().detail;
+  }
+  if (table.connector == "cassandra") {
+    const auto checked = cassandra_options(table);
     return checked ? "" : checked.error().detail;
   }
   static const RE2 kProxy(R"(|(https?|socks5h?)://\S+)");

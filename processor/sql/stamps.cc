@@ -7,7 +7,6 @@
 #include "processor/plan/prune.h"
 #include "processor/plan/step_expressions.h"
 #include "processor/sql/join_conditions.h"
-#include "processor/sql/settings.h"
 
 namespace weir::processor {
 
@@ -111,7 +110,7 @@ Status finish_stamps(CompiledJob& job) {
   }
   for (OutputPlan& output : job.outputs) output.node = moved_to[static_cast<size_t>(output.node)];
   if (job.nodes.size() > moved_to.size()) prune(job);
-  plan_journal(job, !has_setting(job, kMaterialize, "none"));
+  plan_journal(job);
   return {};
 }
 

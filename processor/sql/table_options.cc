@@ -341,35 +341,11 @@ Status apply_outside_options(const ast::Name& name, const OutsideConnector& conn
   return {};
 }
 
-std::optional<int64_t> number_with_unit(std::string_view text, std::string& unit) {
-  text = trim_blanks(text);
-  size_t n = 0;
-  while (n < text.size() && text[n] >= '0' && text[n] <= '9') ++n;
-  auto v = parse_int(text.substr(0, n));
-  for (char c : trim_blanks(text.substr(n))) unit += static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
-  return v;
-}
-
-std::optional<int64_t> scaled(std::optional<int64_t> v, int64_t unit) {
-  int64_t out = 0;
-  if (!v || unit == 0 || __builtin_mul_overflow(*v, unit, &out)) return std::nullopt;
-  return out;
-}
-
 }  // namespace
 
 std::optional<int64_t> parse_duration_ms(std::string_view text) { return parse_duration(text, DurationStyle::flink); }
 
-std::optional<int64_t> parse_memory_bytes(std::string_view text) {
-  std::string u;
-  auto v = number_with_unit(text, u);
-  int64_t unit = u.empty() || u == "b" || u == "bytes" ? 1
-                 : u == "k" || u == "kb" || u == "kib" ? int64_t{1} << 10
-                 : u == "m" || u == "mb" || u == "mib" ? int64_t{1} << 20
-                 : u == "g" || u == "gb" || u == "gib" ? int64_t{1} << 30
-                                                       : 0;
-  return scaled(v, unit);
-}
+std::optional<int64_t> parse_memory_bytes(std::string_view text) { return parse_memory_size(text); }
 
 std::vector<DocRow> table_option_docs() {
   std::vector<DocRow> out;
