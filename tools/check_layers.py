@@ -88,7 +88,7 @@ MAY_USE = {
     "processor/sql": f"base/schema base/http {SQL} processor/aggregates processor/formats/*",
     "processor/ops": f"{SQL} processor/aggregates processor/formats processor/state",
     "processor/job": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/ops processor/sql processor/state",
-    "processor/sinks": f"{SERVICE} base/http {SQL} processor/sql processor/formats/*",
+    "processor/sinks": f"{SERVICE} base/http {SQL} processor/files processor/sql processor/formats/*",
     "processor/files": f"{SERVICE} base/s3 {SQL} processor/formats/* processor/sinks",
     "processor/cassandra": f"{SERVICE} {SQL} processor/formats/* processor/sinks",
     "processor/handover": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/job processor/ops processor/sql",

@@ -101,6 +101,17 @@ TableReader::TableReader(const Table& table, const std::vector<int>& wanted) : t
     metadata_.back()->values.reset(types[n]);
     columns_[n] = &metadata_.back()->values;
   }
+  if (!of_files_ || !table.watermark) return;
+  metadata_.push_back(std::make_unique<MetadataColumn>());
+  metadata_.back()->source = Metadata::timestamp;
+  metadata_.back()->values.reset(kTimestampLtz3);
+}
+
+void TableReader::take_key_line(std::string_view& value, size_t& readable) {
+  const size_t end = value.find('\n');
+  parts_.record.key = as_bytes(value.substr(0, end));
+  value.remove_prefix(end + 1);
+  readable -= end + 1;
 }
 
 void TableReader::clear() {
@@ -124,7 +135,7 @@ TableReader::Outcome TableReader::read_parts(size_t row) {
   if (!parts_.record.key) return key_->decode_null(row);
   std::string_view key = as_string(*parts_.record.key);
   Outcome outcome = key_->decode(key, key.size(), row);
-  if (outcome == Outcome::failed) failure_ = "the key: " + key_->failure();
+  if (outcome == Outcome::failed) failure_ = (of_files_ ? "the path: " : "the key: ") + key_->failure();
   if (outcome == Outcome::decoded && key_->has_more()) {
     failure_ = "the key has several rows, which is not supported";
     return Outcome::failed;

@@ -34,6 +34,7 @@ class TableReader {
 
   Outcome decode(std::string_view value, size_t readable, size_t row) {
     if (needs_parts()) {
+      if (key_ && of_files_) take_key_line(value, readable);
       Outcome outcome = read_parts(row);
       if (outcome != Outcome::decoded) return outcome;
     }
@@ -54,6 +55,9 @@ class TableReader {
   void clear();
   const std::vector<const Vector*>& columns() const { return columns_; }
   const std::string& failure() const { return failure_.empty() ? value_->failure() : failure_; }
+  bool key_has_failed() const { return !failure_.empty(); }
+  /// Takes the place of the table's WATERMARK, unless it is null; see files/file_source.h.
+  const Vector* exact_watermark() const { return of_files_ && table_.watermark ? &metadata_.back()->values : nullptr; }
 
  private:
   struct MetadataColumn {
@@ -63,8 +67,10 @@ class TableReader {
   /// Reads the key and the metadata. skipped: the key gives no row, and so the record gives none.
   Outcome read_parts(size_t row);
   void read_metadata(MetadataColumn& column, size_t row);
+  void take_key_line(std::string_view& value, size_t& readable);
 
   const Table& table_;
+  const bool of_files_ = table_.has_files();
   std::unique_ptr<RecordDecoder> value_, key_;
   std::vector<std::unique_ptr<MetadataColumn>> metadata_;
   std::vector<const Vector*> columns_;

@@ -1,7 +1,9 @@
 #include "processor/host/lookup_databases.h"
 
+#include "processor/files/file_lookup.h"
 #include "processor/outside_wait.h"
 #include "processor/sinks/jdbc_reader.h"
+#include "processor/sinks/table_copier.h"
 
 namespace weir::processor::host {
 
@@ -10,10 +12,11 @@ namespace {
 class AwaitedDatabase final : public DatabaseReader {
  public:
   AwaitedDatabase(const Table& table, const FileAccess& access, const std::shared_ptr<const TimeZone>& zone,
-                  MonoTime until)
+                  MonoTime until, size_t bytes_max)
       : what_("table `" + table.name + "`"),
         until_(until),
-        reader_(make_database_reader(table, access, zone, stop_.get_token())) {}
+        reader_(table.has_files() ? make_file_lookup(table, access, bytes_max, stop_.get_token())
+                                  : make_database_reader(table, access, zone, stop_.get_token())) {}
   ~AwaitedDatabase() override { stop_.request_stop(); }
 
   Status look_up(const std::vector<std::string>& columns, std::span<const std::string> keys,
@@ -57,8 +60,8 @@ class AwaitedDatabase final : public DatabaseReader {
 
 Surroundings::Databases databases_of(const CompiledJob& job, const FileAccess& access, MonoTime until) {
   if (g_simulated_databases) return g_simulated_databases;
-  return [access, until, zone = job.zone](const Table& table) {
-    return std::make_unique<AwaitedDatabase>(table, access, zone, until);
+  return [access, until, zone = job.zone, bytes_max = copy_bytes_max(job)](const Table& table) {
+    return std::make_unique<AwaitedDatabase>(table, access, zone, until, bytes_max);
   };
 }
 

@@ -393,6 +393,7 @@ std::vector<FetchedBatches> InputReader::take_aged(size_t i, size_t p) {
 
 void InputReader::note_read(const Round& round) {
   for (const FetchedBatches& f : round.fetched) {
+    if (table(static_cast<size_t>(f.input)).has_files()) continue;  // their timestamps are watermarks
     WallMillis& newest = topics_[static_cast<size_t>(f.input)].parts[static_cast<size_t>(f.partition)].read_timestamp;
     if (f.scanned || f.stored) {
       newest = std::max(newest, f.stored ? f.stored->newest_timestamp : scanned_range(f.bytes).newest);

@@ -99,6 +99,7 @@ bool PieceReader::eval_watermark(DecodedRows& rows) {
       if (!rows.watermark->null[i] && !is_safe_time(rows.watermark->ints[i]))
         context.fail(i, "the event time is out of range");
     });
+    if (const Vector* exact = rows.reader.exact_watermark()) rows.watermark = exact;
     if (!context.failed) return true;
     if (context.failed_row == kNoRow) {
       failure_ = {0, 0, context.failure, true};

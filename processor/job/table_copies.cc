@@ -8,6 +8,8 @@ namespace weir::processor {
 namespace {
 
 constexpr Duration kLookAtCopy = std::chrono::milliseconds(10), kCopyPauseMax = std::chrono::seconds(10);
+constexpr Duration kLookAtFeed = std::chrono::milliseconds(1);
+constexpr size_t kListingPartBytes = 1 << 20;
 
 }  // namespace
 
@@ -25,7 +27,7 @@ void TableCopies::work() {
   Copied& table = *wanted_.front().first;
   Status copied;
   if (!table.copy) {
-    if (!pending_) pending_ = copier(job_.inputs[static_cast<size_t>(table.inputs[0])].table, held_bytes());
+    if (!pending_) pending_ = copier.copy(input_of(table), held_bytes());
     std::optional<Result<TableCopy>> result = pending_();
     if (!result) return runtime_.arm_in(timer_, kLookAtCopy);
     pending_ = nullptr;
@@ -50,20 +52,46 @@ size_t TableCopies::held_bytes() const {
   return bytes;
 }
 
-Result<Source::Batches> TableCopies::fetch(const std::string& topic, Offset from) const {
-  const TableCopy& copy = *tables_.at(topic).copy;
-  const auto batch = copy.batches.upper_bound(from);
-  if (batch == copy.batches.end()) return Error(ErrorCode::malformed, "checkpoint", "it lacks rows of " + topic);
-  return Source::Batches{{batch->second}, copy.end, 0};
+void TableCopies::fetch(const std::string& topic, Offset from, Source::FetchDone done) {
+  fetches_.push_back({&tables_.at(topic), from, std::move(done)});
+  runtime_.arm_in(fetch_timer_, {});
+}
+
+std::optional<Result<Buffer>> TableCopies::batch_of(Copied& table, Offset from) const {
+  const TableCopy& copy = *table.copy;
+  if (const auto batch = copy.batches.upper_bound(from); batch != copy.batches.end()) return batch->second;
+  if (copy.listing.empty())
+    return Error(ErrorCode::malformed, "checkpoint", "it lacks rows of " + input_of(table).table.topic);
+  if (!table.feed) table.feed = copier.read_files(input_of(table).table, copy);
+  std::optional<Result<Buffer>> batch = table.feed(from);
+  if (batch) table.feed_problem = *batch ? "" : batch->error().detail;
+  return batch;
+}
+
+void TableCopies::serve_fetches() {
+  for (size_t left = fetches_.size(); left > 0 && !fetches_.empty(); --left) {  // `done` may add one, or close
+    Fetch next = std::move(fetches_.front());
+    fetches_.pop_front();
+    if (const auto batch = batch_of(*next.table, next.from); !batch)
+      fetches_.push_back(std::move(next));
+    else
+      *batch ? next.done(Source::Batches{{**batch}, next.table->copy->end, 0}) : next.done(batch->error());
+  }
+  if (!fetches_.empty() && !fetch_timer_.armed()) runtime_.arm_in(fetch_timer_, kLookAtFeed);
 }
 
 std::string TableCopies::waiting_for() const {
+  for (const auto& [topic, table] : tables_)
+    if (!table.feed_problem.empty()) return table.feed_problem;
   if (!problem_.empty() || !pending_) return problem_;
-  return "a copy of table `" + job_.inputs[static_cast<size_t>(wanted_.front().first->inputs[0])].table.name + "`";
+  const Table& table = input_of(*wanted_.front().first).table;
+  return (table.has_files() ? "the check of the files of `" : "a copy of table `") + table.name + "`";
 }
 
 void TableCopies::close() {
   runtime_.disarm(timer_);
+  fetches_.clear();
+  for (auto& [topic, table] : tables_) table.feed = nullptr;
   wanted_.clear();
   pending_ = nullptr;
 }
@@ -79,7 +107,12 @@ void TableCopies::save(const JobCore& core, PartSink& parts) {
     list.i64(table.copy->end);
     list.count(batches.size());
     for (const auto& [end, batch] : batches) list.i64(end);
+    if (read >= table.copy->end) table.copy->listing = std::string(), table.feed = nullptr;
+    const std::string_view listing = table.copy->listing;
+    if (!listing.empty()) list.u64(listing.size());
     parts.take(list.bytes());
+    for (size_t at = 0; at < listing.size(); at += kListingPartBytes)
+      parts.take(as_bytes(listing.substr(at, kListingPartBytes)));
     for (const auto& [end, batch] : batches) parts.take(batch);
   }
 }
@@ -93,6 +126,11 @@ bool TableCopies::restore(PartSource& parts) {
       const std::optional<Buffer> batch = parts.next();
       if (!batch) return false;
       table.copy->batches[list.i64()] = *batch;
+    }
+    for (const uint64_t bytes = list.at_end() ? 0 : list.u64(); table.copy->listing.size() < bytes;) {
+      const std::optional<Buffer> part = parts.next();
+      if (!part) return false;
+      table.copy->listing += as_string(part->bytes());
     }
     if (!list.ok() || !list.at_end()) return false;
   }

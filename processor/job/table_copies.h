@@ -14,6 +14,7 @@ class JobCore;
 /// The tables of databases that a job reads. Each is copied when it is first described, and is a topic of one partition
 /// from then on. A job takes a checkpoint before it reads a record, and its checkpoints hold what it has yet to read of
 /// the copies. So every host reads the same rows, whatever has become of the tables.
+/// For files they hold only a listing, with which the files are read again and checked.
 class TableCopies {
  public:
   /// The arguments must outlive it.
@@ -24,7 +25,7 @@ class TableCopies {
   bool has(const std::string& topic) const { return tables_.contains(topic); }
   /// As a Source does, but without the topic's id. Tables are copied one at a time.
   void describe(const std::string& topic, Source::Described done);
-  Result<Source::Batches> fetch(const std::string& topic, Offset from) const;
+  void fetch(const std::string& topic, Offset from, Source::FetchDone done);
   /// For people; "" if no copy is missing.
   std::string waiting_for() const;
   void close();
@@ -38,7 +39,17 @@ class TableCopies {
   struct Copied {
     std::vector<int> inputs;
     std::optional<TableCopy> copy;
+    FileFeed feed;
+    std::string feed_problem;
   };
+  struct Fetch {
+    Copied* table;
+    Offset from;
+    Source::FetchDone done;
+  };
+  const InputPlan& input_of(const Copied& table) const { return job_.inputs[static_cast<size_t>(table.inputs[0])]; }
+  std::optional<Result<Buffer>> batch_of(Copied& table, Offset from) const;
+  void serve_fetches();
   void work();
   size_t held_bytes() const;
 
@@ -50,6 +61,8 @@ class TableCopies {
   std::string problem_;
   Duration pause_{};  // before the next attempt
   io::Timer timer_{[this] { work(); }};
+  std::deque<Fetch> fetches_;
+  io::Timer fetch_timer_{[this] { serve_fetches(); }};
 };
 
 }  // namespace weir::processor

@@ -78,7 +78,7 @@ void ValuesSource::fetch(const std::string& topic, const Uuid& id, PartitionId p
                          FetchDone done) {
   if (auto it = generated_.find(topic); it != generated_.end())
     return fetch_generated(it->second, id, from, bytes_max, std::move(done));
-  if (copies.has(topic)) return later([done = std::move(done), batch = copies.fetch(topic, from)] { done(batch); });
+  if (copies.has(topic)) return copies.fetch(topic, from, std::move(done));
   if (topic != kValuesTopic) return others_.fetch(topic, id, partition, from, bytes_max, std::move(done));
   if (from == 0) later([done = std::move(done)] { done(Batches{{values_record()}, 1, 0}); });
 }

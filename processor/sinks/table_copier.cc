@@ -6,6 +6,7 @@
 #include "base/service/subject.h"
 #include "base/util/contain.h"
 #include "base/wire/record_batch.h"
+#include "processor/files/file_source.h"
 #include "processor/sinks/jdbc_reader.h"
 
 namespace weir::processor {
@@ -39,37 +40,72 @@ Result<TableCopy> copy_all_rows(DatabaseReader& reader, size_t held_bytes, size_
   return out;
 }
 
-struct RunningCopy {
-  ~RunningCopy() { stop.request_stop(); }
-  std::stop_source stop;
-  std::future<Result<TableCopy>> result;
+/// Work for a table on a thread of its own, which the destructor asks to stop, but does not wait for.
+template <class T>
+class TableWork {
+ public:
+  explicit TableWork(std::string table) : table_(std::move(table)) {}
+  ~TableWork() { stop_.request_stop(); }
+
+  std::stop_token stop_token() const { return stop_.get_token(); }
+  bool is_started() const { return result_.valid(); }
+  void start(std::function<Result<T>()> work) {
+    std::packaged_task<Result<T>()> task([work = std::move(work), subject = subject_]() -> Result<T> {
+      if (!subject) return contain("job", work);
+      Result<T> out = ErrorCode::cancelled;
+      TRY(subject->attempt([&] { out = work(); }));
+      return out;
+    });
+    result_ = task.get_future();
+    std::thread(std::move(task)).detach();
+  }
+  std::optional<Result<T>> take() {
+    if (result_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return std::nullopt;
+    Result<T> out = result_.get();
+    if (out) return out;
+    return Error::complete(out.code(), "job", "table `" + table_ + "`: " + out.error().detail);
+  }
+
+ private:
+  const std::string table_;
+  const std::shared_ptr<service::Subject> subject_ = service::Subject::current();
+  std::stop_source stop_;
+  std::future<Result<T>> result_;
 };
+
+/// Reads one batch ahead.
+FileFeed feed_of_files(const Table& table, const TableCopy& copy, const FileAccess& access) {
+  const auto work = std::make_shared<TableWork<Buffer>>(table.name);
+  const auto batches = std::make_shared<FileBatches>(table, copy, access, work->stop_token());
+  return [work, batches, end = copy.end](Offset from) -> std::optional<Result<Buffer>> {
+    const auto start = [&](Offset at) { work->start([batches, at] { return batches->read(at); }); };
+    if (!work->is_started()) start(from);
+    std::optional<Result<Buffer>> bytes = work->take();
+    if (!bytes || !*bytes) return bytes;
+    const wire::RecordBatchView batch = *wire::RecordBatchView::parse(**bytes);
+    if (batch.base_offset() != from) return std::nullopt;
+    if (batch.end_offset() < end) start(batch.end_offset());
+    return bytes;
+  };
+}
 
 }  // namespace
 
+size_t copy_bytes_max(const CompiledJob& job) {
+  return static_cast<size_t>(job.state_bytes_max > 0 ? job.state_bytes_max : int64_t{1} << 30);
+}
+
 TableCopier table_copier(const CompiledJob& job, const FileAccess& access) {
-  const auto bytes_max = static_cast<size_t>(job.state_bytes_max > 0 ? job.state_bytes_max : int64_t{1} << 30);
-  return [access, zone = job.zone, bytes_max](const Table& table, size_t held_bytes) -> PendingCopy {
-    const auto running = std::make_shared<RunningCopy>();
-    std::packaged_task<Result<TableCopy>()> task(
-        [=, stop = running->stop.get_token(), subject = service::Subject::current()]() -> Result<TableCopy> {
-          const auto copy = [&] {
-            return copy_all_rows(*make_database_reader(table, access, zone, stop), held_bytes, bytes_max);
-          };
-          if (!subject) return contain("job", copy);
-          Result<TableCopy> out = ErrorCode::cancelled;
-          TRY(subject->attempt([&] { out = copy(); }));
-          return out;
-        });
-    running->result = task.get_future();
-    std::thread(std::move(task)).detach();
-    return [running, name = table.name]() -> std::optional<Result<TableCopy>> {
-      if (running->result.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return std::nullopt;
-      Result<TableCopy> copy = running->result.get();
-      if (copy) return copy;
-      return Error::complete(copy.code(), "job", "table `" + name + "`: " + copy.error().detail);
-    };
+  const auto copy = [access, zone = job.zone, bytes_max = copy_bytes_max(job)](const InputPlan& input,
+                                                                               size_t held_bytes) -> PendingCopy {
+    const auto work = std::make_shared<TableWork<TableCopy>>(input.table.name);
+    work->start([=, stop = work->stop_token()] {
+      if (input.table.has_files()) return survey_files(input, zone.get(), access, stop);
+      return copy_all_rows(*make_database_reader(input.table, access, zone, stop), held_bytes, bytes_max);
+    });
+    return [work] { return work->take(); };
   };
+  return {copy, [access](const Table& table, const TableCopy& survey) { return feed_of_files(table, survey, access); }};
 }
 
 }  // namespace weir::processor

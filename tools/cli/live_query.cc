@@ -15,7 +15,7 @@ using processor::PartitionStatus;
 
 namespace {
 
-constexpr int kWaitMs = 500;
+constexpr int kWaitMs = 500, kFileBatchesAtOnce = 16;
 constexpr size_t kGeneratedBytes = 1 << 20;
 constexpr auto kGeneratedPause = std::chrono::milliseconds(20);
 
@@ -24,7 +24,7 @@ constexpr auto kGeneratedPause = std::chrono::milliseconds(20);
 Status LiveQuery::start() {
   std::vector<processor::TopicBounds> topics;
   for (const processor::InputPlan& input : job_.inputs) {
-    TRY_ASSIGN(auto bounds, describe(input.table));
+    TRY_ASSIGN(auto bounds, input.table.outside ? copy(input) : describe(input.table));
     topics.push_back(std::move(bounds));
   }
   start_ms_ = wall_clock_ms();
@@ -51,26 +51,43 @@ Status LiveQuery::start() {
 }
 
 Result<processor::TopicBounds> LiveQuery::describe(const processor::Table& table) {
-  if (table.outside) return copy(table);
   if (table.topic == processor::kValuesTopic || table.generated) return processor::TopicBounds{Uuid(), {{0, 1, -1}}};
   return table_partitions(client_, table, held_back_);
 }
 
-Result<processor::TopicBounds> LiveQuery::copy(const processor::Table& table) {
+Result<processor::TopicBounds> LiveQuery::copy(const processor::InputPlan& input) {
+  const processor::Table& table = input.table;
   if (!copies_.contains(table.topic)) {
-    const processor::PendingCopy pending = table_copier(job_, processor::FileAccess::of_command())(table, 0);
+    const processor::TableCopier copier = table_copier(job_, processor::FileAccess::of_command());
+    const processor::PendingCopy pending = copier.copy(input, 0);
     auto copied = pending();
     for (; !copied; copied = pending()) std::this_thread::sleep_for(kGeneratedPause);
     if (!*copied) return Error::complete(ErrorCode::invalid_config, "sql", copied->error().detail);
+    if (table.has_files()) feeds_[table.topic] = copier.read_files(table, **copied);
     copies_[table.topic] = std::move(**copied);
   }
   return processor::TopicBounds{Uuid(), {{0, copies_[table.topic].end, -1}}};
+}
+
+/// Adds a batch, or more of them if each would wait for a poll of the topics.
+Status LiveQuery::read_files(int input, const processor::FileFeed& feed) {
+  const processor::PartitionProgress& at = core_.partitions(input)[0];
+  for (int left = inputs_.size() == 1 ? 1 : kFileBatchesAtOnce;
+       left > 0 && at.status != PartitionStatus::ended && !core_.busy(); --left) {
+    auto batch = feed(at.next_offset);
+    for (; !batch; batch = feed(at.next_offset)) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    if (!*batch) return Error::complete(ErrorCode::invalid_config, "sql", batch->error().detail);
+    TRY(core_.add_batches(input, 0, **batch));
+  }
+  return {};
 }
 
 /// Adds the records of copied tables, and those of generated ones that exist by now, and waits a moment if no more do.
 Status LiveQuery::generate() {
   bool any = false, behind = false;
   for (size_t i = 0; i < inputs_.size(); ++i) {
+    if (const auto feed = feeds_.find(job_.inputs[i].table.topic); feed != feeds_.end())
+      TRY(read_files(static_cast<int>(i), feed->second));
     if (const auto copied = copies_.find(job_.inputs[i].table.topic); copied != copies_.end()) {
       // One batch at a time, unless each would wait for a poll of the topics.
       const auto& batches = copied->second.batches;

@@ -30,7 +30,8 @@ class LiveQuery {
   Result<processor::TopicBounds> describe(const processor::Table& table);
   Status set_idle(size_t input);
   Status generate();
-  Result<processor::TopicBounds> copy(const processor::Table& table);
+  Result<processor::TopicBounds> copy(const processor::InputPlan& input);
+  Status read_files(int input, const processor::FileFeed& feed);
 
   client::Client& client_;
   processor::host::SelectCore& select_;
@@ -38,6 +39,7 @@ class LiveQuery {
   const processor::CompiledJob& job_ = core_.job();
   std::vector<Input> inputs_;
   std::map<std::string, processor::TableCopy> copies_;  // of tables in databases, by "topic"
+  std::map<std::string, processor::FileFeed> feeds_;    // of files, likewise
   std::vector<std::string> held_back_;
   WallMillis start_ms_ = 0;  // of generated tables
 };

@@ -83,12 +83,16 @@ bool CsvDecoder::take_field(std::string_view& rest, std::string_view& field, boo
 }
 
 bool CsvDecoder::store(std::string_view field, Vector& out, size_t row) {
-  if ((format_.null_literal && field == *format_.null_literal) || (format_.empty_is_null && field.empty())) {
+  if ((format_.null_literal && field == *format_.null_literal) ||
+      (field.empty() &&
+       (format_.empty_is_null || (format_.of_file && !out.type.is_text() && out.type.kind != TypeKind::bytes)))) {
     out.null[row] = 1;
     return true;
   }
   if (values_.store_string(out.type.is_any_timestamp() ? trim_blanks(field) : field, out, row)) return true;
   if (format_.times_as_in_json) return false;
+  if (const size_t t = field.find('T'); format_.of_file && out.type.is_any_timestamp() && t == 10)
+    return values_.store_string(std::string(field).replace(t, 1, " "), out, row);
   std::optional<int64_t> shorter;
   if (out.type.kind == TypeKind::date) shorter = parse_date(field, true);
   if (out.type.kind == TypeKind::time) shorter = parse_time(std::string(field) + ":00", false);
@@ -114,6 +118,8 @@ std::optional<Outcome> CsvDecoder::take_header(std::string_view rest) {
 }
 
 std::string CsvDecoder::hint(std::string_view record) const {
+  if (format_.of_file && !format_.escape && record.find("\\\"") != std::string_view::npos)
+    return "; if a backslash escapes quotes, as with Spark, set 'csv.escape-character' = '\\'";
   for (const auto& [other, written] : {std::pair(';', ";"), std::pair('\t', "\\t"), std::pair(',', ",")})
     if (other != format_.delimiter &&
         static_cast<size_t>(std::count(record.begin(), record.end(), other)) + 1 >= std::max<size_t>(fields_.size(), 2))
@@ -126,15 +132,17 @@ Outcome CsvDecoder::decode(std::string_view value, size_t /*readable*/, size_t r
     if (f.out) f.out->null[row] = 1;
   if (value.starts_with("\xEF\xBB\xBF")) value.remove_prefix(3);
   std::string_view rest = value, field;
-  if (trim_blanks(rest).empty() && rest.find(format_.delimiter) == std::string_view::npos) return Outcome::skipped;
-  if (format_.allow_comments && rest[0] == '#') return Outcome::skipped;
-  if (const auto header = format_.header ? take_header(value) : std::nullopt) return *header;
+  if (!format_.of_file) {  // files/file_rows.cc has left these out
+    if (trim_blanks(rest).empty() && rest.find(format_.delimiter) == std::string_view::npos) return Outcome::skipped;
+    if (format_.allow_comments && rest[0] == '#') return Outcome::skipped;
+    if (const auto header = format_.header ? take_header(value) : std::nullopt) return *header;
+  }
   size_t count = 0;
   for (bool last = false; !last; ++count) {
     if (count == fields_.size() && format_.ignore_more_fields) break;
     if (!take_field(rest, field, last))
       return broken("field " + std::to_string(count + 1) + " is not quoted properly" +
-                    (std::count(value.begin(), value.end(), *format_.quote) % 2 == 0
+                    (format_.of_file || std::count(value.begin(), value.end(), *format_.quote) % 2 == 0
                          ? hint(value)
                          : "; `weir produce` ends a record at each line break, also inside a cell"));
     if (count == fields_.size()) {

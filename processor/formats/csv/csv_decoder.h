@@ -22,6 +22,8 @@ class CsvDecoder final : public RecordDecoder {
   void clear() override { values_.arena().clear(); }
   const std::vector<const Vector*>& columns() const override { return columns_; }
   const std::string& failure() const override { return failure_; }
+  /// What becomes of a record that lists the names of the columns; nothing if it is another one.
+  std::optional<Outcome> take_header(std::string_view rest);
 
  private:
   struct Field {
@@ -33,8 +35,6 @@ class CsvDecoder final : public RecordDecoder {
   /// nothing follows it.
   bool take_field(std::string_view& rest, std::string_view& field, bool& last);
   bool store(std::string_view field, Vector& out, size_t row);
-  /// What becomes of a record that lists the names of the columns; nothing if it is another one.
-  std::optional<Outcome> take_header(std::string_view rest);
   /// Names another delimiter if a broken record seems to have one.
   std::string hint(std::string_view record) const;
   Outcome broken(std::string why);

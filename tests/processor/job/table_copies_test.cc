@@ -10,8 +10,8 @@ namespace {
 constexpr int kCopiedRows = 60;
 
 /// A table without a key that has other values each time, and whose database is sometimes down.
-TableCopier changing_table(SplitMix64& random) {
-  return [&random](const Table&, size_t) -> PendingCopy {
+auto changing_table(SplitMix64& random) {
+  return [&random](const InputPlan&, size_t) -> PendingCopy {
     return [&random]() -> std::optional<Result<TableCopy>> {
       if (random.chance(1, 5)) return std::nullopt;
       if (random.chance(1, 4)) return ErrorCode::connection_failed;
@@ -38,7 +38,7 @@ TEST(TableCopies, EveryHostReadsTheSameRowsAlthoughTheTableChanges) {
         "INSERT INTO o SELECT v FROM d" +
         std::string(seed % 2 == 0 ? "" : " JOIN i ON d.k = i.k"));
     JobRunnerOptions options;
-    options.copier = changing_table(random);
+    options.copier.copy = changing_table(random);
     for (int hosts = 0; hosts < 12; ++hosts) {
       JobRunner& runner = w.start(options);
       for (uint64_t turns = random.below(50); turns > 0; --turns) {

@@ -177,7 +177,7 @@ TEST(Durations, InFlinksSpelling) {
   EXPECT_FALSE(parse_duration_ms("s"));
   EXPECT_EQ(parse_memory_bytes("64 mb"), 64 << 20);
   EXPECT_EQ(parse_memory_bytes("1 GiB"), 1 << 30);
-  EXPECT_FALSE(parse_memory_bytes("1 tb"));
+  EXPECT_FALSE(parse_memory_bytes("1 xb"));
 }
 
 std::string outside_error(const std::string& columns, const std::string& options) {

@@ -1,0 +1,179 @@
+#include "processor/files/file_list.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstring>
+#include <filesystem>
+
+#include <re2/re2.h>
+
+#include "base/service/subject.h"
+#include "processor/plan/file_options.h"
+
+namespace weir::processor {
+namespace {
+
+constexpr size_t kListedFilesMax = 100'000, kListedEntriesMax = 500'000, kListedPathBytesMax = 32 << 20;
+constexpr int kListedDepthMax = 32;
+constexpr std::string_view kS3Scheme = "s3://";
+
+Error unreadable_path(const std::string& path, const std::string& why) {
+  return {ErrorCode::invalid_config, "file", path + " cannot be read: " + why};
+}
+
+/// Drafts, checksums and success files; also the progress of a TABLE.jsonl. `_day=1` is a partition.
+bool holds_no_rows(const std::filesystem::path& part) {
+  const std::string& name = part.native();
+  return name.starts_with('.') || (name.starts_with('_') && name.find('=') == std::string::npos) ||
+         name.ends_with(".jsonl.written");
+}
+
+WallMillis modified_ms_of(const struct stat& status) {
+  return status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1'000'000;
+}
+
+size_t bucket_end_in(const std::string& url) { return std::min(url.find('/', kS3Scheme.size()), url.size()); }
+
+}  // namespace
+
+std::string ListedFile::plain_path() const {
+  return path.starts_with(kS3Scheme) ? path.substr(bucket_end_in(path)) : path;
+}
+
+Error file_has_changed(const ListedFile& file) {
+  return {ErrorCode::invalid_config, "file",
+          file.path + " has changed since the reading began; put the old file back, or start over once it is complete"};
+}
+
+/// Collects the files that 'source.path.regex-pattern' matches, within the limits.
+class TableFiles::Choice {
+ public:
+  explicit Choice(const OutsideTable& table)
+      : table_(table), pattern_(table.option("source.path.regex-pattern"), RE2::Quiet) {}
+
+  Status count_entry() {
+    if (++entries_ <= kListedEntriesMax && files.size() <= kListedFilesMax && path_bytes_ <= kListedPathBytesMax)
+      return {};
+    return unreadable_path(
+        table_.option("path"),
+        "it has more than 100,000 files, 500,000 entries or 32 MiB of paths; read one of its folders at a time");
+  }
+  /// A folder that matches brings all its files.
+  void offer(ListedFile file) {
+    std::string path = file.plain_path();
+    while (!path.empty() && !pattern_.pattern().empty() && !RE2::FullMatch(path, pattern_))
+      path.resize(path.rfind('/'));
+    if (path.empty()) return void(unmatched = file.plain_path());
+    path_bytes_ += file.path.size();
+    files.push_back(std::move(file));
+  }
+
+  std::vector<ListedFile> files;
+  std::string unmatched;  // an example
+
+ private:
+  const OutsideTable& table_;
+  const RE2 pattern_;
+  size_t entries_ = 0, path_bytes_ = 0;
+};
+
+Status TableFiles::check_stop() {
+  // A new piece of work, or a large file would look like a step that never ends.
+  if (const auto subject = ++checks_ % 256 == 0 ? service::Subject::current() : nullptr) (void)subject->attempt([] {});
+  return stop_.stop_requested() ? Status(ErrorCode::cancelled) : Status();
+}
+
+Result<std::vector<ListedFile>> TableFiles::list() {
+  const std::string& given = table_.outside->option("path");
+  Choice out(*table_.outside);
+  std::error_code ignored;
+  std::string path = s3_url(given);
+  const bool is_local = path.empty();
+  if (is_local) path = std::filesystem::absolute(local_path(given), ignored);
+  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+  TRY(is_local ? list_path(path, 0, out) : list_objects(path, out));
+  if (out.files.empty() && !out.unmatched.empty())
+    return unreadable_path(
+        given, "'source.path.regex-pattern' matches no file; it has to match a whole path, such as " + out.unmatched);
+  // Tables that write TABLE.jsonl may share a folder.
+  const auto is_of_other_table = [&](const ListedFile& f) {
+    return f.path.ends_with(".jsonl") && !f.path.ends_with("/" + table_.name + ".jsonl") &&
+           std::filesystem::exists(f.path + ".written", ignored);
+  };
+  if (std::filesystem::exists(path + "/" + table_.name + ".jsonl.written", ignored))
+    std::erase_if(out.files, is_of_other_table);
+  std::ranges::sort(out.files, [](const ListedFile& a, const ListedFile& b) {
+    return ::strverscmp(a.path.c_str(), b.path.c_str()) < 0;
+  });
+  return std::move(out.files);
+}
+
+Status TableFiles::list_path(const std::string& path, int depth, Choice& out) {
+  struct stat status {};
+  const bool is_file = ::stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode);
+  if (!is_file || depth == 0) TRY(access_.source_path(path));  // read() checks the files that are chosen
+  if (is_file) return out.offer({path, static_cast<uint64_t>(status.st_size), modified_ms_of(status)}), Status();
+  if (depth > kListedDepthMax)
+    return unreadable_path(path, "it is more than 32 folders deep; look for a symbolic link that forms a loop");
+  std::error_code failed;
+  for (std::filesystem::directory_iterator entry(path, failed), end; !failed && entry != end; entry.increment(failed)) {
+    TRY(check_stop());
+    if (!holds_no_rows(entry->path().filename())) TRY(list_path(entry->path(), depth + 1, out));
+    TRY(out.count_entry());
+  }
+  return failed ? unreadable_path(path, failed.message()) : Status();
+}
+
+Status TableFiles::open_bucket(const std::string& url) {
+  TRY(access_.check_s3(url));
+  if (bucket_) return {};
+  TRY_ASSIGN(bucket_, s3::Bucket::open(url.substr(0, bucket_end_in(url))));
+  return {};
+}
+
+Status TableFiles::list_objects(const std::string& url, Choice& out) {
+  TRY(open_bucket(url));
+  const std::string root = url.substr(0, bucket_end_in(url)) + "/", folder = (url + "/").substr(root.size());
+  TRY_ASSIGN(std::vector<s3::Object> objects, bucket_->list(folder, kListedEntriesMax));
+  if (objects.empty() && !folder.empty()) {
+    TRY_ASSIGN(objects, bucket_->list(url.substr(root.size()), 0));
+    std::erase_if(objects, [&](const s3::Object& o) { return root + o.name != url; });
+  }
+  if (objects.empty()) return unreadable_path(url, "there is no such object, and none below it; check 'path'");
+  for (const s3::Object& o : objects) {
+    const std::filesystem::path below = o.name.substr(std::min(folder.size(), o.name.size()));
+    if (std::none_of(below.begin(), below.end(), holds_no_rows))
+      out.offer({root + o.name, o.bytes, o.modified, o.etag});
+    TRY(out.count_entry());
+  }
+  return {};
+}
+
+Result<std::string> TableFiles::read(const ListedFile& file, uint64_t from, size_t bytes) {
+  if (file.path.starts_with(kS3Scheme)) {
+    TRY(open_bucket(file.path));
+    Result<std::string> range = bucket_->get_range({file.plain_path().substr(1), file.bytes, file.modified, file.etag},
+                                                   from, bytes);
+    if (range.code() == ErrorCode::not_found) return file_has_changed(file);
+    return range;
+  }
+  TRY_ASSIGN(const std::string real, access_.source_path(file.path));
+  std::string out(bytes, '\0');
+  struct stat status {};
+  const int fd = ::open(real.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+  const ssize_t got = fd < 0 ? -1 : ::pread(fd, out.data(), bytes, static_cast<off_t>(from));
+  const int failure = got < 0 || ::fstat(fd, &status) != 0 ? errno : 0;
+  if (fd >= 0) ::close(fd);
+  if (failure != 0) return unreadable_path(file.path, std::generic_category().message(failure));
+  // Later readings compare hashes instead, so that a copy on another node will do. A job may append to its TABLE.jsonl.
+  const bool is_as_listed = static_cast<uint64_t>(status.st_size) == file.bytes &&
+                            modified_ms_of(status) == file.modified;
+  if (got != std::ssize(out) || (file.end < 0 && !is_as_listed && ::access((real + ".written").c_str(), F_OK) != 0))
+    return file_has_changed(file);
+  return out;
+}
+
+}  // namespace weir::processor

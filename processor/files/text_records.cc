@@ -1,0 +1,109 @@
+#include "processor/files/text_records.h"
+
+#include <algorithm>
+
+namespace weir::processor {
+namespace {
+
+constexpr size_t kNoRecordEnd = std::string_view::npos;
+constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
+constexpr int kRecordDepthMax = 1000;
+
+bool breaks_line(char c) { return c == '\n' || c == '\r'; }
+size_t first_line_length(std::string_view text) { return text.find_first_of("\r\n"); }
+
+}  // namespace
+
+int64_t TextRecords::line() const {
+  int64_t number = lines_before_ + 1;
+  const std::string_view before(text_.data(), record_at_);
+  for (const char c : {'\n', '\r'})
+    for (size_t i = before.find(c); i != kNoRecordEnd; i = before.find(c, i + 1))
+      number += c == '\n' || text_[i + 1] != '\n';
+  return number;
+}
+
+size_t TextRecords::csv_length(std::string_view text, bool is_all) const {
+  const CsvFormat& csv = *csv_;
+  if (csv.allow_comments && text.starts_with('#')) return first_line_length(text);
+  bool quoted = false, may_open = true;  // at the start of a field, or in a doubled quote
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (c == csv.quote && (quoted || may_open)) {
+      quoted = !quoted, may_open = true;
+    } else if (c == csv.escape) {
+      ++i, may_open = false;
+    } else if (!quoted) {
+      if (breaks_line(c)) return i;
+      may_open = c == csv.delimiter || (may_open && csv.trim_spaces && (c == ' ' || c == '\t'));
+    }
+  }
+  return is_all && !quoted ? text.size() : kNoRecordEnd;
+}
+
+size_t TextRecords::json_length(std::string_view text) const {
+  if (!text.starts_with('{')) return in_array_ ? text.find_first_of(",]\r\n") : first_line_length(text);
+  int depth = 0;
+  char before = ':';
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (c == '"') {
+      for (++i; i < text.size() && text[i] != '"'; i += text[i] == '\\' ? 2 : 1)
+        if (breaks_line(text[i])) return first_line_length(text);
+    } else if (c == '{') {
+      if (++depth > kRecordDepthMax || (before != ':' && before != ',' && before != '['))
+        return first_line_length(text);
+    } else if (c == '}' && --depth == 0) {
+      return i + 1;
+    }
+    if (c > ' ') before = c;
+  }
+  return kNoRecordEnd;
+}
+
+void TextRecords::skip_separators() {
+  // A CR stays until it is known whether an LF follows.
+  while (at_ + (ended_ ? 0 : 1) < text_.size()) {
+    const char c = text_[at_];
+    if (std::string_view(text_).substr(at_).starts_with(kUtf8Mark))
+      at_ += kUtf8Mark.size();
+    else if (!csv_ && c == (in_array_ ? ']' : '['))
+      ++at_, in_array_ = !in_array_;
+    else if (!csv_ && (c == ' ' || c == '\t' || c == ',' || breaks_line(c)))
+      ++at_;
+    else
+      return;
+  }
+}
+
+Status TextRecords::read_more() {
+  lines_before_ = line() - 1;
+  text_.erase(0, at_);
+  record_at_ = at_ = 0;
+  TRY_ASSIGN(const bool more, read_(text_));
+  ended_ = !more;
+  return {};
+}
+
+Result<std::optional<std::string_view>> TextRecords::next() {
+  for (;;) {
+    skip_separators();
+    record_at_ = at_;
+    const std::string_view rest = std::string_view(text_).substr(at_), text = rest.substr(0, kBytesMax);
+    if (rest.empty() && ended_) return std::optional<std::string_view>();
+    const bool is_long = rest.size() > kBytesMax, is_all = ended_ && !is_long;
+    size_t length = csv_ ? csv_length(text, is_all) : json_length(text);
+    if (length == kNoRecordEnd && (ended_ || is_long)) length = first_line_length(text);
+    if (length == kNoRecordEnd && is_long) return ErrorCode::limit_reached;
+    length = std::min(length, rest.size());
+    if (!ended_ && length + 2 > rest.size()) {
+      TRY(read_more());
+      continue;
+    }
+    at_ += length;
+    if (csv_ && length < rest.size()) at_ += rest.substr(length).starts_with("\r\n") ? 2 : 1;
+    return std::optional(text.substr(0, length));
+  }
+}
+
+}  // namespace weir::processor

@@ -1,0 +1,44 @@
+#pragma once
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/util/result.h"
+#include "processor/plan/table.h"
+
+namespace weir::processor {
+
+/// Cuts text into the records of CSV or JSON, which may span lines. The elements of a JSON array are records, too. A
+/// record without a proper end ends with its first line, so that the decoder refuses only that. The records do not
+/// depend on the pieces in which the text comes, and must not change with a release, because checkpoints count them.
+class TextRecords {
+ public:
+  static constexpr size_t kBytesMax = 16 << 20;
+  /// Appends text; false at the end.
+  using Read = std::function<Result<bool>(std::string&)>;
+  /// `format` must outlive it.
+  TextRecords(const Format& format, Read read) : csv_(std::get_if<CsvFormat>(&format)), read_(std::move(read)) {}
+
+  /// Valid until the next call; nothing at the end. Errors: those of `read`; limit_reached for a line over kBytesMax.
+  Result<std::optional<std::string_view>> next();
+  /// Where the last record begins.
+  int64_t line() const;
+  bool is_in_array() const { return in_array_; }
+
+ private:
+  void skip_separators();
+  /// The length of the first record; npos if it does not end within the text.
+  size_t csv_length(std::string_view text, bool is_all) const;
+  size_t json_length(std::string_view text) const;
+  Status read_more();
+
+  const CsvFormat* csv_;  // null: JSON
+  const Read read_;
+  std::string text_;
+  size_t record_at_ = 0, at_ = 0;
+  int64_t lines_before_ = 0;  // text_
+  bool ended_ = false, in_array_ = false;
+};
+
+}  // namespace weir::processor
