@@ -8,11 +8,14 @@
 #include "processor/formats/csv/csv_writer.h"
 #include "processor/formats/json/change_events.h"
 #include "processor/formats/json/json_writer.h"
+#include "processor/formats/parquet/parquet_writer.h"
+#include "processor/formats/part_row.h"
 #include "processor/formats/print_writer.h"
 #include "processor/formats/raw/raw_format.h"
 #include "processor/formats/registered_writer.h"
 #include "processor/formats/typed_row.h"
 #include "processor/functions/user_function.h"
+#include "processor/plan/file_options.h"
 
 namespace weir::processor {
 
@@ -29,7 +32,8 @@ std::unique_ptr<RowEncoder> make_encoder(const Format& format, const std::vector
 bool takes_typed_values(const Table& sink) {
   if (sink.has_connector("redis"))
     return sink.outside->option("command") == "HSET" || sink.outside->option("command") == "XADD";
-  return sink.has_connector("jdbc") || sink.has_connector("influxdb") || sink.has_connector("prometheus");
+  return sink.has_connector("jdbc") || sink.has_connector("influxdb") || sink.has_connector("prometheus") ||
+         sink.has_connector("cassandra");
 }
 
 std::unique_ptr<RowEncoder> make_key_encoder(const Table& sink, bool kept) {
@@ -38,7 +42,14 @@ std::unique_ptr<RowEncoder> make_key_encoder(const Table& sink, bool kept) {
   return make_encoder(*sink.key_format, sink.key_fields());
 }
 
+std::unique_ptr<RowEncoder> make_file_encoder(const Table& sink) {
+  const std::vector<RecordField> fields = sink.file_fields();
+  if (sink.outside->option("format") != "parquet") return make_encoder(sink.format, fields);
+  return make_parquet_rows(fields, *parquet_options(sink.outside->options, fields));
+}
+
 std::unique_ptr<RowEncoder> make_value_encoder(const Table& sink, bool kept) {
+  if (writes_part_files(sink)) return make_part_row_writer(sink, make_file_encoder(sink));
   if (takes_typed_values(sink) && !kept) return std::make_unique<TypedRowWriter>(sink.value_fields());
   if (sink.has_connector("print")) return std::make_unique<PrintWriter>(sink);
   if (sink.envelope() == Envelope::none || registry_of(sink.format))

@@ -1,68 +1,65 @@
 #include "processor/formats/typed_row.h"
 
-#include <cstring>
-
 #include "base/text/characters.h"
-#include "base/util/check.h"
+#include "base/util/short_bytes.h"
 #include "processor/expr/text.h"
 
 namespace weir::processor {
 namespace {
 
-template <class T>
-void put_native(std::string& out, T value) {
-  out.append(reinterpret_cast<const char*>(&value), sizeof value);
-}
+/// Collects short values on the stack, because each append to a string costs more than such a value.
+class TypedOutput {
+ public:
+  explicit TypedOutput(std::string& out) : out_(out) {}
 
-std::string_view take_typed_bytes(std::string_view& in, size_t size) {
-  CHECK(size <= in.size(), "a typed row is complete", size, in.size());
-  const std::string_view bytes = in.substr(0, size);
-  in.remove_prefix(size);
-  return bytes;
-}
-
-template <class T>
-T take_native(std::string_view& in) {
-  T value{};
-  std::memcpy(&value, take_typed_bytes(in, sizeof value).data(), sizeof value);
-  return value;
-}
-
-void put_typed(std::string& out, const TableColumn& column, const Vector& v, size_t row) {
-  if (v.null[row]) return put_native(out, TypeKind::null);
-  put_native(out, v.type.kind);
-  put_native(out, static_cast<uint8_t>(v.type.precision));
-  put_native(out, static_cast<uint8_t>(v.type.scale));
-  if (v.type.kind == TypeKind::row) {
-    for (size_t f = 0; f < column.fields.size(); ++f) put_typed(out, column.fields[f], *v.fields[f], row);
-  } else if (v.type.is_string()) {
-    put_native(out, static_cast<uint32_t>(v.strings[row].size()));
-    out += v.strings[row];
-  } else if (v.type.is_float()) {
-    put_native(out, v.reals[row]);
-  } else {
-    put_native(out, v.ints[row]);
+  /// Returns how much of the buffer is in use afterwards. `is_top`: the columns have their indexes as numbers.
+  size_t put(const std::vector<TableColumn>& columns, const Vector* const* values, size_t row, size_t used,
+             bool is_top) {
+    for (const TableColumn& column : columns) {
+      const Vector& v = is_top ? *values[column.number] : **values++;
+      const TypedCell cell = typed_cell(v, row);
+      if (used + 11 + kShortBytes > sizeof buffer_) used = flush(used);
+      buffer_[used++] = static_cast<uint8_t>(cell.type.kind);
+      if (cell.type.kind == TypeKind::null) continue;
+      buffer_[used++] = static_cast<uint8_t>(cell.type.precision);
+      buffer_[used++] = static_cast<uint8_t>(cell.type.scale);
+      if (cell.type.kind == TypeKind::row) {
+        used = put(column.fields, v.fields.data(), row, used, false);
+      } else if (!cell.type.is_string()) {
+        store_le(buffer_ + used, cell.word), used += 8;
+      } else {
+        store_le(buffer_ + used, static_cast<uint32_t>(cell.bytes.size())), used += 4;
+        if (cell.bytes.size() > kShortBytes)
+          used = flush(used), out_ += cell.bytes;
+        else
+          copy_bytes(buffer_ + used, cell.bytes.data(), cell.bytes.size()), used += cell.bytes.size();
+      }
+    }
+    return used;
   }
-}
+  size_t flush(size_t used) { return out_ += as_string({buffer_, used}), 0; }
+
+ private:
+  static constexpr size_t kShortBytes = 128;
+  std::string& out_;
+  uint8_t buffer_[512];
+};
 
 void take_typed(std::string_view& in, TypedValue& out) {
   Vector& v = out.vector;
-  Type type = v.type;
-  type.kind = take_native<TypeKind>(in);
-  v.null[0] = type.kind == TypeKind::null;
+  TypedCell cell = take_typed_cell(in);
+  v.null[0] = cell.type.kind == TypeKind::null;
   if (out.is_null()) return;
-  type.precision = take_native<uint8_t>(in);
-  type.scale = take_native<uint8_t>(in);
-  if (type != v.type) v.reset(type, 1);
-  if (type.kind == TypeKind::row) {
+  cell.type.element = v.type.element;
+  if (cell.type != v.type) v.reset(cell.type, 1);
+  if (v.type.kind == TypeKind::row) {
     for (TypedValue& field : out.fields) take_typed(in, field);
-  } else if (type.is_string()) {
-    const auto size = take_native<uint32_t>(in);
-    v.strings[0] = take_typed_bytes(in, size);
-  } else if (type.is_float()) {
-    v.reals[0] = take_native<double>(in);
+  } else if (v.type.is_string()) {
+    v.strings[0] = cell.bytes;
+  } else if (v.type.is_float()) {
+    v.reals[0] = std::bit_cast<double>(cell.word);
   } else {
-    v.ints[0] = take_native<int64_t>(in);
+    v.ints[0] = cell.word;
   }
 }
 
@@ -79,7 +76,8 @@ TypedRowWriter::TypedRowWriter(const std::vector<RecordField>& fields) {
 }
 
 void TypedRowWriter::append(std::string& out, const std::vector<const Vector*>& values, size_t row) const {
-  for (const TableColumn& c : columns_) put_typed(out, c, *values[static_cast<size_t>(c.number)], row);
+  TypedOutput output(out);
+  output.flush(output.put(columns_, values.data(), row, 0, true));
 }
 
 void TypedValue::append_json(std::string& out) const {

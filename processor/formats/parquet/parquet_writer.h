@@ -10,11 +10,15 @@
 namespace weir::processor {
 
 class ParquetColumn;
+class RowEncoder;
 struct ParquetSchema;
 
 /// What all files of a table share. Precondition: parquet_options() has accepted the fields.
 std::shared_ptr<const ParquetSchema> make_parquet_schema(const std::vector<RecordField>& fields,
                                                          const ParquetOptions& options);
+
+/// Makes the rows for ParquetWriter::add(), and refuses those whose times do not fit the options.
+std::unique_ptr<RowEncoder> make_parquet_rows(const std::vector<RecordField>& fields, const ParquetOptions& options);
 
 /// Encodes one Parquet file, without I/O: the file is what the calls append to `out`, in their order. The caller may
 /// empty `out` at any time. Between row groups, the writer holds only their entries for the footer.
@@ -26,7 +30,8 @@ class ParquetWriter {
   ~ParquetWriter();
 
   /// Adds a typed row (formats/typed_row.h) with the schema's fields, and ends the row group if it is full.
-  /// Errors: invalid_argument, if a time lies outside the range of its unit. The file must then be discarded.
+  /// Errors: invalid_argument, if the row is too large or a time does not fit its unit. The file must then be
+  /// discarded.
   Status add(std::string_view row, std::string& out);
   /// Ends the row group, if it has rows, and frees its memory.
   void end_row_group(std::string& out);
