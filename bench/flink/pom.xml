@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Apache Flink's SQL with its Kafka connector, for bench/compare; tools/setup copies the class path to the cache. -->
+<!-- Apache Flink's SQL with Kafka, files and Parquet, for bench/compare; tools/setup copies the class path to the cache. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>weir</groupId>

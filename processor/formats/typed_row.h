@@ -11,7 +11,8 @@
 #include "processor/formats/row_encoder.h"
 #include "processor/plan/table.h"
 
-/// Rows on their way from a job to the thread that writes them to another system. They never leave the process.
+/// Rows on their way from a job to the thread that writes them to another system. Those of upserts also lie in the
+/// job's journal until its next checkpoint, so the next release must still read them.
 ///
 /// Each value is a byte with its TypeKind (`null` for NULL, and nothing follows), a byte each for precision and scale,
 /// and then 8 bytes, or a 4-byte length and that many bytes, or the fields of a ROW. So no row begins with `{`.
