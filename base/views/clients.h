@@ -13,11 +13,12 @@ struct ClientTopicView {
   std::string topic;
   double bytes_in_rate = 0, bytes_out_rate = 0;  // written and read by the client
   bool writes = false, reads = false;
+  std::vector<PartitionId> partitions{};  // that it has fetched; only kept for the clients of a handover to Flink
 
   template <class V>
   void fields(V& v) const {
     v.field("topic", topic).field("bytes_in_rate", bytes_in_rate).field("bytes_out_rate", bytes_out_rate);
-    v.field("writes", writes).field("reads", reads);
+    v.field("writes", writes).field("reads", reads).field("partitions", partitions);
   }
 };
 

@@ -28,14 +28,15 @@ bool is_own_traffic(const ApiRequest& request) {
   return claims_it && std::ranges::count(request.node.peer_listeners, request.connection->listener()) > 0;
 }
 
-void add_topic_bytes(const Services& node, KnownClient& client, const std::string& name, const Uuid& id, bool written,
-                     size_t bytes) {
+KnownClient::Topic* add_topic_bytes(const Services& node, KnownClient& client, const std::string& name, const Uuid& id,
+                                    bool written, size_t bytes) {
   KnownClient::Topic* topic = client.find_topic(name, id);
   if (!topic && client.topics.size() < KnownClient::kTopicsMax) {
     if (const auto* known = name.empty() ? node.image().topic(id) : node.image().topic(name))
       topic = client.add_topic(known->name, known->id);
   }
   client.add_bytes(topic, written, bytes, node.runtime.now());
+  return topic;
 }
 
 /// The equal errors of one topic in a response.
@@ -154,7 +155,10 @@ bool Tally::settles(Connection& connection, const wire::FetchResponse& response)
       good = good && partition.error_code == 0;
       bytes += partition.records ? chain_size(*partition.records) : 0;
     }
-    add_topic_bytes(*node_, *client, topic.topic, topic.topic_id, false, bytes);
+    KnownClient::Topic* known = add_topic_bytes(*node_, *client, topic.topic, topic.topic_id, false, bytes);
+    if (!known || !client->id.starts_with(service::kFlinkClientPrefix)) continue;
+    for (const auto& partition : topic.partitions)
+      if (partition.error_code == 0) known->partitions.insert(partition.partition_index);
   }
   return good && !client->awaits_success;
 }

@@ -29,7 +29,12 @@ ClientView view_of_client(const KnownClient& client, service::Sight& sight, Mono
                  .bytes_out_rate = client.out.per_second(now)};
   for (const KnownClient::Topic& t : client.topics)
     if (sight.sees_topic(t.name))
-      out.topics.push_back({t.name, t.in.per_second(now), t.out.per_second(now), t.writes, t.reads});
+      out.topics.push_back({t.name,
+                            t.in.per_second(now),
+                            t.out.per_second(now),
+                            t.writes,
+                            t.reads,
+                            {t.partitions.begin(), t.partitions.end()}});
   for (const std::string& group : client.groups)
     if (sight.sees_group(group)) out.groups.push_back(group);
   for (const KnownClient::Refused& error : client.errors) {
@@ -57,6 +62,7 @@ void add_client(ClientView& sum, const ClientView& part) {
     at->bytes_out_rate += topic.bytes_out_rate;
     at->writes = at->writes || topic.writes;
     at->reads = at->reads || topic.reads;
+    at->partitions.insert(at->partitions.end(), topic.partitions.begin(), topic.partitions.end());
   }
   for (const std::string& group : part.groups)
     if (std::ranges::count(sum.groups, group) == 0) sum.groups.push_back(group);

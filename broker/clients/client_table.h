@@ -67,6 +67,7 @@ struct KnownClient {
     RecentRate in{}, out{};
     bool writes = false, reads = false;
     MonoTime last{};
+    std::set<PartitionId> partitions{};  // see ClientTopicView
   };
   struct Refused {
     std::weak_ptr<RefusalRun> run;

@@ -81,7 +81,8 @@ std::string input_summary(const service::Request& request) {
       out += fmt::format(" {}={}", shown_text(name, false), shown_text(value, is_sensitive(name)));
   // Any field of these bodies may be a secret or a record, whatever its name.
   const std::string path = path_decode(request.path);
-  const bool opaque = path.starts_with("/v1/alerts/rules") || path.ends_with("/records");
+  const bool opaque = path.starts_with("/v1/alerts/rules") || path.ends_with("/records") ||
+                      path.find("/handover/") != std::string::npos;
   simdjson::dom::parser parser;
   simdjson::dom::element body;
   if (!request.body.empty() && !opaque && !parser.parse(request.body).get(body) && body.is_object())

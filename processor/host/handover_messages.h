@@ -19,7 +19,15 @@ struct HandoverRequest {
     v.field("attempt", attempt).field("bootstrap", bootstrap);
     v.field("flink_url", flink_url).field("flink_job", flink_job);
     v.field("registry_url", registry_url).field("parallelism", parallelism);
-    v.field("properties", properties).field("settings", settings);
+    for (const auto& [name, map] : {std::pair("properties", &properties), std::pair("settings", &settings)}) {
+      if constexpr (requires { v.begin_object(); }) {  // the writer
+        v.key(name).begin_object();
+        for (const auto& [key, value] : *map) v.field(key, value);
+        v.end_object();
+      } else {
+        v.field(name, *map);
+      }
+    }
   }
 };
 
@@ -34,7 +42,7 @@ struct HandoverReply {
   std::vector<std::string> differences{};
   std::vector<std::string> statements{};  // that prepare the session
   std::string explain{}, insert{};
-  bool flink_reads = false;  // a client of this attempt has fetched from the cluster
+  bool flink_reads = false;  // the clients of this attempt have fetched every input partition
   template <class V>
   void fields(V& v) const {
     v.field("attempt", attempt).field("state", state).field("lease_ms", lease_ms).field("client_id", client_id);

@@ -12,6 +12,7 @@
 #include "base/util/diag.h"
 #include "processor/host/job_rights.h"
 #include "processor/host/script_fields.h"
+#include "processor/plan/file_options.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/settings.h"
@@ -78,30 +79,37 @@ bool waits_for_verdict(const service::Request& request) { return query_value(req
 
 }  // namespace
 
+service::Route JobApi::route(std::string method, std::string path,
+                             const std::function<void(const Request&, const Respond&)>& serve) {
+  const auto permission = method == "GET" ? service::reads(auth::Operation::describe, service::cluster(auth::kJobs),
+                                                           auth::Quota::time)
+                                          : service::writes(auth::Operation::alter, service::cluster(auth::kJobs),
+                                                            auth::Quota::time);
+  const auto handle = [this, serve](Request request, Respond respond) {
+    node_.runtime.post([this, serve, alive = lifetime_.watch(), request = std::move(request),
+                        respond = std::move(respond)] {
+      if (!alive) return respond(jobs_unavailable());
+      const std::string& user = request.rights.who().principal;
+      if (waits_.size() >= kOpenRequestsMax && !open_.has_room(user, kOpenRequestsMax))
+        return respond(job_refusal(ErrorCode::limit_reached, "too many requests about jobs are open; try again"));
+      open_.take(user);
+      const Respond counted = [this, alive, user, respond, open = std::make_shared<bool>(true)](service::Reply reply) {
+        if (alive && std::exchange(*open, false)) open_.release(user);
+        respond(std::move(reply));
+      };
+      catch_up(counted, [=] { serve(request, counted); });
+    });
+  };
+  return {.method = std::move(method),
+          .path = std::move(path),
+          .permission = permission,
+          .handle = handle,
+          .for_commands = true};
+}
+
 void JobApi::add_routes(service::RouteTable& routes) {
-  const auto add = [&](std::string method, const char* path, void (JobApi::*serve)(const Request&, const Respond&)) {
-    const auto permission = method == "GET" ? service::reads(auth::Operation::describe, service::cluster(auth::kJobs),
-                                                             auth::Quota::time)
-                                            : service::writes(auth::Operation::alter, service::cluster(auth::kJobs),
-                                                              auth::Quota::time);
-    const auto handle = [this, serve](Request request, Respond respond) {
-      node_.runtime.post(
-          [this, serve, alive = lifetime_.watch(), request = std::move(request), respond = std::move(respond)] {
-            if (!alive) return respond(jobs_unavailable());
-            const std::string& user = request.rights.who().principal;
-            if (waits_.size() >= kOpenRequestsMax && !open_.has_room(user, kOpenRequestsMax))
-              return respond(job_refusal(ErrorCode::limit_reached, "too many requests about jobs are open; try again"));
-            open_.take(user);
-            const Respond counted = [this, alive, user, respond,
-                                     open = std::make_shared<bool>(true)](service::Reply reply) {
-              if (alive && std::exchange(*open, false)) open_.release(user);
-              respond(std::move(reply));
-            };
-            catch_up(counted, [=, this] { (this->*serve)(request, counted); });
-          });
-    };
-    routes.add(
-        {.method = std::move(method), .path = path, .permission = permission, .handle = handle, .for_commands = true});
+  const auto add = [&](const char* method, const char* path, void (JobApi::*serve)(const Request&, const Respond&)) {
+    routes.add(route(method, path, std::bind_front(serve, this)));
   };
   add("GET", "/v1/job-details", &JobApi::list);
   add("POST", "/v1/jobs", &JobApi::submit);
@@ -230,6 +238,8 @@ void JobApi::store(const JobDefinition& job, const auth::Rights& rights, bool wa
   if (const Status allowed = old ? require_control(rights, old->definition.owner, "job " + job.name) : Status();
       !allowed)
     return respond(service::error_reply(allowed.error()));
+  if (const Status vacant = old ? table_.handover(old->definition.id).require_free() : Status(); !vacant)
+    return respond(service::error_reply(vacant.error()));
   if ((old && !old->definition.has_ended(status)) || !storing_.insert(job.name).second) {
     const bool known = old && old->definition.owns(status) && !status.is_final();
     return respond(
@@ -274,7 +284,7 @@ void JobApi::await_start(const JobDefinition& job, const auth::Rights& rights, b
 }
 
 void JobApi::pause(const Request& request, const Respond& respond) {
-  const auto job = find(request.names[0], request);
+  const auto job = find_free(request);
   if (!job) return respond(service::error_reply(job.error()));
   change(request, record_of(paused(*job), node_.weir_version()), "Job " + job->name + " is pausing.", respond);
 }
@@ -285,7 +295,7 @@ void JobApi::resume(const Request& request, const Respond& respond) {
     TRY_ASSIGN(const auto options, JsonFields::parse<ResumeOptions>(body, JsonFields::Check::types));
     if (options.skip < 0 || options.skip > kSkipMax || options.state_bytes_max < 0)
       return Error(ErrorCode::invalid_request, "job", "'skip' and 'state_bytes_max' must be from 0 to 2^62");
-    TRY_ASSIGN(const JobDefinition job, find(request.names[0], request));
+    TRY_ASSIGN(const JobDefinition job, find_free(request));
     if (const auto& owner = job.owner) TRY(owner->access.require(service::rights_of(node_, owner), &node_));
     return resumed(job, table_.status(job.name), options);
   }();
@@ -298,7 +308,7 @@ void JobApi::move(const Request& request, const Respond& respond) {
   const auto options = JsonFields::parse<MoveOptions>(request.body.empty() ? "{}" : request.body,
                                                       JsonFields::Check::names);
   if (!options) return respond(service::error_reply(options.error()));
-  const auto job = find(request.names[0], request);
+  const auto job = find_free(request);
   if (!job) return respond(service::error_reply(job.error()));
   if (node_.weir_version() < kFieldsLevel)
     return respond(job_refusal(ErrorCode::invalid_argument, "jobs can be moved once all nodes are upgraded"));
@@ -342,7 +352,37 @@ void JobApi::await_move(const JobDefinition& job, const JobMove& move, const Req
 void JobApi::drop(const Request& request, const Respond& respond) {
   const auto job = find(request.names[0], request);
   if (!job) return respond(service::error_reply(job.error()));
-  change(request, drop_record(job->name, job->id), "Job " + job->name + " is dropped.", respond);
+  std::string said = "Job " + job->name + " is dropped.";
+  if (const auto to = table_.handover(job->id).view())
+    said += fmt::format(" Flink at {} keeps running it as job {}; stop that there.", to->flink_url, to->flink_job);
+  const auto remove = [=, this] { change(request, drop_record(job->name, job->id), said, respond); };
+  const Result<ScriptPtr>* script = scripts_.find(job->name);
+  const auto to_files = [](const OutputPlan& out) { return writes_part_files(out.table); };
+  const bool has_files = script && *script ? std::ranges::any_of((**script)->job->outputs, to_files)
+                                           : table_.status(job->name).files.has_value();
+  has_files&& query_value(request.query, "force") != "true" ? publish_files(*job, respond, remove) : remove();
+}
+
+/// A pause does that. Calls `then` unless rows would stay hidden in the job's open part files.
+void JobApi::publish_files(const JobDefinition& job, const Respond& respond, const std::function<void()>& then) {
+  const auto stands = [this, job] {
+    const JobStatus& s = table_.status(job.name);
+    return !table_.has(job.name, job.id) ||
+           (job.owns(s) && (s.is_final() || s.state == "paused" || s.state == "stopped" ||
+                            (s.state == "starting" && s.waiting_for && s.rows_out.value_or(0) == 0)));
+  };
+  const auto conclude = [this, job, respond, then](bool in_time) {
+    if (!serving_) return respond(jobs_unavailable());
+    const JobStatus& s = table_.status(job.name);
+    if (in_time && (s.id != job.id || !s.files || s.files->pending_rows == 0)) return then();
+    respond(job_refusal(
+        ErrorCode::policy_violation,
+        fmt::format("job {0} has rows in files that are not published, so it is {2}. `weir job show {1}` says what "
+                    "holds it up; `weir job drop {1} --force` gives these rows up",
+                    job.name, shell_word(job.name), in_time ? "not dropped until it has run again" : "only pausing")));
+  };
+  if (stands()) return conclude(true);
+  write(record_of(paused(job), node_.weir_version()), respond, [=, this] { wait(stands, kVerdictTimeout, conclude); });
 }
 
 void JobApi::take_savepoint(const Request& request, const Respond& respond) {
@@ -397,6 +437,13 @@ Result<JobDefinition> JobApi::find(const std::string& name, const Request& reque
   return job->definition;
 }
 
+/// The same, unless Flink has the job or is about to get it.
+Result<JobDefinition> JobApi::find_free(const Request& request) const {
+  TRY_ASSIGN(JobDefinition job, find(request.names[0], request));
+  TRY(table_.handover(job.id).require_free());
+  return job;
+}
+
 JobDetails JobApi::details(const JobTable::Job& job, bool with_script, service::Sight& sight) const {
   const JobDefinition& d = job.definition;
   JobDetails out{d.name, d.id, d.paused, d.created_ms, d.revision, d.state_bytes_max};
@@ -408,8 +455,10 @@ JobDetails JobApi::details(const JobTable::Job& job, bool with_script, service::
     out.home = {tp.topic, tp.partition, leader == kNoBroker ? std::nullopt : std::optional(leader), placement->pinned,
                 placement->from.has_value()};
   }
-  if (const JobStatus& status = table_.status(d.name); d.owns(status))
-    reduce_status(out.status.emplace(status), scope, sight);
+  if (JobStatus status = table_.shown_status(d); d.owns(status))
+    reduce_status(out.status.emplace(std::move(status)), scope, sight);
+  out.handover = table_.handover(d.id).view();
+  if (out.handover && !sight.sees_group(out.handover->group)) out.handover->group.clear();
   if (out.status && !d.paused) {
     const auto watched = watches_.find(d.id);
     FlowWatch watch = watched == watches_.end() ? FlowWatch() : watched->second;

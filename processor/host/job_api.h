@@ -32,9 +32,18 @@ class JobApi {
   /// Continues the requests that wait. Called when the table has changed, and every second.
   void look();
 
- private:
+  // These also serve the routes of handover_api.h.
   using Request = service::Request;
   using Respond = service::Respond;
+  /// `serve` is called on the event loop, when the table has caught up.
+  service::Route route(std::string method, std::string path,
+                       const std::function<void(const Request&, const Respond&)>& serve);
+  Result<JobDefinition> find(const std::string& name, const Request& request) const;
+  void write(service::StateRecord record, const Respond& respond, const std::function<void()>& then);
+  void catch_up(const Respond& respond, const std::function<void()>& then);
+  void wait(std::function<bool()> ready, Duration limit, std::function<void(bool)> then);
+
+ private:
   struct Wait {
     std::function<bool()> ready;
     MonoTime until;
@@ -60,14 +69,12 @@ class JobApi {
   Status admit(JobDefinition& job, const CompiledScript& script, const auth::Rights& rights) const;
   void store(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond);
   void await_start(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond);
+  void publish_files(const JobDefinition& job, const Respond& respond, const std::function<void()>& then);
   void await_move(const JobDefinition& job, const JobMove& move, const Request& request, const Respond& respond);
-  Result<JobDefinition> find(const std::string& name, const Request& request) const;
+  Result<JobDefinition> find_free(const Request& request) const;
   JobDetails details(const JobTable::Job& job, bool with_script, service::Sight& sight) const;
-  void write(service::StateRecord record, const Respond& respond, const std::function<void()>& then);
   void change(const Request& request, service::StateRecord record, const std::string& said, const Respond& respond);
   void watch_jobs();
-  void catch_up(const Respond& respond, const std::function<void()>& then);
-  void wait(std::function<bool()> ready, Duration limit, std::function<void(bool)> then);
 
   service::Node& node_;
   service::Partitions& partitions_;

@@ -78,7 +78,9 @@ Result<JobDefinition> resumed(JobDefinition job, const JobStatus& status, const 
   };
   job.paused = false;
   ++job.revision;
-  if (!job.has_ended(status)) {
+  // It may be waiting for unpublished files that are gone for good.
+  const bool gives_up = options.skip_lost && job.owns(status) && status.state == "starting" && status.waiting_for;
+  if (!job.has_ended(status) && !gives_up) {
     if (options.any()) return refuse("has not failed: there is nothing to get past");
     return job;
   }

@@ -43,6 +43,7 @@ void JobHost::set_file_access(processor::FileAccess access) {
 void JobHost::start() {
   log_->start();
   api_.start();
+  node_.fence_flink([this](std::string_view client_id) { return fence_.may_write(client_id); });
   metadata_changed_ = node_.on_metadata([this] {
     if (node_.authority.enforces()) scheduler_.reconcile();
     if (node_.topic(kJobsTopic)) act_soon();
@@ -64,6 +65,7 @@ void JobHost::close() {
   node_.runtime.disarm(act_timer_);
   scripts_.close();
   interrupt_child_processes();
+  node_.fence_flink(nullptr);
   api_.stop();
   scheduler_.close();
   log_->stop();
@@ -98,7 +100,7 @@ Status JobHost::replay(const wire::RecordView& record, bool again) {
   if (again) return {};
   to_correct_ |= kind == "job";
   to_sweep_ |= kind == "job" || kind == "home";
-  changed_ |= kind == "job" || kind == "home" || kind == "move" || kind == "savepoint";
+  changed_ |= kind == "job" || kind == "home" || kind == "move" || kind == "savepoint" || kind == "handover";
   if (kind == "status") {
     TRY(scheduler_.on_status(name, record.value));
     changed_ |= table_.status(name).culprit;
@@ -107,6 +109,8 @@ Status JobHost::replay(const wire::RecordView& record, bool again) {
   if (kind == "home") return table_.apply_placement(name, record.value);
   if (kind == "move") return table_.apply_move(name, value);
   if (kind == "savepoint") return table_.apply_savepoint(name, record);
+  if (kind == "handover") return table_.apply_handover(name, record.value);
+  if (kind == "hold") return handovers_.on_request(name, value);
   if (kind == "taken" && log_->leads()) return store_.savepoints().accept(name, value);
   if (kind == "safe") placer_.on_safe_mode(name, record.timestamp);
   if (as_string(*record.key) == ExemptJobs::kKey) table_.apply_exempt(value);
@@ -167,12 +171,14 @@ void JobHost::on_resigned() {
   elected_ = false;
   on_home_lost(kMainHome);
   placer_.on_resigned();
+  handovers_.on_resigned();
   store_.clear();
 }
 
 void JobHost::add_findings(service::Findings& out) {
   scheduler_.add_findings(out);
   homes_.add_findings(out);
+  fence_.add_findings(out);
 }
 
 std::optional<Buffer> JobHost::last_checkpoint(const std::string& job) {
@@ -186,6 +192,7 @@ void JobHost::write_state(std::function<void(Status)> done) {
   next_forgetting_ = node_.runtime.now() + std::chrono::minutes(1);  // all state of this home is copied
   std::vector<service::StateRecord> records;
   for (const auto& [id, placement] : table_.placements()) records.push_back(record_of(id, placement));
+  for (const auto& [id, handover] : table_.handovers()) records.push_back(record_of(id, handovers_.latest(id)));
   for (const auto& [name, job] : table_.jobs()) {
     records.push_back(record_of(job.definition, node_.weir_version()));
     if (table_.status(name).id == job.definition.id) records.push_back(record_of(table_.status(name)));
@@ -208,6 +215,7 @@ void JobHost::tick() {
   homes_.tick();
   scheduler_.tick();
   placer_.tick();
+  handovers_.tick();
   homes_.each([](JobStore& store) { store.tick(); });
   to_correct_ = true;
   act();
@@ -232,6 +240,12 @@ std::optional<JobScanServer::Script> JobHost::script_to_scan(const std::string& 
   return std::nullopt;
 }
 
+/// The first round may reach its end by skipping deleted records. Their copies come before the end of the second.
+void JobHost::catch_up(const std::function<void(bool)>& done) {
+  const service::Respond failed = [done](const service::Reply&) { done(false); };
+  api_.catch_up(failed, [this, failed, done] { api_.catch_up(failed, [done] { done(true); }); });
+}
+
 /// Running jobs write all the time, so this node only has to have reached an end that it was told of a moment ago.
 bool JobHost::is_current() {
   const auto end = node_.ends ? node_.ends->end_of({kJobsTopic, 0}) : std::nullopt;
@@ -253,12 +267,16 @@ service::JobsView JobHost::view() {
   };
   for (const auto& [name, job] : table_.jobs()) {
     const JobDefinition& d = job.definition;
-    const JobStatus& status = table_.status(name);
-    JobStatus shown = none_runs(d) && !d.has_ended(status) ? scheduler_.stopped_status(d) : status;
+    JobStatus shown = table_.shown_status(d);
+    if (none_runs(d) && !d.has_ended(shown)) shown = scheduler_.stopped_status(d);
     if (node_.ends) shown.count_waiting(*node_.ends);
     service::JobView& v = out.jobs.emplace_back(job_view(d, shown, out.time_ms));
     rates_[name].look(v, out.time_ms);
     v.sql = job.shown_sql;
+    const JobHandover& handover = table_.handover(d.id);
+    v.handover = handover.view();
+    v.held = !handover.attempt.empty() && !d.paused && v.state == "paused";
+    if (v.handover) v.guarantee.reset();
     service::JobScope scope = scripts_.scope(d);
     v.owner = std::move(scope.owner);
     v.input_topics = std::move(scope.input_topics), v.output_topics = std::move(scope.output_topics);

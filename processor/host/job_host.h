@@ -6,6 +6,9 @@
 
 #include "base/service/node.h"
 #include "base/service/service.h"
+#include "processor/host/flink_fence.h"
+#include "processor/host/handover_api.h"
+#include "processor/host/handover_keeper.h"
 #include "processor/host/job_api.h"
 #include "processor/host/job_mover.h"
 #include "processor/host/job_scan_server.h"
@@ -34,7 +37,7 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   void set_script_trial(ScriptTrial trial) { scripts_.trial = std::move(trial); }
   void set_file_access(processor::FileAccess access);
 
-  void add_routes(service::RouteTable& routes) override { api_.add_routes(routes); }
+  void add_routes(service::RouteTable& routes) override { api_.add_routes(routes), handover_api_.add_routes(routes); }
   void start() override;
   /// Checkpoints the running jobs and ends them here; the next leader continues them.
   void stop(std::function<void()> done) override;
@@ -80,6 +83,7 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   void tick();
   void forget_secrets();
   void close();
+  void catch_up(const std::function<void(bool)>& done);
   bool is_current();
   std::optional<JobScanServer::Script> script_to_scan(const std::string& job_id);
 
@@ -98,6 +102,9 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   JobMover mover_{shared_, homes_, scheduler_};
   JobScanServer scans_;  // for jobs that run elsewhere
   JobApi api_;
+  HandoverKeeper handovers_{node_.runtime, *log_, table_};
+  HandoverApi handover_api_{{node_, *partitions_, table_, scripts_, scheduler_, api_}};
+  FlinkFence fence_{node_.runtime, table_, [this](const auto& done) { catch_up(done); }};
   Subscription metadata_changed_;  // from start() to close()
   std::map<std::string, RowRates> rates_;
   bool elected_ = false;  // it decides once log_->leads()

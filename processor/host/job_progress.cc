@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/shell_word.h"
 #include "base/text/time_text.h"
 
 namespace weir::processor::host {
@@ -16,6 +17,8 @@ constexpr int64_t kStandingRatio = 100;
 constexpr int64_t kSecondsFromMs = 1'000'000'000, kSecondsToMs = 10'000'000'000;
 /// A filter that has passed this share of the records is not a rare one. It is named after so many missing rows.
 constexpr double kCommonShare = 0.4, kMissedRows = 10;
+/// A job is saturated if it works for this share of a span, and the records that wait would take it this long.
+constexpr int64_t kLoadSpanMs = 20'000, kBusyPercent = 80, kBacklogMs = 5000;
 
 struct SlowestInput {
   int64_t event_ms = INT64_MAX;  // of its fastest partition
@@ -61,7 +64,31 @@ void JobProgress::look(const JobInfo& info, WallMillis now) {
   else if (stats.emptied->nulls > before.emptied->nulls)
     emptied_.extend(now);
   follow_event_time(info, arrived, now);
+  const bool worked = info.busy_ms != last_.busy_ms;
   last_ = info;
+  follow_load(worked, now);
+}
+
+void JobProgress::follow_load(bool worked, WallMillis now) {
+  Load is{now, last_.busy_ms - (last_.stats.lookups ? last_.stats.lookups->wait_ms : 0), last_.stats.rows_in};
+  for (const JobInputInfo& input : last_.inputs)
+    for (const JobInputInfo::Partition& p : input.partitions) is.lag += p.lag;
+  if (last_.state != JobState::running || is.lag == 0) return load_.reset(), saturation_.reset();
+  if (!load_) load_ = is;
+  const Load was = *load_;
+  const int64_t span_ms = now - was.at_ms;
+  if (span_ms < kLoadSpanMs || (!worked && span_ms < 3 * kLoadSpanMs)) return;  // a step counts when it ends
+  load_ = is;
+  if (100 * (is.busy_ms - was.busy_ms) < kBusyPercent * span_ms || is.lag < (is.read - was.read) * kBacklogMs / span_ms)
+    return saturation_.reset();
+  const std::string command = "weir job handover " + shell_word(last_.name) + " --flink URL";
+  saturation_ = found(
+      "job_saturated", last_.name,
+      fmt::format("A job runs on one node. If no node has more CPU time for it, `{}` continues it on a Flink cluster.",
+                  command),
+      saturation_ ? saturation_->since_ms : was.at_ms);
+  saturation_->next = command;
+  if (is.lag < was.lag) saturation_->severity = service::Severity::info;
 }
 
 void JobProgress::follow_event_time(const JobInfo& info, bool arrived, WallMillis now) {

@@ -16,6 +16,8 @@ class JobProgress {
   void on_restart(WallMillis now);
 
   std::optional<service::Finding> finding() const;
+  /// The job works all the time, and records keep waiting. It is only a note while they become fewer.
+  const std::optional<service::Finding>& saturation() const { return saturation_; }
   /// Of the step that is nearest to the limit at which the job fails.
   std::optional<service::Usage> usage() const;
 
@@ -28,6 +30,11 @@ class JobProgress {
     int64_t span_ms() const { return last_ms - first_ms; }
     bool lasts() const;
   };
+  struct Load {
+    WallMillis at_ms = 0;
+    int64_t busy_ms = 0, read = 0, lag = 0;
+  };
+  void follow_load(bool worked, WallMillis now);
   void follow_event_time(const JobInfo& info, bool arrived, WallMillis now);
   service::Finding found(const char* kind, std::string subject, std::string detail, WallMillis since_ms) const;
   service::Finding of_emptied_column() const;
@@ -35,6 +42,8 @@ class JobProgress {
   service::Finding of_silence() const;
 
   JobInfo last_;
+  std::optional<Load> load_;  // at the beginning of the span that is being measured
+  std::optional<service::Finding> saturation_;
   Stretch restarts_;                     // without a checkpoint
   Stretch silent_, standing_, emptied_;  // records arrive without rows, without a later time, and without a column
   int64_t event_ms_ = INT64_MIN;         // at which it stands

@@ -16,6 +16,7 @@ namespace weir::processor::host {
 namespace {
 
 constexpr Duration kRestartDelay = std::chrono::milliseconds(500);
+constexpr Duration kHoldTimeout = std::chrono::seconds(60);
 constexpr Duration kLeaveTimeout = std::chrono::seconds(10), kMoveShownAfter = std::chrono::seconds(1);
 
 }  // namespace
@@ -56,9 +57,18 @@ void JobScheduler::reconcile() {
     Slot& slot = at->second;
     if (is_new) slot.id = d.id, slot.attempt = d.attempt, slot.home = placement->holder();
     if (is_new && slot.home != kMainHome) statuses_.claim(name);
-    if (slot.over || is_over(d)) {
+    const JobHandover& handover = parts_.table.handover(d.id);
+    if (slot.hold && (!handover.is_held() || handover.attempt != slot.hold->attempt)) {
+      slot.running.reset();
+      slot.hold.reset();
+    }
+    if (handover.is_committed()) {
+      report(slot, parts_.table.shown_status(d));
+    } else if (slot.over || is_over(d)) {
       // Another node has found it to be a culprit. A status of this run may have followed that node's record.
       if (slot.running) report(slot, parts_.table.status(name));
+    } else if (handover.is_held()) {
+      hold(d, slot, handover.attempt);
     } else if (placement->from) {
       leave(d, slot, placement->home);
     } else if (parts_.node.safe_mode) {
@@ -93,6 +103,47 @@ void JobScheduler::leave(const JobDefinition& job, Slot& slot, HomeId to) {
   status.waiting_for = "its state to be copied to " + partition_of_home(to).to_string();
   status.trends = job_trends(parts_.table.status(job.name), status, loop_.wall_now());
   report(slot, std::move(status));
+}
+
+/// No run starts during a hold. The one that is under way stores a checkpoint, which proves that this node still led
+/// the home after the hold was committed. So every later host knows of the hold, and no row can follow the position.
+void JobScheduler::hold(const JobDefinition& job, Slot& slot, const std::string& attempt) {
+  if (!slot.hold) {
+    slot.hold = Hold{attempt, loop_.now() + kHoldTimeout};
+    const auto stop = [this, &slot](const processor::JobPosition& at) {
+      slot.hold->position = at;
+      slot.running.reset();
+      loop_.arm_in(restart_timer_, {});
+    };
+    if (slot.running)
+      slot.running->hold([this, &slot, stop, name = job.name](const processor::JobInfo& info) {
+        slot.running->position(stop);
+        on_info(name, info);
+      });
+  }
+  if (!slot.running) {
+    JobStatus status = without_runner(job, "paused");
+    status.waiting_for = "its handover to Flink";
+    if (slot.hold->position || parts_.table.status(job.name).held == attempt) status.held = attempt;
+    report(slot, status);
+    if (!status.held.empty()) return;
+    slot.hold->gives_up_at = std::min(slot.hold->gives_up_at, loop_.now() + kRestartDelay);
+  }
+  if (loop_.now() < slot.hold->gives_up_at) return;
+  slot.hold->gives_up_at = loop_.now() + kRestartDelay;
+  parts_.log.request(request_for(job.id, {attempt, JobHandover::kAborted, job.name}), [](const Status&) {});
+}
+
+const processor::JobPosition* JobScheduler::held_position(const std::string& name, const std::string& attempt) const {
+  const auto slot = slots_.find(name);
+  if (slot == slots_.end()) return nullptr;
+  const std::optional<Hold>& held = slot->second.hold;
+  return held && held->attempt == attempt && held->position ? &*held->position : nullptr;
+}
+
+void JobScheduler::position(const std::string& name, const std::function<void(const processor::JobPosition&)>& done) {
+  if (const auto slot = slots_.find(name); slot != slots_.end() && slot->second.running)
+    slot->second.running->position(done);
 }
 
 bool JobScheduler::runs(const std::string& job_id) const {
@@ -196,6 +247,7 @@ JobStatus JobScheduler::without_runner(const JobDefinition& job, const char* sta
   s.id = job.id, s.name = job.name, s.attempt = job.attempt, s.state = state, s.node = parts_.node.node_id();
   s.error = s.waiting_for = std::nullopt;
   s.broken.reset();
+  s.held.clear();
   s.state_lost = s.state_full = s.culprit = s.catching_up = false;
   s.updated_ms = loop_.wall_now();
   return s;
@@ -259,7 +311,8 @@ void JobScheduler::tick() {
 
 void JobScheduler::add_findings(service::Findings& out) const {
   for (const auto& [name, slot] : slots_)
-    if (auto finding = slot.progress.finding(); finding && !slot.over) out.found.push_back(std::move(*finding));
+    for (const auto& finding : {slot.progress.finding(), slot.progress.saturation()})
+      if (finding && !slot.over) out.found.push_back(*finding);
 }
 
 void JobScheduler::add_usage(std::vector<service::Usage>& out) const {
@@ -272,6 +325,7 @@ bool JobScheduler::checkpoint(const std::string& name) {
   if (slot == slots_.end()) return true;
   if (slot->second.running) slot->second.running->checkpoint([] {});
   const JobDefinition& job = parts_.table.find(name)->definition;
+  if (slot->second.hold && !slot->second.running) return false;
   return !slot->second.over && !parts_.node.safe_mode && !is_over(job) && lacking(job).empty();
 }
 

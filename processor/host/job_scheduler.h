@@ -49,6 +49,10 @@ class JobScheduler {
   /// Takes a record "status/NAME". Errors: malformed.
   Status on_status(const std::string& name, const std::optional<ConstBytes>& value);
   bool runs(const std::string& job_id) const;
+  /// Where this node has stopped the job for that attempt of a handover; null if it has not.
+  const processor::JobPosition* held_position(const std::string& name, const std::string& attempt) const;
+  /// Asks a job that runs here how far it has come. `done` is not called if it does not, or is starting.
+  void position(const std::string& name, const std::function<void(const processor::JobPosition&)>& done);
 
   /// The subject for work on a job, on any node. When it fails, this attempt of the job is marked as failed.
   std::shared_ptr<service::Subject> subject(const JobDefinition& job, const std::string& work = "");
@@ -61,6 +65,11 @@ class JobScheduler {
   void add_losses(std::vector<service::Loss>& out) const { losses_.add_to(out, loop_.wall_now()); }
 
  private:
+  struct Hold {
+    std::string attempt;  // of the handover
+    MonoTime gives_up_at;
+    std::optional<processor::JobPosition> position{};
+  };
   /// One attempt of a job.
   struct Slot {
     std::string id;
@@ -75,9 +84,11 @@ class JobScheduler {
     std::string written;                            // the last status, without its time
     JobLosses losses{};
     JobProgress progress{};
+    std::optional<Hold> hold{};
   };
   void end_slots(const std::function<bool(const std::string&, const Slot&)>& ends);
   void leave(const JobDefinition& job, Slot& slot, HomeId to);
+  void hold(const JobDefinition& job, Slot& slot, const std::string& attempt);
   bool is_over(const JobDefinition& job) const;
   std::string lacking(const JobDefinition& job) const;
   void stop_for_right(const JobDefinition& job, Slot& slot, const std::string& right);

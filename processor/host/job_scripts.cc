@@ -52,6 +52,16 @@ service::JobScope JobScripts::scope(const JobDefinition& job) const {
   return scope_of(job.owner, script && *script ? &(**script)->access : nullptr);
 }
 
+void JobScripts::work(std::function<Status()> task, std::function<void(const Status&)> done) {
+  if (!thread_) thread_ = make_thread_();
+  thread_->runtime().post([&loop = loop_, closed = closed_, task = std::move(task), done = std::move(done)] {
+    if (*closed) return;
+    loop.post([closed, done, status = contain("job", task)] {
+      if (!*closed) done(status);
+    });
+  });
+}
+
 void JobScripts::compile(const std::string& stored, bool is_new, Done done) {
   if (!thread_) thread_ = make_thread_();
   if (!tried_) tried_ = std::make_shared<TriedScripts>(trial);

@@ -48,6 +48,8 @@ class JobScripts {
   }
   /// Compiles a script that is not stored yet, and checks the limits of new ones.
   void check(const std::string& stored, Done done) { compile(stored, true, std::move(done)); }
+  /// Does other work that costs as much as compiling, on the same thread. An exception becomes its error.
+  void work(std::function<Status()> task, std::function<void(const Status&)> done);
   /// No callback follows.
   void close() { *closed_ = true; }
 

@@ -178,7 +178,8 @@ std::optional<service::StateRecord> JobStore::exempt_record() {
 
 void JobStore::write_checkpoint(const std::string& job_id, Buffer bytes, std::function<void(Status)> done) {
   log_.write({{"checkpoint/" + job_id, bytes.empty() ? std::nullopt : std::optional(bytes)}}, std::move(done));
-  if (!bytes.empty()) savepoints_.on_checkpoint(job_id, bytes);
+  // A savepoint waits for the checkpoint that follows when the files are published.
+  if (!bytes.empty() && !processor::has_drafts(bytes)) savepoints_.on_checkpoint(job_id, bytes);
 }
 
 Result<processor::StoredSavepoint> JobStore::savepoint(const std::string& name, const auth::Rights& rights) {

@@ -42,6 +42,14 @@ service::StateRecord record_of(const std::string& job_id, const JobMove& move) {
   return {"move/" + job_id, Buffer::copy_of(as_bytes(JsonWriter().value(move).take()))};
 }
 
+service::StateRecord record_of(const std::string& job_id, const JobHandover& handover) {
+  return {"handover/" + job_id, Buffer::copy_of(as_bytes(handover.to_json()))};
+}
+
+service::StateRecord request_for(const std::string& job_id, const JobHandover& wanted) {
+  return {"hold/" + job_id, record_of(job_id, wanted).value};
+}
+
 std::pair<std::string_view, std::string> split_job_key(const wire::RecordView& record) {
   const std::string_view key = as_string(*record.key);
   const size_t slash = key.find('/');
@@ -143,6 +151,31 @@ Status JobTable::apply_move(const std::string& job_id, ConstBytes value) {
   const auto now = job == jobs_.end() ? std::nullopt : placement(job->second.definition);
   if (now && next.fits(*now)) moves_[job_id][next.stage] = next;
   return {};
+}
+
+Status JobTable::apply_handover(const std::string& job_id, const std::optional<ConstBytes>& value) {
+  TRY_ASSIGN(const JobHandover next, value ? JobHandover::parse(as_string(*value)) : JobHandover());
+  tagged_.erase(std::string(handover(job_id).tag()));
+  if (!value) return handovers_.erase(job_id), Status();
+  tagged_[std::string(next.tag())] = job_id;
+  handovers_[job_id] = next;
+  return {};
+}
+
+const JobHandover& JobTable::handover(const std::string& job_id) const {
+  static const JobHandover none;
+  const auto found = handovers_.find(job_id);
+  return found == handovers_.end() ? none : found->second;
+}
+
+std::string_view JobTable::tagged(std::string_view tag) const {
+  const auto found = tagged_.find(tag);
+  return found == tagged_.end() ? std::string_view() : found->second;
+}
+
+JobStatus JobTable::shown_status(const JobDefinition& job) const {
+  const JobHandover& latest = handover(job.id);
+  return latest.is_committed() ? handed_over_status(job, status(job.name), latest) : status(job.name);
 }
 
 std::optional<JobPlacement> JobTable::placement(const JobDefinition& job) const {

@@ -7,6 +7,7 @@
 #include "base/service/state_log.h"
 #include "processor/host/exempt_jobs.h"
 #include "processor/host/job_definition.h"
+#include "processor/host/job_handover.h"
 #include "processor/host/job_savepoint.h"
 
 namespace weir::processor::host {
@@ -17,6 +18,9 @@ service::StateRecord record_of(const JobStatus& status);
 service::StateRecord record_of(const std::string& name, const JobSavepoint& savepoint, WeirVersion level);
 service::StateRecord record_of(const std::string& job_id, const std::optional<JobPlacement>& placement);
 service::StateRecord record_of(const std::string& job_id, const JobMove& move);
+service::StateRecord record_of(const std::string& job_id, const JobHandover& handover);
+/// The message that asks the leader to write that record.
+service::StateRecord request_for(const std::string& job_id, const JobHandover& wanted);
 /// The record that drops a job; any job of the name if `id` is empty.
 service::StateRecord drop_record(const std::string& name, const std::string& id);
 
@@ -42,6 +46,7 @@ class JobTable {
   Status apply_savepoint(const std::string& name, const wire::RecordView& record);
   Status apply_placement(const std::string& job_id, const std::optional<ConstBytes>& value);
   Status apply_move(const std::string& job_id, ConstBytes value);
+  Status apply_handover(const std::string& job_id, const std::optional<ConstBytes>& value);
   void apply_exempt(ConstBytes value) { exempt_.replay(as_string(value)); }
   void set_status(const JobStatus& status) { statuses_[status.name] = status; }
   void clear();
@@ -67,6 +72,18 @@ class JobTable {
   /// The message of this stage about the job's next or present move; null if there is none.
   const JobMove* move(const std::string& job_id, int32_t stage) const;
 
+  /// By job id, also of jobs that were dropped.
+  const std::map<std::string, JobHandover>& handovers() const { return handovers_; }
+  /// Empty if the job has had no attempt.
+  const JobHandover& handover(const std::string& job_id) const;
+  /// The id of the job whose attempts have this tag; empty if there is none.
+  std::string_view tagged(std::string_view tag) const;
+  bool has(const std::string& name, const std::string& id) const {
+    return find(name) != nullptr && find(name)->definition.id == id;
+  }
+  /// Like status(), but it does not wait for the job's host to report a handover.
+  JobStatus shown_status(const JobDefinition& job) const;
+
  private:
   void define(const std::string& name, std::optional<JobDefinition> definition);
 
@@ -75,6 +92,8 @@ class JobTable {
   std::map<std::string, JobSavepoint> savepoints_;
   std::map<std::string, JobPlacement> placements_;
   std::map<std::string, std::map<int32_t, JobMove>> moves_;  // by job id and stage
+  std::map<std::string, JobHandover> handovers_;
+  std::map<std::string, std::string, std::less<>> tagged_;
   ExemptJobs exempt_;
   std::set<std::string> ended_ids_;              // of jobs that were dropped or replaced
   std::map<std::string, std::string> outdated_;  // names whose last record does not count, with the id in that record

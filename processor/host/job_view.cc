@@ -53,6 +53,13 @@ JobStatus status_of(const JobDefinition& job, const processor::JobInfo& info, Br
                        unless(step.due, step.due == INT64_MAX)});
   }
   for (const auto& o : info.outputs) s.outputs.push_back({o.table, o.topic, o.rows, o.acknowledged, o.refused});
+  for (const auto& o : info.outputs) {
+    if (!o.files) continue;
+    service::JobFilesView& sum = s.files ? *s.files : s.files.emplace();
+    sum.published += o.files->published, sum.published_bytes += o.files->published_bytes, sum.open += o.files->open;
+    sum.pending_rows += o.files->pending_rows, sum.waiting_partitions += o.files->waiting_partitions;
+    if (!o.files->warning.empty()) s.warnings.insert(s.warnings.begin(), o.files->warning);
+  }
   return s;
 }
 
@@ -69,7 +76,7 @@ service::JobView job_view(const JobDefinition& job, const JobStatus& s, WallMill
   v.checkpoints = s.checkpoints, v.last_checkpoint_ms = s.last_checkpoint_ms;
   v.lookup_keys = s.lookup_keys, v.lookup_cache_hits = s.lookup_cache_hits;
   v.lookup_misses = s.lookup_misses, v.lookup_wait_ms = s.lookup_wait_ms;
-  v.warnings = s.warnings, v.trends = s.trends;
+  v.warnings = s.warnings, v.trends = s.trends, v.files = s.files;
   v.lag = s.lag(), v.lag_ms = s.lag_ms(now);
   if (s.checkpoint_us) v.checkpoint_duration_ms = static_cast<double>(*s.checkpoint_us) / 1000;
   if (s.emit_p50_us) v.emit_p50_ms = static_cast<double>(*s.emit_p50_us) / 1000;

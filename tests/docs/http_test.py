@@ -29,6 +29,7 @@ DETECTOR = {"groups": [{"name": "g", "rules": [{"alert": "Odd", "expr": "queue",
 # The examples that cannot succeed here: the status, and why.
 REFUSED = {
     "POST /v1/jobs/{job}/move": (400, "the cluster has one node"),
+    **{f"POST /v1/jobs/{{job}}/handover/{step}": (409, "the attempt is made up") for step in ("hold", "renew", "commit")},
     "GET /v1/live": (426, "a WebSocket, which dashboard_test.py opens"),
     "POST /v1/login": (409, "logins are off; http_rights_test.py has them"),
     "DELETE /v1/login": (409, "logins are off"),

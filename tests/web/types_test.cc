@@ -87,6 +87,8 @@ TEST(Types, OfThePageAreThoseOfTheViews) {
   types.add("JobInputView", JobInputView{});
   types.add("JobStepView", JobStepView{});
   types.add("JobTrendsView", JobTrendsView{});
+  types.add("JobHandoverView", JobHandoverView{});
+  types.add("JobFilesView", JobFilesView{});
   types.add("JobView", JobView{});
   types.add("BlockedView", BlockedView{});
   types.add("ButtonView", ButtonView{});

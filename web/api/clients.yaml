@@ -6,8 +6,9 @@ paths:
       tags: [Cluster]
       x-access: read
       x-acl: filtered
-      description: The [clients](clients.md) of all nodes, with their topics, rates and errors. With `local=true`, those of this node.
+      description: The [clients](clients.md) of all nodes, with their topics, rates and errors. With `local=true`, those of this node; with `prefix`, those whose id begins with it.
       parameters:
+        - {name: prefix, in: query, schema: {type: string}}
         - {name: local, in: query, schema: {type: boolean}}
       responses:
         '200':

@@ -191,6 +191,17 @@ TEST(Diagnosis, OfJobs) {
       {"paused", [](Facts& f) { job(f).state = "paused"; }, {"warning job_paused j"}},
       {"finished", [](Facts& f) { job(f).state = "finished", job(f).trends.input_ms = 1; }, {}},
       {"quiet", [](Facts& f) { job(f).trends.input_ms = kNow - 60'000; }, {"info job_quiet j"}},
+      {"is held", [](Facts& f) { job(f).state = "paused", job(f).held = true, job(f).since_ms = kNow - 9000; }, {}},
+      {"has just gone to Flink",
+       [](Facts& f) {
+         job(f).handover = {"http://f", "1", "flink", kNow - 9000};
+       },
+       {}},
+      {"never commits in Flink",
+       [](Facts& f) {
+         job(f).handover = {"http://f", "1", "flink", kNow - 900'000};
+       },
+       {"warning job_silent_in_flink j"}},
       {"lags", [](Facts& f) { lag(f, 9000); }, {"warning job_behind j"}},
       {"has an old record to read for a moment", [](Facts& f) { lag(f, 1000); }, {}},
       {"catches up", [](Facts& f) { lag(f, 90'000), job(f).state = "backfilling"; }, {}},

@@ -82,5 +82,23 @@ TEST_F(JobProgressTest, ASmallWindowHasNoTrend) {
   EXPECT_EQ(progress.usage()->used, 600);
 }
 
+TEST(JobSaturation, NeedsAFullCoreAndABacklog) {
+  const auto after_a_minute = [](int64_t busy_ms, int64_t lag, int64_t growth) {
+    JobProgress progress;
+    JobInfo info{.name = "j", .state = JobState::running};
+    info.inputs.emplace_back().partitions.emplace_back();
+    for (int64_t s = 0; s <= 60; ++s) {
+      info.busy_ms = s * busy_ms, info.stats.rows_in = s * 1000, info.inputs[0].partitions[0].lag = lag + s * growth;
+      progress.look(info, s * 1000);
+    }
+    return progress.saturation();
+  };
+  EXPECT_EQ(after_a_minute(950, 1, 500).value().next, "weir job handover j --flink URL");
+  EXPECT_EQ(after_a_minute(950, 1, 500).value().severity, service::Severity::warning);
+  EXPECT_EQ(after_a_minute(950, 900'000, -1000).value().severity, service::Severity::info);
+  EXPECT_FALSE(after_a_minute(950, 100, 0)) << "it keeps up";
+  EXPECT_FALSE(after_a_minute(100, 1, 500)) << "something else holds it back";
+}
+
 }  // namespace
 }  // namespace weir::processor::host

@@ -16,6 +16,7 @@ const jobStates: Record<string, string> = {
   dropped: '已删除',
   running: '正在运行',
   backfilling: '正在回填',
+  handed_over: '已移交 Flink',
   paused: '已暂停',
   finished: '已完成',
   failed: '已失败',

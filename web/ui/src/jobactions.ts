@@ -9,7 +9,7 @@ export type JobAction = {
 /** What makes sense in the job's state. A failed one can try again, or get past what broke it. */
 export function actionsFor(job: Pick<JobView, 'state' | 'way_forward'>): JobAction[] {
   if (job.state === 'paused') return [{ label: 'resume', verb: 'resume' }];
-  if (job.state === 'finished') return [];
+  if (job.state === 'finished' || job.state === 'handed_over') return [];
   if (job.state !== 'failed') return [{ label: 'pause', verb: 'pause' }];
   const actions: JobAction[] = [{ label: 'tryAgain', verb: 'resume' }];
   const offers = (option: string) => job.way_forward.includes(option);

@@ -223,6 +223,19 @@ export interface JobTrendsView {
   skipped_last_ms: Maybe<number>;
   skipped_rows: number;
 }
+export interface JobHandoverView {
+  flink_url: string;
+  flink_job: string;
+  group: string;
+  time_ms: number;
+}
+export interface JobFilesView {
+  published: number;
+  published_bytes: number;
+  open: number;
+  pending_rows: number;
+  waiting_partitions: number;
+}
 export interface JobView {
   name: string;
   state: string;
@@ -265,6 +278,8 @@ export interface JobView {
   owner: Maybe<string>;
   input_topics: string[];
   output_topics: string[];
+  handover: Maybe<JobHandoverView>;
+  files: Maybe<JobFilesView>;
 }
 export interface BlockedView {
   kind: string;
@@ -309,6 +324,7 @@ export interface ClientTopicView {
   bytes_out_rate: number;
   writes: boolean;
   reads: boolean;
+  partitions: number[];
 }
 export interface ClientErrorView {
   api: string;

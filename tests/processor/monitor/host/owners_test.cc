@@ -141,7 +141,8 @@ TEST(Owners, OthersCannotSeeOrTakeOverAJob) {
   SecretWorld w;
   ASSERT_EQ(w.call("alice", "POST", "/v1/jobs/j/savepoints/s").status, 201);
   EXPECT_EQ(w.get("eve", kDetails), "{\"jobs\":[],\"savepoints\":[]}\n");
-  for (const char* path : {"/v1/jobs/j/pause", "/v1/jobs/j/resume", "/v1/jobs/j/move", "/v1/jobs/j/savepoints/mine"})
+  for (const char* path : {"/v1/jobs/j/pause", "/v1/jobs/j/resume", "/v1/jobs/j/move", "/v1/jobs/j/savepoints/mine",
+                           "/v1/jobs/j/handover/plan", "/v1/jobs/j/handover/hold", "/v1/jobs/j/handover/abort"})
     EXPECT_EQ(w.call("eve", "POST", path).status, 404) << path;
   for (const char* path : {"/v1/jobs/j", "/v1/savepoints/s"}) EXPECT_EQ(w.call("eve", "DELETE", path).status, 404);
   EXPECT_EQ(w.call("eve", "GET", "/v1/jobs/j/results?from_ms=0&to_ms=1").status, 404);

@@ -143,6 +143,7 @@ type Input = JobView['inputs'][number];
 function Job({ job, now }: { job: JobView; now: number }) {
   const details = useJobDetails(job.name);
   const { flow, status } = details ?? {};
+  const { handover, files } = job;
   const cached = `+ ${compact(job.lookup_cache_hits)} ${t('fromCache')}`;
   const facts: [string, string, string?][] = [
     [
@@ -175,6 +176,11 @@ function Job({ job, now }: { job: JobView; now: number }) {
     ],
     [t('guarantee'), job.guarantee ? word(job.guarantee) : unknown],
   ];
+  if (files)
+    facts.push(
+      [t('filesPublished'), compact(files.published), bytes(files.published_bytes)],
+      [t('filesOpen'), int(files.open), t('rowsHidden', { n: compact(files.pending_rows) })],
+    );
   const inputs: Column<Input>[] = [
     { id: 'topic', title: t('partition'), value: (r) => `${r.topic}-${r.partition}`, wide: true },
     { id: 'node', title: t('node'), value: (r) => r.node, show: (r) => int(r.node), number: true },
@@ -240,19 +246,27 @@ function Job({ job, now }: { job: JobView; now: number }) {
           <Prose text={text} />
         </p>
       ))}
+      {handover && (
+        <p>
+          <Prose text={t('inFlink', { url: handover.flink_url, id: handover.flink_job })} />{' '}
+          {handover.group && <a href={`/groups/${handover.group}`}>{t('flinkLag')}</a>}
+        </p>
+      )}
       <JobActions job={job} id={details?.id} />
-      <dl class="facts row ten panel">
-        {facts.map(([k, v, more]) => (
-          <div key={k}>
-            <dt>{k}</dt>
-            <dd>
-              {v}
-              {more && <small>{more}</small>}
-            </dd>
-          </div>
-        ))}
-      </dl>
-      <JobHistory job={job.name} />
+      {!handover && (
+        <dl class="facts row ten panel">
+          {facts.map(([k, v, more]) => (
+            <div key={k}>
+              <dt>{k}</dt>
+              <dd>
+                {v}
+                {more && <small>{more}</small>}
+              </dd>
+            </div>
+          ))}
+        </dl>
+      )}
+      {!handover && <JobHistory job={job.name} />}
       {job.plan.length > 0 && (
         <Panel title={t('plan')} class="steps">
           <Plan steps={job.plan} from={job.inputs} figures={status?.steps} />

@@ -137,7 +137,7 @@ function useCharted(table: TableSeries | undefined, spanMs: number) {
 function ageOf(table: TableSeries | undefined, windowMs: number, job?: JobView): number | null {
   if (!table) return null;
   const now = nodeTime();
-  const stopped = job && job.state !== 'running' && job.state !== 'backfilling';
+  const stopped = job && !job.handover && job.state !== 'running' && job.state !== 'backfilling';
   return stopped
     ? Math.max(0, now - table.newestEnd)
     : oldAge({ job: table.schema.job, newestEnd: table.newestEnd, windowMs }, now);

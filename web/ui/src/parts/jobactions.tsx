@@ -42,8 +42,8 @@ export function JobActions({ job, id = '' }: { job: JobView; id?: string }) {
             ))}
           </p>
         )}
-        {manages && <TakeSavepoint job={name} />}
-        {manages && nodes.length > 1 && job.state !== 'finished' && (
+        {manages && !job.handover && <TakeSavepoint job={name} />}
+        {manages && nodes.length > 1 && actionsFor(job).length > 0 && (
           <Action label={t('moveJob')} title={t('moveJob')} submit={t('moveJob')} onSubmit={move}>
             <p>{t('moveJobText')}</p>
             <Field label={t('node')}>
@@ -66,7 +66,7 @@ export function JobActions({ job, id = '' }: { job: JobView; id?: string }) {
         <Opens label={t('exportToFlink')} dialog={(close) => <FlinkScript job={job} close={close} />} />
         {manages && (
           <Action label={t('dropJob')} title={t('dropJobTitle', { name })} submit={t('dropJob')} danger onSubmit={drop}>
-            <p>{t('dropJobText')}</p>
+            <p>{t(job.handover ? 'dropInFlink' : 'dropJobText')}</p>
           </Action>
         )}
       </div>

@@ -89,7 +89,13 @@ export function troubleWord({ kind, values }: { kind: string; values: object }, 
   return word(key) === key ? t('troubleOther') : word(key);
 }
 
-const jobLevels: Record<string, Level> = { running: 'ok', backfilling: 'ok', finished: 'idle', failed: 'crit' };
+const jobLevels: Record<string, Level> = {
+  running: 'ok',
+  backfilling: 'ok',
+  handed_over: 'ok',
+  finished: 'idle',
+  failed: 'crit',
+};
 
 /** A job that says it is running is not green while the diagnosis knows better. */
 export function levelOfJob(job: JobView): Level {
