@@ -1,0 +1,80 @@
+"""Reading CSV and JSON files: in jobs, in SELECT and in lookup joins, and the two queries of Nexmark that use files."""
+import json
+import os
+import tempfile
+import urllib.request
+from pathlib import Path
+
+from harness import Cluster, main, wait_for
+from sql_steps import expect_rows, job, select, submit, table, weir
+
+BOUNDED = {"scan.bounded.mode": "latest-offset"}
+
+
+def files(name, columns, path, kind, partitions=""):
+    return f"CREATE TABLE {name} ({columns}) {partitions} WITH ('connector' = 'filesystem', 'path' = '{path}', 'format' = '{kind}');"
+
+
+def select_on_node(cluster, script):
+    request = urllib.request.Request(cluster.http(1) + "/v1/sql", json.dumps({"sql": script}).encode(), {"Content-Type": "application/json"})
+    with urllib.request.urlopen(request, timeout=60) as reply:
+        return json.load(reply)["rows"]
+
+
+def written_files_read_back(cluster, place):
+    """`place` may be in S3."""
+    rows = [{"n": None, "s": '"a",\r\nü', "d": "2024-01-02", "p": None}, {"n": 1, "s": "", "d": "2024-01-02", "p": "x/y=%"}]
+    for kind in ("csv", "json"):
+        declared = files("t", "n INT, s STRING, d DATE, p STRING", f"{place}/{kind}", kind, "PARTITIONED BY (d, p)")
+        submit(cluster, kind, declared + """INSERT INTO t PARTITION (d = '2024-01-02')
+            VALUES (CAST(NULL AS INT), U&'"a",\\000D\\000Aü', CAST(NULL AS STRING)), (1, '', 'x/y=%')""")
+        assert select(cluster, declared + "SELECT * FROM t") == rows
+        found = select_on_node(cluster, declared + "SELECT n, d FROM (VALUES ('x/y=%')) v(k) JOIN t FOR SYSTEM_TIME AS OF PROCTIME() ON p = k")
+        assert found == [{"n": 1, "d": "2024-01-02"}], found
+        assert select_on_node(cluster, declared + "SELECT * FROM t") == rows
+
+
+def a_backfill_meets_a_topic(cluster, home):
+    columns = "ms BIGINT, et AS TO_TIMESTAMP_LTZ(ms, 3), WATERMARK FOR et AS et"
+    Path(home, "past").mkdir()
+    Path(home, "past/a.csv").write_text("ms\n0\n1000\n")
+    Path(home, "past/b.csv").write_text("ms\nzero\n")
+    weir(cluster, "produce", "live", input='{"ms":1001}\n{"ms":1002}\n{"ms":9000}\n')
+    counts = table("counts", "n BIGINT", "json", BOUNDED)
+    weir(cluster, "sql", "--name", "counts", "-e", files("past", columns, f"{home}/past", "csv") + table("live", columns, "json") + counts +
+         "INSERT INTO counts SELECT COUNT(*) FROM (SELECT * FROM past UNION ALL SELECT * FROM live) GROUP BY TUMBLE(et, INTERVAL '1' SECOND)", check=False)
+    wait_for("the error", 60, lambda: "b.csv, line 2" in (job(cluster, "counts")["error"] or ""))
+    Path(home, "past/b.csv").write_text("ms\n0\n")
+    weir(cluster, "job", "resume", "counts")
+    expect_rows(cluster, "counts", counts + "SELECT * FROM counts", [{"n": 2}, {"n": 3}])
+
+
+def bids_are_labelled_and_archived(cluster, home):
+    """With the options and the forms of Nexmark's q13 and q10."""
+    bids = [{"lot": 107, "et": "2024-03-01 09:00:30"}, {"lot": 8, "et": "2024-03-01 09:01:00"}, {"lot": 9, "et": "2024-03-01 09:02:00"}]
+    weir(cluster, "produce", "bids", input="\n".join(map(json.dumps, bids)))
+    Path(home, "labels.txt").write_text("7,seven\n8,eight\n")
+    submit(cluster, "archive", table("bids", "lot BIGINT, et TIMESTAMP(3), WATERMARK FOR et AS et", "json", BOUNDED) + f"""
+        CREATE TABLE labels (key BIGINT, label VARCHAR) WITH ('format.type' = 'csv', 'connector.type' = 'filesystem', 'connector.path' = 'file://{home}/labels.txt');
+        CREATE TABLE archive (label VARCHAR, d STRING, m STRING) PARTITIONED BY (d, m) WITH (
+          'connector' = 'filesystem', 'format' = 'csv', 'path' = 'file://{home}/new/archive/', 'partition.time-extractor.timestamp-pattern' = '$d $m:00',
+          'sink.rolling-policy.check-interval' = '1min', 'sink.rolling-policy.rollover-interval' = '1min', 'sink.partition-commit.delay' = '1 min',
+          'sink.partition-commit.policy.kind' = 'success-file', 'sink.partition-commit.trigger' = 'partition-time');
+        INSERT INTO archive SELECT l.label, DATE_FORMAT(et, 'yyyy-MM-dd'), DATE_FORMAT(et, 'HH:mm')
+        FROM (SELECT *, PROCTIME() AS seen FROM bids) b JOIN labels FOR SYSTEM_TIME AS OF b.seen AS l ON MOD(b.lot, 100) = l.key""")
+    day = Path(home, "new/archive/d=2024-03-01")
+    assert {part.parent.name: part.read_text() for part in day.glob("*/part-*")} == {"m=09%3A00": "seven\n", "m=09%3A01": "eight\n"}
+    assert len(list(day.glob("*/_SUCCESS"))) == 2
+
+
+def file_reads():
+    os.umask(0o022)
+    with tempfile.TemporaryDirectory(dir="/tmp") as home, Cluster(1) as cluster:
+        for topic in ("live", "bids", "counts"):
+            weir(cluster, "topic", "create", topic, "--partitions", "1")
+        for check in (written_files_read_back, a_backfill_meets_a_topic, bids_are_labelled_and_archived):
+            check(cluster, home)
+
+
+if __name__ == "__main__":
+    main([file_reads])

@@ -1,0 +1,204 @@
+#include "processor/files/file_source.h"
+
+#include <gmock/gmock.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "processor/files/file_lookup.h"
+#include "processor/plan/journaled_steps.h"
+#include "tests/processor/job/job_world.h"
+
+namespace weir::processor {
+namespace {
+
+using testing::HasSubstr;
+
+class FilesToRead : public testing::Test {
+ protected:
+  FilesToRead() { dir = std::filesystem::canonical(::mkdtemp(dir.data())); }
+  ~FilesToRead() override { std::filesystem::remove_all(dir); }
+
+  void save(const std::string& name, const std::string& bytes) const {
+    const std::filesystem::path path = dir + "/" + name;
+    std::filesystem::create_directories(path.parent_path());
+    std::ofstream(path) << bytes;
+    std::filesystem::permissions(path, std::filesystem::perms::others_read, std::filesystem::perm_options::add);
+  }
+  std::string table(const std::string& path, const std::string& options = "") const {
+    return "CREATE TABLE t " + columns + " WITH ('connector'='filesystem', 'format'='csv', 'path'='" + dir + "/" +
+           path + "'" + options + ");";
+  }
+  /// The rows, or the error.
+  std::string select(const std::string& path, const std::string& options = "") const {
+    const auto job = std::make_shared<const CompiledJob>(*compile_any(table(path, options) + "SELECT * FROM t"));
+    const auto survey = survey_files(job->inputs[0], nullptr, access, {});
+    if (!survey) return survey.error().detail;
+    JobCore core(job);
+    core.set_partitions(0, {{}});
+    if (survey->end == 0) return {};
+    EXPECT_TRUE(core.add_batches(0, 0, *FileBatches(job->inputs[0].table, *survey, access, {}).read(0)).ok());
+    std::string out;
+    for (const OutputRow& row : core.take_output()) out += row.value;
+    return out;
+  }
+  std::string rows_of(const std::string& bytes, const std::string& options = "") const {
+    return save("f", bytes), select("f", options);
+  }
+  static std::string gzipped(std::string text) {
+    std::string out(text.size() + 100, '\0');
+    z_stream z{.next_in = reinterpret_cast<Bytef*>(text.data()),
+               .avail_in = static_cast<uInt>(text.size()),
+               .next_out = reinterpret_cast<Bytef*>(out.data()),
+               .avail_out = static_cast<uInt>(out.size())};
+    deflateInit2(&z, 1, Z_DEFLATED, MAX_WBITS + 16, 8, Z_DEFAULT_STRATEGY);
+    deflate(&z, Z_FINISH), deflateEnd(&z);
+    return out.substr(0, z.total_out);
+  }
+  /// Without threads.
+  JobRunnerOptions reading() const {
+    JobRunnerOptions options;
+    options.copier.copy = [this](const InputPlan& input, size_t) {
+      return [=, this] { return survey_files(input, nullptr, access, {}); };
+    };
+    options.copier.read_files = [this](const Table& of, const TableCopy& survey) {
+      return [batches = std::make_shared<FileBatches>(of, survey, access, std::stop_token())](Offset from) {
+        return batches->read(from);
+      };
+    };
+    return options;
+  }
+
+  std::string dir = "/tmp/weir-file-reads-XXXXXX", columns = "(n INT, s STRING)";
+  const std::string json = ", 'format'='json'", two_rows = R"({"n":1,"s":"a"}{"n":null,"s":"b"})";
+  FileAccess access;
+};
+
+TEST_F(FilesToRead, GiveTheSameRowsHoweverTheyAreSaved) {
+  std::string utf16 = "\xFF\xFE";
+  for (const char c : std::string("1,a\r\n,b")) utf16 += {c, '\0'};
+  for (const std::string& bytes :
+       std::vector<std::string>{"1,a\n,b", "\xEF\xBB\xBFN,\"S\"\r\n1,a\r\n\r\n,b\r\n", "sep=,\rn,s\r1,a\r,b\r", utf16,
+                                gzipped(utf16), gzipped("1,a\n,") + gzipped("b\n")})
+    EXPECT_EQ(rows_of(bytes), two_rows) << bytes;
+  EXPECT_EQ(rows_of("Number,Text\n1,a\n,b", ", 'csv.header'='true'"), two_rows);
+  EXPECT_EQ(rows_of("[\n {\n  \"n\": 1, \"s\": \"a\"\n },\n {\"s\": \"b\"}\n]", json), two_rows);
+  EXPECT_EQ(rows_of("{\"n\":\n" + two_rows, json + ", 'json.ignore-parse-errors'='true'"), two_rows);
+  EXPECT_EQ(rows_of(""), "");
+  columns = "(at_time TIMESTAMP_LTZ(3))";
+  EXPECT_EQ(rows_of("2024-01-02T03:04:05.000Z\n\n"), R"({"at_time":"2024-01-02 03:04:05Z"}{"at_time":null})");
+}
+
+TEST_F(FilesToRead, OrNameTheCauseTheFileAndTheLine) {
+  EXPECT_THAT(rows_of("1,\"a\nb\"\nx,c"), HasSubstr(dir + "/f, line 3: field `n` is not a valid INT"));
+  EXPECT_THAT(rows_of("1,a\n2,\xE9"), HasSubstr("line 2: field `s` is not UTF-8"));
+  EXPECT_THAT(rows_of("1;a"), HasSubstr("'csv.field-delimiter' = ';'"));
+  EXPECT_THAT(rows_of(R"(1,"\"a")"), HasSubstr("'csv.escape-character'"));
+  EXPECT_THAT(rows_of("s,n\n1,2"), HasSubstr("order of the header"));
+  EXPECT_THAT(rows_of(gzipped("1,a\n").substr(0, 18)), HasSubstr("cut short"));
+  EXPECT_THAT(rows_of("[{},", json), HasSubstr("cut short"));
+  EXPECT_THAT(rows_of("PK\x03\x04"), HasSubstr("spreadsheet"));
+  EXPECT_THAT(select("none"), HasSubstr("No such file"));
+}
+
+TEST_F(FilesToRead, FoldersGivePartitionsAndHideDrafts) {
+  columns =
+      "(d STRING, n INT, h INT, f STRING METADATA FROM 'file.name', `file.size` INT METADATA) PARTITIONED BY (d, h)";
+  save("d=a%2Fb/h=10/p", "2"), save("d=a%2Fb/h=9/q", "1\n"), save("d=c/h=__HIVE_DEFAULT_PARTITION__/p", "3");
+  for (const char* hidden : {"_SUCCESS", "_temporary/p", "d=c/.p.crc"}) save(hidden, "x");
+  const std::string last = R"({"d":"c","n":3,"h":null,"f":"p","file.size":1})";
+  EXPECT_EQ(select(""),
+            R"({"d":"a/b","n":1,"h":9,"f":"q","file.size":2}{"d":"a/b","n":2,"h":10,"f":"p","file.size":1})" + last);
+  save("notes", "x");
+  EXPECT_THAT(select(""), HasSubstr("notes is in no folder `d=…`"));
+  EXPECT_EQ(select("d=c"), last);
+  EXPECT_EQ(select("", ", 'source.path.regex-pattern'='.*/d=c'"), last);
+  EXPECT_THAT(select("", ", 'source.path.regex-pattern'='p'"), HasSubstr("matches no file"));
+}
+
+TEST_F(FilesToRead, ATableFindsItsOwnLinesInASharedFolder) {
+  save("t.jsonl", two_rows), save("t.jsonl.written", "x"), save("u.jsonl", "{}"), save("u.jsonl.written", "x");
+  EXPECT_EQ(select("", json), two_rows);
+}
+
+TEST_F(FilesToRead, ThoseOfTheNodeAreClosed) {
+  for (const char* name :
+       {"log/meta.properties", "log/t/f", "secrets/f", "settings", ".keys/f", "node.pem", "mine", "open/f"})
+    save(name, "1,a\n,b");
+  std::filesystem::permissions(dir + "/mine", std::filesystem::perms::owner_all);
+  std::filesystem::create_symlink(dir + "/secrets/f", dir + "/open/link");
+  access = {.secrets_dir = dir + "/secrets", .private_files = {dir + "/settings"}};
+  for (const char* name : {".keys/f", "node.pem", "mine"}) EXPECT_THAT(select(name), HasSubstr("weir.sinks.dirs"));
+  access.sink_dirs = {dir};
+  for (const char* name : {".keys/f", "mine"}) EXPECT_EQ(select(name), two_rows);
+  for (const char* name : {"log/t/f", "secrets", "secrets/none", "settings", "open"})
+    EXPECT_THAT(select(name), HasSubstr("closed to SQL")) << name;
+  access.sink_dirs = {dir + "/open", "s3://lake/raw"};
+  EXPECT_THAT(select("open/../mine"), HasSubstr("outside the folders"));
+  for (const char* url : {"s3://lake/raw", "s3://lake/raw/a"}) EXPECT_TRUE(access.check_s3(url).ok());
+  for (const char* url : {"s3://lake", "s3://lake/rawer", "s3://lake/raw/../a"})
+    EXPECT_FALSE(access.check_s3(url).ok());
+}
+
+TEST_F(FilesToRead, NoRowIsLateLostOrDoubledWhateverTheHosts) {
+  columns = "(ts BIGINT, s STRING, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK FOR et AS et)";
+  for (int file = 0; file < 4; ++file) {
+    std::string text;
+    for (int n = 0; n < 2000; ++n) text += std::to_string(file / 2 * 2000 + n) + "," + std::string(500, 'x') + "\n";
+    save("in/" + std::to_string(file), text);
+  }
+  World w;
+  w.compiled = compile_job(table("in") +
+                           "CREATE TABLE o (n BIGINT) WITH ('connector'='kafka', 'topic'='out', 'format'='json');"
+                           "INSERT INTO o SELECT COUNT(*) FROM t GROUP BY TUMBLE(et, INTERVAL '1' SECOND)");
+  JobRunnerOptions options = reading();
+  options.copier.read_files = [all = options.copier.read_files](const Table& of, const TableCopy& survey) {
+    return [feed = all(of, survey), batches = 0](Offset from) mutable {
+      return batches++ == 0 ? feed(from) : std::nullopt;
+    };
+  };
+  const auto run_host = [&] {  // for one batch and a checkpoint
+    w.start(options);
+    for (int n = 0; n < 5; ++n) w.runtime.advance(std::chrono::milliseconds(2));
+    w.host->runner->savepoint([](const Status&) {});
+    w.runtime.settle();
+  };
+  run_host();
+  save("in/00", "0,new\n");
+  run_host(), run_host();
+  EXPECT_EQ(w.rows().size(), 2U) << "windows close before the end";
+  std::filesystem::rename(dir + "/in/3", dir + "/kept");
+  save("in/3", std::string(std::filesystem::file_size(dir + "/kept"), '\n'));
+  run_host();
+  EXPECT_THAT(w.info().failure, HasSubstr("in/3 has changed"));
+  std::filesystem::rename(dir + "/kept", dir + "/in/3");
+  run_host();
+  EXPECT_EQ(w.info().state, JobState::finished);
+  EXPECT_EQ(w.rows(), std::vector<std::string>(4, R"({"n":2000})"));
+}
+
+TEST_F(FilesToRead, ALookupTableHasALimit) {
+  save("f", "1,a\n2,b\n01,c\n");
+  const CompiledJob job = *compile_any(
+      table("f") + "SELECT s FROM (VALUES (1)) v(k) JOIN t FOR SYSTEM_TIME AS OF PROCTIME() ON n = k");
+  const auto matches = [&](size_t bytes_max) {
+    std::string out;
+    const Status found = make_file_lookup(*looked_up_tables(job)[0], access, bytes_max, {})
+                             ->look_up({"n"}, std::vector<std::string>{R"({"n":1})"},
+                                       [&](size_t, std::string_view row) { return out += row, Status(); });
+    return found ? out : found.error().detail;
+  };
+  EXPECT_EQ(matches(1000), "1,a01,c");
+  EXPECT_THAT(matches(200), HasSubstr("weir.job.state.bytes.max"));
+}
+
+TEST(EarliestTimes, StayFewAndEarlyEnough) {
+  EarliestTimes times;
+  for (Offset record = 0; record < 100'000'000; record += 9'999) times.add(record, record);
+  EXPECT_LE(times.of_runs.size(), 16'384U);
+  for (Offset record = 0; record < 100'000'000; record += 9'999)
+    ASSERT_EQ(times.of_runs.at(static_cast<size_t>(record / times.run_records)), record);
+}
+
+}  // namespace
+}  // namespace weir::processor
