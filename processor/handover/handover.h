@@ -25,7 +25,7 @@ std::string_view handover_kind_name(HandoverKind kind);
 
 struct HandoverPlan {
   HandoverKind kind = HandoverKind::stateless;  // the greatest of `outputs`
-  std::vector<HandoverKind> outputs{};          // by INSERT
+  std::vector<HandoverKind> outputs{};          // by output of the plan that INSERTs write to
   std::vector<std::string> topics{};            // by input; empty for VALUES
   std::vector<std::string> differences{};       // what Flink would compute differently, as sentences
   bool ignores_errors = false;
@@ -46,7 +46,7 @@ struct HandoverBoundary {
     std::vector<Offset> start{}, held{};  // by partition: where Flink begins, and where the job has stopped
   };
   std::vector<Input> inputs{};
-  /// By INSERT: windows that end up to this time of their clock are written. INT64_MIN: none.
+  /// By output: windows that end up to this time of their clock are written. INT64_MIN: none.
   std::vector<int64_t> written_until_ms{};
   int64_t records_again = 0;  // offsets from `start` to `held`
   std::string summary{};      // a sentence
@@ -77,7 +77,8 @@ struct FlinkStatements {
   std::string insert{};  // starts one job
 };
 
-/// Costs about as much as compiling the script. Errors: unsupported.
+/// Costs about as much as compiling the script. With an empty boundary, the statements are only good for EXPLAIN.
+/// Errors: unsupported.
 Result<FlinkStatements> flink_statements(const CompiledJob& job, const HandoverPlan& plan,
                                          const HandoverBoundary& boundary, const FlinkTarget& target);
 

@@ -20,21 +20,10 @@ size_t end_of_literal(std::string_view text, size_t i) {
   return i;
 }
 
-std::string quoted(const std::string& text) {
-  std::string out = "'";
-  for (char c : text) out += c == '\'' ? "''" : std::string(1, c);
-  return out + "'";
-}
-
 struct Edit {
   size_t from, end;
   std::string text;
 };
-
-bool is_flinks(const ast::Option& o) {
-  return o.key != kUnreadableTopic && o.key != kLateTopic && o.key != kErrorTolerance && o.key != kScanDelay &&
-         o.key != "password-file" && o.key != "timeout";
-}
 
 const ast::Option* connector_of(const ast::CreateTable& table) {
   for (const ast::Option& o : table.options)
@@ -47,7 +36,7 @@ const ast::Option* drop_own(const std::vector<ast::Option>& options, std::string
                             std::vector<Edit>& edits) {
   const ast::Option *first = nullptr, *last = nullptr;
   for (const ast::Option& o : options) {
-    if (!is_flinks(o)) continue;
+    if (!is_flink_option(o.key)) continue;
     if (!first) first = &o;
     // A comma stays before each option but the first.
     size_t from = last ? end_of_literal(script, offset_of(script, last->value_at))
@@ -72,15 +61,9 @@ std::string missing_login(const ast::CreateTable& table) {
 
 /// Flink has to be told where the cluster's own schema registry is.
 std::string missing_registries(const ast::CreateTable& table, const std::string& bootstrap) {
-  const std::string url = "http://" + bootstrap.substr(0, bootstrap.rfind(':', bootstrap.find(','))) + ":8081";
   std::string out;
-  for (const ast::Option& format : table.options) {
-    if (!format.key.ends_with("format") || !format.value.ends_with("avro-confluent")) continue;
-    const std::string prefix = format.key.substr(0, format.key.rfind("format")) + format.value;
-    const auto is_url = [&](const ast::Option& o) { return o.key.starts_with(prefix) && o.key.ends_with(".url"); };
-    if (std::ranges::none_of(table.options, is_url))
-      out += "'" + prefix + ".url' = " + quoted(url) + " /* check: a node's HTTP listener */, ";
-  }
+  for (const std::string& key : missing_registry_urls(table.options))
+    out += "'" + key + "' = " + sql_literal(guessed_registry_url(bootstrap)) + " /* check: a node's HTTP listener */, ";
   return out;
 }
 
@@ -102,10 +85,10 @@ void complete(const ast::CreateTable& table, std::string_view script, const std:
     if (resets && std::string_view(key) == "scan.startup.mode") continue;
     auto has = std::find_if(table.options.begin(), table.options.end(), [&](const auto& o) { return o.key == key; });
     if (has == table.options.end()) {
-      missing += quoted(key) + " = " + quoted(value) + ", ";
+      missing += sql_literal(key) + " = " + sql_literal(value) + ", ";
     } else if (value == bootstrap) {
       size_t from = offset_of(script, has->value_at);
-      edits.push_back({from, end_of_literal(script, from), quoted(value)});
+      edits.push_back({from, end_of_literal(script, from), sql_literal(value)});
     }
   }
   const ast::Option* option = drop_own(table.options, script, edits);
@@ -115,6 +98,32 @@ void complete(const ast::CreateTable& table, std::string_view script, const std:
 }
 
 }  // namespace
+
+std::string sql_literal(std::string_view text) {
+  std::string out = "'";
+  for (char c : text) out += c == '\'' ? "''" : std::string(1, c);
+  return out + "'";
+}
+
+bool is_flink_option(std::string_view key) {
+  return key != kUnreadableTopic && key != kLateTopic && key != kErrorTolerance && key != kScanDelay &&
+         key != "password-file" && key != "timeout";
+}
+
+std::vector<std::string> missing_registry_urls(const std::vector<ast::Option>& options) {
+  std::vector<std::string> keys;
+  for (const ast::Option& format : options) {
+    if (!format.key.ends_with("format") || !format.value.ends_with("avro-confluent")) continue;
+    const std::string prefix = format.key.substr(0, format.key.rfind("format")) + format.value;
+    const auto is_url = [&](const ast::Option& o) { return o.key.starts_with(prefix) && o.key.ends_with(".url"); };
+    if (std::ranges::none_of(options, is_url)) keys.push_back(prefix + ".url");
+  }
+  return keys;
+}
+
+std::string guessed_registry_url(const std::string& bootstrap) {
+  return "http://" + bootstrap.substr(0, bootstrap.rfind(':', bootstrap.find(','))) + ":8081";
+}
 
 Result<std::string> flink_script(std::string_view script, const std::string& bootstrap) {
   TRY_ASSIGN(auto statements, parse_script(script));
