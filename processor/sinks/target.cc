@@ -41,6 +41,7 @@ MadeTarget make_for_connector(const TargetSetup& setup) {
   const std::string& connector = setup.table.outside->connector;
   if (connector == "jdbc") return make_jdbc_target(setup);
   if (connector == "redis") return make_redis_target(setup);
+  if (connector == "cassandra") return make_cassandra_target(setup);
   if (connector == "http") return make_http_target(setup);
   if (connector == "influxdb") return make_influx_target(setup);
   if (connector == "prometheus") return make_prometheus_target(setup);

@@ -53,6 +53,11 @@ class Target {
 
   /// See Sink. After a retriable error, take_over() and the same call follow.
   virtual Result<PreparedOutput> prepare(const SinkBarrier& /*barrier*/) { return PreparedOutput(); }
+  /// False while the system may still lose rows from before prepare(). Later rows are written meanwhile.
+  virtual bool is_prepared() const { return true; }
+  /// While this holds and no rows come, watch() is called regularly, and retried like prepare().
+  virtual bool needs_watching() const { return false; }
+  virtual Status watch() { return {}; }
   virtual Status publish() { return {}; }
   virtual std::optional<FileFigures> file_figures() const { return std::nullopt; }
 
@@ -97,6 +102,7 @@ struct TargetSetup {
 Result<TargetSetup> target_setup(const Table& table, const FileAccess& access, const TargetJob& job);
 MadeTarget make_jdbc_target(const TargetSetup& setup);
 MadeTarget make_redis_target(const TargetSetup& setup);
+MadeTarget make_cassandra_target(const TargetSetup& setup);
 MadeTarget make_http_target(const TargetSetup& setup);
 MadeTarget make_influx_target(const TargetSetup& setup);
 MadeTarget make_prometheus_target(const TargetSetup& setup);

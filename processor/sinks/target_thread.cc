@@ -24,6 +24,7 @@ using SteadyClock = std::chrono::steady_clock;
 constexpr size_t kWriteBytesMax = 4 << 20;  // unless one row has more
 constexpr std::chrono::milliseconds kPauseFirst(100), kPauseMax(10'000);
 constexpr std::chrono::seconds kSlowCall(2), kRetryAfterMax(3600);
+constexpr std::chrono::milliseconds kWatchEvery(250);
 constexpr size_t kSuspectRefusals = 5;  // in a row, by a target that has taken rows before
 
 /// Errors quote rows and the answers of servers, and end up in logs and on terminals.
@@ -54,12 +55,17 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   void serve() {
     for (;;) {
       std::unique_lock lock(mutex);
-      changed.wait(lock, [this] { return closed() || taken_over || !requests.empty(); });
+      const auto has_work = [this] { return closed() || taken_over || !requests.empty(); };
+      if (outcome && target && target->needs_watching() && !changed.wait_for(lock, kWatchEvery, has_work))
+        requests.push_back({{}, nullptr, &Target::watch});
+      changed.wait(lock, has_work);
       if (closed()) return;
       const bool begins = taken_over != nullptr;
       const Task task = begins ? nullptr : requests.front().task;
       lock.unlock();
       begins ? begin() : task ? run_task(task) : write_next();
+      if (outcome && !target->is_prepared()) continue;
+      for (const auto& done : std::exchange(done_tasks, {})) tell_owner([&] { done(outcome); });
     }
   }
 
@@ -165,7 +171,13 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
       rest = rest.subspan(size);
     }
     if (outcome && !rows.empty() && keeps_refusing() && target->may_misjudge()) end_with(require_row_at_fault());
-    answer(count);
+    for (; count > 0; --count) {
+      std::unique_lock lock(mutex);
+      const auto done = std::move(requests.front().done);
+      requests.pop_front();
+      lock.unlock();
+      tell_owner([&] { done(outcome); });
+    }
   }
 
   void run_task(const Task& task) {
@@ -176,17 +188,9 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
       if (outcome) end_with(connect());
     }
     set_problem({});
-    answer(1);
-  }
-
-  void answer(size_t count) {
-    for (; count > 0; --count) {
-      std::unique_lock lock(mutex);
-      const auto done = std::move(requests.front().done);
-      requests.pop_front();
-      lock.unlock();
-      tell_owner([&] { done(outcome); });
-    }
+    const std::lock_guard lock(mutex);
+    if (requests.front().done) done_tasks.push_back(std::move(requests.front().done));
+    requests.pop_front();
   }
 
   bool keeps_refusing() const { return refused_in_a_row >= (has_written ? kSuspectRefusals : 1); }
@@ -285,6 +289,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   std::optional<Status> kept;  // what became of the row that is being set aside
   // Only the thread uses these.
   std::unique_ptr<Target> target;
+  std::vector<std::function<void(Status)>> done_tasks;  // they wait for Target::is_prepared()
   LastRows last;
   Status outcome;  // an error is final: a later row would make the target take the failed ones for written
   std::chrono::milliseconds pause = kPauseFirst;

@@ -29,6 +29,7 @@ class TargetThread {
   /// Calls are answered in their order. Errors: likewise; after one, no later row is written.
   void append(std::vector<OutputRow> rows, std::function<void(Status)> done);
   /// Calls `task` between the rows before and after it, and again after retriable errors. Errors: as append().
+  /// `done` also waits for Target::is_prepared(), so later appends may be answered first.
   using Task = std::function<Status(Target&)>;
   void run(Task task, std::function<void(Status)> done);
   std::optional<FileFigures> file_figures() const;
