@@ -117,6 +117,7 @@ TEST(Owners, JobWritesNothingWithoutTheRightAndLosesNothingAcrossFailovers) {
     int written = 0;
     const auto write = [&] { w.produce("secret", fmt::format(R"({{"ts":1,"k":"{}"}})", ++written)); };
     write();
+    w.world.run_for(10s);  // for an empty topic, a SELECT would wait for the registry in real time
     ASSERT_TRUE(w.comes("admin", rows, R"({"n":1,"d":1})"));
     const std::string lost = seed % 2 == 0 ? "secret" : "open";
     w.deny("alice", lost);
