@@ -110,6 +110,7 @@ Status OwnLogs::replay_job(Log& log, bool is_main, const wire::RecordView& recor
   if (!is_main) return {};
   if (kind == "job") (void)jobs_.apply_definition(name, record);
   if (kind == "status") (void)jobs_.apply_status(name, record.value, false);
+  if (kind == "handover") (void)jobs_.apply_handover(name, record.value);
   if (kind == "home") (void)jobs_.apply_placement(name, record.value);
   if (kind == "savepoint") (void)jobs_.apply_savepoint(name, record);
   return {};
@@ -158,6 +159,10 @@ Status OwnLogs::save(OwnEntries first, const std::function<Status(std::string_vi
       return manage::failed("job " + printable(name) + " is being restored; finish `weir restore`, or drop the job");
     OwnEntry& entry = first.emplace_back(OwnEntry{"job", name, definition.to_json(kFieldsLevel)});
     if (definition.has_ended(jobs_.status(name))) entry.fields["status"] = jobs_.status(name).to_json();
+    if (host::JobHandover handover = jobs_.handover(definition.id); !handover.attempt.empty()) {
+      if (handover.is_held()) handover.state = host::JobHandover::kAborted;
+      entry.fields["handover"] = handover.to_json();
+    }
     const Log& log = home(jobs_.holder(definition).value_or(host::kMainHome));
     const std::optional<Buffer> checkpoint = log.checkpoints.last(definition.id);
     if (!checkpoint) continue;

@@ -142,6 +142,8 @@ class OwnLogsRestore {
     waiting_[entry.key] = job.id;
     with_parts_.insert(job.id);
     std::vector<client::OutRecord> records{placed(job.id, kBeingRestored), {"job/" + entry.key, entry.value}};
+    if (entry.fields.contains("handover") && present_.jobs().handover(job.id).attempt.empty())
+      records.push_back({"handover/" + job.id, entry.field("handover")});
     if (entry.fields.contains("status")) records.push_back({"status/" + entry.key, entry.field("status")});
     if (!checkpoint.empty()) {
       // The old id may be taken here. That there was an earlier writer tells outside systems to expect repeated rows.
