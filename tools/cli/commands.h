@@ -20,6 +20,7 @@ void add_demo(Command& app);
 void add_cluster(Command& app, const cluster::StoreAdmin& store_admin);
 void add_sql(Command& app);
 void add_job(Command& app);
+void add_job_handover(command::Command& job);
 void add_monitor(Command& app);
 void add_alert(Command& app);
 void add_topic(Command& app);

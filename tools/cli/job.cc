@@ -27,7 +27,7 @@ namespace {
 struct JobArgs {
   ClusterOptions cluster;
   std::string name;
-  bool yes = false, no_wait = false, flink = false;
+  bool yes = false, no_wait = false, flink = false, force = false;
   std::string savepoint;
   bool drop_savepoint = false;
   processor::host::ResumeOptions resume;
@@ -55,6 +55,8 @@ std::string state_of(const JobDetails& job) {
 /// The same for display, with a note while the job waits or is catching up.
 std::string shown_state(const JobDetails& job) {
   const std::string state = state_of(job);
+  if (job.handover) return "handed over";
+  if (job.status && !job.status->held.empty()) return "held for a handover";
   if (state == "stopped")
     return job.status->waiting_for.value_or("").starts_with("its owner ") ? "stopped by an ACL"
                                                                           : "stopped by safe mode";
@@ -62,11 +64,17 @@ std::string shown_state(const JobDetails& job) {
   return state + (job.status && job.status->catching_up && !job.paused ? ", catching up" : "");
 }
 
+/// Where a job that was handed over has gone.
+std::string place_on_flink(const JobDetails& job) {
+  return fmt::format("Flink at {}, as its job {}", job.handover->flink_url, job.handover->flink_job);
+}
+
 void write_json(JsonWriter& w, const JobDetails& job) {
   w.begin_object().field("name", job.name).field("id", job.id).field("state", state_of(job));
   w.field("wanted", job.paused ? "paused" : "running").field("created_ms", job.created_ms);
   if (job.script) w.field("sql", job.script->text);
   if (job.owner) w.field("owner", *job.owner);
+  if (job.handover) w.field("handover", *job.handover);
   w.field("status", job.status).field("flow", job.flow).field("home", job.home).end_object();
 }
 
@@ -86,6 +94,7 @@ Status list(const JobArgs& args) {
     const JobStatus s = job.status.value_or(JobStatus());
     table.add({job.name, shown_state(job), s.node ? std::to_string(*s.node) : "-", shown(s.rows_in), shown(s.rows_out),
                shown(s.late), shown_time(s.watermark_ms), shown(s.lag()), shown_age(s.lag_ms(wall_clock_ms()))});
+    if (job.handover) waits += printable(fmt::format("Job {} went to {}.", job.name, place_on_flink(job))) + '\n';
     if (s.waiting_for)
       waits += fmt::format("Job {} waits for {}.\n", printable(job.name), printable(*s.waiting_for));
     else if (job.flow && job.flow->warns)
@@ -133,6 +142,10 @@ Status show(const JobArgs& args) {
   line("Id", job.id);
   if (job.owner) line("Owner", *job.owner);
   line("State", shown_state(job));
+  if (job.handover) {
+    line("Went to", place_on_flink(job));
+    line("Flink's progress", runnable(fmt::format("`weir group describe {}`", shell_word(job.handover->group))));
+  }
   if (job.flow) line("Flow", job.flow->message);
   line("Created", format_time(job.created_ms));
   if (s) {
@@ -156,6 +169,9 @@ Status show(const JobArgs& args) {
     if (s->lookup_keys)
       line("Lookups", fmt::format("{} keys in {} ms, {} without a row; {} from the cache", shown(s->lookup_keys),
                                   shown(s->lookup_wait_ms), shown(s->lookup_misses), shown(s->lookup_cache_hits)));
+    if (const auto& files = s->files)
+      line("Files", fmt::format("{} published with {}; {} open; {} rows not yet visible", grouped(files->published),
+                                size_text(files->published_bytes), grouped(files->open), grouped(files->pending_rows)));
     line("State size", fmt::format("{} in {} keys", s->state_bytes ? size_text(*s->state_bytes) : "-", shown(s->keys)));
     if (job.state_bytes_max > 0) line("State limit", size_text(job.state_bytes_max) + " for each step");
     line("Watermark", shown_time(s->watermark_ms));
@@ -201,10 +217,7 @@ Status export_script(const JobArgs& args) {
   if (shown.has_passwords)
     fmt::print(stderr, "weir: the script's passwords are shown as ***; put them back to run it\n");
   if (args.flink) {
-    TRY_ASSIGN(wire::MetadataResponse cluster, client.metadata(std::vector<std::string>()));
-    std::string bootstrap;
-    for (const auto& node : cluster.brokers)
-      bootstrap += fmt::format("{}{}:{}", bootstrap.empty() ? "" : ",", node.host, node.port);
+    TRY_ASSIGN(const std::string bootstrap, JobClient(client).bootstrap());
     TRY_ASSIGN(script, processor::flink_script(script, bootstrap));
   }
   if (args.cluster.json) {
@@ -238,7 +251,8 @@ Status drop(const JobArgs& args) {
   JobClient jobs(client);
   TRY_ASSIGN(JobDetails job, jobs.find(args.name));
   TRY(confirm(fmt::format("end job {} and remove its state; rows it has written stay", job.name), args.yes));
-  TRY(jobs.drop(job));
+  TRY(jobs.drop(job, args.force));
+  if (job.handover) fmt::print(stderr, "weir: this does not stop the job on {}\n", printable(place_on_flink(job)));
   if (args.cluster.json)
     fmt::print("{{\"dropped\":true}}\n");
   else
@@ -257,7 +271,7 @@ Status change_state(JobArgs args, bool pause) {
   JobClient jobs(client);
   TRY_ASSIGN(JobDetails job, jobs.find(args.name));
   const JobStatus before = job.status.value_or(JobStatus());
-  if (pause && before.is_final())
+  if (pause && before.is_final() && !job.handover)
     return failed(
         fmt::format("job {} has {} already{}", job.name, before.state, before.error ? ": " + *before.error : ""));
   std::string reads_again;
@@ -377,9 +391,11 @@ void add_job(Command& app) {
   add("export", "Print the script of a job", true, [args] {
     return export_script(*args);
   })->add_flag("--flink", &args->flink, "Adapt the script so that Apache Flink produces the same rows");
-  add("drop", "Stop a job and delete its state", true, [args] {
-    return drop(*args);
-  })->add_flag("-y,--yes", &args->yes, "Do not ask for confirmation");
+  add_job_handover(*cmd);
+  auto* dropping = add("drop", "Stop a job and delete its state", true, [args] { return drop(*args); });
+  dropping->add_flag("-y,--yes", &args->yes, "Do not ask for confirmation");
+  dropping->add_flag("--force", &args->force,
+                     "Drop it even if its open files cannot be published; their rows are lost");
   auto* savepoint = add("savepoint", "Save a job's state, so that other scripts can start from it", true,
                         [args] { return take_savepoint(*args); });
   savepoint->add_option("--as", &args->savepoint, "Name of the savepoint (default: the job's name)")

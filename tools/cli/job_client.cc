@@ -97,9 +97,27 @@ Result<JobDetails> JobClient::move(const JobDetails& job, const processor::host:
   return JsonFields::parse<JobDetails>(*body);
 }
 
-Status JobClient::drop(const JobDetails& job) {
-  const auto said = call({"DELETE", job_path(job), job_id_query(job)});
+Status JobClient::drop(const JobDetails& job, bool force) {
+  const auto said = call({"DELETE", job_path(job), job_id_query(job) + (force ? "&force=true" : "")});
   return said || said.code() == ErrorCode::not_found ? Status() : said.error();
+}
+
+Result<HandoverReply> JobClient::handover(const JobDetails& job, const std::string& step,
+                                          const HandoverRequest& request) {
+  const auto body = call(
+      {"POST", job_path(job) + "/handover/" + step, job_id_query(job), JsonWriter().value(request).take()});
+  if (body.code() == ErrorCode::not_found && !job.home)
+    return failed("jobs can be handed over once all nodes are upgraded");
+  if (body.code() == ErrorCode::invalid_argument) return failed(body.error().detail);  // not a usage error
+  if (!body) return body.error();
+  return JsonFields::parse<HandoverReply>(*body);
+}
+
+Result<std::string> JobClient::bootstrap() {
+  TRY_ASSIGN(const wire::MetadataResponse cluster, client_.metadata(std::vector<std::string>()));
+  std::string out;
+  for (const auto& node : cluster.brokers) out += fmt::format("{}{}:{}", out.empty() ? "" : ",", node.host, node.port);
+  return out;
 }
 
 Result<WallMillis> JobClient::take_savepoint(const JobDetails& job, const std::string& name, int timeout_s) {

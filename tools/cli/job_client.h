@@ -2,6 +2,7 @@
 #include <optional>
 #include <string>
 
+#include "processor/host/handover_messages.h"
 #include "processor/host/job_definition.h"
 #include "processor/host/job_messages.h"
 #include "processor/sql/dialect.h"
@@ -9,6 +10,8 @@
 
 namespace weir::cli {
 
+using processor::host::HandoverReply;
+using processor::host::HandoverRequest;
 using processor::host::JobDetails;
 using processor::host::JobListing;
 using processor::host::JobStatus;
@@ -34,7 +37,12 @@ class JobClient {
   Result<JobDetails> change(const JobDetails& job, const std::optional<processor::host::ResumeOptions>& resume);
   /// Returns the job when its move has begun.
   Result<JobDetails> move(const JobDetails& job, const processor::host::MoveOptions& options);
-  Status drop(const JobDetails& job);
+  /// With `force`, also if rows in its unpublished files are lost.
+  Status drop(const JobDetails& job, bool force = false);
+  /// `step` is "plan", "hold", "renew", "commit" or "abort".
+  Result<HandoverReply> handover(const JobDetails& job, const std::string& step, const HandoverRequest& request);
+  /// HOST:PORT,… of all brokers.
+  Result<std::string> bootstrap();
   /// Requests the savepoint, and waits up to `timeout_s` for it. Returns its time.
   Result<WallMillis> take_savepoint(const JobDetails& job, const std::string& name, int timeout_s);
   Status drop_savepoint(const std::string& name);

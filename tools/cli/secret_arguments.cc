@@ -15,6 +15,8 @@ std::vector<std::string> take_secret_arguments(std::span<char*> arguments) {
     };
     const std::string script = word.substr(word.starts_with("--execute=") ? 2 : 0);  // or it would be a comment
     if ((is_value_of("--registry") && hide_url_passwords(word) != word) ||
+        (words[1] == "job" && (is_value_of("--set") || ((is_value_of("--flink") || is_value_of("--flink-registry")) &&
+                                                        word.find('@') != std::string::npos))) ||
         (words[1] == "sql" && (is_value_of("--var") || processor::hide_passwords(script) != script)))
       std::fill_n(arguments[i], word.size(), '*');
   }
