@@ -2,6 +2,7 @@
 
 #include "base/text/characters.h"
 #include "base/util/gather.h"
+#include "processor/files/part_target.h"
 #include "processor/formats/part_row.h"
 #include "processor/plan/file_options.h"
 #include "processor/sql/settings.h"
@@ -48,7 +49,9 @@ JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const proce
     out.error_topic = refused.topic;
     out.thread = std::make_unique<processor::TargetThread>(
         "job " + job.name + ", table " + o.table.name,
-        [table = o.table, access, rules] { return processor::make_target(table, access, rules); },
+        [table = o.table, access, rules] {
+          return writes_part_files(table) ? make_part_target(table, access, rules) : make_target(table, access, rules);
+        },
         set_aside(out, refused));
   }
 }

@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "processor/expr/text.h"
+#include "processor/sinks/open_file.h"
 #include "processor/sinks/target.h"
 
 namespace weir::processor {
@@ -21,36 +22,6 @@ constexpr size_t kFileTableNameMax = 237;  // with ".jsonl.written.new", the lon
 constexpr off_t kStateFileBytesMax = 64 << 20;
 constexpr size_t kFileOutputsMax = 100;  // whose progress is kept
 constexpr int kFileLockTries = 5000;     // a millisecond apart
-
-Error system_error(const std::string& what) {
-  const int number = errno;
-  const ErrorCode code = number == ENOSPC || number == EDQUOT                     ? ErrorCode::no_space
-                         : number == EACCES || number == EPERM || number == EROFS ? ErrorCode::invalid_config
-                                                                                  : ErrorCode::connection_failed;
-  return {code, "file", what + ": " + std::strerror(number)};
-}
-
-/// Closes its file.
-class OpenFile {
- public:
-  OpenFile() = default;
-  OpenFile(const OpenFile&) = delete;
-  OpenFile& operator=(const OpenFile&) = delete;
-  ~OpenFile() { reset(-1); }
-
-  /// False if `descriptor` is that of a call that failed; errno stays.
-  bool reset(int descriptor) {
-    const int number = errno;
-    if (descriptor_ >= 0) ::close(descriptor_);
-    descriptor_ = descriptor;
-    errno = number;
-    return descriptor >= 0;
-  }
-  int get() const { return descriptor_; }
-
- private:
-  int descriptor_ = -1;
-};
 
 /// The text of TABLE.jsonl.written. Each line has two words: "OUTPUT SIZE" begins the part of an output, "LANE
 /// SEQUENCE" is its last row of a lane, and "inode NUMBER" names the file. Release 5c46bfa reads up to that line.
