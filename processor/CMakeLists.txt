@@ -9,7 +9,7 @@ weir_library(weir_processor HOT expr aggregates functions formats formats/json f
 find_library(WEIR_HIREDIS hiredis REQUIRED)
 find_path(WEIR_LIBPQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)  # the library itself is loaded when a job needs it
 find_path(WEIR_MARIADB_INCLUDE mariadb/mysql.h REQUIRED)  # likewise
-weir_library(weir_sinks HOT sinks cassandra files WARM files/file_list DEPS weir_series weir_s3 weir_tls ${WEIR_HIREDIS} dl)
+weir_library(weir_sinks HOT sinks cassandra files WARM files/file_list files/part_batches files/part_note files/part_target files/*_store DEPS weir_series weir_s3 weir_tls ${WEIR_HIREDIS} dl)
 target_include_directories(weir_sinks_hot SYSTEM PRIVATE ${WEIR_LIBPQ_INCLUDE})
 weir_library(weir_jobs HOT host/job_bridge host/job_sink host/job_scan_*
   WARM host/job_status host/job_table host/job_scheduler host/job_view host/job_flow host/status_writer

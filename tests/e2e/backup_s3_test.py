@@ -44,7 +44,7 @@ def seaweed():
         os.environ.update(AWS_ENDPOINT_URL=f"http://127.0.0.1:{base}", AWS_ACCESS_KEY_ID="key", AWS_SECRET_ACCESS_KEY="secret", no_proxy="127.0.0.1")
         try:
             wait_for("the bucket", 120, lambda: s3("PUT", "") is not None, every=0.5)
-            yield
+            yield server
         finally:
             server.kill()
             server.wait()
