@@ -25,7 +25,7 @@ class CheckpointWriter {
   void write_if_covered();
   void savepoint(std::function<void(Status)> done);
   /// Lets the next snapshot publish all rows. is_closing() until it has.
-  void close_outputs() { closes_next_ = !outputs_.commits().empty(); }
+  void close_outputs() { closes_next_ = outputs_.commits().has_files(); }
   bool is_closing() const { return closes_next_ || (snapshot_ && snapshot_->closes); }
   /// Answers the savepoints that wait.
   void abandon(const Error& why);

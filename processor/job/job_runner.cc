@@ -114,7 +114,7 @@ void JobRunner::on_started() {
   changes_.watch_clock();
   changes_.apply();
   // The drafts of earlier hosts are removed with this host's first checkpoint.
-  if (checkpoints_.is_closing() || outputs_.commits().is_due()) checkpoints_.take();
+  if (checkpoints_.is_closing() || (outputs_.commits().has_files() && outputs_.commits().is_due())) checkpoints_.take();
   inputs_.fetch_all();
   maybe_finish();
 }
@@ -206,7 +206,7 @@ void JobRunner::on_checkpoint(bool last) {
   if (last) return set_state(JobState::finished);
   if (at_barrier) end_barrier();
   if (checkpoints_.savepoint_waits() || checkpoints_.is_closing()) checkpoints_.take();
-  if (state_ == JobState::paused && !outputs_.commits().empty() && observer_.on_state) observer_.on_state(info());
+  if (state_ == JobState::paused && outputs_.commits().has_files() && observer_.on_state) observer_.on_state(info());
   changes_.apply();
   maybe_finish();
 }

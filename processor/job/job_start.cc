@@ -12,7 +12,7 @@ namespace weir::processor {
 void JobStart::start() {
   if (uses_rocksdb(*run_.job) && !run_.options.core.disk)
     return run_.fail({ErrorCode::unsupported, "job", "'state.backend.type' = 'rocksdb' needs a node with a disk"});
-  if (outputs_.commits().empty()) return read_checkpoint();
+  if (!outputs_.commits().has_files()) return read_checkpoint();
   // An earlier run on this node may have published the files of a checkpoint that the store has yet to show.
   run_.ask([this](auto done) { store_.list_journal(run_.id, std::move(done)); },
            [this](const Result<std::vector<uint64_t>>& settled) {

@@ -24,6 +24,10 @@ OutputCommits::OutputCommits(RunContext& run, Sink& sink, JournalWriter& journal
       outputs_.push_back({o});
 }
 
+bool OutputCommits::has_files() const {
+  return std::ranges::any_of(outputs_, [this](const Output& out) { return writes_part_files(plan(out).table); });
+}
+
 bool OutputCommits::restore(size_t output, ConstBytes piece, const CompiledJob* writer) {
   const auto heir = std::ranges::find_if(outputs_, [&](const Output& out) {
     if (!writer) return out.index == output;

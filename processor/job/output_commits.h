@@ -11,6 +11,7 @@ class OutputCommits {
  public:
   OutputCommits(RunContext& run, Sink& sink, JournalWriter& journal);
   bool empty() const { return outputs_.empty(); }
+  bool has_files() const;
 
   /// Takes a piece of the note that a checkpoint, or a savepoint of `writer`, has for one of its outputs. False: this
   /// job does not write there.
