@@ -69,6 +69,7 @@ Status FileRows::open_file() {
   }
   if (!keyed_.empty()) keyed_ += "}\n";
   key_bytes_ = keyed_.size();
+  is_sheet_ = false;
   may_be_header_ = !equals_ignore_case(table_.outside->option("csv.header"), "false");
   text_.emplace(store_, file);
   records_.emplace(table_.format, [this](std::string& out) { return text_->read(out); });
@@ -80,7 +81,7 @@ Result<bool> FileRows::is_row(std::string_view record) {
   if (!csv) return true;
   if (csv->allow_comments && record.starts_with('#')) return false;
   if (fields_ > 1 && trim_blanks(record).empty() && record.find(csv->delimiter) == std::string_view::npos) return false;
-  if (!may_be_header_) return true;
+  if (!may_be_header_) return !is_sheet_ || record.find_first_not_of(csv->delimiter) != std::string_view::npos;
   if (record == std::string("sep=") + csv->delimiter) return false;  // Excel's
   may_be_header_ = false;
   const std::vector<RecordField> fields = table_.value_fields();
@@ -89,7 +90,10 @@ Result<bool> FileRows::is_row(std::string_view record) {
   const auto header = decoder.take_header(record);
   if (header == RecordDecoder::Outcome::failed)
     return at_line(decoder.failure() + ", or set 'csv.header' = 'false' if this is a row");
-  return !header && !csv->header;
+  if (!header && !csv->header) return true;
+  // A spreadsheet saves its empty rows as delimiters. In a part file, that is a row of NULLs.
+  is_sheet_ = !std::filesystem::path(files[file_].path).filename().native().starts_with("part-");
+  return false;
 }
 
 Result<std::optional<std::string_view>> FileRows::next() {

@@ -37,7 +37,7 @@ class FileRows {
   size_t file_ = 0;
   std::optional<FileText> text_;
   std::optional<TextRecords> records_;
-  bool may_be_header_ = false;
+  bool may_be_header_ = false, is_sheet_ = false;
   std::string keyed_;  // the key's line, and the last record
   size_t key_bytes_ = 0;
   Offset position_ = 0;

@@ -53,6 +53,9 @@ Result<TableCopy> survey_files(const InputPlan& input, const TimeZone* zone, con
   FileRows rows(input.table, access, stop);
   TRY(rows.list());
   std::vector<int> wanted = input.columns;
+  // Otherwise a title or a row of totals could pass for a row.
+  if (const auto* csv = std::get_if<CsvFormat>(&input.table.format); csv && !csv->ignore_parse_errors)
+    std::ranges::transform(input.table.value_fields(), std::back_inserter(wanted), &RecordField::number);
   std::optional<Evaluator> time;
   if (input.table.time) collect_columns(*time.emplace(input.table.time).expr(), wanted);
   TableReader reader(input.table, wanted);

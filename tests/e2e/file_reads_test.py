@@ -2,10 +2,10 @@
 import json
 import os
 import tempfile
-import urllib.request
+import urllib.parse
 from pathlib import Path
 
-from harness import Cluster, main, wait_for
+from harness import Cluster, get, main, wait_for
 from sql_steps import expect_rows, job, select, submit, table, weir
 
 BOUNDED = {"scan.bounded.mode": "latest-offset"}
@@ -16,9 +16,7 @@ def files(name, columns, path, kind, partitions=""):
 
 
 def select_on_node(cluster, script):
-    request = urllib.request.Request(cluster.http(1) + "/v1/sql", json.dumps({"sql": script}).encode(), {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request, timeout=60) as reply:
-        return json.load(reply)["rows"]
+    return json.loads(get(cluster, 1, "/v1/query?sql=" + urllib.parse.quote(script)))["rows"]
 
 
 def written_files_read_back(cluster, place):

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/ascii.h"
 #include "base/text/characters.h"
 #include "base/text/json_text.h"
 #include "processor/expr/date_time.h"
@@ -23,6 +24,15 @@ bool is_column_name(std::string_view field, std::string_view column) {
   for (int c; (c = take(field)) == take(column);)
     if (c == EOF) return true;
   return false;
+}
+
+/// As databases and spreadsheets export it.
+std::optional<bool> exported_boolean(std::string_view field) {
+  for (const auto& [yes, no] : {std::pair("true", "false"), {"t", "f"}, {"1", "0"}, {"yes", "no"}, {"y", "n"}}) {
+    if (equals_ignore_case(field, yes)) return true;
+    if (equals_ignore_case(field, no)) return false;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -89,6 +99,10 @@ bool CsvDecoder::store(std::string_view field, Vector& out, size_t row) {
     out.null[row] = 1;
     return true;
   }
+  if (format_.of_file && out.type.is_boolean()) {
+    const std::optional<bool> value = exported_boolean(trim_blanks(field));
+    return value && values_.store_boolean(*value, out, row);
+  }
   if (values_.store_string(out.type.is_any_timestamp() ? trim_blanks(field) : field, out, row)) return true;
   if (format_.times_as_in_json) return false;
   if (const size_t t = field.find('T'); format_.of_file && out.type.is_any_timestamp() && t == 10)
@@ -124,6 +138,10 @@ std::string CsvDecoder::hint(std::string_view record) const {
     if (other != format_.delimiter &&
         static_cast<size_t>(std::count(record.begin(), record.end(), other)) + 1 >= std::max<size_t>(fields_.size(), 2))
       return std::string("; if `") + written + "` separates the fields, set 'csv.field-delimiter' = '" + written + "'";
+  if (format_.of_file && !format_.trim_spaces &&
+      record.substr(std::min(record.find(format_.delimiter), record.size()))
+          .starts_with(std::string{format_.delimiter, ' '}))
+    return "; if blanks follow the delimiters, set 'csv.trim-spaces' = 'true'";
   return {};
 }
 

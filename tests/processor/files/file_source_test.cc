@@ -78,13 +78,16 @@ TEST_F(FilesToRead, GiveTheSameRowsHoweverTheyAreSaved) {
   std::string utf16 = "\xFF\xFE";
   for (const char c : std::string("1,a\r\n,b")) utf16 += {c, '\0'};
   for (const std::string& bytes :
-       std::vector<std::string>{"1,a\n,b", "\xEF\xBB\xBFN,\"S\"\r\n1,a\r\n\r\n,b\r\n", "sep=,\rn,s\r1,a\r,b\r", utf16,
-                                gzipped(utf16), gzipped("1,a\n,") + gzipped("b\n")})
+       std::vector<std::string>{"1,a\n,b", "\xEF\xBB\xBFN,\"S\"\r\n1,a\r\n\r\n,b\r\n,\r\n", "sep=,\rn,s\r1,a\r,b\r",
+                                utf16, gzipped(utf16), gzipped("1,a\n,") + gzipped("b\n")})
     EXPECT_EQ(rows_of(bytes), two_rows) << bytes;
   EXPECT_EQ(rows_of("Number,Text\n1,a\n,b", ", 'csv.header'='true'"), two_rows);
   EXPECT_EQ(rows_of("[\n {\n  \"n\": 1, \"s\": \"a\"\n },\n {\"s\": \"b\"}\n]", json), two_rows);
   EXPECT_EQ(rows_of("{\"n\":\n" + two_rows, json + ", 'json.ignore-parse-errors'='true'"), two_rows);
   EXPECT_EQ(rows_of(""), "");
+  columns = "(a BOOLEAN, b BOOLEAN)";
+  EXPECT_EQ(rows_of("t,0"), R"({"a":true,"b":false})");
+  EXPECT_THAT(rows_of("t, wahr"), HasSubstr("not a valid BOOLEAN"));
   columns = "(at_time TIMESTAMP_LTZ(3))";
   EXPECT_EQ(rows_of("2024-01-02T03:04:05.000Z\n\n"), R"({"at_time":"2024-01-02 03:04:05Z"}{"at_time":null})");
 }
