@@ -78,7 +78,7 @@ Status FileRows::open_file() {
 
 Result<bool> FileRows::is_row(std::string_view record) {
   const auto* csv = std::get_if<CsvFormat>(&table_.format);
-  if (!csv) return true;
+  if (!csv || fields_ == 0) return true;
   if (csv->allow_comments && record.starts_with('#')) return false;
   if (fields_ > 1 && trim_blanks(record).empty() && record.find(csv->delimiter) == std::string_view::npos) return false;
   if (!may_be_header_) return !is_sheet_ || record.find_first_not_of(csv->delimiter) != std::string_view::npos;

@@ -409,6 +409,7 @@ Status Parser::table_element(CreateTable& table) {
     TRY_ASSIGN(column.computed, expression());
   } else {
     TRY_ASSIGN(column.type, type_name());
+    if (at("NOT") && peek(2).is("METADATA") && dialect_ >= Dialect::v0_3) TRY(nullability(column.type));
     if (at("METADATA")) {
       column.metadata = Name{column.name.text, take().at};
       if (accept("FROM")) {
@@ -418,7 +419,7 @@ Status Parser::table_element(CreateTable& table) {
       }
       column.is_virtual = accept("VIRTUAL");
     }
-    TRY(nullability(column.type));
+    if (!column.type.not_null) TRY(nullability(column.type));
     if (at("PRIMARY")) {
       take();
       TRY(expect("KEY", "after PRIMARY"));

@@ -106,7 +106,8 @@ TEST_F(FilesToRead, OrNameTheCauseTheFileAndTheLine) {
 
 TEST_F(FilesToRead, FoldersGivePartitionsAndHideDrafts) {
   columns =
-      "(d STRING, n INT, h INT, f STRING METADATA FROM 'file.name', `file.size` INT METADATA) PARTITIONED BY (d, h)";
+      "(d STRING, n INT, h INT, f STRING NOT NULL METADATA FROM 'file.name', `file.size` INT METADATA) PARTITIONED BY "
+      "(d, h)";
   save("d=a%2Fb/h=10/p", "2"), save("d=a%2Fb/h=9/q", "1\n"), save("d=c/h=__HIVE_DEFAULT_PARTITION__/p", "3");
   for (const char* hidden : {"_SUCCESS", "_temporary/p", "d=c/.p.crc"}) save(hidden, "x");
   const std::string last = R"({"d":"c","n":3,"h":null,"f":"p","file.size":1})";
@@ -117,6 +118,9 @@ TEST_F(FilesToRead, FoldersGivePartitionsAndHideDrafts) {
   EXPECT_EQ(select("d=c"), last);
   EXPECT_EQ(select("", ", 'source.path.regex-pattern'='.*/d=c'"), last);
   EXPECT_THAT(select("", ", 'source.path.regex-pattern'='p'"), HasSubstr("matches no file"));
+  columns = "(k INT) PARTITIONED BY (k)";
+  save("k=1/p", "\n");
+  EXPECT_EQ(select("k=1"), R"({"k":1})");
 }
 
 TEST_F(FilesToRead, ATableFindsItsOwnLinesInASharedFolder) {

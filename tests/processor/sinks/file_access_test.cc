@@ -57,11 +57,18 @@ TEST_F(FilesOfANode, EveryConnectorObeysTheRuleAboutSecrets) {
       if (!std::string_view(option.name).ends_with("-file")) continue;
       auto made = [&](const std::string& file) {
         const std::string scheme = std::string_view(connector.name) == "redis" ? "redis" : "http";
-        return target_of(connector.name, {{"url", scheme + "://127.0.0.1:1"}, {option.name, file}}).code();
+        return target_of(connector.name, {{"url", scheme + "://127.0.0.1:1"},
+                                          {"hosts", "127.0.0.1:1"},
+                                          {"consistency", "ONE"},
+                                          {option.name, file}})
+            .code();
       };
       EXPECT_EQ(made(dir + "/private"), ErrorCode::invalid_config) << connector.name;
       EXPECT_EQ(made("missing"), ErrorCode::not_found) << connector.name;
-      EXPECT_EQ(made("token"), ErrorCode::none) << connector.name;
+      // Cassandra's certificates are parsed at once.
+      if (connector.name != std::string_view("cassandra") || option.name == std::string_view("password-file")) {
+        EXPECT_EQ(made("token"), ErrorCode::none) << connector.name;
+      }
       ++checked;
     }
   }
