@@ -70,6 +70,8 @@ weir_e2e(voters full 300 voters_test.py)
 weir_e2e(parquet interop 300 parquet_test.py)
 weir_e2e(parquet_spark full 600 parquet_test.py --spark)
 weir_e2e(spark full 600 spark_test.py)
+weir_e2e(storm full 600 storm_test.py)
+weir_e2e(lambda full 720 lambda_test.py)
 weir_e2e(flink full 600 flink_test.py)
 weir_e2e(connect full 600 connect_test.py)
 weir_e2e(from_kafka full 1500 from_kafka_test.py)
@@ -152,5 +154,6 @@ weir_e2e(packages full 900 ../packaging/packages_test.py)
 
 # Whole systems on the JVM keep a core busy each. The tests with a disk of their own sync all file systems.
 set_tests_properties(e2e.java e2e.streams e2e.exactly_once e2e.streams_protocol e2e.exactly_once_one_node e2e.spark e2e.spark_one_node e2e.flink e2e.connect
+  e2e.storm e2e.lambda
   e2e.connect_one_node e2e.mirror_three_nodes e2e.differential e2e.differential_acls e2e.debezium e2e.flink_avro e2e.flink_handover e2e.from_kafka PROPERTIES RESOURCE_LOCK jvm)
 set_tests_properties(e2e.power_cut e2e.full_disk e2e.jobs_bad_input PROPERTIES RESOURCE_LOCK loop_device)

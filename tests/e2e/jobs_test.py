@@ -393,23 +393,20 @@ def modes():
 
 
 def examples():
-    """examples/kappa and examples/lambda count each page view once."""
-    for name, sink in (("kappa", "per-minute-v2"), ("lambda", "per-minute")):
-        with Cluster(3) as cluster:
-            run([os.path.join(ROOT, "examples", name, "run")], timeout=120, env={**os.environ, "WEIR_BROKERS": cluster.bootstrap, "WEIR_BIN": WEIR})
-            want = collections.Counter()
-            for value in read_all(cluster, "views"):
-                view = json.loads(value)
-                if view["page"] != "none":
-                    want[job_models.text_of(view["ts"] // 60_000 * 60_000 + 60_000), view["page"]] += 1
-            rows = [(key, json.loads(value)) for messages in read_partitions(cluster, sink) for key, value in messages]
-            if name == "lambda":  # an upsert table: the last row of a key counts
-                rows = dict(rows).items()
-            got = collections.Counter()
-            for _, row in rows:
-                got[row["window_end"], row["page"]] += row["n"]
-            assert want and got == want, f"{name}: {sum(want.values())} views, {sum(got.values())} counted; {list(((got - want) + (want - got)).items())[:3]}"
-            say(f"{name}: {sum(want.values())} views, each counted once")
+    """examples/kappa counts each page view once."""
+    with Cluster(3) as cluster:
+        run([os.path.join(ROOT, "examples", "kappa", "run")], timeout=120, env={**os.environ, "WEIR_BROKERS": cluster.bootstrap, "WEIR_BIN": WEIR})
+        want = collections.Counter()
+        for value in read_all(cluster, "views"):
+            view = json.loads(value)
+            if view["page"] != "none":
+                want[job_models.text_of(view["ts"] // 60_000 * 60_000 + 60_000), view["page"]] += 1
+        rows = [(key, json.loads(value)) for messages in read_partitions(cluster, "per-minute-v2") for key, value in messages]
+        got = collections.Counter()
+        for _, row in rows:
+            got[row["window_end"], row["page"]] += row["n"]
+        assert want and got == want, f"kappa: {sum(want.values())} views, {sum(got.values())} counted; {list(((got - want) + (want - got)).items())[:3]}"
+        say(f"kappa: {sum(want.values())} views, each counted once")
     events()
 
 
