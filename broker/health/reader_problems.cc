@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/service/flink_clients.h"
 #include "base/text/time_text.h"
 #include "base/text/url_text.h"
 #include "base/views/partition_judge.h"
@@ -78,7 +79,7 @@ class JobProblems {
       return;
     ProblemView& p = add("job_silent_in_flink", since,
                          {{{"url", to.flink_url}, {"id", to.flink_job}, {"age_ms", age(since)}}});
-    p.about.group = to.group;
+    if (known) p.blocks.push_back({"group", to.group});
     p.of_outage = !known;  // its coordinator may be away
   }
 
@@ -164,6 +165,13 @@ class JobProblems {
   ProblemList& out_;
 };
 
+/// The group of a handover that has failed, or whose job was dropped.
+bool is_of_no_handover(const Facts& f, const std::string& group) {
+  return group.starts_with(service::kFlinkClientPrefix) && std::ranges::none_of(f.jobs.jobs, [&](const JobView& job) {
+           return job.handover && job.handover->group == group;
+         });
+}
+
 void add_impossible_position(const service::GroupView& g, const std::string& link, ProblemList& out) {
   const auto o = std::ranges::max_element(g.offsets, {}, [](const auto& at) {
     return at.log_end && at.committed > at.log_end ? *at.committed - *at.log_end : 0;
@@ -205,6 +213,7 @@ void add_group_problems(const Facts& f, ProblemList& out) {
                                  {"records", g.lag.value_or(0)},
                                  {"uncommitted", records}}});
       p.since_ms = g.backlog->since_ms;
+      if (is_of_no_handover(f, g.group_id)) p.severity = Severity::info;
       p.about.group = g.group_id;
       p.of_outage = is_lost(f.cluster.quorum);
       if (std::ranges::any_of(g.offsets, [](const service::GroupOffsetView& o) { return !o.log_end; }))

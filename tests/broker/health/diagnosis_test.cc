@@ -420,6 +420,16 @@ TEST(Incidents, AnOutageHidesNothingThatItDoesNotExplain) {
                                  "readers_wait: group_behind +0", "writes_fail: writes_refused +0"}));
 }
 
+TEST(Incidents, AGroupOfFlinkMattersOnceItHasTheJob) {
+  Facts f = fine();
+  f.groups.groups[0].group_id = "weir-flink-1";
+  f.groups.groups[0].backlog = {"stopped", kNow};
+  EXPECT_TRUE(incidents(f).empty());
+  f.jobs.jobs[0].handover = {"http://f", "1", "weir-flink-1", kNow};
+  EXPECT_EQ(diagnose(f).problems.at(0).kind, "job_silent_in_flink");
+  EXPECT_EQ(incidents(f).size(), 1U);
+}
+
 TEST(Incidents, AnOldLossHidesNothingNew) {
   Facts f = fine();
   f.groups.groups[0].backlog = {"stopped", kNow};

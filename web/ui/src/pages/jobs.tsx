@@ -247,9 +247,11 @@ function Job({ job, now }: { job: JobView; now: number }) {
         </p>
       ))}
       {handover && (
-        <p>
-          <Prose text={t('inFlink', { url: handover.flink_url, id: handover.flink_job })} />{' '}
-          {handover.group && <a href={`/groups/${handover.group}`}>{t('flinkLag')}</a>}
+        <p class="flow panel">
+          <span>
+            <Prose text={t('inFlink', { url: handover.flink_url, id: handover.flink_job })} />{' '}
+            {handover.group && <a href={`/groups/${handover.group}`}>{t('flinkLag')}</a>}
+          </span>
         </p>
       )}
       <JobActions job={job} id={details?.id} />
