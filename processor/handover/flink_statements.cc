@@ -5,6 +5,7 @@
 #include "processor/handover/continued_query.h"
 #include "processor/handover/handover.h"
 #include "processor/handover/refusal.h"
+#include "processor/handover/window_steps.h"
 #include "processor/plan/plan.h"
 #include "processor/sql/flink_script.h"
 #include "processor/sql/parser.h"
@@ -27,7 +28,8 @@ bool is_setting_for_flink(const std::string& key) {
   return false;
 }
 
-std::map<std::string, std::string> flink_job_settings(const CompiledJob& job, const FlinkTarget& target) {
+std::map<std::string, std::string> flink_job_settings(const CompiledJob& job, const HandoverBoundary& boundary,
+                                                      const FlinkTarget& target) {
   std::map<std::string, std::string> out = target.settings;  // the first value of a key stays
   for (const auto& setting : job.settings)
     if (is_setting_for_flink(setting.first)) out.insert(setting);
@@ -45,6 +47,13 @@ std::map<std::string, std::string> flink_job_settings(const CompiledJob& job, co
       {"table.exec.state.ttl", "0 ms"},
       {"table.local-time-zone", "UTC"},
   });
+  // A reader without a partition would hold the watermark back for ever. With 'scan.parallelism' instead, Flink would
+  // deal the records out to the next step, and so change their order.
+  for (size_t i = 0; i < job.inputs.size() && follows_event_time(job); ++i) {
+    const int64_t partitions = std::ssize(boundary.inputs[i].start);
+    if (job.inputs[i].table.watermark && parse_int(out["parallelism.default"]).value_or(1) > partitions)
+      out["parallelism.default"] = std::to_string(partitions);
+  }
   return out;
 }
 
@@ -97,7 +106,7 @@ class FlinkWriter {
 
   FlinkStatements finish() {
     FlinkStatements out;
-    for (const auto& [key, value] : settings_)
+    for (const auto& [key, value] : flink_job_settings(job_, boundary_, target_))
       out.setup.push_back("SET " + sql_literal(key) + " = " + sql_literal(value));
     std::vector<std::string> created;
     for (auto d = declared_.rbegin(); d != declared_.rend(); ++d) {
@@ -227,21 +236,15 @@ class FlinkWriter {
 
   void add_source_options(size_t input, TableOptions& out) const {
     const Table& table = job_.inputs[input].table;
-    const std::vector<Offset>& start = boundary_.inputs[input].start;
     put_option(out, "properties.client.id.prefix", target_.client_id);
     put_option(out, "properties.isolation.level", "read_committed");
     if (!target_.group.empty()) put_option(out, "properties.group.id", target_.group);
     if (!table.upsert) {
-      put_start_offsets(out, start);
+      put_start_offsets(out, boundary_.inputs[input].start);
       put_option(out, "scan.topic-partition-discovery.interval",
                  std::to_string(table.source.partition_discovery_ms) + " ms");
     }
-    if (table.watermark && plan_.kind != HandoverKind::stateless) {
-      put_option(out, "scan.watermark.emit.strategy", "on-event");
-      // A reader without a partition would hold the watermark back for ever.
-      if (parse_int(settings_.at("parallelism.default")).value_or(1) > std::ssize(start))
-        put_option(out, "scan.parallelism", std::to_string(start.size()));
-    }
+    if (table.watermark && follows_event_time(job_)) put_option(out, "scan.watermark.emit.strategy", "on-event");
     if (!plan_.ignores_errors && job_.inputs[input].unreadable_topic.empty()) return;
     for (const std::string prefix : {"", "key.", "value."})
       if (const std::string format = option_in(out, prefix + "format"); format.ends_with("json") || format == "csv")
@@ -253,7 +256,6 @@ class FlinkWriter {
   const HandoverBoundary boundary_;
   const FlinkTarget& target_;
   const ScriptText& script_;
-  const std::map<std::string, std::string> settings_ = flink_job_settings(job_, target_);
   ContinuedQuery continued_{script_, held_options()};
   std::map<std::string, TableOptions> options_;  // by table, as the script has them
   std::vector<Declared> declared_;

@@ -75,7 +75,8 @@ void complete(const ast::CreateTable& table, std::string_view script, const std:
   const bool upsert = std::any_of(table.options.begin(), table.options.end(),
                                   [](const auto& o) { return o.key == "connector" && o.value == "upsert-kafka"; });
   const ast::Option* connector = connector_of(table);
-  const bool outside = connector && (connector->value == "datagen" || find_outside_connector(connector->value));
+  const bool outside = connector ? connector->value == "datagen" || find_outside_connector(connector->value)
+                                 : std::ranges::count(table.options, "connector.type", &ast::Option::key) > 0;
   const bool resets = std::ranges::count(table.options, "properties.auto.offset.reset", &ast::Option::key) > 0;
   std::string missing = connector && connector->value == "jdbc" ? missing_login(table)
                                                                 : missing_registries(table, bootstrap);
@@ -137,7 +138,10 @@ Result<std::string> flink_script(std::string_view script, const std::string& boo
         return sql_error(connector->value_at, "Flink has no connector '" + connector->value + "' of its own");
       for (const ast::Option& o : table->options)
         if (o.key.ends_with("csv.header"))
-          return sql_error(o.key_at, "Flink has no option '" + o.key + "'; produce the lines without their header");
+          return sql_error(
+              o.key_at, "Flink has no option '" + o.key + "'; " +
+                            (connector && connector->value == "filesystem" ? "remove the header from the files"
+                                                                           : "produce the lines without their header"));
       complete(*table, script, bootstrap, edits);
       has_keys = has_keys || !table->primary_key.empty();
     }

@@ -67,7 +67,7 @@ def cut_jobs(directory):
 
 
 def forms_test():
-    with Cluster(1) as cluster, real_flink(cluster.dir) as (gateway, _):
+    with Cluster(1) as cluster, real_flink(cluster.dir, slots=6) as (gateway, _):
         for number, case in enumerate(cut_jobs(cluster.dir)):
             check(cluster, gateway, number, case)
 

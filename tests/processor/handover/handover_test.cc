@@ -103,9 +103,9 @@ struct Reading {
   }
 
   void read(size_t input, size_t p, Offset count) {
+    const Offset end = std::ssize(log[p]) - (count == INT32_MAX ? 0 : 1);  // a record follows every cut
     std::vector<JobCore::Record> records;
-    for (Offset o = core->partitions(static_cast<int>(input))[p].next_offset; o < std::ssize(log[p]) && count-- > 0;
-         ++o)
+    for (Offset o = core->partitions(static_cast<int>(input))[p].next_offset; o < end && count-- > 0; ++o)
       records.push_back({o, log[p][static_cast<size_t>(o)], false, {}, 0});
     ASSERT_TRUE(core->add_records(static_cast<int>(input), static_cast<PartitionId>(p), records).ok());
     for (const OutputRow& row : core->take_output()) {
@@ -340,7 +340,7 @@ TEST_F(HandoverCut, TheTargetDecidesHowClientsConnect) {
                                                   .parallelism = 8}));
   for (const char* part :
        {"'pipeline.name' = 'it''s'", "client.id' = 'fenced'", "client.id.prefix' = 'fenced'", "group.id' = 'g'",
-        "'SSL'", "read_committed", "'scan.parallelism' = '2'", "checkpointing.interval' = '10000 ms'"})
+        "'SSL'", "read_committed", "'parallelism.default' = '2'", "checkpointing.interval' = '10000 ms'"})
     EXPECT_THAT(text, HasSubstr(part));
   for (const char* part : {"theirs", "scan.delay", "DROP TABLE", "out-u"}) EXPECT_THAT(text, Not(HasSubstr(part)));
 }
