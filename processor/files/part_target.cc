@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <set>
 
 #include <fmt/format.h>
 #include <xxhash.h>
@@ -138,7 +137,7 @@ class PartTarget final : public Target {
     TRY(batches_.publish(note.drafts));
     TRY_ASSIGN(left_, store_->open(tag_, setup_.folder));
     std::erase_if(note.drafts, [](const PartDraft& draft) { return draft.state == published; });
-    for (; !note.drafts.empty(); note.drafts.pop_back()) {
+    for (; !note.drafts.empty(); note.drafts.pop_back(), copy_.reset()) {
       const PartDraft& draft = note.drafts.back();
       const Status taken = draft.state == open ? copy(draft, own) : Status(ErrorCode::not_found);
       TRY(taken.code() == ErrorCode::not_found ? do_without(draft, note, own) : taken);
@@ -158,25 +157,25 @@ class PartTarget final : public Target {
 
   /// The draft of another job is published as it is, under a name that this other job does not use.
   Status copy(const PartDraft& from, bool own) {
-    PartDraft to = from;
+    if (!copy_) copy_ = writer_->new_draft(from.partition(), from.opened_ms);
+    PartDraft& to = *copy_;
+    to.rows = from.rows;
     if (!own) {
+      to.name = from.name;
       to.name.insert(std::min(to.name.rfind('.'), to.name.size()), "-" + std::to_string(from.bytes));
       to.state = PartDraft::State::closed;
+      for (const std::string& name : {from.name, to.name}) {
+        TRY_ASSIGN(const bool published, store_->exists(0, name));
+        if (published) return {};
+      }
     }
-    for (const std::string& name : std::set{from.name, to.name}) {
-      TRY_ASSIGN(const bool published, store_->exists(0, name));
-      if (published) return {};
-    }
-    if (copy_path_.empty()) copy_path_ = writer_->next_path();
-    to.path = copy_path_;
-    for (to.bytes = 0; to.bytes < from.bytes;) {
+    while (to.bytes < from.bytes) {
       if (stop_.stop_requested()) return ErrorCode::cancelled;
       TRY_ASSIGN(const std::string bytes, store_->read(from, to.bytes));
       if (bytes.empty() || std::ssize(bytes) > from.bytes - to.bytes) return ErrorCode::not_found;
       TRY(store_->append(to, bytes));
       to.bytes += std::ssize(bytes);
     }
-    copy_path_.clear();
     writer_->adopt(std::move(to), clock_());
     return {};
   }
@@ -216,7 +215,7 @@ class PartTarget final : public Target {
   std::string tag_, last_file_;
   std::optional<PartWriter> writer_;
   std::optional<PartNote> earlier_;  // until it is recovered
-  std::string copy_path_;            // of an attempt that failed
+  std::optional<PartDraft> copy_;    // of its last draft
   std::vector<PartDraft> left_;      // to be removed
   // What the last barrier has left for publish():
   std::vector<PartDraft> ready_;

@@ -27,6 +27,13 @@ PartWriter::Partition& PartWriter::find(std::string_view path, WallMillis now) {
   return partition;
 }
 
+PartDraft PartWriter::new_draft(std::string_view partition, WallMillis opened_ms) {
+  const int64_t number = drafts_++;
+  return {.path = fmt::format("{}.{}", setup_.folder, number),
+          .name = fmt::format("{}{}{:06}{}", partition, setup_.name_start, number, setup_.extension),
+          .opened_ms = opened_ms};
+}
+
 Status PartWriter::open(std::string_view path, Partition& partition, WallMillis now) {
   if (files_ >= kDraftsMax || std::ssize(partitions_) > kDraftsMax)
     return Error(
@@ -34,9 +41,7 @@ Status PartWriter::open(std::string_view path, Partition& partition, WallMillis 
         fmt::format("more than {} files wait for a checkpoint, or partitions for their success file; partition by "
                     "columns with fewer values, or raise 'sink.rolling-policy.file-size'",
                     kDraftsMax));
-  std::string name = fmt::format("{}{}{:06}{}", path, setup_.name_start, drafts_, setup_.extension);
-  partition.file = std::make_unique<File>(
-      File{PartBuffer(setup_.schema), {.path = next_path(), .name = std::move(name), .opened_ms = now}});
+  partition.file = std::make_unique<File>(File{PartBuffer(setup_.schema), new_draft(path, now)});
   ++files_;
   return {};
 }

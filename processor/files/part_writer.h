@@ -30,10 +30,10 @@ class PartWriter {
   /// When the clock alone gives prepare() something to do.
   WallMillis due_ms() const;
 
-  /// Continues what an earlier host has left: its wait for a partition, and a copy of its draft at next_path().
+  /// Continues what an earlier host has left: its wait for a partition, and a copy of its draft in a new_draft().
   void adopt(const std::string& partition, WallMillis since_ms) { find(partition, since_ms); }
   void adopt(PartDraft draft, WallMillis now);
-  std::string next_path() { return setup_.folder + "." + std::to_string(drafts_++); }
+  PartDraft new_draft(std::string_view partition, WallMillis opened_ms);
   /// The drafts that no checkpoint can name.
   std::vector<PartDraft> unnoted() const;
 

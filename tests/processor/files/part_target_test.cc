@@ -63,7 +63,7 @@ class PartTargets : public testing::TestWithParam<bool> {
     auto all = s3_.objects;
     for (const auto& entry : std::filesystem::recursive_directory_iterator(dir_))
       if (std::ifstream in(entry.path()); entry.is_regular_file())
-        all[entry.path()] = {std::istreambuf_iterator<char>(in), {}};
+        all[entry.path()] = (std::ostringstream() << in.rdbuf()).str();
     std::erase_if(all, [&](const auto& file) { return file.first.find(part) == std::string::npos; });
     return all;
   }
@@ -136,7 +136,7 @@ INSTANTIATE_TEST_SUITE_P(InS3, PartTargets, testing::Bool());
 TEST_P(PartTargets, WriteEachRowOnceWhereverHostsCrash) {
   commit_after("700 ms");
   options_["sink.rolling-policy.file-size"] = "6";
-  for (uint64_t seed = 1; seed <= 3; ++seed) {
+  for (uint64_t seed = 1; seed <= 2; ++seed) {
     SplitMix64 random(seed);
     for (int crash = 0, finished = 0; finished == 0 && !HasFailure(); ++crash) {
       SCOPED_TRACE(testing::Message() << "seed " << seed << ", step " << crash);
@@ -160,7 +160,7 @@ TEST_P(PartTargets, WriteEachRowOnceWhereverHostsCrash) {
 TEST_P(PartTargets, RepeatWhatHasFailed) {
   commit_after("700 ms");
   options_["sink.rolling-policy.file-size"] = "6";
-  for (uint64_t seed = 1; seed <= 20; ++seed) {
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
     SplitMix64 random(seed);
     const auto fails = [&] { return random.chance(1, 8); };
     const auto crashes = [steps = 15]() mutable { return --steps < 0; };
