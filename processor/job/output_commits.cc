@@ -37,6 +37,7 @@ bool OutputCommits::restore(size_t output, ConstBytes piece, const CompiledJob* 
   if (heir == outputs_.end()) return false;
   heir->restored_from = output;
   notes_[heir->index].bytes += as_string(piece);
+  notes_[heir->index].has_drafts = true;  // perhaps
   return true;
 }
 
@@ -85,13 +86,12 @@ void OutputCommits::prepare(bool closes, bool last, const std::function<void()>&
 void OutputCommits::publish(const std::function<void(bool)>& done) {
   awaited_ = outputs_.size();
   if (empty()) return done(false);
-  bool changed = false;
-  for (Output& out : outputs_)
-    if (auto next = std::exchange(out.prepared.once_published, std::nullopt))
-      notes_[out.index] = std::move(*next), changed = true;
-  for (const Output& out : outputs_) {
-    sink_.publish(plan(out).table.topic, run_.guard([this, changed, done](const Status& published) {
+  const bool changed = std::ranges::any_of(outputs_,
+                                           [](const Output& out) { return out.prepared.once_published.has_value(); });
+  for (Output& out : outputs_) {
+    sink_.publish(plan(out).table.topic, run_.guard([this, &out, changed, done](const Status& published) {
       if (!published) return end_run(published.error());
+      if (auto next = std::exchange(out.prepared.once_published, std::nullopt)) notes_[out.index] = std::move(*next);
       if (--awaited_ == 0) done(changed);
     }));
   }

@@ -271,6 +271,10 @@ void OutputWriter::add_to(JobInfo& info) const {
                             topics_[o].acknowledged_rows, sink_.refused_rows(table(o).topic)});
   for (JobOutputInfo& out : info.outputs)
     if ((out.files = sink_.file_figures(out.topic))) info.records_gone += out.files->lost_rows;
+  // A failed job keeps only the drafts that its checkpoint names.
+  for (const auto& [o, note] : commits_.notes())
+    if (auto& files = info.outputs[o].files; files && !note.has_drafts && run_.state() == JobState::failed)
+      files->open = files->pending_rows = 0;
   info.printed = sink_.printed_rows();
   info.emit_p50_us = latency_.quantile_us(0.5, run_.runtime.now());
   info.emit_p99_us = latency_.quantile_us(0.99, run_.runtime.now());
