@@ -194,6 +194,8 @@ void RunningJob::look() {
     const std::string outside = place_->wait.what();
     if (outside.empty() && loop_.now() < *asked_ + kStuckAfter) return;
     processor::JobInfo info = last_;
+    if (outside.empty() && !link_->setup.calls_functions)
+      info.busy_ms += (loop_.now() - *asked_) / std::chrono::milliseconds(1);
     info.waiting_for = outside.empty() ? "its thread, which is busy with one long step" : outside;
     const std::shared_ptr<Link> link = link_;
     return link->setup.on_info(std::move(info));
