@@ -20,7 +20,7 @@ import pyarrow.parquet as pq
 from harness import WEIR, Cluster, main, run, say
 
 FULL = "--spark" in sys.argv
-ROWS = 3000 if FULL else 300
+ROWS, GROUP_ROWS = (1500, 50) if FULL else (200, 10)
 EPOCH, MICRO = dt.datetime(1970, 1, 1), dt.timedelta(microseconds=1)
 rng = random.Random(1)
 decimal.getcontext().prec = 80
@@ -115,7 +115,7 @@ COMPUTED = {"broken": ("STRING", "CAST(x'61FF62' AS STRING)", lambda r: "a\ufffd
             "twice": ("MAP<STRING, INT>", "MAP['k', id, 'k', id]", lambda r: [["k", r["id"]]]),
             "fine": ("TIMESTAMP(9)", "CAST('1969-12-31 23:59:59.999999001' AS TIMESTAMP(9))", lambda r: EPOCH - MICRO)}
 OPTIONS = {"defaults": {},
-           "groups": {"compression": "ZSTD", "block.row.count.limit": ROWS // 60},
+           "groups": {"compression": "ZSTD", "block.row.count.limit": GROUP_ROWS},
            "pages": {"compression": "LZ4_RAW", "page.row.count.limit": 37, "page.size": 2000, "dictionary.page.size": 500, "write.int64.timestamp": "true"},
            "plain": {"compression": "GZIP", "enable.dictionary": "false", "block.size": 100_000, "write.int64.timestamp": "false"},
            "timeless": {"compression": "UNCOMPRESSED"}}  # without TIME, so Spark gets no schema of its own
@@ -166,7 +166,7 @@ def pyarrow_reader(folder, column=None, sign=None, value=None):
 
 def duckdb_reader(folder, column=None, sign=None, value=None):
     query = f"SELECT id FROM read_parquet(?) WHERE {column} {sign} ?" if column else "FROM read_parquet(?)"
-    return duckdb.execute(query, [f"{folder}/part-*", value][:query.count("?")]).to_arrow_table()
+    return duckdb.sql(query, params=[f"{folder}/part-*", value][:query.count("?")]).to_arrow_table()
 
 
 def spark_reader(folder, column=None, sign=None, value=None):

@@ -86,8 +86,7 @@ ThriftStruct ColumnBounds::statistics(size_t nulls) const {
   // To Spark and DuckDB, NaN is the greatest number. Bounds must not contain it, so they would hide it from `x > 1`.
   if (!has_values_ || has_nan_) return out;
   std::string min = min_, max = max_;
-  if (leaf_.physical == ParquetLeaf::Physical::float32 || leaf_.physical == ParquetLeaf::Physical::float64)
-    sign_zero_bound(min, '\x80'), sign_zero_bound(max, 0);
+  if (leaf_.is_float()) sign_zero_bound(min, '\x80'), sign_zero_bound(max, 0);
   if (leaf_.width == 0 && min.size() > bytes_max_) pop_bound_end(min, leaf_.is_text);
   if (leaf_.width == 0 && max.size() > bytes_max_) {
     pop_bound_end(max, leaf_.is_text);

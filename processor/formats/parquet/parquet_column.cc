@@ -136,7 +136,8 @@ ThriftStruct ParquetColumn::finish(std::string& out, size_t position) {
   column.i64(9, position + dictionary_page_.size());
   if (has_dictionary) column.i64(11, position);
   column.nested(12, bounds_.statistics(nulls_));
-  if (plain_pages == 0) {  // PageEncodingStats, which let a reader skip the row group if its dictionary lacks a value
+  // PageEncodingStats let a reader skip the row group if its dictionary lacks a value. Spark would miss -0 in `x = 0`.
+  if (plain_pages == 0 && !leaf_.is_float()) {
     column.list(13, Kind::structure, 2).raw(ThriftStruct().i32(1, kDictionaryPage).i32(2, kPlain).i32(3, 1).bytes());
     column.raw(ThriftStruct().i32(1, kDataPage).i32(2, kNumbered).i32(3, numbered_pages_).bytes());
   }

@@ -18,6 +18,8 @@ struct ParquetLeaf {
   ParquetOptions::Timestamps unit{};
   uint8_t definition_max = 0, repetition_max = 0;
   std::vector<std::string> path;
+
+  bool is_float() const { return physical == Physical::float32 || physical == Physical::float64; }
 };
 
 /// A column of the table, or a part of one. Each may be NULL, except the keys of a MAP.
