@@ -3,9 +3,13 @@ import contextlib
 import itertools
 import json
 import os
+import select
 import signal
+import socket
+import socketserver
 import ssl
 import subprocess
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import wire
@@ -30,7 +34,7 @@ class Job:
         submit(cluster, name, table(self.input, "n INT", "json") + table(name, "n INT", "json") + f"INSERT INTO {name} SELECT n FROM {self.input}")
 
     def feed(self):
-        with contextlib.closing(wire.Conn(self.cluster.bootstrap, 120)) as client:
+        with wire.Conn(self.cluster.bootstrap, 120) as client:
             assert wire.produce(client, self.input, 0, wire.batch([b'{"n":%d}' % self.sent]))[0] == 0
         self.sent += 1
 
@@ -48,7 +52,7 @@ class Job:
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=os.environ | variables)
 
     def write_as_flink(self, gateway):
-        with contextlib.closing(gateway.client()) as client:
+        with gateway.client() as client:
             return wire.produce(client, self.name, 0, wire.batch([b'{"n":-1}']))[0]
 
 
@@ -141,12 +145,46 @@ def succeeds(job):
         assert gateway.url in said and result["flink_job"] in said, said
 
 
+class CommitRelay(socketserver.BaseRequestHandler):
+    """Stands before a node, and drops the responses to requests with the server's `lost` paths."""
+
+    def handle(self):
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.server.node_port)) as node:
+            while data := (sender := select.select([self.request, node], [], [])[0][0]).recv(1 << 16):
+                (self.request if sender is node else node).sendall(data)
+                if sender is not node and any(path in data for path in self.server.lost):
+                    node.recv(1)
+                    return
+
+
+def commit_is_not_confirmed():
+    """Flink's job must not be stopped, because it may be the only one."""
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), CommitRelay) as relay:
+        cluster = Cluster(1, settings={"advertised.listeners": f"PLAINTEXT://127.0.0.1:{relay.server_address[1]}"})
+        relay.node_port, relay.lost, relay.daemon_threads = cluster.port(1), [], True
+        threading.Thread(target=relay.serve_forever, daemon=True).start()
+        with cluster:
+            for step, code, words in ("commit", 0, "is handed over"), ("abort", 3, "it is unknown"):
+                job = Job(cluster, step)
+                relay.lost.append(b"/handover/" + step.encode())
+                for timeout in short_timeouts():
+                    with MockGateway(reads=job.partitions) as gateway:
+                        command = job.start_handover(gateway.url, "--timeout", timeout)
+                        said = ended(command, 0, 1, 3)
+                    if "went to" in weir(cluster, "job", "show", step).stdout.lower():
+                        break
+                assert command.returncode == code and words in said and list(gateway.jobs.values()) == ["RUNNING"], said
+        relay.shutdown()
+
+
 def gateway_test():
     cases = [(gets_signal, signal.SIGKILL), (gets_signal, signal.SIGINT), (job_does_not_run,), (gateway_stays_away,), (succeeds,)]
     cases += [(fails_at, *STEPS[first::4]) for first in range(4)]
-    with Cluster(1) as cluster, ThreadPoolExecutor(len(cases)) as threads:
+    with Cluster(1) as cluster, ThreadPoolExecutor(len(cases) + 1) as threads:
+        unconfirmed = threads.submit(commit_is_not_confirmed)
         for outcome in [threads.submit(case, Job(cluster, f"job{n}"), *arguments) for n, (case, *arguments) in enumerate(cases)]:
             outcome.result()
+        unconfirmed.result()
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ from real_flink import real_flink
 from secured import write_properties
 from sql_steps import job, submit, table, weir
 
-PARTITIONS, SLOTS, PATIENCE = 3, 16, 300
+PARTITIONS, SLOTS, PATIENCE = 3, 10, 300  # all jobs fit exactly, with the one that is left over
 EVENTS = table("events", "id BIGINT, k INT, ms BIGINT, ts AS TO_TIMESTAMP_LTZ(ms, 3), WATERMARK FOR ts AS ts - INTERVAL '2' SECOND", "json")
 SUMS = "k INT, n BIGINT, total BIGINT"
 WINDOWS = "SELECT k, COUNT(*), SUM(id), window_end FROM TABLE({}(TABLE events, DESCRIPTOR(ts), {})) GROUP BY k, window_start, window_end"
@@ -37,7 +37,7 @@ class Events(threading.Thread):
 
     def __init__(self, cluster):
         super().__init__(daemon=True)
-        self.producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True})
+        self.producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "log_level": 2})
         self.sent, self.stop = 0, threading.Event()
         self.start()
 
@@ -85,26 +85,26 @@ def flink_jobs(job_manager):
         return {each["id"]: each["status"] for each in json.load(reply)["jobs"]}
 
 
+def fails(cluster, name, url, *more):
+    result = weir(cluster, "job", "handover", name, "--flink", url, *more, check=False, timeout=PATIENCE)
+    say(result.stdout)
+    assert result.returncode in (1, 3) and "\tat " not in result.stdout
+    before = job(cluster, name)["rows_out"]
+    wait_for(f"{name} continues", PATIENCE, lambda: job(cluster, name)["rows_out"] > before)
+    return result.stdout
+
+
 def failures(cluster, gateway, job_manager):
     """Leaves a job on Flink that keeps trying to write the rows of `tumbling`."""
-    def fails(name, url, *more):
-        result = weir(cluster, "job", "handover", name, "--flink", url, *more, check=False, timeout=PATIENCE)
-        say(result.stdout)
-        assert result.returncode in (1, 3) and "\tat " not in result.stdout
-        before = job(cluster, name)["rows_out"]
-        wait_for(f"{name} continues", PATIENCE, lambda: job(cluster, name)["rows_out"] > before)
-        return result.stdout
-
-    assert "JobManager, not a SQL Gateway" in fails("stateless", job_manager)
-    assert "nonsense" in fails("stateless", gateway, "--set", "table.exec.state.ttl=nonsense")
+    assert "JobManager, not a SQL Gateway" in fails(cluster, "stateless", job_manager)
+    assert "nonsense" in fails(cluster, "stateless", gateway, "--set", "table.exec.mini-batch.enabled=nonsense")
     with MockGateway("INSERT", "closed", upstream=gateway) as proxy:
-        fails("stateless", proxy.url)
+        fails(cluster, "stateless", proxy.url)
     broken = write_properties(f"{cluster.dir}/broken.properties", {"compression.type": "nonsense"})
-    assert "/exceptions" in fails("hopping", gateway, "--flink-client-config", broken)
-    assert "free slots" in fails("hopping", gateway, "--parallelism", 2 * SLOTS, "--timeout", 20)
+    assert "/exceptions" in fails(cluster, "hopping", gateway, "--flink-client-config", broken)
     wait_for("the end of Flink's jobs", PATIENCE, lambda: set(flink_jobs(job_manager).values()) == {"CANCELED"}, 1)
     with MockGateway("INSERT", "closed", upstream=gateway, stays_away=True) as proxy:
-        assert "cancel it there" in fails("tumbling", proxy.url)
+        assert "cancel it there" in fails(cluster, "tumbling", proxy.url)
     wait_for("refused rows", PATIENCE, lambda: "flink_job_left_over" in weir(cluster, "health", "--json", check=False).stdout, 1)
 
 
@@ -117,7 +117,9 @@ def handover_test():
                 submit(cluster, topic, EVENTS + table(topic, kind.columns, "json", kind.options) + f"INSERT INTO {topic} {kind.query}")
         with contextlib.closing(Events(cluster)) as events:
             failures(cluster, gateway, job_manager)
-            for name, kind in KINDS.items():
+            for name, kind in reversed(KINDS.items()):
+                if name == "stateless":  # two of its three tasks get a slot, and try to write
+                    assert "free slots" in fails(cluster, name, gateway, "--parallelism", 3, "--timeout", 30)
                 say(weir(cluster, "job", "handover", name, "--flink", gateway, "--parallelism", kind.parallelism, timeout=PATIENCE).stdout)
                 assert job(cluster, name)["state"] == "handed_over"
         for name in KINDS:

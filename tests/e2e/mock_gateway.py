@@ -114,7 +114,7 @@ class MockGateway(http.server.ThreadingHTTPServer):
         if statement != "SHOW JOBS":
             return [["parallelism.default", "3"] if statement == "SET" else ["OK"]]
         if self.reads and "RUNNING" in self.jobs.values():
-            with contextlib.closing(self.client("properties.client.id.prefix")) as client:
+            with self.client("properties.client.id.prefix") as client:
                 wire.fetch(client, [(*partition, 0) for partition in self.reads], max_wait=0)
         return [[job, "name", state, "2026-01-01T00:00:00Z"] for job, state in self.jobs.items()]
 

@@ -222,8 +222,8 @@ class FlinkHandover {
     give_up_ms_ = mono_clock_ms() + std::min(kStopMs, step_ms());
     // A gateway that has restarted has lost the session.
     if (sent_ != Sent::hold && !stop_flink() && !(gateway_.open_session({}) && stop_flink()))
-      text += fmt::format(" Flink may still have the job {}: cancel it there.{}", flink_job_,
-                          dropped ? "" : " The cluster refuses its rows.");
+      text += fmt::format(" Flink may still have the job {}: cancel it there. The cluster refuses its rows.",
+                          flink_job_);
     return failed(text, code);
   }
 
