@@ -98,6 +98,9 @@ Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetai
                                   processor::host::way_forward(job.name, *status)));
       }
     }
+    // That takes as long as reading them.
+    if (status && status->waiting_for.value_or("").starts_with("the check of the files") && !options.timeout_given)
+      until = mono_clock() + limit;
     bool started = status && status->state == "running";
     if (mono_clock() > until && !(started && bounded && !options.timeout_given)) {
       const std::string why = status && status->waiting_for ? ": it waits for " + *status->waiting_for : "";
