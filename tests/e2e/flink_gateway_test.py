@@ -130,16 +130,18 @@ def succeeds(job):
         assert "not a SQL Gateway" in ended(job.start_handover(gateway.url + "/wrong", *options, WEIR_FLINK_TOKEN="s3cret"), 1)
         assert "'***'" in ended(job.start_handover(gateway.url, *options, WEIR_FLINK_TOKEN="s3cret"), 1)
         said = ended(job.start_handover(gateway.url, *options, "--dry-run", WEIR_FLINK_TOKEN="s3cret"), 0)
-        assert "INSERT INTO" in said and "'parallelism.default' = '3'" in said and not gateway.jobs, said
+        assert "INSERT INTO" in said and "'parallelism.default' = '2'" in said and not gateway.jobs, said
     job.expect_running()
     with MockGateway("close", "closed", reads=job.partitions, tls=tls, login="Basic bWU6czNjcmV0", prefix="/sql") as gateway:
         url = gateway.url.replace("//", "//me:s3cret@")
-        result = json.loads(ended(job.start_handover(url, *options, "--json", "--parallelism", 2, "--set", "a.b=c"), 0))
+        result = json.loads(ended(job.start_handover(url, *options, "--json", "--parallelism", 1, "--set", "a.b=c"), 0))
         assert gateway.jobs == {result["flink_job"]: "RUNNING"} and result["flink_url"] == gateway.url, result
-        assert [gateway.option(key) for key in ("parallelism.default", "a.b", "properties.ssl.key.password")] == ["2", "c", "s3cret"]
+        assert [gateway.option(key) for key in ("parallelism.default", "a.b", "properties.ssl.key.password")] == ["1", "c", "s3cret"]
         assert "handed over" in ended(job.start_handover(url, *options), 1)
         assert gateway.option("scan.startup.specific-offsets") == f"partition:0,offset:{len(job.rows())};partition:1,offset:0"
         wait_for("the end of the fence", 60, lambda: job.write_as_flink(gateway) == 0)
+    for verb in "pause", "resume":
+        assert "Flink" in weir(cluster, "job", verb, job.name, check=False).stdout
     for command in ["ls"], ["ls", "--json"], ["show", job.name], ["drop", job.name, "--yes"]:
         said = weir(cluster, "job", *command).stdout
         assert gateway.url in said and result["flink_job"] in said, said

@@ -112,7 +112,7 @@ class MockGateway(http.server.ThreadingHTTPServer):
         if statement.startswith("STOP"):
             self.jobs[statement.split("'")[1]] = "CANCELED"
         if statement != "SHOW JOBS":
-            return [["parallelism.default", "3"] if statement == "SET" else ["OK"]]
+            return [["parallelism.default", "2"] if statement == "SET" else ["OK"]]
         if self.reads and "RUNNING" in self.jobs.values():
             with self.client("properties.client.id.prefix") as client:
                 wire.fetch(client, [(*partition, 0) for partition in self.reads], max_wait=0)

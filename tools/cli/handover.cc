@@ -106,9 +106,30 @@ class FlinkHandover {
     return {};
   }
 
+  Status read_flink_settings() {
+    TRY_ASSIGN(const FlinkGateway::Rows rows, gateway_.execute("SET"));
+    std::map<std::string, std::string> settings = target_.settings;
+    for (const auto& row : rows)
+      if (row.size() == 2) settings.emplace(row[0], row[1]);
+    if (plan_.mode != "stateless" && !settings.contains("execution.checkpointing.dir") &&
+        !settings.contains("state.checkpoints.dir")) {
+      show_progress("");
+      fmt::print(stderr,
+                 "weir: the gateway names no folder for checkpoints. Unless the JobManager does, Flink's job fails "
+                 "once a task has 5 MB of state; --set execution.checkpointing.dir=URL names one\n");
+    }
+    RE2::FullMatch(settings["parallelism.default"], R"(([1-9]\d{0,3}))", &target_.parallelism);
+    return target_.parallelism == 1 ? Status() : ask_node("plan");
+  }
+
   Status declare_tables() {
     begin_step("declaring the tables in Flink");
-    for (const std::string& statement : plan_.statements) TRY(gateway_.execute(statement));
+    for (const std::string& statement : plan_.statements) {
+      // The second time, the job's output waits.
+      if (!statement.starts_with("SET ") || std::ranges::count(declared_, statement) == 0)
+        TRY(gateway_.execute(statement));
+    }
+    declared_ = plan_.statements;
     return {};
   }
 
@@ -121,11 +142,7 @@ class FlinkHandover {
     TRY(gateway_.open_session({{"$internal.pipeline.job-id", flink_job_},
                                {"execution.runtime-mode", "streaming"},
                                {"table.dml-sync", "false"}}));
-    TRY_ASSIGN(const FlinkGateway::Rows settings, gateway_.execute("SET"));
-    for (const auto& row : settings)
-      if (row.size() == 2 && row[0] == "parallelism.default")
-        RE2::FullMatch(row[1], R"(([1-9]\d{0,4}))", &target_.parallelism);
-    if (target_.parallelism != 1) TRY(ask_node("plan"));
+    TRY(read_flink_settings());
     TRY(declare_tables());
     begin_step("compiling the query in Flink");
     TRY(gateway_.execute(plan_.explain));
@@ -258,7 +275,7 @@ class FlinkHandover {
   HandoverRequest target_;
   JobDetails job_;
   HandoverReply plan_;
-  std::vector<std::string> differences_;
+  std::vector<std::string> differences_, declared_;
   std::string step_, flink_version_, flink_job_;
   Sent sent_ = Sent::nothing;
   bool flink_reads_ = false;

@@ -148,7 +148,10 @@ Status show(const JobArgs& args) {
   }
   if (job.flow) line("Flow", job.flow->message);
   line("Created", format_time(job.created_ms));
-  if (s) {
+  if (job.handover) {
+    line("Since", format_time(job.handover->time_ms));
+    if (s) line("Rows until then", fmt::format("{} in, {} out", shown(s->rows_in), shown(s->rows_out)));
+  } else if (s) {
     if (s->since_ms) line("Since", shown_time(s->since_ms));
     if (s->error) line("Error", *s->error);
     if (const std::string forward = processor::host::way_forward(job.name, *s); !forward.empty())

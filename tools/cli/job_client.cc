@@ -84,7 +84,7 @@ Result<JobDetails> JobClient::change(const JobDetails& job,
   if (!said && said.code() != ErrorCode::already_exists) return said.error();
   // The change that came between may be this one, whose response was lost.
   TRY_ASSIGN(JobDetails now, poll(job));
-  if (!said && now.paused == resume.has_value()) return said.error();
+  if (!said && (job.handover || now.revision == job.revision || now.paused == resume.has_value())) return said.error();
   return now;
 }
 
