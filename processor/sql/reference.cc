@@ -37,7 +37,8 @@ std::string table(const char* head, const std::vector<DocRow>& rows) {
 
 std::vector<DocRow> statement_docs() {
   return {
-      {"CREATE [TEMPORARY] TABLE [IF NOT EXISTS] t (columns) WITH (options) [LIKE other]",
+      {"CREATE [TEMPORARY] TABLE [IF NOT EXISTS] t (columns) [PARTITIONED BY (columns)] WITH (options) [LIKE other]",
+       "`PARTITIONED BY` is for [files](files.md). "
        "Columns, computed columns (`c AS expr`), `c type METADATA [FROM 'key'] [VIRTUAL]`, `WATERMARK FOR c AS expr`, "
        "`PRIMARY KEY … NOT ENFORCED`. With `LIKE`, those of another table are there, too, and so are its options.",
        {}},
@@ -49,7 +50,8 @@ std::vector<DocRow> statement_docs() {
       {"CREATE [TEMPORARY] FUNCTION f [RETURNS type] AS 'module.function' LANGUAGE {PYTHON | C}",
        "Declares a [function of your own](functions.md#functions-of-your-own).",
        {}},
-      {"INSERT INTO t [(columns)] {SELECT … | VALUES (a, b), …} [ON CONFLICT DO {DEDUPLICATE | NOTHING | ERROR}]",
+      {"INSERT INTO t [PARTITION (c = value, …)] [(columns)] {SELECT … | VALUES (a, b), …} [ON CONFLICT DO "
+       "{DEDUPLICATE | NOTHING | ERROR}]",
        "Any query, or several of them for one table. If the rows change, the table needs a PRIMARY KEY, see below. "
        "`ON CONFLICT` tells what happens if several rows have one key: the last one counts, which is the default, or "
        "the "
