@@ -14,6 +14,7 @@ from decimal import Decimal
 from uuid import UUID
 
 from cassandra.util import Date, Time
+from confluent_kafka import Producer
 from harness import Cluster, main, say, wait_for
 from jobs_test import host_of, produce, read_all
 from load import create_topic
@@ -31,7 +32,8 @@ TYPES = [
     ("DATE", "date", "1969-12-31", Date(-1)), ("TIME(3)", "time", "23:59:59.123", Time("23:59:59.123")),
     ("TIMESTAMP(3)", "timestamp", "2024-07-01 12:00:00.5", datetime.datetime.fromisoformat("2024-07-01 10:00:00.500")),
     ("TIMESTAMP_LTZ(6)", "timestamp", "1960-01-01 00:00:00Z", datetime.datetime.fromisoformat("1960-01-01")),
-    ("TIMESTAMP(9)", "text", "2024-07-01 12:00:00.123456789"), ("ARRAY<STRING>", "list<text>", ["b", "\"\n", "b"]), ("ARRAY<INT>", "set<int>", [3, -1, 3], {-1, 3}),
+    ("TIMESTAMP(9)", "text", "2024-07-01 12:00:00.123456789"),
+    ("ARRAY<STRING>", "list<text>", ["b", "\"\n", "b"]), ("ARRAY<INT>", "set<int>", [3, -1, 3], {-1, 3}),
     ("MAP<STRING, ARRAY<DOUBLE>>", "map<text, frozen<list<double>>>", {"z": [0.5], "a": []}), ("MULTISET<STRING>", "map<int, bigint>", {"7": 2}, {7: 2}),
     ("ROW<Zip INT, city STRING>", "place", {"Zip": 1, "city": "Ulm"}, ("Ulm", 1)), ("ARRAY<ROW<zip INT>>", "list<frozen<place>>", [{"zip": 2}], [(None, 2)]),
     ("ROW<a INT, b ARRAY<DATE>>", "tuple<int, list<date>>", {"b": ["1970-01-02"]}, (None, [Date(1)])),
@@ -100,7 +102,9 @@ class Orders:
     """Produces orders for as long as it is entered. Each key is busy only for a moment, so later rows do not repair a wrong one."""
 
     def __init__(self, cluster):
-        self.cluster, self.keys, self.random = cluster, [], random.Random(54)
+        self.keys, self.random = [], random.Random(54)
+        self.producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "socket.timeout.ms": 3000,
+                                  "topic.metadata.refresh.interval.ms": 1000, "log_level": 0})
 
     def __enter__(self):
         self.stop = threading.Event()
@@ -112,10 +116,12 @@ class Orders:
         self.thread.join()
 
     def send(self):
-        while not self.stop.wait(0.02):
+        while not self.stop.wait(0.05):
             first = len(self.keys)
             self.keys += [first // 10 + self.random.randrange(50) for _ in range(50)]
-            produce(self.cluster, "orders", [[json.dumps({"id": i, "k": self.keys[i]}) for i in range(first, len(self.keys))]])
+            for i in range(first, len(self.keys)):
+                self.producer.produce("orders", json.dumps({"id": i, "k": self.keys[i]}))
+            self.producer.flush(120)
 
     def differences(self, db):
         """The rows that only the model has, or only Cassandra."""
@@ -134,7 +140,8 @@ def killed():
         create_topic(cluster, "orders", 1)
         options = {"hosts": f"127.0.0.1:{db.port + 2},{db.address}"}  # the first one is down
         submit(cluster, "sums", "SET 'execution.checkpointing.interval' = '200 ms';" + table("orders", "id BIGINT, k INT", "json") +
-               sink("totals", "p INT, k INT, n BIGINT, total BIGINT, PRIMARY KEY (k, p) NOT ENFORCED", options) + sink("copies", "id BIGINT, k INT", options) + """
+               sink("totals", "p INT, k INT, n BIGINT, total BIGINT, PRIMARY KEY (k, p) NOT ENFORCED", options) +
+               sink("copies", "id BIGINT, k INT", options) + """
 BEGIN STATEMENT SET;
 INSERT INTO totals SELECT k % 7, k, COUNT(*), SUM(id) FROM orders GROUP BY k % 7, k HAVING COUNT(*) % 3 <> 0;
 INSERT INTO copies SELECT * FROM orders;
@@ -166,6 +173,7 @@ END;""")
 
         with orders:
             victim = host()
+            progress()
             db.process.send_signal(signal.SIGSTOP)
             time.sleep(1)  # rows pile up on the host
             cluster.pause(victim)

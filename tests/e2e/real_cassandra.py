@@ -5,7 +5,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from cassandra import cluster
+from cassandra import ReadFailure, ReadTimeout, cluster
 from cassandra.auth import PlainTextAuthProvider
 from harness import HERE, Cluster, free_base, port_open, wait_for
 
@@ -54,8 +54,10 @@ client_encryption_options:
 
     def connect(self):
         assert self.process.poll() is None, Cluster.tail(f"{self.dir}/log")
+        if not port_open(self.port):
+            return None
         try:
-            return port_open(self.port) and cluster.Cluster(["127.0.0.1"], self.port, protocol_version=4, schema_metadata_enabled=False, **self.security).connect()
+            return cluster.Cluster(["127.0.0.1"], self.port, protocol_version=4, schema_metadata_enabled=False, **self.security).connect()
         except cluster.NoHostAvailable:
             return None
 
@@ -65,6 +67,11 @@ client_encryption_options:
         if self.session:
             self.session.cluster.shutdown()
 
-    def ask(self, statement):
+    def ask(self, statement, attempts=3):
         """The rows as tuples."""
-        return [tuple(row) for row in self.session.execute(statement, timeout=60)]
+        try:
+            return [tuple(row) for row in self.session.execute(statement, timeout=60)]
+        except (ReadFailure, ReadTimeout):  # on a busy machine
+            if attempts == 1:
+                raise
+            return self.ask(statement, attempts - 1)
