@@ -15,7 +15,7 @@ from uuid import UUID
 
 from cassandra.util import Date, Time
 from confluent_kafka import Producer
-from harness import Cluster, main, say, wait_for
+from harness import Cluster, get, main, say, wait_for
 from jobs_test import host_of, produce, read_all
 from load import create_topic
 from real_cassandra import Cassandra
@@ -49,6 +49,7 @@ def sink(name, columns, options):
 def outcome(cluster, name, script):
     """Why the job fails; nothing if it finishes."""
     weir(cluster, "sql", "--detach", "--name", name, "-e", script)
+    wait_for(f"job {name}", 60, lambda: f'"{name}"' in get(cluster, 1, "/v1/jobs"))
     wait_for(f"the end of {name}", 90, lambda: job(cluster, name)["state"] in ("finished", "failed"), 0.2)
     return job(cluster, name).get("error") or ""
 
@@ -196,7 +197,7 @@ END;""")
             check("a kill of both" if with_host else "a kill of Cassandra")
 
         assert db.ask("SELECT epoch FROM shop.weir_outputs")
-        weir(cluster, "job", "drop", "sums")
+        weir(cluster, "job", "drop", "sums", "--yes")
         db.ask("UPDATE shop.copies SET k = -1 WHERE id = 0")
         assert db.ask("SELECT k FROM shop.copies WHERE id = 0") == [(-1,)]
 
