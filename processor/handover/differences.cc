@@ -117,6 +117,9 @@ void add_output_differences(const OutputPlan& out, HandoverKind kind, Difference
   list.add(table.exactly_once,
            "Flink writes " + name +
                " in transactions. Its readers need isolation.level=read_committed, and get rows at each checkpoint.");
+  list.add(kind == HandoverKind::windows && !table.key_format && table.partitioner == Partitioner::by_key,
+           "Each of Flink's tasks writes to one partition of " + name +
+               ". If it has more, jobs that read it in event time need 'scan.watermark.idle-timeout'.");
   list.add(!table.key_format || table.partitioner != Partitioner::by_key,
            "Flink chooses other partitions for the rows of " + name +
                ", so rows that shared a partition may lose their order.");

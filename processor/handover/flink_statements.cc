@@ -28,7 +28,20 @@ bool is_setting_for_flink(const std::string& key) {
   return false;
 }
 
-std::map<std::string, std::string> flink_job_settings(const CompiledJob& job, const HandoverBoundary& boundary,
+/// A reader without a partition holds the watermark back for ever. In a job without state, it may wait for a slot
+/// unnoticed, and prevent all checkpoints. 'scan.parallelism' is no remedy, as it changes the order of the records.
+int64_t flink_parallelism_max(const CompiledJob& job, const HandoverPlan& plan, const HandoverBoundary& boundary) {
+  int64_t most = 1, fewest_timed = INT64_MAX;
+  for (size_t i = 0; i < job.inputs.size(); ++i) {
+    const int64_t partitions = std::ssize(boundary.inputs[i].start);
+    most = std::max(most, partitions);
+    if (job.inputs[i].table.watermark) fewest_timed = std::min(fewest_timed, partitions);
+  }
+  if (follows_event_time(job)) return fewest_timed;
+  return plan.kind == HandoverKind::stateless ? most : INT64_MAX;
+}
+
+std::map<std::string, std::string> flink_job_settings(const CompiledJob& job, int64_t parallelism_max,
                                                       const FlinkTarget& target) {
   std::map<std::string, std::string> out = target.settings;  // the first value of a key stays
   for (const auto& setting : job.settings)
@@ -47,13 +60,8 @@ std::map<std::string, std::string> flink_job_settings(const CompiledJob& job, co
       {"table.exec.state.ttl", "0 ms"},
       {"table.local-time-zone", "UTC"},
   });
-  // A reader without a partition would hold the watermark back for ever. With 'scan.parallelism' instead, Flink would
-  // deal the records out to the next step, and so change their order.
-  for (size_t i = 0; i < job.inputs.size() && follows_event_time(job); ++i) {
-    const int64_t partitions = std::ssize(boundary.inputs[i].start);
-    if (job.inputs[i].table.watermark && parse_int(out["parallelism.default"]).value_or(1) > partitions)
-      out["parallelism.default"] = std::to_string(partitions);
-  }
+  if (parse_int(out["parallelism.default"]).value_or(1) > parallelism_max)
+    out["parallelism.default"] = std::to_string(parallelism_max);
   return out;
 }
 
@@ -106,7 +114,7 @@ class FlinkWriter {
 
   FlinkStatements finish() {
     FlinkStatements out;
-    for (const auto& [key, value] : flink_job_settings(job_, boundary_, target_))
+    for (const auto& [key, value] : flink_job_settings(job_, flink_parallelism_max(job_, plan_, boundary_), target_))
       out.setup.push_back("SET " + sql_literal(key) + " = " + sql_literal(value));
     std::vector<std::string> created;
     for (auto d = declared_.rbegin(); d != declared_.rend(); ++d) {

@@ -321,6 +321,7 @@ TEST_F(HandoverCut, KnowsNewPartitionsAndSkippedRecords) {
     return find_boundary(*job.job, *plan_handover(*job.job), position, {{{10, 0, 3}, true}});
   };
   EXPECT_THAT(boundary()->inputs[0].start, testing::ElementsAre(10, 10, 3));
+  EXPECT_THAT(job.statements(), testing::Contains("SET 'parallelism.default' = '2'"));
   position.skipped = {{0, 1, 10, 11}};
   EXPECT_THAT(why(boundary()), HasSubstr("skipped"));
   EXPECT_THAT(why(job.boundary(11)), HasSubstr("deleted before the job read them"));
