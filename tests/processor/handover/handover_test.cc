@@ -99,6 +99,7 @@ struct Reading {
   std::unique_ptr<JobCore> fresh(bool keeps_trail = true) const {
     JobCoreOptions options;
     options.journaled = keeps_trail;
+    options.workers = 2, options.shared_bytes_min = 300;  // larger batches reach the trail as groups
     return std::make_unique<JobCore>(job, options);
   }
 
