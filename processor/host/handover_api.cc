@@ -71,7 +71,7 @@ void describe_logs(const HandoverApi::Parts& parts, const std::vector<std::strin
 /// Belongs to whichever thread the work is on.
 struct HandoverDraft {
   ScriptPtr script;
-  JobPosition position;
+  std::optional<JobPosition> position;  // a rehearsal does not wait for a job that is in a long step
   FlinkTarget target;
   HandoverPlan plan{};
   HandoverReply reply{};
@@ -81,7 +81,8 @@ struct HandoverDraft {
     return {};
   }
   Status finish(const std::vector<HandoverLog>& logs) {
-    TRY_ASSIGN(const HandoverBoundary boundary, find_boundary(*script->job, plan, position, logs));
+    const HandoverBoundary open{.summary = "The job is busy, so where Flink begins is found when it has stopped."};
+    TRY_ASSIGN(const HandoverBoundary boundary, position ? find_boundary(*script->job, plan, *position, logs) : open);
     TRY_ASSIGN(const FlinkStatements made, flink_statements(*script->job, plan, boundary, target));
     reply = {.mode = std::string(handover_kind_name(plan.kind)),
              .start = boundary.summary,
@@ -259,12 +260,12 @@ void HandoverApi::statements(const Call& call, const Planned& then) {
     parts_.api.look();
   });
   parts_.api.wait([position] { return position->has_value(); }, kHandoverStepTimeout,
-                  [this, call, position, then](bool known) {
-                    known ? statements_at(call, **position, then) : call.refuse(handover_not_yet(call.job));
+                  [this, call, position, then](bool) {
+                    lifetime_.ended() ? call.refuse(handover_not_yet(call.job)) : statements_at(call, *position, then);
                   });
 }
 
-void HandoverApi::statements_at(const Call& call, const JobPosition& position, const Planned& then) {
+void HandoverApi::statements_at(const Call& call, const std::optional<JobPosition>& position, const Planned& then) {
   const Result<ScriptPtr>* script = parts_.scripts.find(call.job.name);
   const std::string& user = call.request.rights.who().principal;
   if (!script || !*script || !parts_.table.has(call.job.name, call.job.id) || !planning_.has_room(user, kPlansAtOnce))

@@ -23,6 +23,8 @@ class HandoverApi {
   explicit HandoverApi(const Parts& parts) : parts_(parts) {}
 
   void add_routes(service::RouteTable& routes);
+  /// Called before JobApi::stop().
+  void stop() { lifetime_.end(); }
 
  private:
   struct Call {
@@ -51,7 +53,7 @@ class HandoverApi {
   void ask_leader(const Call& call, const char* state, const Then& then);
   void report(const Call& call);
   void statements(const Call& call, const Planned& then);
-  void statements_at(const Call& call, const JobPosition& position, const Planned& then);
+  void statements_at(const Call& call, const std::optional<JobPosition>& position, const Planned& then);
 
   const Parts parts_;
   Shares planning_;  // work for the compiler's thread

@@ -66,6 +66,7 @@ void JobHost::close() {
   scripts_.close();
   interrupt_child_processes();
   node_.fence_flink(nullptr);
+  handover_api_.stop();
   api_.stop();
   scheduler_.close();
   log_->stop();

@@ -16,7 +16,7 @@ namespace weir::processor::host {
 namespace {
 
 constexpr Duration kRestartDelay = std::chrono::milliseconds(500);
-constexpr Duration kHoldTimeout = std::chrono::seconds(60);
+constexpr Duration kHoldTimeout = std::chrono::minutes(5);  // a job that outgrows its node may be in a long step
 constexpr Duration kLeaveTimeout = std::chrono::seconds(10), kMoveShownAfter = std::chrono::seconds(1);
 
 }  // namespace
