@@ -136,7 +136,7 @@ def write_files(cluster):
     inputs, rows, (_, generate) = [], [], row(*KINDS)
     while len(rows) < ROWS:
         given, values = generate()
-        for _ in range(30 if len(rows) % 100 == 50 else 1):
+        for _ in range(30 if len(rows) % 100 == 3 else 1):
             inputs.append(json.dumps({"id": len(rows), **given}))
             rows.append({"id": len(rows), **values})
             rows[-1] |= {name: column[2](rows[-1]) for name, column in COMPUTED.items()}
@@ -219,6 +219,8 @@ def readers_agree_test():
         out = f"{cluster.dir}/out"
         for table in "groups", "pages":
             check_statistics(f"{out}/{table}")
+        first = pq.read_metadata(min(glob.glob(f"{out}/pages/part-*"))).row_group(0)
+        assert [first.column(c).has_dictionary_page for c in (0, 1)] == [False, True], "no id repeats"
         assert pq.read_table(f"{out}/defaults", columns=["fine"])["fine"][0].value == -999
         for reader in [pyarrow_reader, duckdb_reader] + FULL * [spark_reader]:
             for table, columns in tables.items():

@@ -35,6 +35,7 @@ ParquetColumn::ParquetColumn(const ParquetLeaf& leaf, const ParquetOptions& opti
     : leaf_(leaf),
       options_(options),
       values_(leaf.width),
+      page_rows_max_(options.page_rows),
       uses_dictionary_(options.dictionaries && leaf.physical != ParquetLeaf::Physical::boolean),
       dictionary_(leaf.width),
       bounds_(leaf, options.bound_bytes) {}
@@ -61,38 +62,42 @@ void ParquetColumn::append_levels(std::string& out, std::vector<uint8_t>& levels
   store_le(reinterpret_cast<uint8_t*>(&out[start]), static_cast<uint32_t>(out.size() - start - 4));
 }
 
-/// Appends the values as their numbers in the dictionary. False if they should be PLAIN.
-bool ParquetColumn::append_numbers(std::string& out, bool is_only_page) {
-  if (!uses_dictionary_) return false;
+/// The values as their numbers in the dictionary; empty if PLAIN is better.
+std::string ParquetColumn::numbered_values(bool is_last) {
   const std::vector<uint32_t> numbers = dictionary_.number(values_, page_entries_);
-  const size_t start = out.size(), bits = std::bit_width(std::max<size_t>(dictionary_.size(), 2) - 1);
-  out += static_cast<char>(bits);
+  const size_t bits = std::bit_width(std::max<size_t>(dictionary_.size(), 2) - 1);
+  std::string out(1, static_cast<char>(bits));
   append_packed_runs<uint32_t>(out, numbers, bits);
-  if (is_only_page && out.size() - start + dictionary_.values().bytes().size() >= values_.bytes().size()) {
-    out.resize(start);
-    return uses_dictionary_ = false;
-  }
-  ++numbered_pages_;
-  return true;
+  const size_t plain = values_.bytes().size(), distinct = dictionary_.values().bytes().size();
+  if (!pages_.empty() || distinct + (is_last ? out.size() : plain / 8) <= plain) return out;
+  dictionary_ = ValueDictionary(leaf_.width);
+  return {};
 }
 
 void ParquetColumn::end_page(bool is_last) {
+  const std::string numbers = uses_dictionary_ ? numbered_values(is_last) : "";
+  const bool is_numbered = !numbers.empty();
+  if (uses_dictionary_ && !is_numbered && !is_last && page_rows_ == options_.page_rows) {
+    page_rows_max_ = 16 * options_.page_rows;
+    return;
+  }
+  uses_dictionary_ = is_numbered, numbered_pages_ += is_numbered, page_rows_max_ = options_.page_rows;
   std::string body;
   append_levels(body, repetitions_, leaf_.repetition_max);
   append_levels(body, definitions_, leaf_.definition_max);
-  const bool is_numbered = append_numbers(body, is_last && pages_.empty());
   if (!is_numbered) bounds_.add(values_);
   if (leaf_.physical == ParquetLeaf::Physical::boolean)
     append_bit_packed(body, as_bytes(values_.bytes()), 1);
-  else if (!is_numbered)
-    body += values_.bytes();
+  else
+    body += is_numbered ? std::string_view(numbers) : values_.bytes();
   // DataPageHeader: the encodings are those of the values and of the two kinds of levels.
   pages_.push_back(make_page(
       kDataPage,
       ThriftStruct().i32(1, page_entries_).i32(2, is_numbered ? kNumbered : kPlain).i32(3, kRuns).i32(4, kRuns), body));
   entries_ += page_entries_;
-  page_rows_ = page_entries_ = 0;
   values_.clear();
+  if (is_last || page_rows_ > options_.page_rows) values_ = PlainValues(leaf_.width);
+  page_rows_ = page_entries_ = 0;
   if (is_numbered && (is_last || dictionary_.values().bytes().size() >= options_.dictionary_bytes)) end_dictionary();
 }
 

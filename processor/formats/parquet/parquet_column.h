@@ -8,6 +8,9 @@ namespace weir::processor {
 
 /// The pages of one column in one row group. Values are collected as they are, and encoded a page at a time: with a
 /// dictionary until that is full, and PLAIN from then on. A page begins with a row, whose repetition level is 0.
+///
+/// If the first page has hardly any value twice, it grows beyond its limit of rows, in case they repeat later. If they
+/// still do not, the column gets no dictionary.
 class ParquetColumn {
  public:
   ParquetColumn(const ParquetLeaf& leaf, const ParquetOptions& options);
@@ -34,14 +37,14 @@ class ParquetColumn {
 
   [[gnu::always_inline]] void begin_entry(uint8_t repetition) {
     if (repetition == 0 &&
-        (page_rows_ >= options_.page_rows || values_.bytes().size() + repetitions_.size() >= options_.page_bytes))
+        (page_rows_ >= page_rows_max_ || values_.bytes().size() + repetitions_.size() >= options_.page_bytes))
       end_page(false);
     page_rows_ += repetition == 0, ++page_entries_;
     if (leaf_.repetition_max > 0) repetitions_.push_back(repetition);
   }
   void end_page(bool is_last);
   void append_levels(std::string& out, std::vector<uint8_t>& levels, uint8_t level_max) const;
-  bool append_numbers(std::string& out, bool is_only_page);
+  std::string numbered_values(bool is_last);
   void end_dictionary();
   std::string make_page(uint64_t type, const ThriftStruct& details, std::string_view body);
 
@@ -49,7 +52,7 @@ class ParquetColumn {
   const ParquetOptions& options_;
   // The open page.
   PlainValues values_;
-  size_t page_rows_ = 0, page_entries_ = 0;
+  size_t page_rows_max_, page_rows_ = 0, page_entries_ = 0;
   std::vector<uint8_t> repetitions_, definitions_;  // the latter only up to the last NULL
 
   bool uses_dictionary_;

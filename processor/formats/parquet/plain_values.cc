@@ -9,6 +9,25 @@
 #include "base/util/prefetch.h"
 
 namespace weir::processor {
+namespace {
+
+/// A value of up to 7 bytes has its length in the highest byte, where a hash has all bits set.
+uint64_t dictionary_key(std::string_view value, size_t exact_bytes) {
+  const uint8_t* p = as_bytes(value).data();
+  const uint64_t n = value.size();
+  if (n > exact_bytes) return XXH3_64bits(p, n) | uint64_t{0xFF} << 56;
+  if (n == 8) return load_le<uint64_t>(p);
+  if (n >= 4) return n << 56 | uint64_t{load_le<uint32_t>(p + n - 4)} << 8 * (n - 4) | load_le<uint32_t>(p);
+  return n == 0 ? 0 : n << 56 | uint64_t{p[n - 1]} << 16 | uint64_t{p[n / 2]} << 8 | p[0];
+}
+
+size_t dictionary_place(uint64_t key) {
+  constexpr uint64_t kOdd = 0x9E37'79B9'7F4A'7C15;
+  key *= kOdd;
+  return (key ^ key >> 32) * kOdd >> 32;
+}
+
+}  // namespace
 
 void PlainValues::grow(size_t more) {
   const size_t capacity = std::max({size_ + more, capacity_ + capacity_ / 2, size_t{56}});
@@ -22,7 +41,7 @@ void ValueDictionary::grow() {
   const size_t mask = slots_.size() - 1;
   for (const Slot slot : old) {
     if (slot.number == kFree) continue;
-    size_t i = slot.hash & mask;
+    size_t i = dictionary_place(slot.key) & mask;
     while (slots_[i].number != kFree) i = (i + 1) & mask;
     slots_[i] = slot;
   }
@@ -30,30 +49,31 @@ void ValueDictionary::grow() {
 
 std::vector<uint32_t> ValueDictionary::number(const PlainValues& values, size_t count) {
   constexpr size_t kAhead = 12;
-  std::vector<uint32_t> out(count + kAhead);  // holds the hashes first, so that their slots can be prefetched
+  const size_t exact_bytes = values.width() ? 8 : 7;
+  std::vector<uint64_t> keys(count + kAhead);  // first, so that their slots can be prefetched
+  uint64_t* next_key = keys.data();
+  values.each([&](std::string_view value) { *next_key++ = dictionary_key(value, exact_bytes); });
+  std::vector<uint32_t> out(static_cast<size_t>(next_key - keys.data()));
   uint32_t* next = out.data();
-  values.each(
-      [&](std::string_view value) { *next++ = static_cast<uint32_t>(XXH3_64bits(value.data(), value.size())); });
-  next = out.data();
+  next_key = keys.data();
+  if (slots_.empty()) grow();
+  size_t mask = slots_.size() - 1;
   values.each([&](std::string_view value) {
-    if (2 * size() >= slots_.size()) grow();
-    const size_t mask = slots_.size() - 1;
-    const uint32_t hash = *next;
-    prefetch(&slots_[next[kAhead] & mask]);
-    size_t i = hash & mask;
+    if (mask > 4096) prefetch(&slots_[dictionary_place(next_key[kAhead]) & mask]);
+    const uint64_t key = *next_key++;
+    size_t i = dictionary_place(key) & mask;
     for (; slots_[i].number != kFree; i = (i + 1) & mask) {
-      if (slots_[i].hash != hash) continue;
+      if (slots_[i].key != key) continue;
+      if (value.size() <= exact_bytes) break;
       const std::string_view known = values_.at(positions_[slots_[i].number]);
       if (known.size() == value.size() && equal_bytes(known.data(), value.data(), value.size())) break;
     }
-    if (slots_[i].number == kFree) {
-      slots_[i] = {hash, static_cast<uint32_t>(size())};
-      positions_.push_back(static_cast<uint32_t>(values_.bytes().size()));
-      values_.add(value);
-    }
-    *next++ = slots_[i].number;
+    if (slots_[i].number != kFree) return void(*next++ = slots_[i].number);
+    slots_[i] = {key, *next++ = static_cast<uint32_t>(size())};
+    positions_.push_back(static_cast<uint32_t>(values_.bytes().size()));
+    values_.add(value);
+    if (2 * size() > mask) grow(), mask = slots_.size() - 1;
   });
-  out.resize(static_cast<size_t>(next - out.data()));
   return out;
 }
 

@@ -37,6 +37,7 @@ class PlainValues {
     }
   }
   std::string_view bytes() const { return as_string({data_.get(), size_}); }
+  size_t width() const { return width_; }
   size_t memory_bytes() const { return capacity_; }
 
  private:
@@ -62,8 +63,9 @@ class ValueDictionary {
 
  private:
   static constexpr uint32_t kFree = UINT32_MAX;
-  struct Slot {
-    uint32_t hash = 0, number = kFree;
+  struct [[gnu::packed]] Slot {
+    uint64_t key = 0;  // a short value itself, or the hash of a long one
+    uint32_t number = kFree;
   };
   void grow();
 

@@ -40,6 +40,22 @@ TEST(Parquet, PackedRunsHoldTheirValues) {
   }
 }
 
+TEST(Parquet, ADictionaryTellsAllValuesApart) {
+  std::mt19937 random(1);
+  for (const size_t width : {0, 3, 4, 7, 8, 12}) {
+    PlainValues values(width);
+    std::map<std::string, uint32_t> known;
+    std::vector<uint32_t> numbers(3000);
+    for (uint32_t& number : numbers) {
+      std::string value(width ? width : random() % 11, '\0');
+      for (char& c : value) c = "\0\7\xFF"[random() % 3];
+      values.add(value);
+      number = known.emplace(value, known.size()).first->second;
+    }
+    EXPECT_EQ(ValueDictionary(width).number(values, numbers.size()), numbers) << width;
+  }
+}
+
 TEST(Parquet, BoundsAreNeverTooNarrow) {
   const auto of = [](const ParquetLeaf& leaf, std::initializer_list<std::string> values) {
     ColumnBounds bounds(leaf, 3);
