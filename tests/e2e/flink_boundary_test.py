@@ -13,8 +13,9 @@ CUTTER = os.path.join(os.path.dirname(WEIR), "tests/weir_processor_tests")
 
 
 def call(url, body=None):
+    request = urllib.request.Request(url, None if body is None else json.dumps(body).encode(), {"Content-Type": "application/json"})
     try:
-        with urllib.request.urlopen(urllib.request.Request(url, None if body is None else json.dumps(body).encode(), {"Content-Type": "application/json"})) as reply:
+        with urllib.request.urlopen(request) as reply:
             return json.load(reply)
     except urllib.error.HTTPError as error:
         raise AssertionError([line for text in json.load(error)["errors"] for line in text.split("\n") if not line.startswith("\t")]) from None
