@@ -194,7 +194,8 @@ class FlinkHandover {
       const bool runs = state == "RUNNING" || state == "FINISHED";
       if (!runs && !state.empty() && state != "INITIALIZING" && state != "CREATED")
         return failed(
-            fmt::format("it is {}; the JobManager has the cause under /jobs/{}/exceptions", state, flink_job_));
+            fmt::format("it is {}; the JobManager has the cause, such as too few free slots, under /jobs/{}/exceptions",
+                        state, flink_job_));
       steady_ms = runs && flink_reads_ ? std::optional(steady_ms.value_or(now_ms + kSteadyMs)) : std::nullopt;
       if (steady_ms && now_ms >= *steady_ms) return {};
       if (patience.pause()) continue;
