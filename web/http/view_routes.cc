@@ -15,6 +15,7 @@ namespace {
 /// One request, on the web thread.
 struct ViewCall {
   Hub& hub;
+  Loop& loop;
   Request request;
   std::string name;  // what follows the route's path, decoded
   Respond respond;
@@ -31,12 +32,16 @@ struct ViewCall {
 
   /// Responds with the list of all `kind`s, or with the one that is named. A hidden one is as missing as any other.
   template <class View>
-  void items(Items (*items_of)(const View&), const std::string& kind) const {
-    with<View>([items_of, kind, wanted = name, done = respond](const View& view) {
+  void items(Items (*items_of)(const View&), const std::string& kind, bool may_be_new = true) const {
+    with<View>([items_of, kind, may_be_new, call = *this](const View& view) {
       const Items all = items_of(view);
-      if (wanted.empty()) return done(json_reply(items_document(all, kind + "s", kind + "/")));
-      const auto found = all.find(kind + "/" + wanted);
-      done(found == all.end() ? error_reply(404, "not_found", "no such " + kind) : json_reply(found->second));
+      if (call.name.empty()) return call.respond(json_reply(items_document(all, kind + "s", kind + "/")));
+      const auto found = all.find(kind + "/" + call.name);
+      if (found != all.end()) return call.respond(json_reply(found->second));
+      if (!may_be_new) return call.respond(error_reply(404, "not_found", "no such " + kind));
+      // A command or a Kafka client may have made it since the view was taken.
+      call.loop.after(std::chrono::milliseconds(Hub::kFreshMs + 1),
+                      [items_of, kind, call] { call.items(items_of, kind, false); });
     });
   }
 
@@ -124,8 +129,9 @@ void add_view_routes(RouteTable& table, Hub& hub, Backend& backend, const std::s
     const auto handle = [&hub, loop, serve, below, start = path.size() + 1](Request request, Respond respond) {
       std::string name = path_decode(std::string_view(request.path).substr(std::min(start, request.path.size())));
       if (below == Below::nothing && !name.empty()) return respond(no_such_resource());
-      loop->post(
-          [serve, call = ViewCall{hub, std::move(request), std::move(name), std::move(respond)}] { serve(call); });
+      loop->post([serve, call = ViewCall{hub, *loop, std::move(request), std::move(name), std::move(respond)}] {
+        serve(call);
+      });
     };
     table.add({"GET", path + "/*", reads(auth::Operation::describe, resource, auth::Quota::time), handle});
   };

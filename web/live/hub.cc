@@ -9,7 +9,6 @@
 
 namespace weir::web {
 namespace {
-constexpr int64_t kFreshMs = 100;   // a view at most this old serves a GET
 constexpr int64_t kStaleMs = 2000;  // one older than this is not shown to a new subscriber
 constexpr int64_t kPollTimeoutMs = 5000;
 constexpr int64_t kTickMs = 100;

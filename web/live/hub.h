@@ -82,7 +82,8 @@ class Hub : public std::enable_shared_from_this<Hub> {
   /// The next message for this client, empty if it is up to date.
   std::string next_message(LiveClient* client);
 
-  /// A whole view for a plain GET: at most 100 ms old. Error request_timed_out after five seconds.
+  static constexpr int64_t kFreshMs = 100;
+  /// A whole view for a plain GET: at most kFreshMs old. Error request_timed_out after five seconds.
   template <class View>
   void get(ViewCallback<View> done);
   /// A write has ended: a later get() waits for a view that is taken after now.

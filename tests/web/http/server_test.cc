@@ -100,6 +100,14 @@ TEST_F(WebServerTest, PlusIsABlankInAQueryOnly) {
   EXPECT_EQ(query_value("topic=a+b%2Bc", "topic"), "a b+c");
 }
 
+TEST_F(WebServerTest, OnlyANewViewTellsThatSomethingIsMissing) {
+  start();
+  EXPECT_THAT(request("GET /v1/topics"), StartsWith("HTTP/1.1 200"));
+  const int polls = backend.cluster_polls;
+  EXPECT_THAT(request("GET /v1/topics/new"), StartsWith("HTTP/1.1 404"));
+  EXPECT_GT(backend.cluster_polls, polls);
+}
+
 TEST_F(WebServerTest, RequestsReachTheRouteThatFits) {
   start();
   EXPECT_THAT(request("POST /v1/jobs/a%20b/pause?x=1"), HasSubstr("POST [a b] x=1"));
