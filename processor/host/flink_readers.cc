@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/service/owner.h"
+#include "processor/host/job_rights.h"
 
 namespace weir::processor::host {
 
@@ -19,11 +20,11 @@ bool flink_reads_all(const service::ClientsView& clients, const JobStatus& job) 
   });
 }
 
-Status require_flink_rights(const service::ClientsView& clients, const JobStatus& job, const std::string& group,
+Status require_flink_rights(const service::ClientsView& clients, const CompiledJob& job, const std::string& group,
                             auth::Authority& authority) {
-  service::Access needed;
-  for (const JobStatus::Input& in : job.inputs) needed.reads.insert(in.topic);
-  for (const JobStatus::Output& out : job.outputs) needed.writes.insert(out.topic);
+  service::Access needed{.reads = access_of(job, false).reads};
+  for (const OutputPlan& out : job.outputs)
+    if (out.is_insert() && !out.table.outside) needed.writes.insert(out.table.topic);
   for (const service::ClientView& client : clients.clients) {
     if (client.topics.empty()) continue;  // it may not have logged in, or is Flink's JobManager
     const auth::Rights rights(authority, {"User:" + client.user, client.host});

@@ -219,8 +219,10 @@ void HandoverApi::report(const Call& call) {
     const auto judge = [this, call, status, planned, id](const Result<service::Reply>& listed) {
       const auto clients = JsonFields::parse<service::ClientsView>(listed && listed->status == 200 ? listed->body
                                                                                                    : "{}");
-      if (!clients) return call.refuse(handover_not_yet(call.job));
-      if (const Status allowed = require_flink_rights(*clients, status, id, parts_.node.authority); !allowed)
+      const Result<ScriptPtr>* script = parts_.scripts.find(call.job.name);
+      if (!clients || !script || !*script || !parts_.table.has(call.job.name, call.job.id))
+        return call.refuse(handover_not_yet(call.job));
+      if (const Status allowed = require_flink_rights(*clients, *(**script)->job, id, parts_.node.authority); !allowed)
         return call.refuse(allowed.error());
       HandoverReply document = planned;
       document.flink_reads = flink_reads_all(*clients, status);

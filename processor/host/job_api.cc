@@ -360,7 +360,8 @@ void JobApi::drop(const Request& request, const Respond& respond) {
   const auto to_files = [](const OutputPlan& out) { return writes_part_files(out.table); };
   const bool has_files = script && *script ? std::ranges::any_of((**script)->job->outputs, to_files)
                                            : table_.status(job->name).files.has_value();
-  has_files&& query_value(request.query, "force") != "true" ? publish_files(*job, respond, remove) : remove();
+  if (!has_files || query_value(request.query, "force") == "true") return remove();
+  publish_files(*job, respond, remove);
 }
 
 /// A pause does that. Calls `then` unless rows would stay hidden in the job's open part files.

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "processor/sql/binder.h"
 #include "tests/base/service/listed_rights.h"
 
 namespace weir::processor::host {
@@ -19,9 +20,11 @@ TEST(FlinkReaders, EveryPartitionMustBeFetched) {
 }
 
 TEST(FlinkReaders, TheirUserNeedsEveryRightBeforeTheFirstRow) {
-  JobStatus job;
-  job.inputs = {{"in", 0}};
-  job.outputs = {{"o", "out"}};
+  const CompiledJob job = *compile(R"(
+    CREATE TABLE o (n INT) WITH ('connector' = 'kafka', 'topic' = 'out', 'format' = 'json');
+    CREATE TABLE i WITH ('topic' = 'in', 'errors.deadletterqueue.topic.name' = 'not-for-flink') LIKE o;
+    CREATE TABLE p (n INT) WITH ('connector' = 'print');
+    INSERT INTO o SELECT n FROM i; INSERT INTO p SELECT n FROM i)");
   const service::ClientsView view{.clients = {{.user = "flink", .topics = {{"in"}}}}};
   service::ListedRights acls;
   for (const char* right : {"flink Read in", "flink Write out", "flink Read group"}) {
