@@ -79,10 +79,11 @@ std::string input_summary(const service::Request& request) {
   for (const auto& [name, value] : query_parameters(request.query))
     if (out.size() <= kSummaryBytesMax)
       out += fmt::format(" {}={}", shown_text(name, false), shown_text(value, is_sensitive(name)));
+  constexpr std::string_view kJobs = "/v1/jobs/";
   // Any field of these bodies may be a secret or a record, whatever its name.
   const std::string path = path_decode(request.path);
   const bool opaque = path.starts_with("/v1/alerts/rules") || path.ends_with("/records") ||
-                      path.find("/handover/") != std::string::npos;
+                      (path.starts_with(kJobs) && path.find("/handover/", kJobs.size()) != std::string::npos);
   simdjson::dom::parser parser;
   simdjson::dom::element body;
   if (!request.body.empty() && !opaque && !parser.parse(request.body).get(body) && body.is_object())

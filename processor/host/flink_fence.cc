@@ -44,13 +44,14 @@ void FlinkFence::add_findings(service::Findings& out) const {
     if (refused.last_ms - refused.first_ms < kLeftOverAfterMs || loop_.wall_now() - refused.last_ms > kLeftOverForMs)
       continue;
     const std::string& name = table_.handover(job_id).job;
+    const bool exists = table_.has(name, job_id);  // or nothing tells who may see its name
     out.found.push_back(
         {.kind = "flink_job_left_over",
-         .subject = name,
+         .subject = exists ? name : "(dropped)",
          .detail = fmt::format("Cancel it in Flink. Its client id is {}.", flink_client_id(refused.attempt)),
          .since_ms = refused.first_ms,
          .count = refused.count,
-         .about = {.job = table_.has(name, job_id) ? name : ""},
+         .about = {.job = exists ? name : ""},
          .next = "weir client ls"});
   }
 }

@@ -14,6 +14,8 @@ std::string summary_of(const char* path, const std::string& query, const std::st
 
 TEST(ActionSummary, NamesWhatWasAskedFor) {
   EXPECT_EQ(summary_of("/v1/jobs/a/pause", "", ""), "");
+  for (const char* path : {"/v1/jobs/handover/resume", "/v1/topics/handover/settings"})
+    EXPECT_EQ(summary_of(path, "", R"({"n":1})"), "n=1");
   EXPECT_EQ(summary_of("/v1/topics", "wait=false",
                        R"({"name":"a b","partitions":3,"configs":{"retention.ms":"1h"},"nodes":[1,2]})"),
             R"(wait=false name="a b" partitions=3 configs.retention.ms=1h nodes=1 nodes=2)");
@@ -30,6 +32,7 @@ TEST(ActionSummary, HasNoSecretAndNoRecord) {
         R"({"https://a.example/hunter2":1})"})
     EXPECT_THAT(summary_of("/v1/any", "secret=hunter2", body), testing::Not(testing::HasSubstr("hunter2")));
   EXPECT_EQ(summary_of("/v1/topics/t/records", "", R"({"card":"4111"})"), "(15 bytes)");
+  EXPECT_EQ(summary_of("/v1/jobs/a/handover/hold", "", R"({"n":1})"), "(7 bytes)");
 }
 
 TEST(ActionSummary, IsShortWhateverTheInput) {
