@@ -108,7 +108,6 @@ struct FileFigures {
   int64_t open = 0, pending_rows = 0;  // not visible yet
   int64_t waiting_partitions = 0;      // for their success file
   int64_t lost_rows = 0;               // given up with --skip-lost
-  std::string warning{};
 };
 
 /// Where a job's rows go. Calls follow the same rules as Source's.
@@ -157,6 +156,8 @@ class Sink {
 
   /// Why rows have to wait, for people; "" if they do not.
   virtual std::string waiting_for() const { return {}; }
+  /// What people should know although rows are written. Each begins with "table `NAME`: ", and may quote rows.
+  virtual std::vector<std::string> warnings() const { return {}; }
   /// How many rows of this output a system outside the cluster has refused for good since this host began.
   virtual int64_t refused_rows(const std::string& /*topic*/) const { return 0; }
   /// The last rows that this host has printed, for people.

@@ -168,6 +168,11 @@ GroupsView Sight::of(const GroupsView& whole) {
   return out;
 }
 
+void hide_sink_warnings(std::vector<std::string>& warnings) {
+  for (std::string& warning : warnings)
+    if (warning.starts_with("table `")) warning = std::string("one of its sinks has a warning; ") + kHiddenReason;
+}
+
 JobsView Sight::of(const JobsView& whole) {
   if (unlimited_) return whole;
   JobsView out{whole.time_ms, {}, whole.current};
@@ -180,6 +185,7 @@ JobsView Sight::of(const JobsView& whole) {
     if (j.handover && !sees_group(j.handover->group)) j.handover->group.clear();
     if (sees_errors(scope)) continue;
     if (j.error) j.error = kHiddenReason;
+    hide_sink_warnings(j.warnings);
     // What follows the name of a sink's table is the sink's error.
     if (constexpr std::string_view kSink = "table `"; j.waiting_for.starts_with(kSink))
       j.waiting_for.resize(std::min(j.waiting_for.find('`', kSink.size()), j.waiting_for.size() - 1) + 1);

@@ -9,9 +9,7 @@
 #include <xxhash.h>
 
 #include "base/s3/bucket.h"
-#include "base/text/printable.h"
 #include "base/util/contain.h"
-#include "base/util/diag.h"
 #include "base/util/rng.h"
 #include "processor/files/part_writer.h"
 
@@ -114,6 +112,11 @@ class PartTarget final : public Target {
     return out;
   }
 
+  std::string warning() const override {
+    const std::string untimed = writer_ ? writer_->warning() : "";
+    return warning_ + (warning_.empty() || untimed.empty() ? "" : " ") + untimed;
+  }
+
  private:
   Status begin(const TargetWriter& host) {
     TRY_ASSIGN(earlier_, PartNote::decode(host.note));
@@ -147,11 +150,11 @@ class PartTarget final : public Target {
     if (last_file_.empty() || note.machine == name_of_this_machine()) return {};
     TRY_ASSIGN(const bool shared, store_->shares(note.folder));
     TRY_ASSIGN(const bool seen, store_->exists(0, last_file_));
-    if (!shared && !seen)
-      warn(
-          fmt::format("The job's last file is not in {} on this machine. Unless it was moved, the earlier files are on "
-                      "{}: use a shared folder or S3.",
-                      path_, note.machine));
+    if (!shared && !seen && warning_.empty())
+      warning_ = fmt::format(
+          "the job's last file is not in {} on this machine. Unless it was moved, the earlier files are on "
+          "{}: use a shared folder or S3.",
+          path_, note.machine);
     return {};
   }
 
@@ -184,11 +187,12 @@ class PartTarget final : public Target {
   Status do_without(const PartDraft& draft, const PartNote& note, bool own) {
     TRY_ASSIGN(const bool shared, store_->shares(note.folder));
     if (!own || (shared && draft.state != PartDraft::State::open)) {
-      warn(
-          fmt::format("{} is not in {}. Unless it was moved, its {} rows are missing.", draft.name, path_, draft.rows));
+      warning_ = fmt::format("files such as {} are not in {}. Unless they were moved, {} rows are missing.", draft.name,
+                             path_, missing_rows_ += draft.rows);
     } else if (job_.skip_lost) {
       figures_.lost_rows += draft.rows;
-      warn(fmt::format("Unpublished rows were given up, because {} in {} lacked their drafts.", note.folder, path_));
+      warning_ = fmt::format("unpublished rows were given up, because {} in {} lacked their drafts.", note.folder,
+                             path_);
     } else {
       return Error(ErrorCode::connection_failed, "file",
                    fmt::format("rows that the job wrote on {} are in drafts that this node does not find: {} in {}. "
@@ -197,11 +201,6 @@ class PartTarget final : public Target {
                                note.machine, note.folder, path_));
     }
     return {};
-  }
-
-  void warn(const std::string& text) {
-    WEIR_WARN("{}", printable(text));
-    if (figures_.warning.empty()) figures_.warning = printable(text);
   }
 
   const std::unique_ptr<PartStore> store_;
@@ -223,6 +222,8 @@ class PartTarget final : public Target {
   bool closes_ = false;
   bool has_noted_ = false;  // a checkpoint may name drafts of this host
   FileFigures figures_;
+  std::string warning_;  // of the recovery
+  int64_t missing_rows_ = 0;
 };
 
 }  // namespace

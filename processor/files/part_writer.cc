@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "base/text/printable.h"
-
 namespace weir::processor {
 
 constexpr size_t kDraftWriteBytes = 1 << 20, kRunBytesPerColumn = 4 << 10;
@@ -22,8 +20,8 @@ PartWriter::Partition& PartWriter::find(std::string_view path, WallMillis now) {
     partition.commits_after = options.commit_delay_ms == 0 ? 0 : now + options.commit_delay_ms;
   else if (const auto watermark = options.commit_watermark(partition_values(path)))
     partition.commits_after = *watermark;
-  else
-    untimed_ = printable(path);
+  else if (untimed_.empty())
+    untimed_ = path;
   return partition;
 }
 
@@ -201,10 +199,13 @@ void PartWriter::add_to(FileFigures& figures) const {
   figures.open += files_;
   figures.pending_rows += rows_;
   if (commits()) figures.waiting_partitions = std::ssize(partitions_);
-  if (!untimed_.empty() && figures.warning.empty())
-    figures.warning = "Partition " + untimed_ +
-                      " names no time, so it gets no success file before the job ends. Check its rows and "
-                      "'partition.time-extractor.timestamp-pattern'.";
+}
+
+std::string PartWriter::warning() const {
+  if (untimed_.empty()) return {};
+  return "partition " + untimed_ +
+         " names no time, so it gets no success file before the job ends. Check its rows and "
+         "'partition.time-extractor.timestamp-pattern'.";
 }
 
 }  // namespace weir::processor

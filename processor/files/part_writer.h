@@ -39,6 +39,7 @@ class PartWriter {
 
   size_t memory_bytes() const { return memory_; }
   void add_to(FileFigures& figures) const;
+  std::string warning() const;
 
  private:
   struct File {

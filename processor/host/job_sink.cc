@@ -210,6 +210,14 @@ std::string JobSink::waiting_for() const {
   return {};
 }
 
+std::vector<std::string> JobSink::warnings() const {
+  std::vector<std::string> out;
+  for (const auto& [name, target] : targets_)
+    if (const std::string warning = target.thread->warning(); !warning.empty())
+      out.push_back("table `" + target.table + "`: " + warning);
+  return out;
+}
+
 int64_t JobSink::refused_rows(const std::string& topic) const {
   const auto target = targets_.find(topic);
   return target == targets_.end() ? 0 : target->second.thread->refused_rows();

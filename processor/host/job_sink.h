@@ -31,6 +31,7 @@ class JobSink final : public processor::Sink {
   void publish(const std::string& topic, const std::function<void(Status)>& done) override;
   std::optional<FileFigures> file_figures(const std::string& topic) const override;
   std::string waiting_for() const override;
+  std::vector<std::string> warnings() const override;
   int64_t refused_rows(const std::string& topic) const override;
   std::vector<std::string> printed_rows() const override { return {printed_.begin(), printed_.end()}; }
   void close() override;

@@ -58,7 +58,6 @@ JobStatus status_of(const JobDefinition& job, const processor::JobInfo& info, Br
     service::JobFilesView& sum = s.files ? *s.files : s.files.emplace();
     sum.published += o.files->published, sum.published_bytes += o.files->published_bytes, sum.open += o.files->open;
     sum.pending_rows += o.files->pending_rows, sum.waiting_partitions += o.files->waiting_partitions;
-    if (!o.files->warning.empty()) s.warnings.insert(s.warnings.begin(), o.files->warning);
   }
   return s;
 }

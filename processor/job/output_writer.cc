@@ -276,6 +276,8 @@ void OutputWriter::add_to(JobInfo& info) const {
     if (auto& files = info.outputs[o].files; files && !note.has_drafts && run_.state() == JobState::failed)
       files->open = files->pending_rows = 0;
   info.printed = sink_.printed_rows();
+  const std::vector<std::string> warnings = sink_.warnings();
+  info.warnings.insert(info.warnings.begin(), warnings.begin(), warnings.end());  // the diagnosis shows the first
   info.emit_p50_us = latency_.quantile_us(0.5, run_.runtime.now());
   info.emit_p99_us = latency_.quantile_us(0.99, run_.runtime.now());
   for (const std::string& problem : {problem_, sink_.waiting_for()})

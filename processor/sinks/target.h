@@ -60,6 +60,8 @@ class Target {
   virtual Status watch() { return {}; }
   virtual Status publish() { return {}; }
   virtual std::optional<FileFigures> file_figures() const { return std::nullopt; }
+  /// What people should know although rows are written. It is logged, and shown with the job while it is not empty.
+  virtual std::string warning() const { return {}; }
 
   /// Whether the system would meet any rows with `refusal`, the error of the last write. It may ask the system.
   virtual bool refuses_all(const Error& /*refusal*/) { return false; }

@@ -95,7 +95,10 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   void set_called_at(std::optional<SteadyClock::time_point> time) {
     const std::lock_guard lock(mutex);
     called_at = time;
-    if (target && !time) file_figures = target->file_figures();
+    if (!target || time) return;
+    file_figures = target->file_figures();
+    const std::string before = std::exchange(warning, printable_error(target->warning()));
+    if (!warning.empty() && warning != before) WEIR_WARN("{}: {}", name, warning);
   }
 
   void tell_owner(const std::function<void()>& callback) {
@@ -282,7 +285,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   TargetWriter writer;
   std::function<void(Result<LastRows>)> taken_over;
   std::deque<Request> requests;
-  std::string problem;
+  std::string problem, warning;
   std::optional<SteadyClock::time_point> called_at;
   int64_t refused_rows = 0;
   std::optional<FileFigures> file_figures;
@@ -334,6 +337,11 @@ void TargetThread::run(Task task, std::function<void(Status)> done) {
 std::optional<FileFigures> TargetThread::file_figures() const {
   const std::lock_guard lock(core_->mutex);
   return core_->file_figures;
+}
+
+std::string TargetThread::warning() const {
+  const std::lock_guard lock(core_->mutex);
+  return core_->warning;
 }
 
 std::string TargetThread::problem() const {

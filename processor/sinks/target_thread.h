@@ -33,6 +33,7 @@ class TargetThread {
   using Task = std::function<Status(Target&)>;
   void run(Task task, std::function<void(Status)> done);
   std::optional<FileFigures> file_figures() const;
+  std::string warning() const;
   /// Why rows have to wait, for people: the last error, or an answer that takes long. "" if they do not.
   std::string problem() const;
   /// How many rows were set aside.

@@ -49,7 +49,8 @@ def produce(cluster, topic, *rows):
 
 
 def ids_in(folder):
-    return sorted(i for file in Path(folder).rglob("part-*") for i in IDS_OF[file.suffix[1:]](file.read_bytes()))
+    """Does not enter the hidden folders, which may vanish meanwhile."""
+    return sorted(i for file in Path(folder).glob("*=*/**/part-*") for i in IDS_OF[file.suffix[1:]](file.read_bytes()))
 
 
 def partitions_are_committed(cluster, out):

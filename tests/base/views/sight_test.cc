@@ -59,6 +59,7 @@ TEST_F(SightTest, AJobNeedsAllItsTopicsAndItsErrorNeedsRead) {
                        {{.name = "j",
                          .error = "bad record 'x'",
                          .waiting_for = "table `t`: refused 'x'",
+                         .warnings = {"table `t`: partition p=x/", "A hint has no effect."},
                          .owner = "User:bob",
                          .input_topics = {"in"},
                          .output_topics = {"out"}}}};
@@ -66,6 +67,7 @@ TEST_F(SightTest, AJobNeedsAllItsTopicsAndItsErrorNeedsRead) {
   const JobView seen = alice({"Describe out"}).of(whole).jobs.at(0);
   EXPECT_EQ(seen.error, kHiddenReason);
   EXPECT_EQ(seen.waiting_for, "table `t`");
+  EXPECT_THAT(seen.warnings, testing::ElementsAre(testing::EndsWith(kHiddenReason), "A hint has no effect."));
   EXPECT_FALSE(alice().sees_rows(seen.scope(), "out"));
   EXPECT_FALSE(alice().sees_rows(seen.scope(), ""));
   EXPECT_EQ(alice({"Read in"}).of(whole).jobs.at(0).error, "bad record 'x'");

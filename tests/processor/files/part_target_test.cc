@@ -148,7 +148,7 @@ TEST_P(PartTargets, WriteEachRowOnceWhereverHostsCrash) {
         const Status ended = run_job(hosts.back(), seed + hosts.size() * 10, fails);
         if (ended && hosts.size() == 1) finished = 1;
         EXPECT_TRUE(ended.ok() || steps < 0) << ended.error().message();
-        EXPECT_EQ(hosts.back()->file_figures()->warning, "");
+        EXPECT_EQ(hosts.back()->warning(), "");
         for (const int row : visible()) EXPECT_LT(row, stored_rows_);
       }
       expect_whole_job_and_reset();
@@ -213,7 +213,7 @@ TEST_P(PartTargets, CommitByTheWatermarkAndAgainAfterLateRows) {
   write(host, 0, "00%3A01"), write(host, 1, "never");
   checkpoint(host, {.watermark = 120'000, .closes = true});
   EXPECT_TRUE(files("_SUCCESS").empty());
-  EXPECT_TRUE(host->file_figures()->warning.starts_with("Partition p=never/"));
+  EXPECT_TRUE(host->warning().starts_with("partition p=never/"));
   host = start();
   checkpoint(host, {.watermark = 120'001});
   EXPECT_EQ(files("_SUCCESS").size(), 1U);
