@@ -9,8 +9,12 @@ namespace weir::processor {
 namespace cassandra {
 namespace {
 
-/// Rows of a table of Cassandra, through one of its nodes at a time. A row keeps its timestamp however often it is
-/// sent, so neither repeated nor late requests change the result.
+/// Two writes of a list with one timestamp leave the elements of both (CASSANDRA-11368), so such a row reserves a
+/// timestamp for each attempt. More would let a fast job's timestamps outrun the clock.
+constexpr int kListAttemptsMax = 10;
+
+/// Rows of a table of Cassandra, through one of its nodes at a time. A row keeps its place among the timestamps however
+/// often it is sent, so neither repeated nor late requests change the result.
 class CassandraTarget final : public Target {
  public:
   CassandraTarget(const TargetSetup& setup, const CassandraOptions& options, ConnectionOptions connection)
@@ -56,6 +60,7 @@ class CassandraTarget final : public Target {
   bool is_prepared() const override { return recent_.is_safe(barrier_us_); }
   bool needs_watching() const override { return !recent_.empty(); }
   Status watch() override { return judged(confirm()); }
+  std::string warning() const override { return clock_.warning(); }
   void make_readable(OutputRow& row) override { statements_.make_readable(row); }
 
  private:
@@ -89,9 +94,14 @@ class CassandraTarget final : public Target {
       std::this_thread::sleep_for(RecentWrites::kSafeAfter / 10);
       TRY(confirm());
     }
-    TRY_ASSIGN(int64_t next_us, clock_.reserve(*node_, rows.size()));
-    for (const OutputRow& row : rows)
-      unreported_.push_back(&recent_.add(bytes_of(row), row.deletes, last_us_ = next_us++));
+    const int step_us = statements_.writes_lists() ? kListAttemptsMax : 1;
+    TRY_ASSIGN(int64_t next_us, clock_.reserve(*node_, rows.size() * static_cast<size_t>(step_us)));
+    for (const OutputRow& row : rows) {
+      last_us_ = std::exchange(next_us, next_us + step_us);
+      Write& write = recent_.add(bytes_of(row), row.deletes, last_us_);
+      if (step_us > 1) write.attempts = 0;
+      unreported_.push_back(&write);
+    }
     return {};
   }
 
@@ -110,7 +120,11 @@ class CassandraTarget final : public Target {
       std::vector<Request> requests;
       std::vector<Write*> sent;
       for (Write* write : open) {
-        if (Result<Request> request = statements_.request(write->row, write->deletes, write->timestamp_us))
+        const int attempt = write->attempts ? (*write->attempts)++ : 0;
+        if (attempt >= kListAttemptsMax)
+          return Error(ErrorCode::invalid_producer_epoch, kSystem,
+                       "a row with a list was sent so often that it needs new timestamps");
+        if (Result<Request> request = statements_.request(write->row, write->deletes, write->timestamp_us + attempt))
           requests.push_back(std::move(*request)), sent.push_back(write);
         else
           write->outcome = request.error(), write->completed = now();

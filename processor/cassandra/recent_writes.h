@@ -24,7 +24,8 @@ class RecentWrites {
     bool deletes = false;
     int64_t timestamp_us = 0;
     std::optional<Time> completed{};
-    Status outcome{};  // invalid_record: it was refused
+    Status outcome{};               // invalid_record: it was refused
+    std::optional<int> attempts{};  // counted if each needs a timestamp of its own, from `timestamp_us` on
   };
 
   /// The write stays where it is until it is completed and confirm() is called.

@@ -121,6 +121,10 @@ std::vector<size_t> Statements::key_columns() const {
   return out;
 }
 
+bool Statements::writes_lists() const {
+  return std::ranges::any_of(upsert_.columns, [this](size_t c) { return columns_[c].type.starts_with("list<"); });
+}
+
 Result<Request> Statements::request(std::string_view row, bool deletes, int64_t timestamp_us) {
   Statement& statement = deletes ? deletion_ : upsert_;
   TRY(statement.row.read(row));

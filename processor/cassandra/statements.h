@@ -13,6 +13,8 @@ class Statements {
   Status prepare(Connection& node);
   /// As CQL writes it.
   const std::string& keyspace() const { return keyspace_; }
+  /// Whether rows set a list that is not frozen.
+  bool writes_lists() const;
   /// `row` is a typed row, or the key of one to delete. Errors: invalid_record.
   Result<Request> request(std::string_view row, bool deletes, int64_t timestamp_us);
   void make_readable(OutputRow& row);

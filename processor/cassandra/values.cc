@@ -16,7 +16,7 @@
 namespace weir::processor::cassandra {
 namespace {
 
-Error unfit(const char* why) { return {ErrorCode::invalid_record, kSystem, why}; }
+Error unfit(std::string why) { return {ErrorCode::invalid_record, kSystem, std::move(why)}; }
 
 bool is_fixed_integer(CqlKind kind) {
   return kind == CqlKind::tinyint || kind == CqlKind::smallint || kind == CqlKind::int_ || kind == CqlKind::bigint;
@@ -87,7 +87,9 @@ Status put_decimal_number(std::string& out, const Vector& v) {
 
 Status put_instant(std::string& out, const Vector& v, const TimeZone* zone) {
   FineTime time = v.type.is_fine_timestamp() ? load_fine_time(v.strings[0]) : FineTime{v.ints[0], 0};
-  if (time.nanos != 0) return unfit("a time is finer than milliseconds; CAST it to a precision of 3");
+  if (time.nanos != 0)
+    return unfit(std::string("a time is finer than milliseconds; cut it in the INSERT with CAST(… AS ") +
+                 (v.type.is_instant() ? "TIMESTAMP_LTZ(3))" : "TIMESTAMP(3))"));
   if (v.type.is_timestamp()) time.millis = truncate_millis(time.millis, v.type.precision);
   if (zone && v.type.is_any_timestamp() && !v.type.is_instant()) time.millis = zone->to_utc(time.millis);
   return put_number(out, time.millis), Status();

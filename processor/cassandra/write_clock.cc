@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 #include <xxhash.h>
 
-#include "base/text/printable.h"
-#include "base/util/diag.h"
-
 namespace weir::processor::cassandra {
 namespace {
+
+constexpr int64_t kClaimAgainUs = 60'000'000;
 
 /// A bigint that is far from any overflow, times `unit`.
 Result<int64_t> number_in(const std::string& cell, int64_t unit = 1) {
@@ -26,19 +25,24 @@ Status WriteClock::take_over(Connection& node, const std::string& keyspace, cons
              node.prepare(
                  "SELECT toUnixTimestamp(now()), host_id, gossip_generation FROM system.local WHERE key = 'local'", 0));
   TRY(read(node));
-  Status claimed = claim(node, keyspace + ".weir_outputs");
-  if (claimed) has_table_ = true;
+  table_ = keyspace + ".weir_outputs";
+  return claim_or_warn(node);
+}
+
+Status WriteClock::claim_or_warn(Connection& node) {
+  tried_us_ = last_us_;
+  Status claimed = claim(node);
+  if (claimed) warning_.clear();
   if (claimed.code() != ErrorCode::invalid_config) return claimed;
-  if (std::exchange(has_table_, false))
-    WEIR_WARN(
-        "output {} cannot use the table {}.weir_outputs, so after a failover, rows of the job's former node may "
-        "replace newer ones; see docs/cassandra.md. Cassandra says: {}",
-        writer.output, printable(keyspace), printable(claimed.error().detail));
+  warning_ = fmt::format(
+      "after a failover, rows of the job's former node may replace newer ones, because it cannot use {}. Create that "
+      "table and grant its use, as docs/cassandra.md shows. Cassandra says: {}",
+      table_, claimed.error().detail);
   return {};
 }
 
-Status WriteClock::claim(Connection& node, const std::string& table) {
-  const std::string newest = "SELECT epoch, write_time FROM " + table + " WHERE output = ? LIMIT 2";
+Status WriteClock::claim(Connection& node) {
+  const std::string newest = "SELECT epoch, write_time FROM " + table_ + " WHERE output = ? LIMIT 2";
   Result<Prepared> prepared = node.prepare(newest, 1);
   if (prepared.code() == ErrorCode::invalid_config) {
     // Without a fixed id, two nodes that create the table at the same time disagree about it.
@@ -46,12 +50,12 @@ Status WriteClock::claim(Connection& node, const std::string& table) {
         fmt::format(
             "CREATE TABLE IF NOT EXISTS {} (output text, epoch bigint, write_time bigint, PRIMARY KEY (output, epoch)) "
             "WITH CLUSTERING ORDER BY (epoch DESC) AND ID = '77656972-0000-4000-8000-{:012x}'",
-            table, XXH3_64bits(table.data(), table.size()) >> 16),
+            table_, XXH3_64bits(table_.data(), table_.size()) >> 16),
         {})));
     prepared = node.prepare(newest, 1);
   }
   TRY_ASSIGN(newest_, prepared);
-  TRY_ASSIGN(note_, node.prepare("INSERT INTO " + table + " (output, epoch, write_time) VALUES (?, ?, ?)", 3));
+  TRY_ASSIGN(note_, node.prepare("INSERT INTO " + table_ + " (output, epoch, write_time) VALUES (?, ?, ?)", 3));
   TRY(check(node));
   TRY(node.ask(note()));
   return check(node);  // the previous host may have taken more timestamps meanwhile
@@ -67,9 +71,10 @@ Status WriteClock::read(Connection& node) {
 }
 
 Result<int64_t> WriteClock::reserve(Connection& node, size_t count) {
+  if (!warning_.empty() && last_us_ - tried_us_ >= kClaimAgainUs) TRY(claim_or_warn(node));
   const int64_t first_us = last_us_ + 1;
   last_us_ += static_cast<int64_t>(count);
-  if (has_table_) TRY(check(node, {note()}));
+  if (warning_.empty()) TRY(check(node, {note()}));
   return first_us;
 }
 

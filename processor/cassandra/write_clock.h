@@ -22,9 +22,12 @@ class WriteClock {
   Result<int64_t> reserve(Connection& node, size_t count);
   /// Differs between Cassandra's nodes, and after a restart.
   const std::string& process() const { return process_; }
+  /// Empty if weir_outputs can be used.
+  const std::string& warning() const { return warning_; }
 
  private:
-  Status claim(Connection& node, const std::string& table);
+  Status claim_or_warn(Connection& node);
+  Status claim(Connection& node);
   Request note() const;
   /// Reads the rows of the newest hosts, beside the other requests.
   Status check(Connection& node, std::vector<Request> requests = {});
@@ -33,8 +36,8 @@ class WriteClock {
   std::string output_;  // as a value
   int64_t epoch_ = 0;
   int64_t last_us_ = 0;
-  std::string process_;
-  bool has_table_ = true;  // weir_outputs can be used
+  int64_t tried_us_ = 0;  // of the last claim
+  std::string table_, process_, warning_;
   Prepared clock_, newest_, note_;
 };
 

@@ -82,6 +82,10 @@ def check_errors(cluster, db, options):
         error = outcome(cluster, f"bad{number}", sink("Kinds", "id STRING, c3 INT", {**options, **changes}) + "INSERT INTO Kinds VALUES ('', 1)")
         say(error)
         assert words in error, words
+    script = sink("Kinds", "id STRING, c18 TIMESTAMP", options) + "INSERT INTO Kinds SELECT 'a', "
+    fine = "TIMESTAMP '2024-07-01 12:00:00.123456'"
+    assert "CAST(… AS TIMESTAMP(3))" in outcome(cluster, "fine", script + fine)
+    assert not outcome(cluster, "cut", script + f"CAST({fine} AS TIMESTAMP(3))")
 
 
 def secured():
@@ -95,7 +99,9 @@ def secured():
             options = {"hosts": db.address, "username": "weir", "password": "s3cret", "ca-file": "ca.pem", "cert-file": "weir.crt", "key-file": "weir.key"}
             check_types(cluster, db, options)
             check_errors(cluster, db, options)
-            assert "shop\".weir_outputs" in cluster.log_of(1) and "s3cret" not in cluster.log_of(1)
+            assert "weir_outputs" in weir(cluster, "job", "show", "types").stdout
+            wait_for("the diagnosis", 60, lambda: "weir_outputs" in weir(cluster, "health", "--json", check=False).stdout, 0.5)
+            assert "s3cret" not in cluster.log_of(1)
         del os.environ["WEIR_SECRETS_DIR"]
 
 
@@ -130,22 +136,23 @@ class Orders:
         for i, key in enumerate(self.keys):
             ids.setdefault(key, []).append(i)
         totals = {(key % 7, key, len(of_key), sum(of_key)) for key, of_key in ids.items() if len(of_key) % 3}
-        return (totals | set(enumerate(self.keys))) ^ {*db.ask("SELECT p, k, n, total FROM shop.totals"), *db.ask("SELECT id, k FROM shop.copies")}
+        copies = [(i, *ks) for i, ks in db.ask("SELECT id, ks FROM shop.copies")]  # a list shows a write that counted twice
+        return (totals | set(enumerate(self.keys))) ^ {*db.ask("SELECT p, k, n, total FROM shop.totals"), *copies}
 
 
 def killed():
     """Upserts and deletions while nodes of Weir and Cassandra are killed or frozen."""
     with Cassandra() as db, Cluster(3) as cluster:
         db.ask("CREATE TABLE shop.totals (p int, k int, n bigint, total bigint, PRIMARY KEY (p, k))")
-        db.ask("CREATE TABLE shop.copies (id bigint PRIMARY KEY, k int)")
+        db.ask("CREATE TABLE shop.copies (id bigint PRIMARY KEY, k int, ks list<int>)")
         create_topic(cluster, "orders", 1)
         options = {"hosts": f"127.0.0.1:{db.port + 2},{db.address}"}  # the first one is down
         submit(cluster, "sums", "SET 'execution.checkpointing.interval' = '200 ms';" + table("orders", "id BIGINT, k INT", "json") +
                sink("totals", "p INT, k INT, n BIGINT, total BIGINT, PRIMARY KEY (k, p) NOT ENFORCED", options) +
-               sink("copies", "id BIGINT, k INT", options) + """
+               sink("copies", "id BIGINT, k INT, ks ARRAY<INT>", options) + """
 BEGIN STATEMENT SET;
 INSERT INTO totals SELECT k % 7, k, COUNT(*), SUM(id) FROM orders GROUP BY k % 7, k HAVING COUNT(*) % 3 <> 0;
-INSERT INTO copies SELECT * FROM orders;
+INSERT INTO copies SELECT id, k, ARRAY[k] FROM orders;
 END;""")
         orders = Orders(cluster)
 

@@ -87,6 +87,16 @@ TEST_F(CassandraTargets, RepeatRecentRowsOnlyAfterARestartAndBelowOtherWriters) 
   EXPECT_EQ(data()->table(), "a=1 b=spark c=1 ");
 }
 
+TEST_F(CassandraTargets, NeverSendAListTwiceWithOneTimestamp) {
+  data()->columns[1][2] = "list<text>";
+  const auto target = started();
+  data()->errors.assign(1, 0x1000);  // too few replicas: all rows go again
+  EXPECT_EQ(write(*target, {row("a", "9"), row("a", "1"), row("b", "1"), row("c", "1"), row("c")}), ErrorCode::none);
+  EXPECT_EQ(data()->table(), "a=1 b=1 ");
+  data()->errors.assign(10, 0x1100);
+  EXPECT_EQ(write(*target, {row("a", "2")}), ErrorCode::invalid_producer_epoch);
+}
+
 TEST_F(CassandraTargets, LeaveAHostThatHangs) {
   const auto target = made("'timeout' = '300 ms'");
   while (error_is_retriable(target->take_over({"job/0", 1}).code())) continue;
@@ -123,6 +133,11 @@ TEST_F(CassandraTargets, LogInAndNeedNoRightToCreateTables) {
   const auto target = made("'username' = 'u', 'password' = 's3cret'");
   ASSERT_TRUE(target->take_over({"job/0", 1}).ok());
   EXPECT_EQ(write(*target, {row("a", "1")}), ErrorCode::none);
+  EXPECT_NE(target->warning().find("weir_outputs"), std::string::npos);
+  data()->allows_outputs = true;
+  data()->now_ms += 60'000;
+  EXPECT_EQ(write(*target, {row("a", "2")}), ErrorCode::none);
+  EXPECT_EQ(target->warning(), "");
 }
 
 TEST_F(CassandraTargets, RefuseTablesThatDiffer) {

@@ -134,6 +134,7 @@ class MockNode {
         return data_.errors.pop_front(), error_frame(code);
       }
       MockData::Cell& cell = data_.cells[values[0]];
+      if (data_.columns[1][2].starts_with("list<") && cell.timestamp_us == timestamp_us) cell.value += values.back();
       cell = std::max(cell, {timestamp_us, values.size() == 1, values.back()});
     }
     return response_frame(Opcode::result, wire(1));
