@@ -101,7 +101,7 @@ Result<std::optional<std::string_view>> FileRows::next() {
     TRY(store_.check_stop());
     if (!records_) TRY(open_file());
     const auto record = records_->next();
-    if (record.code() == ErrorCode::limit_reached)
+    if (record.code() == ErrorCode::message_too_large)
       return at_line("the record is longer than 16 MiB; check 'format', and save one row on each line");
     if (!record) return record;
     if (!*record) {

@@ -94,7 +94,7 @@ Result<std::optional<std::string_view>> TextRecords::next() {
     const bool is_long = rest.size() > kBytesMax, is_all = ended_ && !is_long;
     size_t length = csv_ ? csv_length(text, is_all) : json_length(text);
     if (length == kNoRecordEnd && (ended_ || is_long)) length = first_line_length(text);
-    if (length == kNoRecordEnd && is_long) return ErrorCode::limit_reached;
+    if (length == kNoRecordEnd && is_long) return ErrorCode::message_too_large;
     length = std::min(length, rest.size());
     if (!ended_ && length + 2 > rest.size()) {
       TRY(read_more());

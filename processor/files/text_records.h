@@ -20,7 +20,8 @@ class TextRecords {
   /// `format` must outlive it.
   TextRecords(const Format& format, Read read) : csv_(std::get_if<CsvFormat>(&format)), read_(std::move(read)) {}
 
-  /// Valid until the next call; nothing at the end. Errors: those of `read`; limit_reached for a line over kBytesMax.
+  /// Valid until the next call; nothing at the end. Errors: those of `read`; message_too_large for a line over
+  /// kBytesMax.
   Result<std::optional<std::string_view>> next();
   /// Where the last record begins.
   int64_t line() const;

@@ -27,7 +27,7 @@ bool is_within(const fs::path& path, const fs::path& folder) {
 /// Recognizes log directories by their contents, because other nodes on this machine have some, too.
 bool is_in_log_directory(fs::path folder) {
   std::error_code ignored;
-  while (!fs::exists(folder / "meta.properties", ignored)) {
+  while (!fs::is_regular_file(folder / "meta.properties", ignored)) {
     if (!folder.has_relative_path()) return false;
     folder = folder.parent_path();
   }

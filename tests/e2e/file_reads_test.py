@@ -1,7 +1,9 @@
 """Reading CSV and JSON files: in jobs, in SELECT and in lookup joins, and the two queries of Nexmark that use files."""
+import http.server
 import json
 import os
 import tempfile
+import threading
 import urllib.parse
 from pathlib import Path
 
@@ -65,12 +67,37 @@ def bids_are_labelled_and_archived(cluster, home):
     assert len(list(day.glob("*/_SUCCESS"))) == 2
 
 
+class BusyS3(http.server.BaseHTTPRequestHandler):
+    """Has the object rows/a.csv, and refuses every other read of it."""
+    reads = 0
+
+    def do_GET(self):
+        status, body = 200, ("<ListBucketResult><Contents><Key>rows/a.csv</Key><Size>2</Size>"
+                             "<LastModified>2024-01-01T00:00:00Z</LastModified></Contents></ListBucketResult>")
+        if "list-type" not in self.path:
+            BusyS3.reads += 1
+            status, body = (503, "<Error><Code>SlowDown</Code></Error>") if BusyS3.reads % 2 else (206, "7\n")
+        self.send_response(status)
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+
+def a_busy_s3_is_waited_for(cluster, home):
+    copied = files("copied", "n INT", f"{home}/copied", "csv")
+    submit(cluster, "busy", files("t", "n INT", "s3://vault/rows", "csv") + copied +
+           "INSERT INTO copied SELECT l.n FROM t JOIN t FOR SYSTEM_TIME AS OF PROCTIME() AS l ON t.n = l.n")
+    assert select(cluster, copied + "SELECT * FROM copied") == [{"n": 7}]
+
+
 def file_reads():
     os.umask(0o022)
+    s3 = http.server.HTTPServer(("127.0.0.1", 0), BusyS3)
+    threading.Thread(target=s3.serve_forever, daemon=True).start()
+    os.environ.update(AWS_ENDPOINT_URL_S3=f"http://127.0.0.1:{s3.server_port}", AWS_ACCESS_KEY_ID="key", AWS_SECRET_ACCESS_KEY="secret", no_proxy="127.0.0.1")
     with tempfile.TemporaryDirectory(dir="/tmp") as home, Cluster(1) as cluster:
         for topic in ("live", "bids", "counts"):
             weir(cluster, "topic", "create", topic, "--partitions", "1")
-        for check in (written_files_read_back, a_backfill_meets_a_topic, bids_are_labelled_and_archived):
+        for check in (written_files_read_back, a_backfill_meets_a_topic, bids_are_labelled_and_archived, a_busy_s3_is_waited_for):
             check(cluster, home)
 
 

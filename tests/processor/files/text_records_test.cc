@@ -50,7 +50,7 @@ TEST(TextRecords, DoNotDependOnThePieces) {
 TEST(TextRecords, ALineHasALimit) {
   const Format format = JsonFormat{};
   TextRecords endless(format, [](std::string& out) { return out.append(TextRecords::kBytesMax + 1, 'x'), true; });
-  EXPECT_EQ(endless.next().code(), ErrorCode::limit_reached);
+  EXPECT_EQ(endless.next().code(), ErrorCode::message_too_large);
 }
 
 }  // namespace

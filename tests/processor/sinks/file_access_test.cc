@@ -108,6 +108,8 @@ TEST_F(FilesOfANode, SinksNeverWriteInALogDirectory) {
   for (const FileAccess& rules : {access, FileAccess{.any_secret = true}})
     for (const char* path : {"/out/log", "/out/log/topic-0", "/out/log/missing", "/out/alias"})
       EXPECT_EQ(rules.sink_folder(dir + path).code(), ErrorCode::invalid_config) << path;
+  std::filesystem::create_directory(dir + "/out/meta.properties");  // as any job can
+  EXPECT_TRUE(access.sink_folder(dir + "/out").ok());
 }
 
 }  // namespace
