@@ -118,7 +118,8 @@ class FolderStore final : public PartStore {
     const std::string path = path_ + (path_.ends_with('/') ? "" : "/") + name;
     if (number == ELOOP || number == ENOTDIR || number == EISDIR || number == ENXIO)
       return {ErrorCode::invalid_config, "file",
-              path + ": a symbolic link or another file is in the way; remove it, then resume the job"};
+              path + (name.empty() ? ": it is a file; to write, 'path' has to name a folder"
+                                   : ": a symbolic link or another file is in the way; move it, then resume the job")};
     errno = number;
     Error error = system_error(path);
     if (number == ENOENT || number == ESTALE) error.code = ErrorCode::not_found;

@@ -115,7 +115,8 @@ struct FixedSetting {
 };
 
 constexpr const char* kStreamsOnly =
-    "every job is a streaming job; with 'scan.bounded.mode' = 'latest-offset' in its tables, it ends by itself";
+    "every job is a streaming job; it ends by itself if it reads files, or topics with 'scan.bounded.mode' = "
+    "'latest-offset'";
 constexpr const char* kNoLateWindows =
     "a window that has closed takes no more records; let its WATERMARK wait longer, or keep late records with "
     "'scan.watermark.late-records.topic'";

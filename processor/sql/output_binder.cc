@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "processor/functions/stamped.h"
+#include "processor/plan/file_options.h"
 #include "processor/plan/topic_set.h"
 #include "processor/plan/values.h"
 #include "processor/sql/change_plan.h"
@@ -22,6 +23,11 @@ std::string write_refusal(const Table& t) {
   if (t.generated) return "`" + t.name + "` has 'connector' = 'datagen': a job can read it, but not write to it";
   if (const auto* csv = std::get_if<CsvFormat>(&t.format); csv && csv->of_file && csv->header)
     return "files are written without a header; remove 'csv.header' from `" + t.name + "`";
+  if (const std::string path = writes_part_files(t) ? t.outside->option("path") : "";
+      path.starts_with('~') ||
+      (path.substr(0, path.find('/')).ends_with(':') && local_path(path) == path && s3_url(path).empty()))
+    return "the 'path' of `" + t.name + "` would create a folder named `" + path.substr(0, path.find('/')) +
+           "`; write /FOLDER or s3://BUCKET/PREFIX";
   return format_write_refusal(t);
 }
 

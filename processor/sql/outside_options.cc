@@ -176,6 +176,10 @@ Result<OutsideTable> bind_outside_options(const ast::Name& table, const OutsideC
     if (out.connector == "filesystem" && is_file_format_option(o.key)) continue;
     const auto known = std::ranges::find(connector.options, o.key, &OutsideOption::name);
     if (known == connector.options.end()) {
+      if (o.key.starts_with("s3.") || o.key.starts_with("fs.s3a."))
+        return sql_error(o.key_at,
+                         "unknown option '" + o.key +
+                             "'; set AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY for each node");
       const std::string near = nearest_name(o.key, names);
       return sql_error(o.key_at, fmt::format("unknown option '{}' of 'connector' = '{}'{}", o.key, connector.name,
                                              near.empty() ? "" : "; did you mean '" + near + "'?"));
