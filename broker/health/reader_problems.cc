@@ -124,6 +124,7 @@ class JobProblems {
     }
     ProblemView& p = add("job_waiting", since, {{{"what", job_.waiting_for}}});
     if (job_.rows_in == 0 && job_.waiting_for.starts_with("the first record")) p.severity = Severity::info;
+    if (job_.waiting_for.starts_with("the check of the files")) p.severity = Severity::info;
   }
 
   /// The partition whose silence keeps the watermark far behind that of the others.

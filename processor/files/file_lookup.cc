@@ -29,6 +29,7 @@ class FileLookup final : public DatabaseReader {
     return {};
   }
   Status scan(const TakeRow& /*take*/) override { return ErrorCode::unsupported; }
+  int64_t broken_records() const override { return broken_; }
 
  private:
   using RowsByKey = std::unordered_map<std::string, std::vector<std::string>>;
@@ -44,13 +45,13 @@ class FileLookup final : public DatabaseReader {
     FileRows files(table_, access_, stop_);
     TRY(files.list());
     RowsByKey out;
-    size_t bytes = 0, broken = 0;
-    for (; bytes <= bytes_max_; reader.clear()) {
+    broken_ = 0;
+    for (size_t bytes = 0; bytes <= bytes_max_; reader.clear()) {
       TRY_ASSIGN(const auto record, files.next());
-      if (!record && broken > 0) WEIR_WARN("lookup table {}: {} broken records are left out", table_.name, broken);
+      if (!record && broken_ > 0) WEIR_WARN("lookup table {}: {} broken records are left out", table_.name, broken_);
       if (!record) return out;
       TRY_ASSIGN(const bool is_row, files.decode(reader, *record, 0));
-      broken += !is_row;
+      broken_ += !is_row;
       if (!is_row) continue;
       std::string key;
       keys.append(key, reader.columns(), 0);
@@ -70,6 +71,7 @@ class FileLookup final : public DatabaseReader {
   const std::stop_token stop_;
   std::optional<TypedRow> key_;
   std::optional<RowsByKey> rows_;
+  int64_t broken_ = 0;
 };
 
 }  // namespace

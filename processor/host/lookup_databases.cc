@@ -29,10 +29,12 @@ class AwaitedDatabase final : public DatabaseReader {
       return !query->status && error_is_retriable(query->status.code()) ? query->status : Status();
     });
     TRY(query->status);
+    broken_ = reader_->broken_records();
     for (const auto& [key, row] : query->rows) TRY(take(key, row));
     return {};
   }
   Status scan(const TakeRow& /*take*/) override { return ErrorCode::unsupported; }
+  int64_t broken_records() const override { return broken_; }
 
  private:
   struct Query {
@@ -54,6 +56,7 @@ class AwaitedDatabase final : public DatabaseReader {
   const MonoTime until_;
   std::stop_source stop_;
   const std::shared_ptr<DatabaseReader> reader_;
+  int64_t broken_ = 0;
 };
 
 }  // namespace

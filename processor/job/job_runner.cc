@@ -256,6 +256,10 @@ JobInfo JobRunner::info() const {
   if (out.state == JobState::paused && checkpoints_.is_closing()) out.state = JobState::running;
   out.catching_up = state_ == JobState::running && !caught_up_ && inputs_.lag() > 0;
   out.stats = core->stats();
+  if (const auto& lookups = out.stats.lookups; lookups && lookups->broken_records > 0)
+    out.warnings.insert(out.warnings.begin(),
+                        "Broken records in its lookup files are left out: " + std::to_string(lookups->broken_records) +
+                            ". A SELECT without 'ignore-parse-errors' names the first one.");
   out.steps = core->step_stats();
   out.workers = core->workers();
   out.records_gone = records_gone;

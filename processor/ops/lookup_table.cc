@@ -60,10 +60,10 @@ Status LookupTable::ask(const std::vector<std::string>& keys) {
   std::vector<std::string> names(step_.key_columns.size());
   std::ranges::transform(step_.key_columns, names.begin(), [&](size_t c) { return step_.table->columns[c].name; });
   const std::vector<const Vector*> values = columns_.of({.columns = {decoder_.columns()}});
-  const int64_t bytes_before = answer_bytes_;
+  const int64_t bytes_before = answer_bytes_, broken_before = database_->broken_records();
   std::vector<uint8_t> scratch;
   StateWriter match;
-  return database_->look_up(names, keys, [&](size_t key, std::string_view row) -> Status {
+  Status asked = database_->look_up(names, keys, [&](size_t key, std::string_view row) -> Status {
     stop_if_overdue();
     decoder_.clear(), match.clear();
     if (decoder_.decode(row, row.size(), 0) != TableReader::Outcome::decoded)
@@ -73,6 +73,8 @@ Status LookupTable::ask(const std::vector<std::string>& keys) {
     answer_bytes_ += std::ssize(match.bytes());
     return answer_bytes_ - bytes_before <= bytes_max_ ? Status() : too_many_matches(bytes_max_);
   });
+  stats_.broken_records += database_->broken_records() - broken_before;
+  return asked;
 }
 
 void LookupTable::end_round() {

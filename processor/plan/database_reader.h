@@ -26,6 +26,8 @@ class DatabaseReader {
                          const TakeRow& take) = 0;
   /// Gives all rows that the table has at one moment, with the key 0.
   virtual Status scan(const TakeRow& take) = 0;
+  /// How many records of its files look_up() has left out so far.
+  virtual int64_t broken_records() const { return 0; }
 };
 
 }  // namespace weir::processor

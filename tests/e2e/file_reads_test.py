@@ -67,6 +67,17 @@ def bids_are_labelled_and_archived(cluster, home):
     assert len(list(day.glob("*/_SUCCESS"))) == 2
 
 
+def warnings_reach_the_diagnosis(cluster, home):
+    Path(home, "names.json").write_text('{"n":1}\nbroken\n')
+    submit(cluster, "warned", f"""
+        CREATE TABLE names (n INT) WITH ('connector' = 'filesystem', 'path' = '{home}/names.json', 'format' = 'json', 'json.ignore-parse-errors' = 'true');
+        CREATE TABLE days (n INT, d STRING) PARTITIONED BY (d) WITH ('connector' = 'filesystem', 'path' = '{home}/days', 'format' = 'csv',
+          'sink.partition-commit.policy.kind' = 'success-file', 'sink.partition-commit.trigger' = 'partition-time');
+        INSERT INTO days SELECT n, 'never' FROM (VALUES (1)) v(k) JOIN names FOR SYSTEM_TIME AS OF PROCTIME() ON n = k""")
+    wait_for("the diagnosis", 60, lambda: "table `days`: partition d=never/" in weir(cluster, "health", "--json", check=False).stdout)
+    assert "left out: 1." in weir(cluster, "job", "show", "warned").stdout
+
+
 class BusyS3(http.server.BaseHTTPRequestHandler):
     """Has the object rows/a.csv, and refuses every other read of it."""
     reads = 0
@@ -97,7 +108,7 @@ def file_reads():
     with tempfile.TemporaryDirectory(dir="/tmp") as home, Cluster(1) as cluster:
         for topic in ("live", "bids", "counts"):
             weir(cluster, "topic", "create", topic, "--partitions", "1")
-        for check in (written_files_read_back, a_backfill_meets_a_topic, bids_are_labelled_and_archived, a_busy_s3_is_waited_for):
+        for check in (written_files_read_back, a_backfill_meets_a_topic, bids_are_labelled_and_archived, warnings_reach_the_diagnosis, a_busy_s3_is_waited_for):
             check(cluster, home)
 
 

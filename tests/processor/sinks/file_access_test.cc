@@ -103,6 +103,13 @@ TEST_F(FilesOfANode, SinksWriteBelowTheAllowedFolders) {
   EXPECT_TRUE(FileAccess().sink_folder(dir + "/outer").ok());
 }
 
+TEST_F(FilesOfANode, FoldersOfTheSystemAreNotRead) {
+  for (const std::string folder : {"/etc", "/proc", "/sys", "/dev", "/run"})
+    for (const std::string& path : {folder + "/weir-absent.csv", "/usr/.." + folder + "/weir-absent.csv"})
+      EXPECT_NE(FileAccess().source_path(path).error().detail.find("a folder of the system"), std::string::npos)
+          << path;
+}
+
 TEST_F(FilesOfANode, SinksNeverWriteInALogDirectory) {
   std::filesystem::create_directory_symlink(dir + "/out/log/topic-0", dir + "/out/alias");
   for (const FileAccess& rules : {access, FileAccess{.any_secret = true}})

@@ -107,6 +107,25 @@ TEST(Owners, SubmissionNamesEachMissingRight) {
   EXPECT_TRUE(mentions(w.submit("bob", {files}).body, "Alter on Cluster weir:files"));
 }
 
+TEST(Owners, ReadingFilesNeedsRights) {
+  const std::string no_bucket = "s3://";  // so that not even a missing check reaches a server
+  for (const auto& [path, right] :
+       std::vector<std::pair<std::string, std::string>>{{"/nowhere", std::string(auth::kFiles)},
+                                                        {no_bucket, std::string(auth::kNetwork)},
+                                                        {no_bucket, std::string(auth::kSecrets)}}) {
+    OwnerWorld w;
+    w.allow_all("alice");
+    w.deny("alice", right);
+    const std::string tables = "CREATE TABLE f (n INT) WITH ('connector'='filesystem','format'='csv','path'='" + path +
+                               "'); CREATE TABLE o (n INT) WITH ('connector'='blackhole');";
+    for (const char* query :
+         {"SELECT n FROM f", "SELECT n FROM (VALUES (1)) v(k) JOIN f FOR SYSTEM_TIME AS OF PROCTIME() ON n = k"})
+      for (const service::Reply& reply :
+           {w.select("alice", tables + query), w.submit("alice", {tables + "INSERT INTO o " + query})})
+        EXPECT_TRUE(mentions(reply.body, "lacks Alter on Cluster " + right)) << query;
+  }
+}
+
 TEST(Owners, JobWritesNothingWithoutTheRightAndLosesNothingAcrossFailovers) {
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     SCOPED_TRACE(seed);
