@@ -94,6 +94,12 @@ class FlinkHandover {
     if (same_listener) target_.bootstrap = nodes;
     TRY_ASSIGN(job_, jobs_.find(options_.name));
     TRY(ask_node("plan"));
+    for (const std::string& statement : plan_.statements) {
+      if (int tasks = 0; RE2::FullMatch(statement, R"(SET 'parallelism.default' = '(\d+)')", &tasks) &&
+                         tasks < options_.parallelism.value_or(0))
+        fmt::print(stderr, "weir: the parallelism is only {}, because each task needs a partition of the input\n",
+                   tasks);
+    }
     const auto secures = [](const std::string& sql) {
       return sql.find("'properties.security.protocol'") != std::string::npos;
     };
@@ -191,7 +197,7 @@ class FlinkHandover {
     for (client::Patience patience(step_ms() + kSteadyMs, 300);;) {
       const int64_t now_ms = mono_clock_ms();
       TRY_ASSIGN(const std::string state, gateway_.job_state(flink_job_));
-      const bool runs = state == "RUNNING" || state == "FINISHED";
+      const bool runs = state == "RUNNING";
       if (!runs && !state.empty() && state != "INITIALIZING" && state != "CREATED")
         return failed(
             fmt::format("it is {}; the JobManager has the cause, such as too few free slots, under /jobs/{}/exceptions",

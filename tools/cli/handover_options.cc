@@ -4,6 +4,8 @@
 
 #include <cstdlib>
 
+#include <fmt/format.h>
+
 #include "base/config/properties.h"
 #include "base/http/url_passwords.h"
 #include "base/text/saved_text.h"
@@ -19,6 +21,14 @@ Result<config::Values> flink_client_properties(const std::string& file) {
   if (!properties) return usage(file + ": " + properties.error().detail);
   // The cluster knows Flink's clients by these.
   for (const char* key : {"client.id", "client.id.prefix", "group.id"}) properties->erase(key);
+  // It refuses their rows until the handover is stored, so they must send these again, and in order.
+  for (const auto& [key, unsafe] :
+       {std::pair("acks", "0|1"), {"retries", R"(\d{1,3})"}, {"enable.idempotence", "(?i)false"}}) {
+    if (const auto set = properties->find(key);
+        set != properties->end() && RE2::FullMatch(set->second, fmt::format(R"((?:{})\s*)", unsafe)))
+      return usage(fmt::format("{}: with {}={}, Flink may lose or reorder its first rows; remove that line", file, key,
+                               set->second));
+  }
   return properties;
 }
 
