@@ -155,8 +155,7 @@ void append_in_transaction(const std::shared_ptr<Pending>& p, const Target& targ
 
 bool is_fenced_flink(const ApiRequest& request) {
   const auto& id = request.header.client_id;
-  return id && id->starts_with(service::kFlinkClientPrefix) &&
-         !(request.node.flink_may_write && request.node.flink_may_write(*id));
+  return id && service::is_of_handover(*id) && !(request.node.flink_may_write && request.node.flink_may_write(*id));
 }
 
 void produce_one(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& body,

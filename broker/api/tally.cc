@@ -49,8 +49,7 @@ struct TopicErrors {
 bool is_expected(const Services& node, const ClientSession& session, wire::ApiKey api, const ClientRefusal& refusal) {
   if (session.client_id == "weir-drill") return true;
   // The fence of a handover has a finding of its own.
-  if (refusal.code == ErrorCode::not_enough_replicas && session.client_id.starts_with(service::kFlinkClientPrefix))
-    return true;
+  if (refusal.code == ErrorCode::not_enough_replicas && service::is_of_handover(session.client_id)) return true;
   // A command shows its error to the person who typed it, and looks for internal topics that it can do without.
   if (session.software_name == "weir" &&
       (!is_flow_api(api) ||
@@ -156,7 +155,7 @@ bool Tally::settles(Connection& connection, const wire::FetchResponse& response)
       bytes += partition.records ? chain_size(*partition.records) : 0;
     }
     KnownClient::Topic* known = add_topic_bytes(*node_, *client, topic.topic, topic.topic_id, false, bytes);
-    if (!known || !client->id.starts_with(service::kFlinkClientPrefix)) continue;
+    if (!known || !service::is_of_handover(client->id)) continue;
     for (const auto& partition : topic.partitions)
       if (partition.error_code == 0) known->partitions.insert(partition.partition_index);
   }

@@ -21,6 +21,10 @@ constexpr int64_t kHandoverMs = 300'000, kFlinkSilentMs = 120'000;
 constexpr int64_t kWatermarkSkewMs = 60'000;  // between clocks, and between partitions
 constexpr int64_t kFirstCommitMs = 7000;      // clients commit every five seconds by default
 
+bool is_silent(const service::GroupView& g) {
+  return g.backlog && (g.backlog->kind == "stopped" || g.backlog->kind == "idle");
+}
+
 /// Finds the problems of one job.
 class JobProblems {
  public:
@@ -74,12 +78,9 @@ class JobProblems {
     const auto group = std::ranges::find(facts_.groups.groups, to.group, &service::GroupView::group_id);
     const bool known = group != facts_.groups.groups.end();
     const WallMillis since = known ? group->committed_ms.value_or(to.time_ms) : to.time_ms;
-    if (known ? !group->backlog || (group->backlog->kind != "stopped" && group->backlog->kind != "idle")
-              : age(since) < kFlinkSilentMs)
-      return;
+    if (known ? !is_silent(*group) : age(since) < kFlinkSilentMs) return;
     ProblemView& p = add("job_silent_in_flink", since,
                          {{{"url", to.flink_url}, {"id", to.flink_job}, {"age_ms", age(since)}}});
-    if (known) p.blocks.push_back({"group", to.group});
     p.of_outage = !known;  // its coordinator may be away
   }
 
@@ -166,13 +167,6 @@ class JobProblems {
   ProblemList& out_;
 };
 
-/// The group of a handover that has failed, or whose job was dropped.
-bool is_of_no_handover(const Facts& f, const std::string& group) {
-  return group.starts_with(service::kFlinkClientPrefix) && std::ranges::none_of(f.jobs.jobs, [&](const JobView& job) {
-           return job.handover && job.handover->group == group;
-         });
-}
-
 void add_impossible_position(const service::GroupView& g, const std::string& link, ProblemList& out) {
   const auto o = std::ranges::max_element(g.offsets, {}, [](const auto& at) {
     return at.log_end && at.committed > at.log_end ? *at.committed - *at.log_end : 0;
@@ -196,6 +190,10 @@ void add_job_problems(const Facts& f, ProblemList& out) {
 
 void add_group_problems(const Facts& f, ProblemList& out) {
   for (const service::GroupView& g : f.groups.groups) {
+    const auto has_it = [&g](const JobView& job) { return job.handover && job.handover->group == g.group_id; };
+    const bool of_flink = service::is_of_handover(g.group_id),
+               of_job = of_flink && std::ranges::any_of(f.jobs.jobs, has_it);
+    if (of_job && is_silent(g)) continue;  // job_silent_in_flink says so
     const ProblemList::Place place{"/groups/" + url_encoded(g.group_id), command_on("group describe", g.group_id)};
     int64_t partitions = 0, records = 0;  // that members read without a commit
     std::vector<std::string> unassigned;
@@ -214,7 +212,7 @@ void add_group_problems(const Facts& f, ProblemList& out) {
                                  {"records", g.lag.value_or(0)},
                                  {"uncommitted", records}}});
       p.since_ms = g.backlog->since_ms;
-      if (is_of_no_handover(f, g.group_id)) p.severity = Severity::info;
+      if (of_flink && !of_job) p.severity = Severity::info;  // the handover has failed, or its job was dropped
       p.about.group = g.group_id;
       p.of_outage = is_lost(f.cluster.quorum);
       if (std::ranges::any_of(g.offsets, [](const service::GroupOffsetView& o) { return !o.log_end; }))

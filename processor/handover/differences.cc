@@ -104,25 +104,35 @@ void add_input_differences(const InputPlan& in, bool timed, bool ignores_errors,
                " that no query reads, and fails at a value of the wrong type there.");
 }
 
-void add_output_differences(const OutputPlan& out, HandoverKind kind, DifferenceList& list) {
-  const Table& table = out.table;
-  const std::string name = "`" + table.name + "`";
-  list.add(table.has_connector("print"), "Flink prints the rows of " + name + " in the logs of its task managers.");
-  if (table.outside) return;
-  list.add(kind == HandoverKind::read_again,
-           "Until Flink has caught up, the rows of " + name + " go back to older values.");
-  list.add(!table.exactly_once && !table.upsert,
-           "If Flink's job restarts, the rows since its last checkpoint come twice in " + name +
-               ", which has no 'sink.delivery-guarantee' = 'exactly-once'.");
-  list.add(table.exactly_once,
-           "Flink writes " + name +
-               " in transactions. Its readers need isolation.level=read_committed, and get rows at each checkpoint.");
-  list.add(kind == HandoverKind::windows && !table.key_format && table.partitioner == Partitioner::by_key,
-           "Each of Flink's tasks writes to one partition of " + name +
-               ". If it has more, jobs that read it in event time need 'scan.watermark.idle-timeout'.");
-  list.add(!table.key_format || table.partitioner != Partitioner::by_key,
-           "Flink chooses other partitions for the rows of " + name +
-               ", so rows that shared a partition may lose their order.");
+void add_output_differences(const CompiledJob& job, const HandoverPlan& plan, DifferenceList& list) {
+  std::string printed, again, twice, in_transactions, fixed, moved;  // names of tables
+  for (size_t o = 0; o < plan.outputs.size(); ++o) {
+    const Table& table = job.outputs[o].table;
+    const auto name_in = [&table](std::string& names, bool applies) {
+      if (applies) names += (names.empty() ? "`" : ", `") + table.name + "`";
+    };
+    name_in(printed, table.has_connector("print"));
+    if (table.outside) continue;
+    const bool by_key = table.partitioner == Partitioner::by_key;
+    name_in(again, plan.outputs[o] == HandoverKind::read_again);
+    name_in(twice, !table.exactly_once && !table.upsert);
+    name_in(in_transactions, table.exactly_once);
+    name_in(by_key && plan.outputs[o] == HandoverKind::windows ? fixed : moved, !table.key_format || !by_key);
+  }
+  list.add(!printed.empty(), "Flink prints the rows of " + printed + " in the logs of its task managers.");
+  list.add(!again.empty(), "Until Flink has caught up, the rows of " + again + " go back to older values.");
+  list.add(!twice.empty(),
+           "Without 'sink.delivery-guarantee' = 'exactly-once', the rows since Flink's last checkpoint come twice in " +
+               twice + " if its job restarts.");
+  list.add(!in_transactions.empty(),
+           "Flink writes " + in_transactions +
+               " in transactions. Readers need isolation.level=read_committed, and get rows at each checkpoint.");
+  list.add(!fixed.empty(),
+           "Each of Flink's tasks writes to one partition of " + fixed +
+               ". If there are several, jobs that read them in event time need 'scan.watermark.idle-timeout', and "
+               "series that a node rebuilds from them may lack windows from before the handover.");
+  list.add(!moved.empty(), "If there are several partitions, Flink chooses others for the rows of " + moved +
+                               ", which may lose their order.");
 }
 
 }  // namespace
@@ -143,7 +153,7 @@ std::vector<std::string> flink_differences(const CompiledJob& job, const Handove
            "lists them.");
   for (size_t i = 0; i < job.inputs.size(); ++i)
     if (!plan.topics[i].empty()) add_input_differences(job.inputs[i], timed, plan.ignores_errors, list);
-  for (size_t o = 0; o < plan.outputs.size(); ++o) add_output_differences(job.outputs[o], plan.outputs[o], list);
+  add_output_differences(job, plan, list);
   return std::move(list.sentences);
 }
 

@@ -16,7 +16,7 @@ bool FlinkFence::may_write(std::string_view client_id) {
   const std::string_view attempt = client_id.substr(service::kFlinkClientPrefix.size(), kAttemptBytes);
   const std::string_view tag = attempt.substr(0, kAttemptTagBytes);
   const std::string job_id(table_.tagged(tag));
-  if (job_id.empty()) return !is_attempt(attempt) || is_foreign(std::string(tag));
+  if (job_id.empty()) return is_foreign(std::string(tag));
   const JobHandover& latest = table_.handover(job_id);
   if (latest.attempt == attempt && latest.state != JobHandover::kAborted) return latest.is_committed();
   const WallMillis now = loop_.wall_now();

@@ -3,7 +3,6 @@
 #include <charconv>
 
 #include <fmt/format.h>
-#include <re2/re2.h>
 
 #include "base/service/flink_clients.h"
 #include "base/text/json_fields.h"
@@ -22,8 +21,7 @@ uint32_t number_of_attempt(std::string_view attempt) {
 }  // namespace
 
 bool is_attempt(std::string_view text) {
-  static const RE2 kForm("[0-9a-f]{16}-[0-9a-f]{6}-[0-9a-f]{8}");
-  return RE2::FullMatch(std::string(text), kForm);
+  return text.size() == kAttemptBytes && service::is_of_handover(flink_client_id(text));
 }
 
 std::string flink_client_id(std::string_view attempt) {
@@ -63,10 +61,11 @@ Status JobHandover::require_free() const {
     return Error(ErrorCode::already_exists, "job",
                  "job " + job + " is being handed over to Flink; wait until that has ended");
   if (!is_committed()) return {};
-  return Error(ErrorCode::already_exists, "job",
-               fmt::format("job {} was handed over to Flink at {}. To run it here again, stop Flink's job {}, run "
-                           "`weir job drop {}`, and submit its script",
-                           job, flink_url, flink_job, shell_word(job)));
+  return Error(
+      ErrorCode::already_exists, "job",
+      fmt::format("job {} was handed over to Flink at {}. To run it here again, stop Flink's job {}, run "
+                  "`weir job drop {}`, and submit its script, which starts afresh and may write its rows again",
+                  job, flink_url, flink_job, shell_word(job)));
 }
 
 JobStatus handed_over_status(const JobDefinition& job, const JobStatus& last, const JobHandover& handover) {

@@ -163,6 +163,16 @@ class CommitRelay(socketserver.BaseRequestHandler):
                     return
 
 
+def survives_restore(job, gateway):
+    weir(job.cluster, "backup", "create", f"{job.cluster.dir}/backup")
+    with Cluster(1) as restored:
+        weir(restored, "restore", f"{job.cluster.dir}/backup")
+        assert gateway.url in weir(restored, "job", "show", job.name).stdout
+        for client_id in "weir-flink-ordinary", gateway.option("properties.client.id"):
+            with wire.Conn(restored.bootstrap, 120, client_id=client_id) as client:
+                assert wire.produce(client, job.name, 0, wire.batch([b"{}"]))[0] == 0
+
+
 def commit_is_not_confirmed():
     """Flink's job must not be stopped, because it may be the only one."""
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), CommitRelay) as relay:
@@ -181,6 +191,7 @@ def commit_is_not_confirmed():
                         assert list(gateway.jobs.values()) == ["RUNNING"], said
                         if command.returncode == code and words in said:
                             break
+            survives_restore(job, gateway)
         relay.shutdown()
 
 

@@ -427,8 +427,11 @@ TEST(Incidents, AGroupOfFlinkMattersOnceItHasTheJob) {
   Facts f = fine();
   f.groups.groups[0].group_id = "weir-flink-1";
   f.groups.groups[0].backlog = {"stopped", kNow};
+  EXPECT_EQ(incidents(f).size(), 1U) << "an ordinary group";
+  f.groups.groups[0].group_id = "weir-flink-0123456789abcdef-000001-01234567";
   EXPECT_TRUE(incidents(f).empty());
-  f.jobs.jobs[0].handover = {"http://f", "1", "weir-flink-1", kNow};
+  f.jobs.jobs[0].handover = {"http://f", "1", f.groups.groups[0].group_id, kNow};
+  EXPECT_EQ(diagnose(f).problems.size(), 1U);
   EXPECT_EQ(diagnose(f).problems.at(0).kind, "job_silent_in_flink");
   EXPECT_EQ(incidents(f).size(), 1U);
 }

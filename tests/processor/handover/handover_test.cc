@@ -380,6 +380,7 @@ TEST(Handover, ListsOnlyTheDifferencesOfThisJob) {
     return joined(plan_handover(*compiled(with_tables(script, options)))->differences);
   };
   EXPECT_THAT(differences(kCopy), testing::AllOf(HasSubstr("come twice in `o`"), Not(HasSubstr("late"))));
+  EXPECT_THAT(differences(kCopy + "; INSERT INTO p SELECT k, v FROM a"), HasSubstr("come twice in `o`, `p`"));
   EXPECT_THAT(differences(kTumble), testing::AllOf(HasSubstr("late records"), Not(HasSubstr("is idle"))));
   EXPECT_THAT(differences(kTumble, ", 'scan.watermark.idle-timeout' = '1 s'"), HasSubstr("`a` is idle"));
   EXPECT_THAT(differences(kCopy, ", 'errors.deadletterqueue.topic.name' = 'bad'"), HasSubstr("to `bad`"));
