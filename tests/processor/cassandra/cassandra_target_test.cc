@@ -93,7 +93,7 @@ TEST_F(CassandraTargets, NeverSendAListTwiceWithOneTimestamp) {
   data()->errors.assign(1, 0x1000);  // too few replicas: all rows go again
   EXPECT_EQ(write(*target, {row("a", "9"), row("a", "1"), row("b", "1"), row("c", "1"), row("c")}), ErrorCode::none);
   EXPECT_EQ(data()->table(), "a=1 b=1 ");
-  data()->errors.assign(10, 0x1100);
+  data()->errors.assign(1000, 0x1100);
   EXPECT_EQ(write(*target, {row("a", "2")}), ErrorCode::invalid_producer_epoch);
 }
 
