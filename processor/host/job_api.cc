@@ -22,6 +22,7 @@ namespace weir::processor::host {
 namespace {
 
 constexpr Duration kCatchUpTimeout = std::chrono::seconds(4), kVerdictTimeout = std::chrono::seconds(20);
+constexpr Duration kDropLook = std::chrono::seconds(2);  // well within the time that a command gives a request
 constexpr size_t kOpenRequestsMax = 1000, kSubmissionsMax = 64, kJobIdBytesMax = 64, kJobNameBytesMax = 1024;
 constexpr int64_t kSkipMax = int64_t{1} << 62;
 
@@ -361,21 +362,23 @@ void JobApi::drop(const Request& request, const Respond& respond) {
   const bool has_files = script && *script ? std::ranges::any_of((**script)->job->outputs, to_files)
                                            : table_.status(job->name).files.has_value();
   if (!has_files || query_value(request.query, "force") == "true") return remove();
-  publish_files(*job, respond, remove);
+  publish_files(*job, waits_for_verdict(request), respond, remove);
 }
 
 /// A pause does that. Calls `then` unless rows would stay hidden in the job's open part files.
-void JobApi::publish_files(const JobDefinition& job, const Respond& respond, const std::function<void()>& then) {
+void JobApi::publish_files(const JobDefinition& job, bool waits, const Respond& respond,
+                           const std::function<void()>& then) {
   const auto stands = [this, job] {
     const JobStatus& s = table_.status(job.name);
     return !table_.has(job.name, job.id) ||
            (job.owns(s) && (s.is_final() || s.state == "paused" || s.state == "stopped" ||
                             (s.state == "starting" && s.waiting_for && s.rows_out.value_or(0) == 0)));
   };
-  const auto conclude = [this, job, respond, then](bool in_time) {
+  const auto conclude = [this, job, waits, respond, then](bool in_time) {
     if (!serving_) return respond(jobs_unavailable());
     const JobStatus& s = table_.status(job.name);
     if (in_time && (s.id != job.id || !s.files || s.files->pending_rows == 0)) return then();
+    if (!in_time && !waits) return respond(job_document(JobDetails{job.name, job.id, true}, 202));
     respond(job_refusal(
         ErrorCode::policy_violation,
         fmt::format("job {0} has rows in files that are not published, so it is {2}. `weir job show {1}` says what "
@@ -383,7 +386,8 @@ void JobApi::publish_files(const JobDefinition& job, const Respond& respond, con
                     job.name, shell_word(job.name), in_time ? "not dropped until it has run again" : "only pausing")));
   };
   if (stands()) return conclude(true);
-  write(record_of(paused(job), node_.weir_version()), respond, [=, this] { wait(stands, kVerdictTimeout, conclude); });
+  const auto await = [=, this] { wait(stands, waits ? kVerdictTimeout : kDropLook, conclude); };
+  job.paused ? await() : write(record_of(paused(job), node_.weir_version()), respond, await);
 }
 
 void JobApi::take_savepoint(const Request& request, const Respond& respond) {

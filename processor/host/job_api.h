@@ -69,7 +69,7 @@ class JobApi {
   Status admit(JobDefinition& job, const CompiledScript& script, const auth::Rights& rights) const;
   void store(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond);
   void await_start(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond);
-  void publish_files(const JobDefinition& job, const Respond& respond, const std::function<void()>& then);
+  void publish_files(const JobDefinition& job, bool waits, const Respond& respond, const std::function<void()>& then);
   void await_move(const JobDefinition& job, const JobMove& move, const Request& request, const Respond& respond);
   Result<JobDefinition> find_free(const Request& request) const;
   JobDetails details(const JobTable::Job& job, bool with_script, service::Sight& sight) const;

@@ -79,18 +79,23 @@ def warnings_reach_the_diagnosis(cluster, home):
 
 
 class BusyS3(http.server.BaseHTTPRequestHandler):
-    """Has the object rows/a.csv, and refuses every other read of it."""
+    """Has the object rows/a.csv, and refuses every other read of it, and all uploads."""
     reads = 0
 
     def do_GET(self):
         status, body = 200, ("<ListBucketResult><Contents><Key>rows/a.csv</Key><Size>2</Size>"
                              "<LastModified>2024-01-01T00:00:00Z</LastModified></Contents></ListBucketResult>")
-        if "list-type" not in self.path:
+        if "prefix=out" in self.path:
+            body = "<ListBucketResult/>" if "list-type" in self.path else "<ListMultipartUploadsResult/>"
+        elif "list-type" not in self.path:
             BusyS3.reads += 1
             status, body = (503, "<Error><Code>SlowDown</Code></Error>") if BusyS3.reads % 2 else (206, "7\n")
         self.send_response(status)
         self.end_headers()
         self.wfile.write(body.encode())
+
+    def do_POST(self):
+        self.send_error(503)
 
 
 def a_busy_s3_is_waited_for(cluster, home):
@@ -98,6 +103,10 @@ def a_busy_s3_is_waited_for(cluster, home):
     submit(cluster, "busy", files("t", "n INT", "s3://vault/rows", "csv") + copied +
            "INSERT INTO copied SELECT l.n FROM t JOIN t FOR SYSTEM_TIME AS OF PROCTIME() AS l ON t.n = l.n")
     assert select(cluster, copied + "SELECT * FROM copied") == [{"n": 7}]
+    weir(cluster, "sql", "--detach", "--name", "stuck", "-e", files("t", "n INT", "s3://vault/out", "csv") + "INSERT INTO t VALUES (1)")
+    wait_for("the upload", 60, lambda: "status 503" in weir(cluster, "job", "show", "stuck", check=False).stdout)
+    wait_for("the refusal", 60, lambda: "--force" in weir(cluster, "job", "drop", "stuck", "--yes", "--timeout", "3", check=False).stdout)
+    weir(cluster, "job", "drop", "stuck", "--yes", "--force")
 
 
 def file_reads():

@@ -254,7 +254,7 @@ Status drop(const JobArgs& args) {
   JobClient jobs(client);
   TRY_ASSIGN(JobDetails job, jobs.find(args.name));
   TRY(confirm(fmt::format("end job {} and remove its state; rows it has written stay", job.name), args.yes));
-  TRY(jobs.drop(job, args.force));
+  TRY(jobs.drop(job, args.force, args.cluster.timeout_s));
   if (job.handover) fmt::print(stderr, "weir: this does not stop the job on {}\n", printable(place_on_flink(job)));
   if (args.cluster.json)
     fmt::print("{{\"dropped\":true}}\n");

@@ -8,6 +8,7 @@
 
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
+#include "base/text/shell_word.h"
 #include "base/text/url_text.h"
 #include "base/util/uuid.h"
 #include "processor/sql/stored_script.h"
@@ -97,9 +98,20 @@ Result<JobDetails> JobClient::move(const JobDetails& job, const processor::host:
   return JsonFields::parse<JobDetails>(*body);
 }
 
-Status JobClient::drop(const JobDetails& job, bool force) {
-  const auto said = call({"DELETE", job_path(job), job_id_query(job) + (force ? "&force=true" : "")});
-  return said || said.code() == ErrorCode::not_found ? Status() : said.error();
+Status JobClient::drop(const JobDetails& job, bool force, int timeout_s) {
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
+  do {
+    const auto said = call({"DELETE", job_path(job), job_id_query(job) + (force ? "&force=true" : "&wait=false")});
+    if (!said) return said.code() == ErrorCode::not_found ? Status() : said.error();
+    if (const auto left = JsonFields::parse<JobDetails>(*said); !left || !left->paused) return {};
+  } while (std::chrono::steady_clock::now() < until);
+  TRY_ASSIGN(const JobDetails now, poll(job));
+  const auto waits = now.status ? now.status->waiting_for : std::nullopt;
+  return failed(
+      fmt::format("job {0} has not published its files after {2} s{3}. It is pausing, and is not dropped: try again "
+                  "later, or run `weir job resume {1}`; `weir job drop {1} --force` gives the unpublished rows up",
+                  job.name, shell_word(job.name), timeout_s, waits ? ": it waits for " + *waits : ""),
+      ErrorCode::request_timed_out);
 }
 
 Result<HandoverReply> JobClient::handover(const JobDetails& job, const std::string& step,

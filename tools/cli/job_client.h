@@ -38,7 +38,7 @@ class JobClient {
   /// Returns the job when its move has begun.
   Result<JobDetails> move(const JobDetails& job, const processor::host::MoveOptions& options);
   /// With `force`, also if rows in its unpublished files are lost.
-  Status drop(const JobDetails& job, bool force = false);
+  Status drop(const JobDetails& job, bool force = false, int timeout_s = 30);
   /// `step` is "plan", "hold", "renew", "commit" or "abort".
   Result<HandoverReply> handover(const JobDetails& job, const std::string& step, const HandoverRequest& request);
   /// HOST:PORT,… of all brokers.

@@ -58,14 +58,16 @@ paths:
       tags: [Jobs]
       x-access: write
       x-acl: Alter on weir:jobs
-      description: Drops the job and its state. Its output stays. Fails with 409 if its open part files cannot be published in 20 s, unless `force=true`.
+      description: Drops the job and its state. Its output stays. Fails with 409 if its open part files cannot be published in 20 s, unless `force=true`. With `wait=false`, it gives 202 after 2 s instead; ask again. In both cases the job pauses.
       parameters:
         - {name: force, in: query, schema: {type: boolean}}
+        - {name: wait, in: query, schema: {type: boolean}}
         - {name: job, in: path, required: true, schema: {type: string}, example: copy}
         - {name: id, in: query, schema: {type: string}}
         - {name: revision, in: query, schema: {type: integer}}
       responses:
         '200': {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/JobMessage'}}}}
+        '202': {description: Not dropped yet., content: {application/json: {schema: {$ref: '#/components/schemas/JobDetails'}}}}
         default: {$ref: '#/components/responses/Error'}
   /v1/job-details:
     get:
