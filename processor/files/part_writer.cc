@@ -204,8 +204,9 @@ void PartWriter::add_to(FileFigures& figures) const {
 std::string PartWriter::warning() const {
   if (untimed_.empty()) return {};
   return "partition " + untimed_ +
-         " names no time, so it gets no success file before the job ends. Check its rows and "
-         "'partition.time-extractor.timestamp-pattern'.";
+         " names no time, so it gets no success file before the job ends. Check its rows, "
+         "'partition.time-extractor.timestamp-pattern' and 'partition.time-extractor.timestamp-formatter', such as "
+         "'yyyyMMdd'.";
 }
 
 }  // namespace weir::processor

@@ -1,10 +1,12 @@
 #include "processor/host/running_job.h"
 
 #include "base/util/process_memory.h"
+#include "processor/files/file_list.h"
 #include "processor/host/job_sink.h"
 #include "processor/host/lookup_databases.h"
 #include "processor/host/registries.h"
 #include "processor/outside_wait.h"
+#include "processor/plan/journaled_steps.h"
 #include "processor/plan/topic_set.h"
 #include "processor/sinks/table_copier.h"
 #include "processor/sql/stored_script.h"
@@ -14,6 +16,22 @@ namespace {
 
 constexpr Duration kPauseTimeout = std::chrono::seconds(1);
 constexpr Duration kStuckAfter = std::chrono::seconds(5);
+
+/// So that a mistaken 'path' fails a job at its start, and not at its first row.
+Status find_lookup_files(const CompiledJob& job, const FileAccess& access) {
+  for (const Table* table : looked_up_tables(job)) {
+    if (!table->has_files()) continue;
+    const std::string what = "table `" + table->name + "`";
+    const auto found = std::make_shared<Status>();
+    const auto list = [found, copy = *table, access] {
+      if (const auto files = TableFiles(copy, access, {}).list(); !files) *found = files.error();
+    };
+    ask_outside(what, [&] { return run_aside(list), Status(); });
+    if (!*found && !error_is_retriable(found->code()))
+      return Error::complete(found->code(), "job", what + ": " + found->error().detail);
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -70,6 +88,8 @@ struct RunningJob::Place {
     compiled->sql = d.sql;  // checkpoints have its hash, and savepoints have no passwords
     if (d.state_bytes_max > 0) compiled->state_bytes_max = d.state_bytes_max;
     const auto job = link.registries.connected(std::move(*compiled));
+    if (const Status found = d.paused ? Status() : find_lookup_files(*job, setup.access); !found)
+      return setup.subject->fail(found.error().detail, [] {});
     processor::JobRunnerOptions options;
     options.core.workers = link.workers;
     options.core.level = link.level;

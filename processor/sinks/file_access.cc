@@ -105,6 +105,8 @@ Result<std::string> FileAccess::source_path(const std::string& path) const {
   const char* or_allow = on_node ? ", or name its folder in weir.sinks.dirs" : "";
   if (const char* why = sink_dirs.empty() ? why_not_public(real) : nullptr)
     return refused(fmt::format("{}; move the data{}", why, or_allow));
+  if (missing && path.find('*') != std::string::npos)
+    return refused("'path' takes no wildcards; name the folder, and choose its files with 'source.path.regex-pattern'");
   if (missing)
     return refused(missing.message() + (on_node ? "; it has to be on each node that may run the script, or in S3"
                                                 : "; `weir sql` runs a SELECT on this machine"));

@@ -68,6 +68,10 @@ def bids_are_labelled_and_archived(cluster, home):
 
 
 def warnings_reach_the_diagnosis(cluster, home):
+    said = weir(cluster, "sql", "--name", "typo", "-e", files("t", "n BIGINT", f"{home}/*.csv", "csv") + table("idle", "k BIGINT", "json") +
+                "CREATE TABLE o (n BIGINT) WITH ('connector' = 'blackhole');"
+                "INSERT INTO o SELECT n FROM idle JOIN t FOR SYSTEM_TIME AS OF PROCTIME() ON n = k", check=False)
+    assert said.returncode and "no wildcards" in said.stdout, said.stdout
     Path(home, "names.json").write_text('{"n":1}\nbroken\n')
     submit(cluster, "warned", f"""
         CREATE TABLE names (n INT) WITH ('connector' = 'filesystem', 'path' = '{home}/names.json', 'format' = 'json', 'json.ignore-parse-errors' = 'true');
