@@ -21,7 +21,7 @@ namespace {
 
 using Xml = boost::property_tree::ptree;
 
-/// Empty if the text is no XML.
+/// Empty if the text is not XML.
 Xml xml_of(const std::string& text) {
   try {
     Xml tree;

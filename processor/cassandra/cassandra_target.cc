@@ -13,7 +13,7 @@ namespace {
 /// timestamp for each attempt. More would let a fast job's timestamps outrun the clock.
 constexpr int kListAttemptsMax = 10;
 
-/// Rows of a table of Cassandra, through one of its nodes at a time. A row keeps its place among the timestamps however
+/// Writes rows to a Cassandra table, through one node at a time. A row keeps its place among the timestamps however
 /// often it is sent, so neither repeated nor late requests change the result.
 class CassandraTarget final : public Target {
  public:

@@ -47,7 +47,7 @@ class FolderStore final : public PartStore {
       found = failure(name);
     if (found.code() == ErrorCode::not_found) return false;
     TRY(found);
-    TRY(sync_folder(at, name));  // whoever put it there may not have got so far
+    TRY(sync_folder(at, name));  // the host that published it may not have synced it
     return true;
   }
 
@@ -137,7 +137,7 @@ class FolderStore final : public PartStore {
     std::error_code failed;
     const std::string real = std::filesystem::weakly_canonical(path_, failed);
     if (failed || !create) return failure("", failed ? failed.value() : ENOENT);
-    // With `..`, this may be another place than the one that was checked.
+    // With `..`, this may be a different folder from the one that was checked.
     if (auto found = access_.sink_folder(real); found.code() == ErrorCode::invalid_config) return found;
     std::filesystem::create_directories(real, failed);
     if (failed) return failure("", failed.value());

@@ -25,7 +25,7 @@ Status PartBatches::for_each(size_t count, const std::function<Status(size_t, si
   for (size_t worker = 1; worker < results.size(); ++worker) threads.emplace_back(serve, worker);
   serve(0);
   threads.clear();
-  // An error that may pass must not hide a final one, which the next attempt might not meet again.
+  // A retriable error must not hide a final one, which the next attempt might not meet again.
   for (const Status& result : results)
     if (!result && !error_is_retriable(result.code())) return result;
   for (const Status& result : results) TRY(result);

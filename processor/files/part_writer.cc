@@ -147,7 +147,7 @@ Status PartWriter::relieve(size_t memory_max, WallMillis now) {
 }
 
 Result<PartNote> PartWriter::prepare(const SinkBarrier& barrier, WallMillis now) {
-  // A file of Parquet cannot be continued without its footer, which is in memory.
+  // A Parquet file cannot be continued without its footer, which is in memory.
   const bool closes = barrier.closes || setup_.schema || files_ > kKeptDraftsMax;
   std::vector<PartDraft*> kept;
   PartNote note;

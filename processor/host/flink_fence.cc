@@ -44,7 +44,7 @@ void FlinkFence::add_findings(service::Findings& out) const {
     if (refused.last_ms - refused.first_ms < kLeftOverAfterMs || loop_.wall_now() - refused.last_ms > kLeftOverForMs)
       continue;
     const std::string& name = table_.handover(job_id).job;
-    const bool exists = table_.has(name, job_id);  // or nothing tells who may see its name
+    const bool exists = table_.has(name, job_id);  // the right to see a dropped job's name cannot be checked
     out.found.push_back(
         {.kind = "flink_job_left_over",
          .subject = exists ? name : "(dropped)",

@@ -30,7 +30,7 @@ Error handover_is_over(const JobDefinition& job) {
                       job.name, shell_word(job.name))};
 }
 
-/// Why a job cannot be handed over is for its user to mend.
+/// A refused handover is reported as the user's error.
 Error handover_refusal(const Error& why) {
   return why.code == ErrorCode::unsupported ? Error(ErrorCode::invalid_argument, "job", why.detail) : why;
 }

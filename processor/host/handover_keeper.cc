@@ -5,7 +5,7 @@
 namespace weir::processor::host {
 namespace {
 
-/// So many dropped jobs keep their record, for the fence.
+/// This many dropped jobs keep their record, for the fence.
 constexpr size_t kDroppedHandoversMax = 1000;
 
 }  // namespace
