@@ -46,6 +46,7 @@ def a_backfill_meets_a_topic(cluster, home):
     wait_for("the error", 60, lambda: "b.csv, line 2" in (job(cluster, "counts")["error"] or ""))
     Path(home, "past/b.csv").write_text("ms\n0\n")
     weir(cluster, "job", "resume", "counts")
+    wait_for("a view that is newer than the resume", 60, lambda: job(cluster, "counts")["state"] != "failed")
     expect_rows(cluster, "counts", counts + "SELECT * FROM counts", [{"n": 2}, {"n": 3}])
 
 
@@ -79,7 +80,7 @@ def warnings_reach_the_diagnosis(cluster, home):
           'sink.partition-commit.policy.kind' = 'success-file', 'sink.partition-commit.trigger' = 'partition-time');
         INSERT INTO days SELECT n, 'never' FROM (VALUES (1)) v(k) JOIN names FOR SYSTEM_TIME AS OF PROCTIME() ON n = k""")
     wait_for("the diagnosis", 60, lambda: "table `days`: partition d=never/" in weir(cluster, "health", "--json", check=False).stdout)
-    assert "left out: 1." in weir(cluster, "job", "show", "warned").stdout
+    wait_for("the job's warning", 60, lambda: "left out: 1." in weir(cluster, "job", "show", "warned").stdout)
 
 
 class BusyS3(http.server.BaseHTTPRequestHandler):
@@ -119,7 +120,7 @@ def file_reads():
     threading.Thread(target=s3.serve_forever, daemon=True).start()
     os.environ.update(AWS_ENDPOINT_URL_S3=f"http://127.0.0.1:{s3.server_port}", AWS_ACCESS_KEY_ID="key", AWS_SECRET_ACCESS_KEY="secret", no_proxy="127.0.0.1")
     with tempfile.TemporaryDirectory(dir="/tmp") as home, Cluster(1) as cluster:
-        for topic in ("live", "bids", "counts"):
+        for topic in ("live", "bids", "counts", "idle"):
             weir(cluster, "topic", "create", topic, "--partitions", "1")
         for check in (written_files_read_back, a_backfill_meets_a_topic, bids_are_labelled_and_archived, warnings_reach_the_diagnosis, a_busy_s3_is_waited_for):
             check(cluster, home)

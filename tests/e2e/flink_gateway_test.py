@@ -167,7 +167,7 @@ def survives_restore(job, gateway):
     weir(job.cluster, "backup", "create", f"{job.cluster.dir}/backup")
     with Cluster(1) as restored:
         weir(restored, "restore", f"{job.cluster.dir}/backup")
-        assert gateway.url in weir(restored, "job", "show", job.name).stdout
+        wait_for("the restored job", 60, lambda: gateway.url in weir(restored, "job", "show", job.name, check=False).stdout)
         for client_id in "weir-flink-ordinary", gateway.option("properties.client.id"):
             with wire.Conn(restored.bootstrap, 120, client_id=client_id) as client:
                 assert wire.produce(client, job.name, 0, wire.batch([b"{}"]))[0] == 0
