@@ -46,7 +46,7 @@ class FolderStore final : public PartStore {
     if (struct stat file{}; found && ::fstatat(at.folder.get(), at.name.c_str(), &file, AT_SYMLINK_NOFOLLOW) != 0)
       found = failure(name);
     if (found.code() == ErrorCode::not_found) return false;
-    TRY(found);
+    if (!found) return found.error();
     TRY(sync_folder(at, name));  // the host that published it may not have synced it
     return true;
   }

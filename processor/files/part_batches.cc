@@ -57,7 +57,7 @@ Status PartBatches::publish(std::vector<PartDraft>& drafts) {
     if (draft.state == open || draft.state == published) return {};
     Result<bool> there = std::exchange(draft.state, publishing) == sealed ? Result<bool>(false)
                                                                           : store_.exists(worker, draft.name);
-    TRY(there);
+    if (!there) return there.error();
     if (const Status shown = *there ? Status() : store_.publish(worker, draft); shown) {
       draft.state = published;
     } else {

@@ -100,7 +100,7 @@ class S3Store final : public PartStore {
       const Status added = bucket.add_part(upload, bytes);
       if (added.code() == ErrorCode::not_found)
         return Error(ErrorCode::invalid_producer_epoch, "S3", added.error().detail);
-      TRY(added);
+      if (!added) return added.error();
       draft.etags.push_back(upload.etags.back());
     }
     return {};

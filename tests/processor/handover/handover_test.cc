@@ -198,6 +198,7 @@ const std::string kJobs[] = {
     sums("SESSION(TABLE a PARTITION BY k, DESCRIPTOR(et), #6)"),
     kBerlin + sums("HOP(TABLE a, DESCRIPTOR(et), #20, #60)"),
     "SET 'table.local-time-zone' = 'America/St_Johns';" + sums("TUMBLE(TABLE a, DESCRIPTOR(et), #60)"),
+    // NOLINTNEXTLINE(bugprone-suspicious-missing-comma): long queries continue on the next line
     "INSERT INTO o SELECT k, SUM(v) FROM a GROUP BY k, TUMBLE(et, #10) HAVING SUM(v) > 1000 "
     "UNION ALL SELECT k, SUM(v) FROM b GROUP BY HOP(et, #5, #15), k",
     "INSERT INTO o SELECT k, SUM(v) FROM a GROUP BY SESSION(et, #6), k",
