@@ -67,7 +67,7 @@ paths:
         - {name: revision, in: query, schema: {type: integer}}
       responses:
         '200': {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/JobMessage'}}}}
-        '202': {description: Not dropped yet., content: {application/json: {schema: {$ref: '#/components/schemas/JobDetails'}}}}
+        '202': {description: Not dropped yet.}
         default: {$ref: '#/components/responses/Error'}
   /v1/job-details:
     get:
