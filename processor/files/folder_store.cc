@@ -133,15 +133,15 @@ class FolderStore final : public PartStore {
 
   /// The table's folder, without symbolic links.
   Result<std::string> root(bool create) const {
-    if (auto found = access_.sink_folder(path_); found.code() != ErrorCode::connection_failed) return found;
+    if (auto found = access_.part_folder(path_); found.code() != ErrorCode::connection_failed) return found;
     std::error_code failed;
     const std::string real = std::filesystem::weakly_canonical(path_, failed);
     if (failed || !create) return failure("", failed ? failed.value() : ENOENT);
     // With `..`, this may be a different folder from the one that was checked.
-    if (auto found = access_.sink_folder(real); found.code() == ErrorCode::invalid_config) return found;
+    if (auto found = access_.part_folder(real); found.code() == ErrorCode::invalid_config) return found;
     std::filesystem::create_directories(real, failed);
     if (failed) return failure("", failed.value());
-    return access_.sink_folder(path_);
+    return access_.part_folder(path_);
   }
 
   /// Opens the folder that `path` lies in.

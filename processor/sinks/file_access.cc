@@ -92,6 +92,13 @@ Result<std::string> FileAccess::sink_folder(const std::string& path) const {
   return folder.string();
 }
 
+Result<std::string> FileAccess::part_folder(const std::string& path) const {
+  if (is_in_any(real_path(path), {secrets_dir, "/etc"}))
+    return Error(ErrorCode::invalid_config, "file",
+                 fmt::format("'path' = '{}' is in a folder for settings or secrets; choose a folder for data", path));
+  return sink_folder(path);
+}
+
 Result<std::string> FileAccess::source_path(const std::string& path) const {
   std::error_code missing;
   fs::path real = fs::canonical(path, missing);

@@ -23,6 +23,8 @@ struct FileAccess {
   /// The folder that a file sink names as its `path`, without symbolic links. Errors: invalid_config if jobs may not
   /// write there; connection_failed if it does not exist, which may change.
   Result<std::string> sink_folder(const std::string& path) const;
+  /// The same for part files, whose tables choose the names of folders and files.
+  Result<std::string> part_folder(const std::string& path) const;
   /// A file or folder that a table reads, without symbolic links. Errors: invalid_config, also if it does not exist.
   Result<std::string> source_path(const std::string& path) const;
   /// Errors: invalid_config if jobs may not use s3://BUCKET/PREFIX.

@@ -110,6 +110,13 @@ TEST_F(FilesOfANode, FoldersOfTheSystemAreNotRead) {
           << path;
 }
 
+TEST_F(FilesOfANode, PartFilesStayOutOfSettingsAndSecrets) {
+  const FileAccess rules{.secrets_dir = dir + "/out"};
+  EXPECT_EQ(rules.part_folder("/usr/../etc/weir-absent").code(), ErrorCode::invalid_config);
+  EXPECT_EQ(rules.part_folder(dir + "/out/new").code(), ErrorCode::invalid_config);
+  EXPECT_TRUE(rules.part_folder(dir + "/outer").ok());
+}
+
 TEST_F(FilesOfANode, SinksNeverWriteInALogDirectory) {
   std::filesystem::create_directory_symlink(dir + "/out/log/topic-0", dir + "/out/alias");
   for (const FileAccess& rules : {access, FileAccess{.any_secret = true}})
