@@ -168,9 +168,15 @@ GroupsView Sight::of(const GroupsView& whole) {
   return out;
 }
 
+constexpr std::string_view kHiddenSinkWarning = "one of its sinks has a warning; ";
+
+bool is_sink_warning(const std::string& warning) {
+  return warning.starts_with("table `") || warning.starts_with(kHiddenSinkWarning);
+}
+
 void hide_sink_warnings(std::vector<std::string>& warnings) {
   for (std::string& warning : warnings)
-    if (warning.starts_with("table `")) warning = std::string("one of its sinks has a warning; ") + kHiddenReason;
+    if (is_sink_warning(warning)) warning = std::string(kHiddenSinkWarning) + kHiddenReason;
 }
 
 JobsView Sight::of(const JobsView& whole) {

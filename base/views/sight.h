@@ -15,7 +15,8 @@ namespace weir::service {
 inline constexpr const char* kHiddenName = "(hidden)";
 /// Stands for a job's error, which may quote a record.
 inline constexpr const char* kHiddenReason = "the reason is shown only to users who may read the job's input topics";
-/// Those of a job's warnings may quote rows and servers.
+/// A job's warnings that come from its sinks may quote rows and servers.
+bool is_sink_warning(const std::string& warning);
 void hide_sink_warnings(std::vector<std::string>& warnings);
 
 /// Reduces views to what one user may see; docs/dashboard.md lists the rules. It remembers its decisions about topics,

@@ -7,6 +7,7 @@
 #include "base/text/time_text.h"
 #include "base/text/url_text.h"
 #include "base/views/partition_judge.h"
+#include "base/views/sight.h"
 #include "broker/health/problem_list.h"
 
 namespace weir::broker::health {
@@ -33,7 +34,9 @@ class JobProblems {
   void find() {
     if (job_.handover) return add_silence_of_flink(*job_.handover);
     if (job_.held && age(job_.since_ms) < kHandoverMs) return;
-    if (!job_.warnings.empty()) add("job_warning", job_.created_ms, {{{"why", job_.warnings[0]}}});
+    if (!job_.warnings.empty())
+      add(service::is_sink_warning(job_.warnings[0]) ? "sink_warning" : "job_warning", job_.created_ms,
+          {{{"why", job_.warnings[0]}}});
     if (job_.state == "failed") return add_failure();
     if (job_.state == "paused") return offer_resume(add("job_paused", job_.since_ms), "resume");
     if (job_.waiting_for.starts_with("its owner ")) add("job_waiting", job_.since_ms, {{{"what", job_.waiting_for}}});

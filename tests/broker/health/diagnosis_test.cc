@@ -239,6 +239,9 @@ TEST(Diagnosis, OfJobs) {
        [](Facts& f) { job(f).watermark_ms = job(f).inputs[1].watermark_ms = kNow - 90'000; },
        {"warning job_held_by_partition j"}},
       {"warnings", [](Facts& f) { job(f).warnings = {"A hint has no effect."}; }, {"info job_warning j"}},
+      {"its sink warns",
+       [](Facts& f) { job(f).warnings = {"table `t`: rows are missing."}; },
+       {"warning sink_warning j"}},
   });
 }
 

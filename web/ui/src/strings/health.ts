@@ -141,6 +141,7 @@ export const problemsZh: Record<string, string> = {
   job_watermark_ahead:
     '由于 {record} 的时间有误，作业 {job} 的水位线超前当前时间 {ahead_ms}。当前的记录会被视为迟到。请删除作业，并从该记录之后重新启动。',
   sink_failing: '作业 {job} 正在等待：{why}',
+  sink_warning: '作业 {job}：{why}',
   sink_refusing: '作业 {job} 的输出目标正在拒收数据：已拒收 {rows} 行。',
   job_waiting: '作业 {job} 正在等待：{what}。',
   job_held_by_partition:
