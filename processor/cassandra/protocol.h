@@ -23,7 +23,6 @@ enum class Opcode : uint8_t {
   result = 8,
   prepare = 9,
   execute = 10,
-  auth_challenge = 14,
   auth_response = 15,
   auth_success = 16
 };

@@ -1,5 +1,7 @@
 #include "processor/files/file_rows.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <filesystem>
 
@@ -70,7 +72,9 @@ Status FileRows::open_file() {
   if (!keyed_.empty()) keyed_ += "}\n";
   key_bytes_ = keyed_.size();
   is_sheet_ = false;
-  may_be_header_ = !equals_ignore_case(table_.outside->option("csv.header"), "false");
+  static const RE2 kOwnPart("(^|/)part-[0-9a-f]{12}-[0-9a-f]{12}-[^/]*$");  // a job has written it
+  const std::string& header = table_.outside->option("csv.header");
+  may_be_header_ = header.empty() ? !RE2::PartialMatch(file.path, kOwnPart) : !equals_ignore_case(header, "false");
   text_.emplace(store_, file);
   records_.emplace(table_.format, [this](std::string& out) { return text_->read(out); });
   return {};

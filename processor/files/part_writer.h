@@ -37,7 +37,6 @@ class PartWriter {
   /// The drafts that no checkpoint can name.
   std::vector<PartDraft> unnoted() const;
 
-  size_t memory_bytes() const { return memory_; }
   void add_to(FileFigures& figures) const;
   std::string warning() const;
 

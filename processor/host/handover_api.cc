@@ -111,7 +111,7 @@ void HandoverApi::add_routes(service::RouteTable& routes) {
           const auto call = accept(request, respond, serve != &HandoverApi::plan);
           call ? (this->*serve)(*call) : respond(service::error_reply(call.error()));
         });
-    route.permission.writes = serve != &HandoverApi::plan && serve != &HandoverApi::renew;
+    route.permission.writes = serve != &HandoverApi::plan;
     routes.add(std::move(route));
   };
   add("POST", "/v1/jobs/NAME/handover/plan", &HandoverApi::plan);

@@ -215,7 +215,8 @@ void JobApi::compile(const JobDefinition& submitted, std::optional<Dialect> want
     }
     if (const Status admitted = admit(job, **script, rights); !admitted)
       return finish(service::error_reply(admitted.error()));
-    catch_up(finish, [=, this] { store(job, rights, waits, finish); });
+    catch_up(finish,
+             [=, this, savepoint = savepoint_of(*(*script)->job)] { store(job, savepoint, rights, waits, finish); });
   });
 }
 
@@ -233,7 +234,8 @@ Status JobApi::admit(JobDefinition& job, const CompiledScript& script, const aut
 }
 
 /// The name of a job that has ended is free.
-void JobApi::store(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond) {
+void JobApi::store(const JobDefinition& job, const std::string& savepoint, const auth::Rights& rights, bool waits,
+                   const Respond& respond) {
   const JobTable::Job* old = table_.find(job.name);
   const JobStatus& status = table_.status(job.name);
   if (const Status allowed = old ? require_control(rights, old->definition.owner, "job " + job.name) : Status();
@@ -241,6 +243,16 @@ void JobApi::store(const JobDefinition& job, const auth::Rights& rights, bool wa
     return respond(service::error_reply(allowed.error()));
   if (const Status vacant = old ? table_.handover(old->definition.id).require_free() : Status(); !vacant)
     return respond(service::error_reply(vacant.error()));
+  if (old && old->definition.has_ended(status) && status.files && status.files->pending_rows > 0) {
+    const auto from = table_.savepoints().find(savepoint);
+    if (from == table_.savepoints().end() || from->second.job_id != old->definition.id)
+      return respond(job_refusal(
+          ErrorCode::policy_violation,
+          fmt::format(
+              "the failed job {} has rows in files that are not published. Resume it, or start from its savepoint; "
+              "`weir job drop {} --force` gives these rows up",
+              job.name, shell_word(job.name))));
+  }
   if ((old && !old->definition.has_ended(status)) || !storing_.insert(job.name).second) {
     const bool known = old && old->definition.owns(status) && !status.is_final();
     return respond(

@@ -67,7 +67,8 @@ class JobApi {
   void compile(const JobDefinition& submitted, std::optional<Dialect> wanted, const auth::Rights& rights, bool waits,
                const Respond& finish);
   Status admit(JobDefinition& job, const CompiledScript& script, const auth::Rights& rights) const;
-  void store(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond);
+  void store(const JobDefinition& job, const std::string& savepoint, const auth::Rights& rights, bool waits,
+             const Respond& respond);
   void await_start(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond);
   void publish_files(const JobDefinition& job, bool waits, const Respond& respond, const std::function<void()>& then);
   void await_move(const JobDefinition& job, const JobMove& move, const Request& request, const Respond& respond);

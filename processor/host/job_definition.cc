@@ -29,6 +29,7 @@ std::string JobDefinition::to_json(WeirVersion level) const {
   if (!skip.empty()) w.field("skip", skip);
   if (ignore_errors) w.field("ignore_errors", true);
   if (skip_lost) w.field("skip_lost", true);
+  if (skip_lost_drafts) w.field("skip_lost_drafts", true);
   if (state_bytes_max > 0) w.field("state_bytes_max", state_bytes_max);
   if (spread) w.field("spread", true);
   std::string secret;
@@ -45,7 +46,9 @@ Result<JobDefinition> JobDefinition::parse(std::string_view json) {
     script.fields(r);
     r.field("id", d.id).field("name", d.name).field("state", state);
     r.field("created_ms", d.created_ms).field("attempt", d.attempt).field("revision", d.revision).field("skip", d.skip);
-    r.field("ignore_errors", d.ignore_errors).field("skip_lost", d.skip_lost);
+    r.field("ignore_errors", d.ignore_errors)
+        .field("skip_lost", d.skip_lost)
+        .field("skip_lost_drafts", d.skip_lost_drafts);
     r.field("state_bytes_max", d.state_bytes_max).field("spread", d.spread).field("secret", secret);
   });
   d.paused = state == "paused";
@@ -79,7 +82,8 @@ Result<JobDefinition> resumed(JobDefinition job, const JobStatus& status, const 
   job.paused = false;
   ++job.revision;
   // It may be waiting for unpublished files that are gone for good.
-  const bool gives_up = options.skip_lost && job.owns(status) && status.state == "starting" && status.waiting_for;
+  const bool gives_up = options.skip_lost && job.owns(status) && status.state == "starting" && status.waiting_for &&
+                        status.files && status.files->pending_rows > 0;
   if (!job.has_ended(status) && !gives_up) {
     if (options.any()) return refuse("has not failed: there is nothing to get past");
     return job;
@@ -106,7 +110,7 @@ Result<JobDefinition> resumed(JobDefinition job, const JobStatus& status, const 
       before->end = std::max(before->end, range.end);
   }
   job.ignore_errors |= options.ignore_errors;
-  job.skip_lost |= options.skip_lost;
+  (gives_up ? job.skip_lost_drafts : job.skip_lost) |= options.skip_lost;
   if (options.state_bytes_max > 0) job.state_bytes_max = options.state_bytes_max;
   job.attempt = status.attempt + 1;
   return job;

@@ -29,6 +29,7 @@ struct JobDefinition {
   std::vector<SkippedRecords> skip;
   bool ignore_errors = false;             // skips every record that would fail the job
   bool skip_lost = false;                 // continues after records that no longer exist
+  bool skip_lost_drafts = false;          // likewise for the drafts of part files
   int64_t state_bytes_max = 0;            // replaces the script's 'weir.job.state.bytes.max'; 0: it does not
   std::optional<service::Owner> owner{};  // none: the cluster
   bool had_fields = false;                // it was parsed from a record with fields for dialect and owner

@@ -224,6 +224,9 @@ void JobScheduler::on_restart(const std::string& name, const processor::JobRunne
 
 /// A status that differs only in its time is not written: an idle job writes nothing. A final one ends the run.
 void JobScheduler::report(Slot& slot, JobStatus status) {
+  // Until a run has taken over its outputs, it does not know of their unpublished rows.
+  if (const JobStatus& last = parts_.table.status(status.name); !status.files && last.id == status.id)
+    status.files = last.files;
   status.updated_ms.reset();
   const std::string timeless = status.to_json();
   const bool changed = std::exchange(slot.written, timeless) != timeless;

@@ -113,7 +113,7 @@ struct RunningJob::Place {
     };
     const BridgeEnds ends{setup.node, setup.partitions, setup.checkpoints, *link.runtime,
                           std::shared_ptr<const bool>(link.shared_from_this(), &link.ended)};
-    const TargetJob rules{job->zone, job->released, link.cluster_id, setup.state_dir, d.skip_lost};
+    const TargetJob rules{job->zone, job->released, link.cluster_id, setup.state_dir, d.skip_lost_drafts};
     std::unique_ptr<JobSink> sink;
     setup.sink_subject->run([&] { sink = std::make_unique<JobSink>(ends, *job, setup.access, rules); });
     if (!sink) return;

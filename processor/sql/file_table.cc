@@ -42,9 +42,11 @@ Result<Format> bind_file_format(const std::vector<ast::Option>& options, Dialect
   std::vector<ast::Option> own{{"format", name == "csv" ? "csv" : "json", {}, {}}};
   for (const ast::Option& o : options) {
     const bool is_url = o.key == "path" && (local_path(o.value) != o.value || !s3_url(o.value).empty());
-    if (dialect < Dialect::v0_3 && (is_url || is_file_format_option(o.key) || (o.key == "format" && name != "json")))
+    const bool names_host = !o.value.starts_with("file:///") && local_path(o.value).starts_with("//");
+    if (dialect < Dialect::v0_3 && (is_file_format_option(o.key) || (o.key == "format" && name != "json")))
       return sql_error(o.key_at, "'" + o.key + "' = '" + o.value + "' needs the rules of release 0.3.0");
-    if (dialect >= Dialect::v0_3 && o.key == "path" && !is_url && o.value.find("://") != std::string::npos)
+    if (dialect >= Dialect::v0_3 && o.key == "path" && (!is_url || names_host) &&
+        o.value.find("://") != std::string::npos)
       return sql_error(
           o.value_at,
           "'path' is a local path, file:///… or s3://…; mount other file systems, or use their interface for S3");

@@ -185,6 +185,8 @@ Status ScriptBinder::write(const Destination& to, Relation query) {
   sink.by_primary_key = logs_by_primary_key(out, job_.dialect);
   sink.merges = query.updating && (t.upsert || sink.by_primary_key) && !is_identified(t, given, query);
   TRY(resolve_conflicts(to, query, row, out, sink));
+  if (job_.dialect < Dialect::v0_3 && writes_part_files(t))
+    return sql_error(to.name.at, "a URL as 'path' needs the rules of release 0.3.0");
   for (OutputPlan& other : job_.outputs)
     if (other.table.topic == t.topic) return add_to_output(other, to.name.at, query.node, std::move(row), out, sink);
   add_output(std::move(out), query.node, std::move(row), std::move(types), sink);
@@ -193,6 +195,10 @@ Status ScriptBinder::write(const Destination& to, Relation query) {
 
 Status ScriptBinder::add_to_output(OutputPlan& out, Position at, int from, CalcNode row, const OutputPlan& more,
                                    const SinkNode& its_sink) {
+  if (job_.dialect >= Dialect::v0_3 && out.table.outside && more.table.outside &&
+      out.table.outside->options != more.table.outside->options)
+    return sql_error(at, "two INSERTs into `" + out.table.name +
+                             "` cannot have different OPTIONS; declare a second table with LIKE");
   const PlanNode before = node(out.node);
   const int first = before.inputs[0];
   if (lives_by_clock(*this, first) != lives_by_clock(*this, from))

@@ -139,6 +139,8 @@ Result<int> ScriptBinder::table_with(int table, const ast::TableName& name) {
   if (!changed.generated != !tables_[t].generated || changed.envelope() != tables_[t].envelope())
     return sql_error(name.at,
                      "OPTIONS cannot switch to or from 'datagen' or a format of change events; declare another table");
+  if (job_.dialect >= Dialect::v0_3 && changed.has_files() != tables_[t].has_files())
+    return sql_error(name.at, "OPTIONS cannot switch to or from 'filesystem'; declare another table");
   if (changed.generated) TRY(bind_datagen(name, declaration->second.columns, options, changed));
   TRY(take_key(name, {}, changed));
   TRY(check_formats(name, changed, job_.dialect));

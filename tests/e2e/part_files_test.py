@@ -95,6 +95,28 @@ def values_stay_in_the_folder(cluster, out):
     wait_for("the refusal", 60, lambda: "too long for a partition" in weir(cluster, "job", "show", "long", check=False).stdout)
 
 
+def a_failed_job_keeps_its_drafts(cluster, out):
+    def details():
+        return json.loads(weir(cluster, "job", "show", "drafts", "--json", check=False).stdout)["status"]
+
+    create_topic(cluster, "words", 1)
+    lake = sink("t", "a STRING, b STRING, p INT", "p", out, "csv")
+    script = OFTEN + table("words", "a STRING, b STRING", "json") + lake + "INSERT INTO t SELECT a, b, 1 FROM words"
+    submit(cluster, "drafts", script)
+    produce(cluster, "words", {"a": "a", "b": "b"})  # it looks like a header
+    before = wait_for("the row", 60, lambda: (status(cluster, "drafts").get("files") or {}).get("pending_rows") and details())["checkpoints"]
+    wait_for("its checkpoint", 60, lambda: produce(cluster, "words", {"a": "x"}) or details()["checkpoints"] > before + 1)
+    weir(cluster, "produce", "words", input="broken\n")
+    wait_for("the failure", 60, lambda: details()["state"] == "failed")
+    for command in ("job", "drop", "drafts", "--yes"), ("sql", "--name", "drafts", "-e", script):
+        said = weir(cluster, *command, check=False)
+        assert said.returncode and "--force" in said.stdout, said.stdout
+    weir(cluster, "job", "resume", "drafts", "--skip", 1)
+    wait_for("the job", 60, lambda: details()["state"] == "running")
+    weir(cluster, "job", "drop", "drafts", "--yes")
+    assert "a+b" in weir(cluster, "sql", "-e", lake + "SELECT a || '+' || b FROM t").stdout
+
+
 class Lake:
     """A job that writes numbers in all formats while they are produced. RAND() makes its rows wait for the journal."""
 
@@ -168,6 +190,7 @@ def one_node_test():
     with nodes_and_folder(1) as (cluster, folder):
         partitions_are_committed(cluster, Path(folder, "new/q10"))
         values_stay_in_the_folder(cluster, Path(folder, "names"))
+        a_failed_job_keeps_its_drafts(cluster, Path(folder, "drafts"))
         lake = Lake(cluster, folder + "/lake", pyarrow.fs.LocalFileSystem(), folder + "/lake")
         lake.kill(2)
         lake.check()

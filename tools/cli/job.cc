@@ -144,7 +144,8 @@ Status show(const JobArgs& args) {
   line("State", shown_state(job));
   if (job.handover) {
     line("Went to", place_on_flink(job));
-    line("Flink's progress", runnable(fmt::format("`weir group describe {}`", shell_word(job.handover->group))));
+    if (!job.handover->group.empty())
+      line("Flink's progress", runnable(fmt::format("`weir group describe {}`", shell_word(job.handover->group))));
   }
   if (job.flow) line("Flow", job.flow->message);
   line("Created", format_time(job.created_ms));

@@ -65,6 +65,10 @@ Result<bool> make_way(client::Client& client, const std::string& name, const std
   const JobDetails& job = found.jobs[0];
   if (job.status && job.status->state == "failed") return false;
   if (job.script && job.script->text == script) return true;
+  if (job.handover)
+    return failed(
+        fmt::format("Flink runs job {0} with another script; stop it there, then run `weir job drop {0}`", name),
+        ErrorCode::already_exists);
   if (!edited)
     return failed(fmt::format("job {0} runs another script; name its directory with --to, or end it with "
                               "`weir job drop {0}`",

@@ -159,7 +159,7 @@ paths:
     post:
       operationId: renewHandover
       tags: [Jobs]
-      x-access: read
+      x-access: write
       x-acl: Alter on weir:jobs
       description: 'Extends the lease, and responds like `hold`; without `bootstrap`, it leaves the statements out.'
       parameters: [{name: job, in: path, required: true, schema: {type: string}, example: copy}]

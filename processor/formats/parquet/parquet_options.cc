@@ -51,6 +51,14 @@ struct ParquetOptionReader {
   std::vector<std::string> known{};
 };
 
+/// Its highest definition level.
+int levels_of(const TableColumn& column) {
+  if (column.element) return 2 + levels_of(*column.element);
+  int most = 0;
+  for (const TableColumn& field : column.fields) most = std::max(most, levels_of(field));
+  return 1 + most;
+}
+
 bool has_empty_row(const TableColumn& column) {
   if (column.element) return has_empty_row(*column.element);
   return column.type.kind == TypeKind::row &&
@@ -111,9 +119,13 @@ Result<ParquetOptions> parquet_options(const std::map<std::string, std::string>&
     return parquet_refusal("unknown option '" + key + "'" + name_hint(key, in.known));
   }
   if (fields.empty()) return parquet_refusal("the format 'parquet' needs a column that is not in PARTITIONED BY");
-  for (const RecordField& field : fields)
+  for (const RecordField& field : fields) {
+    if (levels_of(*field.column) >= UINT8_MAX)
+      return parquet_refusal("`" + field.name +
+                             "` is nested too deeply for the format 'parquet'; write it as JSON text");
     if (has_empty_row(*field.column))
       return parquet_refusal("the format 'parquet' cannot hold a ROW without fields, as in `" + field.name + "`");
+  }
   return out;
 }
 

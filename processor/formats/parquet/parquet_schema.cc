@@ -115,7 +115,7 @@ class ParquetSchemaBuilder {
 
   /// `place` has the path and the levels of a group, and gets those of its member.
   static void descend(ParquetLeaf& place, std::string_view name, Occurs occurs) {
-    CHECK(place.definition_max < UINT8_MAX, "the parser limits the depth of types");
+    CHECK(place.definition_max < UINT8_MAX, "parquet_options() limits the depth of types");
     append_decoded(place.path.emplace_back(), name);
     place.definition_max += occurs != Occurs::required;
     place.repetition_max += occurs == Occurs::repeated;

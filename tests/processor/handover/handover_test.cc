@@ -12,6 +12,7 @@
 #include "processor/job/first_progress.h"
 #include "processor/job/job_core.h"
 #include "processor/sql/binder.h"
+#include "tests/processor/job/seed_count.h"
 
 namespace weir::processor::handover_test {
 namespace {
@@ -228,7 +229,7 @@ const std::string kJobs[] = {
 
 TEST(Handover, RowsBeforeAndAfterAnyCutAreThoseOfAJobThatStays) {
   const char* seeds = std::getenv("WEIR_HANDOVER_SEEDS");
-  for (uint64_t seed = 0; seed < (seeds ? std::stoull(seeds) : 4); ++seed) {
+  for (uint64_t seed = 0; seed < (seeds ? std::stoull(seeds) : seed_count(4)); ++seed) {
     SplitMix64 random(seed);
     for (const std::string& script : kJobs) {
       SCOPED_TRACE("seed " + std::to_string(seed));

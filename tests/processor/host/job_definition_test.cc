@@ -89,6 +89,17 @@ TEST(JobDefinition, SkippedRangesGrowAndStayApart) {
   EXPECT_EQ(skipped({{"in", 1, 5, 7}}, {"in", 0, 7, 8}), (Ranges{{"in", 1, 5, 7}, {"in", 0, 7, 8}}));
 }
 
+TEST(JobDefinition, LostRecordsAndLostDraftsAreGivenUpSeparately) {
+  EXPECT_FALSE(resumed(job(), failed_at(7, true), {.skip_lost = true})->skip_lost_drafts);
+  JobStatus waiting{.id = "id-1", .state = "starting"};
+  waiting.waiting_for = "its drafts";
+  EXPECT_FALSE(resumed(job(), waiting, {.skip_lost = true}).ok());
+  waiting.files.emplace().pending_rows = 1;
+  const auto stored = JobDefinition::parse(resumed(job(), waiting, {.skip_lost = true})->to_json());
+  EXPECT_TRUE(stored->skip_lost_drafts);
+  EXPECT_FALSE(stored->skip_lost);
+}
+
 TEST(JobDefinition, LostRecordsCannotBeSkippedOneByOne) {
   EXPECT_FALSE(resumed(job(), failed_at(7, true), {.skip = 1}).ok());
   EXPECT_TRUE(resumed(job(), failed_at(7, true), {.skip_lost = true})->skip_lost);

@@ -8,6 +8,7 @@
 #include "processor/sql/stored_script.h"
 #include "tests/processor/job/fake_database.h"
 #include "tests/processor/job/job_world.h"
+#include "tests/processor/job/seed_count.h"
 
 /// Stamps and lookups: their values, and that these stay the same after a restart.
 namespace weir::processor::journal_test {
@@ -248,7 +249,7 @@ TEST(Journal, NoRowIsLostOrDoubled) {
            {"SELECT UUID(), c FROM " + counts, 300, true},
            {"SELECT name, SUM(c) FROM " + counts + kLookUp + "ON id = 1 GROUP BY name", 600, true}}) {
     const auto compiled = twice(c.query, c.upsert);
-    for (uint64_t seed = 0; seed < 8; ++seed) {
+    for (uint64_t seed = 0; seed < seed_count(8); ++seed) {
       SCOPED_TRACE(c.query + ", seed " + std::to_string(seed));
       World w;
       w.random = SplitMix64(seed), w.compiled = compiled;

@@ -4,6 +4,7 @@
 #include "processor/plan/journaled_steps.h"
 #include "processor/sql/stored_script.h"
 #include "tests/processor/job/job_world.h"
+#include "tests/processor/job/seed_count.h"
 
 /// After any failures, an upsert table holds what a job without failures gives for the same input.
 namespace weir::processor::stale_test {
@@ -171,7 +172,7 @@ TEST(StaleRows, NoneIsLeftAfterRepeatedFailures) {
            {"SELECT CAST(ts AS STRING), v FROM t WHERE NOT EXISTS (SELECT * FROM c WHERE c.k = t.k)", true}}) {
     const std::array jobs{upserts(query), upserts(query, kDatabase), upserts(query, kTopic, Dialect::v0_2)};
     EXPECT_EQ(std::ranges::count(undo_steps(*jobs[0]), true) > 0, has_notes) << query;
-    for (uint64_t seed = 0; seed < 6; ++seed) {
+    for (uint64_t seed = 0; seed < seed_count(6); ++seed) {
       SCOPED_TRACE(query + ", seed " + std::to_string(seed));
       World w;
       w.random = SplitMix64(seed + 6 * static_cast<uint64_t>(GTEST_FLAG_GET(random_seed)));

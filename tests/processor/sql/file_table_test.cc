@@ -42,6 +42,9 @@ TEST(FileTables, WhatCannotWorkIsRefused) {
       {files_declared(", 's3.endpoint'='x'"), "AWS_ENDPOINT_URL"},
       {files_declared(", 'format'='csv', 'path'='s3:/b'") + "INSERT INTO f (n) SELECT 1", "a folder named `s3:`"},
       {files_declared(", 'format'='csv', 'path'='~/b'") + "INSERT INTO f (n) SELECT 1", "a folder named `~`"},
+      {files_declared(", 'path'='file://out/x'"), "file:///"},
+      {by_day + "INSERT INTO f (n) SELECT 1; INSERT INTO f /*+ OPTIONS('path'='/g') */ (n) SELECT 2",
+       "different OPTIONS"},
       {by_day + "INSERT OVERWRITE f SELECT 1", "empty folder"},
       {by_day + "INSERT INTO f PARTITION (n = 1) SELECT 1", "not PARTITIONED BY `n`"},
       {by_day + "INSERT INTO f PARTITION (d = '2024-01-02') SELECT 1, 2", "besides those of PARTITION"},
@@ -55,6 +58,8 @@ TEST(FileTables, WhatCannotWorkIsRefused) {
 TEST(FileTables, OlderNodesGetOnlyWhatTheyKnow) {
   const std::string insert = "INSERT INTO f (n) SELECT 1";
   EXPECT_TRUE(compile(files_declared(", 'format'='json'") + insert, Dialect::v0_2).ok());
+  const std::string unused = "CREATE TABLE u (n INT) WITH ('connector'='filesystem', 'path'='s3://b');";
+  EXPECT_TRUE(compile(unused + files_declared() + insert, Dialect::v0_2).ok());
   for (const std::string& script :
        {files_declared("", "PARTITIONED BY (d)") + insert, files_declared(", 'format'='csv'") + insert,
         files_declared(", 'json.encode.ignore-null-fields'='true'") + insert,
