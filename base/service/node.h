@@ -54,6 +54,8 @@ class Node {
   /// What all nodes understand. A service stores nothing that needs a higher level.
   virtual WeirVersion weir_version() const = 0;
   virtual std::optional<Topic> topic(const std::string& name) const = 0;
+  /// The largest batch that the topic's settings allow.
+  virtual size_t batch_bytes_max(const std::string& topic) const = 0;
   virtual std::set<std::string> topic_names() const = 0;
   virtual BrokerCount brokers() const = 0;
   virtual bool is_compacted(const std::string& topic) const = 0;

@@ -29,6 +29,11 @@ std::optional<service::Topic> LocalNode::topic(const std::string& name) const {
   return found ? std::optional(service::Topic{found->id, found->partitions.size()}) : std::nullopt;
 }
 
+size_t LocalNode::batch_bytes_max(const std::string& topic) const {
+  const log::LogConfig limits = topic_settings(node_.image(), node_.config, topic).log;
+  return std::min<size_t>(limits.max_message_bytes, limits.segment_bytes);
+}
+
 WeirVersion LocalNode::weir_version() const { return node_.quorum.cluster_version().level(); }
 
 std::set<std::string> LocalNode::topic_names() const {

@@ -17,6 +17,7 @@ class LocalNode final : public service::Node, private replication::MetadataListe
   Services& services() const { return node_; }
 
   std::optional<service::Topic> topic(const std::string& name) const override;
+  size_t batch_bytes_max(const std::string& topic) const override;
   WeirVersion weir_version() const override;
   std::set<std::string> topic_names() const override;
   service::BrokerCount brokers() const override;

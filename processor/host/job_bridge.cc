@@ -306,16 +306,17 @@ wire::RecordBatchBuilder::Options batch_options(WriterId writer, int32_t sequenc
 
 /// Takes rows from the front of `rows` until the batch is full.
 void add_rows(wire::RecordBatchBuilder& batch, std::span<const processor::OutputRow>& rows,
-              const std::string& job_header, WallMillis now) {
+              const std::string& job_header, WallMillis now, size_t full_bytes) {
   std::vector<wire::RecordHeaderView> headers = {
       {processor::kJobHeader, as_bytes(job_header)}, {processor::kSequenceHeader}, {processor::kWindowHeader}};
   const size_t own_headers = headers.size();
   NumbersText sequence, window;
   constexpr size_t kRecordOverhead = 128;  // approximate, including headers
   const size_t row_bytes = rows.front().value.size() + job_header.size() + kRecordOverhead;
-  batch.reserve(std::min(rows.size() * row_bytes, kBatchBytesMax + row_bytes));
-  for (; !rows.empty() && batch.size_in_bytes() < kBatchBytesMax; rows = rows.subspan(1)) {
+  batch.reserve(std::min(rows.size() * row_bytes, full_bytes + row_bytes));
+  for (; !rows.empty(); rows = rows.subspan(1)) {
     const processor::OutputRow& row = rows.front();
+    if (batch.count() > 0 && batch.size_in_bytes() + row.value.size() >= full_bytes) break;
     headers.resize(own_headers);
     headers[1].value = row.lane == -1 ? sequence.set(row.sequence) : sequence.set(row.sequence, row.lane);
     headers[2].value = window.set(row.window_end_ms, row.key_hash);
@@ -395,6 +396,9 @@ struct Scan : std::enable_shared_from_this<Scan> {
 class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
  public:
   explicit Writer(BridgeEnds ends) : ends_(ends) {}
+
+  /// The size at which a batch is full. It is set on the shard's thread, and also read on the worker's.
+  std::atomic<size_t> full_bytes = kBatchBytesMax;
 
   struct Request {
     Buffer batch;
@@ -482,7 +486,7 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
     std::vector<Request> requests;
     for (size_t bytes = 0; !lane.waiting.empty(); lane.waiting.pop_front()) {
       bytes += lane.waiting.front().batch.size();
-      if (!requests.empty() && bytes > kJoinedBytesMax) break;
+      if (!requests.empty() && bytes > std::min<size_t>(kJoinedBytesMax, full_bytes)) break;
       requests.push_back(std::move(lane.waiting.front()));
     }
     const bool as_it_is = requests.size() == 1 &&
@@ -538,12 +542,15 @@ void BridgeSink::close() {
 }
 
 void BridgeSink::open(const std::string& topic, Opened done) {
+  if (!writer_) return;  // closed
   auto back = on_worker<Result<Topic>>(ends_, lifetime_, std::move(done));
-  on_shard(ends_, [ends = ends_, topic, back]() mutable {
-    ends.node.ensure_topic(topic, [ends, topic, back](ErrorCode code) mutable {
+  on_shard(ends_, [ends = ends_, writer = writer_, topic, back]() mutable {
+    ends.node.ensure_topic(topic, [ends, writer, topic, back](ErrorCode code) mutable {
       if (code != ErrorCode::none) return back(Error(code, "job", "output topic " + topic));
-      describe_all(ends, topic, -1, [back](Result<KnownTopic> all) {
+      describe_all(ends, topic, -1, [ends, writer, topic, back](Result<KnownTopic> all) {
         if (!all) return back(all.error());
+        // The other half is for the key and the headers of the last row.
+        writer->full_bytes = std::min<size_t>(writer->full_bytes, ends.node.batch_bytes_max(topic) / 2);
         Topic out{all->id, {}};
         for (const auto& b : all->partitions) out.ends.push_back(b.high_watermark);
         back(std::move(out));
@@ -566,6 +573,7 @@ void BridgeSink::take_over(const std::string& job_id, std::vector<Output> output
 
 void BridgeSink::append(const std::string& topic, PartitionId partition, const std::string& job_header,
                         std::span<const processor::OutputRow> rows, Appended done) {
+  if (!writer_) return;
   auto back = on_worker<Result<Offset>>(ends_, lifetime_, std::move(done));
   // The batches are built here: the rows are in this thread's cache, and no client waits for this thread.
   const TopicPartition tp{topic, partition};
@@ -573,7 +581,7 @@ void BridgeSink::append(const std::string& topic, PartitionId partition, const s
   std::vector<Writer::Request> requests;
   for (std::span<const processor::OutputRow> left = rows; !left.empty();) {
     wire::RecordBatchBuilder batch(batch_options(writer_id_, sequence));
-    add_rows(batch, left, job_header, ends_.worker.wall_now());
+    add_rows(batch, left, job_header, ends_.worker.wall_now(), writer_->full_bytes);
     sequence = sequence_after(sequence, batch.count());
     requests.push_back({batch.build()});
   }

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from confluent_kafka import Producer
 from harness import WEIR, Cluster, free_base, get, main, port_open, run, wait_for
+from load import create_topic
 from outside_systems import Receiver
 
 
@@ -130,6 +131,17 @@ def ignored_setting():
         assert "The setting 'execution.runtime-mode' has no effect" in weir(cluster, "job", "show", "old")[1]
 
 
+def small_batches():
+    """A job with a backlog keeps to the largest batch of its output topic."""
+    with Cluster(1) as cluster:
+        create_topic(cluster, "small", 1, **{"max.message.bytes": "2000"})
+        values = ", ".join(f"(REPEAT('x', {1500 if n % 10 == 0 else n}))" for n in range(100))
+        code, said = weir(cluster, "sql", "-e", "CREATE TABLE o (s STRING) WITH ('connector' = 'kafka', 'topic' = 'small', 'format' = 'json');"
+                          f"INSERT INTO o VALUES {values}")
+        assert code == 0, said
+        wait_for("all rows", 30, lambda: weir(cluster, "consume", "small", "-e")[1].count('{"s"') == 100)
+
+
 def broken_pipe():
     """A node outlives whoever reads its output."""
     port = free_base()
@@ -148,4 +160,4 @@ def broken_pipe():
 
 
 if __name__ == "__main__":
-    main([secrets, folders, passwords, printing, full_state, ignored_setting, broken_pipe])
+    main([secrets, folders, passwords, printing, full_state, ignored_setting, small_batches, broken_pipe])
