@@ -30,7 +30,7 @@ struct DecimalNumber {
   /// Without zeros at its end, but with at least this scale.
   DecimalNumber reduced(int32_t scale_min = INT32_MIN) const {
     DecimalNumber out = unscaled == 0 ? DecimalNumber() : *this;
-    while (out.unscaled != 0 && out.unscaled % 10 == 0 && out.scale > scale_min) out.unscaled /= 10, --out.scale;
+    while (out.scale > scale_min && out.unscaled != 0 && out.unscaled % 10 == 0) out.unscaled /= 10, --out.scale;
     return out;
   }
   bool operator==(const DecimalNumber&) const = default;
@@ -252,6 +252,7 @@ Status put_contents(std::string& out, const TypedValue& value, const TableColumn
     case tuple:
       return put_fields(out, value, column, to, zone);
     default:
+      if (column.element) return put_collection(out, v.strings[0], *column.element, to, zone);  // without a copy
       return put_collection(out, v.strings[0], column.element_column(), to, zone);
   }
 }
