@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/service/flink_clients.h"
 #include "base/service/owner.h"
 #include "processor/host/job_rights.h"
 
@@ -30,7 +31,7 @@ Status require_flink_rights(const service::ClientsView& clients, const CompiledJ
     const auth::Rights rights(authority, {"User:" + client.user, client.host});
     std::string right = needed.lacking(rights);
     if (right.empty() && !rights.may(auth::Operation::read, auth::ResourceType::group, group))
-      right = "Read on the groups with the prefix `weir-flink-`";
+      right = fmt::format("Read on the groups with the prefix `{}`", service::kFlinkClientPrefix);
     if (!right.empty())
       return Error(ErrorCode::policy_violation, "job",
                    fmt::format("Flink's user {} lacks {}; grant that, and try again", client.user, right));

@@ -63,7 +63,7 @@ Result<ScriptPtr> compile_and_explain(const std::string& stored) {
     TRY_ASSIGN(processor::CompiledJob job, processor::compile_stored(stored));
     CompiledScript script{nullptr, steps_of(job), processor::declares_functions(stored)};
     script.access = access_of(job, script.calls_functions);
-    for (const OutputPlan& output : job.outputs) script.writes_files |= output.table.has_connector("filesystem");
+    for (const OutputPlan& output : job.outputs) script.writes_files |= output.table.has_files();
     if (!script.calls_functions) {
       script.fingerprint = processor::scan_fingerprint(job);
       for (size_t i = 0; i < job.inputs.size(); ++i) script.scans.push_back(processor::scan_plan(job, i));

@@ -148,7 +148,7 @@ bool is_file_tuning(std::string_view key) {
 }
 
 bool writes_part_files(const Table& table) {
-  if (!table.has_connector("filesystem")) return false;
+  if (!table.has_files()) return false;
   return !table.partition_columns.empty() || std::ranges::any_of(table.outside->options, [](const auto& option) {
     const auto& [key, value] = option;
     if (key == "path") return local_path(value) != value || !s3_url(value).empty();
