@@ -106,7 +106,7 @@ def make(programs: Programs, stage: Path, output: Path) -> Path:
         "rootfs": {"type": "layers", "diff_ids": [f"sha256:{hashlib.sha256(files).hexdigest()}"]}}).encode())
     manifest, _ = add_blob("manifest.v1+json", json.dumps({
         "schemaVersion": 2, "mediaType": MEDIA_TYPE + "manifest.v1+json", "config": config, "layers": [layer]}).encode())
-    manifest |= {"platform": platform, "annotations": {"org.opencontainers.image.ref.name": programs.version}}
+    manifest |= {"platform": platform, "annotations": {"org.opencontainers.image.ref.name": programs.version, "io.containerd.image.name": f"weir:{programs.version}"}}
     write(layout / "index.json", json.dumps({"schemaVersion": 2, "manifests": [manifest]}))
     write(layout / "oci-layout", json.dumps({"imageLayoutVersion": "1.0.0"}))
     # `docker load` reads this file instead of index.json, unless it stores its images in containerd.
