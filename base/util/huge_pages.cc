@@ -26,6 +26,7 @@ constexpr bool kPooled = true;
 #endif
 
 constexpr size_t kPageBytes = 2 << 20, kSlabBytes = 2 * kPageBytes;
+constexpr size_t kSmallPageBytesMax = 64 << 10;  // on arm64; munmap() can only cut between pages
 constexpr size_t kUnitBytes = 32 << 10, kUnits = kSlabBytes / kUnitBytes;
 constexpr size_t kEmptySlabsKept = 3, kEmptySlabsKeptUntilTrim = 12;  // or as many as are in use
 
@@ -34,7 +35,7 @@ constexpr size_t kEmptySlabsKept = 3, kEmptySlabsKeptUntilTrim = 12;  // or as m
 class Pool {
  public:
   void* allocate(size_t bytes) {
-    if (bytes > kSlabBytes) return map(round_up(bytes, kUnitBytes));
+    if (bytes > kSlabBytes) return map(round_up(bytes, kSmallPageBytesMax));
     const std::lock_guard lock(mutex_);
     const Units run = run_of(bytes);
     const size_t last = kUnits - run.count();
@@ -50,7 +51,7 @@ class Pool {
   }
 
   void release(uint8_t* block, size_t bytes) {
-    if (bytes > kSlabBytes) return unmap(block, round_up(bytes, kUnitBytes));
+    if (bytes > kSlabBytes) return unmap(block, round_up(bytes, kSmallPageBytesMax));
     std::unique_lock lock(mutex_);
     const auto slab = std::find_if(slabs_.begin(), slabs_.end(),
                                    [&](const Slab& s) { return block >= s.bytes && block < s.bytes + kSlabBytes; });

@@ -48,6 +48,11 @@ TEST(HugePages, MostOfWhatIsReleasedGoesBackToTheSystem) {
   EXPECT_LE(mapped_bytes(), before + (16 << 20));
 }
 
+TEST(HugePages, AMappingEndsBetweenPagesOfAnySize) {
+  const Vector<char> large((4 << 20) + 1);
+  EXPECT_EQ(mapped_bytes() % (64 << 10), 0U);
+}
+
 TEST(HugePages, AVectorKeepsItsValuesWhileItOutgrowsSmallBlocks) {
   Vector<uint64_t> values;
   for (uint64_t i = 0; i < 1'000'000; ++i) values.push_back(i);
