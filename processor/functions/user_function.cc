@@ -85,8 +85,18 @@ class Value(ctypes.Structure):  # examples/functions/weir_function.h
             return ctypes.string_at(self.text, self.text_bytes).decode("utf-8", "replace")
         return (None, bool(self.integer), self.integer, self.real)[self.kind]
 
+def machine_of(path):
+    try:
+        with open(path, "rb") as file:
+            header = file.read(20)
+    except OSError:
+        return None
+    return header[18:] if header.startswith(b"\x7fELF") else None
+
 def load_c(path, module, name):
     symbol = "weir_function_" + name
+    if machine_of(path + ".so") not in (None, machine_of("/proc/self/exe")):  # the loader would call the file missing
+        raise OSError(f"{module}.so is for another processor; compile it for {os.uname().machine}")
     library = ctypes.CDLL(path + ".so")
     if not hasattr(library, symbol):
         raise LookupError(f"{module}.so exports no function {symbol}")

@@ -1,10 +1,12 @@
 #include "processor/functions/user_function.h"
 
+#include <elf.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <future>
 
 #include "processor/job/job_core.h"
@@ -173,6 +175,8 @@ TEST_F(UserFunctions, MayBeInASharedLibrary) {
             "record: t/0/0: function `text.distance`: RuntimeError: distance takes two texts");
   EXPECT_EQ(call("text.system", "INT", "x"),
             "job: function `text.system`: LookupError: text.so exports no function weir_function_system");
+  std::fstream(directory + "/text.so").seekp(offsetof(Elf64_Ehdr, e_machine)).put(EM_S390);
+  EXPECT_NE(call("text.backwards", "STRING", "x").find("text.so is for another processor"), std::string::npos);
   std::filesystem::remove_all(directory);
 }
 
