@@ -1,4 +1,5 @@
 #pragma once
+#include <cmath>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,12 @@ namespace weir::processor {
 
 /// What a row does to a table. An update is a row that is taken back, and the one that replaces it.
 enum class RowKind : uint8_t { insert, update_before, update_after, deletion };
+
+/// The real that a binary format writes. A computed NaN is negative on x86-64 and positive on arm64, and a key must
+/// have the same bytes on both.
+inline double written_real(const Vector& v, size_t row) {
+  return std::isnan(v.reals[row]) ? std::fabs(v.reals[row]) : v.reals[row];
+}
 
 /// Writes rows as the bytes of records: one implementation for each format. Called once per row, never per field.
 class RowEncoder {

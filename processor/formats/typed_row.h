@@ -29,7 +29,7 @@ inline TypedCell typed_cell(const Vector& v, size_t row) {
   if (v.null[row]) return {};
   if (v.type.is_string()) return {v.type, 0, v.strings[row]};
   if (v.type.kind == TypeKind::row) return {v.type};
-  return {v.type, v.type.is_float() ? std::bit_cast<int64_t>(v.reals[row]) : v.ints[row]};
+  return {v.type, v.type.is_float() ? std::bit_cast<int64_t>(written_real(v, row)) : v.ints[row]};
 }
 
 /// Takes the next value from the front of `row`. The fields of a ROW are the values after it.

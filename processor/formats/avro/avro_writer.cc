@@ -115,7 +115,7 @@ struct AvroOutput {
       if (type.kind == AvroType::Kind::string && find_invalid_utf8(value.bytes) != text.npos)
         append_decoded(text, value.bytes), value.bytes = text;
     } else if (v.type.is_float()) {
-      value.real = v.reals[row];
+      value.real = written_real(v, row);
     } else {
       value = {v.ints[row], static_cast<double>(v.ints[row])};
     }

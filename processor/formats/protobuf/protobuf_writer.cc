@@ -125,7 +125,7 @@ class ProtobufWriter final : public RowEncoder {
     } else if (b.field->enum_type()) {
       TRY_ASSIGN(value.whole, enum_number(b, v, row));
     } else if (b.type.is_float()) {
-      value.set_real(v.reals[row]);
+      value.set_real(written_real(v, row));
     } else if (b.type.is_text() && find_invalid_utf8(v.strings[row]) != std::string_view::npos) {
       append_decoded(bytes, v.strings[row]);
     } else if (b.type.is_string() && !b.type.is_decimal()) {

@@ -70,8 +70,8 @@ void RawWriter::append(std::string& out, const std::vector<const Vector*>& value
   if (v.null[row]) return;
   const size_t size = width(v.type.kind);
   if (size == 0) return void(out += v.strings[row]);
-  uint64_t bits = v.type.kind == TypeKind::double_  ? std::bit_cast<uint64_t>(v.reals[row])
-                  : v.type.kind == TypeKind::float_ ? std::bit_cast<uint32_t>(static_cast<float>(v.reals[row]))
+  uint64_t bits = v.type.kind == TypeKind::double_  ? std::bit_cast<uint64_t>(written_real(v, row))
+                  : v.type.kind == TypeKind::float_ ? std::bit_cast<uint32_t>(static_cast<float>(written_real(v, row)))
                                                     : static_cast<uint64_t>(v.ints[row]);
   for (size_t i = 0; i < size; ++i) out += static_cast<char>(bits >> 8 * (format_.little_endian ? i : size - 1 - i));
 }

@@ -67,6 +67,20 @@ TEST(NullRecords, AreWrittenForNullInTheRawFormat) {
       (RecordTexts{"1", "a (null)", " "}));
 }
 
+TEST(BinaryFormats, WriteTheSameNaNOnEveryProcessor) {
+  for (const char* format : {"raw", "avro"}) {
+    for (const std::string type : {"FLOAT", "DOUBLE"}) {
+      const auto written = [&](const std::string& value) {
+        return written_for(topic_table("t", "x " + type, "json") + topic_table("o", "x " + type, format) +
+                               "INSERT INTO o SELECT " + value + " FROM t",
+                           {R"({"x":"Infinity"})"});
+      };
+      EXPECT_EQ(written("x - x"), written("-(x - x)")) << format << type;
+      EXPECT_NE(written("x"), written("-x")) << format << type;
+    }
+  }
+}
+
 TEST(NullRecords, DeleteInAnUpsertTable) {
   const std::string tables = topic_table("t", "id INT, k STRING, v STRING", "json") +
                              topic_table("o", "k STRING, v STRING, PRIMARY KEY (k) NOT ENFORCED", "raw",
