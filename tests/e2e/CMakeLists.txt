@@ -151,6 +151,7 @@ weir_e2e(secure_cluster e2e 400 ../tools/security_test.py)
 weir_e2e(securing e2e 400 ../tools/securing_test.py)
 weir_e2e(completion e2e 180 ../tools/completion_test.py)
 weir_e2e(lab e2e 120 ../tools/lab_test.py)
+weir_e2e(service e2e 240 ../tools/service_test.py)
 weir_e2e(packages full 900 ../packaging/packages_test.py)
 
 # Whole systems on the JVM keep a core busy each. The tests with a disk of their own sync all file systems.

@@ -15,6 +15,8 @@
 #include "base/io/child_process.h"
 #include "base/text/shell_word.h"
 #include "base/util/uuid.h"
+#include "tools/cluster/client_files.h"
+#include "tools/cluster/local_security.h"
 #include "tools/cluster/node_settings.h"
 #include "tools/cluster/server_processes.h"
 
@@ -112,12 +114,14 @@ config::Values LocalCluster::properties(int node) const {
 }
 
 Status LocalCluster::save_properties(int node, const std::string& text) const {
-  if (read_text(file(node, ".properties")) == text) return {};
   std::error_code ignored;
   const std::string path = fs::weakly_canonical(file(node, ".properties"), ignored), draft = path + ".tmp";
+  const fs::file_status old = fs::status(path, ignored);
+  const bool exposed = !fs::exists(old) || (old.permissions() & fs::perms::others_read) != fs::perms::none;
+  if (exposed && holds_secrets(text)) return write_private_file(path, text);
+  if (read_text(path) == text) return {};
   std::ofstream out(draft);
-  if (const auto old = fs::status(path, ignored); out && fs::exists(old))
-    fs::permissions(draft, old.permissions(), ignored);
+  if (out && fs::exists(old)) fs::permissions(draft, old.permissions(), ignored);
   if (out << text << std::flush && ::rename(draft.c_str(), path.c_str()) == 0) return {};
   const std::string why = std::strerror(errno);
   fs::remove(draft, ignored);

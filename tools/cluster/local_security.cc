@@ -1,7 +1,9 @@
 #include "tools/cluster/local_security.h"
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
+#include "base/config/listener_settings.h"
 #include "base/tls/local_ca.h"
 #include "tools/cluster/client_files.h"
 
@@ -55,6 +57,21 @@ Status make_private_log_dir(const std::string& log_dir) {
   if (!code) return {};
   return Error::complete(ErrorCode::io_error, "local cluster",
                          fmt::format("{} cannot be made: {}", log_dir, code.message()));
+}
+
+bool is_secret_setting(std::string_view name, std::string_view value) {
+  const auto own = config::listener_key(name);
+  const config::KeyInfo* key = own ? own->key : config::find_broker_key(name);
+  if (key == nullptr || !key->is_secret() || key->name.find("certificate") != std::string::npos) return false;
+  if (name.ends_with(".url")) return value.find('@') != std::string_view::npos;
+  if (name.ends_with(".jaas.config"))
+    return RE2::PartialMatch(std::string(value), R"((password|Secret|user_\S+)\s*=\s*"?([^"$\s]|\$[^{]))");
+  return !value.empty() && !value.starts_with("${");
+}
+
+bool holds_secrets(std::string_view properties) {
+  const auto values = config::parse_properties(properties);
+  return values && std::ranges::any_of(*values, [](const auto& v) { return is_secret_setting(v.first, v.second); });
 }
 
 Status make_secrets(const LocalCluster& cluster, const StoreAdmin& store_admin) {

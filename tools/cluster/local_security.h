@@ -29,7 +29,12 @@ Status check_room_for_secrets(const std::string& dir);
 Status make_secrets(const LocalCluster& cluster, const StoreAdmin& store_admin);
 /// Writes the files that hold the admin's password and the nodes' addresses.
 Status write_admin_files(const LocalCluster& cluster, const std::string& password);
-/// Creates a node's log directory for its owner alone: it will hold the keys of all users.
+/// Creates a node's log directory for its owner alone: it will hold the keys of users and the passwords of jobs.
 Status make_private_log_dir(const std::string& log_dir);
+
+/// Whether the value is a token, password or key, rather than a placeholder or something public.
+bool is_secret_setting(std::string_view name, std::string_view value);
+/// Whether the text of a node's properties file has such a setting.
+bool holds_secrets(std::string_view properties);
 
 }  // namespace weir::cluster

@@ -75,6 +75,7 @@ Status format(const FormatArgs& args) {
     rest.remove_prefix(comma == std::string_view::npos ? rest.size() : comma + 1);
   }
   const std::string& dir = broker::log_dir_of(config);
+  (void)cluster::make_private_log_dir(dir);  // formatting reports a failure
   TRY(store_first_users(runtime->disk(), dir, args.users));
   const Status formatted = broker::format_log_dir(runtime->disk(), dir, meta,
                                                   voters.empty() && !args.none ? broker::InitialVoters() : voters);

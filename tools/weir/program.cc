@@ -1,10 +1,15 @@
 #include "tools/weir/program.h"
 
+#include <unistd.h>
+
+#include <csignal>
+
 #include <fmt/format.h>
 
 #include "processor/host/script_trial.h"
 #include "tools/cli/needed_acls.h"
 #include "tools/cli/secret_arguments.h"
+#include "tools/weir/signal_thread.h"
 
 namespace weir::cli {
 
@@ -31,8 +36,12 @@ Command all_commands(const Lab& lab) {
 }
 
 int run_weir(int argc, char** argv, const Lab& lab) {
+  if (::getpid() == 1) {  // the first process of a container gets only the signals that it handles
+    for (const int number : {SIGINT, SIGTERM, SIGALRM}) std::signal(number, [](int n) { ::_exit(128 + n); });
+  }
   if (argc == 2 && std::string_view(argv[1]) == processor::host::ScriptTrial::kArgument)
     return processor::host::serve_script_trial();
+  if (argc == 3 && argv[1] == main::kReloadArgument) return main::reload_process(argv[2]);
   Command app = all_commands(lab);
   const std::vector<std::string> words = take_secret_arguments({argv, static_cast<size_t>(argc)});
   std::vector<const char*> arguments(words.size());

@@ -4,6 +4,7 @@
 
 #include "base/io/runtime.h"
 #include "base/service/service.h"
+#include "tools/weir/service_manager.h"
 
 namespace weir::main {
 
@@ -13,7 +14,8 @@ class Reloader final : public service::Service {
  public:
   using Done = std::function<void(Status)>;
   using Part = std::function<void(const Done&)>;
-  Reloader(io::Runtime& loop, std::vector<Part> parts) : loop_(loop), parts_(std::move(parts)) {}
+  Reloader(io::Runtime& loop, std::vector<Part> parts, ServiceManager& manager)
+      : loop_(loop), manager_(manager), parts_(std::move(parts)) {}
 
   void add_routes(service::RouteTable& routes) override;
   void start() override { serving_ = true; }
@@ -24,6 +26,7 @@ class Reloader final : public service::Service {
 
  private:
   io::Runtime& loop_;
+  ServiceManager& manager_;
   const std::vector<Part> parts_;
   bool serving_ = false;
 };

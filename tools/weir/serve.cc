@@ -5,7 +5,6 @@
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -49,15 +48,19 @@
 #include "processor/monitor/results/query_api.h"
 #include "processor/monitor/results/window_api.h"
 #include "processor/sql/passwords.h"
+#include "tools/cluster/local_security.h"
 #include "tools/console/client_routes.h"
 #include "tools/console/drill_routes.h"
 #include "tools/console/panel_store.h"
 #include "tools/mirror/mirror_service.h"
 #include "tools/weir/crash_watch.h"
+#include "tools/weir/exposed_files.h"
 #include "tools/weir/loop_watchdog.h"
 #include "tools/weir/machine_memory.h"
 #include "tools/weir/reloader.h"
+#include "tools/weir/service_manager.h"
 #include "tools/weir/signal_thread.h"
+#include "tools/weir/startup_error.h"
 #include "tools/weir/web_start.h"
 #include "web/api/openapi.h"
 #include "web/http/peers.h"
@@ -93,15 +96,6 @@ std::string host_name() {
   std::string full = found->ai_canonname ? found->ai_canonname : name;
   ::freeaddrinfo(found);
   return full;
-}
-
-/// The metadata and the journal hold the keys of SCRAM users.
-void warn_if_others_read(const std::string& log_dir, const broker::ListenPlan& plan) {
-  const auto has_sasl = [&](const broker::ListenerSpec& listener) { return plan.protocol_of(listener.name).sasl; };
-  struct stat found {};
-  if (std::ranges::any_of(plan.open, has_sasl) && ::stat(log_dir.c_str(), &found) == 0 &&
-      (found.st_mode & S_IXOTH) != 0)
-    WEIR_WARN("every user of this machine can read the records and SCRAM keys in {0}; run `chmod o= {0}`", log_dir);
 }
 
 /// Waits for the lock of a log directory. A killed process keeps its lock until the
@@ -157,6 +151,7 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
                                "of a new cluster), or start with --auto-format",
                                node.log_dir));
     }
+    (void)cluster::make_private_log_dir(node.log_dir);  // formatting reports a failure
     TRY(broker::format_log_dir(runtime.disk(), node.log_dir, {node.cluster_id, c.node_id, node.directory_id}, {}));
     return {};
   }
@@ -317,20 +312,22 @@ Result<std::unique_ptr<io::Runtime>> open_runtime(const config::BrokerConfig& co
   return runtime;
 }
 
-Result<broker::NodeOptions> options_of_node(io::Runtime& rt, const ServeOptions& options) {
+Result<broker::NodeOptions> options_of_node(io::Runtime& rt, const ServeOptions& options, ServiceManager& manager) {
   broker::NodeOptions node_options;
   node_options.config = options.config;
   node_options.host_name = host_name;
   node_options.reserve_bytes = 8 << 20;
   node_options.retry_locked = LockWait(broker::log_dir_of(options.config));
-  node_options.on_storage_failed = [dir = broker::log_dir_of(options.config)](const Error&) {
+  node_options.on_storage_failed = [&manager, dir = broker::log_dir_of(options.config)](const Error& why) {
     // Without its only directory a node would just keep others waiting. When it exits, they notice at once and lead its
     // partitions. There is nothing left to close cleanly.
     WEIR_ERROR("this node ends, because its log directory {} failed", dir);
+    manager.end("Failed: " + startup_text(why));
     std::fflush(nullptr);
     ::_exit(1);
   };
-  node_options.on_foreign_metadata = [](const Error&) {
+  node_options.on_foreign_metadata = [&manager](const Error& why) {
+    manager.end("Failed: " + startup_text(why));
     std::fflush(nullptr);  // the quorum has logged the reason and what to do
     ::_exit(1);
   };
@@ -352,7 +349,7 @@ struct OpenedNode {
   std::unique_ptr<broker::Node> node;
 };
 
-Result<OpenedNode> open_node(const ServeOptions& options) {
+Result<OpenedNode> open_node(const ServeOptions& options, ServiceManager& manager) {
   OpenedNode out;
   TRY_ASSIGN(out.plan, broker::plan_listeners(options.config));  // before anything is formatted
   TRY(broker::ListenerSecurity::check(options.config, out.plan));
@@ -360,10 +357,11 @@ Result<OpenedNode> open_node(const ServeOptions& options) {
   raise_descriptor_limit();
   processor::set_user_function_host({options.config.weir_functions_dir, {}});
   TRY_ASSIGN(out.runtime, open_runtime(options.config));
-  TRY_ASSIGN(broker::NodeOptions node_options, options_of_node(*out.runtime, options));
+  TRY_ASSIGN(broker::NodeOptions node_options, options_of_node(*out.runtime, options, manager));
   TRY(broker::check_roles(options.config, node_options.voters, out.plan.warnings));
   for (const std::string& w : out.plan.warnings) WEIR_WARN("{}", w);
   warn_if_others_read(node_options.log_dir, out.plan);
+  if (!options.container) warn_if_others_read_secrets(options.config);  // a container has no other users
   out.cluster_id = node_options.cluster_id;
   out.voters = node_options.voters;
   if (node_options.readmit_voter) out.admission_file = broker::admission_file(node_options.log_dir);
@@ -424,10 +422,18 @@ void print_ready(const ServeOptions& options, const OpenedNode& opened, const st
   std::fflush(stdout);
 }
 
+ServiceManager::Standing standing_of(broker::Node& node) {
+  const replication::QuorumNode& quorum = node.services().quorum;
+  const replication::VoterSet voters = quorum.voters();
+  return {.serves = node.ready(),
+          .has_leader = quorum.view().leader != kNoBroker,
+          .is_only_voter = voters.size() == 1 && voters.contains(node.services().config.node_id)};
+}
+
 /// Starts the node and, once it is ready, its services. Returns when a signal has stopped them all.
 Status run_node(const ServeOptions& options, const OpenedNode& opened, broker::NodeStatus& status,
                 const service::ServiceList& services, Reloader& reloader, web::WebServer& server,
-                const std::function<void()>& on_ready) {
+                ServiceManager& manager, const std::function<void()>& on_ready) {
   io::Runtime& rt = *opened.runtime;
   broker::Node& node = *opened.node;
   bool stopping = false;
@@ -435,6 +441,7 @@ Status run_node(const ServeOptions& options, const OpenedNode& opened, broker::N
   auto stop = [&] {
     if (std::exchange(stopping, true)) return;
     WEIR_INFO("stopping");
+    manager.stopping();
     status.stop();
     service::stop_all(services, [&] {
       node.stop([&](Status s) {
@@ -448,9 +455,18 @@ Status run_node(const ServeOptions& options, const OpenedNode& opened, broker::N
     status.set_ready();
     give_back_startup_pages();
     for (service::Service* service : services) service->start();
+    manager.look(standing_of(node));
   };
-  SignalThread signals(rt, stop, [&] { reloader.reload([](const service::Reply&) {}); });
+  SignalThread signals(rt, stop, [&](const auto& done) {
+    reloader.reload([done](const service::Reply& reply) { done(reply.status == 200); });
+  });
   TRY(node.start(ready));
+  io::Timer next_look([&] {
+    if (stopping) return;
+    manager.look(standing_of(node));
+    rt.arm_in(next_look, std::chrono::seconds(1));
+  });
+  if (manager.is_present()) rt.arm_in(next_look, {});
   if (!opened.admission_file.empty()) {  // the admission is valid for one start
     if (Status s = rt.disk().remove(opened.admission_file); !s) WEIR_WARN("{}", s.error().message());
   }
@@ -466,41 +482,11 @@ Status run_node(const ServeOptions& options, const OpenedNode& opened, broker::N
   return stopped;
 }
 
-}  // namespace
-
-Result<config::BrokerConfig> load_config(const std::string& path, const std::vector<std::string>& overrides) {
-  const auto in_file = [&](const Error& e) { return Error(e.code, "config", fmt::format("{}: {}", path, e.detail)); };
-  TRY_ASSIGN(const std::string bytes, read_saved_bytes(path, config::kFileBytesMax));
-  config::Warnings warnings;
-  auto values = config::parse_properties(bytes, &warnings);
-  if (!values) return in_file(values.error());
-  TRY_ASSIGN(config::Values literal, config::parse_undecoded_properties(bytes));
-  for (const std::string& w : std::exchange(warnings, {})) WEIR_WARN("{}: {}", path, w);
-  for (const std::string& o : overrides) {
-    size_t eq = o.find('=');
-    if (eq == std::string::npos)
-      return Error(ErrorCode::invalid_argument, "config", fmt::format("'{}' is not key=value", o));
-    literal[o.substr(0, eq)] = (*values)[o.substr(0, eq)] = o.substr(eq + 1);
-  }
-  if (!values->contains("log.dirs") && !values->contains("log.dir") && values->contains("metadata.log.dir")) {
-    (*values)["log.dirs"] = values->extract("metadata.log.dir").mapped();
-    literal["log.dirs"] = config::find_broker_key("log.dir")->default_text;
-  }
-  auto config = config::make_broker_config(*values, warnings);
-  if (!config) return in_file(config.error());
-  for (const std::string& w : warnings) WEIR_WARN("{}", w);
-  if (const char* java_options = std::getenv("KAFKA_OPTS")) TRY(auth::add_jaas_file(java_options, *config));
-  if (config->node_id < 0)
-    return Error(ErrorCode::invalid_config, "config", fmt::format("{}: node.id is missing", path));
-  config->path = path;
-  keep_literal_log_dir(std::move(literal), *config);
-  return config;
-}
-
-Status serve(const ServeOptions& options) {
+Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
   const int64_t started = mono_clock_ms();
   if (!prepare_process(options)) return {};
-  TRY_ASSIGN(const OpenedNode opened, open_node(options));
+  manager.begin_recovery();
+  TRY_ASSIGN(const OpenedNode opened, open_node(options, manager));
   io::Runtime& rt = *opened.runtime;
   broker::Node& node = *opened.node;
 
@@ -548,7 +534,7 @@ Status serve(const ServeOptions& options) {
   broker::AbandonedCopies abandoned(local, [&mirrors](const std::string& name) { return mirrors.lacks(name); });
   console::PanelStore panels(local, [](std::string_view sql) { return processor::hide_passwords(sql) != sql; });
   broker::registry::SchemaRegistry schemas(local);
-  Reloader reloader(rt, reloaded_parts(node.services(), *monitoring));
+  Reloader reloader(rt, reloaded_parts(node.services(), *monitoring), manager);
   services = {&audit,         &history,     &schemas, &jobs,    &selects,     monitoring.get(), &queries,
               &notifications, &event_store, &events,  &alerts,  &client_work, &panels,          &reloader,
               &clients,       &losses,      &trends,  &mirrors, &abandoned};
@@ -566,8 +552,46 @@ Status serve(const ServeOptions& options) {
     notifications.set_external_url(urls.advertised);
     alerts.set_external_url(urls.advertised);
   }
-  return run_node(options, opened, status, services, reloader, server,
+  return run_node(options, opened, status, services, reloader, server, manager,
                   [&] { print_ready(options, opened, urls.local, mono_clock_ms() - started); });
+}
+
+}  // namespace
+
+Result<config::BrokerConfig> load_config(const std::string& path, const std::vector<std::string>& overrides) {
+  const auto in_file = [&](const Error& e) { return Error(e.code, "config", fmt::format("{}: {}", path, e.detail)); };
+  TRY_ASSIGN(const std::string bytes, read_saved_bytes(path, config::kFileBytesMax));
+  config::Warnings warnings;
+  auto values = config::parse_properties(bytes, &warnings);
+  if (!values) return in_file(values.error());
+  TRY_ASSIGN(config::Values literal, config::parse_undecoded_properties(bytes));
+  for (const std::string& w : std::exchange(warnings, {})) WEIR_WARN("{}: {}", path, w);
+  for (const std::string& o : overrides) {
+    size_t eq = o.find('=');
+    if (eq == std::string::npos)
+      return Error(ErrorCode::invalid_argument, "config", fmt::format("'{}' is not key=value", o));
+    literal[o.substr(0, eq)] = (*values)[o.substr(0, eq)] = o.substr(eq + 1);
+  }
+  if (!values->contains("log.dirs") && !values->contains("log.dir") && values->contains("metadata.log.dir")) {
+    (*values)["log.dirs"] = values->extract("metadata.log.dir").mapped();
+    literal["log.dirs"] = config::find_broker_key("log.dir")->default_text;
+  }
+  auto config = config::make_broker_config(*values, warnings);
+  if (!config) return in_file(config.error());
+  for (const std::string& w : warnings) WEIR_WARN("{}", w);
+  if (const char* java_options = std::getenv("KAFKA_OPTS")) TRY(auth::add_jaas_file(java_options, *config));
+  if (config->node_id < 0)
+    return Error(ErrorCode::invalid_config, "config", fmt::format("{}: node.id is missing", path));
+  config->path = path;
+  keep_literal_log_dir(std::move(literal), *config);
+  return config;
+}
+
+Status serve(const ServeOptions& options) {
+  ServiceManager manager;
+  Status outcome = open_and_run(options, manager);
+  manager.end(outcome ? "Stopped" : "Failed: " + startup_text(outcome.error()));
+  return outcome;
 }
 
 }  // namespace weir::main

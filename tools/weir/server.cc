@@ -2,6 +2,7 @@
 #include "tools/cli/session.h"
 #include "tools/weir/program.h"
 #include "tools/weir/serve.h"
+#include "tools/weir/service_manager.h"
 #include "tools/weir/startup_error.h"
 
 namespace weir::cli {
@@ -27,7 +28,10 @@ void add_server(Command& app, const Lab& lab) {
     if (Status s = args->mutation.empty() ? Status{} : lab.mutate(args->mutation); !s) return report_status(s);
     if (args->container) config::prepend_environment(environ, args->overrides);
     auto config = main::load_config(args->file, args->overrides);
-    if (!config) return main::report_startup(config.error());
+    if (!config) {
+      main::ServiceManager().end("Failed: " + main::startup_text(config.error()));
+      return main::report_startup(config.error());
+    }
     main::ServeOptions options;
     options.config = std::move(*config);
     options.auto_format = args->auto_format;

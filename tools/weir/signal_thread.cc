@@ -4,12 +4,22 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#include <charconv>
 #include <csignal>
+#include <cstdio>
 
 #include "base/util/diag.h"
 
 namespace weir::main {
 namespace {
+
+constexpr int kWantsOutcome = 0x77656972;  // the value of a queued SIGHUP
+constexpr int kOutcomeSignal = SIGURG;     // ignored by default, in case another process has got the sender's id
+
+void send_outcome(const siginfo_t& request, bool succeeded) {
+  if (request.si_code == SI_QUEUE && request.si_value.sival_int == kWantsOutcome && request.si_pid > 0)
+    ::sigqueue(request.si_pid, kOutcomeSignal, {.sival_int = succeeded ? 1 : 0});
+}
 
 /// Operators send SIGQUIT to Kafka for a dump of its threads, and scripts send the last two after rotating logs.
 sigset_t awaited_signals() {
@@ -39,16 +49,19 @@ void SignalThread::block() {
   for (const int signal : {SIGPIPE, SIGXFSZ}) std::signal(signal, SIG_IGN);
 }
 
-SignalThread::SignalThread(io::Runtime& runtime, std::function<void()> stop, std::function<void()> reload) {
+SignalThread::SignalThread(io::Runtime& runtime, std::function<void()> stop, Reload reload) {
   const bool ends_with_terminal = has_terminal() && !started_by_nohup();
   thread_ = std::thread([this, &runtime, ends_with_terminal, stop = std::move(stop), reload = std::move(reload)] {
     const sigset_t set = awaited_signals();
-    for (int signal = 0; ::sigwait(&set, &signal) == 0 && !done_;) {
-      if (signal == SIGHUP)
-        runtime.post(ends_with_terminal && !has_terminal() ? stop : reload);
-      else if (signal == SIGINT || signal == SIGTERM)
+    while (true) {
+      siginfo_t info{};
+      const int signal = ::sigwaitinfo(&set, &info);
+      if (done_) return;
+      if (signal == SIGINT || signal == SIGTERM || (signal == SIGHUP && ends_with_terminal && !has_terminal()))
         runtime.post(stop);
-      else
+      else if (signal == SIGHUP)
+        runtime.post([reload, info] { reload([info](bool succeeded) { send_outcome(info, succeeded); }); });
+      else if (signal > 0)  // SIGCONT interrupts the wait
         WEIR_INFO("signal {} has no effect; SIGTERM stops this node, and SIGHUP reloads its files", signal);
     }
   });
@@ -58,6 +71,28 @@ SignalThread::~SignalThread() {
   done_ = true;
   ::pthread_kill(thread_.native_handle(), SIGINT);
   thread_.join();
+}
+
+int reload_process(std::string_view pid_text) {
+  const auto fail = [&](const char* why) {
+    fmt::print(stderr, "weir: process {} {}\n", pid_text, why);
+    return 1;
+  };
+  sigset_t set;
+  sigemptyset(&set);
+  sigaddset(&set, kOutcomeSignal);
+  ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
+  pid_t pid = 0;
+  const char* end = pid_text.data() + pid_text.size();
+  if (std::from_chars(pid_text.data(), end, pid).ptr != end || pid <= 0 ||
+      ::sigqueue(pid, SIGHUP, {.sival_int = kWantsOutcome}) != 0)
+    return fail("does not exist, or belongs to another user");
+  constexpr timespec kSecond{1, 0};
+  for (int seconds = 0; seconds < 80 && ::kill(pid, 0) == 0; ++seconds) {  // systemd waits for 90 s
+    if (siginfo_t info{}; ::sigtimedwait(&set, &info, &kSecond) > 0 && info.si_pid == pid)
+      return info.si_value.sival_int == 1 ? 0 : fail("has failed to reload; its log says why");
+  }
+  return fail("has not finished its reload; see its log");
 }
 
 }  // namespace weir::main

@@ -1,0 +1,48 @@
+#include "tools/weir/exposed_files.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+
+#include "base/config/environment.h"
+#include "base/text/saved_text.h"
+#include "base/util/diag.h"
+#include "tools/cluster/local_security.h"
+
+namespace weir::main {
+
+void warn_if_others_read(const std::string& log_dir, const broker::ListenPlan& plan) {
+  const auto has_sasl = [&](const broker::ListenerSpec& listener) { return plan.protocol_of(listener.name).sasl; };
+  struct stat found {};
+  if (std::ranges::any_of(plan.open, has_sasl) && ::stat(log_dir.c_str(), &found) == 0 &&
+      (found.st_mode & S_IXOTH) != 0)
+    WEIR_WARN("every user of this machine can read the records and SCRAM keys in {0}; run `chmod o= {0}`", log_dir);
+}
+
+void warn_if_others_read_secrets(const config::BrokerConfig& config) {
+  const auto is_exposed = [](const std::string& path) {
+    struct stat found {};
+    return ::stat(path.c_str(), &found) == 0 && S_ISREG(found.st_mode) && (found.st_mode & S_IROTH) != 0;
+  };
+  std::set<std::string> paths;
+  if (is_exposed(config.path)) {
+    const auto text = read_saved_bytes(config.path, config::kFileBytesMax);
+    if (text && cluster::holds_secrets(*text)) paths.insert(config.path);
+  }
+  for (const auto& [key, value] : config.set) {
+    if (key.ends_with("ssl.keystore.location")) paths.insert(value);
+    if (config.files.contains(key) && cluster::is_secret_setting(key, value)) paths.insert(config.files.at(key));
+  }
+  if (const char* java_options = std::getenv("KAFKA_OPTS")) paths.insert(config::jaas_file_of(java_options));
+  for (const std::string& path : paths) {
+    if (is_exposed(path))
+      WEIR_WARN(
+          "{0} holds a token, password or key, and is readable by everybody; give it to this node's user or group, and "
+          "run `chmod o= {0}`",
+          path);
+  }
+}
+
+}  // namespace weir::main
