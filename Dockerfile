@@ -7,6 +7,7 @@ RUN tools/package && mkdir /image && tar -xpf build/release/packaging/layer.tar 
 FROM scratch
 COPY --from=build /image /
 ENV PATH=/usr/local/bin:/usr/bin:/bin
+ENV HOME=/home/weir
 ENV WEIR_SECRETS_DIR=/etc/kafka/secrets
 USER 1000:1000
 WORKDIR /home/weir

@@ -13,7 +13,12 @@ from programs import Programs
 COMMANDS_OF = ("bash", "dash", "coreutils", "grep", "sed")
 USER_ID = 1000  # as in Apache Kafka's image
 # The group root may write here too, for platforms that run containers with an arbitrary user id.
-WRITABLE = ("home/weir", "var/lib/kafka", "var/lib/kafka/data", "var/lib/kafka/sinks")
+WRITABLE = ("home/weir", "var/lib/kafka", "var/lib/kafka/data", "mnt/sinks")
+LINKS = {  # README.md explains those for sinks
+    "var/lib/kafka/sinks": "data/sinks",
+    "var/lib/kafka/data/sinks": "/mnt/sinks",
+    "home/weir/.weir_history": "/var/lib/kafka/data/.weir_history",
+}
 TEXTS = {
     "etc/passwd": f"root:x:0:0::/:/bin/bash\nweir:x:{USER_ID}:{USER_ID}::/home/weir:/bin/bash\n",
     "etc/group": f"root:x:0:\nweir:x:{USER_ID}:\n",
@@ -54,6 +59,8 @@ def write_layer(programs: Programs, root: Path, layer: Path) -> None:
         copy(SOURCE / "packaging/image" / name, root / "etc/kafka/docker" / name)
     for directory in (*WRITABLE, "etc/kafka/secrets", "mnt/shared/config", "tmp", "dev", "proc", "sys"):
         (root / directory).mkdir(parents=True, exist_ok=True)
+    for name, target in LINKS.items():
+        (root / name).symlink_to(target)
 
     def set_owner_and_mode(entry: tarfile.TarInfo) -> tarfile.TarInfo:
         entry.uid = entry.gid = 0
@@ -106,7 +113,9 @@ def make(programs: Programs, stage: Path, output: Path) -> Path:
         "rootfs": {"type": "layers", "diff_ids": [f"sha256:{hashlib.sha256(files).hexdigest()}"]}}).encode())
     manifest, _ = add_blob("manifest.v1+json", json.dumps({
         "schemaVersion": 2, "mediaType": MEDIA_TYPE + "manifest.v1+json", "config": config, "layers": [layer]}).encode())
-    manifest |= {"platform": platform, "annotations": {"org.opencontainers.image.ref.name": programs.version, "io.containerd.image.name": f"weir:{programs.version}"}}
+    # podman and containerd read the second name, umoci and skopeo the first.
+    names = {"org.opencontainers.image.ref.name": programs.version, "io.containerd.image.name": f"weir:{programs.version}"}
+    manifest |= {"platform": platform, "annotations": names}
     write(layout / "index.json", json.dumps({"schemaVersion": 2, "manifests": [manifest]}))
     write(layout / "oci-layout", json.dumps({"imageLayoutVersion": "1.0.0"}))
     # `docker load` reads this file instead of index.json, unless it stores its images in containerd.
