@@ -10,7 +10,7 @@ option(WEIR_SANITIZE "Sanitizers to build with: address,undefined or thread" "")
 option(WEIR_TESTS "Build the tests and benchmarks, too" OFF)
 option(WEIR_WERROR "Treat warnings as errors, if the compiler is the one that CI uses" OFF)
 option(CMAKE_UNITY_BUILD "Compile many sources as one, which halves the time of a first build" ON)
-option(WEIR_PCH "Precompile the standard library and fmt headers" ON)
+option(WEIR_PCH "Precompile the headers that most sources include" ON)
 option(WEIR_UI "Build the dashboard with npm and embed it" ON)
 
 if(NOT CMAKE_BUILD_TYPE)

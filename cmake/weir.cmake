@@ -70,6 +70,9 @@ function(weir_level target level)
     target_precompile_headers(${pch} PRIVATE <algorithm> <atomic> <charconv> <chrono> <cmath> <cstdint> <cstring> <deque> <filesystem> <fstream> <functional>
       <future> <list> <map> <memory> <mutex> <optional> <random> <ranges> <set> <span> <sstream> <string> <string_view> <thread> <unordered_map> <unordered_set>
       <utility> <variant> <vector> <fmt/format.h> <re2/re2.h> <simdjson.h>)
+    if(CMAKE_UNITY_BUILD)
+      target_precompile_headers(${pch} PRIVATE ${CMAKE_SOURCE_DIR}/cmake/precompiled.h)
+    endif()
     if(level STREQUAL TEST)
       target_link_libraries(${pch} PRIVATE GTest::gtest GTest::gmock)
       target_precompile_headers(${pch} PRIVATE <gtest/gtest.h> <gmock/gmock.h>)

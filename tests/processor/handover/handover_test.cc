@@ -166,7 +166,7 @@ std::string why(const Result<T>& result) {
 void write_case(const Log& log, const std::vector<std::string>& statements, const Written& before, const Written& all) {
   const char* path = std::getenv("WEIR_HANDOVER_CASES");
   if (!path) return;
-  JsonWriter out;
+  weir::JsonWriter out;
   out.begin_object().field("statements", statements);
   for (size_t p = 0; p < log.size(); ++p) out.field(std::to_string(p), log[p]);
   std::vector<std::string> rows;
