@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 # Clang compiles Weir faster than GCC does, and CI uses it.
 find_program(WEIR_CLANG clang++-16)
-if(WEIR_CLANG AND NOT CMAKE_CXX_COMPILER AND NOT DEFINED ENV{CXX})
+if(WEIR_CLANG AND NOT CMAKE_CXX_COMPILER AND NOT CMAKE_TOOLCHAIN_FILE AND NOT DEFINED ENV{CXX})
   set(CMAKE_CXX_COMPILER ${WEIR_CLANG} CACHE FILEPATH "The C++ compiler")
 endif()
 project(weir VERSION 0.3.0 LANGUAGES CXX)

@@ -19,14 +19,17 @@ set(WEIR_PCH_FLAGS $<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess> "$<$<CXX_COMPILER_
 set(WEIR_WARM $<IF:$<CXX_COMPILER_ID:Clang>,-Oz,-O1>)
 set(WEIR_COLD -O0)
 set(WEIR_TEST -O0)
-find_program(WEIR_MOLD mold)
-if(WEIR_MOLD)
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=mold WEIR_LINKS_WITH_MOLD)  # a cross compiler may not find it
+if(WEIR_LINKS_WITH_MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
 add_library(weir_flags INTERFACE)
 target_include_directories(weir_flags INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_options(weir_flags INTERFACE -Wall -Wextra -Wno-missing-field-initializers -fno-omit-frame-pointer
+  # Every architecture must compute the same results. By default, arm64 has an unsigned char and rounds a * b + c only once.
+  -fsigned-char -ffp-contract=off
   # GCC 12 takes the inside of an empty std::optional<std::vector> for read when it inlines a move.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
   # GCC 12 sees overlaps and overruns in its own std::string that are not there (GCC bugs 105329, 105651, 105762); which ones depends on what it inlines.
@@ -34,6 +37,7 @@ target_compile_options(weir_flags INTERFACE -Wall -Wextra -Wno-missing-field-ini
   $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(weir_flags INTERFACE --param=ggc-min-heapsize=786432)  # GCC collects no garbage below 768 MiB
+  target_compile_options(weir_flags INTERFACE -Wno-psabi)  # notes on arm64 about linking with code of GCC 9
 endif()
 # Another compiler has other warnings, which must not stop somebody who only wants to run Weir.
 if(WEIR_WERROR AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION MATCHES "^16\\.")
