@@ -1,3 +1,9 @@
-foreach(folder command client cluster manage copy backup drill console mirror cli loadgen)
+# What commands and the dashboard do to a cluster. These folders share most of their templates, so they compile faster as one library.
+weir_library(weir_manage HOT manage/record_* manage/ordered_scan manage/spread mirror/*_partition mirror/log_cursor
+  WARM manage/groups manage/survey copy/bulk_requests copy/catalog_groups copy/catalog_topics backup mirror/assessment mirror/copier_feed mirror/reports mirror/watch
+       drill/ack_log drill/ledger drill/load drill/observer drill/relay drill/transaction_load drill/workload
+  COLD cluster manage copy mirror drill console backup/lock backup/prune backup/restore backup/verify
+  DEPS weir_client weir_jobs)
+foreach(folder command client cli loadgen)
   add_subdirectory(${folder})
 endforeach()

@@ -1,1 +1,0 @@
-weir_library(weir_backup WARM . COLD lock prune restore verify DEPS weir_jobs weir_copy)

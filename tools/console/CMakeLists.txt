@@ -1,1 +1,0 @@
-weir_library(weir_console COLD . DEPS weir_manage weir_drill weir_service)
