@@ -25,10 +25,13 @@ bool is_within(const fs::path& path, const fs::path& folder) {
 }
 
 /// Recognizes log directories by their contents, because other nodes on this machine have some, too.
+/// A folder `sinks` that the operator has made at the top does not count: a container has only that one volume.
 bool is_in_log_directory(fs::path folder) {
   std::error_code ignored;
-  while (!fs::is_regular_file(folder / "meta.properties", ignored)) {
+  bool in_sinks = false;
+  while (in_sinks || !fs::is_regular_file(folder / "meta.properties", ignored)) {
     if (!folder.has_relative_path()) return false;
+    in_sinks = folder.filename() == "sinks" && fs::is_directory(folder, ignored);
     folder = folder.parent_path();
   }
   return true;

@@ -126,5 +126,22 @@ TEST_F(FilesOfANode, SinksNeverWriteInALogDirectory) {
   EXPECT_TRUE(access.sink_folder(dir + "/out").ok());
 }
 
+TEST_F(FilesOfANode, OnlyAnExistingFolderForSinksIsOpenInALogDirectory) {
+  const std::string log = dir + "/out/log";
+  EXPECT_EQ(access.part_folder(log + "/sinks/new").code(), ErrorCode::invalid_config);
+  for (const char* folder : {"/sinks/deep", "/sinks/other", "/sinks-0", "/topic-0/sinks"})
+    std::filesystem::create_directories(log + folder);
+  std::filesystem::create_directory_symlink(log + "/topic-0", log + "/sinks/exit");
+  std::ofstream(log + "/sinks/other/meta.properties") << "line\n";
+  for (const FileAccess& rules : {access, FileAccess()}) {
+    for (const char* path : {"/sinks", "/sinks/deep"})
+      EXPECT_TRUE(rules.part_folder(log + path).ok() && rules.source_path(log + path).ok()) << path;
+    for (const char* path : {"/sinks/..", "/sinks/exit", "/sinks/other", "/sinks-0", "/topic-0/sinks"}) {
+      EXPECT_EQ(rules.part_folder(log + path).code(), ErrorCode::invalid_config) << path;
+      EXPECT_EQ(rules.source_path(log + path).code(), ErrorCode::invalid_config) << path;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace weir::processor
