@@ -46,6 +46,7 @@ void add_history(Command& app);
 void add_backup(Command& app);
 void add_restore(Command& app);
 void add_bench(Command& app);
+void add_zone(Command& app);
 void add_drill(Command& app, const Lab& lab, const cluster::StoreAdmin& store_admin);
 void add_sim(Command& app, const Lab& lab);
 

@@ -23,7 +23,7 @@ Command all_commands(const Lab& lab) {
                     add_health,  add_history, add_transaction, add_node,   add_balance, add_mirror, add_panel,
                     add_user,    add_acl,     add_quota,       add_dump,   add_bench})
     add(app);
-  for (auto* add : {add_backup, add_restore}) add(app);
+  for (auto* add : {add_backup, add_restore, add_zone}) add(app);
   add_completion(app, [] { return all_commands({}); });
   add_drill(app, lab, store_local_admin);
   add_sim(app, lab);
