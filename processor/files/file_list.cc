@@ -28,7 +28,7 @@ Error unreadable_path(const std::string& path, const std::string& why) {
 bool holds_no_rows(const std::filesystem::path& part) {
   const std::string& name = part.native();
   return name.starts_with('.') || (name.starts_with('_') && name.find('=') == std::string::npos) ||
-         name.ends_with(".jsonl.written");
+         name.ends_with(".jsonl.written") || name == "lost+found";
 }
 
 WallMillis modified_ms_of(const struct stat& status) {

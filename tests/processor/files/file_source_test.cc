@@ -109,7 +109,7 @@ TEST_F(FilesToRead, FoldersGivePartitionsAndHideDrafts) {
       "(d STRING, n INT, h INT, f STRING NOT NULL METADATA FROM 'file.name', `file.size` INT METADATA) PARTITIONED BY "
       "(d, h)";
   save("d=a%2Fb/h=10/p", "2"), save("d=a%2Fb/h=9/q", "1\n"), save("d=c/h=__HIVE_DEFAULT_PARTITION__/p", "3");
-  for (const char* hidden : {"_SUCCESS", "_temporary/p", "d=c/.p.crc"}) save(hidden, "x");
+  for (const char* hidden : {"_SUCCESS", "_temporary/p", "d=c/.p.crc", "lost+found/p"}) save(hidden, "x");
   const std::string last = R"({"d":"c","n":3,"h":null,"f":"p","file.size":1})";
   EXPECT_EQ(select(""),
             R"({"d":"a/b","n":1,"h":9,"f":"q","file.size":2}{"d":"a/b","n":2,"h":10,"f":"p","file.size":1})" + last);
