@@ -146,6 +146,19 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     return set > 0 ? static_cast<size_t>(set) : default_answer_memory(o.machine_memory_bytes);
   }
 
+  void warn_of_little_memory() const {
+    const config::BrokerConfig& c = options_.config;
+    uint64_t mib = answer_bytes(options_) >> 20;
+    for (const int64_t bytes : {c.weir_request_memory_bytes, c.weir_tail_cache_bytes, c.weir_series_memory_bytes})
+      mib += static_cast<uint64_t>(bytes) >> 20;
+    if (const uint64_t limit = options_.machine_memory_bytes >> 20; limit > 0 && mib > limit)
+      WEIR_WARN(
+          "this node has {} MiB of memory, but may use {} MiB under load, and would then be killed; give it more, or "
+          "lower weir.request.memory.bytes, weir.answer.memory.bytes, weir.series.memory.bytes or "
+          "weir.tail.cache.bytes",
+          limit, mib);
+  }
+
   /// Lets connections that stopped for lack of memory take requests again.
   void go_on_soon() {
     if (go_on_planned_ || closing_) return;
@@ -397,6 +410,7 @@ Status NodeImpl::open() {
   TRY_ASSIGN(Authorizer authorizer, Authorizer::from(c));
   authority_ = std::make_unique<NodeAuthority>(std::move(authorizer));
   TRY(throttles_.connections().configure(c, plan_));
+  warn_of_little_memory();
   log::LogSetOptions lo;
   lo.dir = options_.log_dir;
   lo.journal_bytes_max = static_cast<uint64_t>(c.weir_journal_bytes);
