@@ -98,6 +98,7 @@ class Node final : public QuorumNode, private QuorumListener {
     }));
     TRY(driver_.start());
     started_ = true;
+    log_end_at_start_ = driver_.log_end();
     if (options_.is_broker)
       lifecycle_.start();
     else
@@ -143,6 +144,16 @@ class Node final : public QuorumNode, private QuorumListener {
     v.broker_epoch = lifecycle_.epoch();
     v.broker_fenced = lifecycle_.fenced();
     return v;
+  }
+
+  QuorumStanding standing() const override {
+    if (!started_) return {};
+    const QuorumState& s = driver_.state();
+    QuorumStanding out{.caught_up = is_current() && !(s.is_voter() && (s.incomplete() || s.in_doubt())),
+                       .displaced = s.voters().contains(options_.node_id) && !s.is_voter(),
+                       .log_end_at_start = log_end_at_start_};
+    driver_.voter_watch().add_to(out);
+    return out;
   }
 
   NodeIdentity identity() const override { return driver_.identity(); }
@@ -418,12 +429,16 @@ class Node final : public QuorumNode, private QuorumListener {
     channel_.leader_changed();
   }
 
-  /// A node without the broker role is ready once it has the metadata of the current leader's term, and may vote.
-  void check_ready() {
+  /// Whether this node has the metadata of the current leader's term, and may vote.
+  bool is_current() const {
     const QuorumState& quorum = driver_.state();
-    const bool current = quorum.leader() != kNoBroker && driver_.trusts_leaders() && !quorum.joining() &&
-                         applied_epoch_ == quorum.cell().epoch && applied_ >= quorum.high_watermark();
-    if (!current) return runtime_.arm_in(ready_timer_, kReadyCheck);
+    return quorum.leader() != kNoBroker && driver_.trusts_leaders() && !quorum.joining() &&
+           applied_epoch_ == quorum.cell().epoch && applied_ >= quorum.high_watermark();
+  }
+
+  /// For a node without the broker role.
+  void check_ready() {
+    if (!is_current()) return runtime_.arm_in(ready_timer_, kReadyCheck);
     if (on_ready_) on_ready_();
   }
 
@@ -526,7 +541,7 @@ class Node final : public QuorumNode, private QuorumListener {
   io::Timer last_out_timer_;
   io::Timer ready_timer_;
   std::function<void()> on_ready_;
-  Offset applied_ = 0;
+  Offset applied_ = 0, log_end_at_start_ = 0;
   LeaderEpoch applied_epoch_ = kNoLeaderEpoch;
   Offset complete_at_ = kNoOffset;
   LeaderEpoch term_epoch_ = -1;

@@ -123,6 +123,7 @@ class QuorumNode : public IsrChanger {
   /// Whether this node leads the quorum and its controller is active.
   virtual bool is_leader() const = 0;
   virtual QuorumView view() const = 0;
+  virtual QuorumStanding standing() const = 0;
   virtual NodeIdentity identity() const = 0;
   /// As far as this node's log tells.
   virtual VoterSet voters() const = 0;

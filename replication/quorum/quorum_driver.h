@@ -119,6 +119,7 @@ class QuorumDriver : private log::LogListener {
   std::vector<QuorumReplicaView> replicas() const;
   std::vector<VoterProblem> voter_problems() const { return watch_.problems(); }
   VoterProcesses voter_processes() const { return watch_.processes(); }
+  const VoterWatch& voter_watch() const { return watch_; }
   NodeIdentity identity() const;
   /// Logs `why`, takes no further part, and calls on_foreign_metadata.
   void end_node(const Error& why);

@@ -40,6 +40,8 @@ NodeIdentity QuorumDriver::identity() const {
   if (state_) {
     self.leader_id = state_->leader_in_contact();
     self.lacks_metadata = state_->incomplete();
+    self.reaches = watch_.reached();
+    self.reaches.push_back(self.incarnation_id);
   }
   return self;
 }

@@ -49,4 +49,14 @@ struct VoterProblem {
   bool operator==(const VoterProblem&) const = default;
 };
 
+/// How far the quorum can rely on this node.
+struct QuorumStanding {
+  bool caught_up = false;  // it has what the current leader has committed, and has no lost records to make up for
+  bool displaced = false;  // the voter with its id has another log directory
+  bool cut_off = false;    // it has lacked a leader for a while, although another voter has one
+  BrokerId missing_voter = kNoBroker;  // another one that cannot vote
+  BrokerId unreached_by = kNoBroker;   // a voter that is not known to reach this one at its address
+  Offset log_end_at_start = 0;
+};
+
 }  // namespace weir::replication

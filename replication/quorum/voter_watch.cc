@@ -1,5 +1,6 @@
 #include "replication/quorum/voter_watch.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@ namespace weir::replication {
 namespace {
 
 constexpr Duration kWatchRound = std::chrono::seconds(1);
+constexpr int kRoundsCutOff = 3;  // more than a node needs to learn of an election
 
 }  // namespace
 
@@ -79,6 +81,27 @@ VoterProcesses VoterWatch::processes() const {
   return out;
 }
 
+std::vector<Uuid> VoterWatch::reached() const {
+  std::vector<Uuid> out;
+  for (const auto& [id, watched] : watched_)
+    if (watched.last_process && !watched.found) out.push_back(*watched.last_process);
+  return out;
+}
+
+void VoterWatch::add_to(QuorumStanding& standing) const {
+  const NodeIdentity self = hooks_.self();
+  for (const Voter& voter : hooks_.voters().all()) {
+    if (voter.id == self.node_id) continue;
+    const auto known = watched_.find(voter.id);
+    const Watched watched = known == watched_.end() ? Watched() : known->second;
+    if (watched.found)
+      standing.missing_voter = voter.id;
+    else if (!watched.reaches_us)
+      standing.unreached_by = voter.id;
+    standing.cut_off |= self.leader_id == kNoBroker && watched.rounds_ahead == kRoundsCutOff;
+  }
+}
+
 void VoterWatch::vouch(BrokerId id, const Uuid& incarnation, std::function<void(bool)> done) {
   if (incarnation.is_zero() || !hooks_.voters().contains(id)) return done(true);
   const auto claim = [this, id, incarnation] {
@@ -121,7 +144,12 @@ void VoterWatch::judge(BrokerId id, const NodeIdentity* found) {
   const Voter* voter = hooks_.voters().find(id);
   if (voter == nullptr) return;
   Watched& watched = watched_[id];
-  const std::optional<VoterProblem> problem = judge_voter(*voter, found, hooks_.self());
+  const NodeIdentity self = hooks_.self();
+  const std::optional<VoterProblem> problem = judge_voter(*voter, found, self);
+  watched.reaches_us = !problem && (found->reaches.empty() || !hooks_.voters().contains(self.node_id) ||
+                                    std::ranges::count(found->reaches, self.incarnation_id) > 0);
+  const bool ahead = !problem && found->leader_id != kNoBroker && self.leader_id == kNoBroker;
+  watched.rounds_ahead = ahead ? std::min(watched.rounds_ahead + 1, kRoundsCutOff) : 0;
   const std::optional<VoterProblem> before = std::exchange(watched.found, problem);
   if (!problem) {
     if (std::exchange(watched.lasting, std::nullopt)) WEIR_INFO("quorum: node {} can vote again", id);

@@ -33,6 +33,10 @@ class VoterWatch {
   /// The problems that have lasted for two rounds, by node id. Each is logged when it begins and when it ends.
   std::vector<VoterProblem> problems() const;
   VoterProcesses processes() const;
+  /// The incarnation ids that respond at the other voters' addresses.
+  std::vector<Uuid> reached() const;
+  /// Fills in what the other voters' responses tell.
+  void add_to(QuorumStanding& standing) const;
   /// Finds out whether the process `incarnation` may act as the voter `id`. It may not if another process with that id
   /// answers at the voter's address. `done` is called from within, unless the process has changed.
   void vouch(BrokerId id, const Uuid& incarnation, std::function<void(bool)> done);
@@ -44,6 +48,8 @@ class VoterWatch {
     std::optional<VoterProblem> found;  // in the last round
     std::optional<VoterProblem> lasting;
     bool asked = false;
+    bool reaches_us = false;
+    int rounds_ahead = 0;  // in a row, in which it had a leader and this node had none
   };
 
   void look();

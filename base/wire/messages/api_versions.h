@@ -82,6 +82,8 @@ struct ApiVersionsResponse {
     weir::Uuid directory_id;
     int32_t leader_id = -1;       // of the metadata quorum, if the node is in contact with one
     bool lacks_metadata = false;  // so it may not vote
+    /// Its own incarnation id, and those that respond to it as voters. Empty before release 0.3.0.
+    std::vector<weir::Uuid> reaches{};
     bool operator==(const NodeIdentity&) const = default;
     template <class V>
     void fields(V& v) {
@@ -91,6 +93,7 @@ struct ApiVersionsResponse {
       v.field("DirectoryId", directory_id);
       v.field("LeaderId", leader_id);
       v.field("LacksMetadata", lacks_metadata);
+      v.field("Reaches", reaches, since(3).tagged(0));
     }
   };
 
