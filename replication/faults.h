@@ -23,6 +23,7 @@ struct Faults {
   bool snapshot_without_acls = false;  // quorum_node.cc: a snapshot leaves the ACLs out
   bool voters_changed_early = false;   // voter_changes.cc: a change of voters does not wait for what came before it
   bool count_old_epoch = false;        // leader_progress.cc: records of older epochs are committed by counting replicas
+  bool ready_out_of_sync = false;      // rolling_readiness.cc: a node is ready before its replicas are in sync
 };
 WEIR_SWITCHES(Faults, faults)
 

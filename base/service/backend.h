@@ -66,6 +66,8 @@ class Backend {
   virtual void poll_groups(ViewCallback<GroupsView> done) = 0;
   virtual void poll_jobs(ViewCallback<JobsView> done) = 0;
   virtual void poll_health(ViewCallback<DiagnosisView> done) = 0;
+  /// GET /readyz?rolling: why no other node should be stopped; empty if this node is ready. Called for each request.
+  virtual void rolling_obstacle(const std::function<void(std::string)>& done) { done(ready() ? "" : "starting"); }
 
   /// The server sets its sink at start and nullptr at stop, on the thread that calls those; using an old copy later
   /// does no harm. The backend first pushes the tables and the recent rows it has, then each row as soon as it is

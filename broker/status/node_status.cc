@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/json_writer.h"
+#include "base/util/diag.h"
 #include "base/views/sight.h"
 #include "broker/security/listener_security.h"
 #include "broker/security/login_watch.h"
@@ -13,7 +14,7 @@
 namespace weir::broker {
 namespace {
 
-constexpr Duration kStatusTick = std::chrono::seconds(1);
+constexpr Duration kStatusTick = std::chrono::seconds(1), kObstacleLogEvery = std::chrono::seconds(10);
 constexpr size_t kSmallViewEntries = 600;  // less than a millisecond of work
 /// The diagnosis for the node's own metrics comes every five seconds by default, and then serves the services, too.
 constexpr Duration kDiagnosisFrom = std::chrono::seconds(3), kDiagnosisDue = std::chrono::milliseconds(5500);
@@ -139,6 +140,7 @@ NodeState NodeStatus::local_state() {
 void NodeStatus::tick() {
   runtime_.arm_in(timer_, kStatusTick);
   lists_.tick();
+  if (!rolling_.was_ready()) rolling_.obstacle(node_);  // the verdict must not depend on when probes begin
   if (!health_.is_busy() && runtime_.now() - handed_at_ >= kDiagnosisDue &&
       std::ranges::any_of(services_, &service::Service::wants_diagnosis))
     diagnose([](const auto&) {});
@@ -174,6 +176,20 @@ service::JobsView NodeStatus::jobs_view() {
 void NodeStatus::set_series_sink(std::shared_ptr<service::SeriesSink> sink) {
   runtime_.post([this, sink = std::move(sink)] {
     for (service::Service* service : services_) service->set_series_sink(sink);
+  });
+}
+
+void NodeStatus::rolling_obstacle(const std::function<void(std::string)>& done) {
+  runtime_.post([this, done] {
+    if (stopped_) return done("stopping");
+    const std::string why = rolling_.obstacle(node_);
+    // Kubernetes shows only the status of a failed probe.
+    if (why != logged_obstacle_ && (why.empty() || runtime_.now() >= next_obstacle_log_)) {
+      WEIR_INFO("/readyz?rolling: {}", why.empty() ? "ready" : why);
+      logged_obstacle_ = why;
+      next_obstacle_log_ = runtime_.now() + kObstacleLogEvery;
+    }
+    done(why);
   });
 }
 

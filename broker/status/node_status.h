@@ -9,6 +9,7 @@
 #include "broker/status/health_watch.h"
 #include "broker/status/list_metrics.h"
 #include "broker/status/own_state.h"
+#include "broker/status/rolling_readiness.h"
 
 namespace weir::broker {
 
@@ -33,6 +34,7 @@ class NodeStatus final : public service::Backend {
   void own_metrics(std::function<void(std::string)> done);
 
   bool ready() override { return ready_; }
+  void rolling_obstacle(const std::function<void(std::string)>& done) override;
   void metrics(std::function<void(std::string)> done) override;
   void poll_cluster(service::ViewCallback<service::ClusterView> done) override;
   void poll_groups(service::ViewCallback<service::GroupsView> done) override;
@@ -69,6 +71,9 @@ class NodeStatus final : public service::Backend {
   GroupWatch::Done on_groups_;
   bool stopped_ = false;
   size_t incidents_ = 0;  // of the last diagnosis
+  RollingReadiness rolling_;
+  std::string logged_obstacle_;
+  MonoTime next_obstacle_log_;
   OwnState own_;
   OwnLists lists_;
   NodeStates states_;

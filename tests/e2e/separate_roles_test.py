@@ -70,9 +70,9 @@ class Separate(Cluster):
         return run([WEIR, *words, "-b", self.address(node)], **how).stdout
 
 
-def readyz(cluster, node):
+def readyz(cluster, node, query=""):
     try:
-        get(cluster, node, "/readyz")
+        get(cluster, node, "/readyz" + query)
     except urllib.error.HTTPError as error:
         return error.code
     return 200
@@ -93,12 +93,13 @@ def serve_and_grow():
             early = pool.submit(wire.create_topic, conn, "early")
             c.launch(4)
             wait_for("a controller without a majority", 30, lambda: "node 6 cannot vote" in c.log_of(4))
-            assert readyz(c, 4) == 503
+            assert readyz(c, 4) == readyz(c, 4, "?rolling") == 503
             said = c.weir(4, "quorum", "--timeout", 1, check=False)
             assert f"Node 5 cannot vote: it does not respond at {c.address(5)}" in said, said
             c.start(5, 6)
             assert early.result() == 0
         wait_for("all are ready", 30, lambda: all(readyz(c, node) == 200 for node in (1, *CONTROLLERS)))
+        wait_for("all may roll", 60, lambda: all(readyz(c, node, "?rolling") == 200 for node in (1, *CONTROLLERS)))
 
         with wire.Conn(c.address(4)) as conn:
             offered = wire.api_versions(conn)[1]

@@ -25,11 +25,11 @@ paths:
       x-access: open
       x-acl: no login
       security: []
-      description: 503 while the node starts, then 200. If `cluster` and `node` are the ids of this node, a page of another origin may read the response.
-      parameters: [{name: cluster, in: query, schema: {type: string}}, {name: node, in: query, schema: {type: integer}}]
+      description: 503 while the node starts, then 200. With `rolling`, 503 and the reason until another node may be stopped, and while this one is out of sync or stops. Otherwise, if `cluster` and `node` are the ids of this node, a page of another origin may read the response.
+      parameters: [{name: cluster, in: query, schema: {type: string}}, {name: node, in: query, schema: {type: integer}}, {name: rolling, in: query, schema: {type: string}}]
       responses:
         '200': {description: Success., content: {text/plain: {schema: {type: string}}}}
-        '503': {description: The node is starting.}
+        '503': {description: The node is not ready.}
         default: {$ref: '#/components/responses/Error'}
   /-/healthy:
     get:

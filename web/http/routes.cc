@@ -1,5 +1,7 @@
 #include "web/http/routes.h"
 
+#include <algorithm>
+
 #include "base/service/registry_form.h"
 #include "base/text/url_text.h"
 #include "web/http/login_route.h"
@@ -110,6 +112,11 @@ void Routes::call(Request request, const AccessRequest& access, const Caller& ca
 
 /// A page that knows the cluster's id and this node's may read the response from another origin. It has no login here.
 void Routes::tell_readiness(const std::string& query, Done done) {
+  if (std::ranges::any_of(query_parameters(query), [](const auto& named) { return named.first == "rolling"; })) {
+    return backend_.rolling_obstacle([respond = on_web_thread(std::move(done))](const std::string& why) {
+      respond(why.empty() ? text_reply(200, "ready\n") : text_reply(503, why + "\n"));
+    });
+  }
   const auto readiness = [this] {
     return backend_.ready() ? text_reply(200, "ready\n") : text_reply(503, "starting\n");
   };
