@@ -64,6 +64,7 @@ uint64_t hash_of(const replication::MetadataImage& image) {
 void Checkers::check() {
   ++checks_;
   for (int i = 0; i < cluster_.size(); ++i) latest_wall_ = std::max(latest_wall_, cluster_.machine(i).wall());
+  for (int i = 0; i < cluster_.size(); ++i) start_of(i);  // before watermarks from after a start are noted
   for (int i = 0; i < cluster_.size(); ++i) {
     if (cluster_.up(i) && cluster_.machine(i).running()) check_node(i);
   }
@@ -78,6 +79,7 @@ void Checkers::check_node(int i) {
                             loss.tp.to_string(), i + 1, loss.offsets.from, loss.offsets.end,
                             static_cast<int>(loss.cause)));
   }
+  check_readiness(i);
   std::set<const Seen*> held;
   for (replication::Partition* p : s.replicas.all()) {
     const TopicPartition& tp = p->tp();
@@ -151,6 +153,35 @@ void Checkers::check_node(int i) {
   s.share_sessions.check_invariants();
 }
 
+Checkers::Start& Checkers::start_of(int i) {
+  Start& start = starts_[i];
+  if (start.life != cluster_.life(i)) {
+    start = {cluster_.life(i)};
+    for (const auto& [key, seen] : watermarks_) {
+      Offset& end = start.committed[{std::get<1>(key), std::get<2>(key)}];
+      end = std::max(end, seen.high_watermark);
+    }
+  }
+  return start;
+}
+
+void Checkers::check_readiness(int i) {
+  Start& start = start_of(i);
+  if (start.readiness.was_ready() || !start.readiness.obstacle(*cluster_.node(i)).empty()) return;
+  broker::Services& s = cluster_.node(i)->services();
+  for (replication::Partition* p : s.replicas.all()) {
+    const replication::PartitionImage* placed = s.image().partition(p->tp());
+    // These cannot catch up, or nothing relies on them yet.
+    if (!placed || placed->leader == kNoBroker || s.image().broker(i + 1)->read_only ||
+        std::ranges::count(placed->adding_replicas, i + 1) > 0)
+      continue;
+    if (const Offset end = start.committed[{p->topic_id(), p->tp().partition}]; p->log_end_offset() < end)
+      world_.fail(
+          fmt::format("node {} lets the next one stop, but its {} ends at {}, and {} was committed before its start",
+                      i + 1, p->tp().to_string(), p->log_end_offset(), end));
+  }
+}
+
 void Checkers::check_eligible(replication::Partition& leader, const replication::PartitionImage& placed) {
   for (BrokerId id : placed.elr) {
     if (!cluster_.up(id - 1) || placed.in_doubt(id)) continue;
@@ -212,6 +243,11 @@ bool Checkers::converged(std::string& why) {
           return why = fmt::format("{}-{} on node {} still has records after retention.ms", name, p, i + 1), false;
       }
     }
+  }
+  for (int i = 0; i < cluster_.size(); ++i) {
+    check_readiness(i);
+    if (const std::string obstacle = starts_[i].readiness.obstacle(*cluster_.node(i)); !obstacle.empty())
+      return why = fmt::format("node {} holds up a rolling restart: {}", i + 1, obstacle), false;
   }
   return true;
 }

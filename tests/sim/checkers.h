@@ -5,6 +5,7 @@
 #include <tuple>
 #include <vector>
 
+#include "broker/status/rolling_readiness.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/workload/ledger.h"
 #include "tests/sim/workload/table.h"
@@ -18,7 +19,8 @@ class Checkers {
 
   /// One leader per epoch (partitions and quorum); a leader of the quorum never forgets its vote for itself; high
   /// watermarks never fall while a process lives; log start ≤ last stable ≤ high watermark ≤ log end; metadata images
-  /// agree at equal offsets; the logs' own invariants; no replica reports a loss.
+  /// agree at equal offsets; the logs' own invariants; no replica reports a loss; a node that lets a rolling restart
+  /// continue has all that was committed before its start.
   void check();
   /// Whether all nodes serve, all replicas are in sync, no transaction is open and all images are equal. `why`: what is
   /// not.
@@ -33,6 +35,7 @@ class Checkers {
 
  private:
   void check_node(int i);
+  void check_readiness(int i);
   void check_eligible(replication::Partition& leader, const replication::PartitionImage& placed);
   void check_image(int i, const replication::MetadataImage& image);
 
@@ -54,6 +57,14 @@ class Checkers {
   std::map<int, std::pair<uint64_t, Offset>> quorum_watermarks_;
   std::map<Offset, uint64_t> images_;
   std::map<int, const void*> last_image_;
+  using Ends = std::map<std::pair<Uuid, PartitionId>, Offset>;
+  struct Start {
+    uint64_t life = 0;
+    Ends committed{};  // before this process began
+    broker::RollingReadiness readiness{};
+  };
+  Start& start_of(int i);
+  std::map<int, Start> starts_;
   uint64_t checks_ = 0;
 };
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,7 @@
 #include "base/wire/messages/delete_topics.h"
 #include "base/wire/messages/produce.h"
 #include "base/wire/record_batch.h"
+#include "broker/status/rolling_readiness.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/sim_cluster.h"
@@ -137,6 +139,68 @@ class Situation : public ::testing::Test {
   DirectClient client{world, ledger, "client", 3};
   int controller = 0, second = 0, third = 0;
 };
+
+/// All nodes have the topic, and have been ready.
+class Rolling : public Situation {
+ protected:
+  void SetUp() override {
+    Situation::SetUp();
+    create_topic();
+    ASSERT_TRUE(gets_ready(0) && gets_ready(1) && gets_ready(2));
+  }
+  std::string obstacle(int machine) {
+    return probes[{machine, cluster.life(machine)}].obstacle(*cluster.node(machine));
+  }
+  bool gets_ready(int machine, Duration limit = 30s) {
+    return world.run_until([&] { return obstacle(machine).empty(); }, limit);
+  }
+  bool stays_ready(int machine) {
+    return !world.run_until([&] { return !obstacle(machine).empty(); }, 20s);
+  }
+  void restart(int machine) {
+    cluster.kill(machine);
+    ASSERT_TRUE(cluster.start(machine));
+  }
+
+  std::map<std::pair<int, uint64_t>, broker::RollingReadiness> probes;
+};
+
+TEST_F(Rolling, ARestartByTheProbesSurvivesTheLossOfEachDisk) {
+  expect_written(second, 0);
+  for (const int machine : {second, third, controller}) {
+    cluster.kill(machine);
+    cluster.machine(machine).fs().wipe();
+    ASSERT_TRUE(cluster.start(machine));
+    ASSERT_TRUE(gets_ready(machine)) << obstacle(machine);
+    EXPECT_EQ(log_end(machine), 1);
+  }
+}
+
+TEST_F(Rolling, ANodeStaysReadyWithoutAPeerOrTheQuorum) {
+  cluster.power_off(controller);
+  EXPECT_TRUE(stays_ready(third)) << obstacle(third);
+  cluster.kill(second);
+  EXPECT_TRUE(stays_ready(third)) << obstacle(third);
+}
+
+TEST_F(Rolling, ARestartWaitsForAMissingNodeButAColdStartDoesNot) {
+  cluster.kill(third);
+  restart(second);
+  EXPECT_FALSE(gets_ready(second));
+  EXPECT_EQ(obstacle(controller), "");
+  restart(second);
+  restart(controller);
+  EXPECT_TRUE(gets_ready(second)) << obstacle(second);
+  EXPECT_TRUE(gets_ready(controller)) << obstacle(controller);
+}
+
+TEST_F(Rolling, ANodeThatAloneLacksTheLeaderIsNotReady) {
+  world.network().cut_both(cluster.machine(third).index(), cluster.machine(controller).index());
+  EXPECT_FALSE(stays_ready(third));
+  EXPECT_TRUE(stays_ready(controller)) << obstacle(controller);
+  world.network().heal_all();
+  EXPECT_TRUE(gets_ready(third)) << obstacle(third);
+}
 
 /// A node refuses the first of two batches in flight because it does not lead the new partition yet, and leads it when
 /// the second one arrives.
