@@ -459,6 +459,7 @@ Status NodeImpl::open() {
   };
   std::vector<replication::ListenerImage> advertised;
   TRY(open_listeners(advertised));
+  peers_.follow_names(options_.cluster_id);
   quorum_ = replication::QuorumNode::make(runtime_, *logs_, peers_, quorum_options(std::move(advertised)));
   replicas_ = replication::ReplicaManager::make(runtime_, *logs_, peers_, *quorum_, ro);
   FetchOptions fo;

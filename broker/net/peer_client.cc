@@ -2,16 +2,19 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <list>
 
 #include "base/tls/tls_stream.h"
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "base/wire/frame.h"
+#include "base/wire/messages/api_versions.h"
 #include "base/wire/messages/broker_registration.h"
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/vote.h"
 #include "broker/net/frame_reader.h"
 #include "broker/net/peer_login.h"
+#include "replication/call.h"
 
 namespace weir::broker {
 namespace {
@@ -22,6 +25,12 @@ constexpr FrameLimits kFrames{.chunk_bytes = 64 << 10,
                               .frame_bytes_max = INT32_MAX};
 constexpr Duration kBackoffMin{5'000'000}, kBackoffMax{200'000'000};
 constexpr Duration kLoginBackoffMax = std::chrono::seconds(1), kPeerLoginTimeMax = std::chrono::seconds(10);
+constexpr Duration kLookUpAgain = std::chrono::milliseconds(1500);  // TCP has repeated its SYN by then
+
+bool may_move(const std::string& host) {
+  return host != "localhost" && host.find(':') == std::string::npos &&
+         host.find_first_not_of("0123456789.") != std::string::npos;
+}
 
 bool carries_records(replication::Lane lane) {
   using enum replication::Lane;
@@ -60,14 +69,20 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
         route_(std::move(route)),
         disconnected_(std::move(disconnected)),
         timer_([this] { on_timer(); }) {
-    recv_.owner = send_.owner = connect_.owner = this;
+    recv_.owner = send_.owner = this;
     recv_.done = [](io::Completion& c, int32_t r) noexcept { static_cast<Operation&>(c).owner->on_received(r); };
     send_.done = [](io::Completion& c, int32_t r) noexcept { static_cast<Operation&>(c).owner->on_sent(r); };
-    connect_.done = [](io::Completion& c, int32_t r) noexcept { static_cast<Operation&>(c).owner->on_connected(r); };
   }
+
+  /// See PeerClient::follow_names().
+  void follow_name(BrokerId node, const std::string& cluster_id) { node_ = node, cluster_id_ = cluster_id; }
 
   void send(int16_t api_key, int16_t version, const std::function<BufferChain(int32_t)>& encode, Duration timeout,
             std::function<void(Result<Buffer>)> done) {
+    if (runtime_.now() >= stranger_until_) {
+      established_ = false;  // the end of this connection says nothing about the peer
+      shut(ErrorCode::connection_failed);
+    }
     if (open_ && runtime_.now() >= renew_at_) log_in();
     Pending request = make_request(api_key, version, encode, runtime_.now() + timeout, std::move(done));
     if (open_) {
@@ -140,7 +155,7 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
     frames_.reset();
     login_.reset();
     open_ = established_ = answered_ = false;
-    login_deadline_ = renew_at_ = MonoTime::max();
+    login_deadline_ = renew_at_ = stranger_until_ = MonoTime::max();
   }
 
   /// The connection has failed. If no request has been put out yet, the waiting ones try the route's next way.
@@ -192,11 +207,30 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
       return;  // on_timer() continues
     }
     connect_started_ = true;
+    if (!cluster_id_.empty()) retry_at_ = runtime_.now() + kLookUpAgain;
+    Operation& attempt = connects_.emplace_back();
+    attempt.owner = this;
+    attempt.generation = ++last_connect_;
+    attempt.done = [](io::Completion& c, int32_t r) noexcept {
+      static_cast<Operation&>(c).owner->on_connected(static_cast<Operation&>(c).generation, r);
+    };
     hold();
-    runtime_.net().connect(endpoint_, connect_);
+    runtime_.net().connect(endpoint_, attempt);
   }
 
-  void on_connected(int32_t result) {
+  /// Whether retry_at_ begins an attempt: after a back-off, or beside those that have no outcome yet.
+  bool will_connect() const {
+    return connecting_ && (!connect_started_ || (!cluster_id_.empty() && !waiting_.empty()));
+  }
+
+  /// The first success counts, or the failure of the last attempt.
+  void on_connected(uint64_t attempt, int32_t result) {
+    std::erase_if(connects_, [&](const Operation& o) { return o.generation == attempt; });
+    if (!connect_started_ || (result < 0 && attempt != last_connect_)) {
+      if (result >= 0) runtime_.net().close(result);
+      return let_go();
+    }
+    if (!cluster_id_.empty()) retry_at_ = runtime_.now();
     connecting_ = connect_started_ = false;
     if (result < 0) {
       back_off(kBackoffMax);
@@ -237,7 +271,8 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
   void log_in() {
     open_ = false;
     MonoTime free_at = runtime_.now();
-    for (const Pending& p : pending_) free_at = std::max(free_at, late_at(p));
+    for (const Pending& p : pending_)
+      if (!p.of_login) free_at = std::max(free_at, late_at(p));
     login_deadline_ = free_at + kPeerLoginTimeMax;
     auto send = [this](int16_t api_key, int16_t version, const auto& encode, std::function<void(Result<Buffer>)> done) {
       Pending request = make_request(api_key, version, encode, MonoTime::max(), std::move(done));
@@ -255,7 +290,28 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
     set_timer();
   }
 
+  /// A stale name may lead to another node, which would keep the connection open for ever. That node gets requests for
+  /// a moment, so that callers can report whom they have found.
+  void check_identity() {
+    constexpr int16_t kVersion = 3;
+    const auto encode = [](int32_t correlation) {
+      return wire::encode_request(wire::ApiVersionsRequest{"weir-node", "1"}, kVersion, correlation,
+                                  replication::kPeerClientId);
+    };
+    const auto done = [this](const Result<Buffer>& body) {
+      if (!body) return;
+      const auto response = wire::decode<wire::ApiVersionsResponse>(*body, kVersion);
+      if (!response || response->identity.incarnation_id.is_zero()) return;
+      if (response->identity.cluster_id != cluster_id_ || (node_ >= 0 && response->identity.node_id != node_))
+        stranger_until_ = runtime_.now() + kLookUpAgain;
+    };
+    Pending request = make_request(wire::ApiVersionsRequest::kApiKey, kVersion, encode, MonoTime::max(), done);
+    request.of_login = true;
+    put_out(std::move(request));
+  }
+
   void open() {
+    if (!established_ && !cluster_id_.empty()) check_identity();
     open_ = established_ = true;
     login_deadline_ = MonoTime::max();
     for (Pending& p : std::exchange(waiting_, {})) put_out(std::move(p));
@@ -345,7 +401,7 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
     MonoTime due = login_deadline_;
     for (const Pending& p : waiting_) due = std::min(due, late_at(p));
     for (const Pending& p : pending_) due = std::min(due, late_at(p));
-    if (connecting_ && !connect_started_) due = std::min(due, retry_at_);
+    if (will_connect()) due = std::min(due, retry_at_);
     if (due == MonoTime::max())
       runtime_.disarm(timer_);
     else if (!timer_.armed() || timer_.due() != due)
@@ -354,7 +410,7 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
 
   void on_timer() {
     auto keep = shared_from_this();
-    if (connecting_ && !connect_started_ && runtime_.now() >= retry_at_) start_connect();
+    if (will_connect() && runtime_.now() >= retry_at_) start_connect();
     const auto is_late = [&](const Pending& p) { return late_at(p) <= runtime_.now(); };
     // Responses come in order, so a late one blocks all others on this connection.
     if (std::ranges::any_of(pending_, is_late) || (!stream_ && std::ranges::any_of(waiting_, is_late)))
@@ -374,7 +430,12 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
   std::shared_ptr<PeerRoute> route_;  // null: plaintext
   std::function<void()> disconnected_;
   io::Timer timer_;
-  Operation recv_, send_, connect_;
+  Operation recv_, send_;
+  std::list<Operation> connects_;  // a few, since each has a timeout
+  uint64_t last_connect_ = 0;
+  BrokerId node_ = kNoBroker;
+  std::string cluster_id_;  // empty: the endpoint stays where it is
+  MonoTime stranger_until_ = MonoTime::max();
   std::shared_ptr<Channel> self_;
   int in_flight_ = 0;
   std::shared_ptr<io::Stream> stream_;
@@ -476,6 +537,7 @@ std::shared_ptr<PeerClient::Channel> PeerClient::channel(BrokerId node, Lane lan
         (node < 0 ? "the controller" : fmt::format("node {}", node)) + " at " + at.to_string(), ways_(node, at));
   slot = std::make_shared<Channel>(runtime_, shows_life(lane) ? runtime_.leeway() : io::Leeway::none(), at, route,
                                    [this, node] { disconnected(node); });
+  if (may_move(at.host)) slot->follow_name(node, cluster_id_);
   return slot;
 }
 

@@ -20,6 +20,9 @@ class PeerClient : public replication::Transport {
   /// From now on, connections are secured as `ways` says, which is asked once for each address of a node.
   using Ways = std::function<std::vector<PeerWay>(BrokerId node, const io::Endpoint& at)>;
   void set_security(Ways ways) { ways_ = std::move(ways); }
+  /// The peers are nodes of this cluster, whose names may move to other addresses, as those of pods do. From now on, a
+  /// name is looked up again while its address is silent or leads to another node.
+  void follow_names(std::string cluster_id) { cluster_id_ = std::move(cluster_id); }
 
   void set_endpoint(BrokerId node, const io::Endpoint& endpoint) override;
   /// Where the lanes that carry records reach the node; without it, at its endpoint like the others.
@@ -44,6 +47,7 @@ class PeerClient : public replication::Transport {
   io::Runtime& runtime_;
   std::unordered_map<BrokerId, io::Endpoint> endpoints_, records_endpoints_;
   Ways ways_;
+  std::string cluster_id_;
   std::map<std::pair<BrokerId, bool>, std::shared_ptr<PeerRoute>> routes_;  // true: to its endpoint for records
   std::map<std::pair<BrokerId, replication::Lane>, std::shared_ptr<Channel>> channels_;
   std::vector<std::function<void(BrokerId)>> heard_;

@@ -81,6 +81,7 @@ SimNode* SimNetwork::find_host(const std::string& host, SimNode& asking) {
   if (host == asking.host() || host == "localhost" || host == "127.0.0.1" || host == "::1" || host == "0.0.0.0" ||
       host.empty())
     return &asking;
+  if (const auto moved = names_.find(host); moved != names_.end()) return moved->second;
   for (size_t i = 0; i < world_.node_count(); ++i) {
     if (world_.node(i).host() == host) return &world_.node(i);
   }
@@ -124,7 +125,7 @@ void SimNet::connect(const io::Endpoint& to, io::Completion& completion) {
   if (runtime_.dead()) return;
   const uint64_t ticket = next_connect_++;
   connects_[ticket] = Connect{to, &completion, runtime_.world().now() + runtime_.world().profile().connect_timeout,
-                              nullptr};
+                              runtime_.world().network().find_host(to.host, runtime_.node()), nullptr};
   try_connect(ticket);
 }
 
@@ -133,7 +134,7 @@ void SimNet::try_connect(uint64_t ticket) {
   if (it == connects_.end()) return;
   SimWorld& world = runtime_.world();
   SimNode& node = runtime_.node();
-  SimNode* target = world.network().find_host(it->second.to.host, node);
+  SimNode* target = it->second.target;
   const uint32_t self = node.index();
   if (!target) return finish_connect(ticket, -EHOSTUNREACH);
   if (node.doomed()) return;

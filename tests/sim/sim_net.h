@@ -32,6 +32,8 @@ class SimNetwork {
   bool is_cut(uint32_t from, uint32_t to) const { return cuts_.count({from, to}) > 0; }
   /// Adds `extra` to every latency from `from` to `to`; zero removes it.
   void delay(uint32_t from, uint32_t to, Duration extra);
+  /// For new connections, `host` leads to `node`, as with a stale DNS entry. Null: it does not resolve.
+  void point(const std::string& host, SimNode* node) { names_[host] = node; }
   /// Breaks one open connection, chosen by the seed; bytes in flight are lost. False if there is none.
   bool reset_one();
   size_t open_connections();
@@ -54,6 +56,7 @@ class SimNetwork {
   SimWorld& world_;
   std::set<std::pair<uint32_t, uint32_t>> cuts_;
   std::map<std::pair<uint32_t, uint32_t>, Duration> delays_;
+  std::map<std::string, SimNode*> names_;
   std::map<std::pair<uint32_t, uint16_t>, std::pair<SimNet*, io::SocketId>> listeners_;
   std::vector<std::weak_ptr<SimConnection>> connections_;
 };
@@ -88,6 +91,7 @@ class SimNet final : public io::Net {
     io::Endpoint to;
     io::Completion* completion;
     MonoTime give_up;
+    SimNode* target;                            // an attempt looks its name up once
     std::shared_ptr<SimConnection> connection;  // once the other side has accepted it
   };
   struct EndRef {

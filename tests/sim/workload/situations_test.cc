@@ -202,6 +202,18 @@ TEST_F(Rolling, ANodeThatAloneLacksTheLeaderIsNotReady) {
   EXPECT_TRUE(gets_ready(third)) << obstacle(third);
 }
 
+TEST_F(Rolling, ANodeIsReadySoonAfterItsNameLeadsToIt) {
+  SimNode& silent = world.add_node("silent");
+  world.network().isolate({silent.index()});
+  for (SimNode* stale : {static_cast<SimNode*>(nullptr), &silent, &cluster.machine(second)}) {
+    world.network().point(SimCluster::host(third), stale);
+    restart(third);
+    EXPECT_FALSE(gets_ready(third, 22s));
+    world.network().point(SimCluster::host(third), &cluster.machine(third));
+    ASSERT_TRUE(gets_ready(third, 6s)) << obstacle(third);
+  }
+}
+
 /// A node refuses the first of two batches in flight because it does not lead the new partition yet, and leads it when
 /// the second one arrives.
 TEST_F(Situation, ANewPartitionTakesAProducersFirstBatchFirst) {
