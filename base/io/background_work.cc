@@ -1,7 +1,6 @@
 #include "base/io/background_work.h"
 
 #include <pthread.h>
-#include <sched.h>
 
 #include <algorithm>
 #include <condition_variable>
@@ -12,6 +11,7 @@
 
 #include "base/io/bulk_work.h"
 #include "base/util/check.h"
+#include "base/util/machine_limits.h"
 
 namespace weir::io {
 namespace {
@@ -21,9 +21,8 @@ constexpr size_t kBlockingThreadsMax = 32;
 
 /// At least two, so that one long computation does not hold up all others.
 size_t pool_threads() {
-  cpu_set_t allowed;
-  return static_cast<size_t>(
-      std::clamp(sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 0, 2, 16));
+  static const int processors = machine_processors();  // once, because this also runs right after a fork
+  return static_cast<size_t>(std::clamp(processors, 2, 16));
 }
 
 }  // namespace

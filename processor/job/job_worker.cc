@@ -6,12 +6,16 @@
 #include "base/io/bulk_work.h"
 #include "base/io/time_slices.h"
 #include "base/util/diag.h"
+#include "base/util/machine_limits.h"
 
 namespace weir::processor {
 
 namespace {
 
-int processors() { return static_cast<int>(std::clamp(std::thread::hardware_concurrency(), 1u, 64u)); }
+int processors() {
+  static const int count = std::min(machine_processors(), 64);
+  return count;
+}
 
 class SharedJobThread final : public JobThread {
  public:

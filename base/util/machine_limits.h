@@ -1,0 +1,14 @@
+#pragma once
+#include <cstdint>
+#include <string>
+
+/// What this process may use: what the machine has, or less if its cgroup or one above it has a limit, as in a
+/// container or with systemd's MemoryMax and CPUQuota. `root` stands before the paths of /proc and /sys.
+namespace weir {
+
+/// In bytes. 0: unknown.
+uint64_t machine_memory(const std::string& root = "");
+/// At least 1; a quota is rounded up. More busy threads would use the quota up early, which stops the event loop, too.
+int machine_processors(const std::string& root = "");
+
+}  // namespace weir
