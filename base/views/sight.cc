@@ -163,6 +163,7 @@ GroupsView Sight::of(const GroupsView& whole) {
     GroupView& g = out.groups.emplace_back(group);
     g.denied = denied_among(rights_, {Operation::read, Operation::remove}, ResourceType::group, g.group_id);
     g.rebalance_reason.clear();  // clients write it, and name their topics in it
+    if (!g.dead_letter_topic.empty() && !sees_topic(g.dead_letter_topic)) g.dead_letter_topic.clear();
     leave_out_topics(g);
   }
   return out;

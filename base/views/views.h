@@ -414,6 +414,7 @@ struct GroupView {
   std::optional<WallMillis> committed_ms;  // its latest commit
   std::optional<BacklogView> backlog;      // none: it keeps up
   std::vector<std::string> denied{};       // the operations on it that the user lacks: "Read", "Delete"
+  std::string dead_letter_topic{};         // of a share group; empty if it has none
 
   template <class V>
   void fields(V& v) const {
@@ -423,6 +424,7 @@ struct GroupView {
     v.field("rebalance_reason", rebalance_reason).field("rebalance_ms", rebalance_ms);
     v.field("lag_partial", lag_partial).field("uncommitted_records", uncommitted_records);
     v.field("committed_ms", committed_ms).field("backlog", backlog).field("denied", denied);
+    v.field("dead_letter_topic", dead_letter_topic);
   }
 };
 

@@ -20,6 +20,7 @@ struct Faults {
   bool member_never_expires = false;
   bool acknowledgement_not_stored = false;
   bool release_acknowledges = false;
+  bool letter_not_awaited = false;
   bool copy_resumes_at_end = false;
   bool cut_without_hold = false;
   bool cut_without_freeze = false;

@@ -18,8 +18,9 @@
 #include "replication/partition/replica_manager.h"
 
 namespace weir::service {
+class Partitions;
 class ScanService;
-}
+}  // namespace weir::service
 
 namespace weir::broker {
 
@@ -119,6 +120,8 @@ struct Services {
   std::function<wire::WeirNodeViewResponse(const wire::WeirNodeViewRequest&)> node_view{};
   /// Serves a request of a command or of another node; set by broker/local.
   std::function<void(service::Request, service::Respond)> call_route{};
+  /// See service::Node::partitions(); set by broker/local.
+  std::function<std::unique_ptr<service::Partitions>()> open_partitions{};
   /// See service::Node::fence_flink().
   std::function<bool(std::string_view client_id)> flink_may_write{};
   service::ScanService* scans = nullptr;  // set while the node runs jobs
