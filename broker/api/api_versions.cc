@@ -16,19 +16,27 @@ bool is_software_name(std::string_view text) {
          std::all_of(text.begin(), text.end(), [](char c) { return is_letter_or_digit(c) || c == '-' || c == '.'; });
 }
 
+/// KIP-1242. As in Kafka, only brokers check it, and only after the login, when clients ask once more.
+bool is_misdirected(const ApiRequest& request, const wire::ApiVersionsRequest& body) {
+  if (!body.cluster_id || !request.connection->session.authenticated ||
+      std::ranges::count(request.node.controller_listeners, request.connection->listener()) > 0)
+    return false;
+  const auto self = request.node.quorum.identity();
+  return body.cluster_id != self.cluster_id || body.node_id != self.node_id;
+}
+
 }  // namespace
 
 WEIR_API(ApiVersions, api_versions) {
   if (request.version() >= 3) {
-    if (!is_software_name(body.client_software_name) || !is_software_name(body.client_software_version)) {
-      wire::ApiVersionsResponse refused;
-      refused.error_code = wire_code(ErrorCode::invalid_request);
-      return reply(std::move(refused));
-    }
+    if (!is_software_name(body.client_software_name) || !is_software_name(body.client_software_version) ||
+        body.cluster_id.has_value() != (body.node_id != -1))
+      return reply({.error_code = wire_code(ErrorCode::invalid_request)});
     constexpr size_t kKeptMax = 64;
     request.connection->session.software_name = body.client_software_name.substr(0, kKeptMax);
     request.connection->session.software_version = body.client_software_version.substr(0, kKeptMax);
   }
+  if (is_misdirected(request, body)) return reply({.error_code = wire_code(ErrorCode::rebootstrap_required)});
   // Weir's own APIs are advertised only to its own tools: other clients may stumble over unknown API keys.
   const bool own_tool = body.client_software_name == "weir";
   wire::ApiVersionsResponse response;

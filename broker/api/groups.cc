@@ -2,6 +2,7 @@
 #include "broker/api/authorized_operations.h"
 #include "broker/api/handlers.h"
 #include "broker/api/listing.h"
+#include "broker/api/screen.h"
 #include "broker/group/member_requests.h"
 #include "broker/group/offset_requests.h"
 #include "broker/group/share_offset_requests.h"
@@ -124,6 +125,13 @@ WEIR_API(ConsumerGroupDescribe, consumer_group_describe) {
 }
 WEIR_API(ShareGroupDescribe, share_group_describe) { describe_each(request, body, body.group_ids, std::move(reply)); }
 WEIR_API(StreamsGroupDescribe, streams_group_describe) {
+  using Response = wire::StreamsGroupDescribeResponse;
+  if (body.include_topology_description) {
+    screen::amend(reply, [](Response& response) {
+      for (auto& group : response.groups)
+        if (group.error_code == 0) group.topology_description_status = Response::kDescriptionNotStored;
+    });
+  }
   describe_each(request, body, body.group_ids, std::move(reply));
 }
 WEIR_API(DeleteGroups, delete_groups) { request.node.groups.remove(body, std::move(reply)); }

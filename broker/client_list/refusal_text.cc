@@ -73,6 +73,11 @@ RefusalAdvice advice_on(const ClientRefusal& r) {
     case not_leader_or_follower:
     case not_coordinator:
       return {"Check that advertised.listeners leads to each node itself, not to a load balancer.", "weir info"};
+    case rebootstrap_required:
+      return {
+          "It expects another node or cluster at this address. Check that advertised.listeners leads to each node "
+          "itself, or restart the client.",
+          "weir info"};
     case coordinator_not_available:
       return {"Its internal topic needs a leader, and as many nodes as its replication factor.", "weir info"};
     case offset_out_of_range:

@@ -35,9 +35,10 @@ bool is_plain_answer(wire::ApiKey api, ErrorCode code) {
 RefusalNature nature_of(ErrorCode code) {
   using enum ErrorCode;
   if (auth::is_denial(code)) return RefusalNature::denied;
-  if (is_among(code, {unknown_topic_or_partition, unknown_topic_id, throttling_quota_exceeded,
-                      share_session_limit_reached, rebalance_in_progress, illegal_generation, unknown_member_id,
-                      stale_member_epoch, fenced_member_epoch, out_of_order_sequence_number, unknown_producer_id}))
+  if (is_among(code,
+               {unknown_topic_or_partition, unknown_topic_id, throttling_quota_exceeded, share_session_limit_reached,
+                rebalance_in_progress, illegal_generation, unknown_member_id, stale_member_epoch, fenced_member_epoch,
+                out_of_order_sequence_number, unknown_producer_id, rebootstrap_required}))
     return RefusalNature::retried;
   const bool passes = error_is_retriable(code) || is_among(code, {broker_not_available, invalid_replication_factor});
   return passes && code != corrupt_message ? RefusalNature::outage : RefusalNature::rejected;

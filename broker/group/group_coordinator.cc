@@ -223,6 +223,8 @@ void GroupCoordinator::remove(const wire::DeleteGroupsRequest& request, Reply<wi
     response->results.push_back({id, 0});
     remove_group(id, [at = response->results.size() - 1, part = response.part()](ErrorCode code) {
       part->results[at].error_code = error_number(code);
+      if (code == ErrorCode::non_empty_group)
+        part->results[at].error_message = "The group is not empty. Stop its members first.";
       part.done();
     });
   }

@@ -28,21 +28,27 @@ struct Commit {
   bool knows_member_epochs = true;  // OffsetCommit v9 and later
   ProducerIdAndEpoch producer{};
   int64_t retention_ms = -1;
+  bool by_id = false;                   // OffsetCommit v10, TxnOffsetCommit v6
   std::vector<Partition> partitions{};  // in the order of the request
 
   bool transactional() const { return producer.id != kNoProducerId; }
-  template <class Partitions>
-  void add(const replication::TopicImage* topic, const Partitions& from, ErrorCode unknown_topic) {
-    for (const auto& p : from) {
+  /// `code`, or what stands for it in the versions that lack it.
+  ErrorCode fenced(ErrorCode code) const {
+    return (transactional() ? by_id : knows_member_epochs) ? code : ErrorCode::illegal_generation;
+  }
+  template <class Topic>
+  void add(const replication::MetadataImage& image, const Topic& from) {
+    const replication::TopicImage* topic = by_id ? image.topic(from.topic_id) : image.topic(from.name);
+    for (const auto& p : from.partitions) {
       const bool exists = topic && static_cast<size_t>(p.partition_index) < topic->partitions.size();
       partitions.push_back({topic,
                             p.partition_index,
                             {.offset = p.committed_offset,
                              .leader_epoch = p.committed_leader_epoch,
                              .metadata = p.committed_metadata.value_or("")},
-                            exists  ? ErrorCode::none
-                            : topic ? ErrorCode::unknown_topic_or_partition
-                                    : unknown_topic});
+                            exists            ? ErrorCode::none
+                            : topic || !by_id ? ErrorCode::unknown_topic_or_partition
+                                              : ErrorCode::unknown_topic_id});
     }
   }
 };
@@ -64,7 +70,7 @@ ErrorCode check_streams_member(const StreamsGroup& group, const Commit& commit) 
   const int32_t epoch = (*found)->current.epoch;
   if (commit.epoch == epoch || (commit.epoch < epoch && std::ranges::all_of(commit.partitions, had)))
     return ErrorCode::none;
-  return commit.transactional() ? ErrorCode::illegal_generation : ErrorCode::stale_member_epoch;
+  return commit.fenced(ErrorCode::stale_member_epoch);
 }
 
 ErrorCode check_consumer(const ConsumerGroup& group, const Commit& commit) {
@@ -78,16 +84,14 @@ ErrorCode check_consumer(const ConsumerGroup& group, const Commit& commit) {
   if (commit.epoch == member.current.epoch ||
       (commit.epoch < member.current.epoch && std::ranges::all_of(commit.partitions, had)))
     return ErrorCode::none;
-  return member.classic() || commit.transactional() ? ErrorCode::illegal_generation : ErrorCode::stale_member_epoch;
+  return member.classic() ? ErrorCode::illegal_generation : commit.fenced(ErrorCode::stale_member_epoch);
 }
 
 /// Whether the sender may commit for the group.
 ErrorCode check_sender(LedGroups& led, const Commit& commit) {
   Group* group = led.find(commit.group);
   if (!group && commit.epoch < 0) return ErrorCode::none;
-  if (!group)
-    return commit.knows_member_epochs && !commit.transactional() ? ErrorCode::group_id_not_found
-                                                                 : ErrorCode::illegal_generation;
+  if (!group) return commit.fenced(ErrorCode::group_id_not_found);
   if (const auto* consumer = group->as<ConsumerGroup>())
     return needs_no_member(*group, commit) ? ErrorCode::none : check_consumer(*consumer, commit);
   if (const auto* streams = group->as<StreamsGroup>())
@@ -233,13 +237,9 @@ void commit_offsets(GroupCoordinator& groups, const wire::OffsetCommitRequest& r
                 request.generation_id_or_member_epoch,
                 version >= 9,
                 {},
-                request.retention_time_ms};
-  for (const auto& t : request.topics) {
-    if (version >= 10)
-      commit.add(image.topic(t.topic_id), t.partitions, ErrorCode::unknown_topic_id);
-    else
-      commit.add(image.topic(t.name), t.partitions, ErrorCode::unknown_topic_or_partition);
-  }
+                request.retention_time_ms,
+                version >= 10};
+  for (const auto& t : request.topics) commit.add(image, t);
   run(groups.find(request.group_id), std::move(commit), shaped_like<wire::OffsetCommitResponse>(request),
       std::move(reply));
 }
@@ -251,8 +251,8 @@ void commit_offsets(GroupCoordinator& groups, const wire::TxnOffsetCommitRequest
   auto admitted = [&groups, request, version, producer, reply = std::move(reply)](ErrorCode error) {
     Commit commit{request.group_id, request.member_id, request.group_instance_id, request.generation_id, true,
                   producer};
-    for (const auto& t : request.topics)
-      commit.add(groups.node().image().topic(t.name), t.partitions, ErrorCode::unknown_topic_or_partition);
+    commit.by_id = version >= 6;
+    for (const auto& t : request.topics) commit.add(groups.node().image(), t);
     run(error == ErrorCode::none ? groups.find(request.group_id) : admission_error(error, version), std::move(commit),
         shaped_like<wire::TxnOffsetCommitResponse>(request), reply);
   };

@@ -14,7 +14,7 @@ namespace weir::broker {
 inline constexpr const char* kStreamsAssignor = "sticky";
 
 /// The threads of one Kafka Streams application (KIP-1071). A decider that works like ConsumerGroup, but assigns the
-/// tasks of a topology instead of partitions, once the topics of that topology exist. As in Kafka 4.3, there are no
+/// tasks of a topology instead of partitions, once the topics of that topology exist. There are no
 /// static members and no warm-up tasks.
 class StreamsGroup {
  public:

@@ -12,6 +12,9 @@ namespace {
 using Request = wire::StreamsGroupHeartbeatRequest;
 using Response = wire::StreamsGroupHeartbeatResponse;
 
+// Kafka's default. The offsets that members report are not used, but 0 would have them sent with each heartbeat.
+constexpr int32_t kTaskOffsetIntervalMs = 60'000;
+
 std::vector<wire::StreamsTaskIds> listed(const StreamsTasks& tasks) {
   return by_subtopology<wire::StreamsTaskIds>(tasks);
 }
@@ -21,9 +24,11 @@ Status check_request(const Services& node, const Request& r) {
   if (r.member_id.empty()) return invalid_heartbeat("MemberId can't be empty.");
   if (r.group_id.empty()) return invalid_heartbeat("GroupId can't be empty.");
   if (r.rack_id == "") return invalid_heartbeat("RackId can't be empty.");
-  if (r.instance_id) return invalid_heartbeat("Static membership is not supported in streams groups.");
-  if (r.task_offsets || r.task_end_offsets || (r.warmup_tasks && !r.warmup_tasks->empty()))
-    return invalid_heartbeat("Warm-up tasks and their offsets are not supported.");
+  if (r.instance_id)
+    return invalid_heartbeat(
+        "Static membership is not supported in streams groups. Remove group.instance.id, or set "
+        "group.protocol=classic.");
+  if (r.warmup_tasks && !r.warmup_tasks->empty()) return invalid_heartbeat("Warm-up tasks are not supported.");
   if (r.member_epoch < kLeaveEpoch) return invalid_heartbeat("MemberEpoch is invalid.");
   if (!r.active_tasks != !r.standby_tasks || !r.active_tasks != !r.warmup_tasks)
     return invalid_heartbeat("If one task-type is non-null, all must be non-null.");
@@ -145,6 +150,7 @@ Result<Response> decide(GroupCoordinator& groups, LedGroups& led, const Request&
   Response response{.member_id = r.member_id,
                     .member_epoch = member.current.epoch,
                     .heartbeat_interval_ms = config.streams_heartbeat_interval_ms,
+                    .task_offset_interval_ms = kTaskOffsetIntervalMs,
                     .status = statuses(*group, member, node),
                     .endpoint_information_epoch = group->endpoint_epoch()};
   Status may_create;  // all of them or none, as in Kafka
@@ -182,6 +188,7 @@ void describe_streams_group(const StreamsGroup& group, const replication::Metada
                             wire::StreamsGroupDescribeResponse::DescribedGroup& out) {
   out.group_epoch = group.epoch();
   out.assignment_epoch = group.assignment_epoch();
+  out.assignor_name = kStreamsAssignor;
   const std::map<std::string, int32_t>& partitions = group.configured(image).partitions;
   auto sized = [&](std::vector<wire::StreamsTopicInfo> topics) {
     for (wire::StreamsTopicInfo& topic : topics)

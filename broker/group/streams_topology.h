@@ -39,7 +39,7 @@ struct ConfiguredTopology {
 };
 
 /// Whether the topology makes sense with any topics. Errors: streams_invalid_topology; invalid_request for regular
-/// expressions, which Kafka 4.3 does not support either.
+/// expressions, which Kafka 4.4 does not support either.
 Status check_topology(const Subtopologies& subtopologies);
 /// Precondition: check_topology() has accepted the topology.
 ConfiguredTopology configure_topology(const Subtopologies& subtopologies, const replication::MetadataImage& image);

@@ -54,7 +54,7 @@ WEIR_GUARD(TxnOffsetCommit) {
     return screen::respond(reply, std::move(refused));
   }
   screen::take_out_topics(access, auth::Operation::read, body.topics, reply, &wire::TxnOffsetCommitResponse::topics,
-                          screen::Place::first);
+                          screen::Place::first, access.request.version() >= 6);
   return screen::pass_rest(body.topics, reply);
 }
 

@@ -12,8 +12,9 @@ namespace weir::replication {
 
 namespace {
 
-// Kafka: MetadataVersion.IBP_4_3_IV0, and IBP_3_3_IV3 as the oldest that 4.x upgrades from.
-constexpr int16_t kMetadataVersion = 30;
+// Kafka: MetadataVersion.IBP_4_4_IV2, and IBP_3_3_IV3 as the oldest that 4.x upgrades from. The level is only for
+// Kafka's tools; what a cluster may store depends on weir.version.
+constexpr int16_t kMetadataVersion = 33;
 constexpr int16_t kMetadataVersionMin = 7;
 
 struct NewMember {

@@ -174,9 +174,9 @@ def kcat(cluster, topic, codec, count):
 JARS = os.environ.get("WEIR_KAFKA_JARS", f"{CACHE}/kafka-jars")
 
 
-def java(*args):
+def java(*args, jars=JARS):
     return ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", f"-Dlog4j2.configurationFile={HERE}/java/log4j2.properties",
-            "-cp", f"{JARS}/*", *map(str, args)]
+            "-cp", f"{jars}/*", *map(str, args)]
 
 
 TOOLS = "org.apache.kafka.tools."

@@ -86,8 +86,8 @@ class Connecting(Case):
             self.assertGreaterEqual(supported[name][1], high, name)
 
     def test_unknown_api_versions_version_is_answered_in_v0_format(self):
-        """KIP-511: error 35, v0 body, key 18 in it, connection stays open; franz-go begins with v5."""
-        for version in (5, 99):
+        """KIP-511: error 35, v0 body, key 18 in it, connection stays open; clients begin with the newest version they know."""
+        for version in (6, 99):
             c = self.conn()
             corr = c.send(wire.API_VERSIONS, version, W(True).str("x").str("1").tags().done())
             got, data = c.recv()

@@ -11,7 +11,7 @@ from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient
 
 from clients_test import java
-from harness import NODES, Cluster, free_base, main, say, wait_for
+from harness import CACHE, NODES, Cluster, free_base, main, say, wait_for
 from load import committed_reader, create_topic
 from real_kafka import RealKafka
 
@@ -28,7 +28,7 @@ def worker(directory, main_class, settings, *arguments):
     with open(properties, "w") as f:
         f.writelines(f"{key}={value}\n" for key, value in settings.items())
     with open(os.path.join(directory, "worker.log"), "a") as log:
-        process = subprocess.Popen(java("org.apache.kafka.connect." + main_class, properties, *arguments), stdout=log, stderr=log)
+        process = subprocess.Popen(java("org.apache.kafka.connect." + main_class, properties, *arguments, jars=f"{CACHE}/connect-jars"), stdout=log, stderr=log)
     try:
         yield
     finally:

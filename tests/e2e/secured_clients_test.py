@@ -53,7 +53,7 @@ class Tools:
         source = f"{self.cluster.dir}/input"
         with open(source, "w") as f:
             f.write(lines)
-        words = [source, tool if tool.startswith("kafka.") else clients_test.TOOLS + tool, "--bootstrap-server", servers or self.cluster.bootstrap,
+        words = [source, clients_test.TOOLS + tool, "--bootstrap-server", servers or self.cluster.bootstrap,
                  "--command-config", config or self.cluster.command_config(), *map(str, args)]
         print("\t".join(words), file=self.jvm.stdin, flush=True)
         output = ""
@@ -199,7 +199,7 @@ def tools_for_users_and_acls():
     """kafka-configs adds a user, kafka-acls lets that user produce and consume, and both take it back."""
     cluster = cluster_of("expiring")
     tool, carol = tools_of(cluster), cluster.command_config("carol", "SCRAM-SHA-512")
-    user = "kafka.admin.ConfigCommand", "--entity-type", "users", "--entity-name", "carol"
+    user = "ConfigCommand", "--entity-type", "users", "--entity-name", "carol"
     tool(*user, "--alter", "--add-config", "SCRAM-SHA-512=[iterations=8192,password=carol-secret]")
     eventually(tool, (*user, "--describe"), "SCRAM-SHA-512=iterations=8192")
     create = "TopicCommand", "--create", "--topic", "orders", "--partitions", 1
@@ -229,7 +229,7 @@ def tools_for_quotas():
     for entity, key in (("--user bob", "producer_byte_rate"), ("--user-defaults", "consumer_byte_rate"), ("--client app", "request_percentage"),
                         ("--user bob --client-defaults", "controller_mutation_rate"), ("--ip 192.0.2.1", "connection_creation_rate"),
                         ("--ip-defaults", "connection_creation_rate")):
-        configs = "kafka.admin.ConfigCommand", *entity.split()
+        configs = "ConfigCommand", *entity.split()
         tool(*configs, "--alter", "--add-config", f"{key}=5000000")
         eventually(tool, (*configs, "--describe"), f"{key}=5000000")
         tool(*configs, "--alter", "--delete-config", key)

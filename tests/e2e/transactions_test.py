@@ -28,7 +28,7 @@ CLIENTS = {
     **{name: ["env", f"NODE_PATH={CACHE}/node/node_modules", "node", f"{HERE}/clients/{name}_transactions.cjs"] for name in ("kafkajs", "platformatic")},
     "rust-rdkafka": [RUST],
     **{f"java-{version}": ["java", "-cp", ":".join([f"{CACHE}/old-kafka-jars/kafka-clients-{version}.jar", *glob.glob(f"{JARS}/slf4j-api-*")]),
-                           f"{HERE}/java/Transactions.java"] for version in ("2.8.2", "3.9.1")},
+                           f"{HERE}/java/Transactions.java"] for version in ("2.8.2", "3.9.1", "4.3.1")},
 }
 # What tools/setup installs only with a newer toolchain than Debian 12 has.
 OPTIONAL = {"platformatic": (f"{CACHE}/node/node_modules/@platformatic/kafka", "Node.js 20.19.4"), "rust-rdkafka": (RUST, "Rust 1.85")}

@@ -114,7 +114,7 @@ class GroupReader {
     TRY_ASSIGN(const auto found, (ask_about_group<Request, Response>(add)));
     group_.state = found.group_state;
     group_.protocol_type = protocol_type;
-    if constexpr (requires { found.assignor_name; }) group_.protocol = found.assignor_name;
+    if constexpr (requires { found.assignor_name; }) group_.protocol = std::optional(found.assignor_name).value_or("");
     for (const auto& m : found.members) {
       group_.members.push_back({m.member_id, m.client_id, m.client_host, {}});
       if constexpr (requires { m.instance_id; }) group_.members.back().instance_id = m.instance_id;

@@ -14,16 +14,21 @@ namespace weir::wire {
 struct ApiVersionsRequest {
   static constexpr int16_t kApiKey = 18;
   static constexpr int16_t kMinVersion = 0;
-  static constexpr int16_t kMaxVersion = 4;
+  static constexpr int16_t kMaxVersion = 5;
   static constexpr int16_t kFlexibleSince = 3;
 
   std::string client_software_name;
   std::string client_software_version;
+  /// The node that the client means to reach: both or neither (KIP-1242).
+  std::optional<std::string> cluster_id{};
+  int32_t node_id = -1;
   bool operator==(const ApiVersionsRequest&) const = default;
   template <class V>
   void fields(V& v) {
     v.field("ClientSoftwareName", client_software_name, since(3));
     v.field("ClientSoftwareVersion", client_software_version, since(3));
+    v.field("ClusterId", cluster_id, since(5).nullable());
+    v.field("NodeId", node_id, since(5));
   }
 };
 
@@ -32,7 +37,7 @@ struct ApiVersionsRequest {
 struct ApiVersionsResponse {
   static constexpr int16_t kApiKey = 18;
   static constexpr int16_t kMinVersion = 0;
-  static constexpr int16_t kMaxVersion = 4;
+  static constexpr int16_t kMaxVersion = 5;
   static constexpr int16_t kFlexibleSince = 3;
 
   struct ApiVersion {

@@ -13,7 +13,7 @@ namespace weir::wire {
 struct DeleteGroupsRequest {
   static constexpr int16_t kApiKey = 42;
   static constexpr int16_t kMinVersion = 0;
-  static constexpr int16_t kMaxVersion = 2;
+  static constexpr int16_t kMaxVersion = 3;
   static constexpr int16_t kFlexibleSince = 2;
 
   std::vector<std::string> groups_names;
@@ -27,17 +27,19 @@ struct DeleteGroupsRequest {
 struct DeleteGroupsResponse {
   static constexpr int16_t kApiKey = 42;
   static constexpr int16_t kMinVersion = 0;
-  static constexpr int16_t kMaxVersion = 2;
+  static constexpr int16_t kMaxVersion = 3;
   static constexpr int16_t kFlexibleSince = 2;
 
   struct DeletableGroupResult {
     std::string group_id;
     int16_t error_code = 0;
+    std::optional<std::string> error_message{};
     bool operator==(const DeletableGroupResult&) const = default;
     template <class V>
     void fields(V& v) {
       v.field("GroupId", group_id);
       v.field("ErrorCode", error_code);
+      v.field("ErrorMessage", error_message, since(3).nullable());
     }
   };
 

@@ -11,23 +11,25 @@ namespace weir::wire {
 struct StreamsGroupDescribeRequest {
   static constexpr int16_t kApiKey = 89;
   static constexpr int16_t kMinVersion = 0;
-  static constexpr int16_t kMaxVersion = 0;
+  static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
   std::vector<std::string> group_ids;
   bool include_authorized_operations = false;
+  bool include_topology_description = false;
   bool operator==(const StreamsGroupDescribeRequest&) const = default;
   template <class V>
   void fields(V& v) {
     v.field("GroupIds", group_ids);
     v.field("IncludeAuthorizedOperations", include_authorized_operations);
+    v.field("IncludeTopologyDescription", include_topology_description, since(1));
   }
 };
 
 struct StreamsGroupDescribeResponse {
   static constexpr int16_t kApiKey = 89;
   static constexpr int16_t kMinVersion = 0;
-  static constexpr int16_t kMaxVersion = 0;
+  static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
   struct Subtopology {
@@ -108,6 +110,61 @@ struct StreamsGroupDescribeResponse {
     }
   };
 
+  struct Node {
+    std::string name;
+    int8_t node_type = 0;
+    std::vector<std::string> source_topics;
+    std::optional<std::string> sink_topic;
+    std::vector<std::string> stores;
+    std::vector<std::string> successors;
+    bool operator==(const Node&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("Name", name);
+      v.field("NodeType", node_type);
+      v.field("SourceTopics", source_topics);
+      v.field("SinkTopic", sink_topic, always().nullable());
+      v.field("Stores", stores);
+      v.field("Successors", successors);
+    }
+  };
+
+  struct SubtopologyNodes {
+    std::string subtopology_id;
+    std::vector<Node> nodes;
+    bool operator==(const SubtopologyNodes&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("SubtopologyId", subtopology_id);
+      v.field("Nodes", nodes);
+    }
+  };
+
+  struct GlobalStore {
+    Node source;
+    Node processor;
+    bool operator==(const GlobalStore&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("Source", source);
+      v.field("Processor", processor);
+    }
+  };
+
+  /// The processors of a topology, which Kafka keeps only with a plugin (KIP-1331).
+  struct TopologyDescription {
+    std::vector<SubtopologyNodes> subtopologies;
+    std::vector<GlobalStore> global_stores;
+    bool operator==(const TopologyDescription&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("Subtopologies", subtopologies);
+      v.field("GlobalStores", global_stores);
+    }
+  };
+
+  static constexpr int8_t kDescriptionNotStored = 1;
+
   struct DescribedGroup {
     int16_t error_code = 0;
     std::optional<std::string> error_message;
@@ -118,6 +175,9 @@ struct StreamsGroupDescribeResponse {
     std::optional<Topology> topology;
     std::vector<Member> members;
     int32_t authorized_operations = INT32_MIN;
+    std::optional<TopologyDescription> topology_description;
+    int8_t topology_description_status = 0;
+    std::optional<std::string> assignor_name;
     bool operator==(const DescribedGroup&) const = default;
     template <class V>
     void fields(V& v) {
@@ -130,6 +190,9 @@ struct StreamsGroupDescribeResponse {
       v.field("Topology", topology, always().nullable());
       v.field("Members", members);
       v.field("AuthorizedOperations", authorized_operations);
+      v.field("TopologyDescription", topology_description, since(1).nullable());
+      v.field("TopologyDescriptionStatus", topology_description_status, since(1));
+      v.field("AssignorName", assignor_name, since(1).nullable());
     }
   };
 

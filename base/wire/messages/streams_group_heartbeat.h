@@ -12,7 +12,7 @@ namespace weir::wire {
 struct StreamsGroupHeartbeatRequest {
   static constexpr int16_t kApiKey = 88;
   static constexpr int16_t kMinVersion = 0;
-  static constexpr int16_t kMaxVersion = 0;
+  static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
   struct Topology {
@@ -69,7 +69,7 @@ struct StreamsGroupHeartbeatRequest {
 struct StreamsGroupHeartbeatResponse {
   static constexpr int16_t kApiKey = 88;
   static constexpr int16_t kMinVersion = 0;
-  static constexpr int16_t kMaxVersion = 0;
+  static constexpr int16_t kMaxVersion = 1;
   static constexpr int16_t kFlexibleSince = 0;
 
   struct Status {
@@ -104,12 +104,14 @@ struct StreamsGroupHeartbeatResponse {
   std::string member_id;
   int32_t member_epoch = 0;
   int32_t heartbeat_interval_ms = 0;
-  int32_t acceptable_recovery_lag = 0;
+  int32_t acceptable_recovery_lag_legacy = 0;
   int32_t task_offset_interval_ms = 0;
+  int64_t acceptable_recovery_lag = -1;
   std::optional<std::vector<Status>> status = std::vector<Status>{};
   std::optional<std::vector<StreamsTaskIds>> active_tasks;
   std::optional<std::vector<StreamsTaskIds>> standby_tasks;
   std::optional<std::vector<StreamsTaskIds>> warmup_tasks;
+  bool topology_description_required = false;
   int32_t endpoint_information_epoch = 0;
   std::optional<std::vector<EndpointToPartitions>> partitions_by_user_endpoint;
   bool operator==(const StreamsGroupHeartbeatResponse&) const = default;
@@ -121,12 +123,14 @@ struct StreamsGroupHeartbeatResponse {
     v.field("MemberId", member_id);
     v.field("MemberEpoch", member_epoch);
     v.field("HeartbeatIntervalMs", heartbeat_interval_ms);
-    v.field("AcceptableRecoveryLag", acceptable_recovery_lag);
+    v.field("AcceptableRecoveryLagLegacy", acceptable_recovery_lag_legacy, between(0, 0));
     v.field("TaskOffsetIntervalMs", task_offset_interval_ms);
+    v.field("AcceptableRecoveryLag", acceptable_recovery_lag, since(1));
     v.field("Status", status, always().nullable());
     v.field("ActiveTasks", active_tasks, always().nullable());
     v.field("StandbyTasks", standby_tasks, always().nullable());
     v.field("WarmupTasks", warmup_tasks, always().nullable());
+    v.field("TopologyDescriptionRequired", topology_description_required, since(1));
     v.field("EndpointInformationEpoch", endpoint_information_epoch);
     v.field("PartitionsByUserEndpoint", partitions_by_user_endpoint, always().nullable());
   }

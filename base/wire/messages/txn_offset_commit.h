@@ -14,7 +14,7 @@ namespace weir::wire {
 struct TxnOffsetCommitRequest {
   static constexpr int16_t kApiKey = 28;
   static constexpr int16_t kMinVersion = 0;
-  static constexpr int16_t kMaxVersion = 5;
+  static constexpr int16_t kMaxVersion = 6;
   static constexpr int16_t kFlexibleSince = 3;
 
   struct TxnOffsetCommitRequestPartition {
@@ -35,10 +35,12 @@ struct TxnOffsetCommitRequest {
   struct TxnOffsetCommitRequestTopic {
     std::string name;
     std::vector<TxnOffsetCommitRequestPartition> partitions;
+    weir::Uuid topic_id{};
     bool operator==(const TxnOffsetCommitRequestTopic&) const = default;
     template <class V>
     void fields(V& v) {
-      v.field("Name", name);
+      v.field("Name", name, between(0, 5));
+      v.field("TopicId", topic_id, since(6));
       v.field("Partitions", partitions);
     }
   };
@@ -58,7 +60,7 @@ struct TxnOffsetCommitRequest {
     v.field("GroupId", group_id);
     v.field("ProducerId", producer_id);
     v.field("ProducerEpoch", producer_epoch);
-    v.field("GenerationId", generation_id, since(3));
+    v.field("GenerationIdOrMemberEpoch", generation_id, since(3));
     v.field("MemberId", member_id, since(3));
     v.field("GroupInstanceId", group_instance_id, since(3).nullable());
     v.field("Topics", topics);
@@ -68,7 +70,7 @@ struct TxnOffsetCommitRequest {
 struct TxnOffsetCommitResponse {
   static constexpr int16_t kApiKey = 28;
   static constexpr int16_t kMinVersion = 0;
-  static constexpr int16_t kMaxVersion = 5;
+  static constexpr int16_t kMaxVersion = 6;
   static constexpr int16_t kFlexibleSince = 3;
 
   using TxnOffsetCommitResponsePartition = PartitionErrorCode;
@@ -76,10 +78,12 @@ struct TxnOffsetCommitResponse {
   struct TxnOffsetCommitResponseTopic {
     std::string name;
     std::vector<TxnOffsetCommitResponsePartition> partitions;
+    weir::Uuid topic_id{};
     bool operator==(const TxnOffsetCommitResponseTopic&) const = default;
     template <class V>
     void fields(V& v) {
-      v.field("Name", name);
+      v.field("Name", name, between(0, 5));
+      v.field("TopicId", topic_id, since(6));
       v.field("Partitions", partitions);
     }
   };

@@ -33,6 +33,21 @@ TEST(ApiVersions, SoftwareNamesAreCheckedFromVersion3On) {
   EXPECT_EQ(code(from("", ""), 2), 0) << "older versions have no names";
 }
 
+TEST(ApiVersions, AClientThatExpectsAnotherNodeMustStartOver) {
+  NodeWorld w;
+  const auto code = [&](std::optional<std::string> cluster, BrokerId node) {
+    return w.call<wire::ApiVersionsResponse>(wire::ApiVersionsRequest{"x", "1", std::move(cluster), node}, 5)
+        .error_code;
+  };
+  const auto self = w.node().services().quorum.identity();
+  EXPECT_EQ(code(std::nullopt, -1), 0);
+  EXPECT_EQ(code(self.cluster_id, self.node_id), 0);
+  EXPECT_EQ(code(self.cluster_id, self.node_id + 1), number(ErrorCode::rebootstrap_required));
+  EXPECT_EQ(code("other", self.node_id), number(ErrorCode::rebootstrap_required));
+  EXPECT_EQ(code(self.cluster_id, -1), number(ErrorCode::invalid_request));
+  EXPECT_EQ(code(std::nullopt, self.node_id), number(ErrorCode::invalid_request));
+}
+
 TEST(ApiVersions, WhatIsAdvertised) {
   NodeWorld w;
   const auto answer = w.call<wire::ApiVersionsResponse>(from("x", "1"), 4);
@@ -86,7 +101,7 @@ TEST(ApiVersions, ANewerClientIsToldTheRange) {
   ASSERT_TRUE(answer.ok());
   EXPECT_EQ(answer->error_code, number(ErrorCode::unsupported_version));
   ASSERT_EQ(answer->api_keys.size(), 1u);
-  EXPECT_EQ(answer->api_keys[0], (wire::ApiVersionsResponse::ApiVersion{wire::ApiVersionsRequest::kApiKey, 0, 4}));
+  EXPECT_EQ(answer->api_keys[0], (wire::ApiVersionsResponse::ApiVersion{wire::ApiVersionsRequest::kApiKey, 0, 5}));
 }
 
 }  // namespace

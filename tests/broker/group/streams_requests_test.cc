@@ -95,6 +95,15 @@ TEST_F(StreamsGroups, TasksAreAssignedOnceTheTopicsExist) {
   EXPECT_TRUE(a.tasks.active.empty());
 }
 
+TEST_F(StreamsGroups, MembersMayReportTheOffsetsOfTheirTasks) {
+  Request join = request_of(a);
+  join.task_offsets.emplace().push_back({"1", 0, 7});
+  join.task_end_offsets = join.task_offsets;
+  const auto joined = w.call<Response>(join, 1);
+  EXPECT_EQ(joined.error_code, 0);
+  EXPECT_GT(joined.task_offset_interval_ms, joined.heartbeat_interval_ms);
+}
+
 TEST_F(StreamsGroups, TheFirstMemberWaitsForMore) {
   w.create("in", 2);
   for (int i = 0; i < 4; ++i, w.world.run_for(500ms)) beat(a);

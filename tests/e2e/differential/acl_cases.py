@@ -158,7 +158,7 @@ def transactions(case, topics, _):
         case("AddPartitionsToTxn", "write transactional-id x, write topic t", label, range(4), V3AndBelowTransactionalId="x", V3AndBelowTopics=asked)
     case("AddPartitionsToTxn", "cluster-action cluster", "leader", range(4, 100), Transactions=[{**producer, "Topics": added}])
     case("AddOffsetsToTxn", "write transactional-id x, read group g", **producer, GroupId="g")
-    case("TxnOffsetCommit", "write transactional-id x, read group g, read topic t", **producer, GroupId="g", Topics=topics("Name", Partitions=[{}]))
+    case("TxnOffsetCommit", "write transactional-id x, read group g, read topic t", **producer, GroupId="g", Topics=topics("Name", "TopicId", Partitions=[{}]))
     case("EndTxn", "write transactional-id x", **producer)
     case("DescribeTransactions", "describe transactional-id open, describe topic t", TransactionalIds=["secret", "open", "none"])
     case("ListTransactions", "describe transactional-id open")

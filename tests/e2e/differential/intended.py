@@ -1,9 +1,14 @@
-"""Where Weir's responses differ from those of Kafka 4.3.1: a pattern for "API script: label vN path", and the reason."""
+"""Where Weir's responses differ from those of Kafka 4.4.0: a pattern for "API script: label vN path", and the reason."""
 INTENDED = [
     # What Weir does not have (docs/compatibility.md).
-    (r"^DescribeConfigs .*Configs\[remote\.log\.[a-z.]+\]$", "No tiered storage."),
+    (r"^DescribeConfigs .*Configs\[remote\.(log|copy)\.[a-z.]+\]$", "No tiered storage."),
     (r"^DescribeConfigs .*Configs\[\w+\.assignment\.interval\.ms\]$", "Assignments are computed at once."),
+    (r"^DescribeConfigs .*Configs\[streams\.(assignor\.name|rack\.aware\.assignment\.tags)\]$", "There is one assignor of tasks, and it ignores racks."),
+    (r"^DescribeConfigs .*Configs\[max\.decompressed\.message\.bytes\]$", "The limit is fixed."),
     (r"^DescribeConfigs .*Synonyms\[(log\.(local|flush|preallocate)|compression\.lz4)", "These broker keys have no effect."),
+    (r"^ApiVersions .*ApiKeys\[9[34]\]$", "No descriptions of topologies, and controllers do not register."),
+    (r"^StreamsGroupHeartbeat streams_groups: static ", "No static members in streams groups."),
+    (r"^StreamsGroupHeartbeat .* AcceptableRecoveryLag$", "No warm-up tasks."),
     # Weir's own settings and defaults.
     (r"^DescribeConfigs .*Configs\[weir\.", "Weir's own keys."),
     (r"^ApiVersions .*Features\[weir\.version\]", "Weir's own feature."),
@@ -33,9 +38,12 @@ INTENDED_WITH_ACLS = [
     (r"^Fetch .* v1[3-9] Responses\[b.*AbortedTransactions$", "For an unknown topic id: null, as with other errors."),
     (r"^AlterConfigs .*Responses\[4,\]\.ErrorCode$", "Kafka needs a min.insync.replicas for the whole cluster."),
     (r"^DescribeConfigs secret: .*(ReadOnly|Synonyms\[ssl\.key\.password\+\])$", "The key is read-only, and its default is listed."),
-    (r"^CreateTopics .*Configs\[(remote\.log\.|weir\.|min\.insync\.replicas\]\.ConfigSource)", "As in DescribeConfigs above."),
+    (r"^CreateTopics .*Configs\[(remote\.(log|copy)\.|max\.decompressed\.|weir\.|min\.insync\.replicas\]\.ConfigSource)", "As in DescribeConfigs above."),
     (r"^(Consumer|Share|Streams)Group(Heartbeat|Describe) .*\b(Member|Group|Assignment)Epoch$", "Epochs start at 1 instead of 2."),
     (r"^DescribeShareGroupOffsets .*LeaderEpoch$", "No leader has read the offset yet."),
+    (r"^StreamsGroupHeartbeat .* AcceptableRecoveryLag$", "No warm-up tasks."),
+    (r"^ApiVersions .*ApiKeys\[9[34]\]$", "As above."),
+    (r"^CreateAcls acls: no host ", "Like Kafka 4.3, Weir takes an empty host, so that such ACLs can be mirrored and restored."),
     # Invalid requests, for which Weir has a clear error.
     (r"^(Create|Describe|Delete)Acls acls: unknown ", "Kafka closes the connection."),
     (r"^CreateAcls acls: (any \w+|match) .*ErrorCode$", "Kafka fails the whole request with UNKNOWN_SERVER_ERROR."),

@@ -80,6 +80,10 @@ def await_config(s, kind, name, key, value):
 def cluster(s):
     s.ask_all("versions", "ApiVersions", ClientSoftwareName="test", ClientSoftwareVersion="1")
     s.ask("bad software name", "ApiVersions", ClientSoftwareName="a b", ClientSoftwareVersion="1")
+    own = s.call("DescribeCluster")["ClusterId"]
+    for label, (cluster_id, node) in {"this node": (own, 1), "other node": (own, 9), "other cluster": ("x", 1), "no node": (own, -1),
+                                      "no cluster": (None, 1)}.items():
+        s.ask(label, "ApiVersions", ClientSoftwareName="test", ClientSoftwareVersion="1", ClusterId=cluster_id, NodeId=node)
     s.ask_all("brokers", "DescribeCluster", IncludeClusterAuthorizedOperations=True)
     s.ask("controllers", "DescribeCluster", EndpointType=2)
     s.ask("other topic", "DescribeQuorum", Topics=[{"TopicName": "t", "Partitions": [{}]}])
@@ -253,7 +257,7 @@ def transaction(s, second_version):
     """Clients of KIP-890 use later versions of Produce, TxnOffsetCommit and EndTxn, and add nothing themselves."""
     name = f"txn-{int(second_version) + 1}"
     t = Topic(s, name)
-    produce, commit, end = (13, 5, 5) if second_version else (11, 4, 4)
+    produce, commit, end = (13, 6, 5) if second_version else (11, 4, 4)
     who = {"TransactionalId": name}
 
     def adopt(response):
@@ -282,7 +286,7 @@ def transaction(s, second_version):
         add("first")
         s.ask("offsets", "AddOffsetsToTxn", GroupId=name, **who)
     write("first", 0)
-    s.ask("offsets", "TxnOffsetCommit", commit, GroupId=name, Topics=[{"Name": name, "Partitions": [{"CommittedOffset": 5}]}], **who)
+    s.ask("offsets", "TxnOffsetCommit", commit, GroupId=name, Topics=[{"Name": name, "TopicId": t.id, "Partitions": [{"CommittedOffset": 5}]}], **who)
     s.ask("open", "DescribeTransactions", TransactionalIds=[name, "unknown"])
     s.ask("open", "ListTransactions", StateFilters=["Ongoing", "Unheard"], TransactionalIdPattern=name)
     s.ask("bad pattern", "ListTransactions", TransactionalIdPattern="(")
@@ -345,10 +349,13 @@ def hanging_transaction(s):
 def commit_as_zombie(s, t, member, generation):
     """KIP-447: a transaction commits offsets only for a current member of the group that has the topic's name."""
     producer = open_transaction(s, t)
-    for label, changes in {"member": {}, "later generation": {"GenerationId": generation + 1}, "old generation": {"GenerationId": 0},
-                           "unknown member": {"MemberId": "x"}, "replaced instance": {"MemberId": "x", "GroupInstanceId": "i"}}.items():
-        s.ask(label, "TxnOffsetCommit", TransactionalId=t.name, GroupId=t.name, Topics=[{"Name": t.name, "Partitions": [{"CommittedOffset": 1}]}],
-              **{"MemberId": member, "GenerationId": generation, **producer, **changes})
+    epoch, topic = "GenerationIdOrMemberEpoch", {"Name": t.name, "TopicId": t.id, "Partitions": [{"CommittedOffset": 1}]}
+    request = {"TransactionalId": t.name, "GroupId": t.name, "MemberId": member, epoch: generation, "Topics": [topic], **producer}
+    for label, changes in {"member": {}, "later generation": {epoch: generation + 1}, "old generation": {epoch: 0}, "unknown group": {"GroupId": "none"},
+                           "unknown member": {"MemberId": "x"}, "replaced instance": {"MemberId": "x", "GroupInstanceId": "i"},
+                           "unknown topic": {"Topics": [topic, {**topic, "Name": "x", "TopicId": UNKNOWN_ID}]},
+                           "unknown partition": {"Topics": [{**topic, "Partitions": [{"PartitionIndex": 9}]}]}}.items():
+        s.ask_all(label, "TxnOffsetCommit", 5, **{**request, **changes})
     s.call("EndTxn", TransactionalId=t.name, **producer)
 
 
@@ -514,18 +521,21 @@ def streams_groups(s):
                                    "StateChangelogTopics": [{"Name": "streams-counts"}]}]}
     join = {"GroupId": "streams", "MemberId": "a", "RebalanceTimeoutMs": 30000, "Topology": topology, "ProcessId": "p", "ClientTags": [],
             "UserEndpoint": {"Host": "h", "Port": 80}, "ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": [], "EndpointInformationEpoch": -1}
-    for label, changes in {"no topology": {"Topology": None}, "static": {"InstanceId": "i"}, "no tasks": {"ActiveTasks": None},
+    for label, changes in {"no topology": {"Topology": None}, "no tasks": {"ActiveTasks": None},
                            "regex": {"Topology": {"Subtopologies": [{"SourceTopicRegex": ["a"]}]}},
                            "internal topic": {"Topology": {"Subtopologies": [{"SourceTopics": ["__consumer_offsets"]}]}}}.items():
         s.ask(label, "StreamsGroupHeartbeat", **{**join, **changes})
     s.ask("no source topic", "StreamsGroupHeartbeat", **{**join, "UserEndpoint": None})
     s.ask("no source topic", "StreamsGroupDescribe", GroupIds=["streams", "none"])
     t = Topic(s, "streams", 2)
-    s.ask("ready", "StreamsGroupHeartbeat", until=lambda r: r["ActiveTasks"], **join)
-    s.ask("ready", "StreamsGroupDescribe", GroupIds=["streams"], IncludeAuthorizedOperations=True)
+    ready = s.ask("ready", "StreamsGroupHeartbeat", until=lambda r: r["ActiveTasks"], **join)
+    s.ask_all("ready", "StreamsGroupDescribe", GroupIds=["streams", "none"], IncludeAuthorizedOperations=True, IncludeTopologyDescription=True)
     s.ask("streams", "ListGroups", TypesFilter=["streams"])
+    s.ask_all("not empty", "DeleteGroups", GroupsNames=["streams"])
     s.ask("other topology", "StreamsGroupHeartbeat", **{**join, "MemberId": "b", "Topology": {"Subtopologies": topology["Subtopologies"][:1]}})
+    commit_as_zombie(s, t, "a", ready["MemberEpoch"])
     t.commit("outsider", "streams")
     t.committed("unknown member", "streams", member={"MemberId": "x", "MemberEpoch": 1})
     s.ask("leave", "StreamsGroupHeartbeat", GroupId="streams", MemberId="a", MemberEpoch=-1)
     s.ask("empty", "DeleteGroups", GroupsNames=["streams"])
+    s.ask("static", "StreamsGroupHeartbeat", **{**join, "InstanceId": "i"})

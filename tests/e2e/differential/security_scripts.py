@@ -13,6 +13,8 @@ def acls(s):
                            "any permission": {"PermissionType": 1}, "no name": {"ResourceName": ""}, "other cluster": {"ResourceType": 4},
                            "no colon": {"Principal": "x"}, "group": {"Principal": "Group:x"}, "no host": {"Principal": "User:y", "Host": ""}}.items():
         s.ask(label, "CreateAcls", Creations=[{**acl, **changes}, acl])
+    for host in "10.0.0.0/8", "10.1.2.3/8", "0.0.0.0/0", "2001:db8::/32", "10.0.0.0/33", "10.0.0.0/", "10/8", "::/129", "::ffff:10.0.0.0/104":
+        s.ask(f"range {host}", "CreateAcls", Creations=[{**acl, "Principal": "User:y", "Host": host}, acl])
     s.ask("nothing", "CreateAcls")
 
     of_x = {"ResourceTypeFilter": 1, "ResourceNameFilter": None, "PatternTypeFilter": 1, "PrincipalFilter": "User:x", "HostFilter": None,

@@ -191,7 +191,7 @@ TEST(SimQuorum, ASingleNodeLeadsAtOnceAndIsUnfenced) {
   c.start_all();
   ASSERT_TRUE(c.until([&] { return c.settled(); }));
   EXPECT_LT(ms_between(began, c.world().now()), 20);
-  EXPECT_EQ(c[1].node->image()->features.at("metadata.version"), 30);
+  EXPECT_EQ(c[1].node->image()->features.at("metadata.version"), 33);
 }
 
 TEST(SimQuorum, ThreeNodesElectRegisterAndCreateATopic) {
