@@ -52,13 +52,19 @@ struct Acl {
   Pattern pattern = Pattern::literal;
   std::string name{};       // literal "*": every resource of the type
   std::string principal{};  // "User:*": everybody
-  std::string host{};       // "*": any
+  std::string host{};       // an address, a range of them, or "*" for any
   Operation operation = Operation::unknown;
   Effect effect = Effect::unknown;
   auto operator<=>(const Acl&) const = default;
 
   /// Whether it is about the resource of its type with this name.
   bool covers(std::string_view resource) const;
+  /// Whether it is about this address, or all of this range.
+  bool covers_host(const std::string& other) const;
+  /// Whether its host is meant as a range (KIP-1276), which older nodes would store and ignore.
+  bool has_range() const { return host.find('/') != std::string::npos; }
+  /// False for a malformed range.
+  bool has_valid_host() const;
   /// "allow User:alice Read on Topic orders* from 10.0.0.1"
   std::string text() const;
 };

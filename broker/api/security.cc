@@ -10,6 +10,7 @@
 #include "broker/auth/node_authority.h"
 #include "broker/security/refusal_report.h"
 #include "replication/controller/refusals.h"
+#include "replication/controller/security.h"
 #include "replication/metadata/security_records.h"
 
 /// The APIs for ACLs, SCRAM credentials and quotas. A node describes what its own metadata has; changes go to the
@@ -173,7 +174,11 @@ Status check_components(const std::vector<wire::DescribeClientQuotasRequest::Com
 
 }  // namespace
 
-WEIR_API(CreateAcls, create_acls) { change_acls(request, std::move(body), std::move(reply)); }
+WEIR_API(CreateAcls, create_acls) {
+  if (const Status known = replication::check_ranges_known(request.node.quorum.cluster_version(), body); !known)
+    return reply(replication::refuse<wire::CreateAclsResponse>(body, known.code(), known.error().detail));
+  change_acls(request, std::move(body), std::move(reply));
+}
 WEIR_API(DeleteAcls, delete_acls) { change_acls(request, std::move(body), std::move(reply)); }
 WEIR_API(AlterUserScramCredentials, alter_user_scram_credentials) {
   change_security(request, std::move(body), std::move(reply));

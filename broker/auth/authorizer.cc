@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "base/text/ip_address.h"
 #include "base/util/own_topics.h"
 
 namespace weir::broker {
@@ -24,16 +23,8 @@ bool same_resource(const Acl& a, const Acl& b) {
   return a.type == b.type && a.pattern == b.pattern && a.name == b.name;
 }
 
-/// An IPv6 address has many spellings, and Java's is not the short one.
-bool is_same_address(const std::string& a, const std::string& b) {
-  if (a == b) return true;
-  const std::string ipv6 = a.find(':') == std::string::npos ? "" : canonical_ip(a);
-  return !ipv6.empty() && ipv6 == canonical_ip(b);
-}
-
 bool is_for(const Acl& acl, const auth::Identity& who) {
-  return (acl.principal == who.principal || acl.principal == kEveryUser) &&
-         (acl.host == "*" || is_same_address(acl.host, who.host));
+  return (acl.principal == who.principal || acl.principal == kEveryUser) && acl.covers_host(who.host);
 }
 
 /// Allowing an operation also allows looking at what it concerns. Denying it does not deny that.

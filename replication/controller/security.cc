@@ -60,6 +60,9 @@ Status check_new_acl(const auth::Acl& acl) {
     return invalid_entry("Invalid operation");
   if (!lies_within(acl.effect, Effect::deny, Effect::allow)) return invalid_entry("Invalid permissionType");
   for (const std::string* name : {&acl.name, &acl.principal, &acl.host}) TRY(check_name_size(*name));
+  if (!acl.has_valid_host())
+    return invalid_entry(
+        fmt::format("Invalid host `{}`; give an IP address, a range such as 10.0.0.0/8, or *", acl.host));
   if (acl.principal.find(':') == std::string::npos) {
     return invalid_entry(
         fmt::format("Could not parse principal from `{}` (no colon is present separating the principal type from the "
@@ -165,6 +168,14 @@ Status check_filter(const auth::AclFilter& filter) {
       !lies_within(filter.effect, Effect::any, Effect::allow))
     return invalid_entry("Unknown entryFilter.");
   return {};
+}
+
+Status check_ranges_known(const ClusterVersion& version, const wire::CreateAclsRequest& r) {
+  const auto has_range = [](const auto& creation) { return auth::Acl{.host = creation.host}.has_range(); };
+  if (version.level() >= kFieldsLevel || std::ranges::none_of(r.creations, has_range)) return {};
+  return Error(ErrorCode::unsupported_version, "request",
+               fmt::format("Node {} runs a release that would ignore ranges of addresses in ACLs; upgrade it first",
+                           version.oldest_node()));
 }
 
 ControllerDecision<wire::CreateAclsResponse> decide(const ControllerContext& c, const wire::CreateAclsRequest& r) {

@@ -4,6 +4,7 @@
 #include "base/wire/messages/create_acls.h"
 #include "base/wire/messages/delete_acls.h"
 #include "replication/controller/controller_state.h"
+#include "replication/metadata/weir_version.h"
 
 /// Changes of ACLs, SCRAM credentials and quotas, with the errors of Kafka's controller.
 namespace weir::replication {
@@ -12,6 +13,10 @@ namespace weir::replication {
 inline constexpr size_t kSecurityEntriesMax = 100'000;
 /// The most entries that one request may change, as in Kafka, and the longest name in one.
 inline constexpr size_t kSecurityChangesMax = 10'000, kSecurityNameBytesMax = 1024;
+
+/// Fails if the request has a range of addresses that some node would ignore. Each node that gets the request checks
+/// this, because the controller may be that node.
+Status check_ranges_known(const ClusterVersion& version, const wire::CreateAclsRequest& r);
 
 ControllerDecision<wire::CreateAclsResponse> decide(const ControllerContext& c, const wire::CreateAclsRequest& r);
 ControllerDecision<wire::DeleteAclsResponse> decide(const ControllerContext& c, const wire::DeleteAclsRequest& r);

@@ -170,6 +170,17 @@ def test_acls_are_listed_and_removed():
     assert len(json.loads(weir("acl", "ls", "bea", "--json"))) == 3
 
 
+def test_acls_apply_to_ranges_of_addresses():
+    weir("topic", "create", "near", "-p", 1)
+    writing = ("--topic", "near", "-o", "write", "--host")
+    produce = ("produce", "near", *new_user("near", *writing, "10.0.0.0/8,::/0"))
+    has(weir(*produce, stdin="x\n", code=1), "AUTHORIZATION_FAILED")
+    weir("acl", "allow", "near", *writing, "127.0.0.0/8")
+    weir(*produce, stdin="x\n")
+    weir("acl", "deny", "near", *writing, "127.0.0.0/31")
+    has(weir(*produce, stdin="x\n", code=1), "AUTHORIZATION_FAILED")
+
+
 def test_quotas_delay_a_command_without_failing_it():
     slow = new_user("slow", "--topic", "slow", "--producer", "--consumer")
     weir("quota", "set", "--user", "slow", "--produce", "10KiB", "consumer_byte_rate=20480")

@@ -69,8 +69,7 @@ bool overrides(const auth::Acl& denial, const auth::Acl& grant) {
   const bool whole_resource = denial.covers(grant.name) && (grant.pattern == auth::Pattern::literal ||
                                                             denial.pattern == grant.pattern || denial.name == "*");
   return denial.effect == auth::Effect::deny && denial.type == grant.type && whole_resource &&
-         (denial.principal == grant.principal || denial.principal == "User:*") &&
-         (denial.host == grant.host || denial.host == "*") &&
+         (denial.principal == grant.principal || denial.principal == "User:*") && denial.covers_host(grant.host) &&
          (denial.operation == grant.operation || denial.operation == auth::Operation::all);
 }
 
@@ -193,7 +192,8 @@ void add_acl_options(Command& command, AclArgs& args) {
       ->separator(',');
   list("--view", choice.views, "NAME", "View, but not manage, jobs, rules, receivers, panels or drills")
       ->separator(',');
-  list("--host", choice.hosts, "ADDRESS", "IP addresses of the clients (default: all)")->separator(',');
+  list("--host", choice.hosts, "ADDRESS", "IP addresses of the clients, or ranges such as 10.0.0.0/8 (default: all)")
+      ->separator(',');
   add_cluster_options(command, args.cluster);
 }
 

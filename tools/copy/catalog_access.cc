@@ -192,8 +192,7 @@ std::optional<std::string> obstacle_to(const auth::Acl& acl) {
       (acl.type == ResourceType::cluster && acl.name != auth::kCluster &&
        std::ranges::count(auth::kOwnResources, acl.name) == 0))
     return "Weir has no such kind of ACL; replace it at the source";
-  if (acl.host.find('/') != std::string::npos)
-    return "Weir takes no ranges of addresses; name single ones at the source";
+  if (!acl.has_valid_host()) return "its host is not a valid range of addresses; correct it at the source";
   return std::nullopt;
 }
 

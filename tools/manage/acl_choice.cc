@@ -172,12 +172,13 @@ Status check_acl_user(const std::string& user) {
 }
 
 Status check_acl_host(const std::string& host) {
+  if (const auth::Acl acl{.host = host}; acl.has_range() && acl.has_valid_host()) return {};
   const std::string address = canonical_ip(host);
   if (host == "*" || (!address.empty() && address != "0.0.0.0" && address != "::")) return {};
-  return usage(
-      fmt::format("no client comes from `{}`: --host takes one IP address, not a name or a range; repeat it "
-                  "for several, or leave it out for all",
-                  host));
+  return usage(fmt::format(
+      "no client comes from `{}`: --host takes one IP address or a range such as 10.0.0.0/8, not a name; repeat it "
+      "for several, or leave it out for all",
+      host));
 }
 
 }  // namespace
@@ -231,8 +232,7 @@ Result<std::set<auth::Acl>> AclChoice::select(const std::set<auth::Acl>& all, Ma
       return acl.principal == principal_named(user) || acl.principal == user || (wide && acl.principal == "User:*");
     };
     const auto is_host = [&](const std::string& host) {
-      const std::string address = canonical_ip(host);
-      return acl.host == host || (!address.empty() && address == canonical_ip(acl.host)) || (wide && acl.host == "*");
+      return acl.covers_host(host) && (wide || auth::Acl{.host = host}.covers_host(acl.host));
     };
     return (targets.empty() ? has_operation(named) : std::ranges::any_of(targets, is_target)) &&
            (users.empty() || std::ranges::any_of(users, is_user)) &&

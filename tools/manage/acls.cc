@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/wire/messages/api_versions.h"
 #include "base/wire/messages/create_acls.h"
 #include "base/wire/messages/delete_acls.h"
 #include "base/wire/messages/describe_acls.h"
@@ -32,10 +33,24 @@ Result<std::set<auth::Acl>> acls_at(client::Connection& node) {
   return out;
 }
 
+/// Older releases of Weir and of Kafka take a range for an address from which no client comes. A newer node refuses it
+/// until its cluster is ready.
+Status check_takes_ranges(client::Connection& node) {
+  constexpr int16_t kMetadataVersionWithRanges = 32;  // Kafka's 4.4-IV1
+  TRY_ASSIGN(const auto offered, (node.call<wire::ApiVersionsRequest, wire::ApiVersionsResponse>({"weir", "1.0.0"})));
+  for (const auto& feature : offered.supported_features)
+    if (feature.name == "metadata.version" && feature.max_version >= kMetadataVersionWithRanges) return {};
+  return failed(
+      "this cluster would ignore a range of addresses in an ACL; upgrade it to Weir 0.3.0 or Kafka 4.4, or name each "
+      "address",
+      ErrorCode::unsupported_version);
+}
+
 /// A creation and a filter have the same fields. Both requests can be repeated safely.
 template <class Request, class Entry, class Response, class Outcome>
 Status change_acls(client::Client& client, const std::set<auth::Acl>& acls, std::vector<Entry> Request::*entries,
                    std::vector<Outcome> Response::*outcomes) {
+  const bool wanted = std::is_same_v<Request, wire::CreateAclsRequest>;
   int64_t done = 0;
   for (auto at = acls.begin(); at != acls.end();) {
     Request request;
@@ -46,7 +61,9 @@ Status change_acls(client::Client& client, const std::set<auth::Acl>& acls, std:
     }
     int64_t accepted = 0;
     const Status sent = client.retry([&]() -> Status {
-      TRY_ASSIGN(const Response response, (client.call_any<Request, Response>(request)));
+      TRY_ASSIGN(client::Connection* const node, client.any());
+      if (wanted && std::ranges::any_of(acls, &auth::Acl::has_range)) TRY(check_takes_ranges(*node));
+      TRY_ASSIGN(const Response response, (node->call<Request, Response>(request)));
       accepted = std::ranges::count(response.*outcomes, 0, &Outcome::error_code);
       for (const Outcome& outcome : response.*outcomes)
         TRY(client::answered(outcome.error_code, "ACLs", outcome.error_message));
@@ -60,7 +77,6 @@ Status change_acls(client::Client& client, const std::set<auth::Acl>& acls, std:
                     sent.code());
     }
   }
-  const bool wanted = std::is_same_v<Request, wire::CreateAclsRequest>;
   await_all_nodes(client, [&](client::Connection& node) {
     const auto known = acls_at(node);
     return known && std::ranges::any_of(acls, [&](const auth::Acl& acl) { return known->contains(acl) != wanted; });

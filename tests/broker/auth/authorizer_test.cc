@@ -181,6 +181,18 @@ TEST(Authorizer, AnAddressMatchesInAnySpelling) {
   EXPECT_FALSE(from("::2"));
 }
 
+TEST(Authorizer, ADeniedRangeWinsInsideAnAllowedOne) {
+  Acl allow = topic_acl(Effect::allow, Operation::read, "t"), deny = topic_acl(Effect::deny, Operation::read, "t");
+  allow.host = "10.0.0.0/8";
+  deny.host = "10.1.2.0/23";
+  const auto from = [&](const char* host) {
+    return standard_authorizer().allows(table_of({allow, deny}), alice_at(host), Operation::read, ResourceType::topic,
+                                        "t");
+  };
+  for (const char* host : {"10.0.0.0", "10.1.1.255", "10.1.4.0", "10.255.255.255"}) EXPECT_TRUE(from(host)) << host;
+  for (const char* host : {"10.1.2.0", "10.1.3.255", "11.0.0.0", "a00::", ""}) EXPECT_FALSE(from(host)) << host;
+}
+
 TEST(Authorizer, RefusesSettingsThatWouldNotDoWhatTheySay) {
   EXPECT_TRUE(standard_authorizer().allows_all({"User:CN=node,O=weir"}));
   EXPECT_FALSE(authorizer_with({{"authorizer.class.name", "com.example.Mine"}}).ok());

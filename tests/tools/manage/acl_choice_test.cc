@@ -52,7 +52,7 @@ TEST(AclChoice, WhatWouldHaveNoEffectIsRefused) {
       {{.users = {"a"}, .topics = {"*"}, .prefixed = true, .consumer = true}, "leave --prefix out"},
       {{.users = {"a"}, .topics = {"a b"}, .consumer = true}, "no topic can be named"},
       {{.users = {"a"}, .hosts = {"localhost"}, .topics = {"t"}, .consumer = true}, "one IP address"},
-      {{.users = {"a"}, .hosts = {"10.0.0.0/8"}, .topics = {"t"}, .consumer = true}, "one IP address"},
+      {{.users = {"a"}, .hosts = {"10.0.0.0/33"}, .topics = {"t"}, .consumer = true}, "one IP address"},
       {{.users = {"a"}, .hosts = {"0.0.0.0"}, .topics = {"t"}, .consumer = true}, "one IP address"},
       {{.users = {"Group:a"}, .topics = {"t"}, .consumer = true}, "no client is"},
       {{.users = {"user:a"}, .topics = {"t"}, .consumer = true}, "no client is"},
@@ -80,6 +80,17 @@ TEST(AclChoice, ARemovalIsExactAndAListShowsAllThatApply) {
   EXPECT_THAT(acl_lines(choice.select(all, AclChoice::Match::applying)),
               UnorderedElementsAre("User:a Read top", "User:a Write top…", "User:* All *"));
   EXPECT_EQ(AclChoice{.users = {"a"}}.select(all, AclChoice::Match::exact)->size(), 3U);
+}
+
+TEST(AclChoice, ARangeIsListedForItsAddressesButNotRemovedWithThem) {
+  const auto all = *AclChoice{.users = {"a"}, .hosts = {"10.0.0.0/8"}, .topics = {"t"}, .operations = {"read"}}.expand(
+      auth::Effect::deny);
+  const auto found = [&](const char* host, AclChoice::Match match) {
+    return AclChoice{.hosts = {host}}.select(all, match)->size();
+  };
+  EXPECT_EQ(found("10.1.2.3", AclChoice::Match::applying), 1U);
+  EXPECT_EQ(found("10.0.0.0/8", AclChoice::Match::exact), 1U);
+  for (const char* host : {"10.1.2.3", "0.0.0.0/0", "*"}) EXPECT_EQ(found(host, AclChoice::Match::exact), 0U) << host;
 }
 
 }  // namespace

@@ -1,0 +1,23 @@
+#include "replication/controller/security.h"
+
+#include <gtest/gtest.h>
+
+namespace weir::replication {
+namespace {
+
+TEST(AclRanges, AreRefusedUntilEveryNodeKnowsThem) {
+  ClusterVersion version(MetadataImage{}, {});
+  version.nodes = {{1, kFieldsLevel}, {2, kSecurityLevel}};
+  wire::CreateAclsRequest request;
+  request.creations.emplace_back().host = "10.0.0.1";
+  EXPECT_TRUE(check_ranges_known(version, request).ok());
+  request.creations.emplace_back().host = "10.0.0.0/8";
+  const Status refused = check_ranges_known(version, request);
+  ASSERT_EQ(refused.code(), ErrorCode::unsupported_version);
+  EXPECT_TRUE(refused.error().detail.starts_with("Node 2 "));
+  version.nodes[2] = version.finalized = kFieldsLevel;
+  EXPECT_TRUE(check_ranges_known(version, request).ok());
+}
+
+}  // namespace
+}  // namespace weir::replication
