@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/config/dead_letter_keys.h"
 #include "base/config/listener_settings.h"
 #include "base/config/providers.h"
 #include "base/config/relations.h"
@@ -268,6 +269,14 @@ const KeyInfo* find_client_metrics_key(std::string_view name) { return find_key(
 const KeyInfo* find_broker_key(std::string_view name) { return find_key(broker_keys(), name); }
 
 const KeyInfo* find_group_key(std::string_view name) {
+  static const KeyInfo owner{kLetterOwnerKey,
+                             ValueType::String,
+                             "",
+                             UpdateMode::cluster_wide,
+                             "",
+                             any(),
+                             "The user with whose rights the group's dead letters are written. Weir sets it."};
+  if (name == owner.name) return &owner;
   const KeyInfo* key = find_key(group_keys(), name);
   return key ? key : find_accepted_group_key(name);
 }

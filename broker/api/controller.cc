@@ -3,6 +3,7 @@
 
 #include "broker/api/handlers.h"
 #include "broker/api/key_reload.h"
+#include "broker/api/letter_owner.h"
 #include "replication/controller/refusals.h"
 
 /// Requests that only the active controller can decide. A client may send them to any broker, which forwards them; from
@@ -57,9 +58,13 @@ WEIR_API(DeleteTopics, delete_topics) {
 WEIR_API(CreatePartitions, create_partitions) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(IncrementalAlterConfigs, incremental_alter_configs) {
   if (asks_for_key_reload(body)) return reload_keys(request, body, std::move(reply));
+  note_letter_owner(request, body);
   forward(request, std::move(body), std::move(reply));
 }
-WEIR_API(AlterConfigs, alter_configs) { forward(request, std::move(body), std::move(reply)); }
+WEIR_API(AlterConfigs, alter_configs) {
+  note_letter_owner(request, body);
+  forward(request, std::move(body), std::move(reply));
+}
 WEIR_API(WeirCopyTopics, weir_copy_topics) {
   if (!body.only_wait) return forward(request, std::move(body), std::move(reply));
   request.node.metadata_waiter.wait(

@@ -1,3 +1,4 @@
+#include "base/config/dead_letter_keys.h"
 #include "broker/api/authorized_operations.h"
 #include "broker/api/screen.h"
 #include "broker/context/topic_creator.h"
@@ -16,6 +17,19 @@ void narrow_topic_operations(const auth::Rights& rights, std::vector<Topic>& top
   }
 }
 
+/// Whoever names a dead-letter topic has the nodes write to it.
+template <class Resource>
+Status require_for_group_configs(const Access& access, const Resource& asked) {
+  TRY(access.rights.require(access.operation, auth::ResourceType::group, asked.resource_name));
+  if constexpr (requires { asked.configs; }) {
+    for (const auto& setting : asked.configs) {
+      const std::string topic = setting.name == config::kLetterTopicKey ? setting.value.value_or("") : "";
+      if (!topic.empty()) TRY(access.rights.require(auth::Operation::write, auth::ResourceType::topic, topic));
+    }
+  }
+  return {};
+}
+
 template <class Request, class Response, class Result>
 bool guard_configs(const Access& access, Request& body, Reply<Response>& reply, std::vector<Result> Response::*results,
                    screen::Place place) {
@@ -23,7 +37,7 @@ bool guard_configs(const Access& access, Request& body, Reply<Response>& reply, 
     const auto type = static_cast<replication::ConfigType>(asked.resource_type);
     const Status allowed = type == replication::ConfigType::topic ? access.require(asked.resource_name)
                            : type == replication::ConfigType::group
-                               ? access.rights.require(access.operation, auth::ResourceType::group, asked.resource_name)
+                               ? require_for_group_configs(access, asked)
                                : screen::require_on_cluster(access.rights, access.operation);
     return screen::unless(allowed, Result{.resource_type = asked.resource_type, .resource_name = asked.resource_name});
   });

@@ -15,6 +15,7 @@ LocalNode::LocalNode(Services& node, bool safe)
     : service::Node(node.runtime, node.config, node.authority, safe), node_(node) {
   node.quorum.add_listener(*this);
   node.call_route = std::bind_front(&LocalNode::call_route, this);
+  node.open_partitions = [&node] { return std::make_unique<PartitionClient>(node); };
 }
 
 void LocalNode::on_metadata(const replication::ImagePtr&, const replication::MetadataDelta&) {

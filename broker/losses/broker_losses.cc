@@ -89,10 +89,12 @@ std::vector<service::Loss> BrokerLosses::take() {
          .mark = given_up_,
          .count = records,
          .detail = fmt::format("Records of {}-{} reached share.delivery.count.limit without being accepted, and are "
-                               "not delivered again. Find out why its consumers release them or time out.",
+                               "not delivered again. Find out why its consumers release them or time out. "
+                               "A dead-letter topic would keep track of them.",
                                topic->name, key.tp.partition),
          .about = {.topic = topic->name, .group = key.group}});
   }
+  node_.share_sessions.letters().add_losses(out);
   return out;
 }
 

@@ -11,6 +11,7 @@
 #include "base/text/url_text.h"
 #include "base/util/gather.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/share/share_sessions.h"
 
 namespace weir::broker {
 namespace {
@@ -113,12 +114,14 @@ std::vector<service::Finding> LossLedger::open_losses() const {
 void LossLedger::add_findings(service::Findings& findings) {
   std::ranges::move(open_losses(), std::back_inserter(findings.found));
   std::ranges::copy(stalled_, std::back_inserter(findings.found));
+  node_.services().share_sessions.add_findings(findings);
 }
 
 void LossLedger::add_metrics(metrics::Exposition& out) {
   // A loss of unknown size counts as one, so that a rule can ask for more than zero.
   for (const service::Finding& loss : open_losses())
     out.add(metrics::Metric::losses, std::max<int64_t>(loss.count, 1), {loss.kind, loss.subject});
+  node_.services().share_sessions.add_metrics(out);
 }
 
 // --- requests

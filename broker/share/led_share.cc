@@ -7,8 +7,10 @@
 #include "broker/context/offset_reset.h"
 #include "broker/context/topic_settings.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/share/letter_topic.h"
 #include "broker/share/share_sessions.h"
 #include "broker/share/share_state_client.h"
+#include "replication/metadata/share_version.h"
 
 namespace weir::broker {
 
@@ -30,7 +32,8 @@ void LedShare::read_config() {
   if (state_)
     state_->limits = {config_.share_partition_max_record_locks, config_.share_delivery_count_limit,
                       std::chrono::milliseconds(config_.share_record_lock_duration_ms),
-                      config_.share_renew_acknowledge_enable};
+                      config_.share_renew_acknowledge_enable,
+                      !replication::dead_letter_topic(node_.image(), key_.group).empty()};
 }
 
 // --- loading
@@ -124,6 +127,7 @@ void LedShare::begin(RecordRanges records, bool is_new) {
     if (!self) return;
     self->state_.emplace(records);
     self->read_config();
+    if (self->archiving() > 0) self->store();
     self->on_partition_moved();
   };
   if (!is_new) return ready();
@@ -209,6 +213,7 @@ void LedShare::watch_locks() {
 }
 
 void LedShare::expire_locks() {
+  read_config();
   const bool expired = state_->expire_locks(node_.runtime.now());
   if (const auto next = state_->next_expiry()) node_.runtime.arm(lock_timer_, *next);
   if (expired) store();
@@ -260,17 +265,21 @@ void LedShare::write() {
   using Response = wire::WriteShareGroupStateResponse;
   writing_ = true;
   dirty_ = false;
+  constexpr size_t kLettersAtOnce = 2000;
+  std::vector<DeadLetter> letters = state_->due_letters(sending_letters_ ? 0 : kLettersAtOnce);
+  sending_letters_ |= !letters.empty();
   const RecordRanges& records = state_->records();
   node_.share_state_client.call<Response, Request>(
       key_,
       {0, state_epoch_, leader_epoch_, records.start(), records.complete_count(),
        records.stored<Request::StateBatch>()},
-      [self = shared_from_this(), given_up = state_->take_given_up(),
+      [self = shared_from_this(), given_up = state_->take_given_up(), letters = std::move(letters),
        waiting = std::exchange(to_store_, {})](Result<Response::PartitionResult> written) {
         self->writing_ = false;
         if (!written) self->fail(written.code());
         if (written && given_up > 0) self->node_.share_sessions.note_given_up(self->key_, given_up);
         for (const Done& done : waiting) done(written ? ErrorCode::none : self->failure_);
+        if (written && !letters.empty()) self->send_letters(letters);
         if (self->dirty_ && !self->writing_ && self->failure_ == ErrorCode::none) self->write();
       });
 }
@@ -282,6 +291,37 @@ void LedShare::fail(ErrorCode code) {
   const auto self = shared_from_this();
   for (const Done& done : std::exchange(to_store_, {})) done(failure_);
   wake();
+}
+
+// --- dead letters
+
+void LedShare::send_letters(const std::vector<DeadLetter>& letters) {
+  replication::Partition* led = partition();
+  if (!led) return on_partition_moved();
+  // Each attempt follows a write of the state, which fails if this leader was replaced or the offsets were reset.
+  LetterWriter::Done done = [self = shared_from_this(), letters](Result<size_t> count) {
+    if (count) self->state_->letters_done(std::span(letters).first(*count));
+    if (self->letter_error_.empty()) self->letters_failing_since_ = self->node_.runtime.now();
+    self->letter_error_ = count ? "" : count.error().detail;
+    self->sending_letters_ = false;
+    self->store();
+  };
+  if (faults().letter_not_awaited) std::exchange(done, [](const Result<size_t>&) {})(letters.size());
+  node_.share_sessions.letters().write(key_.group, *led, letters, std::move(done));
+}
+
+std::optional<service::Finding> LedShare::letter_problem() const {
+  constexpr Duration kPatience = std::chrono::seconds(10);
+  const replication::Partition* led = partition();
+  if (!led || !state_ || !(state_->limits.dead_letters || sending_letters_)) return std::nullopt;
+  const LetterTopic topic(node_, key_.group, led->tp().topic);
+  service::Finding found{.kind = "dead_letters_failing",
+                         .subject = key_.group,
+                         .detail = topic.unfit.empty() ? topic.denied : topic.unfit,
+                         .about = {.topic = led->tp().topic, .group = key_.group}};
+  if (found.detail.empty() && node_.runtime.now() - letters_failing_since_ >= kPatience)
+    found.detail = letter_error_, found.of_outage = true;
+  return found.detail.empty() ? std::nullopt : std::optional(found);
 }
 
 }  // namespace weir::broker

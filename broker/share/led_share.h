@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/views/problems.h"
 #include "broker/share/share_coordinator.h"
 #include "broker/share/share_partition.h"
 
@@ -12,7 +13,7 @@ namespace weir::broker {
 /// A share-partition on the leader of its partition. Drives a SharePartition: loads its state from the share
 /// coordinator, reads the log for it, and stores what members acknowledge. It serves one leader epoch. After any
 /// failure it is replaced by a new one, which has lost the locks and nothing else. Lives on the shard's thread, for as
-/// long as a session or a write holds it.
+/// long as a session, a write or a dead letter holds it.
 class LedShare : public std::enable_shared_from_this<LedShare>, private replication::PartitionWatcher {
  public:
   using Done = std::function<void(ErrorCode)>;
@@ -48,6 +49,10 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
   /// Calls `done` when the acknowledgements are stored. Errors: see SharePartition::acknowledge() and failure().
   void acknowledge(const std::string& member, std::span<const AcknowledgementBatch> batches, Done done);
   void release_all(const std::string& member);
+  /// How many records wait for their dead letters.
+  int64_t archiving() const { return state_ && failure_ == ErrorCode::none ? state_->archiving() : 0; }
+  /// What keeps dead letters from being written, or would if there were any.
+  std::optional<service::Finding> letter_problem() const;
   /// Call it every second.
   void tick();
   void check_invariants() const {
@@ -69,6 +74,8 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
   void expire_locks();
   void store(Done done = nullptr);
   void write();
+  /// Precondition: their records are stored as archiving, so no leader delivers them again.
+  void send_letters(const std::vector<DeadLetter>& letters);
   void fail(ErrorCode code);
   void wake();
 
@@ -82,6 +89,9 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
   std::optional<Offset> config_read_at_;  // offset of the metadata
   ErrorCode failure_ = ErrorCode::none;
   bool needs_start_ = false, writing_ = false, dirty_ = false, refused_ = false;
+  bool sending_letters_ = false;
+  std::string letter_error_;  // of the last attempt
+  MonoTime letters_failing_since_{};
   io::Timer lock_timer_{[this] { expire_locks(); }};  // due no later than the next lock
   std::vector<Done> to_store_;
   std::vector<std::pair<std::weak_ptr<void>, std::function<void()>>> waiting_;

@@ -31,7 +31,7 @@ void RecordRanges::merge(Offset first, Offset last, Delivery delivery, int16_t c
   const RecordState stored{delivery, count};
   extend(last + 1);
   each(first, last + 1, [&](Offset, Offset, RecordState& state) {
-    if (stored.complete() && !state.complete()) state.delivery = delivery;
+    if ((stored.complete() || delivery == Delivery::archiving) && !state.complete()) state.delivery = delivery;
     state.count = std::max(state.count, count);
   });
 }

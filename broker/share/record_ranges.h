@@ -8,15 +8,17 @@
 namespace weir::broker {
 
 /// What has become of a record in a share group (KIP-932). Numbered as in `__share_group_state`.
-enum class Delivery : int8_t { available = 0, acquired = 1, acknowledged = 2, archived = 4 };
+/// `archiving`: it is not delivered again, but its dead letter has yet to be written (KIP-1191).
+enum class Delivery : int8_t { available = 0, acquired = 1, acknowledged = 2, archiving = 3, archived = 4 };
 
 struct RecordState {
   Delivery delivery = Delivery::available;
   int16_t count = 0;     // of deliveries
   std::string member{};  // that has acquired it
   MonoTime locked_until{};
+  bool rejected = false;  // by a member; not stored
 
-  /// It will not be delivered again.
+  /// Nothing remains to be done for it.
   bool complete() const { return delivery == Delivery::acknowledged || delivery == Delivery::archived; }
 };
 

@@ -75,7 +75,7 @@ std::vector<AcquiredRange> SharePartition::acquire(const Claim& claim, Offset fr
 }
 
 void SharePartition::release(RecordState& state, int64_t records) {
-  state.delivery = state.count >= limits.deliveries_max ? Delivery::archived : Delivery::available;
+  state.delivery = state.count >= limits.deliveries_max ? discarded() : Delivery::available;
   if (state.delivery == Delivery::archived) given_up_ += records;
   if (faults().release_acknowledges) state.delivery = Delivery::acknowledged;
   state.member.clear();
@@ -87,6 +87,8 @@ void SharePartition::apply(Acknowledgement type, Offset from, Offset to, MonoTim
       state.locked_until = now + limits.lock_duration;
     else if (type == Acknowledgement::release)
       release(state, end - first);
+    else if (type == Acknowledgement::reject)
+      state = {.delivery = discarded(), .count = state.count, .rejected = true};
     else
       state = {type == Acknowledgement::accept ? Delivery::acknowledged : Delivery::archived, state.count};
   });
@@ -144,8 +146,39 @@ std::optional<MonoTime> SharePartition::next_expiry() const {
 
 bool SharePartition::skip_to(Offset log_start_offset) {
   if (log_start_offset <= records_.start()) return false;
-  records_.advance(log_start_offset);
+  // A letter outlives its record.
+  const std::vector<DeadLetter> due = due_letters(1);
+  records_.advance(due.empty() ? log_start_offset : std::min(log_start_offset, due[0].offset));
+  archive(records_.start(), log_start_offset);
   return true;
+}
+
+std::vector<DeadLetter> SharePartition::due_letters(size_t count_max) const {
+  std::vector<DeadLetter> due;
+  for (const auto& [first, range] : records_.all()) {
+    const RecordState& state = range.state;
+    for (Offset at = first; state.delivery == Delivery::archiving && at < range.end && due.size() < count_max; ++at)
+      due.push_back({at, state.count, state.rejected || state.count < limits.deliveries_max});
+  }
+  return due;
+}
+
+int64_t SharePartition::archiving() const {
+  int64_t count = 0;
+  for (const auto& [first, range] : records_.all())
+    if (range.state.delivery == Delivery::archiving) count += range.end - first;
+  return count;
+}
+
+void SharePartition::letters_done(std::span<const DeadLetter> letters) {
+  for (const DeadLetter& letter : letters) {
+    CHECK(letter.offset >= records_.start(), "the start offset has passed a record without its letter", letter.offset);
+    records_.each(letter.offset, letter.offset + 1, [](Offset at, Offset, RecordState& state) {
+      CHECK(state.delivery == Delivery::archiving, "a record has not waited for its letter", at);
+      state.delivery = Delivery::archived;
+    });
+  }
+  records_.advance();
 }
 
 void SharePartition::check_invariants() const {

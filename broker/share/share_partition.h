@@ -16,6 +16,7 @@ struct ShareLimits {
   int32_t deliveries_max = 5;
   Duration lock_duration = std::chrono::seconds(30);
   bool may_renew = true;
+  bool dead_letters = false;
 };
 
 /// Numbered as in ShareAcknowledge. `gap`: there is no record at that offset.
@@ -28,6 +29,12 @@ struct AcknowledgementBatch {
 struct AcquiredRange {
   Offset first = 0, last = 0;
   int16_t delivery_count = 0;
+};
+
+struct DeadLetter {
+  Offset offset = 0;
+  int16_t delivery_count = 0;
+  bool rejected = false;  // otherwise it has reached the limit of deliveries
 };
 
 /// The records of one partition as one share group sees them (KIP-932): a member acquires records for a limited time,
@@ -65,13 +72,19 @@ class SharePartition {
   bool expire_locks(MonoTime now);
   bool skip_to(Offset log_start_offset);
 
-  /// How many records have reached the limit of deliveries since the last call.
+  /// The first records that wait for their dead letters, and the number of all.
+  std::vector<DeadLetter> due_letters(size_t count_max) const;
+  int64_t archiving() const;
+  void letters_done(std::span<const DeadLetter> letters);
+
+  /// How many records have reached the limit of deliveries, and get no dead letter, since the last call.
   int64_t take_given_up() { return std::exchange(given_up_, 0); }
   const RecordRanges& records() const { return records_; }
   void check_invariants() const;
   ShareLimits limits;
 
  private:
+  Delivery discarded() const { return limits.dead_letters ? Delivery::archiving : Delivery::archived; }
   void archive(Offset from, Offset to);
   void release(RecordState& state, int64_t records);
   void apply(Acknowledgement type, Offset from, Offset to, MonoTime now);

@@ -83,6 +83,25 @@ void ShareSessions::tick() {
     if (const auto share = weak.lock()) share->tick();
 }
 
+void ShareSessions::add_findings(service::Findings& findings) const {
+  std::string_view reported;  // one for each group
+  for (const auto& [key, weak] : shares_) {
+    const auto share = key.group == reported ? nullptr : weak.lock();
+    if (auto found = share ? share->letter_problem() : std::nullopt) {
+      findings.found.push_back(std::move(*found));
+      reported = key.group;
+    }
+  }
+}
+
+void ShareSessions::add_metrics(metrics::Exposition& out) const {
+  letters_->add_metrics(out);
+  std::map<std::string_view, int64_t> archiving;
+  for (const auto& [key, weak] : shares_)
+    if (const auto share = weak.lock()) archiving[key.group] += share->archiving();
+  for (const auto& [group, records] : archiving) out.add(metrics::Metric::group_archiving, records, {group});
+}
+
 void ShareSessions::check_invariants() const {
   for (const auto& [key, session] : sessions_) CHECK(!session->closed, "a closed session is kept", session->member);
   for (const auto& [key, weak] : shares_)

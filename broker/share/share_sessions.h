@@ -6,6 +6,7 @@
 
 #include "broker/net/connection.h"
 #include "broker/share/led_share.h"
+#include "broker/share/letter_writer.h"
 
 namespace weir::broker {
 
@@ -31,7 +32,10 @@ class ShareSessions {
  public:
   using SessionPtr = std::shared_ptr<ShareSession>;
 
-  void attach(Services& node) { node_ = &node; }
+  void attach(Services& node) {
+    node_ = &node;
+    letters_ = std::make_unique<LetterWriter>(node);
+  }
   /// Call it every second.
   void tick();
   void check_invariants() const;
@@ -50,6 +54,11 @@ class ShareSessions {
   }
   std::map<ShareKey, int64_t> take_given_up() { return std::exchange(given_up_, {}); }
 
+  LetterWriter& letters() { return *letters_; }
+  /// Both are about dead letters.
+  void add_findings(service::Findings& findings) const;
+  void add_metrics(metrics::Exposition& out) const;
+
   /// Keeps a waiting request alive until drop(), or until the node ends.
   using Kept = std::list<std::shared_ptr<void>>::iterator;
   Kept keep(std::shared_ptr<void> request) { return requests_.insert(requests_.end(), std::move(request)); }
@@ -65,6 +74,7 @@ class ShareSessions {
   std::map<ShareKey, std::weak_ptr<LedShare>> shares_;
   std::map<ShareKey, int64_t> given_up_;
   std::list<std::shared_ptr<void>> requests_;
+  std::unique_ptr<LetterWriter> letters_;
 };
 
 }  // namespace weir::broker

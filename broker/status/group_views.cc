@@ -1,4 +1,5 @@
 #include "broker/status/group_views.h"
+#include "replication/metadata/share_version.h"
 
 #include <algorithm>
 
@@ -50,6 +51,7 @@ service::GroupView group_view(const ClusterSnapshot& cluster, const NodeState& c
                          .rebalance_reason = g.rebalance_reason};
   if (!g.rebalance_reason.empty()) out.rebalance_ms = g.rebalance_ms;
   if (g.committed_ms > 0) out.committed_ms = g.committed_ms;
+  if (g.type == "share") out.dead_letter_topic = replication::dead_letter_topic(*cluster.image, g.group_id);
   // A later release may know more kinds.
   for (const auto& b : std::ranges::equal_range(coordinator.backlogs, g.group_id, {}, &NodeState::Backlog::group_id))
     for (const char* kind : {"behind", "catching_up", "stopped", "idle", "ahead"})

@@ -11,6 +11,7 @@
 #include "replication/controller/metadata_loss.h"
 #include "replication/controller/planned_moves.h"
 #include "replication/controller/refusals.h"
+#include "replication/metadata/share_version.h"
 #include "replication/partition/replica_manager.h"
 #include "replication/quorum/identity.h"
 
@@ -246,9 +247,12 @@ void Controller::clear_elrs() {
 void Controller::raise_version() {
   if (!active() || finalized_level(term_->state.image()) >= kNewestLevel) return;
   runtime_.arm_in(version_timer_, kVersionCheckInterval);
-  if (const auto level = ClusterVersion(term_->state.image(), hooks_.voters()).next())
-    change({wire::FeatureLevelRecord{kWeirVersionFeature, *level}},
-           fmt::format("weir.version is {}, the highest level that all nodes understand", *level));
+  const auto level = ClusterVersion(term_->state.image(), hooks_.voters()).next();
+  if (!level) return;
+  MetadataRecords records{wire::FeatureLevelRecord{kWeirVersionFeature, *level}};
+  if (*level >= kFieldsLevel && share_version(term_->state.image()) == 1)
+    records.emplace_back(wire::FeatureLevelRecord{kShareFeature, kDeadLetterVersion});
+  change(records, fmt::format("weir.version is {}, the highest level that all nodes understand", *level));
 }
 
 bool Controller::check_version(const wire::BrokerRegistrationRequest& r) {

@@ -7,6 +7,8 @@
 #include "replication/call.h"
 #include "replication/controller/brokers.h"
 #include "replication/controller/partition_change.h"
+#include "replication/metadata/share_version.h"
+#include "replication/metadata/weir_version.h"
 
 namespace weir::replication {
 
@@ -181,7 +183,7 @@ std::vector<FeatureRange> supported_features() {
   return {{"metadata.version", kMetadataVersionMin, kMetadataVersion},
           {kElrFeature, 0, 1},
           {"group.version", 0, 1},
-          {"share.version", 0, 1},
+          {kShareFeature, 0, kDeadLetterVersion},
           {"streams.version", 0, 1},
           {"transaction.version", 0, 2},
           {kWeirVersionFeature, kFirstLevel, kNewestLevel}};
@@ -198,7 +200,7 @@ MetadataRecords bootstrap_records() {
   add("metadata.version", kMetadataVersion);
   add(kElrFeature, 1);
   add("group.version", 1);
-  add("share.version", 1);
+  add(kShareFeature, kDeadLetterVersion);
   add("streams.version", 1);
   add("transaction.version", 2);
   add(kWeirVersionFeature, kNewestLevel);
@@ -209,7 +211,8 @@ namespace {
 
 /// Why a feature cannot go from level `now` to the requested one; empty if it can. Kafka:
 /// FeatureControlManager.updateFeature.
-std::string refusal_of(const wire::UpdateFeaturesRequest::FeatureUpdateKey& update, int16_t now, int16_t version) {
+std::string refusal_of(const MetadataImage& image, const wire::UpdateFeaturesRequest::FeatureUpdateKey& update,
+                       int16_t now, int16_t version) {
   constexpr int8_t kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3;
   const int8_t type = version >= 1 ? update.upgrade_type : update.allow_downgrade ? kSafeDowngrade : kUpgrade;
   if (type < kUpgrade || type > kUnsafeDowngrade) return "The controller does not support the given upgrade type.";
@@ -222,6 +225,8 @@ std::string refusal_of(const wire::UpdateFeaturesRequest::FeatureUpdateKey& upda
     return "The controller raises it once all nodes are upgraded, and it is never lowered.";
   if (level < known->min || level > known->max)
     return "Local controller only supports versions " + std::to_string(known->min) + "-" + std::to_string(known->max);
+  if (update.feature == kShareFeature && level >= kDeadLetterVersion && finalized_level(image) < kFieldsLevel)
+    return "It needs weir.version 3. Upgrade all nodes first.";
   if (level < now && (type == kUpgrade || update.feature == "metadata.version"))
     return "Can't downgrade the version of this feature.";
   if (level > now && version >= 1 && type != kUpgrade) return "Can't downgrade to a newer version.";
@@ -238,7 +243,7 @@ Result<ControllerDecision<wire::UpdateFeaturesResponse>> decide(const Controller
   for (const auto& u : r.feature_updates) {
     auto level = c.image.features.find(u.feature);
     const int16_t now = level == c.image.features.end() ? int16_t{0} : level->second;
-    if (std::string why = refusal_of(u, now, version); !why.empty()) {
+    if (std::string why = refusal_of(c.image, u, now, version); !why.empty()) {
       // All or nothing: after an error, the response has no results per feature in any version.
       d.response.error_code = number(ErrorCode::invalid_update_version);
       d.response.error_message =

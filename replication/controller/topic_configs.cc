@@ -12,6 +12,7 @@
 #include "base/util/own_topics.h"
 #include "replication/controller/planned_moves.h"
 #include "replication/controller/topics.h"
+#include "replication/metadata/share_version.h"
 
 namespace weir::replication {
 
@@ -92,6 +93,22 @@ void add_difference(ConfigType type, const std::string& resource, const ConfigMa
       out.push_back(config_record(type, resource, key, value));
 }
 
+/// Checks a group's new dead-letter topic. Without a topic, the group needs no owner.
+PartError settle_letter_topic(const ControllerContext& c, const ConfigMap& before, ConfigMap& after) {
+  const std::string key = config::kLetterTopicKey;
+  const std::string topic = after.contains(key) ? after.at(key) : "";
+  if (topic.empty()) after.erase(config::kLetterOwnerKey);
+  if (topic.empty() || (before.contains(key) && before.at(key) == topic)) return {};
+  if (topic.starts_with("__"))
+    return {ErrorCode::invalid_config,
+            key + " must not start with '__', which marks internal topics. Choose another name."};
+  if (const PartError e = check_topic_name(topic); e.code != ErrorCode::none)
+    return {ErrorCode::invalid_config, key + ": " + e.message};
+  if (share_version(c.image) >= kDeadLetterVersion) return {};
+  return {ErrorCode::invalid_config,
+          key + " needs share.version 2. Upgrade all nodes; if the feature stays lower, raise it with kafka-features."};
+}
+
 /// Shared by both requests: `edit` makes the new overrides of each resource.
 template <class Response, class Request, class Edit>
 ControllerDecision<Response> alter(const ControllerContext& c, const Request& r, Edit edit) {
@@ -115,6 +132,7 @@ ControllerDecision<Response> alter(const ControllerContext& c, const Request& r,
       e = check_own_topic(resource.resource_name, before, after);
     if (e.code == ErrorCode::none && type == ConfigType::broker)
       e = check_drained_brokers(resource.resource_name, after);
+    if (e.code == ErrorCode::none && type == ConfigType::group) e = settle_letter_topic(c, before, after);
     typename Response::AlterConfigsResourceResponse a;
     a.error_code = static_cast<int16_t>(e.code);
     if (e.code == ErrorCode::none)

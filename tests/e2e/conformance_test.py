@@ -79,7 +79,7 @@ class Connecting(Case):
 
         supported, finalized = rows(tags[0]), rows(tags[2])
         self.assertIn("metadata.version", finalized)
-        for name, level in {"transaction.version": 2, "group.version": 1, "share.version": 1}.items():
+        for name, level in {"transaction.version": 2, "group.version": 1, "share.version": 2}.items():
             self.assertEqual((level, level), finalized.get(name), name)
         for name, (high, low) in finalized.items():
             self.assertLessEqual(supported[name][0], low, name)

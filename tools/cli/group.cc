@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/config/dead_letter_keys.h"
 #include "base/text/printable.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/preview.h"
@@ -45,12 +46,22 @@ Status run_group_list(const GroupArgs& args) {
   return {};
 }
 
-void write_group(JsonWriter& w, const Group& group) {
+/// Empty if there is none, or the user may not see the group's settings.
+std::string dead_letter_topic_of(client::Client& client, const Group& group) {
+  if (!group.is_share()) return "";
+  const auto settings = describe_settings(client, Resource::group, group.name);
+  if (!settings) return "";
+  const auto found = std::ranges::find(*settings, config::kLetterTopicKey, &Setting::name);
+  return found == settings->end() ? "" : found->value.value_or("");
+}
+
+void write_group(JsonWriter& w, const Group& group, const std::string& letter_topic = "") {
   w.begin_object().field("group", group.name).field("state", group.state).field("protocol_type", group.protocol_type);
   std::vector<GroupPartition> own = group.partitions;
   std::erase_if(own, [](const GroupPartition& p) { return !p.committed && !p.client_id; });
   w.field("protocol", group.protocol).field("members", group.members).field("offsets", own);
   group.lag().fields(w);
+  if (!letter_topic.empty()) w.field("dead_letter_topic", letter_topic);
   w.end_object();
 }
 
@@ -58,15 +69,17 @@ Status run_group_describe(const GroupArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   Survey survey(client);
   TRY_ASSIGN(const Group group, describe_group(survey, args.name));
+  const std::string letter_topic = dead_letter_topic_of(client, group);
   print_gaps(survey);
   if (args.cluster.json) {
     JsonWriter w;
-    write_group(w, group);
+    write_group(w, group, letter_topic);
     fmt::print("{}\n", w.text());
     return {};
   }
   fmt::print("{}  {}, {}{}\n", printable(args.name), group.state, count_text(std::ssize(group.members), "member"),
              group.protocol.empty() ? "" : ", assigned by " + printable(group.protocol));
+  if (!letter_topic.empty()) fmt::print("Dead-letter topic: {}\n", printable(letter_topic));
   if (!group.members.empty()) {
     Table members({"MEMBER", "CLIENT", "HOST"});
     for (const GroupMember& m : group.members) members.add({m.member_id, m.client_id, m.host});

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "base/config/dead_letter_keys.h"
 #include "base/util/own_topics.h"
 #include "base/wire/messages/alter_share_group_offsets.h"
 #include "base/wire/messages/describe_share_group_offsets.h"
@@ -140,6 +141,9 @@ Status apply_group_settings(client::Client& client, const Groups& wanted, const 
         notes.push_back({Note::Level::differs, "group", name,
                          fmt::format("{} stays {} here; the source has {}", key, value, settings.at(key))});
     }
+    // Otherwise a change of the dead letters' settings would give them the rights of this client.
+    if (edits.contains(name) && settings.contains(config::kLetterOwnerKey))
+      edits[name].set[config::kLetterOwnerKey] = settings.at(config::kLetterOwnerKey);
   };
   TRY_ASSIGN(Failures failures, describe_many(client, manage::Resource::group, names, compare));
   TRY_ASSIGN(Failures refused, alter_many(client, manage::Resource::group, edits));

@@ -90,7 +90,8 @@ bool SeriesRights::sees_job(std::string_view name, const Labels& labels) {
 bool SeriesRights::sees_problem(const Labels& labels) {
   const std::string_view kind = label_value(labels, "kind"), subject = label_value(labels, "subject");
   if (kind.starts_with("job_") || kind.starts_with("sink_")) return sees_job(subject, labels);
-  if (kind.starts_with("group_") || kind == "records_unread") return sight_.sees_group(subject);
+  if (kind.starts_with("group_") || kind.starts_with("dead_letters_") || kind == "records_unread")
+    return sight_.sees_group(subject);
   if (kind == "records_lost" || kind == "topic_skewed") return sight_.sees_topic(subject);
   if (kind == "transaction_open")
     return rights().may(auth::Operation::describe, auth::ResourceType::transactional_id, subject);

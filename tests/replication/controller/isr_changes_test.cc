@@ -25,6 +25,16 @@ TEST(Features, NothingIsWrittenWithoutAChange) {
   EXPECT_EQ(w.log.size(), records + 1);
 }
 
+TEST(Features, DeadLettersWaitUntilAllNodesAreUpgraded) {
+  ControllerWorld w;
+  wire::UpdateFeaturesRequest r;
+  r.feature_updates = {{"share.version", 2, false, 1}};
+  w.replay({wire::FeatureLevelRecord{"weir.version", 2}});
+  EXPECT_EQ(w.did(decide(w.context(), r, 1)).error_code, number(ErrorCode::invalid_update_version));
+  w.replay({wire::FeatureLevelRecord{"weir.version", 3}});
+  EXPECT_EQ(w.did(decide(w.context(), r, 1)).error_code, 0);
+}
+
 TEST(Features, AllUpdatesOrNone) {
   ControllerWorld w;
   for (auto& r : bootstrap_records()) w.builder.replay(r);
@@ -37,7 +47,7 @@ TEST(Features, AllUpdatesOrNone) {
   ASSERT_EQ(update({{kShare, 0, false, 2}}, 1).error_code, 0);
   for (int16_t version : {0, 1, 2}) {
     // Levels that are not supported, an unknown feature, a downgrade of metadata.version.
-    for (const auto& bad : {wire::UpdateFeaturesRequest::FeatureUpdateKey{kShare, 2, false, 1},
+    for (const auto& bad : {wire::UpdateFeaturesRequest::FeatureUpdateKey{kShare, 3, false, 1},
                             {kElrFeature, 2, false, 1},
                             {"no.such", 1, false, 1},
                             {"metadata.version", 8, true, 2}}) {

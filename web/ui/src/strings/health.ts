@@ -153,6 +153,8 @@ export const problemsZh: Record<string, string> = {
   job_starting: '作业 {job} 已启动 {age_ms}，仍未就绪。',
   job_paused: '作业 {job} 已暂停。',
   group_stuck: '消费组 {name} 停滞不前：{why}',
+  dead_letters_failing: '消费组 {name} 的死信无法写入。{why}',
+  dead_letters_lost: '消费组 {name} 的死信丢失或不完整。{why}',
   group_behind: '消费组 {group} 落后 {age_ms}：{records} 条记录待消费。',
   group_stopped:
     '消费组 {group} 没有成员，积压持续增加：{records} 条记录待消费，最早的已等待 {age_ms}。请启动其消费者；若不再需要，请删除该消费组。',
