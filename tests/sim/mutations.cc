@@ -158,6 +158,8 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return broker::faults().acknowledgement_not_stored; }},
       {"release-acknowledges", "a released record is never delivered again",
        +[]() -> bool& { return broker::faults().release_acknowledges; }},
+      {"letter-not-awaited", "a record is archived before its dead letter is committed",
+       +[]() -> bool& { return broker::faults().letter_not_awaited; }},
       {"copy-resumes-at-end", "after a failover, a mirror continues at the source's end",
        +[]() -> bool& { return broker::faults().copy_resumes_at_end; }},
   };

@@ -82,9 +82,10 @@ INSTANTIATE_TEST_SUITE_P(
         of_coordinators("fence-commits"), of_coordinators("aborted-offsets-applied"),
         of_coordinators("unstable-offsets-served"), of_coordinators("assign-before-revoked"),
         of_coordinators("member-never-expires"), of_coordinators("acknowledgement-not-stored"),
-        of_coordinators("release-acknowledges"), of_compaction("compact-ignores-replicas"),
-        of_compaction("compact-marker-before-records"), of_alerts("emptied-group-forgotten", "none"),
-        of_alerts("silences-forgotten", "kill"), Case{"ready-out-of-sync", "kill,slow", 1, 40},
+        of_coordinators("release-acknowledges"), of_coordinators("letter-not-awaited"),
+        of_compaction("compact-ignores-replicas"), of_compaction("compact-marker-before-records"),
+        of_alerts("emptied-group-forgotten", "none"), of_alerts("silences-forgotten", "kill"),
+        Case{"ready-out-of-sync", "kill,slow", 1, 40},
         Case{.mutation = "copy-resumes-at-end", .faults = "kill", .first_seed = 1, .runs = 3, .mirror = true},
         Case{.mutation = "snapshot-without-acls", .faults = "kill", .first_seed = 1, .runs = 7, .security = true}),
     [](const auto& info) {
