@@ -192,6 +192,7 @@ export interface GroupView {
   committed_ms: Maybe<number>;
   backlog: Maybe<BacklogView>;
   denied: string[];
+  dead_letter_topic: string;
 }
 export interface JobInputView {
   topic: string;

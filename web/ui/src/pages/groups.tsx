@@ -220,6 +220,14 @@ function Group({ group }: { group: GroupView }) {
             <dd>{v}</dd>
           </div>
         ))}
+        {group.dead_letter_topic && (
+          <div>
+            <dt>{t('deadLetterTopic')}</dt>
+            <dd>
+              <a href={`/topics/${encodeURIComponent(group.dead_letter_topic)}`}>{group.dead_letter_topic}</a>
+            </dd>
+          </div>
+        )}
       </dl>
       <div class="group-notes muted">
         {group.uncommitted_records > 0 && <p>{t('lagUncommitted', { n: int(group.uncommitted_records) })}</p>}
