@@ -31,7 +31,8 @@ enum class Lane : uint8_t {
   backup,
   call,
   schema_end,
-  schema_write
+  schema_write,
+  session
 };
 
 class Transport {

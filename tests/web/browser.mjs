@@ -55,7 +55,9 @@ export async function launch() {
   if (dist)
     await context.route(/^https?:[/][/][^/]+[/](?!v1[/]|api[/]|metrics|healthz|readyz)/, (route) => {
       const file = join(dist, new URL(route.request().url()).pathname);
-      return route.fulfill({ path: file.match(/[.](js|css|svg)$/) ? file : join(dist, 'index.html') });
+      if (file.match(/[.](js|css|svg)$/)) return route.fulfill({ path: file });
+      const body = readFileSync(join(dist, 'index.html'), 'utf8').replaceAll('="./', '="/');
+      return route.fulfill({ body, contentType: 'text/html' });
     });
   const close = async () => {
     await context.close();

@@ -548,6 +548,7 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
   const auto own_host = [&] { return host_for_browsers(opened.plan, opened.voters, options.config.node_id); };
   TRY_ASSIGN(const WebUrls urls, start_web(server, node.services(), status, local.routes, own_host));
   if (!urls.local.empty()) {
+    share_sessions(server, local);
     status.set_http_url(urls.advertised);
     notifications.set_external_url(urls.advertised);
     alerts.set_external_url(urls.advertised);

@@ -55,12 +55,20 @@ Result<WebUrls> start_web(web::WebServer& server, broker::Services& node, servic
   options.login_required = config.weir_http_login == "auto" ? secured : config.weir_http_login == "required";
   const broker::ListenPlan& plan = node.security->plan();
   options.kafka_is_open = !secured && std::ranges::all_of(at, [&](const web::Endpoint& http) {
-    return broker::is_loopback_host(http.host) ||
-           std::ranges::any_of(plan.open, [&](const broker::ListenerSpec& kafka) {
-             return !plan.is_controller(kafka.name) &&
-                    (broker::is_open_host(kafka.endpoint.host) || kafka.endpoint.host == http.host);
-           });
+    return std::ranges::any_of(plan.open, [&](const broker::ListenerSpec& kafka) {
+      const std::string& host = kafka.endpoint.host;
+      // A port on loopback is closed to the clients of a proxy.
+      return !plan.is_controller(kafka.name) && !broker::is_loopback_host(host) &&
+             (broker::is_open_host(host) || host == http.host || broker::is_loopback_host(http.host));
+    });
   });
+  options.trusts_network = config.weir_http_trust_network &&
+                           (options.kafka_is_open ||
+                            std::ranges::all_of(at, broker::is_loopback_host, &web::Endpoint::host));
+  if (config.weir_http_trust_network && !options.trusts_network)
+    WEIR_WARN(
+        "http: weir.http.trust.network has no effect, because Kafka's protocol is not open at the same addresses; use "
+        "weir.http.token or logins");
   if (std::ranges::any_of(at, &web::Endpoint::https)) {
     TRY_ASSIGN(options.tls, node.security->add(broker::kHttpListener));
   }
@@ -68,12 +76,26 @@ Result<WebUrls> start_web(web::WebServer& server, broker::Services& node, servic
 
   const bool open = broker::is_open_host(at[0].host);
   const std::string host = open && advertised.empty() ? own_host() : at[0].host;
+  options.advertised_url = advertised;
   options.allowed_hosts = config.weir_http_allowed_hosts;
   options.allowed_hosts.push_back(web::authority_of(advertised.empty() ? web::url_of({host, 0}) : advertised));
   TRY(server.start(at, backend, routes, std::move(options)));
   const web::Endpoint& first = server.endpoints()[0];
   return WebUrls{web::url_of({open ? "127.0.0.1" : first.host, first.port, first.https}),
                  advertised.empty() ? web::url_of({host, first.port, first.https}) : advertised};
+}
+
+void share_sessions(web::WebServer& server, broker::LocalNode& node) {
+  const auto call = [&node, link = node.loop_link](BrokerId to, const service::Request& request,
+                                                   const std::function<void(Result<service::Reply>)>& done) {
+    const bool posted = link->post([&node, to, request, done] {
+      // The id comes from a cookie.
+      if (!node.services().image().brokers.contains(to)) return done(ErrorCode::broker_not_available);
+      node.call_on(replication::Lane::session, to, request, std::chrono::seconds(5), done);
+    });
+    if (!posted) done(ErrorCode::cancelled);
+  };
+  node.routes.add(server.share_sessions(node.node_id(), call));
 }
 
 }  // namespace weir::main

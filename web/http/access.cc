@@ -30,8 +30,13 @@ bool equal_secret(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
-std::string refuse_origin(const AccessRequest& request) {
-  if (request.origin && !same_origin(*request.origin, request.host)) return "the Origin is not this server";
+std::string refuse_origin(const AccessRequest& request, const AccessRules& rules) {
+  const auto is_own = [&](std::string_view origin) {
+    return same_origin(origin, request.host) || (!origin.empty() && origin == rules.public_origin) ||
+           (!request.forwarded.host.empty() && same_origin(origin, request.forwarded.host));
+  };
+  if (request.origin && !is_own(*request.origin))
+    return "the Origin is not this server; behind a proxy, set weir.http.advertised.url";
   if (request.origin && request.tls && request.origin->starts_with("http://"))
     return "the Origin is a page without HTTPS";
   if (request.fetch_site && *request.fetch_site == "cross-site") return "the request comes from a page of another site";
@@ -68,6 +73,19 @@ bool may_pin_https(std::string_view header) {
          (header.find(':') == std::string_view::npos || header.ends_with(":443"));
 }
 
+bool is_for_public_url(const AccessRequest& request, const AccessRules& rules) {
+  return same_origin(rules.public_origin, request.host) || same_origin(rules.public_origin, request.forwarded.host);
+}
+
+bool is_from_beyond_proxy(const AccessRequest& request, const AccessRules& rules) {
+  using enum Forwarding::Client;
+  if (request.forwarded.client == loopback) return false;
+  if (request.origin && !same_origin(*request.origin, request.host)) return true;
+  if (rules.prefix.empty()) return false;
+  return request.forwarded.client == outside ||
+         (is_for_public_url(request, rules) && !is_loopback_name(host_name(request.host)));
+}
+
 std::string refuse_read(const AccessRequest& request, const AccessRules& rules) {
   std::string host = host_name(request.host);
   if (request.peer_loopback && !is_known(host, rules))
@@ -77,7 +95,7 @@ std::string refuse_read(const AccessRequest& request, const AccessRules& rules) 
 
 std::string refuse_live(const AccessRequest& request, const AccessRules& rules) {
   if (auto why = refuse_read(request, rules); !why.empty()) return why;
-  return refuse_origin(request);
+  return refuse_origin(request, rules);
 }
 
 std::string refuse_write(const AccessRequest& request, const AccessRules& rules) {
@@ -89,9 +107,15 @@ std::string refuse_write(const AccessRequest& request, const AccessRules& rules)
     return equal_secret(*rules.token, request.authorization->substr(kBearer.size())) ? std::string()
                                                                                      : "the token is wrong";
   }
-  if (!request.peer_loopback) return "without weir.http.token writes are taken from this machine only";
-  std::string host = host_name(request.host);
-  if (!is_known(host, rules)) return "the Host '" + host + "' is not a name of this server";
+  if (!rules.trusts_network && is_from_beyond_proxy(request, rules))
+    return "a write through a proxy needs weir.http.token or logins; if the proxy checks its users, set "
+           "weir.http.trust.network";
+  if (!rules.trusts_network && !request.peer_loopback)
+    return "without weir.http.token writes are taken from this machine only";
+  // A proxy that replaces the Host would hide DNS rebinding from refuse_read().
+  const std::string host = host_name(request.origin ? request.origin->substr(request.origin->find("://") + 3)
+                                                    : request.host);
+  if (!is_known(host, rules)) return "the Host '" + host + "' is not a name of this server (weir.http.allowed.hosts)";
   return {};
 }
 

@@ -4,6 +4,8 @@
 #include <string_view>
 #include <vector>
 
+#include "web/http/proxy.h"
+
 /// Who may do what over HTTP. Pure functions over header values: no Beast type here.
 namespace weir::web {
 
@@ -27,13 +29,23 @@ struct AccessRequest {
   std::string_view certified{};  // the principal of its certificate; empty if it has none
   bool tls = false;
   bool from_page = false;  // a script in a browser has sent it
+  Forwarding forwarded{};
 };
 
 struct AccessRules {
   std::optional<std::string> token;
-  std::vector<std::string> known_hosts;  // own names besides IP addresses and localhost
-  bool kafka_is_open = false;            // see WebOptions
+  std::vector<std::string> known_hosts;   // own names besides IP addresses and localhost
+  bool kafka_is_open = false;             // see WebOptions
+  std::string public_origin{}, prefix{};  // the two parts of weir.http.advertised.url
+  bool trusts_network = false;            // writes need not come from this machine
 };
+
+/// Whether the client has used the host and port of the advertised URL.
+bool is_for_public_url(const AccessRequest& request, const AccessRules& rules);
+/// Whether a proxy has visibly passed the request on, and does not say that its client is on loopback.
+/// Set-ups that worked with 0.2.0 rely on a local proxy counting as local, so this needs an advertised prefix or a
+/// replaced Host.
+bool is_from_beyond_proxy(const AccessRequest& request, const AccessRules& rules);
 
 /// Empty if allowed, else a sentence for the 403 response. A page of another site must not read from this server by DNS
 /// rebinding (a foreign name that resolves to loopback), nor open its WebSocket (browsers allow that across origins).
@@ -42,9 +54,10 @@ std::string refuse_read(const AccessRequest& request, const AccessRules& rules);
 /// this machine may write, using one of the server's names.
 std::string refuse_write(const AccessRequest& request, const AccessRules& rules);
 /// Whether a program on another machine may change the schema registry without a token: it could do the same through
-/// the port for Kafka's protocol.
+/// the port for Kafka's protocol. The client of a proxy may be unable to reach that port.
 inline bool is_like_open_client(const AccessRequest& request, const AccessRules& rules) {
-  return rules.kafka_is_open && !rules.token && !request.origin && !request.fetch_site;
+  return rules.kafka_is_open && !rules.token && !request.origin && !request.fetch_site &&
+         request.forwarded.client != Forwarding::Client::outside && !is_from_beyond_proxy(request, rules);
 }
 /// Rules for opening the WebSocket: those of refuse_read(), and the Origin, if there is one, must be this server.
 std::string refuse_live(const AccessRequest& request, const AccessRules& rules);

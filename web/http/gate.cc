@@ -29,31 +29,6 @@ std::optional<std::string_view> after_scheme(std::string_view header, std::strin
   return header.substr(std::min(header.size(), header.find_first_not_of(' ', scheme.size())));
 }
 
-/// Browsers send a cookie to all ports of a host, so the name has the port under which they know this server.
-std::string cookie_name(const AccessRequest& request) {
-  const size_t digits = request.host.find_last_not_of("0123456789") + 1;
-  const bool has_port = digits > 0 && request.host[digits - 1] == ':';
-  return fmt::format("weir_session_{}", has_port ? request.host.substr(digits, 5) : request.tls ? "443" : "80");
-}
-
-/// The key of the session that the request names; empty if it has no cookie.
-std::string session_key(const AccessRequest& request) {
-  const std::string start = cookie_name(request) + "=";
-  for (std::string_view rest = request.cookie; !rest.empty();) {
-    rest.remove_prefix(std::min(rest.size(), rest.find_first_not_of("; ")));
-    const std::string_view pair = rest.substr(0, rest.find(';'));
-    if (pair.starts_with(start)) return KnownLogins::key_of(pair.substr(start.size()));
-    rest.remove_prefix(pair.size());
-  }
-  return {};
-}
-
-std::string cookie_of(const AccessRequest& request, std::string_view value, int64_t age_ms) {
-  const bool https = request.tls || (request.origin && request.origin->starts_with("https://"));  // by a proxy, too
-  return fmt::format("{}={}; Path=/; Max-Age={}; HttpOnly; SameSite=Strict{}", cookie_name(request), value,
-                     age_ms / 1000, https ? "; Secure" : "");
-}
-
 }  // namespace
 
 Gate::Gate(const WebOptions& options, std::shared_ptr<Loop> loop)
@@ -68,6 +43,7 @@ bool Gate::holds(const std::optional<auth::Login>& login) const {
 }
 
 bool Gate::holds(const Caller& caller) {
+  if (caller.remote) return remote_holds(caller.remote);
   return holds(caller.login) &&
          (caller.proof != Caller::Proof::session || sessions_.find(caller.session, loop_->now_ms()) != nullptr);
 }
@@ -79,8 +55,9 @@ Caller Gate::caller_of(Caller::Proof proof, std::optional<auth::Login> login, st
 }
 
 Caller Gate::without_login(const AccessRequest& request) const {
+  const char* unnamed = request.peer_loopback ? "HTTP, loopback" : "HTTP, network";
   if (options_.authority == nullptr || !options_.authority->enforces())
-    return {Caller::Proof::none, auth::Rights(), options_.token ? kTokenPrincipal : "HTTP, loopback"};
+    return {Caller::Proof::none, auth::Rights(), options_.token ? kTokenPrincipal : unnamed};
   if (const auto token = after_scheme(request.authorization.value_or(""), "bearer "); token && is_own_token(*token))
     return {Caller::Proof::none, auth::Rights(), kTokenPrincipal};
   return {
@@ -90,23 +67,37 @@ Caller Gate::without_login(const AccessRequest& request) const {
 void Gate::identify(const AccessRequest& request, Done done) {
   if (!requires_login()) return done(without_login(request));
   if (request.authorization) return check_header(request, std::move(done));
-  const std::string key = session_key(request);
-  if (const KnownLogins::Entry* known = sessions_.find(key, loop_->now_ms()); known && holds(known->login)) {
+  const SessionId id = SessionCookie(request).session();
+  if (const KnownLogins::Entry* known = own_session(id.digest)) {
     Caller caller = caller_of(Caller::Proof::session, known->login, request.address);
-    caller.session = key;
+    caller.session = id.digest;
     return done(std::move(caller));
   }
-  sessions_.remove(key);
+  Result<Caller> otherwise = without_session(request, !id.digest.empty());
+  if (!is_remote(id)) return done(std::move(otherwise));
+  ask_about(id, false, std::string(request.address), [otherwise, done = std::move(done)](const Result<Caller>& caller) {
+    done(caller.code() == ErrorCode::not_found ? otherwise : caller);
+  });
+}
+
+const KnownLogins::Entry* Gate::own_session(const std::string& digest) {
+  if (const KnownLogins::Entry* known = sessions_.find(digest, loop_->now_ms()); known && holds(known->login))
+    return known;
+  sessions_.remove(digest);
+  return nullptr;
+}
+
+Result<Caller> Gate::without_session(const AccessRequest& request, bool had_cookie) const {
   if (const std::string principal(request.certified); !principal.empty()) {
-    return done(Caller{
-        Caller::Proof::certificate, {*options_.authority, {principal, std::string(request.address)}}, principal});
+    return Caller{
+        Caller::Proof::certificate, {*options_.authority, {principal, std::string(request.address)}}, principal};
   }
-  if (!key.empty()) return done(not_logged_in("the session has ended; log in again"));
+  if (had_cookie) return not_logged_in("the session has ended; log in again");
   std::vector<std::string_view> ways;
   if (takes_passwords()) ways.emplace_back("a user and a password (curl -u USER)");
   if (takes_tokens()) ways.emplace_back("the header 'Authorization: Bearer TOKEN'");
   if (ways.empty()) ways.emplace_back("a client certificate");
-  done(not_logged_in(fmt::format("this node needs a login: send {}", fmt::join(ways, ", or "))));
+  return not_logged_in(fmt::format("this node needs a login: send {}", fmt::join(ways, ", or ")));
 }
 
 void Gate::check_header(const AccessRequest& request, Done done) {
@@ -181,17 +172,18 @@ void Gate::refuse(const auth::Identity& claimed, const std::string& why, Done do
   loop_->after(kRefusalDelay, [why, done = std::move(done)] { done(not_logged_in(why)); });
 }
 
-std::string Gate::open_session(const Caller& caller, const AccessRequest& request) {
-  sessions_.remove(session_key(request));
-  std::string secret;
-  for (const char byte : auth::secret_bytes(32)) secret += fmt::format("{:02x}", static_cast<uint8_t>(byte));
-  sessions_.add(KnownLogins::key_of(secret), caller.login, loop_->now_ms());
-  return cookie_of(request, secret, kSessionLimits.age_ms);
+std::string Gate::open_session(const Caller& caller, const SessionCookie& cookie) {
+  close_session(cookie, [] {});
+  std::string value = fmt::format("{}.", node_);
+  for (const char byte : auth::secret_bytes(32)) value += fmt::format("{:02x}", static_cast<uint8_t>(byte));
+  sessions_.add(SessionId::of(value).digest, caller.login, loop_->now_ms());
+  return cookie.header(value, kSessionLimits.age_ms);
 }
 
-std::string Gate::close_session(const AccessRequest& request) {
-  sessions_.remove(session_key(request));
-  return cookie_of(request, "", 0);
+void Gate::close_session(const SessionCookie& cookie, std::function<void()> done) {
+  sessions_.remove(cookie.session().digest);
+  if (!is_remote(cookie.session())) return done();
+  ask_about(cookie.session(), true, "logouts", [done = std::move(done)](const Result<Caller>&) { done(); });
 }
 
 }  // namespace weir::web

@@ -8,6 +8,8 @@
 #include "base/service/registry_form.h"
 #include "base/text/ascii.h"
 #include "base/util/check.h"
+#include "base/util/diag.h"
+#include "web/http/peers.h"
 #include "web/http/server_core.h"
 
 namespace weir::web {
@@ -93,27 +95,47 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
       const auto found = request.find(name);
       return found == request.end() ? std::nullopt : std::optional(to_std(found->value()));
     };
-    return {.host = header("Host").value_or(""),
-            .origin = header("Origin"),
-            .fetch_site = header("Sec-Fetch-Site"),
-            .authorization = header("Authorization"),
-            .peer_loopback = peer_loopback_,
-            .cookie = header("Cookie").value_or(""),
-            .address = peer_address_,
-            .certified = certified_,
-            .tls = stream_.tls() != nullptr,
-            .from_page = header("Origin") || header("X-Requested-With")};
+    AccessRequest out{.host = header("Host").value_or(""),
+                      .origin = header("Origin"),
+                      .fetch_site = header("Sec-Fetch-Site"),
+                      .authorization = header("Authorization"),
+                      .peer_loopback = peer_loopback_,
+                      .cookie = header("Cookie").value_or(""),
+                      .address = peer_address_,
+                      .certified = certified_,
+                      .tls = stream_.tls() != nullptr,
+                      .from_page = header("Origin") || header("X-Requested-With")};
+    for (const auto& field : request) out.forwarded.note(to_std(field.name_string()), to_std(field.value()));
+    const AccessRules& rules = core_.routes.rules();
+    const bool is_public = is_for_public_url(out, rules);
+    if (out.forwarded.prefix.empty() && (had_prefix_ || is_public)) out.forwarded.prefix = rules.prefix;
+    return out;
+  }
+
+  void warn_if_proxy_opens_writes(const AccessRequest& sender) {
+    const AccessRules& rules = core_.routes.rules();
+    if (sender.forwarded.client != Forwarding::Client::outside || core_.options.login_required || rules.token ||
+        rules.trusts_network)
+      return;
+    if (refuse_write(sender, rules).empty() && !std::exchange(core_.warned_of_proxy, true))
+      WEIR_WARN(
+          "http: a proxy on this machine lets other machines write; set weir.http.token, or weir.http.trust.network if "
+          "the proxy checks its users");
   }
 
   void on_header(error_code error) {
     if (error) return on_read_error(error);
-    const auto& request = parser_->get();
+    auto& request = parser_->get();
+    const std::string target = without_prefix(to_std(request.target()), core_.routes.rules().prefix);
+    had_prefix_ = target != to_std(request.target());
+    if (had_prefix_) request.target(target);
     keep_alive_ = request.keep_alive() && !core_.closing;
     http_version_ = request.version();
     head_ = request.method() == http::verb::head;
     of_registry_ = service::is_registry_path(service::path_of_target(to_std(request.target())));
     pins_https_ = stream_.tls() != nullptr && may_pin_https(to_std(request[http::field::host]));
     const AccessRequest sender = access();
+    warn_if_proxy_opens_writes(sender);
     exchange_ = core_.routes.classify(to_std(request.method_string()), to_std(request.target()),
                                       to_std(request[http::field::content_type]));
     exchange_.agent = to_std(request[http::field::user_agent]).substr(0, kCountedTextMax);
@@ -186,6 +208,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     const AccessRequest sender = access();
     in.method = std::string(to_std(request.method_string()));
     in.path = std::string(to_std(request.target()));
+    root_ = root_link(sender.forwarded.prefix, in.path);
     const std::string_view type = to_std(request[http::field::content_type]), media = type.substr(0, type.find(';'));
     in.content_type = ascii_lower(media).append(type.substr(media.size()));
     in.content_encoding = std::string(to_std(request[http::field::content_encoding]));
@@ -244,13 +267,21 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     response.set("Cross-Origin-Resource-Policy", "same-origin");
     for (const auto& [name, value] : out.headers) response.set(name, value);
     if (out.asset) {
+      const bool is_page = out.asset->path == "/index.html";
+      std::string etag(out.asset->etag);
+      if (is_page) {
+        etag.insert(1, root_);
+        response.set("Content-Security-Policy", page_policy(core_.routes.rules().prefix));
+      }
       response.set(http::field::content_type,
                    beast::string_view(out.asset->content_type.data(), out.asset->content_type.size()));
-      response.set(http::field::etag, beast::string_view(out.asset->etag.data(), out.asset->etag.size()));
+      response.set(http::field::etag, etag);
       response.set(http::field::cache_control, out.asset->hashed ? "public, max-age=31536000, immutable" : "no-cache");
       response.set(http::field::vary, "Accept-Encoding");
-      if (!none_match_.empty() && none_match_.find(out.asset->etag) != std::string::npos) {
+      if (!none_match_.empty() && none_match_.find(etag) != std::string::npos) {
         response.result(http::status::not_modified);
+      } else if (is_page) {
+        response.body() = page_under(out.asset->body, root_);
       } else if (gzip_ && !out.asset->gzip.empty()) {
         response.set(http::field::content_encoding, "gzip");
         response.body() = out.asset->gzip;
@@ -351,9 +382,10 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   std::string peer_address_, certified_;
   service::HttpExchange exchange_;  // until its response
   std::optional<Caller> caller_;    // of the latest request
+  std::string root_;                // its root_link()
   std::optional<int64_t> waiting_since_ms_;
   unsigned http_version_ = 11;
-  bool of_registry_ = false;
+  bool of_registry_ = false, had_prefix_ = false;
   bool peer_loopback_ = false, keep_alive_ = false, head_ = false, gzip_ = false, answered_ = true, pins_https_ = false;
 };
 

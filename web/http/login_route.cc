@@ -42,13 +42,10 @@ void log_in(Gate& gate, const service::Request& request, const AccessRequest& ac
                                         R"(the body must be {"user":"…","password":"…"} or {"token":"…"})"));
   }
   // The check ends later, when the request's headers may be gone.
-  Gate::Done open = [&gate, respond = std::move(respond), host = std::string(access.host),
-                     origin = std::string(access.origin.value_or("")), cookie = std::string(access.cookie),
-                     tls = access.tls](Result<Caller> caller) {
+  Gate::Done open = [&gate, respond = std::move(respond), cookie = SessionCookie(access)](Result<Caller> caller) {
     if (!caller) return respond(login_refusal(gate, caller.error(), true));
     caller->proof = Caller::Proof::session;
-    const AccessRequest sent{.host = host, .origin = origin, .cookie = cookie, .tls = tls};
-    respond(with_cookie(login_state(gate, *caller), gate.open_session(*caller, sent)));
+    respond(with_cookie(login_state(gate, *caller), gate.open_session(*caller, cookie)));
   };
   const std::string address(access.address);
   if (form->token) return gate.check_token(std::move(*form->token), address, std::move(open));
@@ -63,7 +60,10 @@ void serve_login(Gate& gate, const service::Request& request, const AccessReques
   if (!gate.requires_login())
     return respond(service::error_reply(409, "invalid_request", "this node takes no logins (weir.http.login)"));
   if (request.method == "POST") return log_in(gate, request, access, std::move(respond));
-  respond(with_cookie(login_state(gate, std::nullopt), gate.close_session(access)));
+  const SessionCookie cookie(access);
+  gate.close_session(cookie,
+                     [respond = std::move(respond),
+                      reply = with_cookie(login_state(gate, std::nullopt), cookie.header("", 0))] { respond(reply); });
 }
 
 service::Reply login_refusal(const Gate& gate, const Error& error, bool from_page) {

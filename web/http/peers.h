@@ -16,6 +16,8 @@ inline constexpr const char* kPagePolicy =
     "default-src 'self'; connect-src 'self' http://*:*/v1/peer https://*:*/v1/peer http://*:*/readyz "
     "https://*:*/readyz; img-src 'self' data:; "
     "object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+/// The same, with those paths under the prefix, too.
+std::string page_policy(std::string_view prefix);
 
 /// `GET /v1/peer?cluster=ID`: a page of another origin may read the response, but only if it knows the cluster's id. It
 /// comes from the event loop, so a node that hangs gives none. With `node=ID`, that must be this node.
@@ -23,8 +25,11 @@ service::Route peer_route(io::Runtime& loop, service::Backend& backend, std::str
 
 /// "http://[::1]:8080"
 std::string url_of(const Endpoint& endpoint);
-/// The "host:port" of a URL without a path.
+/// The "host:port" of a URL.
 std::string authority_of(std::string_view url);
+/// The parts of an advertised URL, which may be empty. The origin lacks a default port, as it does in browsers.
+std::string origin_of(std::string_view url);
+std::string prefix_of(std::string_view url);
 /// The value of weir.http.advertised.url without a final slash; empty if it is not set. Errors: invalid_config.
 Result<std::string> advertised_url(std::string_view setting, bool listens);
 

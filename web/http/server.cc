@@ -15,6 +15,7 @@
 #include "base/util/check.h"
 #include "base/util/clock.h"
 #include "base/util/shares.h"
+#include "web/http/peers.h"
 #include "web/http/server_core.h"
 
 namespace weir::web {
@@ -192,7 +193,12 @@ Status WebServer::start(const std::vector<Endpoint>& listen, Backend& backend, c
   auto impl = std::make_unique<Impl>();
   impl->backend = &backend;
 
-  AccessRules rules{options.token, {}, options.kafka_is_open};
+  AccessRules rules{options.token,
+                    {},
+                    options.kafka_is_open,
+                    origin_of(options.advertised_url),
+                    prefix_of(options.advertised_url),
+                    options.trusts_network};
   for (const auto& name : options.allowed_hosts) rules.known_hosts.push_back(host_name(name));
   for (const auto& endpoint : listen) rules.known_hosts.push_back(host_name(endpoint.host));
   char own_name[256] = {};
@@ -223,6 +229,11 @@ Status WebServer::start(const std::vector<Endpoint>& listen, Backend& backend, c
   });
   impl_ = std::move(impl);
   return {};
+}
+
+service::Route WebServer::share_sessions(BrokerId node, CallNode call) {
+  CHECK(impl_ != nullptr, "only a running server has sessions");
+  return impl_->core->gate->share_sessions(node, std::move(call));
 }
 
 const std::vector<Endpoint>& WebServer::endpoints() const {

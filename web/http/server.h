@@ -2,6 +2,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -37,6 +38,8 @@ struct WebOptions {
   auth::Logins* logins = nullptr;           // null: there are no users with passwords or JSON Web Tokens
   std::shared_ptr<const tls::Context> tls;  // needed for endpoints with https
   std::vector<std::string> allowed_hosts;   // further names under which browsers may reach this server
+  std::string advertised_url{};             // as advertised_url() returns it
+  bool trusts_network = false;              // weir.http.trust.network
   service::HttpExchangeSink on_exchanges;   // gets every refusal, and what programs were served
   size_t connections_max = 512;
   size_t subscriptions_max = 32;  // per WebSocket
@@ -55,6 +58,9 @@ struct WebOptions {
   std::chrono::milliseconds ping_interval{15000};
 };
 
+/// Sends a request to a route of another node, from any thread. The callback is called once, on any thread.
+using CallNode = std::function<void(BrokerId, service::Request, std::function<void(Result<service::Reply>)>)>;
+
 /// The HTTP and WebSocket server of one node. It owns one thread with its own io_context; start and stop are called
 /// from other threads.
 class WebServer {
@@ -69,6 +75,8 @@ class WebServer {
   /// name that does not resolve).
   Status start(const std::vector<Endpoint>& listen, Backend& backend, const RouteTable& routes,
                WebOptions options = {});
+  /// Makes the started server accept the sessions of other nodes. Returns the route by which those ask about its own.
+  service::Route share_sessions(BrokerId node, CallNode call);
   /// The endpoints as bound, in the order given (port 0 replaced).
   const std::vector<Endpoint>& endpoints() const;
   /// Closes everything and joins the thread. Idempotent.

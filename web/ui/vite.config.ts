@@ -4,6 +4,7 @@ const target = process.env.WEIR_URL ?? 'http://127.0.0.1:8081';
 
 // One hashed script, one hashed style sheet, one page: what embed.mjs puts into the binary.
 export default defineConfig({
+  base: './',
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact', legalComments: 'none' },
   build: {
     target: 'es2022',

@@ -25,9 +25,52 @@ TEST(Access, RebindingNameIsRefusedOnLoopback) {
   EXPECT_EQ(refuse_read(remote, {}), "");
 }
 
+TEST(Access, UnderAPrefixAProxyDoesNotMakeItsClientsLocal) {
+  AccessRequest request = local("localhost:8080");
+  request.forwarded.note("X-Forwarded-For", "127.0.0.1");
+  EXPECT_EQ(refuse_write(request, {}), "");
+  request.peer_loopback = false;
+  EXPECT_NE(refuse_write(request, {}), "");
+  request.peer_loopback = true;
+  request.forwarded.note("X-Forwarded-For", "192.0.2.1");
+  EXPECT_EQ(refuse_write(request, {}), "");
+  EXPECT_NE(refuse_write(request, {.prefix = "/weir"}), "");
+  EXPECT_EQ(refuse_read(request, {.prefix = "/weir"}), "");
+  EXPECT_EQ(refuse_write(request, {.prefix = "/weir", .trusts_network = true}), "");
+  request.authorization = "Bearer t";
+  EXPECT_EQ(refuse_write(request, {.token = "t", .prefix = "/weir"}), "");
+}
+
+TEST(Access, TheAdvertisedUrlOpensThePageButAllowsNoWrite) {
+  const AccessRules rules{.known_hosts = {"ops.example"}, .public_origin = "https://ops.example", .prefix = "/weir"};
+  for (const char* host : {"ops.example", "127.0.0.1:8080"}) {
+    AccessRequest request = local(host);
+    request.origin = "https://ops.example";
+    EXPECT_EQ(refuse_live(request, rules), "") << host;
+    EXPECT_NE(refuse_write(request, rules), "") << host;
+    request.origin = "https://other.example";
+    EXPECT_NE(refuse_live(request, rules), "") << host;
+  }
+  EXPECT_EQ(refuse_write(local("127.0.0.1:8080"), rules), "");
+}
+
+TEST(Access, ATrustedNetworkKeepsOtherSitesOutAndTheTokenInForce) {
+  AccessRules rules{.known_hosts = {"weir-1"}, .trusts_network = true};
+  EXPECT_EQ(refuse_write({"weir-1:8080"}, rules), "");
+  EXPECT_NE(refuse_write({"other.example:8080"}, rules), "");
+  AccessRequest page{"weir-1:8080", "http://other.example"};
+  EXPECT_NE(refuse_write(page, rules), "");
+  page.forwarded.host = "other.example";
+  EXPECT_NE(refuse_write(page, rules), "");
+  rules.token = "t";
+  EXPECT_NE(refuse_write({"weir-1:8080"}, rules), "");
+}
+
 TEST(Access, OnlyProgramsAreLikeClientsOfAnOpenKafkaPort) {
   const AccessRules open{std::nullopt, {}, true};
   EXPECT_TRUE(is_like_open_client({"weir:8080"}, open));
+  EXPECT_FALSE(is_like_open_client({.host = "weir:8080", .forwarded = {Forwarding::Client::outside}}, open));
+  EXPECT_FALSE(is_like_open_client({"ops.example"}, {std::nullopt, {}, true, "https://ops.example", "/weir"}));
   EXPECT_FALSE(is_like_open_client({"weir:8080", "http://weir:8080"}, open));
   EXPECT_FALSE(is_like_open_client({"weir:8080"}, {}));
   EXPECT_FALSE(is_like_open_client({"weir:8080"}, {"token", {}, true}));

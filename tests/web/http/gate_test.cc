@@ -53,6 +53,7 @@ class GateTest : public testing::Test {
                 [](const Request&, const Respond& respond) { respond({.stream = std::make_shared<SilentBody>()}); }});
     WebOptions options{.token = "s3cret", .login_required = login_required, .authority = &acls, .logins = &logins};
     options.connections_max = connections_max;
+    options.advertised_url = "https://ops.example/weir";
     ASSERT_TRUE(server.start({{"127.0.0.1", 0}}, backend, routes, options));
     port = server.endpoints()[0].port;
   }
@@ -164,6 +165,76 @@ TEST_F(GateTest, TheEndOfALoginClosesItsWebSocketsAndStreams) {
     EXPECT_TRUE(stream.is_closed_by_peer());
     EXPECT_THAT(ask("GET /v1/me", cookie), AllOf(StartsWith("HTTP/1.1 401"), HasSubstr("log in again")));
   }
+}
+
+TEST_F(GateTest, ThePrefixLeadsToTheSameRoutesWithTheSameRights) {
+  start();
+  EXPECT_THAT(ask("GET /weir"), HasSubstr("=\"/weir/"));
+  EXPECT_THAT(ask("GET /weir/v1/me"), StartsWith("HTTP/1.1 401"));
+  EXPECT_THAT(ask("POST /weir/v1/login", "", R"({"token":"s3cret"})"), HasSubstr("; Path=/weir;"));
+  const std::string cookie = log_in();
+  EXPECT_THAT(ask("GET /weir/v1/me", cookie), HasSubstr("[User:alice]"));
+  // Or a client could get around a proxy's rules for paths.
+  EXPECT_THAT(ask("GET /own/v1/me", cookie + "X-Forwarded-Prefix: /own\r\n"), StartsWith("HTTP/1.1 404"));
+}
+
+/// Logs in at node 1, and then turns to node 2.
+class SharedSessionTest : public GateTest {
+ protected:
+  void start_both(const char* second_token = "s3cret") {
+    start();
+    const Route keeper = server.share_sessions(1, nullptr);
+    alice = kProxy + cookie_for(R"({"user":"alice","password":"pass:word"})");
+    by_token = kProxy + cookie_for(R"({"token":"s3cret"})");
+    ASSERT_TRUE(second.start({{"127.0.0.1", 0}}, second_backend, routes,
+                             {.token = second_token, .login_required = true, .authority = &acls, .logins = &logins}));
+    second.share_sessions(2, [this, keeper](BrokerId to, const Request& request, const auto& done) {
+      if (to != 1 || !reachable) return done(ErrorCode::broker_not_available);
+      keeper.handle(request, done);
+    });
+    port = second.endpoints()[0].port;
+  }
+  std::string cookie_for(const char* form) const {
+    const std::string cookie = log_in(form);
+    return "Cookie: weir_session_80" + cookie.substr(cookie.rfind('='));
+  }
+
+  static constexpr const char* kProxy = "X-Forwarded-Host: ops.example\r\n";
+  std::string alice, by_token;
+  std::atomic<bool> reachable{true};
+  FakeBackend second_backend;
+  WebServer second;
+};
+
+TEST_F(SharedSessionTest, AnotherNodeTakesOnlyWhatTheKeeperConfirms) {
+  start_both();
+  EXPECT_THAT(ask("POST /v1/me", alice), HasSubstr("[User:alice] 127.0.0.1"));
+  EXPECT_THAT(ask("POST /v1/me", by_token), HasSubstr("[HTTP, token] node"));
+  EXPECT_THAT(ask("POST /v1/me", alice + "Origin: http://other.example\r\n"), StartsWith("HTTP/1.1 403"));
+  for (const char* start : {"=1.0", "=2.", "=3.", "=-1.", "=99999999999.", "=.", "="})
+    EXPECT_THAT(ask("GET /v1/me", std::string(alice).replace(alice.find("=1."), 3, start)), StartsWith("HTTP/1.1 401"))
+        << start;
+  reachable = false;
+  EXPECT_THAT(ask("GET /v1/me", alice), StartsWith("HTTP/1.1 401"));
+  reachable = true;
+  logins.valid = false;
+  EXPECT_THAT(ask("GET /v1/me", alice), StartsWith("HTTP/1.1 401"));
+}
+
+TEST_F(SharedSessionTest, ATokenDoesNotOpenANodeThatHasAnother) {
+  start_both("another");
+  EXPECT_THAT(ask("GET /v1/me", by_token), StartsWith("HTTP/1.1 401"));
+}
+
+TEST_F(SharedSessionTest, ALogoutAtAnyNodeEndsTheSessionAtAll) {
+  start_both();
+  Ws page(port, alice);
+  EXPECT_THAT(page.message(), HasSubstr("hello"));
+  EXPECT_THAT(ask("DELETE /v1/login", alice), HasSubstr("Max-Age=0"));
+  EXPECT_TRUE(page.is_closed_by_peer());
+  port = server.endpoints()[0].port;
+  EXPECT_THAT(ask("GET /v1/me", alice), StartsWith("HTTP/1.1 401"));
+  EXPECT_THAT(ask("GET /v1/me", by_token), StartsWith("HTTP/1.1 200"));
 }
 
 TEST_F(GateTest, WithoutLoginsAnAuthorizerJudgesTheAnonymousUser) {

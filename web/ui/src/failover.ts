@@ -1,7 +1,9 @@
 // When the node that serves the page stops responding, the page moves to another node of the same cluster.
 import { signal } from '@preact/signals';
-import { connection, lastMessageAt, shownAt } from './live';
-import { locked, login } from './login';
+import { connection, lastMessageAt, reconnect, shownAt } from './live';
+import { fromPage, locked, login, refreshLogin } from './login';
+import { prefix } from './prefix';
+import { here } from './router';
 import { channel } from './store';
 import { language, setLanguage } from './strings';
 import { setTheme, theme } from './theme';
@@ -9,8 +11,11 @@ import type { MetaView, NodeView } from './types';
 
 export interface Peer {
   id: number;
-  origin: string;
+  /** Its origin and prefix. */
+  base: string;
 }
+export const ownBase = location.origin + prefix;
+const baseOf = (url: URL) => url.href.replace(/\/$/, '');
 /** Set while the page's own node does not respond. `target` does, but moving would lose what the user has typed. */
 export const outage = signal<{ node: number; peers: Peer[]; target?: Peer } | undefined>(undefined);
 /** The node that the page has just left. */
@@ -24,7 +29,7 @@ const leavingMs = 8000;
 /** The page's state that is not in the path or query. Each origin has its own storage, so it travels in the fragment. */
 export function addressAt(peer: Peer, from: number): string {
   const state = new URLSearchParams({ moved: String(from), lang: language.value, theme: theme.value });
-  return `${peer.origin}${location.pathname}${location.search}#${state}`;
+  return `${peer.base}${here()}#${state}`;
 }
 
 export function arrive() {
@@ -56,22 +61,24 @@ function peersOf(node: number): Peer[] {
     .filter(([id]) => id !== node)
     .sort(([a], [b]) => a - b)
     .flatMap(([id, url]) => {
+      // A page under a prefix does not go around its proxy.
+      if (prefix && url.pathname === '/') return [];
       // Nodes that share a machine are reached under the name that the browser has for it.
       const alias = new URL(url);
       if (own?.hostname === url.hostname && own.port === location.port) alias.hostname = location.hostname;
-      return [...new Set([alias.origin, url.origin])].map((origin) => ({ id, origin }));
+      return [...new Set([alias, url].map(baseOf))].map((base) => ({ id, base }));
     })
-    .filter((peer) => peer.origin !== location.origin);
+    .filter((peer) => peer.base !== ownBase);
 }
 
 /** Whether the node is ready; undefined unless this very node of this cluster responds at that address. */
-async function probe({ id, origin }: Peer, cluster: string): Promise<boolean | undefined> {
+async function probe({ id, base }: Peer, cluster: string): Promise<boolean | undefined> {
   try {
     const init = { signal: AbortSignal.timeout(probeMs), redirect: 'error', cache: 'no-store' } as const;
     const query = `?cluster=${encodeURIComponent(cluster)}`;
     // The page has no login there. Another node than this one would not let it read the response.
-    if (login.peek().required) return (await fetch(`${origin}/readyz${query}&node=${id}`, init)).ok;
-    const answer = await (await fetch(`${origin}/v1/peer${query}`, init)).json();
+    if (login.peek().required) return (await fetch(`${base}/readyz${query}&node=${id}`, init)).ok;
+    const answer = await (await fetch(`${base}/v1/peer${query}`, init)).json();
     return answer.node === id ? answer.ready === true : undefined;
   } catch {
     return undefined;
@@ -116,17 +123,43 @@ function seemsLost(): boolean {
   return !document.hidden && !locked.peek() && silent > (connection.peek() === 'live' ? silenceMs : closedMs);
 }
 
+/** The id of the node that responds at the page's own address. */
+async function nodeHere(cluster: string): Promise<number | undefined> {
+  try {
+    const init = { signal: AbortSignal.timeout(probeMs), headers: fromPage, cache: 'no-store' } as const;
+    const response = await fetch(`${prefix}/v1/peer?cluster=${encodeURIComponent(cluster)}`, init);
+    if (response.status === 401) await refreshLogin();
+    return (await response.json()).node;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Behind a load balancer, a new connection may reach another node. The pauses grow, in case the network is only slow. */
+let redials = 0;
+let redialAt = 0;
+function redial() {
+  if (Date.now() < redialAt) return;
+  if (Date.now() > redialAt + 60_000) redials = 0;
+  redialAt = Date.now() + silenceMs * 2 ** Math.min(++redials, 3);
+  reconnect();
+}
+
 /** Returns the milliseconds until the next look. */
 async function look(): Promise<number> {
   const meta = channel('cluster').get<MetaView>('meta');
   const node = meta?.local_node ?? -1;
   const cluster = meta?.cluster_id ?? '';
-  const peers = seemsLost() ? peersOf(node) : [];
+  const lost = meta && seemsLost();
+  const peers = lost ? peersOf(node) : [];
   // Only a node that fails the same test is left, so the page cannot go back and forth between two that pass it.
-  const isOwnThere = async () => (await probe({ id: node, origin: location.origin }, cluster)) !== undefined;
-  if (!peers.length || (await isOwnThere()) || !seemsLost()) {
+  const responder = lost ? await nodeHere(cluster) : node;
+  if (responder !== undefined && responder !== node && seemsLost()) redial();
+  // If the node that keeps the session hangs, the others take longer to say so than a probe waits.
+  if (responder === undefined && !peers.length && login.peek().required) await refreshLogin();
+  if (!peers.length || responder !== undefined || !seemsLost()) {
     outage.value = undefined;
-    return peers.length ? 1000 : 250;
+    return lost ? 1000 : 250;
   }
   // The node on the button stays the same while it responds.
   const offered = (outage.value ??= { node, peers }).target;

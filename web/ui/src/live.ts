@@ -1,6 +1,7 @@
 // The one WebSocket. Subscriptions survive it: after a reconnect each says which sequence number it saw last and gets only what it missed.
 import { signal } from '@preact/signals';
 import { locked, login, refreshLogin } from './login';
+import { prefix } from './prefix';
 
 export type ConnectionState = 'connecting' | 'live' | 'reconnecting';
 export interface Message {
@@ -104,7 +105,7 @@ function onMessage(text: string) {
 export function connect() {
   window.clearTimeout(retryTimer);
   if (socket || locked.peek()) return;
-  const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/v1/live`;
+  const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}${prefix}/v1/live`;
   const mine = new WebSocket(url);
   socket = mine;
   mine.onopen = () => {
@@ -127,6 +128,13 @@ export function connect() {
     attempts++;
     retryTimer = window.setTimeout(connect, wait);
   };
+}
+
+/** Does not wait for the old socket to close, which takes long if its node hangs. */
+export function reconnect() {
+  socket?.close();
+  socket = null;
+  connect();
 }
 
 /** Closes the socket as a lost network would; the browser test uses it. */

@@ -1,5 +1,6 @@
 // Who uses the page, and what they may do. The node enforces it; the page only leaves out what would be refused.
 import { computed, signal } from '@preact/signals';
+import { prefix } from './prefix';
 
 /** The response of /v1/login. `user` is null for weir.http.token. `denied` has entries such as "Alter weir:jobs". */
 export interface LoginState {
@@ -23,8 +24,8 @@ export const may = (right: string) => !login.value.denied.includes(right);
 /** On a topic or a group. */
 export const mayOn = (resource: { denied: string[] }, operation: string) => !resource.denied.includes(operation);
 
-/** Without this header the node asks for Basic authentication, and the browser opens a dialog of its own. */
-export const fromPage = { 'X-Requested-With': 'weir' };
+/** Without the first header, the browser opens a login dialog of its own. The second sets the path of the cookie. */
+export const fromPage = { 'X-Requested-With': 'weir', ...(prefix && { 'X-Forwarded-Prefix': prefix }) };
 
 let used = false;
 let turn = 0;
@@ -46,7 +47,7 @@ export function takeLogin(state: LoginState) {
 export async function refreshLogin() {
   const mine = ++turn;
   try {
-    const response = await fetch('/v1/login', { headers: fromPage, signal: AbortSignal.timeout(10_000) });
+    const response = await fetch(`${prefix}/v1/login`, { headers: fromPage, signal: AbortSignal.timeout(10_000) });
     const state = response.ok && ((await response.json()) as LoginState);
     if (state && mine === turn) takeLogin(state);
   } catch {

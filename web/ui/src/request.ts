@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import { parseExact } from './live';
 import { fromPage, refreshLogin } from './login';
+import { prefix } from './prefix';
 import { t } from './strings';
 
 /** The node's refusal. `answer` is its whole document, which may say more than the message. */
@@ -39,7 +40,7 @@ export async function send(path: string, init: RequestInit = {}): Promise<Respon
   for (;;) {
     const headers = new Headers({ ...fromPage, ...(init.headers as Record<string, string>) });
     if (token) headers.set('Authorization', `Bearer ${token}`);
-    const response = await fetch(path, { ...init, headers }).catch(unanswered);
+    const response = await fetch(prefix + path, { ...init, headers }).catch(unanswered);
     if (response.ok) return response;
     const refusal = await refusalOf(response);
     if (response.status === 401 && path !== '/v1/login') void refreshLogin();

@@ -1,7 +1,20 @@
 // Where we are is in the URL: path = page, query = what of it is shown.
 import { computed, signal } from '@preact/signals';
+import { options } from 'preact';
+import { inside, prefix } from './prefix';
 
-const here = () => location.pathname + location.search;
+export const here = () => (inside(location.pathname) ?? location.pathname) + location.search;
+// A node also serves the page without its prefix, and without the slash after it.
+if (prefix) history.replaceState(null, '', prefix + here() + location.hash);
+
+// Every link gets the prefix here, also those that come from the node.
+const nextHook = options.vnode;
+options.vnode = (vnode) => {
+  const props = vnode.props as { href?: string };
+  if (vnode.type === 'a' && props.href?.startsWith('/')) props.href = prefix + props.href;
+  nextHook?.(vnode);
+};
+
 export const url = signal(here());
 export const pages = [
   'wall',
@@ -36,7 +49,7 @@ export const route = computed(() => {
 
 export function navigate(to: string) {
   if (to === here()) return;
-  history.pushState(null, '', to);
+  history.pushState(null, '', prefix + to);
   url.value = here();
   window.scrollTo(0, 0);
 }
@@ -66,7 +79,8 @@ document.addEventListener('click', (event) => {
     link.target
   )
     return;
-  if (link.origin !== location.origin || link.pathname.startsWith('/v1/') || link.pathname === '/metrics') return;
+  const path = inside(link.pathname);
+  if (link.origin !== location.origin || !path || path.startsWith('/v1/') || path === '/metrics') return;
   event.preventDefault();
-  navigate(link.pathname + link.search);
+  navigate(path + link.search);
 });

@@ -1,3 +1,4 @@
+import { ownBase } from '../failover';
 import { AccessNote, Events, Meter, Missing, Panel, Tag, Waiting, newest } from '../parts/bits';
 import { byteRate, bytes, duration, int, ms, pct, rate, unknown } from '../fmt';
 import { diskUsed, isSilent, replacedVoters, voteProblem } from '../headline';
@@ -61,7 +62,7 @@ function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noV
         <code>
           {node.host}:{node.port}
         </code>
-        {node.http && !local && (
+        {node.http && node.http !== ownBase && !local && (
           <a href={node.http} target="_blank" rel="noreferrer">
             {node.http.replace(/^https?:\/\//, '')} ↗
           </a>

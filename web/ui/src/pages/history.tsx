@@ -66,6 +66,7 @@ const outcomeOf = ({ status, error }: AuditedAction) =>
 const senders: Record<string, () => string> = {
   'HTTP, token': () => t('auditToken'),
   'HTTP, loopback': () => t('auditLocal'),
+  'HTTP, network': () => t('auditLocal'),
   'a Kafka client': () => t('auditCommand'),
   'another node': () => t('auditNode'),
 };

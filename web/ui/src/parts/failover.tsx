@@ -38,7 +38,8 @@ function Lost({ node, peers, target }: NonNullable<typeof outage.value>) {
             key={peer.id}
             class={`control ${target ? 'primary' : ''}`}
             href={addressAt(peer, node)}
-            title={peer.origin}
+            title={peer.base}
+            target="_self"
           >
             {t(target ? 'pageMoveTo' : 'pageOpenNode', { n: peer.id })}
           </a>
