@@ -131,17 +131,27 @@ def certificates_are_replaced_without_a_restart():
 
 
 def a_secret_of_two_files_is_renewed():
-    with tempfile.TemporaryDirectory() as secret:
-        ca = Authority(secret, "public")
-        ca.issue("tls", "/CN=first")
+    with tempfile.TemporaryDirectory() as issued, tempfile.TemporaryDirectory() as secret:
+        ca = Authority(issued, "public")
+
+        def publish(name):
+            """As Kubernetes does: the files are links through `..data`, which is replaced."""
+            ca.issue("tls", f"/CN={name}")
+            shutil.copytree(ca.dir, f"{secret}/..{name}")
+            os.symlink(f"..{name}", f"{secret}/..data_tmp")
+            os.rename(f"{secret}/..data_tmp", f"{secret}/..data")
+
+        publish("first")
+        for file in ("tls.key", "tls.crt"):
+            os.symlink(f"..data/{file}", f"{secret}/{file}")
         prefix = "listener.name.certified.ssl.keystore."
         with SecuredCluster(1, {"config.providers": "dir", "config.providers.dir.class": "org.apache.kafka.common.config.provider.DirectoryConfigProvider",
-                                prefix + "location": "", prefix + "key": f"${{dir:{ca.dir}:tls.key}}",
-                                prefix + "certificate.chain": f"${{dir:{ca.dir}:tls.crt}}"}) as cluster:
+                                prefix + "location": "", prefix + "key": f"${{dir:{secret}:tls.key}}",
+                                prefix + "certificate.chain": f"${{dir:{secret}:tls.crt}}"}) as cluster:
             alice = cluster.tls("alice")
             alice.load_verify_locations(ca.pem)
             assert certified(cluster, alice) == "first"
-            ca.issue("tls", "/CN=second")
+            publish("second")
             wait_for("the new certificate", 30, lambda: certified(cluster, alice) == "second", 0.3)
 
 
