@@ -342,6 +342,13 @@ void Controller::rebalance() {
   } else if (options_.auto_leader_rebalance) {
     records = rebalance_leaders(context(), kRebalanceMax);
     if (records.size() >= kRebalanceMax) runtime_.arm_in(rebalance_timer_, kMovesCheckInterval);  // for the rest
+    // While the name of a restarted voter leads to its old address, it can follow, but nobody could follow it.
+    for (const auto& voter : hooks_.voters()) {
+      const BrokerImage* broker = term_->state.image().broker(voter.first);
+      if (!broker || voter.second == Uuid() || voter.second == broker->incarnation_id) continue;
+      std::erase_if(records,
+                    [&](const auto& r) { return std::get<wire::PartitionChangeRecord>(r).leader == broker->id; });
+    }
     if (!records.empty())
       change(records, fmt::format("{} partitions go back to their preferred leaders", records.size()));
   }

@@ -214,6 +214,17 @@ TEST_F(Rolling, ANodeIsReadySoonAfterItsNameLeadsToIt) {
   }
 }
 
+TEST_F(Rolling, ANodeLeadsAgainOnlyWhenItsNameLeadsToIt) {
+  cluster.kill(second);
+  ASSERT_TRUE(world.run_until([&] { return leads(third) || leads(controller); }));
+  world.network().point(SimCluster::host(second), nullptr);
+  ASSERT_TRUE(cluster.start(second));
+  EXPECT_FALSE(world.run_until([&] { return cluster.node(second)->ready() && leads(second); }, 70s));
+  EXPECT_EQ(obstacle(third) + obstacle(controller), "");
+  world.network().point(SimCluster::host(second), &cluster.machine(second));
+  EXPECT_TRUE(world.run_until([&] { return leads(second); }, 70s));
+}
+
 /// A node refuses the first of two batches in flight because it does not lead the new partition yet, and leads it when
 /// the second one arrives.
 TEST_F(Situation, ANewPartitionTakesAProducersFirstBatchFirst) {
