@@ -28,7 +28,7 @@ export async function until(what, ask, seconds = 60) {
 }
 
 /** The first of 30 free ports, between those of the end-to-end tests and of the drills, which run at the same time. */
-async function freePorts() {
+export async function freePorts() {
   const isFree = (port) =>
     new Promise((done) => {
       const server = createServer().once('error', () => done(false));
