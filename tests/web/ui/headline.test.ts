@@ -4,7 +4,7 @@ import { concerning, problemsOf, type Facts } from '../../../web/ui/src/headline
 import type { DiagnosisView, HealthView, IncidentView, ProblemView } from '../../../web/ui/src/types';
 
 const problem = (kind: string, severity: string, more: Partial<ProblemView> = {}) =>
-  ({ kind, severity, values: {}, blocks: [], ...more }) as ProblemView;
+  ({ kind, severity, values: {}, blocks: [], link: '', ...more }) as ProblemView;
 const found = (status: string, ...problems: ProblemView[]) => ({ diagnosis: { status, problems } as DiagnosisView });
 const health = (nodes: number, partitions: number) => ({
   health: { nodes, partitions: partitions + 50 } as HealthView,
@@ -48,6 +48,8 @@ test('a job has its own problems and those that block it, but not those of a gro
     problem('job_behind', 'warning', { values: { job: 'a' } }),
   ];
   assert.deepEqual(concerning(all, 'job', 'a'), [all[0], all[2]]);
+  const loss = problem('dead_letters_lost', 'warning', { values: { name: 'a' }, link: '/groups/a' });
+  assert.deepEqual([concerning([loss], 'group', 'a'), concerning([loss], 'job', 'a')], [[loss], []]);
 });
 
 test('an incident is one entry, with its first cause and the severity of its worst problem', () => {

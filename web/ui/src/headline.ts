@@ -71,9 +71,13 @@ export function oldAge(result: Result, now: number): number | null {
 export const levelOfProblem = ({ severity }: { severity: string }): Level =>
   severity === 'critical' ? 'crit' : severity === 'warning' ? 'warn' : 'idle';
 
+/** The job or group whose own problem it is. A finding or a loss has only a `name`, and links to its page. */
+export const subjectOf = ({ values, link }: ProblemView, kind: 'job' | 'group') =>
+  values[kind] ?? (link.startsWith(`/${kind}s/`) ? values.name : undefined);
+
 /** The problems of a job or group and those that block it, worst first. */
 export const concerning = (problems: ProblemView[], kind: 'job' | 'group', name: string) =>
-  problems.filter((p) => p.values[kind] === name || p.blocks.some((b) => b.kind === kind && b.name === name));
+  problems.filter((p) => subjectOf(p, kind) === name || p.blocks.some((b) => b.kind === kind && b.name === name));
 
 /** No illness, but "all in order" would leave out what explains the figures. */
 const worthTelling = new Set(['electing', 'partitions_moving', 'job_quiet', 'job_waiting']);

@@ -1,7 +1,7 @@
 // The headline, the state of a job, and the mark of the connection in the page's head.
 import { useState } from 'preact/hooks';
 import { duration } from '../fmt';
-import { concerning, levelOfProblem, type Level, type Problem } from '../headline';
+import { concerning, levelOfProblem, subjectOf, type Level, type Problem } from '../headline';
 import { connection } from '../live';
 import { route } from '../router';
 import { currentProblems, diagnosis, figuresAge } from '../status';
@@ -83,9 +83,9 @@ export const troubleOf = (kind: 'job' | 'group', name: string) =>
   concerning(diagnosis()?.problems ?? [], kind, name).find((p) => p.severity !== 'info');
 
 /** In a word. */
-export function troubleWord({ kind, values }: { kind: string; values: object }, of: 'job' | 'group') {
-  if (!(of in values)) return t('troubleBlocked');
-  const key = `trouble_${kind}`;
+export function troubleWord(problem: ProblemView, of: 'job' | 'group') {
+  if (subjectOf(problem, of) === undefined) return t('troubleBlocked');
+  const key = `trouble_${problem.kind}`;
   return word(key) === key ? t('troubleOther') : word(key);
 }
 
