@@ -156,6 +156,7 @@ weir_e2e(completion e2e 180 ../tools/completion_test.py)
 weir_e2e(lab e2e 120 ../tools/lab_test.py)
 weir_e2e(service e2e 240 ../tools/service_test.py)
 weir_e2e(packages full 900 ../packaging/packages_test.py)
+weir_e2e(chart full 1200 ../packaging/chart_test.py)
 weir_e2e(systemd full 900 ../packaging/systemd_test.py)
 weir_e2e(image full 900 ../packaging/image_test.py)
 
@@ -164,4 +165,4 @@ set_tests_properties(e2e.java e2e.streams e2e.exactly_once e2e.streams_protocol 
   e2e.storm e2e.lambda e2e.cassandra e2e.parquet_spark
   e2e.connect_one_node e2e.mirror_three_nodes e2e.differential e2e.differential_acls e2e.debezium e2e.flink_avro e2e.flink_boundary e2e.flink_handover e2e.from_kafka PROPERTIES RESOURCE_LOCK jvm)
 set_tests_properties(e2e.power_cut e2e.full_disk e2e.jobs_bad_input PROPERTIES RESOURCE_LOCK loop_device)
-set_tests_properties(e2e.packages e2e.systemd e2e.image PROPERTIES RESOURCE_LOCK packaging)  # tools/package stages in the build directory
+set_tests_properties(e2e.packages e2e.systemd e2e.image e2e.chart PROPERTIES RESOURCE_LOCK packaging)  # tools/package stages in the build directory

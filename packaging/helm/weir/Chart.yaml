@@ -1,0 +1,6 @@
+apiVersion: v2
+name: weir
+description: A Kafka-compatible log with stream processing, monitoring and a dashboard
+type: application
+version: 0.3.0
+appVersion: "0.3.0"

@@ -1,0 +1,22 @@
+{{- if .Values.rack.nodeLabel }}
+{{- $role := print "weir:" .Release.Namespace ":" .Release.Name | quote }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "weir.metadata" (list . "") | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $role }}
+rules:
+  - {apiGroups: [""], resources: [nodes], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $role }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $role }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ include "weir.name" . }}, namespace: {{ quote .Release.Namespace }}}
+{{- end }}
