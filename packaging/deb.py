@@ -14,8 +14,7 @@ MAINTAINER = "Weir maintainers <maintainers@weir.invalid>"
 CARRIED = ("libabsl_", "libcctz.", "libfmt.", "libhiredis.", "libprotobuf.", "libre2.", "libroaring.", "librocksdb.",
            "libsimdjson.", "libyaml-cpp.")
 FILES = {
-    "etc/weir/server.properties": "../server.properties",
-    "etc/default/weir": "default",
+    "usr/share/weir/default": "default",
     "usr/lib/systemd/system/weir.service": "weir.service",
     "usr/libexec/weir/format-once": "format-once",
     **{f"DEBIAN/{script}": script for script in ("postinst", "prerm", "postrm")},
@@ -57,16 +56,14 @@ def make(programs: Programs, root: Path, output: Path) -> Path:
     (root / "usr/share/zsh/site-functions").rename(root / "usr/share/zsh/vendor-completions")  # where Debian's zsh looks
     for target, template in FILES.items():
         copy(TEMPLATES / template, root / target)
+    for folder in ("etc/weir", "etc/default"):  # postinst writes the settings
+        (root / folder).mkdir(parents=True)
     for path in (root, *root.rglob("*")):  # whatever the umask of the checkout was
         path.chmod(0o755 if path.stat().st_mode & 0o100 else 0o644)
-    settings = [target for target in FILES if target.startswith("etc/")]
-    for target in settings:
-        (root / target).chmod(0o640)  # they may get tokens; postinst gives them to the service's group
 
     contents = sorted(file for file in root.glob("usr/**/*") if file.is_file() and not file.is_symlink())
     write(root / "DEBIAN/md5sums",
           "".join(f"{hashlib.md5(file.read_bytes()).hexdigest()}  {file.relative_to(root)}\n" for file in contents))
-    write(root / "DEBIAN/conffiles", "".join(f"/{target}\n" for target in settings))
     architecture = run("dpkg", "--print-architecture").strip()
     write(root / "DEBIAN/control", (TEMPLATES / "control").read_text().format(
         version=programs.version, architecture=architecture, maintainer=MAINTAINER,

@@ -170,7 +170,7 @@ class DebianPackage(unittest.TestCase):
         prepare, start = (["chroot", root, *re.search(rf"^{key}=(.*)", unit, re.M)[1].split()]
                           for key in ("ExecStartPre", "ExecStart"))
         settings = root / "etc/weir/server.properties"
-        single_node = settings.read_text()
+        single_node = (root / "usr/share/weir/server.properties").read_text()
         settings.write_text(single_node + "controller.quorum.voters=1@a:9093,2@b:9093,3@c:9093\n")
         self.assertIn("set CLUSTER_ID", run(prepare, check=False).stdout)
         settings.write_text(single_node)

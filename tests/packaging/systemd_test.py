@@ -66,7 +66,7 @@ class Service(unittest.TestCase):
 
     def install(self, package, **options):
         with open(package, "rb") as file:
-            return self.sh("cat >/tmp/weir.deb; dpkg --no-triggers --force-confold --install /tmp/weir.deb", stdin=file, **options)
+            return self.sh("cat >/tmp/weir.deb; dpkg --no-triggers --install /tmp/weir.deb", stdin=file, **options)
 
     def assert_private(self):
         self.assertEqual(self.sh("find /etc/weir/* /etc/default/weir* /var/lib/weir -prune -perm /o=rwx"), "")
@@ -98,7 +98,10 @@ class Service(unittest.TestCase):
         self.until("weir topic create orders")
         self.sh("echo kept | weir produce orders")
         node = self.show("MainPID")
+        settings = self.sh(f"echo '# edited' >>/etc/default/weir; cat {SETTINGS} /etc/default/weir")
         self.assertIn("weir: Serving", self.install(self.package))
+        self.assertEqual(self.sh(f"cat {SETTINGS} /etc/default/weir"), settings)
+        self.assertNotIn("conffiles", run(["dpkg-deb", "--info", self.package]).stdout)
         self.assertNotEqual(self.show("MainPID"), node)
         self.assert_private()
 
@@ -107,7 +110,7 @@ class Service(unittest.TestCase):
         self.sh("dpkg --configure weir", fails=True)
         self.assertIn("weir: Serving", self.sh(f"sed -i /=many/d {SETTINGS}; dpkg --configure weir"))
         self.assertIn("kept", self.sh("weir consume orders -n 1"))
-        self.sh("dpkg --no-triggers --purge weir")
+        self.sh("dpkg --no-triggers --purge weir; test ! -e /etc/weir; test ! -e /etc/default/weir")
         self.assertEqual(self.show("ActiveState"), "inactive")
 
     def test_three_nodes_start_one_after_another(self):
