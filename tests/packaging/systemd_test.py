@@ -113,6 +113,15 @@ class Service(unittest.TestCase):
         self.sh("dpkg --no-triggers --purge weir; test ! -e /etc/weir; test ! -e /etc/default/weir")
         self.assertEqual(self.show("ActiveState"), "inactive")
 
+    def test_a_script_may_start_the_node_as_its_child(self):
+        self.install(self.package)
+        self.sh("cd /etc/systemd/system; mkdir weir.service.d; cat >weir.service.d/script.conf; systemctl daemon-reload",
+                input=f"[Service]\nExecStart=\nExecStart=/bin/sh -c 'weir server {SETTINGS} || exit 1'\n")
+        self.sh("systemctl start weir")
+        self.assertEqual(self.show("StatusText"), "Serving")
+        self.sh(f"kill -KILL $(cat /proc/{self.show('MainPID')}/task/*/children)")
+        self.until("systemctl show weir | grep NRestarts=1 && systemctl is-active weir")
+
     def test_three_nodes_start_one_after_another(self):
         self.install(self.package)
         voters = ",".join(f"{i}@127.0.0.{i}:9092" for i in (1, 2, 3))
