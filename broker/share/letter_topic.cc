@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/config/dead_letter_keys.h"
+#include "base/config/dead_letter_rule.h"
 #include "base/service/owner.h"
 #include "broker/auth/node_authority.h"
 #include "broker/context/topic_settings.h"
@@ -16,17 +16,9 @@ std::string why_unfit_for_letters(const Services& node, const std::string& topic
     return config::effective_broker_value(*config::find_broker_key(key), layers).value;
   };
   if (topic.empty()) return fmt::format("{} was removed while they waited.", config::kLetterTopicKey);
-  if (const std::string prefix = of_broker("errors.deadletterqueue.topic.name.prefix"); !topic.starts_with(prefix))
-    return fmt::format(
-        "The name of the dead-letter topic must begin with \"{}\". Choose another, or change "
-        "errors.deadletterqueue.topic.name.prefix.",
-        prefix);
-  if (!node.image().topic(topic))
-    return of_broker("errors.deadletterqueue.auto.create.topics.enable") == "true"
-               ? ""
-               : fmt::format("The dead-letter topic does not exist. Create it with {}=true.", config::kTakesLettersKey);
-  if (config::make_topic_config(layers).errors_deadletterqueue_group_enable) return "";
-  return fmt::format("The dead-letter topic does not allow them. Set {}=true on it.", config::kTakesLettersKey);
+  std::optional<bool> takes_letters;
+  if (node.image().topic(topic)) takes_letters = config::make_topic_config(layers).errors_deadletterqueue_group_enable;
+  return config::why_no_letters(topic, takes_letters, of_broker);
 }
 
 std::string lacking_for_letters(const auth::Rights& rights, const LetterTopic& topic, bool exists,

@@ -1,4 +1,4 @@
-"""docs/dead-letters.md on real nodes. `-k rights` needs no Java. `-k contents` also passes with WEIR_E2E_PEER=kafka."""
+"""docs/dead-letters.md on real nodes. `-k plain` needs no Java. `-k contents` also passes with WEIR_E2E_PEER=kafka."""
 import contextlib
 import itertools
 import json
@@ -116,7 +116,7 @@ def java_killed_leaders():
             wait_for("the end of the problem", 60, lambda: not problems(), 1)
 
 
-def rights():
+def plain_rights():
     """The right to configure a group is not enough to read its topics, or to write to others."""
     with SecuredCluster(1, settings=CREATES) as cluster, cluster.conn() as admin, cluster.conn("bob") as bob:
         def weir(*words):
@@ -162,5 +162,13 @@ def rights():
         wait_for("the second letter", 30, lambda: end_of_letters() == 2)
 
 
+def plain_warnings():
+    with Cluster(1) as cluster, wire.Conn(cluster.address(1)) as c:
+        assert wire.create_topic(c, "dlq.closed") == wire.create_topic(c, "dlq.open", configs={OPEN_KEY: "true"}) == 0
+        for topic, warning in {"work": 'begin with "dlq."', "dlq.none": "does not exist", "dlq.closed": "does not allow", "dlq.open": ""}.items():
+            said = run([WEIR, "config", "set", "group", "workers", f"{TOPIC_KEY}={topic}", "-b", cluster.bootstrap]).stdout
+            assert warning in said and ("will be dropped" in said) == bool(warning), said
+
+
 if __name__ == "__main__":
-    main([rights, java_contents, java_killed_leaders])
+    main([plain_rights, plain_warnings, java_contents, java_killed_leaders])

@@ -70,6 +70,7 @@ Status run_group_describe(const GroupArgs& args) {
   Survey survey(client);
   TRY_ASSIGN(const Group group, describe_group(survey, args.name));
   const std::string letter_topic = dead_letter_topic_of(client, group);
+  print_unfit_letter_topic(client, letter_topic);
   print_gaps(survey);
   if (args.cluster.json) {
     JsonWriter w;

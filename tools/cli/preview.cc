@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/config/config.h"
+#include "base/config/dead_letter_rule.h"
 #include "base/text/printable.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/table.h"
@@ -35,6 +36,8 @@ Result<std::vector<SettingChange>> change_settings(client::Client& client, Resou
                                                    const SettingsEdit& edit, Consent consent, bool json) {
   TRY_ASSIGN(auto changes, preview_settings(client, type, name, edit));
   print_settings_without_effect(type, edit.set);
+  if (edit.set.contains(config::kLetterTopicKey))
+    print_unfit_letter_topic(client, edit.set.at(config::kLetterTopicKey));
   Table table({"SETTING", "FROM", "TO"});
   for (const SettingChange& change : changes) {
     const auto cell = [&](const std::optional<std::string>& value, bool is_default) {
@@ -57,6 +60,24 @@ Result<std::vector<SettingChange>> change_settings(client::Client& client, Resou
   }
   if (!consent.dry_run) TRY(alter_settings(client, type, name, edit, changes));
   return changes;
+}
+
+void print_unfit_letter_topic(client::Client& client, const std::string& topic) {
+  if (topic.empty()) return;
+  const auto of_topic = describe_settings(client, Resource::topic, topic);
+  if (!of_topic && of_topic.code() != ErrorCode::unknown_topic_or_partition) return;
+  if (!client.metadata(std::vector<std::string>{}) || client.brokers().empty()) return;
+  const auto of_broker = describe_settings(client, Resource::broker, std::to_string(client.brokers().begin()->first));
+  if (!of_broker) return;
+  const auto value = [](const std::vector<Setting>& settings, const char* key) {
+    const auto found = std::ranges::find(settings, key, &Setting::name);
+    return found == settings.end() ? "" : found->value.value_or("");
+  };
+  std::optional<bool> takes_letters;
+  if (of_topic) takes_letters = value(*of_topic, config::kTakesLettersKey) == "true";
+  const std::string why = config::why_no_letters(topic, takes_letters,
+                                                 [&](const char* key) { return value(*of_broker, key); });
+  if (!why.empty()) fmt::print(stderr, "weir: dead letters will be dropped. {}\n", printable(why));
 }
 
 void print_settings_without_effect(Resource type, const SettingValues& values) {

@@ -27,6 +27,8 @@ Result<std::vector<SettingChange>> change_settings(client::Client& client, Resou
 
 /// Names on stderr the settings of a topic or group that have no effect in Weir.
 void print_settings_without_effect(Resource type, const SettingValues& values);
+/// Warns if a share group's dead letters cannot go to `topic`, as far as the user may see the settings.
+void print_unfit_letter_topic(client::Client& client, const std::string& topic);
 
 /// "604800000 (7d)"
 std::string setting_text(const std::string& name, const std::optional<std::string>& value);
