@@ -134,6 +134,8 @@ def test_values():
         "size": {"storage": {"size": "20GB"}},
         "at least 5": {"controllers": 5},
         "each of the 3 pods": {"external": {"addresses": ["a.test:9094"]}},
+        "its own port": {"external": {"type": "NodePort", "addresses": ["a:30094", "b:30094", "c:30095"]}},
+        "move that to image.tag": {"image": {"repository": "a.test:5000/weir:1"}},
         "needs http.url": {"ingress": {"enabled": True}},
         "the chart sets log.dirs": {"settings": {"log.dirs": "/tmp"}},
         "escape their dots": {"settings": {"num": {"partitions": 6}}},

@@ -9,6 +9,13 @@
 {{- if and .Values.external.addresses (lt (len .Values.external.addresses) $replicas) -}}
   {{- fail (printf "external.addresses needs one HOST:PORT for each of the %d pods" $replicas) -}}
 {{- end -}}
+{{- $ports := regexFindAll ":[0-9]+ " (print (join " " .Values.external.addresses) " ") -1 -}}
+{{- if and (eq .Values.external.type "NodePort") (ne (len $ports) (len (uniq $ports))) -}}
+  {{- fail "with NodePort, each of external.addresses needs its own port, usually from 30000 to 32767" -}}
+{{- end -}}
+{{- if contains ":" (base .Values.image.repository) -}}
+  {{- fail "image.repository ends with a tag; move that to image.tag" -}}
+{{- end -}}
 {{- if and .Values.ingress.enabled (not .Values.http.url) -}}
   {{- fail "the ingress needs http.url, such as https://ops.example.com/weir" -}}
 {{- end -}}
