@@ -121,6 +121,7 @@ Int128 without_digits(Int128 v, int64_t digits) {
 /// Keeps as many places behind the point as the second argument says, or none.
 template <Rounding kHow>
 void round_decimal(FunctionCall& c) {
+  constexpr Int128 kTenthOfMost = (Int128{1} << 126) / 5;
   const Vector& in = *c.in[0];
   const int scale = c.out.type.scale;
   c.rows.each([&](size_t i) {
@@ -130,8 +131,8 @@ void round_decimal(FunctionCall& c) {
     Int128 v = load_decimal(in.strings[i]);
     int64_t have = in.type.scale;
     if (places < have) v = without_digits<kHow>(v, have - places), have = places;
-    for (; have < scale && v != 0; ++have)
-      if (__builtin_mul_overflow(v, Int128{10}, &v)) return void(c.out.null[i] = 1);
+    for (; have < scale && v != 0; ++have, v *= 10)
+      if (v > kTenthOfMost || v < -kTenthOfMost) return void(c.out.null[i] = 1);
     auto fits = rescale(v, scale, c.out.type);
     c.out.null[i] = !fits;
     if (fits) c.out.strings[i] = store_decimal(*fits, c.context.arena);

@@ -35,6 +35,7 @@ HOMES = (
     (re.compile(r"\balive_\b|_ptr<(const )?bool> \w*alive"), (), "guard callbacks with base/util/lifetime.h"),
     (re.compile(r"compiles_released_script"), (), "ask the binder for its dialect"),
     (re.compile(r"\b(posix_spawnp?|popen)\("), ("base/io/", "tests/"), "start programs with base/io/child_process.h"),
+    (re.compile(r"__builtin_mul_overflow\(.*[Ii]nt128"), (), "compare with a bound: on arm64, Clang 16 calls __muloti4, which libgcc lacks"),
 )
 # Every refusal is counted (broker/clients/README.md), so in broker/ and web/ only these files respond or hang up: (pattern, homes).
 RESPONDERS = ("broker/api/dispatch.", "broker/security/authenticator.", "broker/net/connection.")
