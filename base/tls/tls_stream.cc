@@ -15,7 +15,8 @@ constexpr size_t kHandshakeReadBytes = 2 << 10;
 constexpr size_t kWireRecordBytesMax = 17 << 10;
 constexpr size_t kUnsentMax = 16;  // buffers; more are alerts for a peer that provokes them and does not read
 /// For an alert or a goodbye to arrive. A peer that writes to a closed socket would see a reset instead.
-constexpr Duration kLastWords = std::chrono::milliseconds(100);
+/// kafka-python 2.0 writes, sleeps for 100 ms and writes again before it reads.
+constexpr Duration kLastWords = std::chrono::milliseconds(300);
 
 }  // namespace
 
