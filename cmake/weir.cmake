@@ -38,6 +38,7 @@ target_compile_options(weir_flags INTERFACE -Wall -Wextra -Wno-missing-field-ini
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(weir_flags INTERFACE --param=ggc-min-heapsize=786432)  # GCC collects no garbage below 768 MiB
   target_compile_options(weir_flags INTERFACE -Wno-psabi)  # notes on arm64 about linking with code of GCC 9
+  target_link_libraries(weir_flags INTERFACE simdjson)  # with GCC, the precompiled header refers to it
 endif()
 # Another compiler has other warnings, which must not stop somebody who only wants to run Weir.
 if(WEIR_WERROR AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION MATCHES "^16\\.")
