@@ -136,11 +136,11 @@ void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) con
                                                                  : ErrorCode::unknown_topic_or_partition;
     return fail(found, exists ? ErrorCode::not_leader_or_follower : unknown);
   }
-  if (p.refused != ErrorCode::none) return fail(found, p.refused, *partition);
   const bool any_replica = replica_ == replication::kDebuggingReplicaId;
   const bool follows = !partition->leads() && (any_replica || may_read_from_follower());
   if (ErrorCode error = partition->check_leader_epoch(p.current_leader_epoch, !follows); error != ErrorCode::none)
     return fail(found, error);
+  if (p.refused != ErrorCode::none) return fail(found, p.refused, *partition);
   if (follows) {
     const replication::PartitionImage* image = handler_->replicas_.image()->partition(partition->tp());
     const bool in_sync = image && image->in_sync(handler_->replicas_.node_id());
@@ -219,6 +219,8 @@ void FetchOp::acknowledge(SessionPartition& p) {
   Partition* partition = find(p.key);
   Found found{.at = &p};
   check(p, partition, found);
+  // The cause may be gone before the response is made. The follower must still learn that its position did not count.
+  p.refused = static_cast<ErrorCode>(found.data.error_code);
   if (found.urgent) return;  // checked again, and reported, with the others
   const BrokerEpoch epoch = version_ >= 15 ? request_.replica_state.replica_epoch : -1;
   p.refused = partition->follower_fetched(replica_, epoch, p.fetch_offset, p.log_start).code();

@@ -262,6 +262,27 @@ TEST_F(Fetch, AFollowerBelowTheLogStartGetsTheProducersOfDeletedRecords) {
   EXPECT_TRUE(find(answer, 1)->producers.empty());
 }
 
+// Otherwise the follower of an idle partition would never name its position again, and stay out of the ISR.
+TEST_F(Fetch, AFollowerWhosePositionWasNotRecordedGetsAnErrorUntilItNamesThePartitionAgain) {
+  auto early = request({{0, 0}});
+  early.replica_state.replica_id = 1;
+  early.topics[0].partitions[0].current_leader_epoch = cluster_.image_of(0).leader_epoch + 1;
+  early.session_epoch = 0;
+  early.session_id = now(early).session_id;
+  cluster_.move_leader(0);
+  cluster_.world().run_for(1s);
+  const auto error_of = [this](const wire::FetchRequest& asked) {
+    const auto answer = now(asked);
+    return find(answer, 0) ? static_cast<ErrorCode>(find(answer, 0)->error_code) : ErrorCode::none;
+  };
+  auto unnamed = early;
+  unnamed.topics.clear();
+  unnamed.session_epoch = 1;
+  EXPECT_EQ(error_of(unnamed), ErrorCode::unknown_leader_epoch);
+  early.session_epoch = 2;
+  EXPECT_EQ(error_of(early), ErrorCode::not_leader_or_follower) << "the epoch is right, but node 1 is no replica";
+}
+
 TEST_F(Fetch, DivergingEpochIsNamed) {
   produce(0, 2);
   auto r = request({{0, 2}}, 1000);
