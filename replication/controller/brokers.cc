@@ -84,8 +84,7 @@ std::optional<wire::PartitionChangeRecord> plan_change(const ControllerContext& 
                                                        PartitionId partition, const PartitionImage& now,
                                                        PartitionPlan plan) {
   // With weir.flush=os, a replica may come back with fewer records without knowing it.
-  const auto feature = c.image.features.find(kElrFeature);
-  if (feature != c.image.features.end() && feature->second > 0 && topic_setting(c, topic.name, "weir.flush") != "os")
+  if (c.image.level_of(kElrFeature) > 0 && topic_setting(c, topic.name, "weir.flush") != "os")
     plan.min_isr = min_insync_replicas(c, topic.name);
   return plan_change(now, topic.id, partition, plan);
 }

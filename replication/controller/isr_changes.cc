@@ -241,8 +241,7 @@ Result<ControllerDecision<wire::UpdateFeaturesResponse>> decide(const Controller
   d.response.error_message.reset();
   MetadataRecords records;
   for (const auto& u : r.feature_updates) {
-    auto level = c.image.features.find(u.feature);
-    const int16_t now = level == c.image.features.end() ? int16_t{0} : level->second;
+    const int16_t now = c.image.level_of(u.feature);
     if (std::string why = refusal_of(c.image, u, now, version); !why.empty()) {
       // All or nothing: after an error, the response has no results per feature in any version.
       d.response.error_code = number(ErrorCode::invalid_update_version);

@@ -124,6 +124,11 @@ const BrokerImage* MetadataImage::broker(BrokerId id) const {
   return it == brokers.end() ? nullptr : it->second.get();
 }
 
+int16_t MetadataImage::level_of(const std::string& feature) const {
+  const auto found = features.find(feature);
+  return found == features.end() ? int16_t{0} : found->second;
+}
+
 bool MetadataImage::alive(BrokerId id) const {
   const BrokerImage* b = broker(id);
   return b && !b->fenced;

@@ -109,6 +109,8 @@ struct MetadataImage {
   bool was_deleted(const Uuid& topic_id) const;
   /// Registered, not fenced.
   bool alive(BrokerId id) const;
+  /// The finalized level of a feature; 0 if it is off.
+  int16_t level_of(const std::string& feature) const;
   /// Explicitly set configs; empty when none.
   const ConfigMap& config(ConfigType type, const std::string& name) const;
   /// The mark of a topic that is a copy (base/util/copy_mark.h), otherwise empty.

@@ -10,10 +10,7 @@ inline constexpr const char* kShareFeature = "share.version";
 /// Dead letters (KIP-1191). It needs kFieldsLevel: an older node would deliver a record that waits for its letter.
 inline constexpr int16_t kDeadLetterVersion = 2;
 
-inline int16_t share_version(const MetadataImage& image) {
-  const auto found = image.features.find(kShareFeature);
-  return found == image.features.end() ? int16_t{0} : found->second;
-}
+inline int16_t share_version(const MetadataImage& image) { return image.level_of(kShareFeature); }
 
 /// Empty if the group has none, or the feature is off.
 inline std::string dead_letter_topic(const MetadataImage& image, const std::string& group) {

@@ -26,10 +26,7 @@ WeirVersion level_of_process(const Uuid& incarnation) {
   return incarnation.bytes[6] == kStatesLevel ? WeirVersion{incarnation.bytes[7]} : kSecurityLevel;
 }
 
-WeirVersion finalized_level(const MetadataImage& image) {
-  const auto found = image.features.find(kWeirVersionFeature);
-  return found == image.features.end() ? WeirVersion{0} : found->second;
-}
+WeirVersion finalized_level(const MetadataImage& image) { return image.level_of(kWeirVersionFeature); }
 
 bool is_too_old(const MetadataImage& image, const VoterProcesses& voters, BrokerId voter) {
   const auto found = voters.find(voter);
