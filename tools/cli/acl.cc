@@ -89,8 +89,8 @@ void warn_of_super_users(client::Client& client, const AclSet& denials) {
   if (!nodes || nodes->empty()) return;
   const auto settings = describe_settings(client, Resource::broker, std::to_string(nodes->front()));
   if (!settings) return;
-  const auto listed = std::ranges::find(*settings, "super.users", &Setting::name);
-  std::string_view rest = listed != settings->end() && listed->value ? std::string_view(*listed->value) : "";
+  const std::string listed = setting_value(*settings, "super.users");
+  std::string_view rest = listed;
   while (!rest.empty()) {
     const size_t end = std::min(rest.find(';'), rest.size());
     if (const std::string principal(config::trim(rest.substr(0, end)));

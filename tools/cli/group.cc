@@ -50,9 +50,7 @@ Status run_group_list(const GroupArgs& args) {
 std::string dead_letter_topic_of(client::Client& client, const Group& group) {
   if (!group.is_share()) return "";
   const auto settings = describe_settings(client, Resource::group, group.name);
-  if (!settings) return "";
-  const auto found = std::ranges::find(*settings, config::kLetterTopicKey, &Setting::name);
-  return found == settings->end() ? "" : found->value.value_or("");
+  return settings ? setting_value(*settings, config::kLetterTopicKey) : "";
 }
 
 void write_group(JsonWriter& w, const Group& group, const std::string& letter_topic = "") {

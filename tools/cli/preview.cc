@@ -69,14 +69,10 @@ void print_unfit_letter_topic(client::Client& client, const std::string& topic) 
   if (!client.metadata(std::vector<std::string>{}) || client.brokers().empty()) return;
   const auto of_broker = describe_settings(client, Resource::broker, std::to_string(client.brokers().begin()->first));
   if (!of_broker) return;
-  const auto value = [](const std::vector<Setting>& settings, const char* key) {
-    const auto found = std::ranges::find(settings, key, &Setting::name);
-    return found == settings.end() ? "" : found->value.value_or("");
-  };
   std::optional<bool> takes_letters;
-  if (of_topic) takes_letters = value(*of_topic, config::kTakesLettersKey) == "true";
+  if (of_topic) takes_letters = setting_value(*of_topic, config::kTakesLettersKey) == "true";
   const std::string why = config::why_no_letters(topic, takes_letters,
-                                                 [&](const char* key) { return value(*of_broker, key); });
+                                                 [&](const char* key) { return setting_value(*of_broker, key); });
   if (!why.empty()) fmt::print(stderr, "weir: dead letters will be dropped. {}\n", printable(why));
 }
 

@@ -71,10 +71,8 @@ std::string topic_and_users(const std::string& name, const std::string& detail, 
 bool is_topic_of_metrics(Survey& survey, const std::string& name) {
   std::string topics = "metrics";
   if (const auto nodes = survey.nodes(); nodes && !nodes->empty() && survey.node(nodes->front())) {
-    if (const auto all = describe_settings(survey.client(), Resource::broker, std::to_string(nodes->front()))) {
-      const auto found = std::ranges::find(*all, "weir.series.topics", &Setting::name);
-      topics = found == all->end() ? "" : found->value.value_or("");
-    }
+    if (const auto all = describe_settings(survey.client(), Resource::broker, std::to_string(nodes->front())))
+      topics = setting_value(*all, "weir.series.topics");
   }
   std::erase(topics, ' ');
   return name == kMetricsTopic || ("," + topics + ",").find("," + name + ",") != std::string::npos;

@@ -79,6 +79,11 @@ Result<Resource> parse_resource(const std::string& text) {
   return usage(fmt::format("`{}` has no settings; expected topic, broker or group", text));
 }
 
+std::string setting_value(const std::vector<Setting>& settings, std::string_view name) {
+  const auto found = std::ranges::find(settings, name, &Setting::name);
+  return found == settings.end() ? "" : found->value.value_or("");
+}
+
 Result<std::pair<std::string, std::string>> parse_pair(const std::string& text) {
   size_t equals = text.find('=');
   if (equals == std::string::npos || equals == 0) return usage(fmt::format("`{}` is not KEY=VALUE", text));

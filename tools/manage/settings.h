@@ -20,6 +20,8 @@ struct Setting {
   std::string source, documentation;
   std::optional<std::string> inherited;  // the value that applies if the resource has none of its own, if known
 };
+/// Empty if the setting is missing or has no value.
+std::string setting_value(const std::vector<Setting>& settings, std::string_view name);
 /// All settings of a topic, a broker (its id as text, "" for all brokers' defaults) or a group.
 Result<std::vector<Setting>> describe_settings(client::Client& client, Resource type, const std::string& name);
 /// The same. For a topic, a broker is also asked for the `inherited` values that the topic's description lacks.
