@@ -58,8 +58,12 @@ class LetterPacker {
     return alone.size_in_bytes();
   }
   void add(const wire::RecordView* record) {
-    if (record && size_alone(record) > draft_.bytes_max) record = nullptr;
-    const size_t more = size_alone(record) - wire::kBatchHeaderBytes + kDeltaBytes;
+    size_t alone = size_alone(record);
+    if (record && alone > draft_.bytes_max) {
+      record = nullptr;
+      alone = size_alone(nullptr);
+    }
+    const size_t more = alone - wire::kBatchHeaderBytes + kDeltaBytes;
     full_ = !builder_.empty() && builder_.size_in_bytes() + more > std::min(draft_.bytes_max, kBytesMax);
     if (full_) return;
     if (draft_.originals && !record) out_.without_record.push_back(next());
