@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <list>
 
+#include "base/text/ip_address.h"
 #include "base/tls/tls_stream.h"
 #include "base/util/check.h"
 #include "base/util/diag.h"
@@ -27,10 +28,7 @@ constexpr Duration kBackoffMin{5'000'000}, kBackoffMax{200'000'000};
 constexpr Duration kLoginBackoffMax = std::chrono::seconds(1), kPeerLoginTimeMax = std::chrono::seconds(10);
 constexpr Duration kLookUpAgain = std::chrono::milliseconds(1500);  // TCP has repeated its SYN by then
 
-bool may_move(const std::string& host) {
-  return host != "localhost" && host.find(':') == std::string::npos &&
-         host.find_first_not_of("0123456789.") != std::string::npos;
-}
+bool may_move(const std::string& host) { return host != "localhost" && canonical_ip(host).empty(); }
 
 bool carries_records(replication::Lane lane) {
   using enum replication::Lane;
