@@ -49,14 +49,14 @@ std::string without_prefix(std::string_view target, std::string_view prefix) {
 
 void Forwarding::note(std::string_view name, std::string_view value) {
   constexpr std::string_view kFamily = "x-forwarded-";
-  const std::string header = equals_ignore_case(name, "x-real-ip") ? "x-forwarded-for" : ascii_lower(name);
-  const bool has_keys = header == "forwarded";
-  if (!has_keys && !header.starts_with(kFamily)) return;
+  if (equals_ignore_case(name, "x-real-ip")) name = "x-forwarded-for";
+  const bool has_keys = equals_ignore_case(name, "forwarded");
+  if (!has_keys && !equals_ignore_case(name.substr(0, kFamily.size()), kFamily)) return;
   while (!value.empty()) {
     const std::string_view item = value.substr(0, value.find_first_of(",;"));
     value.remove_prefix(std::min(value.size(), item.size() + 1));
     if (!has_keys) {
-      note_forwarded(*this, header.substr(kFamily.size()), unquoted_item(item));
+      note_forwarded(*this, ascii_lower(name.substr(kFamily.size())), unquoted_item(item));
     } else if (const size_t equals = item.find('='); equals != std::string_view::npos) {
       note_forwarded(*this, ascii_lower(unquoted_item(item.substr(0, equals))), unquoted_item(item.substr(equals + 1)));
     }
