@@ -30,6 +30,7 @@ struct Mutations {
   bool through_without_names = false;          // nor are the names of the file and its directory
   bool through_in_any_segment = false;         // they may go to a segment that a start deletes
   bool through_ignores_cuts = false;           // a start expects them in the file although they were truncated
+  bool through_ignores_checkpoint = false;     // they may go to a segment that a running checkpoint leaves
   bool through_forgets_log = false;  // checkpoints skip a log whose records were written through during the last one
 };
 WEIR_SWITCHES(Mutations, mutations)

@@ -32,7 +32,8 @@ bool SegmentStore::may_write_through() {
   };
   if (!in_newest(recovery_point_)) return host_.checkpoint_soon(), false;
   // A checkpoint that began while a cut was waiting moves the point back to the end of the previous segment.
-  if (sync_wanted_ && syncing_point_.offset >= 0 && !in_newest(syncing_point_)) return false;
+  const bool leaves = sync_wanted_ && syncing_point_.offset >= 0 && !in_newest(syncing_point_);
+  if (leaves && !mutations().through_ignores_checkpoint) return false;
   if (storing_point_ && !in_newest(*storing_point_)) return false;
   if (stored_point_ && in_newest(*stored_point_)) return true;
   if (!storing_point_ && log_.created()) host_.store_points_soon();

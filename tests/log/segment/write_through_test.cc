@@ -205,5 +205,32 @@ TEST(WriteThroughAndCheckpoints, ALogThatFallsSilentKeepsItsLastRecords) {
   EXPECT_TRUE(fails_with(&Mutations::through_forgets_log, append_during_checkpoints));
 }
 
+/// Cuts at the base of a segment and appends come at any moment of the checkpoints that the rolls start.
+void cut_during_checkpoints() {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    SimLogs s("/data/log", seed);
+    s.config.segment_bytes = 2 * kLarge + 5000;
+    ASSERT_TRUE(s.open().ok());
+    s.make();
+    Random& random = s.world->random();
+    for (int step = 0; step < 100; ++step) {
+      const auto segments = s.log().segments();
+      const bool cuts = segments.size() > 2 && random.below(2) == 0;
+      ASSERT_TRUE(cuts ? s.log().truncate_to(segments[1 + random.below(2)].base_offset).ok()
+                       : s.log().append_as_leader(make_batch({.value_size = kLarge}), 1).ok());
+      s.run(std::chrono::microseconds(random.below(uint64_t{100} << random.below(8))));
+    }
+    s.run(1s);
+    const std::string expected = s.content(s.log());
+    ASSERT_TRUE(s.crash(true).ok());
+    ASSERT_TRUE(s.content(s.log()) == expected) << seed;
+  }
+}
+
+TEST(WriteThroughAndCheckpoints, ACutMayMoveThePointToThePreviousSegment) {
+  cut_during_checkpoints();
+  EXPECT_TRUE(fails_with(&Mutations::through_ignores_checkpoint, cut_during_checkpoints));
+}
+
 }  // namespace
 }  // namespace weir::log
