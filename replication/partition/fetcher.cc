@@ -34,11 +34,13 @@ void Fetcher::set_state(Followed& f, State state) {
 
 void Fetcher::make_due(const Key& key, Followed& f) {
   // A partition whose records are still being written is fetched again once they are durable.
-  if (!f.replica->fetch_position().ready) {
+  const Replica::FetchPosition at = f.replica->fetch_position();
+  if (!at.ready) {
     set_state(f, State::writing);
     return;
   }
-  const Throttle* throttle = f.replica->follower_throttle();
+  // A log that has shrunk says so at once, or the leader would take it into the ISR for records that it lacks.
+  const Throttle* throttle = at.from < f.credited ? nullptr : f.replica->follower_throttle();
   if (const Duration delay = throttle ? throttle->delay(runtime_.now()) : Duration{0}; delay > Duration{0}) {
     rest(key, f, std::min(delay, kThrottledMax));
     if (!timer_.armed() || f.rest_until < timer_.due()) runtime_.arm(timer_, f.rest_until);
@@ -131,6 +133,7 @@ bool Fetcher::name(const Key& key, Followed& f, std::map<Uuid, size_t>& topics, 
     asked.partition_max_bytes = std::min(asked.partition_max_bytes, throttle->portion_bytes());
   request.topics[it->second].partitions.push_back(asked);
   f.asked_from = at.from;
+  f.credited = std::max(f.credited, at.from);
   f.said_log_start = at.log_start;
   f.asked_in = requests_;
   f.in_session = true;
@@ -238,6 +241,7 @@ void Fetcher::take(Followed& f, const Key& key, uint64_t number, const wire::Fet
   said.purged_offset = data.purged_offset;
   if (data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0)
     said.diverging = log::EpochEnd{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
+  if (said.error == ErrorCode::none && !said.diverging) f.credited = f.asked_from;
   said.has_records = data.records && chain_size(*data.records) > 0;
   Buffer records = said.has_records ? flatten(*data.records) : Buffer();
   if (records.size() >= sizeof(int64_t)) said.first_offset = load_be<int64_t>(records.data());

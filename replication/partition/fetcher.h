@@ -56,6 +56,7 @@ class Fetcher {
     bool queued = false;  // in due_
     bool in_session = false;
     Offset asked_from = 0;
+    Offset credited = 0;  // the highest position that the leader may hold for this replica
     Offset said_log_start = 0;
     uint64_t asked_in = 0;  // number of the last request that named it: responses to earlier ones are outdated
     MonoTime rest_until;

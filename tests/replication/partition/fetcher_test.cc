@@ -337,4 +337,36 @@ TEST_F(FetcherTest, TheLeaderIsToldWhenDeletedRecordsAreGone) {
   EXPECT_EQ(start_in(count() - 1), 5);
 }
 
+TEST_F(FetcherTest, AThrottleDoesNotDelayTheNewsOfAnEmptiedLog) {
+  answer(0, {records(0, 0, 5)});
+  run(20ms);
+  const auto last = [this] { return count() - 1; };
+  size_t answered = 1;
+  const auto answer_all = [&](const Data& data) {
+    for (const size_t end = count(); answered < end;) answer(answered++, {data});
+  };
+  ASSERT_EQ(named(last()), "0@5");
+  PartitionImage without_self;
+  without_self.isr = {kLeader};
+  without_self.leader = kLeader;
+  without_self.leader_epoch = kEpoch;
+  replicas[0]->follow(without_self);
+  TopicSettings settings;
+  settings.follower_throttled = *ThrottledReplicas::parse({"*"}, kSelf);
+  replicas[0]->configure(settings);
+  env.follower_throttle.set_rate(1);
+  env.follower_throttle.spend(1000, world->now());
+
+  ASSERT_TRUE(replicas[0]->start_again().ok());
+  fetcher.add(*replicas[0]);
+  run(20ms);
+  EXPECT_EQ(named(last()), "0@0");
+  answer_all(about(0, kNoOffset, ErrorCode::kafka_storage_error));
+  run(1s);
+  EXPECT_EQ(named(last()), "0@0") << "after an error the leader may not know it yet";
+  answer_all(records(0, 0, 2));
+  run(1s);
+  EXPECT_EQ(forgotten(last()), std::vector<PartitionId>{0}) << "the copy itself is throttled";
+}
+
 }  // namespace weir::replication
