@@ -81,16 +81,16 @@ export async function test(name, body) {
 }
 export const exitCode = () => (failures ? 1 : 0);
 
-/** What axe finds, by WCAG 2.2 AA and its own best practices. */
-export async function violations(page) {
+const allRules = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];
+/** What axe finds, and why. `rules` holds tags or rule ids; the default is WCAG 2.2 AA and best practices. */
+export async function violations(page, rules = allRules) {
   // Our content security policy refuses axe as a script of the page; evaluate() is not bound by it.
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe);
-  return page.evaluate(async () => {
-    const tags = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];
-    const { violations } = await window.axe.run(document, { runOnly: tags, resultTypes: ['violations'] });
+  return page.evaluate(async (runOnly) => {
+    const { violations } = await window.axe.run(document, { runOnly, resultTypes: ['violations'] });
     const where = (v) => v.nodes.slice(0, 3).map((n) => n.target.join(' '));
-    return violations.map((v) => `${v.id}: ${where(v).join(' | ')}`);
-  });
+    return violations.map((v) => `${v.id}: ${where(v).join(' | ')}\n${v.nodes[0].failureSummary}`);
+  }, rules);
 }
 
 /**

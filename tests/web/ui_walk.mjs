@@ -54,6 +54,8 @@ async function look(name, page, path, part = '') {
     if (!shots) texts.length = 0;
     if (over > 0) texts.push(`${over} px too wide`);
     if (path === '/' && width === 1440 && height > 1300 && !name.startsWith('nothing')) texts.push(`${height} px tall`);
+    // Whether a control is easy to hit depends on its neighbours, so one of a known kind can still fail.
+    texts.push(...(await violations(page, ['target-size'])));
     for (const scheme of ['light', 'dark']) {
       const where = scheme === 'dark' ? 'dark' : width === 390 ? 'narrow' : 'wide';
       if (!shots && kinds.every((k) => seen[where].has(k))) continue;
