@@ -7,6 +7,7 @@ import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.KeyValue;
 import org.apache.kafka.streams.StoreQueryParameters;
 import org.apache.kafka.streams.StreamsBuilder;
+import org.apache.kafka.streams.errors.InvalidStateStoreException;
 import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.Materialized;
@@ -54,13 +55,16 @@ public class Counts {
       if (streams.state() != KafkaStreams.State.RUNNING) continue;
       StringBuilder rows = new StringBuilder();
       long counted = 0;
-      var store = streams.store(StoreQueryParameters.fromNameAndType("counts", QueryableStoreTypes.<String, Long>keyValueStore()));
-      try (var all = store.all()) {
+      var query = StoreQueryParameters.fromNameAndType("counts", QueryableStoreTypes.<String, Long>keyValueStore());
+      try (var all = streams.store(query).all()) {
         while (all.hasNext()) {
           KeyValue<String, Long> row = all.next();
           counted += row.value;
           rows.append(row.key).append(' ').append(row.value).append('\n');
         }
+      } catch (InvalidStateStoreException e) {  // a rebalance began after the check of the state
+        System.err.println(e);
+        continue;
       }
       if (counted < total) continue;
       streams.close(Duration.ofSeconds(30));
