@@ -2,6 +2,7 @@
 `missing`, which does not; no ACL is about either."""
 import dataclasses
 
+from recorder import TRANSIENT, error_codes
 from scripts import BROKER, CLIENT_METRICS, GROUP, TOPIC, UNKNOWN_ID, batch, fine, new_topic
 
 EVERY_VERSION = range(100)
@@ -138,8 +139,9 @@ def share_groups(case, topics, _):
     me = {"GroupId": "share", "MemberId": MEMBER}
     case("ShareGroupHeartbeat", "read group share, describe topic t", **me, SubscribedTopicNames=["t"])
     # A session of its own for each user. With an authorizer, Kafka fails the whole request for an unknown topic id.
+    # Kafka's first response can leave out a partition.
     case("ShareFetch", "read group share, read topic t", **{**me, "MemberId": "$user"}, MaxRecords=10, BatchSize=10,
-         Topics=topics(id="TopicId", Partitions=[{}])[:2])
+         until=lambda r: len(r["Responses"]) == 2 and not error_codes(r) & TRANSIENT, Topics=topics(id="TopicId", Partitions=[{}])[:2])
     case("ShareAcknowledge", "read group share", **{**me, "MemberId": "nobody"}, ShareSessionEpoch=1)
     offsets = topics("TopicName", Partitions=[{"StartOffset": 1}])
     case("AlterShareGroupOffsets", "read group idle, read topic t", GroupId="idle", Topics=offsets)
