@@ -48,7 +48,11 @@ def say(*words):
 
 def run(cmd, timeout=120, check=True, **kw):
     """Runs a command to its end; its output is part of the error when it fails."""
-    r = subprocess.run([str(c) for c in cmd], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=timeout, **kw)
+    try:
+        r = subprocess.run([str(c) for c in cmd], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=timeout, **kw)
+    except subprocess.TimeoutExpired as e:
+        say((e.output or b"")[-4000:].decode(errors="replace"))
+        raise
     if check and r.returncode:
         raise RuntimeError(f"{' '.join(map(str, cmd))}: exit {r.returncode}\n{r.stdout[-4000:]}")
     return r
