@@ -390,6 +390,7 @@ def safe_mode():
                 assert "safe mode" in weir(cluster, "job", "resume", "paused", check=False)
                 assert "Node 1 is in safe mode" in weir(cluster, "info")
                 wait_for("the target to be down", 60, lambda: "is in safe mode" in succeed(cluster, "/api/v1/targets"), 0.2)
+                wait_for("the metrics topic", 60, lambda: "weir_safe_mode" in weir(cluster, "consume", "__weir_metrics", "-e", check=False), 0.2)
                 wait_for("the node's own metric", 60, lambda: any(
                     (r["name"], r["value"]) == ("weir_safe_mode", 1)
                     for r in map(json.loads, weir(cluster, "consume", "__weir_metrics", "-e").splitlines())), 0.2)
