@@ -108,19 +108,19 @@ MAY_USE = {
     "web/api": "base/service",
     "web/ui_off": "web/http",
     "tools/command": "",
-    "tools/client": f"{BASE} base/schema",
+    "tools/admin/client": f"{BASE} base/schema",
     "tools/cluster": BASE,  # local processes, for the command line and the drills
-    "tools/manage": f"{BASE} base/http base/schema tools/client tools/cluster",
-    "tools/drill": f"{BASE} tools/client tools/cluster tools/manage",
-    "tools/console": f"{SERVICE} base/schema tools/client tools/cluster tools/drill tools/manage",
-    "tools/copy": f"{SERVICE} base/http base/schema tools/client tools/manage",
+    "tools/admin/manage": f"{BASE} base/http base/schema tools/admin/client tools/cluster",
+    "tools/drill": f"{BASE} tools/admin/client tools/cluster tools/admin/manage",
+    "tools/services/console": f"{SERVICE} base/schema tools/admin/client tools/cluster tools/drill tools/admin/manage",
+    "tools/admin/copy": f"{SERVICE} base/http base/schema tools/admin/client tools/admin/manage",
     # A backup replays the state logs with the code of the nodes.
-    "tools/backup": f"{SERVICE} base/s3 base/schema processor/host processor/state processor/monitor/alerting tools/client tools/cluster tools/copy tools/manage",
-    "tools/mirror": f"{SERVICE} base/http base/schema broker/mirror tools/client tools/copy tools/manage",
-    "tools/loadgen": f"{BASE} tools/client tools/command",
+    "tools/admin/backup": f"{SERVICE} base/s3 base/schema processor/host processor/state processor/monitor/alerting tools/admin/client tools/cluster tools/admin/copy tools/admin/manage",
+    "tools/services/mirror": f"{SERVICE} base/http base/schema broker/mirror tools/admin/client tools/admin/copy tools/admin/manage",
+    "tools/loadgen": f"{BASE} tools/admin/client tools/command",
     # Commands check scripts and rules without a node.
-    "tools/cli": "base/* processor/* tools/backup tools/client tools/cluster tools/command tools/copy tools/drill tools/manage tools/mirror",
-    "tools/cli/demo": "base/* processor/monitor/alert tools/cli tools/client tools/cluster tools/loadgen tools/manage",
+    "tools/cli": "base/* processor/* tools/admin/backup tools/admin/client tools/cluster tools/command tools/admin/copy tools/drill tools/admin/manage tools/services/mirror",
+    "tools/cli/demo": "base/* processor/monitor/alert tools/cli tools/admin/client tools/cluster tools/loadgen tools/admin/manage",
 }
 EXEMPT = ("tools/weir/", "tests/", "bench/")  # tools/weir assembles the process
 

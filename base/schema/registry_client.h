@@ -17,7 +17,7 @@ struct RegistryReply {
   std::string body;
 };
 /// Sends a request and blocks; several threads may call it at once. An error means that there was no response.
-/// See registry_transports.h, and tools/client/registry_transport.h for commands.
+/// See registry_transports.h, and tools/admin/client/registry_transport.h for commands.
 using Transport = std::function<Result<RegistryReply>(const RegistryRequest&)>;
 
 /// The client of Weir's registry and of any other with Confluent's API. It does not retry.

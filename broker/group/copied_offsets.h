@@ -5,7 +5,7 @@
 /// The offsets of topics that are copies (base/util/copy_mark.h).
 namespace weir::broker {
 
-/// Takes offsets that were committed in another cluster, by the rules in tools/copy/copies.h.
+/// Takes offsets that were committed in another cluster, by the rules in tools/admin/copy/copies.h.
 void commit_copied_offsets(GroupCoordinator& groups, const wire::WeirCopyOffsetsRequest& request,
                            const Reply<wire::WeirCopyOffsetsResponse>& reply);
 

@@ -4,7 +4,7 @@
 
 namespace weir::replication {
 
-/// Creates, marks or releases copies, as tools/copy/copies.h describes. Repeating a request changes nothing.
+/// Creates, marks or releases copies, as tools/admin/copy/copies.h describes. Repeating a request changes nothing.
 Result<ControllerDecision<wire::WeirCopyTopicsResponse>> decide(const ControllerContext& c,
                                                                 const wire::WeirCopyTopicsRequest& r);
 /// Whether the metadata is as the request wants it.

@@ -66,7 +66,7 @@ def description_is_valid():
 
 def source_is_described():
     """Every path that the routing code names begins a described one."""
-    code = [path for folder in ("web", "broker", "processor/host", "processor/monitor", "tools/console", "tools/mirror")
+    code = [path for folder in ("web", "broker", "processor/host", "processor/monitor", "tools/services/console", "tools/services/mirror")
             for path in (ROOT / folder).rglob("*.cc")]
     routing = source("web/http/routes.cc", "web/http/login_route.h", "processor/monitor/promql/api.h", "processor/monitor/alerting/alert_api.cc",
                      "processor/monitor/alerting/rule_tests.cc", "broker/registry/decision.cc",

@@ -15,7 +15,7 @@ from catalog_test import TOKEN, committed, registry
 from harness import WEIR, Cluster, main, wait_for
 from secured import SecuredCluster
 
-STORED = Path(__file__).parent.parent / "tools/backup/stored"
+STORED = Path(__file__).parent.parent / "tools/admin/backup/stored"
 WITH_ACLS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
 
 

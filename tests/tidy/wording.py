@@ -43,7 +43,7 @@ EXCEPTIONS = {
     ("base/http/http_transfer.cc", "why"): REWRITES,
     ("processor/host/cluster_tables.cc", "problem"): REWRITES,
     ("tools/cli/schema.cc", "why"): REWRITES,
-    ("tools/client/client.cc", "message"): REWRITES,
+    ("tools/admin/client/client.cc", "message"): REWRITES,
     ("base/views/sight.cc", "reason"): "a stored event has the effect as its first sentence, and all that follows is dropped",
     ("broker/api/screen.h", "message"): "Kafka's protocol has only the message for the name of a colliding topic",
     ("processor/state/checkpoint_version.h", "failure"): "older releases have stored only these words",

@@ -11,9 +11,9 @@
 
 #include "base/util/clock.h"
 #include "base/wire/messages/weir_node_view.h"
+#include "tools/admin/manage/errors.h"
 #include "tools/cli/node_storage.h"
 #include "tools/cli/own_problems.h"
-#include "tools/manage/errors.h"
 
 namespace weir::cli {
 namespace {

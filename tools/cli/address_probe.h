@@ -1,6 +1,6 @@
 #pragma once
+#include "tools/admin/client/client.h"
 #include "tools/cli/diagnosis_report.h"
-#include "tools/client/client.h"
 
 namespace weir::cli {
 

@@ -21,6 +21,9 @@
 #include "processor/monitor/series/record_reader.h"
 #include "processor/monitor/series/series_store.h"
 #include "processor/sql/stored_script.h"
+#include "tools/admin/client/consumer.h"
+#include "tools/admin/client/route_call.h"
+#include "tools/admin/manage/settings.h"
 #include "tools/cli/alert_files.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_client.h"
@@ -28,9 +31,6 @@
 #include "tools/cli/preview.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "tools/client/consumer.h"
-#include "tools/client/route_call.h"
-#include "tools/manage/settings.h"
 
 /// `weir alert`: rules, alerts and silences of the cluster.
 namespace weir::cli {

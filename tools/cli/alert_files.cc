@@ -18,8 +18,8 @@
 #include "base/text/url_text.h"
 #include "processor/monitor/alerting/alert_host.h"
 #include "processor/monitor/alerting/editable_file.h"
+#include "tools/admin/client/route_call.h"
 #include "tools/cli/next_command.h"
-#include "tools/client/route_call.h"
 
 namespace weir::cli {
 namespace {

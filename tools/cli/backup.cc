@@ -5,17 +5,17 @@
 
 #include "base/config/config.h"
 #include "base/text/printable.h"
-#include "tools/backup/create.h"
-#include "tools/backup/damage.h"
-#include "tools/backup/prune.h"
-#include "tools/backup/restore.h"
-#include "tools/backup/verify.h"
+#include "tools/admin/backup/create.h"
+#include "tools/admin/backup/damage.h"
+#include "tools/admin/backup/prune.h"
+#include "tools/admin/backup/restore.h"
+#include "tools/admin/backup/verify.h"
+#include "tools/admin/copy/exposure.h"
+#include "tools/admin/manage/moves.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/progress.h"
 #include "tools/cli/table.h"
-#include "tools/copy/exposure.h"
-#include "tools/manage/moves.h"
 
 /// `weir backup` and `weir restore`.
 namespace weir::cli {

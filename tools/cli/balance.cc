@@ -11,10 +11,10 @@
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "base/util/own_topics.h"
+#include "tools/admin/manage/moves.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/table.h"
-#include "tools/manage/moves.h"
 
 /// `weir balance`, and the course that `weir node drain` shares with it: plan, ask, start, watch.
 namespace weir::cli {

@@ -2,8 +2,8 @@
 #include <optional>
 #include <string>
 
+#include "tools/admin/manage/move_plan.h"
 #include "tools/cli/session.h"
-#include "tools/manage/move_plan.h"
 
 /// What `weir balance` and `weir node` share.
 namespace weir::cli {

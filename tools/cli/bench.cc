@@ -9,10 +9,10 @@
 
 #include "base/text/json_writer.h"
 #include "base/util/clock.h"
+#include "tools/admin/client/consumer.h"
+#include "tools/admin/client/producer.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
-#include "tools/client/consumer.h"
-#include "tools/client/producer.h"
 
 /// `weir bench`: measures rates and latencies with our own client, one batch in flight per producer. To compare Weir
 /// with other brokers, see bench/.

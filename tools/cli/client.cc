@@ -8,10 +8,10 @@
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "base/views/clients.h"
+#include "tools/admin/client/route_call.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "tools/client/route_call.h"
 
 namespace weir::cli {
 namespace {

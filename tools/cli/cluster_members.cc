@@ -7,11 +7,11 @@
 
 #include "base/util/clock.h"
 #include "base/wire/messages/list_partition_reassignments.h"
+#include "tools/admin/manage/moves.h"
 #include "tools/cli/cluster.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
 #include "tools/cluster/node_settings.h"
-#include "tools/manage/moves.h"
 
 namespace weir::cli {
 namespace {

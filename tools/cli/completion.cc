@@ -14,13 +14,13 @@
 #include "base/util/own_topics.h"
 #include "base/wire/messages/describe_cluster.h"
 #include "base/wire/messages/list_groups.h"
+#include "tools/admin/manage/schemas.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/registry_options.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
 #include "tools/cluster/local_cluster.h"
-#include "tools/manage/schemas.h"
 
 /// `weir completion`. The scripts know no commands: at each Tab they pass the line to `--candidates`, which prints one
 /// word a line, or exits with 5 if the word is a path. They never evaluate what it prints.

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
+#include "tools/admin/manage/settings.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
-#include "tools/manage/settings.h"
 
 /// `weir config`: settings of topics, brokers and groups.
 namespace weir::cli {

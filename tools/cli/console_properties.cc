@@ -8,7 +8,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/name_hint.h"
-#include "tools/manage/errors.h"
+#include "tools/admin/manage/errors.h"
 
 namespace weir::cli {
 namespace {

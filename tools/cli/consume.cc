@@ -12,15 +12,15 @@
 
 #include "base/text/printable.h"
 #include "base/util/own_topics.h"
+#include "tools/admin/manage/record_search.h"
+#include "tools/admin/manage/record_text.h"
+#include "tools/admin/manage/settings.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/console_properties.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/record_format.h"
 #include "tools/cli/registry_options.h"
 #include "tools/cli/session.h"
-#include "tools/manage/record_search.h"
-#include "tools/manage/record_text.h"
-#include "tools/manage/settings.h"
 
 /// `weir consume`: prints records of a topic.
 namespace weir::cli {

@@ -13,11 +13,11 @@
 #include "base/text/shell_word.h"
 #include "base/util/clock.h"
 #include "base/wire/messages/weir_call.h"
+#include "tools/admin/client/route_call.h"
 #include "tools/cli/address_probe.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/voter_report.h"
-#include "tools/client/route_call.h"
 
 namespace weir::cli {
 namespace {

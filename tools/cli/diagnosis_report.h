@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/views/problems.h"
-#include "tools/client/client.h"
+#include "tools/admin/client/client.h"
 
 namespace weir::cli {
 

@@ -4,10 +4,10 @@
 
 #include "base/text/json_writer.h"
 #include "base/wire/messages/elect_leaders.h"
+#include "tools/admin/manage/settings.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "tools/manage/settings.h"
 
 /// `weir elect`: elects preferred leaders, or some leader where no replica is known to hold all records.
 namespace weir::cli {

@@ -13,7 +13,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/shortened.h"
 #include "base/text/url_text.h"
-#include "tools/manage/errors.h"
+#include "tools/admin/manage/errors.h"
 
 namespace weir::cli {
 namespace {

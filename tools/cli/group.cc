@@ -11,10 +11,10 @@
 #include "base/text/url_text.h"
 #include "base/views/views.h"
 #include "base/wire/messages/weir_call.h"
+#include "tools/admin/manage/group_reset.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
-#include "tools/manage/group_reset.h"
 
 /// `weir group`: groups of all types, and their offsets.
 namespace weir::cli {

@@ -8,13 +8,13 @@
 #include "base/text/duration.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
+#include "tools/admin/client/route_call.h"
+#include "tools/admin/manage/quantities.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/diagnosis_report.h"
 #include "tools/cli/health_mute.h"
 #include "tools/cli/node_storage.h"
 #include "tools/cli/session.h"
-#include "tools/client/route_call.h"
-#include "tools/manage/quantities.h"
 
 /// `weir health`: the diagnosis of the cluster, with an exit code for scripts.
 namespace weir::cli {

@@ -14,10 +14,10 @@
 #include "base/text/json_writer.h"
 #include "base/text/name_hint.h"
 #include "base/text/printable.h"
+#include "tools/admin/client/route_call.h"
 #include "tools/cli/diagnosis_report.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
-#include "tools/client/route_call.h"
 
 namespace weir::cli {
 namespace {

@@ -2,10 +2,10 @@
 
 #include "base/text/json_fields.h"
 #include "base/util/clock.h"
+#include "tools/admin/client/route_call.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "tools/client/route_call.h"
 
 namespace weir::cli {
 namespace {

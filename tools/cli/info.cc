@@ -5,13 +5,13 @@
 #include "base/text/json_writer.h"
 #include "base/util/own_topics.h"
 #include "base/wire/messages/describe_cluster.h"
+#include "tools/admin/client/versions.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/diagnosis_report.h"
 #include "tools/cli/node_storage.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
 #include "tools/cli/voter_report.h"
-#include "tools/client/versions.h"
 
 /// `weir info`: the cluster at a glance.
 namespace weir::cli {

@@ -15,13 +15,13 @@
 #include "processor/sql/parser.h"
 #include "processor/sql/stored_script.h"
 #include "processor/sql/table_options.h"
+#include "tools/admin/manage/moves.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/diagnosis_report.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "tools/manage/moves.h"
 
 /// `weir job`: lists, shows and changes jobs.
 namespace weir::cli {

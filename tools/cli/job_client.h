@@ -6,7 +6,7 @@
 #include "processor/host/job_definition.h"
 #include "processor/host/job_messages.h"
 #include "processor/sql/dialect.h"
-#include "tools/client/route_call.h"
+#include "tools/admin/client/route_call.h"
 
 namespace weir::cli {
 

@@ -4,7 +4,7 @@
 #include "base/util/clock.h"
 #include "processor/host/select_core.h"
 #include "processor/plan/table_copy.h"
-#include "tools/client/consumer.h"
+#include "tools/admin/client/consumer.h"
 
 namespace weir::cli {
 

@@ -1,4 +1,4 @@
-// `weir mirror`: a copy of another cluster with the same offsets. The nodes do the work (tools/mirror).
+// `weir mirror`: a copy of another cluster with the same offsets. The nodes do the work (tools/services/mirror).
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -8,15 +8,15 @@
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
+#include "tools/admin/copy/exposure.h"
+#include "tools/admin/copy/topic_pattern.h"
+#include "tools/admin/manage/moves.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/mirror_source.h"
 #include "tools/cli/mirror_task.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/table.h"
-#include "tools/copy/exposure.h"
-#include "tools/copy/topic_pattern.h"
-#include "tools/manage/moves.h"
-#include "tools/mirror/records.h"
+#include "tools/services/mirror/records.h"
 
 namespace weir::cli {
 namespace {

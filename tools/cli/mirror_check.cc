@@ -3,11 +3,11 @@
 
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
+#include "tools/admin/copy/exposure.h"
 #include "tools/cli/mirror_source.h"
 #include "tools/cli/progress.h"
 #include "tools/cli/table.h"
-#include "tools/copy/exposure.h"
-#include "tools/mirror/check.h"
+#include "tools/services/mirror/check.h"
 
 namespace weir::cli {
 namespace {

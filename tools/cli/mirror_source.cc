@@ -5,8 +5,8 @@
 
 #include "base/config/providers.h"
 #include "base/text/saved_text.h"
-#include "tools/copy/topic_pattern.h"
-#include "tools/mirror/source.h"
+#include "tools/admin/copy/topic_pattern.h"
+#include "tools/services/mirror/source.h"
 
 namespace weir::cli {
 

@@ -8,9 +8,9 @@
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/util/own_topics.h"
+#include "tools/admin/client/route_call.h"
+#include "tools/admin/manage/errors.h"
 #include "tools/cli/progress.h"
-#include "tools/client/route_call.h"
-#include "tools/manage/errors.h"
 
 namespace weir::cli {
 namespace {

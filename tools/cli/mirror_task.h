@@ -1,5 +1,5 @@
 #pragma once
-#include "tools/mirror/api.h"
+#include "tools/services/mirror/api.h"
 
 namespace weir::cli {
 

@@ -1,10 +1,10 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
+#include "tools/admin/manage/moves.h"
 #include "tools/cli/balance.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
-#include "tools/manage/moves.h"
 
 /// `weir node`: what the brokers hold, and how one leaves the cluster.
 namespace weir::cli {

@@ -9,12 +9,12 @@
 #include "base/text/printable.h"
 #include "base/text/url_text.h"
 #include "base/util/own_topics.h"
+#include "tools/admin/client/route_call.h"
+#include "tools/admin/manage/panel.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "tools/client/route_call.h"
-#include "tools/manage/panel.h"
 
 namespace weir::cli {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "base/auth/guessing.h"
 #include "base/text/saved_text.h"
+#include "tools/admin/manage/users.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/client_files.h"
-#include "tools/manage/users.h"
 
 namespace weir::cli {
 namespace {

@@ -9,9 +9,9 @@
 #include "base/config/config.h"
 #include "base/config/dead_letter_rule.h"
 #include "base/text/printable.h"
+#include "tools/admin/manage/topic_usage.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/table.h"
-#include "tools/manage/topic_usage.h"
 
 namespace weir::cli {
 

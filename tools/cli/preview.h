@@ -4,9 +4,9 @@
 #include <string>
 
 #include "base/text/json_writer.h"
+#include "tools/admin/manage/settings.h"
+#include "tools/admin/manage/survey.h"
 #include "tools/cli/session.h"
-#include "tools/manage/settings.h"
-#include "tools/manage/survey.h"
 
 /// Shared by the commands that show a change before they make it: topic, config, group and transaction.
 namespace weir::cli {

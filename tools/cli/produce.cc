@@ -12,15 +12,15 @@
 
 #include "base/text/printable.h"
 #include "base/text/utf8.h"
+#include "tools/admin/manage/record_encoder.h"
+#include "tools/admin/manage/record_writer.h"
+#include "tools/admin/manage/settings.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/console_properties.h"
 #include "tools/cli/input_decoder.h"
 #include "tools/cli/produce_input.h"
 #include "tools/cli/registry_options.h"
 #include "tools/cli/session.h"
-#include "tools/manage/record_encoder.h"
-#include "tools/manage/record_writer.h"
-#include "tools/manage/settings.h"
 
 /// `weir produce`: each line of standard input is a record.
 namespace weir::cli {

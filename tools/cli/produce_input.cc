@@ -8,8 +8,8 @@
 
 #include "base/text/shell_word.h"
 #include "base/util/clock.h"
-#include "tools/manage/errors.h"
-#include "tools/manage/quantities.h"
+#include "tools/admin/manage/errors.h"
+#include "tools/admin/manage/quantities.h"
 
 namespace weir::cli {
 namespace {

@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
+#include "tools/admin/manage/quotas.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
-#include "tools/manage/quotas.h"
 
 /// `weir quota`: limits on the rates of clients.
 namespace weir::cli {

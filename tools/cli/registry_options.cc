@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/schema/registry_transports.h"
-#include "tools/client/registry_transport.h"
+#include "tools/admin/client/registry_transport.h"
 
 namespace weir::cli {
 

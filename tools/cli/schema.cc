@@ -13,11 +13,11 @@
 #include "base/text/printable.h"
 #include "base/text/saved_text.h"
 #include "base/text/url_text.h"
+#include "tools/admin/manage/schemas.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/registry_options.h"
 #include "tools/cli/table.h"
-#include "tools/manage/schemas.h"
 
 namespace weir::cli {
 namespace {

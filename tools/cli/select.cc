@@ -14,10 +14,10 @@
 #include "processor/host/result_order.h"
 #include "processor/host/select_run.h"
 #include "processor/outside_wait.h"
+#include "tools/admin/client/registry_transport.h"
 #include "tools/cli/live_query.h"
 #include "tools/cli/result_table.h"
 #include "tools/cli/session.h"
-#include "tools/client/registry_transport.h"
 
 namespace weir::cli {
 namespace {

@@ -2,7 +2,7 @@
 #include <atomic>
 
 #include "processor/host/cluster_tables.h"
-#include "tools/client/client.h"
+#include "tools/admin/client/client.h"
 
 namespace weir::cli {
 

@@ -3,10 +3,10 @@
 #include <string>
 
 #include "base/util/result.h"
-#include "tools/client/client.h"
+#include "tools/admin/client/client.h"
+#include "tools/admin/manage/errors.h"
+#include "tools/admin/manage/quantities.h"
 #include "tools/command/command.h"
-#include "tools/manage/errors.h"
-#include "tools/manage/quantities.h"
 
 /// Shared by the commands that talk to a cluster: connection options, exit codes, confirmation, progress.
 namespace weir::cli {

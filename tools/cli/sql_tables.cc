@@ -7,10 +7,10 @@
 #include "base/text/printable.h"
 #include "processor/host/job_definition.h"
 #include "processor/sql/script_limits.h"
+#include "tools/admin/client/route_call.h"
 #include "tools/cli/result_table.h"
 #include "tools/cli/sql_report.h"
 #include "tools/cli/table.h"
-#include "tools/client/route_call.h"
 
 namespace weir::cli {
 namespace {

@@ -13,9 +13,9 @@
 #include "processor/plan/topic_set.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
+#include "tools/admin/client/versions.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
-#include "tools/client/versions.h"
 
 namespace weir::cli {
 namespace {

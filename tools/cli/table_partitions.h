@@ -1,7 +1,7 @@
 #pragma once
 #include "processor/plan/table.h"
 #include "processor/source.h"
-#include "tools/client/client.h"
+#include "tools/admin/client/client.h"
 
 namespace weir::cli {
 

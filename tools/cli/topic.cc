@@ -5,14 +5,14 @@
 
 #include "base/text/printable.h"
 #include "base/util/own_topics.h"
+#include "tools/admin/manage/settings.h"
+#include "tools/admin/manage/topic_usage.h"
+#include "tools/admin/manage/topics.h"
+#include "tools/admin/manage/truncation.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
 #include "tools/cli/topic_report.h"
-#include "tools/manage/settings.h"
-#include "tools/manage/topic_usage.h"
-#include "tools/manage/topics.h"
-#include "tools/manage/truncation.h"
 
 /// `weir topic`: its options, and the subcommands that change topics.
 namespace weir::cli {

@@ -11,11 +11,11 @@
 #include "base/util/own_topics.h"
 #include "base/wire/messages/describe_configs.h"
 #include "base/wire/messages/list_partition_reassignments.h"
+#include "tools/admin/manage/topic_usage.h"
+#include "tools/admin/manage/transactions.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
-#include "tools/manage/topic_usage.h"
-#include "tools/manage/transactions.h"
 
 namespace weir::cli {
 namespace {

@@ -6,11 +6,11 @@
 #include "base/text/duration.h"
 #include "base/text/printable.h"
 #include "base/util/clock.h"
+#include "tools/admin/manage/transaction_abort.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
-#include "tools/manage/transaction_abort.h"
 
 /// `weir transaction`: who holds a transaction open, and how to end it.
 namespace weir::cli {

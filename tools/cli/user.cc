@@ -7,6 +7,8 @@
 #include "base/text/printable.h"
 #include "base/text/saved_text.h"
 #include "base/text/shell_word.h"
+#include "tools/admin/manage/acls.h"
+#include "tools/admin/manage/users.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/password_input.h"
@@ -14,8 +16,6 @@
 #include "tools/cli/table.h"
 #include "tools/cluster/client_files.h"
 #include "tools/cluster/local_security.h"
-#include "tools/manage/acls.h"
-#include "tools/manage/users.h"
 
 /// `weir user`: the users who log in with a password.
 namespace weir::cli {

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "base/wire/messages/weir_node_view.h"
-#include "tools/client/client.h"
+#include "tools/admin/client/client.h"
 
 namespace weir::cli {
 

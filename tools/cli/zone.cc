@@ -6,9 +6,9 @@
 #include "base/text/json_fields.h"
 #include "base/text/secret_file.h"
 #include "base/text/url_text.h"
+#include "tools/admin/manage/errors.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
-#include "tools/manage/errors.h"
 
 namespace weir::cli {
 namespace {

@@ -3,10 +3,10 @@
 
 #include "base/text/duration.h"
 #include "base/util/clock.h"
+#include "tools/admin/manage/errors.h"
+#include "tools/admin/manage/quantities.h"
 #include "tools/drill/drill.h"
 #include "tools/drill/faults.h"
-#include "tools/manage/errors.h"
-#include "tools/manage/quantities.h"
 
 namespace weir::drill {
 

@@ -5,9 +5,9 @@
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_groups.h"
 #include "base/wire/messages/delete_topics.h"
+#include "tools/admin/manage/errors.h"
 #include "tools/drill/drill.h"
 #include "tools/drill/workload.h"
-#include "tools/manage/errors.h"
 
 namespace weir::drill {
 namespace {

@@ -2,7 +2,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/client/client.h"
+#include "tools/admin/client/client.h"
 
 namespace weir::drill {
 

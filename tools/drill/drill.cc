@@ -8,9 +8,11 @@
 #include "base/text/duration.h"
 #include "base/text/json_writer.h"
 #include "base/util/clock.h"
-#include "tools/client/consumer.h"
-#include "tools/client/producer.h"
-#include "tools/client/route_call.h"
+#include "tools/admin/client/consumer.h"
+#include "tools/admin/client/producer.h"
+#include "tools/admin/client/route_call.h"
+#include "tools/admin/manage/errors.h"
+#include "tools/admin/manage/quantities.h"
 #include "tools/drill/belongings.h"
 #include "tools/drill/faults.h"
 #include "tools/drill/job_check.h"
@@ -18,8 +20,6 @@
 #include "tools/drill/operator_faults.h"
 #include "tools/drill/own_cluster.h"
 #include "tools/drill/record.h"
-#include "tools/manage/errors.h"
-#include "tools/manage/quantities.h"
 
 namespace weir::drill {
 namespace {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/client/client.h"
+#include "tools/admin/client/client.h"
 #include "tools/cluster/local_security.h"
 #include "tools/drill/report.h"
 #include "tools/drill/run_store.h"

@@ -11,9 +11,9 @@
 
 #include "base/text/saved_text.h"
 #include "base/text/shell_word.h"
-#include "tools/client/client.h"
+#include "tools/admin/client/client.h"
+#include "tools/admin/manage/errors.h"
 #include "tools/cluster/local_cluster.h"
-#include "tools/manage/errors.h"
 
 namespace weir::drill {
 namespace {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/util/clock.h"
-#include "tools/client/producer.h"
+#include "tools/admin/client/producer.h"
+#include "tools/admin/manage/quantities.h"
 #include "tools/drill/record.h"
-#include "tools/manage/quantities.h"
 
 namespace weir::drill {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/wire/messages/end_txn.h"
 #include "base/wire/messages/init_producer_id.h"
 #include "base/wire/messages/produce.h"
-#include "tools/client/consumer.h"
+#include "tools/admin/client/consumer.h"
 
 namespace weir::drill {
 namespace {

@@ -3,10 +3,10 @@
 #include "base/util/clock.h"
 #include "base/wire/messages/offset_commit.h"
 #include "base/wire/messages/offset_fetch.h"
-#include "tools/client/consumer.h"
-#include "tools/client/producer.h"
+#include "tools/admin/client/consumer.h"
+#include "tools/admin/client/producer.h"
+#include "tools/admin/manage/quantities.h"
 #include "tools/drill/record.h"
-#include "tools/manage/quantities.h"
 
 namespace weir::drill {
 namespace {

@@ -6,7 +6,7 @@
 #include <thread>
 #include <vector>
 
-#include "tools/client/client.h"
+#include "tools/admin/client/client.h"
 #include "tools/drill/ack_log.h"
 #include "tools/drill/ledger.h"
 #include "tools/drill/stopwatch.h"

@@ -6,7 +6,7 @@
 
 #include "base/util/clock.h"
 #include "base/wire/messages/create_topics.h"
-#include "tools/client/producer.h"
+#include "tools/admin/client/producer.h"
 
 namespace weir::loadgen {
 namespace {

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "tools/client/client.h"
+#include "tools/admin/client/client.h"
 #include "tools/loadgen/traffic.h"
 
 namespace weir::loadgen {

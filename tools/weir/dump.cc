@@ -15,8 +15,8 @@
 #include "base/text/printable.h"
 #include "base/wire/record_batch.h"
 #include "base/wire/records/metadata_record.h"
+#include "tools/admin/manage/record_text.h"
 #include "tools/cli/session.h"
-#include "tools/manage/record_text.h"
 #include "tools/weir/program.h"
 
 /// `weir dump`: what a segment file holds, without a server.

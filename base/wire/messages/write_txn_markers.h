@@ -26,7 +26,7 @@ struct WriteTxnMarkersRequest {
     std::vector<WritableTxnMarkerTopic> topics;
     int32_t coordinator_epoch = 0;
     int8_t transaction_version = 0;
-    int64_t decided_ms = 0;  // ours: the timestamp for all markers of the transaction (tools/backup/until.h)
+    int64_t decided_ms = 0;  // ours: the timestamp for all markers of the transaction (tools/admin/backup/until.h)
     bool operator==(const WritableTxnMarker&) const = default;
     template <class V>
     void fields(V& v) {

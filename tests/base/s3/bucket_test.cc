@@ -1,4 +1,4 @@
-// Refusals, and replies that no S3 would send. tests/tools/backup/store_test.cc has the ordinary ones.
+// Refusals, and replies that no S3 would send. tests/tools/admin/backup/store_test.cc has the ordinary ones.
 #include "base/s3/bucket.h"
 
 #include <fmt/format.h>

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "tools/client/security.h"
+#include "tools/admin/client/security.h"
 
 namespace weir::cluster {
 namespace {

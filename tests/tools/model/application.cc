@@ -10,12 +10,12 @@
 #include "base/text/json_writer.h"
 #include "base/util/own_topics.h"
 #include "processor/host/job_messages.h"
-#include "tools/client/registry_transport.h"
-#include "tools/client/route_call.h"
-#include "tools/manage/acls.h"
-#include "tools/manage/errors.h"
-#include "tools/manage/topics.h"
-#include "tools/manage/truncation.h"
+#include "tools/admin/client/registry_transport.h"
+#include "tools/admin/client/route_call.h"
+#include "tools/admin/manage/acls.h"
+#include "tools/admin/manage/errors.h"
+#include "tools/admin/manage/topics.h"
+#include "tools/admin/manage/truncation.h"
 
 namespace weir::model {
 namespace {

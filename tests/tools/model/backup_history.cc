@@ -11,10 +11,10 @@
 #include <fmt/format.h>
 
 #include "tests/tools/model/scene.h"
-#include "tools/backup/create.h"
-#include "tools/backup/prune.h"
-#include "tools/backup/restore.h"
-#include "tools/manage/errors.h"
+#include "tools/admin/backup/create.h"
+#include "tools/admin/backup/prune.h"
+#include "tools/admin/backup/restore.h"
+#include "tools/admin/manage/errors.h"
 
 namespace weir::model {
 namespace {

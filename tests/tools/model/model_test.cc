@@ -10,7 +10,7 @@
 
 #include "base/util/diag.h"
 #include "tests/tools/model/scene.h"
-#include "tools/manage/errors.h"
+#include "tools/admin/manage/errors.h"
 
 namespace weir::model {
 namespace {

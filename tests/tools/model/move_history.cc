@@ -9,9 +9,9 @@
 #include <fmt/format.h>
 
 #include "tests/tools/model/scene.h"
+#include "tools/admin/manage/acls.h"
+#include "tools/admin/manage/errors.h"
 #include "tools/cli/mirror_task.h"
-#include "tools/manage/acls.h"
-#include "tools/manage/errors.h"
 
 namespace weir::model {
 namespace {

@@ -10,7 +10,7 @@
 #include "base/wire/messages/offset_fetch.h"
 #include "base/wire/messages/produce.h"
 #include "base/wire/messages/txn_offset_commit.h"
-#include "tools/client/consumer.h"
+#include "tools/admin/client/consumer.h"
 
 namespace weir::model {
 namespace {

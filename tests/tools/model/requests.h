@@ -3,10 +3,10 @@
 #include <string>
 #include <vector>
 
-#include "tools/client/producer.h"
-#include "tools/manage/topics.h"
+#include "tools/admin/client/producer.h"
+#include "tools/admin/manage/topics.h"
 
-/// What applications ask of a cluster. It shares nothing with tools/copy, which is under test.
+/// What applications ask of a cluster. It shares nothing with tools/admin/copy, which is under test.
 namespace weir::model {
 
 struct StoredRecord {

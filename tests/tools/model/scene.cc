@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "tools/manage/errors.h"
+#include "tools/admin/manage/errors.h"
 
 namespace weir::model {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/tools/backup/memory_store.h"
+#include "tests/tools/admin/backup/memory_store.h"
 #include "tests/tools/model/application.h"
 #include "tests/tools/model/fibers.h"
 

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "broker/registry/schema_registry.h"
-#include "tools/manage/errors.h"
-#include "tools/mirror/mirror_service.h"
+#include "tools/admin/manage/errors.h"
+#include "tools/services/mirror/mirror_service.h"
 
 namespace weir::model {
 namespace {

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "tests/sim/sim_cluster.h"
-#include "tools/client/client.h"
+#include "tools/admin/client/client.h"
 
 namespace weir::model {
 

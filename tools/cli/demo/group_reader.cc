@@ -9,7 +9,7 @@
 #include "base/util/check.h"
 #include "base/wire/messages/consumer_group_heartbeat.h"
 #include "base/wire/messages/offset_commit.h"
-#include "tools/client/consumer.h"
+#include "tools/admin/client/consumer.h"
 #include "tools/loadgen/feed.h"
 
 namespace weir::cli::demo {

@@ -1,0 +1,353 @@
+#include "tools/admin/backup/restore_plan.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "base/util/topic_lineage.h"
+#include "base/wire/record_batch.h"
+#include "tests/tools/admin/backup/memory_store.h"
+#include "tools/admin/backup/restore_choice.h"
+
+namespace weir::backup {
+namespace {
+
+/// A backup of `orders` and `other`, each with 100 records of an hour ago, and an empty cluster.
+struct PlannedRestore : testing::Test {
+  using Options = std::vector<std::string>;
+  static constexpr WallMillis kDayMs = 86'400'000, kNowMs = 1000 * kDayMs, kWrittenMs = kNowMs - kDayMs / 24;
+
+  PlannedRestore() {
+    facts.now_ms = kNowMs;
+    facts.manifest.number = 1;
+    facts.manifest.cluster_id = "old";
+    facts.catalog.internal_topic_ids = {"first disks"};
+    facts.destination = copy::destination_with({});
+    facts.contents.emplace();
+    for (const auto& [name, id] : {std::pair("orders", orders_id), std::pair("other", Uuid::from_random(33, 44))}) {
+      facts.catalog.topics[name] = {id, 1, 1};
+      facts.manifest.partitions[{name, 0}] = {
+          .topic_id = id, .end = 100, .extents = {{0, 0, 1000, 0, 100, kWrittenMs}}};
+    }
+    facts.catalog.groups["billing"].offsets[{"orders", 0}] = {100};
+  }
+  void become_the_maker() {
+    facts.cluster_id = facts.manifest.cluster_id;
+    facts.internal_topic_ids = facts.catalog.internal_topic_ids;
+  }
+  bool warns(const char* words) const {
+    return std::ranges::any_of(plan.review.warnings, [&](auto& text) { return text.find(words) != std::string::npos; });
+  }
+  void choose(const char* topics) { options.topics = copy::TopicPattern::parse(topics).value(); }
+  /// The options that the objections name.
+  Options objections() {
+    plan = plan_restore(facts, options);
+    Options named;
+    for (const copy::Objection& objection : plan.review.objections) named.push_back(objection.option);
+    return named;
+  }
+  bool says(const char* words) const { return plan.review.objections.at(0).text.find(words) != std::string::npos; }
+  /// The first half of the records of `orders` is a second older than the others.
+  void end_at(WallMillis time) {
+    wire::RecordBatchBuilder batch({.base_offset = 0});
+    for (int i = 0; i < 100; ++i)
+      batch.append(kWrittenMs + (i < 50 ? 0 : 1000), std::nullopt, as_bytes(std::string_view("x")));
+    options.until = time;
+    ASSERT_TRUE(facts.contents->until.emplace(time).scan({"orders", 0}, batch.build()).ok());
+  }
+  static std::string checkpoint_with(const Uuid& id, const std::string& before = "\4\1") {
+    return before + std::string(as_string(id.bytes));
+  }
+  static auth::Acl reads(const char* user, const char* name, auth::Pattern pattern = auth::Pattern::literal,
+                         auth::Effect effect = auth::Effect::allow) {
+    return {auth::ResourceType::topic, pattern, name, std::string("User:") + user, "*", auth::Operation::read, effect};
+  }
+
+  const Uuid orders_id = Uuid::from_random(11, 22);
+  RestoreFacts facts;
+  RestoreOptions options;
+  RestorePlan plan;
+};
+
+TEST_F(PlannedRestore, IntoAnEmptyClusterHasNoObjection) {
+  facts.highest_schema_id = 7;
+  EXPECT_EQ(objections(), Options());
+  EXPECT_EQ(plan.review.warnings, Options());
+  EXPECT_EQ(plan.topic_names(), (Options{"orders", "other"}));
+  EXPECT_EQ(plan.highest_schema_id, 7);
+  choose("orders");
+  EXPECT_EQ(objections(), Options());
+  EXPECT_EQ(plan.highest_schema_id, 7);
+  become_the_maker();
+  EXPECT_EQ(objections(), Options());
+  EXPECT_FALSE(plan.highest_schema_id);
+}
+
+TEST_F(PlannedRestore, OnlyInternalTopicsProveWhoMadeTheBackup) {
+  const std::set acls{reads("alice", "orders")};
+  facts.catalog.access = {acls, {}, false};
+  facts.access = {std::set<auth::Acl>(), {}, false};
+  choose("orders");
+  const auto expect = [&](const char* cluster, bool adds_acls, bool leaves_room) {
+    EXPECT_EQ(objections(), Options()) << cluster;
+    EXPECT_EQ(plan.access.add, adds_acls ? acls : std::set<auth::Acl>()) << cluster;
+    EXPECT_EQ(plan.highest_schema_id.has_value(), leaves_room) << cluster;
+  };
+  become_the_maker();
+  expect("the maker, without a note of the backup", false, false);
+  facts.internal_topic_ids = {"second disks"};
+  facts.remembers_a_backup = true;
+  expect("wiped, and backed up since", true, true);
+  facts.hides_internal_topics = true;
+  expect("not all is visible", false, true);
+  facts.hides_internal_topics = false;
+  facts.catalog.internal_topic_ids.clear();
+  expect("a backup of 0.3.0", false, true);
+  EXPECT_TRUE(warns("may have made the backup"));
+  facts.remembers_a_backup = false;
+  expect("without any trace of a past", true, true);
+  facts.topics["other"] = facts.catalog.topics["other"];
+  expect("with another topic of the backup", false, true);
+}
+
+TEST_F(PlannedRestore, ARepeatedRenameIsExplainedOrSkipped) {
+  choose("orders");
+  options.renames = {{"orders", "new"}};
+  facts.topics["new"].id = Uuid::from_random(5, 6);
+  EXPECT_EQ(objections(), Options{"--skip-existing"});
+  EXPECT_TRUE(says("an earlier run"));
+  options.skip_existing = true;
+  EXPECT_EQ(objections(), Options());
+}
+
+TEST_F(PlannedRestore, WarnsOfJobsThatItCannotSee) {
+  facts.hides_jobs = true;
+  EXPECT_EQ(objections(), Options());
+  EXPECT_TRUE(warns("may not read the cluster's jobs"));
+}
+
+TEST_F(PlannedRestore, OnlyWarnsIfRetentionLeavesMostRecords) {
+  SavedPartition& saved = facts.manifest.partitions[{"orders", 0}];
+  saved = {.topic_id = orders_id, .end = 700};
+  for (Offset day = 0; day < 7; ++day)
+    saved.extents.push_back({0, 0, 1000, day * 100, day * 100 + 100, kWrittenMs - (6 - day) * kDayMs});
+  options.settings = {{"segment.bytes", "1000"}};
+  facts.now_ms += 3 * kDayMs;
+  EXPECT_EQ(objections(), Options());
+  EXPECT_TRUE(warns("oldest restored records of orders"));
+  facts.now_ms += kDayMs;
+  EXPECT_EQ(objections(), Options{"--accept expired-records"});
+}
+
+TEST_F(PlannedRestore, TellsATakenNameFromAFinishedOrBegunRestore) {
+  choose("orders");
+  become_the_maker();
+  facts.topics["orders"].id = Uuid::from_random(5, 6);
+  EXPECT_EQ(objections(), Options{"--skip-existing"});
+  EXPECT_TRUE(says("--rename"));
+  options.skip_existing = true;
+  EXPECT_EQ(objections(), Options());
+  EXPECT_TRUE(warns("nothing is restored"));
+  facts.topics["orders"].id = next_in_lineage(orders_id);
+  EXPECT_EQ(objections(), Options());
+  options.skip_existing = false;
+  EXPECT_EQ(objections(), Options{""});
+  EXPECT_TRUE(says("has finished"));
+  facts.topics["orders"].mark = plan.mark + kAfterOwnRights;
+  EXPECT_EQ(objections(), Options());
+  EXPECT_TRUE(plan.begun.contains("orders"));
+  options.renames = {{"other", "orders"}};
+  choose("other");
+  EXPECT_EQ(objections(), Options{""});
+  EXPECT_TRUE(says("unfinished restore"));
+}
+
+TEST_F(PlannedRestore, RefusesWhatRetentionWouldDeleteAtOnce) {
+  facts.now_ms += 8 * kDayMs;
+  EXPECT_EQ(objections(), Options{"--accept expired-records"});
+  EXPECT_TRUE(plan.may_expire && says("--config retention.ms=-1"));
+  // A younger record keeps its segment.
+  for (const char* topic : {"orders", "other"}) facts.contents->times[{topic, 0}][0] = {kWrittenMs, facts.now_ms};
+  EXPECT_EQ(objections(), Options());
+  EXPECT_EQ(plan.review.warnings.size(), 1U);
+  facts.contents->times.clear();
+  for (const auto& [key, value] : {std::pair("retention.ms", "-1"), std::pair("cleanup.policy", "compact")}) {
+    options.settings = {{key, value}};
+    EXPECT_EQ(objections(), Options()) << key;
+  }
+}
+
+TEST_F(PlannedRestore, RefusesMoreBytesThanRetentionKeeps) {
+  SavedPartition& saved = facts.manifest.partitions[{"orders", 0}];
+  saved.extents.push_back({1, 0, 1000, 100, saved.end = 150, kWrittenMs});
+  options.settings = {{"retention.bytes", "1000"}};
+  EXPECT_EQ(objections(), Options()) << "the only segment stays";
+  options.settings["segment.bytes"] = "1500";
+  EXPECT_EQ(objections(), Options{"--accept expired-records"});
+  options.accepted = {kExpiredRecords};
+  EXPECT_EQ(objections(), Options());
+}
+
+TEST_F(PlannedRestore, RefusesATimeBeforeAllRecordsOfWhatWasMeant) {
+  end_at(30);
+  EXPECT_EQ(objections(), Options()) << "one topic among others may be younger";
+  for (const char* topics : {"ord*", "orders,other"}) {
+    choose(topics);
+    EXPECT_EQ(objections(), Options{"--accept missing-records"}) << topics;
+    EXPECT_TRUE(says("1970-01-01") && says("UTC"));
+  }
+  end_at(kWrittenMs);
+  EXPECT_EQ(objections(), Options());
+  EXPECT_EQ(plan.catalog.groups.at("billing").offsets.at({"orders", 0}).offset, 50);
+  facts.manifest.partitions[{"orders", 0}].compacted = 80;
+  EXPECT_EQ(objections(), Options{"--accept missing-records"});
+}
+
+TEST_F(PlannedRestore, RefusesToLeaveOutJobsUnasked) {
+  facts.saved_jobs = {{"job", "sums", "id", checkpoint_with(orders_id)}};
+  EXPECT_EQ(objections(), Options());
+  options.renames = {{"orders", "new"}};
+  EXPECT_EQ(objections(), Options{"--accept missing-jobs"});
+  options.renames.clear();
+  end_at(kWrittenMs);
+  EXPECT_EQ(objections(), Options{"--accept missing-jobs"});
+  facts.catalog.topics["orders"].id = facts.manifest.partitions[{"orders", 0}].topic_id = next_in_lineage(orders_id);
+  EXPECT_EQ(objections(), Options{"--accept missing-jobs"}) << "the job was paused before the topic was brought back";
+  options.skip_existing = true;
+  facts.topics["orders"] = {};
+  EXPECT_EQ(objections(), Options());
+  EXPECT_TRUE(plan.left_out.contains({"job", "sums"}));
+  facts.jobs = {{"sums", "another id"}};
+  EXPECT_EQ(objections(), Options{"--accept missing-jobs"});
+}
+
+TEST_F(PlannedRestore, AJobContinuesOrIsObjectedTo) {
+  choose("orders");
+  facts.jobs = {{"sums", "id", "", checkpoint_with(next_in_lineage(orders_id)), {{{"orders", 0}, 150}}}};
+  PresentJob& job = facts.jobs[0];
+  EXPECT_EQ(objections(), Options());
+  EXPECT_EQ(plan.reached, job.reached);
+  job.checkpoint = checkpoint_with(Uuid::from_random(5, 6));  // a producer had created the topic again
+  EXPECT_EQ(objections(), Options{"--accept repeated-records"});
+  job.reached.clear();
+  EXPECT_EQ(objections(), Options()) << "it does not read the topic";
+  job.checkpoint = checkpoint_with(orders_id, "\6orders");
+  job.sql = "'topic-pattern' = 'orders.*'";
+  EXPECT_EQ(objections(), Options{"--accept repeated-records"});
+  options.renames = {{"orders", "orders-old"}};
+  EXPECT_EQ(objections(), Options{"--accept repeated-records"});
+  options.renames = {{"orders", "old-orders"}};
+  EXPECT_EQ(objections(), Options());
+}
+
+TEST_F(PlannedRestore, DamageNeedsSalvage) {
+  facts.contents->damage = {"data/0a.weir is missing"};
+  facts.contents->salvage.scan({"orders", 0}, {}, {{0, 100}});
+  EXPECT_EQ(objections(), Options{"--salvage"});
+  EXPECT_TRUE(says("offsets 0 to 99"));
+  options.salvage = true;
+  EXPECT_EQ(objections(), Options());
+  EXPECT_EQ(plan.review.warnings.size(), 1U);
+}
+
+TEST_F(PlannedRestore, ANewNameGetsTheOffsetsAndSchemasOfTheOld) {
+  facts.catalog.schemas["orders-value"].versions[1].document = {"orders-value", 1, 9, "AVRO", {}, R"("int")"};
+  facts.topics["orders"].id = orders_id;
+  choose("orders");
+  options.renames = {{"orders", "new"}};
+  EXPECT_EQ(objections(), Options());
+  EXPECT_TRUE(plan.catalog.topics.at("new").id.is_zero());
+  EXPECT_EQ(plan.catalog.groups.at("billing").offsets, (std::map<TopicPartition, copy::Position>{{{"new", 0}, {100}}}));
+  EXPECT_EQ(plan.catalog.schemas.size(), 1U);
+  EXPECT_EQ(plan.catalog.schemas.at("new-value").versions.at(1).document.id, 9);
+  options.renames = {{"other", "new"}, {"orders", "newer"}};
+  EXPECT_EQ(objections(), Options{""}) << "a topic that is not chosen";
+  choose("*");
+  options.renames = {{"orders", "other"}};
+  EXPECT_EQ(objections(), Options{""});
+}
+
+TEST_F(PlannedRestore, NobodyGainsARightByANewName) {
+  const auth::Acl denial = reads("eve", "ord", auth::Pattern::prefixed, auth::Effect::deny);
+  facts.catalog.access = {std::set{reads("alice", "orders"), reads("fired", "orders"), denial}, {}, false};
+  facts.access = {
+      std::set{reads("alice", "orders"), denial, reads("admin", "*"), reads("bob", "pub", auth::Pattern::prefixed)},
+      {},
+      false};
+  become_the_maker();
+  choose("orders");
+  options.renames = {{"orders", "new"}};
+  EXPECT_EQ(objections(), Options());
+  EXPECT_EQ(plan.access.add,
+            (std::set{reads("alice", "new"), reads("eve", "new", auth::Pattern::literal, auth::Effect::deny)}));
+  options.renames = {{"orders", "public"}};
+  EXPECT_EQ(objections(), Options{"--allow-public"});
+  EXPECT_TRUE(says("User:bob"));
+  facts.access = {};
+  facts.cluster_id = "another";
+  EXPECT_EQ(objections(), Options{"--allow-public"}) << "without an authorizer";
+}
+
+/// Backups that have only the topic `orders`.
+struct ChosenBackup : testing::Test {
+  void back_up(const Uuid& id, Offset end, const char* disks) {
+    copy::Catalog catalog{.topics = {{"orders", {id, 1, 1}}}, .internal_topic_ids = {disks}};
+    numbers.push_back(std::ssize(numbers) + 1);
+    const Manifest manifest{.number = numbers.back(),
+                            .cluster_id = "old",
+                            .catalog = copy::catalog_json(catalog),
+                            .packs = {Blob::of(std::string(1000, 'x'))},
+                            .partitions = {{{"orders", 0}, {id, 0, end, 0, 0, 0, "", {{0, 0, 1000, 0, end, 1}}}}}};
+    store.objects[manifest_name(manifest.number)] = encode_manifest(manifest);
+    store.objects[kIndexObject] = encode_index(numbers);
+  }
+  /// The backup's number, or 0 if the user must choose.
+  int64_t choice() {
+    Target target(store);
+    EXPECT_TRUE(target.scan_existing().ok());
+    warnings.clear();
+    const auto chosen = choose_backup(target, options, present, warnings);
+    if (chosen) return chosen->number;
+    EXPECT_TRUE(chosen.error().detail.ends_with("Choose one with --backup")) << chosen.error().detail;
+    return 0;
+  }
+
+  const Uuid first_id = Uuid::from_random(11, 22), second_id = Uuid::from_random(33, 44);
+  MemoryStore store;
+  std::vector<int64_t> numbers;
+  RestoreOptions options;
+  copy::Topics present;
+  std::vector<std::string> warnings;
+};
+
+TEST_F(ChosenBackup, IsNotThatOfATopicWhichAProducerHasCreatedAgain) {
+  back_up(first_id, 1000, "disks");
+  back_up(second_id, 1, "disks");
+  back_up(second_id, 2, "disks");
+  EXPECT_EQ(choice(), 3) << "a whole restore of the same history";
+  options.topics = copy::TopicPattern::parse("orders").value();
+  EXPECT_EQ(choice(), 3);
+  EXPECT_EQ(warnings.size(), 1U);
+  options.renames = {{"orders", "restored"}};
+  present["orders"].id = second_id;
+  EXPECT_EQ(choice(), 0);
+  options.number = 1;
+  EXPECT_EQ(choice(), 1);
+}
+
+TEST_F(ChosenBackup, IsNotThatOfAClusterWhichHasJustLostItsDisks) {
+  back_up(first_id, 1000, "first disks");
+  for (const Offset end : {1, 2}) {
+    back_up(second_id, end, "second disks");
+    EXPECT_EQ(choice(), 0) << end;
+  }
+  back_up(second_id, 5000, "second disks");
+  EXPECT_EQ(choice(), 4);
+  EXPECT_EQ(warnings.size(), 1U);
+  back_up(second_id, 5000, "third disks");
+  EXPECT_EQ(choice(), 5) << "a cluster that was restored";
+  EXPECT_TRUE(warnings.empty());
+}
+
+}  // namespace
+}  // namespace weir::backup

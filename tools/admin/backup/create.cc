@@ -1,0 +1,297 @@
+#include "tools/admin/backup/create.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/util/copy_mark.h"
+#include "base/util/flatten.h"
+#include "base/util/own_topics.h"
+#include "base/wire/messages/fetch.h"
+#include "tools/admin/backup/recorder.h"
+#include "tools/admin/client/route_call.h"
+#include "tools/admin/manage/errors.h"
+#include "tools/admin/manage/quantities.h"
+
+namespace weir::backup {
+namespace {
+
+constexpr int kCutsMax = 30;
+constexpr size_t kPartitionsPerFetch = 500;
+
+/// An empty manifest if that backup is damaged or of another cluster.
+Result<Manifest> usable_manifest(Target& target, int64_t number, const std::string& cluster_id) {
+  TRY(target.lock().renew());
+  auto manifest = target.manifest(number);
+  if (manifest ? manifest->cluster_id == cluster_id : !is_damage(manifest.code())) return manifest;
+  if (!manifest && (number != 0 || manifest.code() != ErrorCode::not_found))
+    target.watcher().warn(manifest.error().detail + "; this backup does not build on it");
+  return Manifest();
+}
+
+Result<Manifest> base_of_increment(Target& target, const std::string& cluster_id) {
+  TRY_ASSIGN(Manifest unfinished, usable_manifest(target, 0, cluster_id));
+  const std::vector<int64_t>& numbers = target.numbers();
+  for (auto at = numbers.rbegin(); at != numbers.rend(); ++at) {
+    TRY_ASSIGN(Manifest newest, usable_manifest(target, *at, cluster_id));
+    // The unfinished one is older if it could not be removed.
+    if (newest.number != 0) return std::move(unfinished.time_ms > newest.time_ms ? unfinished : newest);
+  }
+  return unfinished;
+}
+
+/// Half a topic must not pass for a whole one.
+void leave_out_restores(Cut& cut) {
+  std::vector<std::string> restored;
+  for (const auto& [name, topic] : cut.catalog.topics)
+    if (topic.mark.starts_with(kRestoreMark)) restored.push_back(name);
+  for (const std::string& name : restored) {
+    cut.notes.push_back({copy::Note::Level::differs, "topic", name, "left out, because it is being restored"});
+    cut.leave_out(name);
+  }
+}
+
+/// Reads the logs up to a cut. The cluster does not wait for that: if it moves a leader, or removes records that the
+/// cut needs, another cut is taken. Little is left to read then.
+class BackupRun {
+ public:
+  BackupRun(client::Client& client, Target& target, std::string cluster_id, Manifest base, KnownDamage damage)
+      : client_(client),
+        target_(target),
+        cluster_id_(std::move(cluster_id)),
+        damage_(std::move(damage)),
+        recorder_(target, std::move(base), Recorder::kPackBytes, damage_) {}
+
+  Status read() {
+    client::Patience pauses(INT32_MAX);
+    for (int cuts = 0; cuts < kCutsMax; ++cuts, pauses.pause()) {
+      TRY(target_.advance("Taking a cut", 0, 0, 0));
+      TRY_ASSIGN(cut_, take_cut(client_));
+      leave_out_restores(cut_);
+      TRY(recorder_.aim_at(cut_));
+      setbacks_.clear();
+      done_ = total_ = 0;
+      for (const auto& [tp, range] : cut_.partitions) total_ += left_in(tp);
+      TRY(read_partitions(true));
+      if (setbacks_.empty()) TRY(read_partitions(false));
+      if (setbacks_.empty()) {
+        TRY_ASSIGN(const bool whole, recorder_.repack());
+        if (whole) return {};
+      }
+      client_.forget_leaders();
+    }
+    TRY(save_unfinished());
+    return manage::failed(
+        fmt::format("no backup was made in {} attempts: {}. The next run continues this one", kCutsMax,
+                    setbacks_.empty() ? "the target damages what it stores" : setbacks_.begin()->second));
+  }
+
+  Result<BackupSummary> finish(bool full) {
+    TRY_ASSIGN(Manifest manifest, snapshot());
+    manifest.next_producer_id = cut_.next_producer_id;
+    manifest.catalog = copy::catalog_json(cut_.catalog);
+    TRY(cut_.own.save([&](std::string_view piece) -> Status {
+      const Blob& blob = manifest.own_state.emplace_back(Blob::of(piece));
+      if (!full && damage_.check(target_, blob)) return {};
+      TRY(target_.put(blob, piece));
+      return target_.advance("Saving users, jobs and rules", 0, 0, std::ssize(piece));
+    }));
+    TRY(target_.scan());
+    for (const auto* blobs : {&manifest.own_state, &manifest.packs})
+      for (const Blob& blob : *blobs) TRY(target_.find(blob));
+    std::vector<int64_t> numbers = target_.numbers();
+    manifest.number = numbers.emplace_back(numbers.empty() ? 1 : numbers.back() + 1);
+    const std::string bytes = encode_manifest(manifest);
+    if (bytes.size() > kObjectBytesMax)
+      return manage::failed("the cluster is too large: the manifest would exceed 1 GiB");
+    if (!decode_manifest(bytes) || !catalog_of(manifest))
+      return manage::failed("no backup was made, because its manifest could not be read back; try --full");
+    TRY(target_.lock().renew(true));
+    TRY(target_.store().put(manifest_name(manifest.number), bytes));
+    TRY(target_.write_index(std::move(numbers)));
+    if (const Status removed = target_.store().remove(kUnfinishedObject); !removed)
+      target_.watcher().warn("the backup is complete, but it cannot tidy up: " + manage::explain(removed.error()));
+    if (!cut_.deleted.empty())
+      target_.watcher().warn(fmt::format("{} deleted during the backup, and left out, such as {}",
+                                         manage::count_text(std::ssize(cut_.deleted), "topic"), *cut_.deleted.begin()));
+    for (const copy::Note& note : cut_.notes) target_.watcher().warn(note.line());
+    return BackupSummary::of(manifest);
+  }
+
+ private:
+  int64_t left_in(const TopicPartition& tp) const {
+    const Offset end = cut_.partitions.at(tp).end;
+    return end - recorder_.next_fetch(tp).value_or(end);
+  }
+
+  void outrun_by(const char* what, const TopicPartition& tp) {
+    setbacks_[tp.topic] = fmt::format("{} removes records of {} faster than they are read", what, tp.to_string());
+    fleeting_.insert(tp.topic);
+  }
+
+  Status set_back_by(const Error& error, const std::string& topic) {
+    if (!error_is_retriable(error.code)) return error;
+    setbacks_[topic] = manage::explain(error);
+    return {};
+  }
+
+  /// A topic that cannot be read because it is gone is no reason for another cut.
+  Status leave_out_deleted() {
+    if (setbacks_.empty()) return {};
+    TRY_ASSIGN(const std::set<Uuid> present, topics_of_any_node(client_));
+    for (const auto& [name, why] : std::exchange(setbacks_, {})) {
+      if (present.contains(cut_.catalog.topics.at(name).id)) {
+        setbacks_[name] = why;
+        continue;
+      }
+      TRY(recorder_.forget(name));
+      cut_.leave_out(name);
+      cut_.deleted.insert(name);
+    }
+    return {};
+  }
+
+  Status read_partitions(bool fleeting) {
+    std::map<BrokerId, std::set<TopicPartition>> led;
+    TRY(client_.metadata(std::nullopt));
+    for (const auto& [tp, range] : cut_.partitions) {
+      if (fleeting_.contains(tp.topic) != fleeting || !recorder_.next_fetch(tp)) continue;
+      if (const auto leader = client_.leader(tp))
+        led[*leader].insert(tp);
+      else
+        setbacks_[tp.topic] = manage::explain(leader.error());
+    }
+    served_ms_ = mono_clock_ms();
+    while (!led.empty()) {
+      for (auto& [leader, unread] : led) TRY(fetch(leader, unread));
+      std::erase_if(led, [](const auto& entry) { return entry.second.empty(); });
+      if (!led.empty() && mono_clock_ms() - served_ms_ > client_.options().retry_ms)
+        return manage::failed(fmt::format("the leader of {} returns no records; see `weir health`",
+                                          led.begin()->second.begin()->to_string()));
+    }
+    return leave_out_deleted();
+  }
+
+  wire::FetchRequest request_for(const std::set<TopicPartition>& unread) const {
+    wire::FetchRequest request;
+    request.wants_compaction = true;
+    request.min_bytes = 1;
+    request.max_wait_ms = 200;
+    request.max_bytes = std::min<int64_t>(8 << 20, target_.watcher().bytes_per_second / 4);
+    size_t count = 0;
+    for (const TopicPartition& tp : unread) {
+      if (++count > kPartitionsPerFetch) break;
+      if (request.topics.empty() || request.topics.back().topic != tp.topic)
+        request.topics.push_back({tp.topic, cut_.catalog.topics.at(tp.topic).id, {}});
+      auto& wanted = request.topics.back().partitions.emplace_back();
+      wanted.partition = tp.partition;
+      wanted.current_leader_epoch = cut_.partitions.at(tp).leader_epoch;
+      wanted.fetch_offset = *recorder_.next_fetch(tp);
+      wanted.partition_max_bytes = 4 << 20;
+    }
+    return request;
+  }
+
+  /// Takes out of `unread` what has reached the cut, and what cannot.
+  Status fetch(BrokerId leader, std::set<TopicPartition>& unread) {
+    const wire::FetchRequest request = request_for(unread);
+    const auto response = client_.call_node<wire::FetchRequest, wire::FetchResponse>(leader, request, 13);
+    if (const Status served = response ? client::answered(response->error_code, "fetch") : response.error(); !served) {
+      for (const TopicPartition& tp : std::exchange(unread, {})) TRY(set_back_by(served.error(), tp.topic));
+      served_ms_ = mono_clock_ms();
+      return {};
+    }
+    int64_t bytes = 0;
+    for (const auto& topic : response->responses) {
+      const auto asked = std::ranges::find(request.topics, topic.topic_id, &wire::FetchRequest::FetchTopic::topic_id);
+      if (asked == request.topics.end()) continue;
+      for (const auto& data : topic.partitions) {
+        const TopicPartition tp{asked->topic, data.partition_index};
+        if (!unread.contains(tp)) continue;
+        if (data.records) bytes += chain_size(*data.records);
+        TRY(take(tp, data));
+        if (data.error_code != 0 || !recorder_.next_fetch(tp)) unread.erase(tp);
+      }
+    }
+    unsaved_bytes_ += bytes;
+    if (unsaved_bytes_ >= save_after_bytes_ && mono_clock_ms() - saved_ms_ >= 1000) TRY(save_unfinished());
+    TRY(target_.advance("Reading records", done_, total_, bytes));
+    if (bytes > 0 || response->throttle_time_ms > 0) served_ms_ = mono_clock_ms();
+    return {};
+  }
+
+  Status take(const TopicPartition& tp, const wire::FetchResponse::PartitionData& data) {
+    const Status served = client::answered(data.error_code, tp.to_string());
+    if (served.code() == ErrorCode::offset_out_of_range) {
+      outrun_by("retention", tp);
+      return {};
+    }
+    if (!served) return set_back_by(served.error(), tp.topic);
+    const Buffer batches = data.records ? flatten(*data.records) : Buffer();
+    const int64_t left = left_in(tp);
+    TRY_ASSIGN(const bool holds,
+               recorder_.take(tp, {batches, data.compacted_offset, data.compacting_offset, data.purged_offset}));
+    if (!holds) outrun_by("compaction", tp);
+    const int64_t read = left - left_in(tp);
+    (read >= 0 ? done_ : total_) += std::abs(read);
+    return {};
+  }
+
+  Result<Manifest> snapshot() {
+    TRY_ASSIGN(Manifest manifest, recorder_.snapshot());
+    manifest.time_ms = cut_.time_ms;
+    manifest.cluster_id = cluster_id_;
+    return manifest;
+  }
+
+  Status save_unfinished() {
+    TRY_ASSIGN(const Manifest manifest, snapshot());
+    const std::string bytes = encode_manifest(manifest);
+    TRY(target_.store().put(kUnfinishedObject, bytes));
+    save_after_bytes_ = std::max<int64_t>(save_after_bytes_, 100 * std::ssize(bytes));
+    unsaved_bytes_ = 0;
+    saved_ms_ = mono_clock_ms();
+    return {};
+  }
+
+  client::Client& client_;
+  Target& target_;
+  const std::string cluster_id_;
+  const KnownDamage damage_;
+  Recorder recorder_;
+  Cut cut_;
+  std::map<std::string, std::string> setbacks_;  // by topic: why it cannot reach this cut
+  std::set<std::string> fleeting_;               // topics that have outrun the reader, and are read first from then on
+  int64_t done_ = 0, total_ = 0;                 // offsets
+  int64_t unsaved_bytes_ = 0, save_after_bytes_ = 1 << 20, saved_ms_ = mono_clock_ms(), served_ms_ = 0;
+};
+
+}  // namespace
+
+Result<BackupSummary> create_backup(client::Client& client, Target& target, bool full) {
+  TRY_ASSIGN(const auto metadata, client.metadata(std::vector<std::string>()));
+  const std::string cluster_id = metadata.cluster_id.value_or("");
+  TRY(target.lock().take(client.options().retry_ms));
+  TRY(target.scan());
+  if (const Status& index = target.index_status(); !index) {
+    if (!target.objects().empty()) target.watcher().warn(index.error().detail + "; it is rebuilt");
+    TRY(target.write_index(target.numbers()));
+  }
+  TRY_ASSIGN(Manifest base, full ? Manifest() : base_of_increment(target, cluster_id));
+  TRY_ASSIGN(KnownDamage damage, full ? KnownDamage() : KnownDamage::read(target));
+  BackupRun run(client, target, cluster_id, std::move(base), std::move(damage));
+  TRY(run.read());
+  TRY_ASSIGN(BackupSummary summary, run.finish(full));
+  const auto told = client::call_route(
+      client, kMirrorsTopic,
+      {.method = "POST", .path = "/v1/backups/last", .body = fmt::format(R"({{"time_ms":{}}})", summary.time_ms)});
+  if (!told)
+    target.watcher().warn("the backup is complete, but the cluster has not noted its time: " +
+                          manage::explain(told.error()));
+  return summary;
+}
+
+}  // namespace weir::backup

@@ -1,0 +1,195 @@
+#include "tools/admin/backup/cut.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/auth/scram.h"
+#include "base/util/copy_mark.h"
+#include "tools/admin/backup/own_logs.h"
+#include "tools/admin/client/registry_transport.h"
+#include "tools/admin/manage/errors.h"
+
+namespace weir::backup {
+namespace {
+
+using CutRequest = wire::WeirBackupRequest;
+
+constexpr int32_t kFirstLeaseMs = 2000;
+constexpr int kCutPatienceMs = 60'000, kCutPauseMsMax = 2000;
+
+Result<wire::WeirBackupResponse> ask_for_cut(client::Client& client, const CutRequest& request) {
+  TRY_ASSIGN(client::Connection * node, client.any());
+  if (!node->has_api(CutRequest::kApiKey)) {
+    return manage::failed(
+        "this cluster is not Weir, or runs a release without backups; upgrade it, or copy it with "
+        "`weir mirror`",
+        ErrorCode::unsupported_version);
+  }
+  TRY_ASSIGN(auto response, (node->call<CutRequest, wire::WeirBackupResponse>(request)));
+  const auto code = static_cast<ErrorCode>(response.error_code);
+  if (auth::is_denial(code)) {
+    return manage::failed(
+        "a backup holds all records and secrets, so this needs a super user (the nodes' super.users), or with an "
+        "authorizer All (which includes "
+        "ClusterAction) on the cluster and on the topic and group `*`",
+        code);
+  }
+  if (code != ErrorCode::none) return manage::failed(response.error_message, code);
+  return response;
+}
+
+/// Its error is never request_timed_out, which asks for a longer lease.
+Status complete_for_now(const copy::Notes& notes) {
+  const Status complete = copy::refuse_notes(notes, copy::Note::Level::missing);
+  return complete.code() != ErrorCode::request_timed_out
+             ? complete
+             : manage::failed(complete.error().detail, ErrorCode::coordinator_not_available);
+}
+
+bool has_topic(const copy::Topics& topics, const std::string& name, const Uuid& id) {
+  const auto topic = topics.find(name);
+  return topic != topics.end() && topic->second.id == id;
+}
+
+/// The topics of the cut that still exist. What is created or deleted meanwhile does not concern the others.
+Status add_topics(client::Client& client, Cut& cut, const wire::WeirBackupResponse& ends) {
+  copy::Notes unread;
+  TRY_ASSIGN(copy::Topics described, copy::read_topics(client, {}, unread));
+  std::optional<std::set<Uuid>> present;
+  for (const auto& p : ends.partitions) {
+    if (p.partition != 0) continue;
+    if (is_internal_topic(p.topic)) {
+      cut.catalog.internal_topic_ids.push_back(p.topic_id.to_string());
+      continue;
+    }
+    if (has_topic(described, p.topic, p.topic_id)) {
+      cut.catalog.topics.insert(described.extract(p.topic)).position->second.partitions = 0;
+      continue;
+    }
+    if (!present) {
+      TRY_ASSIGN(present, topics_of_any_node(client));
+    }
+    if (!present->contains(p.topic_id)) {
+      cut.deleted.insert(p.topic);
+    } else {
+      std::erase_if(unread, [&](const copy::Note& note) { return note.subject != p.topic; });
+      TRY(complete_for_now(unread));
+      return manage::failed("topic " + p.topic + " is not known to all nodes", ErrorCode::inconsistent_topic_id);
+    }
+  }
+  return {};
+}
+
+void add_ranges(Cut& cut, const wire::WeirBackupResponse& ends) {
+  for (const auto& p : ends.partitions) {
+    const auto topic = cut.catalog.topics.find(p.topic);
+    if (topic == cut.catalog.topics.end()) continue;
+    ++topic->second.partitions;
+    cut.partitions[{p.topic, p.partition}] = {p.start, p.last_stable, p.end, p.leader_epoch};
+  }
+  for (auto& [name, group] : cut.catalog.groups) {
+    std::erase_if(group.offsets, [&](const auto& offset) { return !cut.partitions.contains(offset.first); });
+    for (auto& [tp, position] : group.offsets) position.offset = std::min(position.offset, cut.partitions.at(tp).end);
+  }
+  std::vector<std::string> mirrored;
+  for (const auto& [name, topic] : cut.catalog.topics)
+    if (is_inbound_copy(topic.mark) && !topic.mark.starts_with(kRestoreMark)) mirrored.push_back(name);
+  if (!mirrored.empty())
+    cut.notes.push_back(
+        {copy::Note::Level::differs, "topic",
+         mirrored.front() + (mirrored.size() > 1 ? fmt::format(" and {} more", mirrored.size() - 1) : ""),
+         "it is still being copied, so a transaction may have reached only some of its partitions"});
+}
+
+Result<Cut> try_cut(client::Client& client, OwnLogs& logs, int32_t lease_ms) {
+  Cut cut;
+  TRY(logs.catch_up(client));
+  // A trial, so that no transaction waits for connections, or for a cut that will fail.
+  copy::Notes trial;
+  TRY_ASSIGN(const copy::Groups known, copy::read_groups(client, {}, trial));
+  TRY(complete_for_now(trial));
+
+  const auto id = load_be<int64_t>(as_bytes(auth::secret_bytes(8)).data());
+  TRY(ask_for_cut(client, {CutRequest::kHold, id, lease_ms}));
+  auto groups = copy::read_groups(client, {.known = &known}, cut.notes);
+  TRY_ASSIGN(const auto taken, ask_for_cut(client, {CutRequest::kCut, id, lease_ms}));
+  TRY_ASSIGN(cut.catalog.groups, std::move(groups));
+  cut.time_ms = taken.time_ms;
+  cut.next_producer_id = taken.next_producer_id;
+
+  std::map<TopicPartition, Offset> ends;
+  for (const auto& p : taken.partitions) ends[{p.topic, p.partition}] = p.end;
+  TRY(logs.read_to(client, ends, true));
+  TRY(complete_for_now(cut.notes));
+  TRY(add_topics(client, cut, taken));
+  add_ranges(cut, taken);
+  return cut;
+}
+
+Result<Cut> cut_patiently(client::Client& client, OwnLogs& logs) {
+  client::Patience patience(std::max(kCutPatienceMs, client.options().retry_ms), kCutPauseMsMax, client.options().stop);
+  for (int32_t lease_ms = kFirstLeaseMs;; client.forget_leaders()) {
+    Result<Cut> cut = try_cut(client, logs, lease_ms);
+    if (cut || !error_is_retriable(cut.code())) return cut;
+    if (!patience.pause()) {
+      return manage::failed("no consistent state could be read: " + manage::explain(cut.error()) +
+                            "; see `weir health`");
+    }
+    if (cut.code() == ErrorCode::request_timed_out) lease_ms = std::min(2 * lease_ms, CutRequest::kLeaseMsMax);
+  }
+}
+
+}  // namespace
+
+Result<std::set<Uuid>> topics_of_any_node(client::Client& client) {
+  TRY_ASSIGN(const auto first, client.retry([&] { return client.metadata(std::nullopt); }));
+  std::set<Uuid> ids;
+  for (const auto& topic : first.topics) ids.insert(topic.topic_id);
+  for (const auto& node : first.brokers) {
+    const wire::MetadataRequest request{.topics = std::nullopt, .allow_auto_topic_creation = false};
+    const auto known = client.call_node<wire::MetadataRequest, wire::MetadataResponse>(node.node_id, request, 12);
+    if (!known) continue;
+    for (const auto& topic : known->topics) ids.insert(topic.topic_id);
+  }
+  return ids;
+}
+
+void Cut::leave_out(const std::string& topic) {
+  const auto is_in_topic = [&](const auto& entry) { return entry.first.topic == topic; };
+  std::erase_if(partitions, is_in_topic);
+  for (auto& [name, group] : catalog.groups) std::erase_if(group.offsets, is_in_topic);
+  catalog.topics.erase(topic);
+}
+
+Result<std::vector<wire::UserScramCredentialRecord>> read_credentials(client::Client& client) {
+  TRY_ASSIGN(auto response, client.retry([&] { return ask_for_cut(client, {CutRequest::kUsers}); }));
+  return std::move(response.users);
+}
+
+Result<Cut> take_cut(client::Client& client) {
+  TRY_ASSIGN(const auto credentials, read_credentials(client));
+  const auto logs = std::make_shared<OwnLogs>();
+  TRY(logs->catch_up(client));  // little is then left to read after the cut, when a log may shrink at any time
+  TRY_ASSIGN(Cut cut, cut_patiently(client, *logs));
+  // A schema is registered before its records are written, so a later list lacks none.
+  const schema::RegistryClient registry(client::registry_transport(client.options()));
+  TRY_ASSIGN(cut.catalog.schemas, copy::read_schemas(registry, cut.notes));
+  TRY_ASSIGN(cut.catalog.access, copy::read_access(client, cut.notes));
+  TRY(copy::refuse_notes(cut.notes, copy::Note::Level::missing));
+
+  TRY_ASSIGN(const auto settings,
+             client.retry([&] { return manage::describe_settings(client, manage::Resource::broker, ""); }));
+  OwnEntries entries;
+  for (const manage::Setting& setting : settings)
+    if (setting.is_own && setting.value) entries.push_back({"setting", setting.name, *setting.value});
+  for (const auto& credential : credentials)
+    entries.push_back({"user", credential.name, std::string(as_string(wire::encode_versioned(credential, 0)))});
+  processor::OffsetsById unstable;
+  for (const auto& [tp, range] : cut.partitions)
+    if (range.last_stable < range.end) unstable[{cut.catalog.topics.at(tp.topic).id, tp.partition}] = range.last_stable;
+  cut.own.save = [logs, entries, unstable](const OwnState::Put& put) { return logs->save(entries, put, unstable); };
+  return cut;
+}
+
+}  // namespace weir::backup

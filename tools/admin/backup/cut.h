@@ -1,0 +1,39 @@
+#pragma once
+#include <map>
+#include <set>
+#include <string>
+
+#include "base/wire/messages/weir_backup.h"
+#include "tools/admin/backup/own_state.h"
+#include "tools/admin/copy/catalog.h"
+
+namespace weir::backup {
+
+/// What a cluster had committed at one moment (broker/txn/backup_cut.h). A transaction has its markers below the ends
+/// of all its partitions and its offsets in the groups, or neither. So a restore aborts those that are open.
+struct Cut {
+  struct Range {
+    Offset start = 0, last_stable = 0, end = 0;
+    LeaderEpoch leader_epoch = 0;
+  };
+  WallMillis time_ms = 0;           // by the cluster's clock
+  ProducerId next_producer_id = 0;  // above all that the cluster has given out
+  copy::Catalog catalog{};
+  std::map<TopicPartition, Range> partitions{};  // of the catalog's topics
+  OwnState own{};
+  copy::Notes notes{};              // for the user
+  std::set<std::string> deleted{};  // topics that were left out, because they were deleted after the cut
+
+  /// Takes a topic out, with the groups' offsets in it.
+  void leave_out(const std::string& topic);
+};
+
+/// The ids of the topics that any node lists. One node alone may lag behind, so that a new topic would seem deleted.
+Result<std::set<Uuid>> topics_of_any_node(client::Client& client);
+
+/// Tries again while leaders change. Fails if anything would be missing, as for want of a right.
+Result<Cut> take_cut(client::Client& client);
+/// Their stored keys. Fails unless the cluster has backups, and the user may see all of it.
+Result<std::vector<wire::UserScramCredentialRecord>> read_credentials(client::Client& client);
+
+}  // namespace weir::backup

@@ -1,0 +1,18 @@
+#pragma once
+#include <vector>
+
+#include "tools/admin/backup/prune_plan.h"
+#include "tools/admin/backup/target.h"
+
+namespace weir::backup {
+
+struct Pruned {
+  std::vector<int64_t> removed{}, kept{};
+  int64_t freed_bytes = 0;
+  copy::Review review{};
+};
+/// Removes backups, and the objects that no other needs. Removes nothing if the review has an objection. Its warnings
+/// go to the watcher before anything is removed.
+Result<Pruned> prune_backups(Target& target, const PruneOptions& options);
+
+}  // namespace weir::backup

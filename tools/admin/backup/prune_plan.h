@@ -1,0 +1,53 @@
+#pragma once
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/util/types.h"
+#include "base/util/uuid.h"
+#include "tools/admin/copy/review.h"
+
+/// Decides which backups go. No I/O and no clock.
+namespace weir::backup {
+
+struct PruneOptions {
+  /// A backup stays unless its cluster has `keep` newer ones that are not damaged, and it has this age.
+  int keep = 1;
+  std::optional<int64_t> older_than_ms{};
+  /// If there are any, exactly these go.
+  std::vector<int64_t> numbers{};
+  bool dry_run = false;
+  int wait_ms = 0;  // for the lock
+};
+
+struct PruneFacts {
+  struct Backup {
+    int64_t number = 0;
+    bool has_manifest = true;  // otherwise only `damage` is known
+    std::string damage{};      // such as "data/….weir is missing"; empty if none is known
+    bool was_read = false;     // all of it, by this command
+    WallMillis time_ms = 0;    // by the cluster's clock
+    WallMillis stored_ms = 0;  // by the store's
+    std::string cluster_id{};
+    std::vector<std::string> internal_topic_ids{};  // release 0.3.0 did not store them
+    std::map<Uuid, uint64_t> topics{};              // the sum of the end offsets of each
+    bool has_records = false;                       // apart from the cluster's own metrics
+    std::set<std::string> names{};                  // of subjects, jobs, users and rules, each with its kind
+  };
+  std::vector<Backup> backups{};  // by rising number
+  WallMillis now_ms = 0, store_now_ms = 0;
+};
+
+struct PrunePlan {
+  std::vector<int64_t> removed{}, kept{};
+  /// The plan relies on these being whole. It must not be carried out until they were read and it was made again.
+  std::vector<int64_t> unread{};
+  copy::Review review{};
+};
+/// Whether the backups are of different disks. Only then does the plan look at their `names`.
+bool spans_a_loss(const PruneFacts& facts);
+PrunePlan plan_prune(const PruneFacts& facts, const PruneOptions& options);
+
+}  // namespace weir::backup

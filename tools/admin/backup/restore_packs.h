@@ -1,0 +1,30 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tools/admin/backup/salvage.h"
+#include "tools/admin/backup/target.h"
+
+namespace weir::backup {
+
+using PartitionOffsets = std::map<TopicPartition, Offset>;
+
+/// What is wanted of one pack, and whole.
+struct PackPieces {
+  struct Piece {
+    const TopicPartition& tp;
+    const Extent& extent;
+    ConstBytes batches;
+    std::vector<OffsetRange> lost;
+  };
+  std::vector<Piece> pieces{};
+  Status damage{};  // of the pack, even if no piece has lost anything
+};
+
+/// Reads each pack once that has batches above the partitions' starts and above `from`, which may be empty.
+Status read_packs(Target& target, const Manifest& manifest, const char* step, const PartitionOffsets& from,
+                  const std::function<Status(const PackPieces&)>& each);
+
+}  // namespace weir::backup

@@ -1,0 +1,89 @@
+#include "tools/services/console/client_work.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/util/contain.h"
+#include "base/util/shares.h"
+
+namespace weir::console {
+
+ClientWork::~ClientWork() {
+  stop([] {});
+  for (Work& work : running_) work.thread.join();
+}
+
+void ClientWork::stop(std::function<void()> done) {
+  serving_ = false;
+  for (const Work& work : running_) work.output->cancel();
+  done();  // the threads may be waiting for this event loop, so they are joined after it has stopped
+}
+
+service::Route ClientWork::route(std::string method, std::string path, service::Permission permission,
+                                 Handler handler) {
+  auto run = [handler = std::move(handler)](client::Client& client, const service::Request& request,
+                                            Output& output) -> Status {
+    TRY_ASSIGN(service::Reply reply, handler(client, request));
+    output.begin(std::move(reply), false);
+    return {};
+  };
+  return {std::move(method), std::move(path), permission, on_thread(std::move(run), false)};
+}
+
+service::Route ClientWork::stream(std::string method, std::string path, service::Permission permission,
+                                  Streamer streamer) {
+  return {std::move(method), std::move(path), permission, on_thread(std::move(streamer), true)};
+}
+
+std::function<void(service::Request, service::Respond)> ClientWork::on_thread(Streamer run, bool streams) {
+  return [this, run = std::move(run), streams](service::Request request, service::Respond respond) {
+    loop_.post([this, run, streams, request = std::move(request), respond = std::move(respond)]() mutable {
+      begin(run, streams, std::move(request), respond);
+    });
+  };
+}
+
+void ClientWork::begin(const Streamer& run, bool streams, service::Request request, const service::Respond& respond) {
+  Result<client::ClientOptions> way = way_();
+  if (!way) {
+    return respond(
+        service::error_reply(503, "unavailable", "this node cannot connect to its own cluster: " + way.error().detail));
+  }
+  client::ClientOptions options = std::move(*way);
+  if (!serving_ || options.bootstrap.empty())
+    return respond(service::error_reply(503, "unavailable", "this node is not serving yet; use another one"));
+  Shares alike;
+  for (const Work& other : running_) alike.take(other.user, other.streams == streams ? 1 : 0);
+  if (!alike.has_room(request.rights.who().principal, kRequestsMax)) {
+    return respond(service::error_reply(429, "limit_reached",
+                                        "this node is busy with other requests like this one; try again in a moment"));
+  }
+  const auto output = std::make_shared<Output>(respond);
+  // A read that waits for a frozen node leaves time for another attempt, at the next leader.
+  options.connection.connect_timeout_ms = 2'000;
+  options.connection.request_timeout_ms = streams ? 4'000 : 10'000;
+  options.connection.client_id = "weir-dashboard";
+  if (!request.rights.of_node()) options.connection.act_for = request.rights.who();
+  options.retry_ms = 10'000;
+  options.stop = options.connection.abandon = &output->cancelled();
+  const auto work = running_.insert(running_.end(), {streams, request.rights.who().principal, output});
+  auto serve = [this, work, output, run, options = std::move(options), request = std::move(request)] {
+    output->end(contain("request", [&] {
+      client::Client client(options);
+      return run(client, request, *output);
+    }));
+    loop_.post([this, work] {
+      work->thread.join();
+      running_.erase(work);
+    });
+  };
+  const Status started = contain("request", [&] {
+    work->thread = std::thread(std::move(serve));
+    return Status();
+  });
+  if (started) return;
+  running_.erase(work);
+  output->end(started);
+}
+
+}  // namespace weir::console

@@ -1,0 +1,54 @@
+#pragma once
+#include <functional>
+#include <list>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "base/io/runtime.h"
+#include "base/service/service.h"
+#include "tools/admin/client/client.h"
+#include "tools/services/console/output.h"
+
+namespace weir::console {
+
+/// Serves routes whose work is that of a Kafka client. Each request gets a thread and a client of the node's own
+/// cluster, which acts for the request's user. So it passes the same checks as any other client, and an idle node pays
+/// nothing.
+class ClientWork final : public service::Service {
+ public:
+  /// Of each kind, at a time. Streams are counted apart, so that searches cannot keep actions out.
+  static constexpr size_t kRequestsMax = 16;
+  using Handler = std::function<Result<service::Reply>(client::Client&, const service::Request&)>;
+  /// Calls Output::begin() unless it fails, and returns soon after Output::cancelled() is set.
+  using Streamer = std::function<Status(client::Client&, const service::Request&, Output&)>;
+
+  /// Is called on the event loop. Says where the brokers are, and how this node proves who it is.
+  using Way = std::function<Result<client::ClientOptions>()>;
+
+  ClientWork(io::Runtime& loop, Way way) : loop_(loop), way_(std::move(way)) {}
+  ~ClientWork() override;
+
+  service::Route route(std::string method, std::string path, service::Permission permission, Handler handler);
+  service::Route stream(std::string method, std::string path, service::Permission permission, Streamer streamer);
+
+  void start() override { serving_ = true; }
+  void stop(std::function<void()> done) override;
+
+ private:
+  struct Work {
+    bool streams;
+    std::string user;
+    std::shared_ptr<Output> output;
+    std::thread thread{};
+  };
+  std::function<void(service::Request, service::Respond)> on_thread(Streamer run, bool streams);
+  void begin(const Streamer& run, bool streams, service::Request request, const service::Respond& respond);
+
+  io::Runtime& loop_;
+  const Way way_;
+  bool serving_ = false;
+  std::list<Work> running_;
+};
+
+}  // namespace weir::console
