@@ -13,7 +13,7 @@ BASE = "base/io base/wire/* base/config base/metrics base/auth base/tls"
 SERVICE = f"{BASE} base/service base/views"
 LOG = "base/io base/wire/* base/metrics log"
 REPLICATION = f"{BASE} log replication"
-BROKER = f"{SERVICE} log replication/* broker/context broker/setup broker/auth broker/clients"
+BROKER = f"{SERVICE} log replication/* broker/context broker/setup broker/security/auth broker/diagnosis/refusals"
 SQL = "processor processor/expr processor/functions processor/plan"
 MONITOR = f"{SERVICE} base/http processor/monitor/series"
 SERIES_HOST = f"{MONITOR} processor/monitor/alert processor/monitor/ingest processor/monitor/promql processor/monitor/host"
@@ -50,29 +50,29 @@ MAY_USE = {
     "replication/partition": f"{REPLICATION} replication/metadata",
     "replication/quorum": f"{REPLICATION} replication/metadata",
     "replication/controller": f"{REPLICATION} replication/*",
-    "broker": f"{BROKER} broker/security broker/api broker/net broker/fetch broker/group broker/txn broker/share",  # the node assembles them
+    "broker": f"{BROKER} broker/security broker/api broker/net broker/fetch broker/coordinators/group broker/coordinators/txn broker/coordinators/share",  # the node assembles them
     "broker/context": f"{SERVICE} log replication/*",
     "broker/setup": f"{SERVICE} log replication/*",
     "broker/security": f"{BROKER} broker/net",
-    "broker/clients": SERVICE,
+    "broker/diagnosis/refusals": SERVICE,
     "broker/diagnosis/clients": f"{BROKER} broker/local",
-    "broker/diagnosis/losses": f"{BROKER} broker/local broker/group broker/share broker/txn",
+    "broker/diagnosis/losses": f"{BROKER} broker/local broker/coordinators/group broker/coordinators/share broker/coordinators/txn",
     "broker/diagnosis/mutes": f"{SERVICE} broker/diagnosis/health broker/diagnosis/losses",
-    "broker/net": f"{BASE} replication broker/clients",
-    "broker/auth": f"{BASE} base/http",
+    "broker/net": f"{BASE} replication broker/diagnosis/refusals",
+    "broker/security/auth": f"{BASE} base/http",
     "broker/fetch": f"{BASE} replication/partition broker/net",
-    "broker/coordinator": BROKER,
-    "broker/group": f"{BROKER} broker/coordinator broker/txn broker/share",
-    "broker/txn": f"{BROKER} broker/coordinator broker/group broker/api",
-    "broker/share": f"{BROKER} broker/coordinator broker/group broker/net",
-    "broker/api": f"{BROKER} base/http broker/security broker/net broker/fetch broker/group broker/txn broker/share",
-    "broker/guard": f"{BROKER} broker/api",
-    "broker/local": f"{BROKER} broker/coordinator broker/group",
-    "broker/registry": f"{BROKER} base/schema broker/local",
-    "broker/mirror": f"{BROKER} broker/net",
-    "broker/events": f"{BROKER} broker/coordinator",
+    "broker/coordinators": BROKER,
+    "broker/coordinators/group": f"{BROKER} broker/coordinators broker/coordinators/txn broker/coordinators/share",
+    "broker/coordinators/txn": f"{BROKER} broker/coordinators broker/coordinators/group broker/api",
+    "broker/coordinators/share": f"{BROKER} broker/coordinators broker/coordinators/group broker/net",
+    "broker/api": f"{BROKER} base/http broker/security broker/net broker/fetch broker/coordinators/group broker/coordinators/txn broker/coordinators/share",
+    "broker/security/guard": f"{BROKER} broker/api",
+    "broker/local": f"{BROKER} broker/coordinators broker/coordinators/group",
+    "broker/services/registry": f"{BROKER} base/schema broker/local",
+    "broker/services/mirror": f"{BROKER} broker/net",
+    "broker/services/events": f"{BROKER} broker/coordinators",
     "broker/diagnosis/health": "base/service base/views",
-    "broker/diagnosis/status": f"{BROKER} broker broker/security broker/local broker/fetch broker/group broker/diagnosis/health broker/share broker/txn",
+    "broker/diagnosis/status": f"{BROKER} broker broker/security broker/local broker/fetch broker/coordinators/group broker/diagnosis/health broker/coordinators/share broker/coordinators/txn",
     "processor": "base/views",
     "processor/state": "base/wire base/service",  # RocksDB's threads work in the name of their job
     "processor/expr": "processor/functions",
@@ -116,7 +116,7 @@ MAY_USE = {
     "tools/admin/copy": f"{SERVICE} base/http base/schema tools/admin/client tools/admin/manage",
     # A backup replays the state logs with the code of the nodes.
     "tools/admin/backup": f"{SERVICE} base/s3 base/schema processor/host processor/state processor/monitor/alerting tools/admin/client tools/cluster tools/admin/copy tools/admin/manage",
-    "tools/services/mirror": f"{SERVICE} base/http base/schema broker/mirror tools/admin/client tools/admin/copy tools/admin/manage",
+    "tools/services/mirror": f"{SERVICE} base/http base/schema broker/services/mirror tools/admin/client tools/admin/copy tools/admin/manage",
     "tools/loadgen": f"{BASE} tools/admin/client tools/command",
     # Commands check scripts and rules without a node.
     "tools/cli": "base/* processor/* tools/admin/backup tools/admin/client tools/cluster tools/command tools/admin/copy tools/drill tools/admin/manage tools/services/mirror",

@@ -15,7 +15,7 @@ struct Login {
 };
 
 /// Checks credentials that arrive over HTTP against the users and tokens that the node's SASL listeners accept;
-/// broker/auth implements it. Any thread may use it. `done` is called once, on any thread. Errors:
+/// broker/security/auth implements it. Any thread may use it. `done` is called once, on any thread. Errors:
 /// sasl_authentication_failed, which is recorded and comes late; broker_not_available while the node is starting;
 /// limit_reached if too many checks are waiting.
 class Logins {

@@ -33,7 +33,7 @@ struct Refusal {
   bool operator==(const Refusal&) const = default;
 };
 
-/// Decides by the node's newest ACLs; broker/auth implements it. Any thread may use it.
+/// Decides by the node's newest ACLs; broker/security/auth implements it. Any thread may use it.
 class Authority {
  public:
   virtual ~Authority() = default;

@@ -16,9 +16,9 @@
 #include "broker/api/metering.h"
 #include "broker/api/repeated_bytes.h"
 #include "broker/api/tally.h"
-#include "broker/auth/node_authority.h"
-#include "broker/clients/client_table.h"
+#include "broker/diagnosis/refusals/client_table.h"
 #include "broker/net/peer_route.h"
+#include "broker/security/auth/node_authority.h"
 #include "broker/security/authenticator.h"
 #include "replication/call.h"
 

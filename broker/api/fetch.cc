@@ -1,6 +1,6 @@
 #include "broker/api/screen.h"
-#include "broker/auth/node_authority.h"
 #include "broker/fetch/fetch_handler.h"
+#include "broker/security/auth/node_authority.h"
 #include "broker/setup/listen_plan.h"
 
 namespace weir::broker {

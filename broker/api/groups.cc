@@ -3,11 +3,11 @@
 #include "broker/api/handlers.h"
 #include "broker/api/listing.h"
 #include "broker/api/screen.h"
-#include "broker/group/member_requests.h"
-#include "broker/group/offset_requests.h"
-#include "broker/group/share_offset_requests.h"
-#include "broker/group/streams_requests.h"
-#include "broker/share/share_coordinator.h"
+#include "broker/coordinators/group/member_requests.h"
+#include "broker/coordinators/group/offset_requests.h"
+#include "broker/coordinators/group/share_offset_requests.h"
+#include "broker/coordinators/group/streams_requests.h"
+#include "broker/coordinators/share/share_coordinator.h"
 
 namespace weir::broker {
 namespace {

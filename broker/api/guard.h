@@ -22,7 +22,7 @@ struct Access {
 /// Declares the guard of an API. It runs before the handler, unless the client may do everything. It either responds
 /// and returns false, or returns true after it has taken out of `body` what is not allowed, and has wrapped `reply` to
 /// put the errors into the response (screen.h). Those of Produce and Fetch are beside their handlers, all others in
-/// broker/guard. Kafka: KafkaApis and ControllerApis.
+/// broker/security/guard. Kafka: KafkaApis and ControllerApis.
 #define WEIR_GUARD(Name) bool guard(const Access& access, wire::Name##Request& body, Reply<wire::Name##Response>& reply)
 
 #define HANDLER(Name, snake, operation, resource, quota) WEIR_GUARD(Name);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/clients/client_table.h"
+#include "broker/diagnosis/refusals/client_table.h"
 #include "broker/fetch/fetch_handler.h"
 
 namespace weir::broker {

@@ -7,7 +7,7 @@
 #include "broker/api/produce_checks.h"
 #include "broker/api/screen.h"
 #include "broker/context/topic_creator.h"
-#include "broker/txn/txn_participant.h"
+#include "broker/coordinators/txn/txn_participant.h"
 #include "log/validator.h"
 #include "replication/controller/topics.h"
 #include "replication/partition/copy.h"

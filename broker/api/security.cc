@@ -7,7 +7,7 @@
 
 #include "base/wire/apis.h"
 #include "broker/api/handlers.h"
-#include "broker/auth/node_authority.h"
+#include "broker/security/auth/node_authority.h"
 #include "broker/security/refusal_report.h"
 #include "replication/controller/refusals.h"
 #include "replication/controller/security.h"

@@ -2,8 +2,8 @@
 
 #include "broker/api/handlers.h"
 #include "broker/context/topic_settings.h"
-#include "broker/group/heartbeat.h"
-#include "broker/share/share_sessions.h"
+#include "broker/coordinators/group/heartbeat.h"
+#include "broker/coordinators/share/share_sessions.h"
 
 /// ShareFetch and ShareAcknowledge (KIP-932).
 namespace weir::broker {

@@ -6,7 +6,7 @@
 
 #include "base/service/flink_clients.h"
 #include "base/text/ip_address.h"
-#include "broker/clients/client_table.h"
+#include "broker/diagnosis/refusals/client_table.h"
 #include "replication/call.h"
 
 namespace weir::broker {

@@ -5,9 +5,9 @@
 #include "broker/api/handlers.h"
 #include "broker/api/listing.h"
 #include "broker/context/topic_creator.h"
-#include "broker/group/offset_requests.h"
-#include "broker/txn/txn_coordinator.h"
-#include "broker/txn/txn_participant.h"
+#include "broker/coordinators/group/offset_requests.h"
+#include "broker/coordinators/txn/txn_coordinator.h"
+#include "broker/coordinators/txn/txn_participant.h"
 #include "replication/call.h"
 
 namespace weir::broker {

@@ -1,5 +1,5 @@
 #include "broker/api/handlers.h"
-#include "broker/txn/txn_coordinator.h"
+#include "broker/coordinators/txn/txn_coordinator.h"
 #include "replication/metadata/security_records.h"
 
 namespace weir::broker {

@@ -1,5 +1,5 @@
 #include "broker/api/handlers.h"
-#include "broker/auth/node_authority.h"
+#include "broker/security/auth/node_authority.h"
 
 namespace weir::broker {
 namespace {

@@ -2,7 +2,7 @@
 #include "base/util/flatten.h"
 #include "base/util/gather.h"
 #include "broker/api/handlers.h"
-#include "broker/group/copied_offsets.h"
+#include "broker/coordinators/group/copied_offsets.h"
 #include "replication/partition/copy.h"
 
 namespace weir::broker {

@@ -5,7 +5,7 @@
 
 namespace weir::broker {
 
-/// Appends to and reads the entities of partitions that this node leads. Implemented in broker/events. Lives on shard
+/// Appends to and reads the entities of partitions that this node leads. Implemented in broker/services/events. Lives on shard
 /// 0.
 class EventService {
  public:

@@ -2,11 +2,11 @@
 
 #include "base/service/registry_form.h"
 #include "base/wire/messages/weir_call.h"
-#include "broker/auth/node_authority.h"
 #include "broker/context/topic_creator.h"
 #include "broker/context/topic_settings.h"
 #include "broker/local/local_state_log.h"
 #include "broker/local/partition_client.h"
+#include "broker/security/auth/node_authority.h"
 #include "replication/call.h"
 
 namespace weir::broker {

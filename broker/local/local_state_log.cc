@@ -6,7 +6,7 @@
 #include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "base/util/gather.h"
-#include "broker/coordinator/coordinator_runtime.h"
+#include "broker/coordinators/coordinator_runtime.h"
 
 namespace weir::broker {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/util/buffer.h"
 #include "base/util/check.h"
 #include "base/util/fifo.h"
-#include "broker/clients/cause.h"
+#include "broker/diagnosis/refusals/cause.h"
 #include "broker/net/client_session.h"
 #include "broker/net/frame_socket.h"
 #include "broker/net/net_memory.h"

@@ -15,13 +15,13 @@
 #include "base/wire/messages/api_versions.h"
 #include "base/wire/messages/sasl_authenticate.h"
 #include "base/wire/messages/sasl_handshake.h"
-#include "broker/auth/http_logins.h"
-#include "broker/auth/node_authority.h"
-#include "broker/auth/sasl_server.h"
-#include "broker/clients/client_table.h"
 #include "broker/context/delayed_tasks.h"
 #include "broker/context/services.h"
+#include "broker/diagnosis/refusals/client_table.h"
 #include "broker/net/connection.h"
+#include "broker/security/auth/http_logins.h"
+#include "broker/security/auth/node_authority.h"
+#include "broker/security/auth/sasl_server.h"
 #include "broker/setup/listen_plan.h"
 
 namespace weir::broker {

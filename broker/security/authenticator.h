@@ -14,7 +14,7 @@ struct SaslSettings;
 struct Services;
 
 /// Carries out the logins on a node's SASL listeners, and checks those that arrive over HTTP. The mechanisms are in
-/// broker/auth. Lives on the event loop; only the methods of auth::Logins are for any thread.
+/// broker/security/auth. Lives on the event loop; only the methods of auth::Logins are for any thread.
 class Authenticator : public auth::Logins {
  public:
   /// Null without a SASL listener. Call it once `node.peer_listeners` is filled. Errors: invalid_config, naming the key

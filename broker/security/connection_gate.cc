@@ -9,7 +9,7 @@
 #include "base/config/listener_settings.h"
 #include "base/io/os_socket.h"
 #include "base/util/diag.h"
-#include "broker/clients/client_table.h"
+#include "broker/diagnosis/refusals/client_table.h"
 #include "broker/setup/listen_plan.h"
 
 namespace weir::broker {

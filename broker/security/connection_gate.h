@@ -6,8 +6,8 @@
 
 #include "base/config/config.h"
 #include "base/io/runtime.h"
-#include "broker/auth/quota_connections.h"
 #include "broker/context/delayed_tasks.h"
+#include "broker/security/auth/quota_connections.h"
 
 namespace weir::io {
 class Resolver;

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
-#include "broker/auth/authorizer.h"
+#include "broker/security/auth/authorizer.h"
 
 namespace weir::broker {
 namespace {

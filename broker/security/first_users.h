@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/auth/first_user.h"
 #include "broker/context/services.h"
+#include "broker/security/auth/first_user.h"
 
 /// The users of `weir format --add-scram`. They wait in the log directory until the node's first start.
 namespace weir::broker {

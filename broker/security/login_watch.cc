@@ -7,10 +7,10 @@
 
 #include "base/text/printable.h"
 #include "base/util/diag.h"
-#include "broker/auth/login_trial.h"
-#include "broker/auth/node_authority.h"
 #include "broker/context/services.h"
 #include "broker/net/peer_route.h"
+#include "broker/security/auth/login_trial.h"
+#include "broker/security/auth/node_authority.h"
 #include "broker/security/authenticator.h"
 #include "broker/setup/listen_plan.h"
 

@@ -4,8 +4,8 @@
 
 #include "base/text/printable.h"
 #include "base/util/diag.h"
-#include "broker/auth/node_authority.h"
 #include "broker/context/services.h"
+#include "broker/security/auth/node_authority.h"
 
 namespace weir::broker {
 

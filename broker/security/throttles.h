@@ -5,7 +5,7 @@
 #include <mutex>
 
 #include "base/service/routes.h"
-#include "broker/auth/quota_budgets.h"
+#include "broker/security/auth/quota_budgets.h"
 #include "broker/security/connection_gate.h"
 
 namespace weir::broker {

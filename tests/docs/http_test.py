@@ -69,7 +69,7 @@ def source_is_described():
     code = [path for folder in ("web", "broker", "processor/host", "processor/monitor", "tools/services/console", "tools/services/mirror")
             for path in (ROOT / folder).rglob("*.cc")]
     routing = source("web/http/routes.cc", "web/http/login_route.h", "processor/monitor/promql/api.h", "processor/monitor/alerting/alert_api.cc",
-                     "processor/monitor/alerting/rule_tests.cc", "broker/registry/decision.cc",
+                     "processor/monitor/alerting/rule_tests.cc", "broker/services/registry/decision.cc",
                      *(path for path in code if re.search(r"RouteTable&|service::Route ", source(path))))
     named = set(re.findall(r'"(/(?:v1|api|-)/[\w./-]*?)(?:/?\*)?"', routing)) | {"/healthz", "/readyz", "/metrics"}
     named |= {"/api/v1/" + name for name in re.findall(r'path == "(\w[\w/]+)"', source("processor/monitor/promql/api.cc"))}

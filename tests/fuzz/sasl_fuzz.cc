@@ -8,9 +8,9 @@
 #include "base/auth/scram_client.h"
 #include "base/auth/token_text.h"
 #include "base/util/check.h"
-#include "broker/auth/jwt.h"
-#include "broker/auth/mechanisms.h"
-#include "tests/broker/auth/signer.h"
+#include "broker/security/auth/jwt.h"
+#include "broker/security/auth/mechanisms.h"
+#include "tests/broker/security/auth/signer.h"
 
 using namespace weir;
 using namespace weir::broker;

@@ -10,7 +10,7 @@
 #include "base/tls/key_store.h"
 #include "base/tls/principal_rules.h"
 #include "base/util/check.h"
-#include "broker/auth/first_user.h"
+#include "broker/security/auth/first_user.h"
 
 using namespace weir;
 

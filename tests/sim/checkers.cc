@@ -6,9 +6,9 @@
 
 #include "base/wire/record_batch.h"
 #include "broker/context/services.h"
-#include "broker/group/group_coordinator.h"
-#include "broker/share/share_sessions.h"
-#include "broker/txn/txn_coordinator.h"
+#include "broker/coordinators/group/group_coordinator.h"
+#include "broker/coordinators/share/share_sessions.h"
+#include "broker/coordinators/txn/txn_coordinator.h"
 
 namespace weir::sim {
 namespace {

@@ -142,7 +142,7 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return broker::faults().complete_before_markers; }},
       {"leaderless-without-marker", "a partition that has no leader when a transaction ends never gets its marker",
        +[]() -> bool& { return broker::faults().leaderless_without_marker; },
-       "tests/broker/txn/led_transactions_test.cc"},
+       "tests/broker/coordinators/txn/led_transactions_test.cc"},
       {"prepared-not-resumed", "a new coordinator does not write the markers of prepared transactions",
        +[]() -> bool& { return broker::faults().prepared_not_resumed; }},
       {"transaction-not-verified", "a partition takes transactional records without asking the coordinator",

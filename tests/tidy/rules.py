@@ -20,11 +20,11 @@ MUTEX_EXCEPTIONS = {
     "processor/outside_wait.h": "the event loop reads what the thread of a job waits for",
     "processor/host/registries.cc": "the workers of a job share what the registry has told them",
     "base/service/subject.cc": "the watchdog reads what each thread works on",
-    "broker/auth/node_authority.h": "jobs, queries and the web server ask for decisions on their own threads",
+    "broker/security/auth/node_authority.h": "jobs, queries and the web server ask for decisions on their own threads",
     "broker/security/throttles.h": "requests over HTTP draw on the same budgets as those on the event loop",
     "base/auth/scram_client.cc": "the connections of several threads share a salted password",
     "base/auth/token_client.cc": "the connections of several threads share a token",
-    "broker/auth/login_checks.h": "the web server asks on its own thread whether a login still holds",
+    "broker/security/auth/login_checks.h": "the web server asks on its own thread whether a login still holds",
     "base/schema/registry_client.cc": "the workers of a job share the schemas that they have fetched",
     "base/http/http_pool.cc": "requests are handed to the thread that sends them",
     "processor/monitor/host/query_threads.cc": "queries have threads of their own, and wait there for their turn",
@@ -41,7 +41,7 @@ HOMES = (
     (re.compile(r"\b(posix_spawnp?|popen)\("), ("base/io/", "tests/"), "start programs with base/io/child_process.h"),
     (re.compile(r"__builtin_mul_overflow\(.*[Ii]nt128"), (), "compare with a bound: on arm64, Clang 16 calls __muloti4, which libgcc lacks"),
 )
-# Every refusal is counted (broker/clients/README.md), so in broker/ and web/ only these files respond or hang up: (pattern, homes).
+# Every refusal is counted (broker/diagnosis/refusals/README.md), so in broker/ and web/ only these files respond or hang up: (pattern, homes).
 RESPONDERS = ("broker/api/dispatch.", "broker/security/authenticator.", "broker/net/connection.")
 EXITS = (
     (re.compile(r"\b(ReplyTicket|encode_response|close_when_sent)\b"), RESPONDERS),

@@ -33,7 +33,7 @@ PLACE = "the one reader of the prefix LINE:COLUMN, which is a format and has no 
 # The only places that may look into such a text: (file, name) and the reason.
 EXCEPTIONS = {
     ("base/auth/scram_messages.cc", "message"): NO_TEXT,
-    ("broker/auth/mechanisms.cc", "message"): NO_TEXT,
+    ("broker/security/auth/mechanisms.cc", "message"): NO_TEXT,
     ("broker/context/topic_creator.cc", "next_warning_"): NO_TEXT,
     ("processor/monitor/alert/yaml_documents.cc", "message"): FOREIGN,
     ("processor/sinks/postgres_connection.cc", "message"): FOREIGN,

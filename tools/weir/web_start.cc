@@ -5,8 +5,8 @@
 
 #include "base/auth/guessing.h"
 #include "base/util/diag.h"
-#include "broker/auth/node_authority.h"
 #include "broker/diagnosis/clients/http_tally.h"
+#include "broker/security/auth/node_authority.h"
 #include "broker/security/authenticator.h"
 #include "broker/security/listener_security.h"
 #include "broker/security/login_watch.h"

@@ -7,9 +7,9 @@
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
-#include "broker/auth/quota_connections.h"
 #include "broker/diagnosis/clients/client_views.h"
 #include "broker/diagnosis/clients/refusal_text.h"
+#include "broker/security/auth/quota_connections.h"
 
 namespace weir::broker {
 namespace {

@@ -3,8 +3,8 @@
 #include <atomic>
 
 #include "base/text/json_fields.h"
-#include "broker/clients/client_table.h"
 #include "broker/context/services.h"
+#include "broker/diagnosis/refusals/client_table.h"
 
 namespace weir::broker {
 namespace {

@@ -2,7 +2,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/clients/client_table.h"
+#include "broker/diagnosis/refusals/client_table.h"
 
 namespace weir::broker {
 

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "base/util/own_topics.h"
+#include "broker/coordinators/share/share_sessions.h"
 #include "broker/setup/log_dir.h"
-#include "broker/share/share_sessions.h"
 #include "log/losses.h"
 #include "log/returned.h"
 

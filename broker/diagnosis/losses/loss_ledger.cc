@@ -10,8 +10,8 @@
 #include "base/text/printable.h"
 #include "base/text/url_text.h"
 #include "base/util/gather.h"
-#include "broker/group/group_coordinator.h"
-#include "broker/share/share_sessions.h"
+#include "broker/coordinators/group/group_coordinator.h"
+#include "broker/coordinators/share/share_sessions.h"
 
 namespace weir::broker {
 namespace {

@@ -8,9 +8,9 @@
 
 #include "base/service/first_findings.h"
 #include "base/text/duration.h"
-#include "broker/group/group_coordinator.h"
-#include "broker/share/share_coordinator.h"
-#include "broker/txn/txn_coordinator.h"
+#include "broker/coordinators/group/group_coordinator.h"
+#include "broker/coordinators/share/share_coordinator.h"
+#include "broker/coordinators/txn/txn_coordinator.h"
 
 namespace weir::broker {
 namespace {

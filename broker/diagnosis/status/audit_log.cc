@@ -9,10 +9,10 @@
 #include "base/text/json_fields.h"
 #include "base/text/printable.h"
 #include "base/util/diag.h"
-#include "broker/auth/node_authority.h"
 #include "broker/diagnosis/status/action_summary.h"
 #include "broker/diagnosis/status/event_log.h"
 #include "broker/diagnosis/status/range_route.h"
+#include "broker/security/auth/node_authority.h"
 #include "broker/security/authenticator.h"
 #include "broker/security/refusal_report.h"
 

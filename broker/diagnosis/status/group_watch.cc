@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/util/gather.h"
+#include "broker/coordinators/group/group_coordinator.h"
 #include "broker/diagnosis/status/group_views.h"
-#include "broker/group/group_coordinator.h"
 
 namespace weir::broker {
 namespace {

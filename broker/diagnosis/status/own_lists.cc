@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/group/group_coordinator.h"
-#include "broker/share/share_coordinator.h"
+#include "broker/coordinators/group/group_coordinator.h"
+#include "broker/coordinators/share/share_coordinator.h"
 
 namespace weir::broker {
 namespace {

@@ -1,9 +1,9 @@
 #include "broker/diagnosis/status/own_state.h"
 
 #include "base/util/version.h"
+#include "broker/coordinators/txn/txn_coordinator.h"
 #include "broker/diagnosis/status/process_usage.h"
 #include "broker/setup/log_dir.h"
-#include "broker/txn/txn_coordinator.h"
 
 namespace weir::broker {
 namespace {

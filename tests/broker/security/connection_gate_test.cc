@@ -1,7 +1,7 @@
 #include "broker/security/connection_gate.h"
 
 #include "base/wire/messages/api_versions.h"
-#include "broker/clients/client_table.h"
+#include "broker/diagnosis/refusals/client_table.h"
 #include "broker/setup/listen_plan.h"
 #include "tests/broker/quota_world.h"
 

@@ -1,6 +1,6 @@
 #include "broker/security/throttles.h"
 
-#include "broker/auth/node_authority.h"
+#include "broker/security/auth/node_authority.h"
 #include "tests/broker/quota_world.h"
 
 namespace weir::broker {

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "base/service/partitions.h"
-#include "broker/events/event_headers.h"
-#include "broker/events/event_store.h"
+#include "broker/services/events/event_headers.h"
+#include "broker/services/events/event_store.h"
 
 namespace weir::sim {
 namespace {

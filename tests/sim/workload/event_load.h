@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/service/service.h"
-#include "broker/events/event_client.h"
+#include "broker/services/events/event_client.h"
 #include "tests/sim/sim_world.h"
 
 namespace weir::sim {

@@ -2,7 +2,7 @@
 #include <optional>
 
 #include "base/wire/messages/weir_copy.h"
-#include "broker/mirror/copier.h"
+#include "broker/services/mirror/copier.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/workload/client.h"
 

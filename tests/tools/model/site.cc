@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "broker/registry/schema_registry.h"
+#include "broker/services/registry/schema_registry.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/services/mirror/mirror_service.h"
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/service/service.h"
-#include "broker/mirror/copier.h"
+#include "broker/services/mirror/copier.h"
 #include "tools/admin/client/client.h"
 
 namespace weir::mirror {

@@ -36,7 +36,7 @@ struct NodeReport {
 
 /// Something that the logs will not show later. A partition has one note for each kind.
 struct Incident {
-  /// "deleted", "diverged" and "doubt" as in broker/mirror/copier.h; "written" at the source after the cut.
+  /// "deleted", "diverged" and "doubt" as in broker/services/mirror/copier.h; "written" at the source after the cut.
   std::string kind{};
   std::string topic{}, topic_id{};  // the id is the copy's
   PartitionId partition = 0;

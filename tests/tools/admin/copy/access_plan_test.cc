@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <random>
 
-#include "broker/auth/authorizer.h"
+#include "broker/security/auth/authorizer.h"
 
 namespace weir::copy {
 namespace {
