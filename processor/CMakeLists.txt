@@ -9,12 +9,12 @@ weir_library(weir_processor HOT expr aggregates functions formats formats/json f
 find_library(WEIR_HIREDIS hiredis REQUIRED)
 find_path(WEIR_LIBPQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)  # the library itself is loaded when a job needs it
 find_path(WEIR_MARIADB_INCLUDE mariadb/mysql.h REQUIRED)  # likewise
-weir_library(weir_sinks HOT sinks cassandra files WARM files/file_list files/part_batches files/part_note files/part_target files/*_store DEPS weir_series weir_s3 weir_tls ${WEIR_HIREDIS} dl)
+weir_library(weir_sinks HOT sinks sinks/cassandra sinks/files WARM sinks/files/file_list sinks/files/part_batches sinks/files/part_note sinks/files/part_target sinks/files/*_store DEPS weir_series weir_s3 weir_tls ${WEIR_HIREDIS} dl)
 target_include_directories(weir_sinks_hot SYSTEM PRIVATE ${WEIR_LIBPQ_INCLUDE})
-weir_library(weir_jobs HOT host/job_bridge host/job_sink host/job_scan_*
-  WARM host/job_status host/job_table host/job_scheduler host/job_view host/status_writer
-       host/job_scripts host/job_placer host/job_host
-  COLD host DEPS weir_sinks weir_log)
+weir_library(weir_jobs HOT host/run/job_bridge host/run/job_sink host/run/job_scan_*
+  WARM host/jobs/job_status host/jobs/job_table host/run/job_scheduler host/run/job_view host/run/status_writer
+       host/jobs/job_scripts host/homes/job_placer host/jobs/job_host
+  COLD host/jobs host/homes host/run host/select host/handover DEPS weir_sinks weir_log)
 find_path(WEIR_PROTOZERO_INCLUDE protozero/pbf_reader.hpp REQUIRED)
 weir_library(weir_series HOT monitor/series monitor/promql DEPS weir_processor)
 find_library(WEIR_YAML yaml-cpp REQUIRED)

@@ -1,7 +1,7 @@
 weir_test(weir_util_tests DIRS base/util base/text DEPS weir_util)
 weir_test(weir_wire_tests DIRS base/wire DEPS weir_wire)
 weir_test(weir_config_tests DIRS base/config base/metrics DEPS weir_config weir_metrics)
-weir_test(weir_http_tests THREADS DIRS base/http base/s3 DEPS weir_http weir_s3)
+weir_test(weir_http_tests THREADS DIRS base/http base/objects/s3 DEPS weir_http weir_s3)
 weir_test(weir_schema_tests DIRS base/schema DEPS weir_schema)
 add_subdirectory(sim)
 weir_test(weir_io_tests THREADS DIRS base/io base/service base/views SOURCES base/io/backend.cc DEPS weir_service weir_sim_io weir_io_backends weir_io)
@@ -11,7 +11,7 @@ weir_test(weir_log_tests DIRS log log/journal log/segment log/partition log/reco
 weir_test(weir_replication_tests DIRS replication/quorum replication/metadata replication/controller replication/decider replication/partition
   DEPS weir_replication weir_sim_io OPTIMIZE LONG QuorumRandom.* Replicas.NothingAcknowledgedIsLost*)
 weir_test(weir_processor_tests DIRS processor processor/sql processor/plan processor/expr processor/aggregates processor/functions processor/formats processor/formats/json processor/formats/avro processor/formats/protobuf processor/formats/parquet processor/handover processor/ops processor/state processor/job sql DEPS weir_processor weir_io_backends zstd ${WEIR_SIMDJSON})
-weir_test(weir_sinks_tests THREADS DIRS processor/sinks processor/files processor/cassandra DEPS weir_sinks weir_sim_io)
+weir_test(weir_sinks_tests THREADS DIRS processor/sinks processor/sinks/files processor/sinks/cassandra DEPS weir_sinks weir_sim_io)
 weir_test(weir_series_tests DIRS processor/monitor/series processor/monitor/promql DEPS weir_series zstd ${WEIR_SIMDJSON})
 weir_test(weir_alert_tests DIRS processor/monitor/template processor/monitor/alert processor/monitor/notify DEPS weir_monitor LONG Detectors.FindTheAnomalies*)
 add_subdirectory(processor/monitor/alert)
@@ -24,7 +24,7 @@ weir_test(weir_broker_tests DIRS broker broker/context broker/setup broker/secur
 weir_test(weir_node_tests THREADS DIRS broker/real DEPS weir_broker weir_io_backends)
 weir_test(weir_auth_tests THREADS DIRS base/auth broker/security/auth DEPS weir_broker_auth weir_sim_io)
 weir_test(weir_health_tests DIRS broker/diagnosis/health DEPS weir_health)
-weir_test(weir_jobs_tests DIRS processor/host broker/local broker/diagnosis/status broker/diagnosis/refusals broker/diagnosis/clients broker/diagnosis/losses broker/diagnosis/mutes broker/services/registry DEPS weir_jobs weir_sim)
+weir_test(weir_jobs_tests DIRS processor/host/jobs processor/host/homes processor/host/run processor/host/select processor/host/handover broker/local broker/diagnosis/status broker/diagnosis/refusals broker/diagnosis/clients broker/diagnosis/losses broker/diagnosis/mutes broker/services/registry DEPS weir_jobs weir_sim)
 weir_test(weir_monitor_tests DIRS processor/monitor/ingest processor/monitor/host processor/monitor/alerting processor/monitor/results broker/services/events DEPS weir_monitor weir_sim weir_io_backends OPTIMIZE
   LONG AlertFailover.* AlertHost.Failovers* EventStore.NoUpdateIsLost*)
 weir_test(weir_copier_tests DIRS broker/services/mirror DEPS weir_sim)

@@ -15,6 +15,7 @@ LOG = "base/io base/wire/* base/metrics log"
 REPLICATION = f"{BASE} log replication"
 BROKER = f"{SERVICE} log replication/* broker/context broker/setup broker/security/auth broker/diagnosis/refusals"
 SQL = "processor processor/expr processor/functions processor/plan"
+HOST = f"base/schema {SERVICE} log {SQL} processor/aggregates processor/formats processor/sql processor/state processor/job processor/sinks/* processor/handover processor/host/*"
 MONITOR = f"{SERVICE} base/http processor/monitor/series"
 SERIES_HOST = f"{MONITOR} processor/monitor/alert processor/monitor/ingest processor/monitor/promql processor/monitor/host"
 MAY_USE = {
@@ -31,7 +32,7 @@ MAY_USE = {
     "base/metrics": "",
     "base/http": "",
     "base/auth": "base/config base/http",
-    "base/s3": "base/auth base/http",
+    "base/objects/s3": "base/auth base/http",
     "base/tls": "base/io base/config",
     "base/views": "base/auth",
     "base/service": f"{BASE} base/views",
@@ -89,11 +90,16 @@ MAY_USE = {
     "processor/sql": f"base/schema base/http {SQL} processor/aggregates processor/formats/*",
     "processor/ops": f"{SQL} processor/aggregates processor/formats processor/state",
     "processor/job": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/ops processor/sql processor/state",
-    "processor/sinks": f"{SERVICE} base/http {SQL} processor/files processor/sql processor/formats/*",
-    "processor/files": f"{SERVICE} base/s3 {SQL} processor/formats/* processor/sinks",
-    "processor/cassandra": f"{SERVICE} {SQL} processor/formats/* processor/sinks",
+    "processor/sinks": f"{SERVICE} base/http {SQL} processor/sinks/files processor/sql processor/formats/*",
+    "processor/sinks/files": f"{SERVICE} base/objects/s3 {SQL} processor/formats/* processor/sinks",
+    "processor/sinks/cassandra": f"{SERVICE} {SQL} processor/formats/* processor/sinks",
     "processor/handover": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/job processor/ops processor/sql",
-    "processor/host": f"base/schema {SERVICE} log {SQL} processor/aggregates processor/formats processor/sql processor/state processor/job processor/sinks processor/files processor/handover",
+    "processor/host": "",
+    "processor/host/jobs": HOST,
+    "processor/host/homes": HOST,
+    "processor/host/run": HOST,
+    "processor/host/select": HOST,
+    "processor/host/handover": HOST,
     "processor/monitor/series": "base/metrics",
     "processor/monitor/promql": MONITOR,
     "processor/monitor/ingest": f"{MONITOR} processor/monitor/alert",
@@ -102,7 +108,7 @@ MAY_USE = {
     "processor/monitor/notify": f"{MONITOR} processor/monitor/alert processor/monitor/template",
     "processor/monitor/host": SERIES_HOST,
     "processor/monitor/alerting": f"{SERIES_HOST} processor/monitor/notify",
-    "processor/monitor/results": f"{SERIES_HOST} processor/expr processor/job processor/host",  # the only bridge to SQL
+    "processor/monitor/results": f"{SERIES_HOST} processor/expr processor/job processor/host/*",  # the only bridge to SQL
     "web/live": "base/io base/auth base/service base/views web/http",
     "web/http": "base/io base/auth base/tls base/metrics base/service base/views web/live",
     "web/api": "base/service",
@@ -115,7 +121,7 @@ MAY_USE = {
     "tools/services/console": f"{SERVICE} base/schema tools/admin/client tools/cluster tools/drill tools/admin/manage",
     "tools/admin/copy": f"{SERVICE} base/http base/schema tools/admin/client tools/admin/manage",
     # A backup replays the state logs with the code of the nodes.
-    "tools/admin/backup": f"{SERVICE} base/s3 base/schema processor/host processor/state processor/monitor/alerting tools/admin/client tools/cluster tools/admin/copy tools/admin/manage",
+    "tools/admin/backup": f"{SERVICE} base/objects/s3 base/schema processor/host/* processor/state processor/monitor/alerting tools/admin/client tools/cluster tools/admin/copy tools/admin/manage",
     "tools/services/mirror": f"{SERVICE} base/http base/schema broker/services/mirror tools/admin/client tools/admin/copy tools/admin/manage",
     "tools/loadgen": f"{BASE} tools/admin/client tools/command",
     # Commands check scripts and rules without a node.

@@ -4,7 +4,7 @@
 
 namespace weir::service {
 
-/// Begins the ids of the Kafka clients of a job that is handed over to Flink (processor/host/flink_fence.h).
+/// Begins the ids of the Kafka clients of a job that is handed over to Flink (processor/host/handover/flink_fence.h).
 inline constexpr std::string_view kFlinkClientPrefix = "weir-flink-";
 
 /// Whether the name of an attempt follows the prefix. Other clients and groups are ordinary ones.

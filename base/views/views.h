@@ -527,7 +527,7 @@ struct JobStepView {
   }
 };
 
-/// What only the course of a job's figures shows. Its host keeps it (processor/host/job_trends.h).
+/// What only the course of a job's figures shows. Its host keeps it (processor/host/run/job_trends.h).
 struct JobTrendsView {
   std::optional<WallMillis> waiting_since_ms;  // for something, without a break
   std::optional<WallMillis> lagging_since_ms;  // it has had records to read ever since

@@ -6,7 +6,7 @@
 #include "base/service/subject.h"
 #include "base/util/contain.h"
 #include "base/wire/record_batch.h"
-#include "processor/files/file_source.h"
+#include "processor/sinks/files/file_source.h"
 #include "processor/sinks/jdbc_reader.h"
 
 namespace weir::processor {

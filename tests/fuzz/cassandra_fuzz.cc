@@ -1,5 +1,5 @@
 // What a server that a script has named may send.
-#include "processor/cassandra/protocol.h"
+#include "processor/sinks/cassandra/protocol.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (std::string_view rest = weir::as_string({data, size});;) {

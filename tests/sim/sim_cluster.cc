@@ -5,7 +5,7 @@
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "broker/setup/log_dir.h"
-#include "processor/host/job_host.h"
+#include "processor/host/jobs/job_host.h"
 #include "tests/sim/loop_thread.h"
 #include "tests/sim/sim_runtime.h"
 

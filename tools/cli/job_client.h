@@ -2,9 +2,9 @@
 #include <optional>
 #include <string>
 
-#include "processor/host/handover_messages.h"
-#include "processor/host/job_definition.h"
-#include "processor/host/job_messages.h"
+#include "processor/host/handover/handover_messages.h"
+#include "processor/host/jobs/job_definition.h"
+#include "processor/host/jobs/job_messages.h"
 #include "processor/sql/dialect.h"
 #include "tools/admin/client/route_call.h"
 

@@ -2,7 +2,7 @@
 #include <vector>
 
 #include "base/util/clock.h"
-#include "processor/host/select_core.h"
+#include "processor/host/select/select_core.h"
 #include "processor/plan/table_copy.h"
 #include "tools/admin/client/consumer.h"
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "processor/host/result_order.h"
+#include "processor/host/select/result_order.h"
 #include "processor/ops/sink_rows.h"
 
 namespace weir::cli {

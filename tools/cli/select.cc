@@ -9,10 +9,10 @@
 #include <fmt/ranges.h>
 
 #include "base/text/printable.h"
-#include "processor/host/lookup_databases.h"
-#include "processor/host/registries.h"
-#include "processor/host/result_order.h"
-#include "processor/host/select_run.h"
+#include "processor/host/run/lookup_databases.h"
+#include "processor/host/run/registries.h"
+#include "processor/host/select/result_order.h"
+#include "processor/host/select/select_run.h"
 #include "processor/outside_wait.h"
 #include "tools/admin/client/registry_transport.h"
 #include "tools/cli/live_query.h"

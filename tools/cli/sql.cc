@@ -10,7 +10,7 @@
 
 #include "base/text/printable.h"
 #include "base/text/saved_text.h"
-#include "processor/host/sql_api.h"
+#include "processor/host/select/sql_api.h"
 #include "processor/plan/explain.h"
 #include "processor/sql/lexer.h"
 #include "processor/sql/obstacles.h"

@@ -5,7 +5,7 @@
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
-#include "processor/host/job_definition.h"
+#include "processor/host/jobs/job_definition.h"
 #include "processor/sql/script_limits.h"
 #include "tools/admin/client/route_call.h"
 #include "tools/cli/result_table.h"

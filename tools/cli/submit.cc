@@ -9,7 +9,7 @@
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
 #include "base/util/clock.h"
-#include "processor/host/script_fields.h"
+#include "processor/host/jobs/script_fields.h"
 #include "processor/plan/topic_set.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"

@@ -8,7 +8,7 @@
 
 #include "base/auth/token_text.h"
 #include "base/config/environment.h"
-#include "base/s3/place.h"
+#include "base/objects/s3/place.h"
 #include "base/text/saved_text.h"
 #include "base/util/diag.h"
 #include "tools/cluster/local_security.h"

@@ -43,7 +43,7 @@
 #include "broker/setup/log_dir.h"
 #include "broker/setup/roles.h"
 #include "processor/functions/user_function.h"
-#include "processor/host/job_host.h"
+#include "processor/host/jobs/job_host.h"
 #include "processor/monitor/alerting/alert_host.h"
 #include "processor/monitor/host/monitoring.h"
 #include "processor/monitor/notify/channel_sender.h"

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "processor/host/job_rights.h"
+#include "processor/host/jobs/job_rights.h"
 #include "processor/monitor/series/labels.h"
 
 namespace weir::processor::monitor {

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "base/service/service.h"
-#include "processor/host/select_host.h"
+#include "processor/host/select/select_host.h"
 #include "processor/monitor/host/monitor.h"
 #include "processor/monitor/promql/api.h"
 

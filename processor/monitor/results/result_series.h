@@ -7,7 +7,7 @@
 #include "base/service/backend.h"
 #include "base/wire/record_batch.h"
 #include "processor/expr/flat_json.h"
-#include "processor/host/job_output_columns.h"
+#include "processor/host/jobs/job_output_columns.h"
 #include "processor/monitor/series/series_store.h"
 
 namespace weir::processor::monitor {

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text/url_text.h"
-#include "processor/host/registries.h"
+#include "processor/host/run/registries.h"
 #include "processor/job/window_search.h"
 #include "processor/monitor/results/result_search.h"
 

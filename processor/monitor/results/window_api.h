@@ -1,6 +1,6 @@
 #pragma once
 #include "base/service/routes.h"
-#include "processor/host/select_host.h"
+#include "processor/host/select/select_host.h"
 
 namespace weir::processor::monitor {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/text/json_writer.h"
-#include "processor/host/job_host.h"
+#include "processor/host/jobs/job_host.h"
 #include "tests/broker/local/node_at_level.h"
 #include "tests/broker/node_world.h"
 #include "tests/sim/loop_thread.h"

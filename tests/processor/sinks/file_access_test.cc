@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "processor/files/part_store.h"
+#include "processor/sinks/files/part_store.h"
 #include "processor/sinks/target.h"
 
 namespace weir::processor {

@@ -9,7 +9,7 @@
 
 #include "base/text/json_writer.h"
 #include "base/util/own_topics.h"
-#include "processor/host/job_messages.h"
+#include "processor/host/jobs/job_messages.h"
 #include "tools/admin/client/registry_transport.h"
 #include "tools/admin/client/route_call.h"
 #include "tools/admin/manage/acls.h"

@@ -4,8 +4,8 @@
 #include <map>
 #include <memory>
 
-#include "processor/host/job_checkpoints.h"
-#include "processor/host/job_table.h"
+#include "processor/host/homes/job_checkpoints.h"
+#include "processor/host/jobs/job_table.h"
 #include "processor/state/forks.h"
 #include "tools/admin/backup/own_pieces.h"
 #include "tools/admin/client/client.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/s3/bucket.h"
+#include "base/objects/s3/bucket.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
 

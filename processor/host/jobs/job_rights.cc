@@ -1,0 +1,49 @@
+#include "processor/host/jobs/job_rights.h"
+
+#include <fmt/format.h>
+
+namespace weir::processor::host {
+
+service::Access access_of_functions() { return {.uses = {auth::kFiles, auth::kSecrets, auth::kNetwork}}; }
+
+service::Access access_of(const Touches& touches) {
+  service::Access access{.reads = touches.topics_read, .writes = touches.topics_written, .groups = touches.groups};
+  if (!touches.files.empty()) access.uses.insert(auth::kFiles);
+  if (!touches.secrets.empty()) access.uses.insert(auth::kSecrets);
+  if (!touches.addresses.empty()) access.uses.insert(auth::kNetwork);
+  return access;
+}
+
+service::JobScope scope_of(const std::optional<service::Owner>& owner, const service::Access* compiled) {
+  service::JobScope scope;
+  if (owner) scope.owner = owner->who.principal;
+  if (const service::Access* access = owner ? &owner->access : compiled) {
+    scope.input_topics.assign(access->reads.begin(), access->reads.end());
+    scope.output_topics.assign(access->writes.begin(), access->writes.end());
+  }
+  return scope;
+}
+
+Status require_control(const auth::Rights& rights, const std::optional<service::Owner>& owner,
+                       const std::string& what) {
+  if (rights.unlimited() || (owner && owner->who.principal == rights.who().principal)) return {};
+  if (owner && service::Sight(rights).sees(scope_of(owner))) return owner->access.require(rights);
+  return Error(ErrorCode::cluster_authorization_failed, "job",
+               owner ? fmt::format("{} belongs to another user, whose rights you lack; choose another name", what)
+                     : fmt::format("{} belongs to the cluster, so only a super user may change it", what));
+}
+
+void reduce_status(JobStatus& status, const service::JobScope& job, service::Sight& sight) {
+  if (sight.unlimited()) return;
+  if (!job.input_topics.empty()) {
+    std::erase_if(status.inputs, [&](const JobStatus::Input& in) { return !sight.sees_topic(in.topic); });
+    if (!sight.sees_rows(job, "")) status.printed.clear();
+  }
+  if (!sight.sees_errors(job)) {
+    status.printed.clear();
+    if (!status.progress.restart_reason.empty()) status.progress.restart_reason = service::kHiddenReason;
+  }
+  sight.hide_texts(job, status.error, status.wait, status.warnings);
+}
+
+}  // namespace weir::processor::host

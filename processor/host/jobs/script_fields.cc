@@ -1,0 +1,38 @@
+#include "processor/host/jobs/script_fields.h"
+
+#include "processor/sql/stored_script.h"
+
+namespace weir::processor::host {
+
+Dialect dialect_at(WeirVersion level) {
+  if (level >= kFieldsLevel) return Dialect::v0_3;
+  return level >= kSecurityLevel ? Dialect::v0_2 : Dialect::v0_1;
+}
+
+std::string marked_script(std::string script, Dialect dialect) {
+  if (dialect != Dialect::v0_1) return script_to_store(script, dialect);
+  // The first dialect has no mark that could hide the user's last line.
+  if (marked_dialect(script) != dialect || service::with_owner(script, {}, service::kSqlComment) != script)
+    script += '\n';
+  return script;
+}
+
+void write_script(JsonWriter& w, const std::string& marked, const std::optional<service::Owner>& owner,
+                  WeirVersion level) {
+  if (level < kFieldsLevel) {
+    w.field("sql", service::with_owner(marked, owner, service::kSqlComment));
+    return;
+  }
+  w.field("sql", script_as_written(marked)).field("dialect", static_cast<int64_t>(marked_dialect(marked)));
+  w.field("owner", service::owner_field(owner));
+}
+
+Status ScriptFields::read(std::string& marked, std::optional<service::Owner>& owned_by) const {
+  if (dialect < 0 || dialect > static_cast<int64_t>(kNewestDialect))
+    return Error(ErrorCode::malformed, "script", "its dialect " + std::to_string(dialect) + " is unknown");
+  marked = dialect == 0 ? sql : script_to_store(sql, static_cast<Dialect>(dialect));
+  owned_by = dialect == 0 ? service::take_owner(marked, service::kSqlComment) : service::owner_of_field(owner);
+  return {};
+}
+
+}  // namespace weir::processor::host

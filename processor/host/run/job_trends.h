@@ -1,0 +1,10 @@
+#pragma once
+#include "processor/host/jobs/job_status.h"
+
+namespace weir::processor::host {
+
+/// The trends of a job after one more report of its runner. They stay the same while its figures do, so an idle job
+/// writes no status.
+service::JobTrendsView job_trends(const JobStatus& before, const JobStatus& status, WallMillis now);
+
+}  // namespace weir::processor::host

@@ -1,0 +1,44 @@
+#pragma once
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "processor/host/select/cluster_tables.h"
+#include "processor/job/job_core.h"
+#include "processor/source.h"
+
+namespace weir::processor::host {
+
+/// A SELECT without I/O, for the node and for `weir sql`. After begin(), the caller gives job() the records of the
+/// partitions that have not ended, and calls step(), until job() has finished.
+class SelectCore {
+ public:
+  /// Rows that change are given by step(), or kept for take_final_rows(). Their order applies where ORDER BY has none.
+  enum class Changes : uint8_t { given, kept_by_key, kept_by_arrival };
+  SelectCore(std::shared_ptr<const CompiledJob> query, Changes changes, JobCoreOptions options = {})
+      : changes_(query->outputs[0].updating ? changes : Changes::given), job_(std::move(query), std::move(options)) {}
+
+  /// Takes the topic of each input. `now` is the processing time of the records that follow.
+  Status begin(const std::vector<TopicBounds>& topics, WallMillis now);
+  Result<std::vector<OutputRow>> step(WallMillis now);
+  std::vector<OutputRow> take_final_rows();
+
+  JobCore& job() { return job_; }
+  bool keeps_rows() const { return changes_ != Changes::given; }
+  size_t kept_bytes() const { return kept_bytes_; }
+  const std::string& first_left_out() const { return left_out_.first(); }
+
+ private:
+  struct Kept {
+    size_t arrival = 0;
+    std::string value;  // empty if it is deleted
+  };
+  const Changes changes_;
+  JobCore job_;
+  LeftOut left_out_;
+  std::map<std::string, Kept> kept_;  // by key
+  size_t kept_bytes_ = 0;
+};
+
+}  // namespace weir::processor::host

@@ -1,0 +1,87 @@
+#include "processor/host/select/topic_sampler.h"
+
+#include "base/util/gather.h"
+#include "processor/sql/topic_sample.h"
+
+namespace weir::processor::host {
+namespace {
+
+constexpr size_t kSampledPartitionsMax = 16;
+// Of one read.
+constexpr Offset kSampledRecords = 500;
+constexpr size_t kSampledBytes = 256 << 10;
+
+struct SamplePlace {
+  PartitionId partition;
+  Offset from;
+};
+
+std::vector<SamplePlace> sample_places(const std::vector<service::Bounds>& bounds) {
+  std::vector<SamplePlace> out;
+  for (size_t p = 0, taken = 0; p < bounds.size() && taken < kSampledPartitionsMax; ++p) {
+    const Offset start = bounds[p].log_start_offset, end = bounds[p].high_watermark;
+    if (start >= end) continue;
+    ++taken;
+    out.push_back({static_cast<PartitionId>(p), start});
+    if (end - start > kSampledRecords)
+      out.push_back({static_cast<PartitionId>(p), std::max(start + kSampledRecords, end - kSampledRecords)});
+  }
+  return out;
+}
+
+}  // namespace
+
+void read_sample(service::Node& node, service::Partitions& partitions, const std::string& topic,
+                 const std::function<void(Result<std::vector<SampledBatches>>)>& done) {
+  const std::optional<service::Topic> found = node.topic(topic);
+  if (!found) return done(Error(ErrorCode::unknown_topic_or_partition, "sql", "there is no topic `" + topic + "`"));
+  const auto read = [&partitions, topic, done](const Result<std::vector<service::Bounds>>& bounds) {
+    if (!bounds) return done(bounds.error());
+    const std::vector<SamplePlace> places = sample_places(*bounds);
+    // Uncommitted records count, too: a read of committed ones would wait for an open transaction.
+    const auto read_one = [&](size_t i, const auto& answered) {
+      const auto take = [answered, from = places[i].from](Result<service::ReadBatches> batches) {
+        if (batches) return answered(SampledBatches{std::move(batches->buffers), from});
+        // Retention may have been quicker.
+        batches.code() == ErrorCode::offset_out_of_range ? answered(SampledBatches()) : answered(batches.error());
+      };
+      partitions.read(TopicPartition{topic, places[i].partition}, places[i].from, kSampledBytes, take);
+    };
+    gather<SampledBatches>(places.size(), read_one, done);
+  };
+  const auto ask_bounds = [&](size_t p, const auto& answered) {
+    partitions.bounds({topic, static_cast<PartitionId>(p)}, -1, answered);
+  };
+  gather<service::Bounds>(found->partitions, ask_bounds, read);
+}
+
+Status declare_from_sample(const std::vector<SampledBatches>& sample, ClusterTable& table, schema::Registry* registry) {
+  SchemaSample keys, values;
+  TopicSample records;
+  for (const SampledBatches& batches : sample) {
+    records.begin_run();
+    Offset count = 0;
+    size_t bytes = 0;  // compressed batches hold far more than was read
+    service::each_record(batches.buffers, batches.from, [&](const wire::RecordView& r) {
+      if (++count > kSampledRecords || bytes > kSampledBytes) return;
+      bytes += r.value ? r.value->size() : 0;
+      if (r.value) values.add(as_string(*r.value)), keys.add(r.key ? as_string(*r.key) : "");
+      records.add(r.value ? std::optional(as_string(*r.value)) : std::nullopt, r.timestamp);
+    });
+  }
+  if (registry) {
+    TRY_ASSIGN(const SchemaColumns of_values, values.columns(*registry, table.name + "-value"));
+    if (!of_values.columns.empty()) {
+      // A record whose key does not fit would give no row.
+      TRY_ASSIGN(SchemaColumns of_keys,
+                 keys.all_have_ids() ? keys.columns(*registry, table.name + "-key") : SchemaColumns());
+      records.use_schemas(of_values, std::move(of_keys));
+    }
+  }
+  table.sql = records.declaration(table.name, table.names_value);
+  table.sampled = records.records();
+  table.time_column = records.time_column();
+  return {};
+}
+
+}  // namespace weir::processor::host

@@ -1,0 +1,56 @@
+#pragma once
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "base/objects/s3/bucket.h"
+#include "processor/plan/table.h"
+#include "processor/sinks/file_access.h"
+
+namespace weir::processor {
+
+struct ListedFile {
+  std::string path;  // absolute, or s3://BUCKET/KEY
+  uint64_t bytes = 0;
+  WallMillis modified = 0;
+  std::string etag{};
+  // Known once it has been read.
+  std::vector<uint64_t> hashes{};  // of its blocks
+  Offset end = -1;                 // how many records it has, together with the files before it
+
+  /// Without the scheme and the bucket, as Flink gives it.
+  std::string plain_path() const;
+};
+
+Error file_has_changed(const ListedFile& file);
+
+/// Finds and reads the files of a table, as far as FileAccess allows. Calls block. Only errors of S3 may be retriable.
+class TableFiles {
+ public:
+  /// `table` must outlive it.
+  TableFiles(const Table& table, FileAccess access, std::stop_token stop)
+      : table_(table), access_(std::move(access)), stop_(std::move(stop)) {}
+
+  /// In the order of their paths, with numbers by value.
+  Result<std::vector<ListedFile>> list();
+  Result<std::string> read(const ListedFile& file, uint64_t from, size_t bytes);
+  /// For every loop over files or records. Errors: cancelled.
+  Status check_stop();
+
+ private:
+  class Choice;
+  Status open_bucket(const std::string& url);
+  Status list_objects(const std::string& url, Choice& out);
+  Status list_path(const std::string& path, int depth, Choice& out);
+  Status open_file(const std::string& path, OpenFile& out);
+
+  const Table& table_;
+  const FileAccess access_;
+  const std::stop_token stop_;
+  std::optional<s3::Bucket> bucket_;
+  std::optional<FileAccess::Closed> closed_;  // as of the first file that is opened
+  uint32_t checks_ = 0;
+};
+
+}  // namespace weir::processor
