@@ -5,8 +5,8 @@
 
 namespace weir::broker {
 
-/// Appends to and reads the entities of partitions that this node leads. Implemented in broker/services/events. Lives on shard
-/// 0.
+/// Appends to and reads the entities of partitions that this node leads. Implemented in broker/services/events. Lives
+/// on shard 0.
 class EventService {
  public:
   virtual ~EventService() = default;

@@ -7,7 +7,8 @@
 #include "base/util/uuid.h"
 #include "base/wire/field.h"
 
-/// Our own APIs for copies of topics (base/util/copy_mark.h). tools/admin/copy/copies.h is their client, and explains them.
+/// Our own APIs for copies of topics (base/util/copy_mark.h). tools/admin/copy/copies.h is their client, and explains
+/// them.
 namespace weir::wire {
 
 /// For the controller, through any node.

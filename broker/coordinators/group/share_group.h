@@ -11,8 +11,8 @@ namespace weir::broker {
 inline constexpr const char* kShareAssignor = "simple";
 
 /// The membership of one share group (KIP-932). Members may share partitions, so nothing is revoked: a member gets its
-/// new assignment with its next heartbeat. What was delivered is kept elsewhere, in broker/coordinators/share. A decider like
-/// ConsumerGroup: a heartbeat is admit(), retarget() and reconcile().
+/// new assignment with its next heartbeat. What was delivered is kept elsewhere, in broker/coordinators/share. A
+/// decider like ConsumerGroup: a heartbeat is admit(), retarget() and reconcile().
 class ShareGroup {
  public:
   struct Member {

@@ -9,8 +9,9 @@
 
 namespace weir::backup {
 
-/// What a cluster had committed at one moment (broker/coordinators/txn/backup_cut.h). A transaction has its markers below the ends
-/// of all its partitions and its offsets in the groups, or neither. So a restore aborts those that are open.
+/// What a cluster had committed at one moment (broker/coordinators/txn/backup_cut.h). A transaction has its markers
+/// below the ends of all its partitions and its offsets in the groups, or neither. So a restore aborts those that are
+/// open.
 struct Cut {
   struct Range {
     Offset start = 0, last_stable = 0, end = 0;
