@@ -21,7 +21,7 @@ inline constexpr size_t kFileBytesMax = 4 << 20;
 /// it, with a warning. Errors: invalid_config, with the line, if a key is not text.
 Result<Values> parse_properties(std::string_view bytes, Warnings* warnings = nullptr);
 
-/// The same without decoding \uXXXX and Latin-1. Releases 6ccb596 and 5c46bfa named their log directories that way.
+/// The same without decoding \uXXXX and Latin-1. Releases 0.1.0 and 0.1.1 named their log directories that way.
 Result<Values> parse_undecoded_properties(std::string_view bytes);
 
 /// The items of a List value, trimmed, without empty ones.

@@ -38,7 +38,7 @@ inline auth::Rights rights_of(const Node& node, const std::optional<Owner>& owne
   return owner ? auth::Rights(node.authority, owner->who) : auth::Rights();
 }
 
-/// An owner as the field or header of a record, from kFieldsLevel on. The text beside such a field is never searched
+/// An owner as the field or header of a record, from kLevel0_3 on. The text beside such a field is never searched
 /// for a comment.
 std::string owner_field(const std::optional<Owner>& owner);
 /// What cannot be read belongs to the anonymous user, never to the cluster.

@@ -4,18 +4,19 @@
 namespace weir {
 
 /// A level of the feature `weir.version`: what all nodes of a cluster understand (docs/upgrade.md).
+/// Each level is named after the first release that understands it.
 using WeirVersion = int16_t;
 inline constexpr const char* kWeirVersionFeature = "weir.version";
 
 /// Releases 0.1.0 and 0.1.1.
-inline constexpr WeirVersion kFirstLevel = 1;
+inline constexpr WeirVersion kLevel0_1 = 1;
 /// Release 0.2.0: users, ACLs and quotas; planned moves; the facts for the diagnosis; a savepoint that stays until its
 /// successor is taken; SQL dialect 2.
-inline constexpr WeirVersion kSecurityLevel = 2;
+inline constexpr WeirVersion kLevel0_2 = 2;
 /// Release 0.3.0: owner and dialect are fields of the stored records; SQL dialect 3; the schema registry.
-inline constexpr WeirVersion kFieldsLevel = 3;
+inline constexpr WeirVersion kLevel0_3 = 3;
 
 /// The highest level that this program understands. It works at every lower one, too.
-inline constexpr WeirVersion kNewestLevel = kFieldsLevel;
+inline constexpr WeirVersion kNewestLevel = kLevel0_3;
 
 }  // namespace weir

@@ -126,7 +126,7 @@ void audit_change(Services& node, const auth::Identity& who, const Request& aske
 template <class Request, class Response>
 void change_security(const ApiRequest& request, Request sent, Reply<Response> reply) {
   Services& node = request.node;
-  if (const replication::ClusterVersion version = node.quorum.cluster_version(); version.level() < kSecurityLevel) {
+  if (const replication::ClusterVersion version = node.quorum.cluster_version(); version.level() < kLevel0_2) {
     return reply(replication::refuse<Response>(
         sent, ErrorCode::unsupported_version,
         fmt::format("Node {} runs a release that would forget users, ACLs and quotas; upgrade it first",

@@ -7,7 +7,7 @@ namespace {
 
 /// Lists leave out what a user may not describe, so the command could not tell that its backup is incomplete.
 Status may_back_up(const ApiRequest& request) {
-  if (request.node.quorum.cluster_version().level() < kFieldsLevel)
+  if (request.node.quorum.cluster_version().level() < kLevel0_3)
     return Error(ErrorCode::unsupported_version, "backup", "backups need level 3 of weir.version; finish the upgrade");
   const auth::Rights rights = request.rights();
   if (withholds_logins(request) && !request.image().users->empty()) {

@@ -112,7 +112,7 @@ std::optional<Buffer> BatchCompaction::finish(const CompactionRules& rules, bool
   if (batch_.is_control()) return marker_stays(batch_, rules, ends_segment) ? std::nullopt : std::optional(Buffer());
   if (batch_.is_transactional()) rules.in_transaction.insert(batch_.producer_id());
   if (left_->empty() && !ends_segment && !is_last_of_producer(batch_, rules.producers)) return Buffer();
-  // Release 5c46bfa has left empty batches that are compressed, or that belong to aborted transactions.
+  // Release 0.1.1 has left empty batches that are compressed, or that belong to aborted transactions.
   const bool outdated = left_->empty() && (batch_.size() > BatchHeader::kSize || rules.aborted.contains(batch_));
   if (left_->count() == batch_.record_count() && !outdated) return std::nullopt;
   left_->extend_to(batch_.last_offset());

@@ -60,7 +60,7 @@ CompactionHistory CompactionHistory::decode(ConstBytes bytes) {
     const auto end = fields.take<int64_t>();
     out.passes.push_back({end, fields.take<int64_t>()});
   }
-  // Release 5c46bfa does not store it, and may have purged anything that it has compacted.
+  // Release 0.1.1 does not store it, and may have purged anything that it has compacted.
   out.purged_offset = fields.left.empty() ? out.end() : fields.take<Offset>();
   return out;
 }

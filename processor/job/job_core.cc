@@ -36,7 +36,7 @@ JobCore::JobCore(std::shared_ptr<const CompiledJob> job, JobCoreOptions options)
   if (auto set = job_->settings.find(kWorkersSetting); set != job_->settings.end())
     options_.workers = std::stoi(set->second);
   context_.zone = job_->zone.get();
-  const bool may_note = options_.journaled && (options_.level >= kFieldsLevel || job_->dialect >= Dialect::v0_3);
+  const bool may_note = options_.journaled && (options_.level >= kLevel0_3 || job_->dialect >= Dialect::v0_3);
   if (may_note && (has_journal(*job_) || std::ranges::count(undo_steps(*job_), true) > 0))
     journal_ = std::make_unique<Journal>(job_->nodes.size());
   graph_ = std::make_unique<OperatorGraph>(*job_, options_.state_bytes_max, ready_, options_.disk.get(),

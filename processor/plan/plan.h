@@ -177,7 +177,7 @@ struct IntervalJoinNode {
   std::vector<ExprPtr> keys[2];
   ExprPtr time[2];
   int64_t lower_ms = 0, upper_ms = 0;
-  bool takes_late = true;  // false: drops rows at or behind the watermark, as jobs of release 5c46bfa do
+  bool takes_late = true;  // false: drops rows at or behind the watermark, as jobs of release 0.1.1 do
 };
 /// Joins each row of the left input with the version of the right one's row that was valid at its time: the last row
 /// with the key whose time is not later. Gives the columns of both inputs.

@@ -123,7 +123,7 @@ struct CsvFormat {
   bool of_file = false;           // an empty field is NULL unless it is text, and a timestamp may have a `T`
   // For writing.
   bool short_decimals = false;   // 1E+5 instead of 100000.00
-  bool quotes_decimals = false;  // like texts, as in releases 6ccb596 and 5c46bfa
+  bool quotes_decimals = false;  // like texts, as in releases 0.1.0 and 0.1.1
 };
 
 /// 'format' = 'raw' with its options.

@@ -82,7 +82,7 @@ class Target {
 /// What a target has to know of its job.
 struct TargetJob {
   std::shared_ptr<const TimeZone> zone{};  // of TIMESTAMP values; null: UTC
-  /// Release 5c46bfa has stored the job, so its keys and types have to match what that release wrote.
+  /// Release 0.1.1 has stored the job, so its keys and types have to match what that release wrote.
   bool released = false;
   std::string cluster_id{};
   std::string spool_dir{};  // for files on their way to S3; empty: the system's temporary folder

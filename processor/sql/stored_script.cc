@@ -22,7 +22,7 @@ std::string dialect_mark(Dialect dialect) {
   return dialect == Dialect::v0_1 ? "" : "\n-- weir dialect " + std::to_string(static_cast<int>(dialect)) + "\n";
 }
 
-/// Whether release 6ccb596 accepted this option of a table with any value, and ignored it.
+/// Whether release 0.1.0 accepted this option of a table with any value, and ignored it.
 bool was_ignored(const ast::Option& option) {
   constexpr auto kPrefixes = std::to_array<std::string_view>(
       {"properties.", "sink.", "scan.topic-partition-discovery.", "scan.watermark.alignment.",
@@ -45,7 +45,7 @@ void drop_ignored_options(std::vector<ast::Option>& options) {
     std::erase_if(options, option_named("scan.startup.mode", "timestamp"));
 }
 
-/// Whether release 6ccb596 ignored this setting, and it keeps the script from compiling.
+/// Whether release 0.1.0 ignored this setting, and it keeps the script from compiling.
 bool is_refused_setting(const ast::Statement& statement) {
   const auto* set = std::get_if<ast::SetOption>(&statement);
   if (set == nullptr) return false;
@@ -70,7 +70,7 @@ std::vector<Token> without_hints(std::vector<Token> tokens) {
   return kept;
 }
 
-/// Whether release 6ccb596 could run the plan: each INSERT groups the rows of one table by aligned windows.
+/// Whether release 0.1.0 could run the plan: each INSERT groups the rows of one table by aligned windows.
 bool has_only_windows(const CompiledJob& job) {
   const bool steps = std::ranges::all_of(job.nodes, [](const PlanNode& node) {
     if (const auto* aggregate = node.as<WindowAggregateNode>()) return is_aligned(aggregate->window.kind);

@@ -6,7 +6,7 @@
 #include "processor/plan/plan.h"
 #include "processor/sql/dialect.h"
 
-/// The scripts of existing jobs and savepoints. Releases 6ccb596 and 5c46bfa ignored settings, hints and options that
+/// The scripts of existing jobs and savepoints. Releases 0.1.0 and 0.1.1 ignored settings, hints and options that
 /// compile() implements or refuses, and a job that they stored has to go on as it began. Later scripts are stored with
 /// a mark, a comment in their last line, which nodes and commands of any release pass on with the text.
 namespace weir::processor {

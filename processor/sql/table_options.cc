@@ -81,7 +81,7 @@ bool is_connection_property(std::string_view key) {
 /// They are accepted, so that a script runs on both, unless they would change what is read or written. Kafka's clients
 /// accept names that they do not know, too.
 Status check_property(const ast::Option& o, std::string_view property, Dialect dialect) {
-  // Only release 6ccb596 took the others, and compile_stored() knows that release by its script being refused.
+  // Only release 0.1.0 took the others, and compile_stored() knows that release by its script being refused.
   if (dialect == Dialect::v0_1 && !is_connection_property(property) && property != "isolation.level")
     return sql_error(o.key_at, "option '" + o.key + "' has no effect");
   if (property == "isolation.level" && !equals_ignore_case(o.value, "read_committed"))
@@ -283,7 +283,7 @@ Status apply(const ast::Option& o, Table& t, bool& connector, Dialect dialect) {
     t.value_has_key = equals_ignore_case(o.value, "ALL");
     if (!t.value_has_key && !equals_ignore_case(o.value, "EXCEPT_KEY")) return bad_value(o, {"ALL", "EXCEPT_KEY"});
   } else if (key == "sink.partitioner") {
-    // Release 6ccb596 ignored it, and a job's rows have to stay in their partitions: see compile_stored().
+    // Release 0.1.0 ignored it, and a job's rows have to stay in their partitions: see compile_stored().
     if (o.value != "default" && dialect == Dialect::v0_1) return bad_value(o, {"default"});
     if (o.value == "round-robin")
       t.partitioner = Partitioner::round_robin;

@@ -250,7 +250,7 @@ void Controller::raise_version() {
   const auto level = ClusterVersion(term_->state.image(), hooks_.voters()).next();
   if (!level) return;
   MetadataRecords records{wire::FeatureLevelRecord{kWeirVersionFeature, *level}};
-  if (*level >= kFieldsLevel && share_version(term_->state.image()) == 1)
+  if (*level >= kLevel0_3 && share_version(term_->state.image()) == 1)
     records.emplace_back(wire::FeatureLevelRecord{kShareFeature, kDeadLetterVersion});
   change(records, fmt::format("weir.version is {}, the highest level that all nodes understand", *level));
 }

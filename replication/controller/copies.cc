@@ -32,7 +32,7 @@ ProducerId wanted_floor(const CopyRequest& r) {
 }
 
 PartError check_copy_request(const ControllerContext& c, const CopyRequest& r) {
-  if (finalized_level(c.image) < kFieldsLevel)
+  if (finalized_level(c.image) < kLevel0_3)
     return {
         ErrorCode::unsupported_version,
         "Mirrors and restores need weir.version 3. Upgrade all nodes of the cluster, and start those that are down."};

@@ -198,7 +198,7 @@ std::vector<FeatureRange> supported_features() {
           {kShareFeature, 0, kDeadLetterVersion},
           {"streams.version", 0, 1},
           {"transaction.version", 0, 2},
-          {kWeirVersionFeature, kFirstLevel, kNewestLevel}};
+          {kWeirVersionFeature, kLevel0_1, kNewestLevel}};
 }
 
 MetadataRecords bootstrap_records() {
@@ -237,7 +237,7 @@ std::string refusal_of(const MetadataImage& image, const wire::UpdateFeaturesReq
     return "The controller raises it once all nodes are upgraded, and it is never lowered.";
   if (level < known->min || level > known->max)
     return "Local controller only supports versions " + std::to_string(known->min) + "-" + std::to_string(known->max);
-  if (update.feature == kShareFeature && level >= kDeadLetterVersion && finalized_level(image) < kFieldsLevel)
+  if (update.feature == kShareFeature && level >= kDeadLetterVersion && finalized_level(image) < kLevel0_3)
     return "It needs weir.version 3. Upgrade all nodes first.";
   if (level < now && (type == kUpgrade || update.feature == "metadata.version"))
     return "Can't downgrade the version of this feature.";

@@ -172,7 +172,7 @@ Status check_filter(const auth::AclFilter& filter) {
 
 Status check_ranges_known(const ClusterVersion& version, const wire::CreateAclsRequest& r) {
   const auto has_range = [](const auto& creation) { return auth::Acl{.host = creation.host}.has_range(); };
-  if (version.level() >= kFieldsLevel || std::ranges::none_of(r.creations, has_range)) return {};
+  if (version.level() >= kLevel0_3 || std::ranges::none_of(r.creations, has_range)) return {};
   return Error(ErrorCode::unsupported_version, "request",
                fmt::format("Node {} runs a release that would ignore ranges of addresses in ACLs; upgrade it first",
                            version.oldest_node()));

@@ -14,7 +14,7 @@ constexpr uint8_t kStatesLevel = 0x80;
 }  // namespace
 
 Uuid with_level(Uuid incarnation, WeirVersion level) {
-  CHECK(level >= kFirstLevel && level <= UINT8_MAX, "a level fits into a byte", level);
+  CHECK(level >= kLevel0_1 && level <= UINT8_MAX, "a level fits into a byte", level);
   store_be<uint32_t>(incarnation.bytes.data(), kIncarnationMark);
   incarnation.bytes[6] = kStatesLevel;
   incarnation.bytes[7] = static_cast<uint8_t>(level);
@@ -22,8 +22,8 @@ Uuid with_level(Uuid incarnation, WeirVersion level) {
 }
 
 WeirVersion level_of_process(const Uuid& incarnation) {
-  if (load_be<uint32_t>(incarnation.bytes.data()) != kIncarnationMark) return kFirstLevel;
-  return incarnation.bytes[6] == kStatesLevel ? WeirVersion{incarnation.bytes[7]} : kSecurityLevel;
+  if (load_be<uint32_t>(incarnation.bytes.data()) != kIncarnationMark) return kLevel0_1;
+  return incarnation.bytes[6] == kStatesLevel ? WeirVersion{incarnation.bytes[7]} : kLevel0_2;
 }
 
 WeirVersion finalized_level(const MetadataImage& image) { return image.level_of(kWeirVersionFeature); }
@@ -45,8 +45,8 @@ ClusterVersion::ClusterVersion(const MetadataImage& image, const VoterProcesses&
 
 WeirVersion ClusterVersion::level() const {
   // Release 0.2.0 takes a silent voter for its equal. That holds until a controller has recorded an older node.
-  const WeirVersion of_unknown = finalized > 0 ? finalized : kSecurityLevel;
-  WeirVersion lowest = kSecurityLevel;
+  const WeirVersion of_unknown = finalized > 0 ? finalized : kLevel0_2;
+  WeirVersion lowest = kLevel0_2;
   for (const auto& [id, highest] : nodes) lowest = std::min(lowest, highest.value_or(of_unknown));
   return std::max(finalized, lowest);
 }

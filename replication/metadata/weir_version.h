@@ -31,7 +31,7 @@ struct ClusterVersion {
   /// The highest level of each registered broker, running or not, and of each voter; none if it is unknown.
   std::map<BrokerId, std::optional<WeirVersion>> nodes;
 
-  /// The level at which the cluster works. It exceeds `finalized` only up to kSecurityLevel, which a cluster has
+  /// The level at which the cluster works. It exceeds `finalized` only up to kLevel0_2, which a cluster has
   /// without a record, because the controllers of release 0.2.0 write none.
   WeirVersion level() const;
   /// The level that the controller may record, if that is higher than `finalized`.

@@ -19,8 +19,8 @@ void ask_identity(Transport& transport, BrokerId to, Lane lane, Duration timeout
 
 /// A new incarnation id, which includes LogSet::starts() and this program's level of weir.version.
 Uuid draw_incarnation(Random& random, uint32_t starts);
-/// Whether the process `later` has a log directory from before the process `earlier` started. Releases 6ccb596 and
-/// 5c46bfa do not count their starts.
+/// Whether the process `later` has a log directory from before the process `earlier` started. Releases 0.1.0 and
+/// 0.1.1 do not count their starts.
 bool has_older_directory(const Uuid& later, const Uuid& earlier);
 
 /// Why a second process with the id of a running node ends, with the next step.

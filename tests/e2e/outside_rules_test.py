@@ -24,7 +24,7 @@ Path(SECRETS.name, "word").write_text("s3cret\n")
 
 
 class Job:
-    """Passes the rows of a topic on to the table `t`. With `released`, it is stored as release 5c46bfa stores jobs."""
+    """Passes the rows of a topic on to the table `t`. With `released`, it is stored as release 0.1.1 stores jobs."""
 
     def __init__(self, cluster, name, columns, options, rows, key="", before="", released=False, query="SELECT * FROM s"):
         self.cluster, self.name = cluster, name

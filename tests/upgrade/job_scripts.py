@@ -7,7 +7,7 @@ TUMBLE = "TUMBLE(TABLE events, DESCRIPTOR(et), INTERVAL '20' SECOND)"
 HOP = "HOP(TABLE events, DESCRIPTOR(et), INTERVAL '10' SECOND, INTERVAL '40' SECOND)"
 CUMULATE = "CUMULATE(TABLE events, DESCRIPTOR(et), INTERVAL '10' SECOND, INTERVAL '1' MINUTE, INTERVAL '3' SECOND)"
 
-# Every aggregate of release 6ccb596 with every layout of its state, and the type of its result.
+# Every aggregate of release 0.1.0 with every layout of its state, and the type of its result.
 AGGREGATES = {
     "COUNT(*)": "BIGINT",
     "COUNT(v) FILTER (WHERE ok)": "BIGINT",

@@ -29,7 +29,7 @@ SETTINGS = {
     "num.partitions": 2,
     "weir.journal.bytes": 8 << 20,
 }
-LATER_SETTINGS = {  # that release 6ccb596 does not know
+LATER_SETTINGS = {  # that release 0.1.0 does not know
     "transaction.state.log.num.partitions": 1,
     "weir.series.retention.ms": CENTURY_MINUTES * 60_000,
 }

@@ -51,7 +51,7 @@ class Upgrade(unittest.TestCase):
             has_series = Path(folder, directory, "series").exists()
             with running(WEIR, Path(folder, directory)) as node:
                 self.assertEqual(3, json.loads(node.weir("info", "--json"))["weir_version"])
-                if fixture.name != "6ccb596.tar.xz":  # 0.1.0 had no share groups, so they are off
+                if fixture.name != "0.1.0.tar.xz":  # 0.1.0 had no share groups, so they are off
                     node.weir("config", "set", "group", "workers", "errors.deadletterqueue.topic.name=dlq.workers")  # needs share.version 2
                 self.check_topics(node, expected)
                 self.check_jobs(node, expected)

@@ -215,7 +215,7 @@ Status find_voters(io::Disk& disk, broker::NodeOptions& node) {
                "controller.quorum.bootstrap.servers=HOST:PORT,… to the controllers of that cluster");
 }
 
-/// Releases 6ccb596 and 5c46bfa took placeholders and escapes in the log directory's name literally, and ignored
+/// Releases 0.1.0 and 0.1.1 took placeholders and escapes in the log directory's name literally, and ignored
 /// metadata.log.dir. A node that has its data under that name must not start empty under the right one.
 void keep_literal_log_dir(config::Values literal, config::BrokerConfig& config) {
   const auto is_formatted = [](const std::string& dir) {

@@ -120,7 +120,7 @@ std::vector<service::Loss> BrokerLosses::take() {
   for (size_t i = 0; i < found.size(); ++i) {
     const replication::RecordLoss& loss = found[i];
     if (loss.cause == replication::RecordLoss::Cause::files && !found_at_start_.contains(loss.tp) &&
-        node_.quorum.cluster_version().level() < kFieldsLevel) {
+        node_.quorum.cluster_version().level() < kLevel0_3) {
       if (std::ranges::count(earlier_, loss.tp, &replication::RecordLoss::tp) == 0) earlier_.push_back(loss);
       continue;
     }

@@ -140,7 +140,7 @@ service::ClusterView ClusterViews::outline(const ClusterSnapshot& cluster) const
   for (auto& [id, n] : states_.known_nodes()) {
     n.controller = cluster.image->controller == id;
     n.weir_version = version.nodes[id];
-    n.outdated = n.alive && n.weir_version == kFirstLevel;
+    n.outdated = n.alive && n.weir_version == kLevel0_1;
     v.nodes.push_back(std::move(n));
   }
   return v;

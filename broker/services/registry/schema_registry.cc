@@ -227,7 +227,7 @@ void SchemaRegistry::decide(const CallPtr& call) {
 void SchemaRegistry::carry_out(const CallPtr& call, Outcome outcome, Offset decided_at) {
   if (!call->end && outcome.reply.status != 200) return retry(call);
   if (outcome.records.empty()) return finish(call, std::move(outcome.reply));
-  if (node_.weir_version() < kFieldsLevel) {
+  if (node_.weir_version() < kLevel0_3) {
     // A new cluster reaches its level within moments.
     if (node_.runtime.now() + kReadWait < call->until) return retry(call);
     return finish(call, service::registry_refusal(501, "The schema registry needs weir.version 3: upgrade all nodes"));

@@ -528,7 +528,7 @@ struct JsonDecoder::Impl {
       if (!text->accept('}')) return broken("an object needs `,` or `}`");
     }
     if (!format.fail_on_missing_field || found == o.fields.size()) return Outcome::decoded;
-    if (format.ignore_parse_errors) return Outcome::dropped;  // only jobs of release 6ccb596 have both options
+    if (format.ignore_parse_errors) return Outcome::dropped;  // only jobs of release 0.1.0 have both options
     size_t f = 0;
     while (seen[f]) ++f;
     failure = "field `" + o.fields[f].path + "` is missing";

@@ -249,8 +249,8 @@ Status JobApi::admit(JobDefinition& job, const CompiledScript& script, const aut
     return Error(ErrorCode::invalid_argument, "job",
                  fmt::format("a job's name may have up to {} bytes", kJobNameBytesMax));
   TRY(require_passwords(script_as_written(job.sql)));
-  if (node_.weir_version() >= kFieldsLevel) job.keep_passwords_apart();
-  job.spread = node_.weir_version() >= kFieldsLevel && !script.writes_files;  // jobs may share a file
+  if (node_.weir_version() >= kLevel0_3) job.keep_passwords_apart();
+  job.spread = node_.weir_version() >= kLevel0_3 && !script.writes_files;  // jobs may share a file
   job.owner = service::owner_for(rights, script.access);
   return script.access.require(rights, &node_);
 }
@@ -353,7 +353,7 @@ void JobApi::move(const Request& request, const Respond& respond) {
   if (!options) return respond(service::error_reply(options.error()));
   const auto job = find_free(request);
   if (!job) return respond(service::error_reply(job.error()));
-  if (node_.weir_version() < kFieldsLevel)
+  if (node_.weir_version() < kLevel0_3)
     return respond(job_refusal(ErrorCode::invalid_argument, "jobs can be moved once all nodes are upgraded"));
   if (!node_.topic(kJobStateTopic)) {
     if (node_.brokers().up < 2)
@@ -455,7 +455,7 @@ void JobApi::take_savepoint(const Request& request, const Respond& respond) {
   if (old != table_.savepoints().end())
     if (const Status allowed = require_control(request.rights, old->second.owner, "savepoint " + name); !allowed)
       return respond(service::error_reply(allowed.error()));
-  if (old != table_.savepoints().end() && !old->second.checkpoint.empty() && node_.weir_version() >= kSecurityLevel) {
+  if (old != table_.savepoints().end() && !old->second.checkpoint.empty() && node_.weir_version() >= kLevel0_2) {
     asked = old->second;
     asked.next_job = job->name, asked.next_job_id = job->id, asked.error.clear();
   }

@@ -39,11 +39,11 @@ struct JobDefinition {
   std::string secret_sql{};
 
   const std::string& whole_sql() const { return secret_sql.empty() ? sql : secret_sql; }
-  /// Moves the passwords out of `sql`. Nodes below kFieldsLevel would lose them.
+  /// Moves the passwords out of `sql`. Nodes below kLevel0_3 would lose them.
   void keep_passwords_apart();
 
   /// In the form that a cluster at this level stores (script_fields.h).
-  std::string to_json(WeirVersion level = kFirstLevel) const;
+  std::string to_json(WeirVersion level = kLevel0_1) const;
   /// Errors: malformed.
   static Result<JobDefinition> parse(std::string_view json);
   /// Whether this is an older state of the same job than `other`.

@@ -30,7 +30,7 @@ struct JobSavepoint {
     return checkpoint.empty() && error.empty() ? std::optional(*this) : std::nullopt;
   }
   /// In the form that a cluster at this level stores (script_fields.h).
-  std::string to_json(WeirVersion level = kFirstLevel) const;
+  std::string to_json(WeirVersion level = kLevel0_1) const;
   /// Errors: malformed.
   static Result<JobSavepoint> parse(std::string_view json);
 };

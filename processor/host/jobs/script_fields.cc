@@ -5,8 +5,8 @@
 namespace weir::processor::host {
 
 Dialect dialect_at(WeirVersion level) {
-  if (level >= kFieldsLevel) return Dialect::v0_3;
-  return level >= kSecurityLevel ? Dialect::v0_2 : Dialect::v0_1;
+  if (level >= kLevel0_3) return Dialect::v0_3;
+  return level >= kLevel0_2 ? Dialect::v0_2 : Dialect::v0_1;
 }
 
 std::string marked_script(std::string script, Dialect dialect) {
@@ -19,7 +19,7 @@ std::string marked_script(std::string script, Dialect dialect) {
 
 void write_script(JsonWriter& w, const std::string& marked, const std::optional<service::Owner>& owner,
                   WeirVersion level) {
-  if (level < kFieldsLevel) {
+  if (level < kLevel0_3) {
     w.field("sql", service::with_owner(marked, owner, service::kSqlComment));
     return;
   }

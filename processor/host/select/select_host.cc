@@ -127,7 +127,7 @@ void SelectHost::begin(const auth::Rights& rights, bool counts, SelectRun::Done 
   query->scripts = jobs_.scripts(rights);
   query->found.rights = rights;
   query->registries = Registries::of(node_, rights, jobs_.file_access());
-  query->has_registry = node_.weir_version() >= kFieldsLevel;
+  query->has_registry = node_.weir_version() >= kLevel0_3;
   query->found.topics = node_.topic_names();
   query->found.trial = jobs_.script_trial();
   const std::weak_ptr weak = query;

@@ -107,7 +107,7 @@ bool RuleState::postpone(RuleAlert& a, int64_t now, const Circumstances& circums
   const int64_t gap = now - std::max(evaluated_ms_, a.active_ms) - circumstances.interval_ms;
   if (gap <= 0 || !(outage || circumstances.after_failure)) return false;
   int64_t active_ms = a.active_ms;
-  // Release 5c46bfa recorded no times of evaluations, so its alerts get only the grace period.
+  // Release 0.1.1 recorded no times of evaluations, so its alerts get only the grace period.
   if (evaluated_ms_ != 0) active_ms = gap > kOutageToleranceMs ? now : active_ms + gap;
   // The samples are as old as the outage, so fresh ones get time to arrive.
   if (outage) active_ms = std::max(active_ms, now + std::min({rule_.for_ms, gap, kForGraceMs}) - rule_.for_ms);

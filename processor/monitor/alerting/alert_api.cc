@@ -165,10 +165,10 @@ ApiReply write_file(const ApiCall& call, const AlertDesk& desk, AlertRequest req
 
 /// A kind of channel for which a node at this level would ignore the whole configuration; empty if there is none.
 std::string kind_beyond(WeirVersion level, const NotifyConfig& config) {
-  constexpr std::array kAtFieldsLevel = {"discord", "mattermost", "msteams", "msteamsv2", "opsgenie", "pushover"};
+  constexpr std::array kSinceLevel0_3 = {"discord", "mattermost", "msteams", "msteamsv2", "opsgenie", "pushover"};
   for (const auto& [name, receiver] : config.receivers)
     for (const Channel& channel : receiver.channels)
-      if (level < kFieldsLevel && std::ranges::count(kAtFieldsLevel, channel.kind) > 0) return channel.kind;
+      if (level < kLevel0_3 && std::ranges::count(kSinceLevel0_3, channel.kind) > 0) return channel.kind;
   return {};
 }
 
@@ -183,7 +183,7 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
     if (const std::string kind = kind_beyond(call.level, **parsed); !kind.empty())
       return fail(409, "unsupported_version",
                   "`" + kind + "_configs` needs 0.3.0 on all nodes; apply the file again when they are upgraded");
-    if ((*parsed)->has_incidents && call.level < kFieldsLevel)
+    if ((*parsed)->has_incidents && call.level < kLevel0_3)
       return fail(409, "unsupported_version",
                   "`incident_receiver` needs 0.3.0 on all nodes; apply the file again when they are upgraded");
     if ((*parsed)->has_incidents && !call.rights.unlimited())

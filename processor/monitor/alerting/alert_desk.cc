@@ -77,9 +77,9 @@ bool is_garbled(const AlertRecord& record) {
 
 std::string AlertRequest::to_record(WeirVersion level) const {
   AlertRequest stored = *this;
-  stored.stored_owner = level >= kFieldsLevel ? service::owner_field(owner) : "";
+  stored.stored_owner = level >= kLevel0_3 ? service::owner_field(owner) : "";
   for (std::string* file : {&stored.notifications, &stored.text})
-    if (level < kFieldsLevel && !file->empty())
+    if (level < kLevel0_3 && !file->empty())
       *file = service::with_owner(std::move(*file), owner, service::kYamlComment);
   return to_json(stored);
 }

@@ -367,7 +367,7 @@ void AlertDriver::respond(const std::string& key) {
   auto waiting = waiting_.extract(key);
   if (!waiting) return;
   ApiReply& reply = waiting.mapped().reply;
-  // A leader of release 5c46bfa deletes a request that it refuses, and writes no `refused/` record.
+  // A leader of release 0.1.1 deletes a request that it refuses, and writes no `refused/` record.
   if (term_ == 0 && reply.request && !is_stored(*reply.request, desk_))
     reply = {409, error_json("unsupported_version",
                              "the node that evaluates the rules runs an older release, and has refused the file; "

@@ -31,7 +31,7 @@ class AlertDriver {
   void set_external_url(const std::string& url);
   void set_defaults(const processor::alert::RuleDefaults& defaults);
   /// Until the next reset().
-  void set_level(WeirVersion level) { desk_.notifier().use_released_incident_keys(level < kFieldsLevel); }
+  void set_level(WeirVersion level) { desk_.notifier().use_released_incident_keys(level < kLevel0_3); }
   /// Forgets everything that was replayed.
   void reset();
   /// Before the host is destroyed.

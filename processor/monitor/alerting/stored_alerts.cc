@@ -11,7 +11,7 @@ bool holds_a_file(std::string_view key) { return key.starts_with("rules/") || ke
 
 service::StateRecord state_record(const alert::AlertRecord& record, WeirVersion level) {
   if (!record.value) return {record.key, std::nullopt};
-  if (holds_a_file(record.key) && level < kFieldsLevel)
+  if (holds_a_file(record.key) && level < kLevel0_3)
     return {record.key,
             Buffer::copy_of(as_bytes(service::with_owner(*record.value, record.owner, service::kYamlComment)))};
   service::StateRecord out{record.key, Buffer::copy_of(as_bytes(*record.value))};

@@ -2,7 +2,7 @@
 #include "processor/monitor/alert/alert.h"
 
 /// The records of alerts as their topic holds them. The value of a file's record is its text, which the commands of
-/// release 0.1.1 read. So its owner is a header, or below kFieldsLevel a comment (base/service/owner.h).
+/// release 0.1.1 read. So its owner is a header, or below kLevel0_3 a comment (base/service/owner.h).
 namespace weir::processor::monitor {
 
 /// `weir restore` deletes this key behind its records. The leader then replays the log, and so takes them.

@@ -107,7 +107,7 @@ class OlderLevel : public testing::TestWithParam<WeirVersion> {
   std::list<NodeAtLevel> views;
   NodeWorld w{{}, 3, 0, services()};
 };
-INSTANTIATE_TEST_SUITE_P(Levels, OlderLevel, testing::Values(kFirstLevel, kSecurityLevel));
+INSTANTIATE_TEST_SUITE_P(Levels, OlderLevel, testing::Values(kLevel0_1, kLevel0_2));
 
 TEST_P(OlderLevel, JobsAndSavepointsGetFieldsOnlyOnceAllNodesKeepThem) {
   use_every_writer_of_jobs("early");

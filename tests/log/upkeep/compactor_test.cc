@@ -93,7 +93,7 @@ TEST(Compaction, AnEmptiedBatchStaysOnlyAsLongAsItIsNeeded) {
   ASSERT_TRUE(gone.has_value());
   EXPECT_TRUE(gone->empty());
 
-  // As release 5c46bfa leaves it: with the codec's frame around nothing.
+  // As release 0.1.1 leaves it: with the codec's frame around nothing.
   Buffer old = concat({*emptied, wire::compress(wire::Compression::gzip, {}, 0).value()});
   store_be(old.data() + 8, static_cast<int32_t>(old.size() - BatchHeader::kLengthEnd));
   store_be(old.data() + BatchHeader::kCrcFrom, static_cast<int16_t>(wire::Compression::gzip));

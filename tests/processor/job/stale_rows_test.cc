@@ -73,7 +73,7 @@ TEST(StaleRows, JobsOfOlderReleasesHaveNotesOnceAllNodesKeepThem) {
   World w({{record(1, 1, 5)}});
   w.compiled = upserts("SELECT k, SUM(v) FROM t GROUP BY k HAVING SUM(v) > 0", kTopic, Dialect::v0_2);
   JobRunnerOptions mixed;
-  mixed.core.level = kSecurityLevel;
+  mixed.core.level = kLevel0_2;
   w.start(mixed);
   EXPECT_TRUE(w.parts.empty());
   w.runtime.advance(10s);

@@ -7,7 +7,7 @@ namespace {
 
 TEST(AclRanges, AreRefusedUntilEveryNodeKnowsThem) {
   ClusterVersion version(MetadataImage{}, {});
-  version.nodes = {{1, kFieldsLevel}, {2, kSecurityLevel}};
+  version.nodes = {{1, kLevel0_3}, {2, kLevel0_2}};
   wire::CreateAclsRequest request;
   request.creations.emplace_back().host = "10.0.0.1";
   EXPECT_TRUE(check_ranges_known(version, request).ok());
@@ -15,7 +15,7 @@ TEST(AclRanges, AreRefusedUntilEveryNodeKnowsThem) {
   const Status refused = check_ranges_known(version, request);
   ASSERT_EQ(refused.code(), ErrorCode::unsupported_version);
   EXPECT_TRUE(refused.error().detail.starts_with("Node 2 "));
-  version.nodes[2] = version.finalized = kFieldsLevel;
+  version.nodes[2] = version.finalized = kLevel0_3;
   EXPECT_TRUE(check_ranges_known(version, request).ok());
 }
 

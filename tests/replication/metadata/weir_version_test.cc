@@ -12,7 +12,7 @@ Uuid process_of_level(WeirVersion level, uint64_t seed = 1) {
   SplitMix64 random(seed);
   if (level == kNewestLevel) return draw_incarnation(random, 0);
   Uuid id = Uuid::from_random(random.next(), 0);
-  if (level == kSecurityLevel) store_be<uint32_t>(id.bytes.data(), kIncarnationMark);
+  if (level == kLevel0_2) store_be<uint32_t>(id.bytes.data(), kIncarnationMark);
   return id;
 }
 
@@ -30,10 +30,10 @@ ClusterVersion version_with(WeirVersion finalized, const std::vector<WeirVersion
 
 TEST(WeirVersion, EveryIncarnationTellsItsLevel) {
   for (uint64_t seed = 0; seed < 1000; ++seed) {
-    for (const WeirVersion level : {kFirstLevel, kSecurityLevel, kNewestLevel})
+    for (const WeirVersion level : {kLevel0_1, kLevel0_2, kNewestLevel})
       ASSERT_EQ(level_of_process(process_of_level(level, seed)), level) << seed;
   }
-  EXPECT_EQ(level_of_process({}), kFirstLevel);
+  EXPECT_EQ(level_of_process({}), kLevel0_1);
 }
 
 TEST(WeirVersion, TheOldestNodeDecidesEvenIfItIsDown) {
@@ -65,7 +65,7 @@ TEST(WeirVersion, ANewClusterHasTheNewestLevelAndKeepsIt) {
   c.start_all();
   ASSERT_TRUE(c.until([&] { return c.settled(); }));
   wire::UpdateFeaturesRequest lower;
-  lower.feature_updates.push_back({kWeirVersionFeature, kSecurityLevel, true, 3});
+  lower.feature_updates.push_back({kWeirVersionFeature, kLevel0_2, true, 3});
   EXPECT_EQ(c.call<wire::UpdateFeaturesResponse>(1, lower, 1)->error_code,
             static_cast<int16_t>(ErrorCode::invalid_update_version));
   EXPECT_EQ(finalized_level(*c[1].node->image()), kNewestLevel);
@@ -78,11 +78,11 @@ TEST(WeirVersion, ANodeThatGoesBackNeitherRegistersNorLeads) {
     ASSERT_TRUE(c.until([&] { return c.settled(); }));
     c.kill(1);
     ASSERT_TRUE(c.until([&] { return c.settled(); }));
-    c.tweak = [](QuorumNodeOptions& o) { o.incarnation_id = process_of_level(kSecurityLevel); };
+    c.tweak = [](QuorumNodeOptions& o) { o.incarnation_id = process_of_level(kLevel0_2); };
     c.start(1);
     c.tweak = nullptr;
     EXPECT_FALSE(c.until([&] { return c[2].node->image()->alive(1); }, std::chrono::seconds(3)));
-    EXPECT_EQ(c[2].node->cluster_version().nodes.at(1), kSecurityLevel);
+    EXPECT_EQ(c[2].node->cluster_version().nodes.at(1), kLevel0_2);
     const BrokerId former = c.leader();
     c.kill(former);
     ASSERT_TRUE(c.until([&] { return c.leader() != kNoBroker; }));

@@ -224,7 +224,7 @@ TEST_F(JobHostTest, LateCommandChangesNoNewerJob) {
   world_.run_for(3s);
   ASSERT_TRUE(job());
   EXPECT_EQ(job()->state, "running");
-  EXPECT_EQ(newest("job/j"), current.to_json(kFieldsLevel));
+  EXPECT_EQ(newest("job/j"), current.to_json(kLevel0_3));
 
   current.id = "id-2";
   current.attempt = 0;
@@ -233,7 +233,7 @@ TEST_F(JobHostTest, LateCommandChangesNoNewerJob) {
   world_.run_for(3s);
   ASSERT_TRUE(job());
   EXPECT_EQ(job()->state, "running");
-  EXPECT_EQ(newest("job/j"), current.to_json(kFieldsLevel));
+  EXPECT_EQ(newest("job/j"), current.to_json(kLevel0_3));
 
   ASSERT_TRUE(command("drop"));
   put(kJobsTopic, "job/j", late.to_json());
@@ -255,7 +255,7 @@ TEST_F(JobHostTest, LateDropLeavesANewerJobAlone) {
   world_.run_for(3s);
   ASSERT_TRUE(job());
   EXPECT_EQ(job()->state, "running");
-  EXPECT_EQ(newest("job/j"), newer.to_json(kFieldsLevel));
+  EXPECT_EQ(newest("job/j"), newer.to_json(kLevel0_3));
   drop("id-2");
   EXPECT_TRUE(world_.run_until([&] { return !job(); }, 5s));
   define(newer);  // its write was retried

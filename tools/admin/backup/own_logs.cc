@@ -179,7 +179,7 @@ Status OwnLogs::save(OwnEntries first, const std::function<Status(std::string_vi
     const host::JobDefinition& definition = job.definition;
     if (jobs_.placement(definition) == kBeingRestored)
       return manage::failed("job " + printable(name) + " is being restored; finish `weir restore`, or drop the job");
-    OwnEntry& entry = first.emplace_back(OwnEntry{"job", name, definition.to_json(kFieldsLevel)});
+    OwnEntry& entry = first.emplace_back(OwnEntry{"job", name, definition.to_json(kLevel0_3)});
     if (definition.has_ended(jobs_.status(name))) entry.fields["status"] = jobs_.status(name).to_json();
     if (host::JobHandover handover = jobs_.handover(definition.id); !handover.attempt.empty()) {
       if (handover.is_held()) handover.state = host::JobHandover::kAborted;
@@ -203,7 +203,7 @@ Status OwnLogs::save(OwnEntries first, const std::function<Status(std::string_vi
     host::JobSavepoint savepoint = stored;
     savepoint.home = host::kMainHome;
     savepoint.next_job = savepoint.next_job_id = "";
-    first.push_back({"savepoint", name, savepoint.to_json(kFieldsLevel)});
+    first.push_back({"savepoint", name, savepoint.to_json(kLevel0_3)});
   }
   for (const auto& [tp, log] : logs_)
     for (const auto& [key, entry] : log.records) first.push_back(entry);

@@ -196,7 +196,7 @@ class OwnLogsRestore {
     waiting_[entry.key] = job.id;
     with_parts_.insert(job.id);
     std::vector<client::OutRecord> records{placed(job.id, kBeingRestored),
-                                           {"job/" + entry.key, job.to_json(kFieldsLevel)}};
+                                           {"job/" + entry.key, job.to_json(kLevel0_3)}};
     if (entry.fields.contains("handover") && present_.jobs().handover(job.id).attempt.empty())
       records.push_back({"handover/" + job.id, entry.field("handover")});
     if (entry.fields.contains("status")) {

@@ -13,7 +13,7 @@ Result<NodeLevels> levels_of(Connection& node) {
   if (!node.has_api(wire::WeirCallRequest::kApiKey)) return NodeLevels();
   TRY_ASSIGN(const auto offered,
              (node.call<wire::ApiVersionsRequest, wire::ApiVersionsResponse>({"weir", std::string(kVersion)})));
-  NodeLevels out{kSecurityLevel};
+  NodeLevels out{kLevel0_2};
   for (const auto& feature : offered.supported_features)
     if (feature.name == kWeirVersionFeature) out.highest = feature.max_version;
   for (const auto& feature : offered.finalized_features)
@@ -24,7 +24,7 @@ Result<NodeLevels> levels_of(Connection& node) {
 Result<WeirVersion> cluster_level(Client& client) {
   TRY_ASSIGN(Connection* const any, client.any());
   TRY_ASSIGN(const NodeLevels first, levels_of(*any));
-  if (first.cluster || first.highest == kFirstLevel) return first.cluster.value_or(kFirstLevel);
+  if (first.cluster || first.highest == kLevel0_1) return first.cluster.value_or(kLevel0_1);
   TRY_ASSIGN(const auto metadata, client.metadata(std::vector<std::string>()));
   WeirVersion lowest = first.highest;
   for (const auto& broker : metadata.brokers) {

@@ -6,7 +6,7 @@ namespace weir::client {
 
 /// What a node says about `weir.version`.
 struct NodeLevels {
-  WeirVersion highest = kFirstLevel;     // that the node understands; Kafka counts as the first
+  WeirVersion highest = kLevel0_1;       // that the node understands; Kafka counts as the first
   std::optional<WeirVersion> cluster{};  // releases up to 0.2.0 may not know it
 };
 Result<NodeLevels> levels_of(Connection& node);

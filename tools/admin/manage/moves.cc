@@ -187,7 +187,7 @@ Status check_nodes_can_move(client::Client& client, const Layout& layout) {
     if (!node.up) continue;
     TRY_ASSIGN(client::Connection* const connection, client.node(node.id));
     TRY_ASSIGN(const client::NodeLevels levels, client::levels_of(*connection));
-    if (levels.highest < kSecurityLevel)
+    if (levels.highest < kLevel0_2)
       return failed(fmt::format("node {} runs an older version of Weir, or none; upgrade it, or use "
                                 "kafka-reassign-partitions",
                                 node.id),

@@ -105,7 +105,7 @@ class MoveCheck {
       return {};
     }
     TRY_ASSIGN(const WeirVersion level, client::cluster_level(*local_));
-    if (level < kFieldsLevel) note(blocks, "cluster", "", "mirrors need cluster level 3 here; upgrade all nodes first");
+    if (level < kLevel0_3) note(blocks, "cluster", "", "mirrors need cluster level 3 here; upgrade all nodes first");
     return {};
   }
 

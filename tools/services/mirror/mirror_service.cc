@@ -168,7 +168,7 @@ void MirrorService::serve_waiting() {
 Status MirrorService::pass_on(service::Request request, const service::Respond& respond, bool creates_log) {
   if (!node_.topic(kMirrorsTopic)) {
     if (!creates_log) return no_such_mirror(request.names[0]);
-    if (node_.weir_version() < kFieldsLevel)
+    if (node_.weir_version() < kLevel0_3)
       return Error(ErrorCode::unsupported, "mirror",
                    "this needs the cluster's level 3: upgrade all nodes, and see `weir quorum`");
     node_.ensure_topic(kMirrorsTopic, [](ErrorCode) {});

@@ -31,7 +31,7 @@ TEST(ScriptFields, NoCommentForgesADialectOrAnOwner) {
     for (const JobDefinition& job : jobs_with_all_endings(dialect)) {
       EXPECT_EQ(marked_dialect(job.sql), dialect) << job.sql;
       const JobSavepoint taken{.job = "j", .job_id = "1", .sql = job.sql, .owner = job.owner};
-      for (const WeirVersion level : {kSecurityLevel, kFieldsLevel}) {
+      for (const WeirVersion level : {kLevel0_2, kLevel0_3}) {
         const JobDefinition read = JobDefinition::parse(job.to_json(level)).value();
         EXPECT_TRUE(read.sql == job.sql && read.owner == job.owner) << job.to_json(level);
         const JobSavepoint kept = JobSavepoint::parse(taken.to_json(level)).value();
@@ -61,14 +61,14 @@ TEST(ScriptFields, AnOldCommandThatPausesAJobChangesNeither) {
       record.value = value;
       ASSERT_TRUE(table.apply_definition("j", record).ok());
     };
-    replay(as_bytes(job.to_json(kFieldsLevel)));
+    replay(as_bytes(job.to_json(kLevel0_3)));
     JsonWriter copy;
     copy.begin_object().field("id", "1").field("name", "j").field("sql", script_as_written(job.sql));
     replay(as_bytes(copy.field("state", "paused").end_object().take()));
-    const auto corrections = table.corrections(kFieldsLevel);
+    const auto corrections = table.corrections(kLevel0_3);
     ASSERT_EQ(corrections.size(), 1U);
     replay(corrections[0].value->bytes());
-    EXPECT_TRUE(table.corrections(kFieldsLevel).empty());
+    EXPECT_TRUE(table.corrections(kLevel0_3).empty());
     const JobDefinition& now = table.find("j")->definition;
     EXPECT_TRUE(now.paused && now.sql == job.sql && now.owner == job.owner) << job.sql;
   }

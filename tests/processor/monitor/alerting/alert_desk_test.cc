@@ -264,7 +264,7 @@ TEST_F(AlertDeskTest, AReceiverThatAnOlderNodeLacksIsRefused) {
   ApiCall apply{"POST", "/v1/alerts/rules", "notifications",
                 "{route: {receiver: r}, receivers: [{name: r, discord_configs: [{webhook_url_file: u}]}]}"};
   EXPECT_EQ(answer(apply, desk_, accept, 0).status, 200);
-  apply.level = kSecurityLevel;
+  apply.level = kLevel0_2;
   EXPECT_EQ(answer(apply, desk_, accept, 0).status, 409);
 }
 
