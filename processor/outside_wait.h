@@ -12,7 +12,7 @@
 /// How a step gets an answer from another system, such as a schema registry or a database.
 ///
 /// A job's own thread waits in the middle of its step for as long as it takes, so an outage cannot change its rows.
-/// Cancelling the job's subject ends the wait. Every other thread tries once, and then throws NoAnswer: a borrowed
+/// Cancelling the job's fault scope ends the wait. Every other thread tries once, and then throws NoAnswer: a borrowed
 /// worker or a scan leaves the records to the job's thread, and a query fails.
 namespace weir::processor {
 
@@ -23,7 +23,7 @@ struct NoAnswer : std::runtime_error {
 /// Calls `attempt` until it succeeds. The last error is appended to the text of `what`. Neither may hold a secret.
 void ask_outside(const service::JobWait& what, const std::function<Status()>& attempt);
 
-/// Sleeps, unless the subject is cancelled.
+/// Sleeps, unless the fault scope is cancelled.
 void pause_step(Duration pause);
 
 /// Runs a blocking call on another thread and waits for it. If the wait is cancelled, the call continues by itself, so
@@ -43,7 +43,7 @@ auto unless_unanswered(const Work& work) -> decltype(work()) {
 /// Lets a job wait, and tells other threads what for.
 class OutsideWait {
  public:
-  /// Until detach(), this thread may wait whenever it works for its present subject.
+  /// Until detach(), this thread may wait whenever it works for its present fault scope.
   void attach();
   void detach() const;
   static bool may_wait();

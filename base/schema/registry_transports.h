@@ -30,7 +30,7 @@ std::optional<OutsideRegistry> outside_registry_of(const config::BrokerConfig& c
 Result<Transport> http_transport(OutsideRegistry registry);
 
 /// For the cluster's own registry, from inside a node; it needs no HTTP listener. It may outlive the node. A
-/// call takes at most 15 seconds, and ends early, with `cancelled`, if the thread's Subject is cancelled.
+/// call takes at most 15 seconds, and ends early, with `cancelled`, if the thread's FaultScope is cancelled.
 Transport node_transport(service::Node& node, auth::Rights rights);
 
 }  // namespace weir::schema

@@ -5,7 +5,7 @@
 
 namespace weir {
 
-/// Set while this thread does work that another may find too long (service::Subject).
+/// Set while this thread does work that another may find too long (service::FaultScope).
 inline thread_local const std::atomic<bool>* t_step_overdue = nullptr;
 
 /// The calls of stop_if_overdue() on this thread: a measure of work that does not depend on the machine's speed.

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "base/io/time_slices.h"
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/util/clock.h"
 #include "base/util/long_step.h"
 
@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kWaitSlice = 50ms, kAttemptPauseMax = 3s, kWaitShownAfter = 1s;
 
-/// By the flag of the subject, because jobs and scans may share a thread.
+/// They are keyed by the flag of the fault scope, because jobs and scans may share a thread.
 thread_local std::map<const void*, OutsideWait*> t_outside_waits;
 
 }  // namespace
@@ -23,7 +23,7 @@ thread_local std::map<const void*, OutsideWait*> t_outside_waits;
 void pause_step(Duration pause) {
   if (OutsideWait::before_pause) (*OutsideWait::before_pause)();
   // A new piece of work, or days of attempts would add up to the CPU time that one step may take.
-  if (const auto subject = service::Subject::current()) (void)subject->attempt([] {});
+  if (const auto scope = service::FaultScope::current()) (void)scope->attempt([] {});
   for (; pause > Duration{}; pause -= kWaitSlice) {
     io::TimeSlices::rest();
     std::this_thread::sleep_for(kWaitSlice);

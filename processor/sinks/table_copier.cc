@@ -3,7 +3,7 @@
 #include <future>
 #include <thread>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/util/contain.h"
 #include "base/wire/record_batch.h"
 #include "processor/sinks/files/file_source.h"
@@ -50,10 +50,10 @@ class TableWork {
   std::stop_token stop_token() const { return stop_.get_token(); }
   bool is_started() const { return result_.valid(); }
   void start(std::function<Result<T>()> work) {
-    std::packaged_task<Result<T>()> task([work = std::move(work), subject = subject_]() -> Result<T> {
-      if (!subject) return contain("job", work);
+    std::packaged_task<Result<T>()> task([work = std::move(work), scope = scope_]() -> Result<T> {
+      if (!scope) return contain("job", work);
       Result<T> out = ErrorCode::cancelled;
-      TRY(subject->attempt([&] { out = work(); }));
+      TRY(scope->attempt([&] { out = work(); }));
       return out;
     });
     result_ = task.get_future();
@@ -68,7 +68,7 @@ class TableWork {
 
  private:
   const std::string table_;
-  const std::shared_ptr<service::Subject> subject_ = service::Subject::current();
+  const std::shared_ptr<service::FaultScope> scope_ = service::FaultScope::current();
   std::stop_source stop_;
   std::future<Result<T>> result_;
 };

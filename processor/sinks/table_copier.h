@@ -5,8 +5,8 @@
 
 namespace weir::processor {
 
-/// Copies each table on a thread of its own, which works for the caller's service::Subject. Together, the copies of a
-/// job may take as much memory as one of its operators.
+/// Copies each table on a thread of its own, which works for the caller's service::FaultScope. Together, the copies of
+/// a job may take as much memory as one of its operators.
 TableCopier table_copier(const CompiledJob& job, const FileAccess& access);
 size_t copy_bytes_max(const CompiledJob& job);
 

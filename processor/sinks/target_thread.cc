@@ -12,7 +12,7 @@
 #include <fmt/format.h>
 
 #include "base/http/url_passwords.h"
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/text/printable.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
@@ -281,7 +281,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   const std::string name;
   const Make make;
   const SetAside set_aside;
-  const std::shared_ptr<service::Subject> subject = service::Subject::current();
+  const std::shared_ptr<service::FaultScope> subject = service::FaultScope::current();
   std::mutex calling_owner;  // held during a callback; taken before `mutex`
   mutable std::mutex mutex;
   std::condition_variable changed;

@@ -9,7 +9,7 @@
 namespace weir::processor {
 
 /// Writes the rows of one output to a target, on a thread of its own, and tries again for as long as it takes. Rows
-/// that the target has are not written twice. The thread works for the service::Subject that creates it, if there is
+/// that the target has are not written twice. The thread works for the service::FaultScope that creates it, if there is
 /// one.
 class TargetThread {
  public:

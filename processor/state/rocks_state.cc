@@ -10,7 +10,7 @@
 #include <atomic>
 #include <filesystem>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/util/check.h"
 #include "base/util/contain.h"
 #include "processor/state/disk_state.h"
@@ -75,7 +75,7 @@ class ContainedEnv final : public rocksdb::EnvWrapper, public std::enable_shared
     env.tasks_.notify_all();
   }
 
-  const std::shared_ptr<service::Subject> subject_ = service::Subject::current();
+  const std::shared_ptr<service::FaultScope> subject_ = service::FaultScope::current();
   std::atomic<int> tasks_ = 0;
   std::shared_ptr<ContainedEnv> kept_;
 };

@@ -95,7 +95,7 @@ def copy_of(topic, options=None):
 
 
 class Job:
-    """A kind of subject. It has a `name`; provoke() makes it work and returns what its user is told; recover() shows that it
+    """A kind of fault scope. It has a `name`; provoke() makes it work and returns what its user is told; recover() shows that it
     works again. If it `repeats`, a crash has to be recorded so that no other node tries it."""
     repeats, suffix, sink = True, "", None
 
@@ -259,7 +259,7 @@ def load(producer, acknowledged):
     assert producer.flush(60) == 0
 
 
-def inject(cluster, fault, subject, acknowledged):
+def inject(cluster, fault, scope, acknowledged):
     said, exits = FAULTS[fault]
     file, pids = Path(os.environ["WEIR_FAULTS"]), dict(cluster.known)
     logged = {node: len(cluster.log_of(node)) for node in pids}
@@ -273,27 +273,27 @@ def inject(cluster, fault, subject, acknowledged):
         return all(len(p["isr"]) == len(p["replicas"]) for p in json.loads(succeed(cluster, "/v1/partitions"))["partitions"])
 
     def is_reported():
-        wait_for(f"the failure of {subject.name}", PATIENCE, lambda: said in subject.provoke(), 0.3)
+        wait_for(f"the failure of {scope.name}", PATIENCE, lambda: said in scope.provoke(), 0.3)
 
-    file.write_text(f"{fault} {subject.name}\n")
-    if subject.repeats or not exits:
+    file.write_text(f"{fault} {scope.name}\n")
+    if scope.repeats or not exits:
         is_reported()
     else:
-        subject.provoke()
+        scope.provoke()
     if exits:
         [node] = wait_for("a node to exit", PATIENCE, lambda: ended(cluster))
-        assert any(subject.name in line and said in line for line in cluster.log_of(node)[logged[node]:].splitlines())
+        assert any(scope.name in line and said in line for line in cluster.log_of(node)[logged[node]:].splitlines())
         weir(cluster, "topic", "create", f"quorum-{next(NUMBERS)}", "-p", 1, "-r", 2)
         others_continue()
         cluster.start(node)  # while the fault is still there
         wait_for("all replicas", 90, in_sync, 0.2)
-        if subject.repeats:
+        if scope.repeats:
             is_reported()
     others_continue()
     assert not ended(cluster)
     assert sum(pids[node] != pid for node, pid in cluster.known.items()) == exits
     file.write_text("")
-    subject.recover()
+    scope.recover()
 
 
 def survive(*kinds):

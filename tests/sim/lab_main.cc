@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "tests/sim/lab.h"
 #include "tests/sim/mutations.h"
 #include "tools/weir/program.h"
@@ -14,11 +14,11 @@
 namespace {
 
 /// Each line of the file $WEIR_FAULTS is a fault (throw, alloc, segv or loop), a space, and the beginning of the name
-/// of the subjects that it befalls.
-void inject_fault(const weir::service::Subject& subject) {
+/// of the fault scopes that it befalls.
+void inject_fault(const weir::service::FaultScope& scope) {
   std::ifstream file(std::getenv("WEIR_FAULTS"));
   for (std::string fault, name; file >> fault >> std::ws && std::getline(file, name);) {
-    if (!subject.name().starts_with(name)) continue;
+    if (!scope.name().starts_with(name)) continue;
     if (fault == "throw") throw std::logic_error("an injected fault");
     if (fault == "alloc") throw std::bad_alloc();
     if (fault == "segv")

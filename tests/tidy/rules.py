@@ -19,7 +19,7 @@ MUTEX_EXCEPTIONS = {
     "base/util/huge_pages.cc": "buffers are released on other threads than the one that allocated them",
     "processor/outside_wait.h": "the event loop reads what the thread of a job waits for",
     "processor/host/run/registries.cc": "the workers of a job share what the registry has told them",
-    "base/service/subject.cc": "the watchdog reads what each thread works on",
+    "base/service/fault_scope.cc": "the watchdog reads what each thread works on",
     "broker/security/auth/node_authority.h": "jobs, queries and the web server ask for decisions on their own threads",
     "broker/security/throttles.h": "requests over HTTP draw on the same budgets as those on the event loop",
     "base/auth/scram_client.cc": "the connections of several threads share a salted password",

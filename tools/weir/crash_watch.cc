@@ -6,7 +6,7 @@
 #include <future>
 #include <memory>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/util/diag.h"
 
 namespace weir::main {
@@ -50,12 +50,12 @@ void CrashWatch::watch() {
     const auto culprit = service::find_culprit(cpu_max);
     if (!culprit) continue;
     if (!std::exchange(ending, true)) ::alarm(kAlarmSeconds);
-    WEIR_ERROR("{} has failed: {}. This node {}exits; start it again, and report the bug", culprit->subject->name(),
+    WEIR_ERROR("{} has failed: {}. This node {}exits; start it again, and report the bug", culprit->scope->name(),
                culprit->why, culprit->blocks_loop ? "" : "records that and ");
     if (culprit->blocks_loop) ::_exit(kExitCode);
-    on_several_nodes |= culprit->subject->on_several_nodes;
+    on_several_nodes |= culprit->scope->on_several_nodes;
     ++*unmarked;
-    culprit->subject->fail(culprit->why, [unmarked] {
+    culprit->scope->fail(culprit->why, [unmarked] {
       --*unmarked;
       service::interrupt_find_culprit();
     });

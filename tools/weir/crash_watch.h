@@ -7,8 +7,8 @@
 
 namespace weir::main {
 
-/// Ends the process when work for a service::Subject has crashed or does not end, but first has the subject marked as
-/// failed. Until then this node keeps its partitions, so no other node takes over the subject and fails on it, too. It
+/// Ends the process when work for a service::FaultScope has crashed or does not end, but first has the scope marked as
+/// failed. Until then this node keeps its partitions, so no other node takes over that work and fails on it, too. It
 /// also waits until the cluster can do without it.
 class CrashWatch {
  public:

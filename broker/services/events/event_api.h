@@ -1,8 +1,8 @@
 #pragma once
 #include <functional>
 
+#include "base/service/fault_scope.h"
 #include "base/service/service.h"
-#include "base/service/subject.h"
 #include "broker/services/events/event_client.h"
 
 namespace weir::broker {
@@ -46,7 +46,7 @@ class EventApi final : public service::Service {
   broker::Services& node_;
   EventClient client_;
   const bool safe_mode_;
-  const std::shared_ptr<service::Subject> subject_ = service::Subject::make(node_.runtime, "events");
+  const std::shared_ptr<service::FaultScope> subject_ = service::FaultScope::make(node_.runtime, "events");
 };
 
 }  // namespace weir::broker

@@ -35,7 +35,7 @@ wire::WeirEventsResponse failure(const Error& error) {
 }
 
 /// An exception fails the request.
-void serve_events(service::Subject& subject, const EventService::Reply& reply, const std::function<void()>& work) {
+void serve_events(service::FaultScope& subject, const EventService::Reply& reply, const std::function<void()>& work) {
   if (const Status done = subject.attempt(work); !done) reply(failure(done.error()));
 }
 

@@ -2,8 +2,8 @@
 #include <map>
 #include <memory>
 
+#include "base/service/fault_scope.h"
 #include "base/service/service.h"
-#include "base/service/subject.h"
 #include "base/util/lifetime.h"
 #include "base/util/topic_partition.h"
 #include "broker/context/event_service.h"
@@ -47,7 +47,7 @@ class EventStore final : public EventService, public service::Service {
   const uint64_t seed_;  // of the hashes
   std::map<TopicPartition, std::shared_ptr<Part>> parts_;
   std::shared_ptr<size_t> requests_ = std::make_shared<size_t>(0);  // in progress
-  const std::shared_ptr<service::Subject> subject_ = service::Subject::make(node_.runtime, "events");
+  const std::shared_ptr<service::FaultScope> subject_ = service::FaultScope::make(node_.runtime, "events");
   Lifetime lifetime_;
 };
 

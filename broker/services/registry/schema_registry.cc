@@ -203,7 +203,8 @@ void SchemaRegistry::decide(const CallPtr& call) {
   call->stage = Call::Stage::deciding;
   caught_up_once_ = caught_up_once_ || call->end.has_value();
   last_user_ = call->user;
-  deciding_ = service::Subject::make(node_.runtime, "schema request " + json_text(call->request->path.substr(0, 200)));
+  deciding_ = service::FaultScope::make(node_.runtime,
+                                        "schema request " + json_text(call->request->path.substr(0, 200)));
   decide_until_ = node_.runtime.now() + kDecisionTimeMax;
   const auto outcome = std::make_shared<Outcome>();
   work_.run(

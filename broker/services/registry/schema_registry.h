@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "base/io/background_work.h"
+#include "base/service/fault_scope.h"
 #include "base/service/service.h"
-#include "base/service/subject.h"
 #include "broker/services/registry/committed_end.h"
 #include "broker/services/registry/decision.h"
 
@@ -63,8 +63,8 @@ class SchemaRegistry final : public service::Service, private service::StateLog:
 
   std::vector<CallPtr> calls_;  // oldest first
   Shares call_bytes_;
-  std::string last_user_;                       // users take turns
-  std::shared_ptr<service::Subject> deciding_;  // null between decisions
+  std::string last_user_;                          // users take turns
+  std::shared_ptr<service::FaultScope> deciding_;  // null between decisions
   MonoTime decide_until_;
   std::function<void()> stopped_;
   io::BackgroundWork work_{node_.runtime};

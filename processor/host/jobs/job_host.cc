@@ -232,7 +232,7 @@ std::optional<JobScanServer::Script> JobHost::script_to_scan(const std::string& 
     const Result<ScriptPtr>* script = scripts_.find(name);
     if (!script || !*script || (**script)->calls_functions || d.has_ended(table_.status(name))) break;
     const auto make_subject = [this, &d] {
-      auto subject = scheduler_.subject(d, " (scan)");
+      auto subject = scheduler_.make_scope(d, " (scan)");
       subject->on_several_nodes = true;  // that leads one of its inputs
       return subject;
     };

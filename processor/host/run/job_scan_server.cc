@@ -41,7 +41,7 @@ struct JobScanServer::Job {
   std::shared_ptr<const CompiledJob> plan;  // connected to them; made on the thread
   int64_t attempt = 0;
   processor::JobThread* thread = nullptr;
-  std::shared_ptr<service::Subject> subject;
+  std::shared_ptr<service::FaultScope> subject;
   std::unique_ptr<io::WorkerPool> pool;
   MonoTime used;
   bool failed = false;

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "base/service/fault_scope.h"
 #include "base/service/node.h"
 #include "base/service/scan_service.h"
-#include "base/service/subject.h"
 #include "base/util/lifetime.h"
 #include "processor/host/jobs/script_trial.h"
 #include "processor/host/run/registries.h"
@@ -27,7 +27,7 @@ class JobScanServer final : public service::ScanService {
   struct Script {
     ScriptPtr compiled;
     int64_t attempt = 0;
-    std::function<std::shared_ptr<service::Subject>()> make_subject;  // to be called at once
+    std::function<std::shared_ptr<service::FaultScope>()> make_subject;  // to be called at once
     Registries registries{};
   };
   /// Nothing unless there is a job with this id whose records may be read here.

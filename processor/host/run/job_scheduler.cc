@@ -181,8 +181,8 @@ void JobScheduler::run(const JobDefinition& job, const CompiledScript& script, S
   slot.losses.begin_run(own);
   slot.progress = JobProgress(own, std::exchange(slot.restart_reason, {}), loop_.wall_now());
   JobStore& store = *parts_.homes.find(slot.home);
-  RunningJob::Setup setup{parts_.node, parts_.partitions, store, parts_.threads, subject(job), job};
-  setup.sink_subject = subject(job, " (sink)");
+  RunningJob::Setup setup{parts_.node, parts_.partitions, store, parts_.threads, make_scope(job), job};
+  setup.sink_scope = make_scope(job, " (sink)");
   setup.calls_functions = script.calls_functions;
   if (!script.calls_functions) setup.scanned = {&leaders_, job.id, script.fingerprint, scan_bytes_min_};
   setup.access = file_access;
@@ -274,9 +274,9 @@ JobStatus JobScheduler::stopped_status(const JobDefinition& job) const {
   return status;
 }
 
-std::shared_ptr<service::Subject> JobScheduler::subject(const JobDefinition& job, const std::string& work) {
+std::shared_ptr<service::FaultScope> JobScheduler::make_scope(const JobDefinition& job, const std::string& work) {
   const JobDefinition attempt{.id = job.id, .name = job.name, .attempt = job.attempt};
-  return service::Subject::make(
+  return service::FaultScope::make(
       loop_, "job " + job.name + work,
       [this, alive = lifetime_.watch(), attempt](const std::string& why, const std::function<void()>& done) {
         alive ? blame(attempt, why, done) : done();

@@ -54,8 +54,8 @@ class JobScheduler {
   /// Asks a job that runs here how far it has come. `done` is not called if it does not, or is starting.
   void position(const std::string& name, const std::function<void(const processor::JobPosition&)>& done);
 
-  /// The subject for work on a job, on any node. When it fails, this attempt of the job is marked as failed.
-  std::shared_ptr<service::Subject> subject(const JobDefinition& job, const std::string& work = "");
+  /// The fault scope for work on a job, on any node. When it fails, this attempt of the job is marked as failed.
+  std::shared_ptr<service::FaultScope> make_scope(const JobDefinition& job, const std::string& work = "");
   /// The status of a job whose node is in safe mode.
   JobStatus stopped_status(const JobDefinition& job) const;
 

@@ -38,12 +38,12 @@ Status find_lookup_files(const CompiledJob& job, const FileAccess& access) {
 /// What both threads use. The bridges keep it, because the node may call them back after the run has ended.
 struct RunningJob::Link : std::enable_shared_from_this<Link> {
   Link(Setup given, processor::JobThread& thread, RunningJob* job)
-      : setup(std::move(given)), runtime(setup.subject->on(thread.runtime())), owner(job) {
+      : setup(std::move(given)), runtime(setup.scope->on(thread.runtime())), owner(job) {
     setup.threads = nullptr;  // or a thread could come to destroy itself
     // A function that hangs must not keep threads that other jobs borrow.
     if (setup.calls_functions) return;
     workers = thread.workers();
-    if (thread.pool()) pool = setup.subject->on(*thread.pool());
+    if (thread.pool()) pool = setup.scope->on(*thread.pool());
   }
   /// Runs `task` on the event loop, unless the run has ended by then.
   void to_owner(std::function<void(RunningJob&)> task) {
@@ -83,13 +83,13 @@ struct RunningJob::Place {
     wait.attach();
     // A plan of its own, because a run changes the name and the limit.
     auto compiled = processor::compile_stored(d.whole_sql());
-    if (!compiled) return setup.subject->fail(compiled.error().message(), [] {});
+    if (!compiled) return setup.scope->fail(compiled.error().message(), [] {});
     compiled->name = d.name;
     compiled->sql = d.sql;  // checkpoints have its hash, and savepoints have no passwords
     if (d.state_bytes_max > 0) compiled->state_bytes_max = d.state_bytes_max;
     const auto job = link.registries.connected(std::move(*compiled));
     if (const Status found = d.paused ? Status() : find_lookup_files(*job, setup.access); !found)
-      return setup.subject->fail(found.error().detail, [] {});
+      return setup.scope->fail(found.error().detail, [] {});
     processor::JobRunnerOptions options;
     options.core.workers = link.workers;
     options.core.level = link.level;
@@ -115,7 +115,7 @@ struct RunningJob::Place {
                           std::shared_ptr<const bool>(link.shared_from_this(), &link.ended)};
     const TargetJob rules{job->zone, job->released, link.cluster_id, setup.state_dir, d.skip_lost_drafts};
     std::unique_ptr<JobSink> sink;
-    setup.sink_subject->run([&] { sink = std::make_unique<JobSink>(ends, *job, setup.access, rules); });
+    setup.sink_scope->run([&] { sink = std::make_unique<JobSink>(ends, *job, setup.access, rules); });
     if (!sink) return;
     parts = std::make_unique<Parts>(ends, setup, std::move(sink));
     parts->runner = std::make_unique<processor::JobRunner>(*link.runtime, d.id, job, parts->source, *parts->sink,
@@ -152,8 +152,8 @@ RunningJob::RunningJob(Setup setup)
 
 RunningJob::~RunningJob() {
   if (std::exchange(link_->ended, true)) return;
-  link_->setup.subject->cancel();
-  // Not in the subject's name: that does nothing once it has failed.
+  link_->setup.scope->cancel();
+  // This runs outside the fault scope, which does nothing once it has failed.
   thread_.runtime().post([place = place_, &loop = loop_, threads = threads_, &thread = thread_] {
     place->leave();
     loop.post([threads, &thread] {
@@ -164,7 +164,7 @@ RunningJob::~RunningJob() {
 
 void RunningJob::end_now() {
   link_->ended = true;
-  link_->setup.subject->cancel();
+  link_->setup.scope->cancel();
   thread_.call([this] { place_->leave(); });
   threads_.lock()->release(thread_);
 }

@@ -3,7 +3,7 @@
 #include <memory>
 #include <optional>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "processor/host/jobs/job_definition.h"
 #include "processor/host/run/job_bridge.h"
 #include "processor/job/job_runner.h"
@@ -13,7 +13,7 @@
 namespace weir::processor::host {
 
 /// One run of a job on this node: a JobRunner with its bridges, on a thread for jobs. All its work is done in the name
-/// of a subject. Lives on the event loop, and waits for that thread only in end_now().
+/// of a fault scope. Lives on the event loop, and waits for that thread only in end_now().
 class RunningJob {
  public:
   struct Setup {
@@ -21,10 +21,10 @@ class RunningJob {
     service::Partitions& partitions;
     CheckpointLog& checkpoints;
     std::shared_ptr<processor::JobThreads> threads;
-    std::shared_ptr<service::Subject> subject;
+    std::shared_ptr<service::FaultScope> scope;
     JobDefinition definition;
-    std::shared_ptr<service::Subject> sink_subject{};  // the threads that write to other systems work for it
-    bool calls_functions = false;                      // which may keep the thread busy for long
+    std::shared_ptr<service::FaultScope> sink_scope{};  // the threads that write to other systems work for it
+    bool calls_functions = false;                       // which may keep the thread busy for long
     ScannedJob scanned{};
     processor::FileAccess access{};
     std::vector<processor::RecordRange> left_out{};  // records that failed earlier runs and are skipped

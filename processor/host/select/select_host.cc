@@ -28,7 +28,7 @@ struct SelectHost::Query {
   JobHost::Scripts scripts;
   Registries registries;
   bool has_registry = false;  // the cluster
-  std::shared_ptr<service::Subject> subject;
+  std::shared_ptr<service::FaultScope> subject;
   Found found;  // belongs to whichever thread the work is on
   std::unique_ptr<io::Timer> sample_timeout, deadline;
   std::unique_ptr<io::Runtime> runtime;
@@ -131,7 +131,7 @@ void SelectHost::begin(const auth::Rights& rights, bool counts, SelectRun::Done 
   query->found.topics = node_.topic_names();
   query->found.trial = jobs_.script_trial();
   const std::weak_ptr weak = query;
-  const auto subject = service::Subject::make(
+  const auto subject = service::FaultScope::make(
       node_.runtime, "query",
       [this, alive = lifetime_.watch(), weak](const std::string& why, const std::function<void()>& marked) {
         if (!alive) return marked();

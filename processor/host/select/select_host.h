@@ -69,7 +69,7 @@ class SelectHost final : public service::Service {
   const processor::JobThreads::Make make_thread_;
   const std::unique_ptr<service::Partitions> partitions_;
   std::vector<QueryPtr> open_;
-  std::vector<std::function<void()>> failed_;  // Subject::Fail's `done`, held back until the responses have left
+  std::vector<std::function<void()>> failed_;  // FaultScope::Fail's `done`, held back until the responses have left
   io::Timer failed_timer_;
   std::unique_ptr<processor::JobThread> thread_;
   Lifetime lifetime_;

@@ -37,11 +37,11 @@ std::string warning_sentence(const ActiveRule& rule) {
 
 }  // namespace
 
-Status RuleOptions::run(const std::string& subject, const std::string& mark,
+Status RuleOptions::run(const std::string& scope_name, const std::string& mark,
                         const std::function<Status()>& work) const {
   if (!guard) return work();
   Status result;
-  TRY(guard(subject, mark, [&] { result = work(); }));
+  TRY(guard(scope_name, mark, [&] { result = work(); }));
   return result;
 }
 

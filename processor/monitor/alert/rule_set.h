@@ -34,12 +34,13 @@ struct RuleOptions {
   bool logs = false;  // whether a rule that fails is worth a log line
   /// Not empty: the node runs in safe mode and reads no stored file. The sentence that says so.
   std::string safe_mode{};
-  /// Does `work` for a subject (base/service/subject.h), and returns an exception as an error. If it crashes, the
-  /// record `mark` has to be written with the reason. Null: `work` is simply called.
-  std::function<Status(const std::string& subject, const std::string& mark, const std::function<void()>& work)> guard{};
+  /// Does `work` in a fault scope (base/service/fault_scope.h), and returns an exception as an error. If it crashes,
+  /// the record `mark` has to be written with the reason. Null: `work` is simply called.
+  std::function<Status(const std::string& scope_name, const std::string& mark, const std::function<void()>& work)>
+      guard{};
 
   int64_t default_interval_ms() const { return defaults.interval_ms > 0 ? defaults.interval_ms : interval_ms; }
-  Status run(const std::string& subject, const std::string& mark, const std::function<Status()>& work) const;
+  Status run(const std::string& scope_name, const std::string& mark, const std::function<Status()>& work) const;
 };
 
 struct ActiveRule {

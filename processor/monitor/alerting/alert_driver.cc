@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/text/json_writer.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
@@ -117,9 +117,9 @@ RuleOptions AlertDriver::rule_options() {
         "Node {} runs in safe mode, so it evaluates no rules and sends no notifications. Start "
         "it without --safe-mode.",
         node_.node_id());
-  out.guard = [this](const std::string& subject, const std::string& mark, const std::function<void()>& work) {
+  out.guard = [this](const std::string& scope_name, const std::string& mark, const std::function<void()>& work) {
     const auto marks = [mark](const std::string& why) { return AlertHost::Records{{mark, why}}; };
-    return guard(subject, marks, nullptr, work);
+    return guard(scope_name, marks, nullptr, work);
   };
   return out;
 }
@@ -157,7 +157,7 @@ void AlertDriver::on_loop(std::function<void(AlertHost&)> task) {
   node_.runtime.post(host_.lifetime_.guard([&host = host_, task = std::move(task)] { task(host); }));
 }
 
-Status AlertDriver::guard(const std::string& subject, Marks marks, Done caller, const std::function<void()>& work) {
+Status AlertDriver::guard(const std::string& scope_name, Marks marks, Done caller, const std::function<void()>& work) {
   auto fail = [&host = host_, alive = host_.lifetime_.watch(), marks = std::move(marks), caller = std::move(caller)](
                   const std::string& why, const std::function<void()>& done) {
     if (!alive) return done();
@@ -169,11 +169,11 @@ Status AlertDriver::guard(const std::string& subject, Marks marks, Done caller, 
       loop.arm_in(sent->emplace([sent, done] { done(); }), kLastResponse);
     });
   };
-  return service::Subject::make(node_.runtime, subject, std::move(fail))->attempt(work);
+  return service::FaultScope::make(node_.runtime, scope_name, std::move(fail))->attempt(work);
 }
 
 void AlertDriver::decide(const std::function<AlertDesk::Decision()>& step) {
-  // A rule's work has a subject of its own. What remains follows from the configuration of notifications.
+  // A rule's work has a fault scope of its own. What remains follows from the configuration of notifications.
   AlertDesk::Decision decision;
   if (const Status decided = guard("alert routing", routing_marks, nullptr, [&] { decision = step(); }); !decided) {
     // The desk may have replayed records that will never be written.

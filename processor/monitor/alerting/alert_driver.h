@@ -54,9 +54,9 @@ class AlertDriver {
   using Marks = std::function<AlertHost::Records(const std::string& why)>;
 
   processor::alert::RuleOptions rule_options();
-  /// Does `work` for a subject. If it crashes, the event loop writes the marks and tells the caller; either may be
+  /// Does `work` in a fault scope. If it crashes, the event loop writes the marks and tells the caller; either may be
   /// null.
-  Status guard(const std::string& subject, Marks marks, Done caller, const std::function<void()>& work);
+  Status guard(const std::string& scope_name, Marks marks, Done caller, const std::function<void()>& work);
   void on_loop(std::function<void(AlertHost&)> task);
   /// Hands what the desk decides to the event loop.
   void decide(const std::function<processor::alert::AlertDesk::Decision()>& step);

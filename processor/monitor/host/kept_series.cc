@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/util/diag.h"
 #include "base/util/node_clock.h"
 #include "base/util/own_topics.h"
@@ -29,7 +29,7 @@ std::string reason(const Error& error) { return error.detail.empty() ? error.mes
 
 /// Each block or file is a new piece of work, so a large archive is not taken for an endless loop.
 std::function<void()> progress_reporter() {
-  return [subject = service::Subject::current()] {
+  return [subject = service::FaultScope::current()] {
     if (subject) (void)subject->attempt([] {});
   };
 }

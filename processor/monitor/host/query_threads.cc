@@ -7,7 +7,7 @@
 #include <mutex>
 
 #include "base/io/bulk_work.h"
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/text/duration.h"
 #include "base/util/contain.h"
 #include "base/util/shares.h"
@@ -29,7 +29,7 @@ struct QueryThreads::Shared {
   Shared(io::Runtime& loop, io::Runtime& thread, std::shared_ptr<KeptSeries> kept, size_t samples)
       : monitor(thread),
         series(std::move(kept)),
-        subject(service::Subject::make(loop, "query")),
+        scope(service::FaultScope::make(loop, "query")),
         samples_max(samples) {}
   /// Precondition: the mutex is held.
   Status available() const {
@@ -39,7 +39,7 @@ struct QueryThreads::Shared {
 
   io::Runtime& monitor;
   const std::shared_ptr<KeptSeries> series;
-  const std::shared_ptr<service::Subject> subject;
+  const std::shared_ptr<service::FaultScope> scope;
   const size_t samples_max;
   std::mutex mutex;  // for the rest
   std::condition_variable changed;
@@ -69,7 +69,7 @@ class QueryThreads::Query {
 
   Result<std::string> run(const Work& work, bool on_monitor_thread) {
     std::optional<Result<std::string>> result;
-    TRY(shared_->subject->attempt([&] { result = on_monitor_thread ? run_here(work) : run_beside(work); }));
+    TRY(shared_->scope->attempt([&] { result = on_monitor_thread ? run_here(work) : run_beside(work); }));
     return std::move(*result);
   }
 
@@ -128,7 +128,7 @@ class QueryThreads::Query {
     next_check_ = now + std::chrono::milliseconds(100);
     if (now - start_ >= kCostlyAfter) io::lower_thread_priority(kCostlyNice);
     // A new piece of work: a query that heeds its deadline is not an endless loop, however long it may take.
-    TRY(shared_->subject->attempt([] {}));
+    TRY(shared_->scope->attempt([] {}));
     return check();
   }
 
@@ -138,7 +138,7 @@ class QueryThreads::Query {
     shared_->monitor.post([shared = shared_, promise, turn = std::move(turn), resets = resets_] {
       KeptSeries& series = *shared->series;
       Status status = Error(ErrorCode::broker_not_available, "promql", "the metrics are being loaded again; try again");
-      const Status attempted = shared->subject->attempt([&] {
+      const Status attempted = shared->scope->attempt([&] {
         if (!*resets) *resets = series.resets();
         if (!series.incomplete() && *resets == series.resets()) status = turn(series.store());
         series.check_files();

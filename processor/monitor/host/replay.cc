@@ -32,7 +32,7 @@ std::vector<KeptSeries::Progress> Replay::load(WallMillis now) {
     for (std::string line; std::getline(file, line);) crashed_.insert(line);
   }
   std::vector<KeptSeries::Progress> progress;
-  if (const Status loaded = subject_->attempt([&] { progress = series_->load(now); }); !loaded) {
+  if (const Status loaded = scope_->attempt([&] { progress = series_->load(now); }); !loaded) {
     WEIR_ERROR("metrics: their files were not loaded, so they are read from their topics: {}", loaded.error().detail);
     series_->start_again(now);
   }
@@ -53,8 +53,7 @@ std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, 
   const bool for_series = records.from != RecordFeed::kNone;
   std::vector<service::SeriesRow> shown;
   read_ = {records.target.tp, for_series ? records.next : 0};
-  if (for_series)
-    succeeded(records.from, records.next, subject_->attempt([&] { series_->begin(records.target, now); }));
+  if (for_series) succeeded(records.from, records.next, scope_->attempt([&] { series_->begin(records.target, now); }));
   series_->note_deleted(records.target, records.deleted_before, now);
   for (const Buffer& bytes : records.batches) {
     wire::BatchIterator batches(bytes);
@@ -79,7 +78,7 @@ std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, 
     }
   }
   if (for_series)
-    succeeded(records.from, records.next, subject_->attempt([&] {
+    succeeded(records.from, records.next, scope_->attempt([&] {
       series_->added({records.target, meaning.hash(), records.next}, now);
     }));
   return shown;
@@ -90,10 +89,10 @@ Status Replay::attempt_batch(const service::ReadTarget& target, Offset base_offs
   std::string line = name + " " + target.topic_id.to_string();
   if (crashed_.contains(line))
     return Error(ErrorCode::unknown_server_error, "metrics", "they are skipped, because they have crashed this node");
-  return make_subject(std::move(name), std::move(line))->attempt(work);
+  return make_scope(std::move(name), std::move(line))->attempt(work);
 }
 
-std::shared_ptr<service::Subject> Replay::make_subject(std::string name, std::string line) const {
+std::shared_ptr<service::FaultScope> Replay::make_scope(std::string name, std::string line) const {
   const auto note = [directory = directory_, line = std::move(line), on_crash = on_crash_](
                         const std::string&, const std::function<void()>& done) {
     std::error_code failed;
@@ -102,9 +101,9 @@ std::shared_ptr<service::Subject> Replay::make_subject(std::string name, std::st
     on_crash();
     done();
   };
-  auto subject = service::Subject::make(loop_, std::move(name), note);
-  subject->on_several_nodes = true;
-  return subject;
+  auto scope = service::FaultScope::make(loop_, std::move(name), note);
+  scope->on_several_nodes = true;
+  return scope;
 }
 
 void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,

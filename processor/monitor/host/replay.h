@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "processor/monitor/host/kept_series.h"
 #include "processor/monitor/host/record_feed.h"
 #include "processor/monitor/host/result_source.h"
@@ -31,7 +31,7 @@ class Replay {
         series_(std::move(series)),
         directory_(std::move(directory)),
         on_crash_(std::move(on_crash)),
-        subject_(make_subject("metrics", "")) {}
+        scope_(make_scope("metrics", "")) {}
 
   /// See KeptSeries::load().
   std::vector<KeptSeries::Progress> load(WallMillis now);
@@ -42,7 +42,7 @@ class Replay {
 
  private:
   /// `line`: for the file `crashed`, unless it is empty.
-  std::shared_ptr<service::Subject> make_subject(std::string name, std::string line) const;
+  std::shared_ptr<service::FaultScope> make_scope(std::string name, std::string line) const;
   Status attempt_batch(const service::ReadTarget& target, Offset base_offset, const std::function<void()>& work);
   void add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,
                  WallMillis now, std::vector<service::SeriesRow>& shown);
@@ -51,7 +51,7 @@ class Replay {
   const std::shared_ptr<KeptSeries> series_;
   const std::string directory_;
   const std::function<void()> on_crash_;
-  const std::shared_ptr<service::Subject> subject_;
+  const std::shared_ptr<service::FaultScope> scope_;
   std::set<std::string> crashed_;  // the lines of the file
   RecordsRead read_;
   uint64_t failures_ = 0;

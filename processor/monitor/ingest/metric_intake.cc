@@ -178,7 +178,7 @@ void MetricIntake::decode(const PushPtr& push, size_t partitions) {
     crash_told_ = std::move(told);
     node_.runtime.arm_in(crash_timer_, kResponseWait);
   };
-  const auto subject = service::Subject::make(node_.runtime, "metrics push", on_crash);
+  const auto subject = service::FaultScope::make(node_.runtime, "metrics push", on_crash);
   const auto on_decoded = lifetime_.guard([this, push](DecodedPush& decoded) {
     if (!push->respond) return;
     push->decoded = std::move(decoded);

@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "base/service/fault_scope.h"
 #include "base/service/routes.h"
-#include "base/service/subject.h"
 #include "base/util/lifetime.h"
 #include "base/util/shares.h"
 #include "processor/monitor/ingest/metric_writer.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <atomic>
 
+#include "base/service/fault_scope.h"
 #include "base/service/first_findings.h"
-#include "base/service/subject.h"
 #include "base/text/counts.h"
 #include "base/text/json_text.h"
 #include "base/text/printable.h"
@@ -34,7 +34,7 @@ struct Scrape : std::enable_shared_from_this<Scrape> {
   using Done = std::function<void(const TargetHealth&, const MetricWriter::Batches&)>;
   io::Runtime *parser = nullptr, *loop = nullptr;
   std::shared_ptr<const ScrapeTarget> target;
-  std::shared_ptr<service::Subject> subject;
+  std::shared_ptr<service::FaultScope> subject;
   std::shared_ptr<ScrapedSeries> series;
   std::shared_ptr<const std::atomic<bool>> wanted;  // false once the target is removed or the scraper has stopped
   SampleStore::Judge judge;
@@ -177,11 +177,11 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
     s->parser = &scraper_.parser_;
     s->loop = &runtime_;
     s->target = target_;
-    s->subject = service::Subject::make(runtime_, "target " + url_,
-                                        [&paused = scraper_.paused_, alive = scraper_.lifetime_.watch(), url = url_](
-                                            const std::string& why, const auto& done) {
-                                          alive ? paused.pause(url, why, [done](const Status&) { done(); }) : done();
-                                        });
+    s->subject = service::FaultScope::make(runtime_, "target " + url_,
+                                           [&paused = scraper_.paused_, alive = scraper_.lifetime_.watch(), url = url_](
+                                               const std::string& why, const auto& done) {
+                                             alive ? paused.pause(url, why, [done](const Status&) { done(); }) : done();
+                                           });
     s->series = series_;
     s->wanted = wanted_;
     s->judge = scraper_.options_.judge;

@@ -66,9 +66,8 @@ StatsdListener::StatsdListener(int socket, int stop, service::Node& node, Durati
     : socket_(socket),
       stop_(stop),
       write_(std::move(write)),
-      thread_([this, subject = service::Subject::make(node.runtime, "metrics statsd"), id = node.node_id(), interval] {
-        run(*subject, id, interval / std::chrono::milliseconds(1));
-      }) {}
+      thread_([this, subject = service::FaultScope::make(node.runtime, "metrics statsd"), id = node.node_id(),
+               interval] { run(*subject, id, interval / std::chrono::milliseconds(1)); }) {}
 
 StatsdListener::~StatsdListener() {
   ::eventfd_write(stop_, 1);
@@ -93,7 +92,7 @@ StatsdListener::Dropped StatsdListener::take_dropped() {
   return {dropped_lines_.exchange(0), packets - std::exchange(dropped_packets_, packets)};
 }
 
-void StatsdListener::run(service::Subject& subject, BrokerId node, int64_t interval_ms) {
+void StatsdListener::run(service::FaultScope& subject, BrokerId node, int64_t interval_ms) {
   processor::StatsdSeries series;
   processor::TargetSeries target(processor::Labels{{"node", std::to_string(node)}});
   std::string packet(kPacketBytesMax, '\0');

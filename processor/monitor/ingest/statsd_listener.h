@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "base/io/net.h"
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/util/types.h"
 #include "processor/monitor/ingest/metric_writer.h"
 
@@ -30,7 +30,7 @@ class StatsdListener {
 
  private:
   StatsdListener(int socket, int stop, service::Node& node, Duration interval, std::function<void(Metrics)> write);
-  void run(service::Subject& subject, BrokerId node, int64_t interval_ms);
+  void run(service::FaultScope& subject, BrokerId node, int64_t interval_ms);
 
   const int socket_, stop_;
   const std::function<void(Metrics)> write_;

@@ -16,7 +16,7 @@
 #include "base/http/http_pool.h"
 #include "base/http/url_passwords.h"
 #include "base/io/child_process.h"
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/text/printable.h"
 #include "base/util/clock.h"
 #include "base/util/contain.h"
@@ -94,7 +94,7 @@ struct ChannelSender::Core {
 /// One notification, attempt after attempt. Its lane keeps it alive. Lives on the core's thread.
 class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
  public:
-  Delivery(Core& core, Lane& lane, Notification n, std::shared_ptr<service::Subject> subject,
+  Delivery(Core& core, Lane& lane, Notification n, std::shared_ptr<service::FaultScope> subject,
            std::function<void(Outcome)> done)
       : core_(core),
         lane_(lane),
@@ -237,7 +237,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   const int64_t wall_ahead_ms_ = wall_clock_ms() - mono_clock_ms();  // later jumps do not count
   const std::string external_url_;
   const Transport transport_;
-  const std::shared_ptr<service::Subject> subject_;
+  const std::shared_ptr<service::FaultScope> subject_;
   const std::function<void(Outcome)> done_;
   asio::steady_timer timer_;
   int64_t pause_ms_ = kPauseFirstMs;
@@ -272,12 +272,12 @@ void ChannelSender::send(Notification notification, std::function<void(Outcome)>
       }
     });
   }
-  auto subject = service::Subject::make(node_.runtime, "receiver " + notification.receiver,
-                                        [this, alive = lifetime_.watch(), receiver = notification.receiver](
-                                            const std::string& why, std::function<void()> marked) {
-                                          if (!alive || !disable_) return marked();
-                                          disable_(receiver, why, std::move(marked));
-                                        });
+  auto subject = service::FaultScope::make(node_.runtime, "receiver " + notification.receiver,
+                                           [this, alive = lifetime_.watch(), receiver = notification.receiver](
+                                               const std::string& why, std::function<void()> marked) {
+                                             if (!alive || !disable_) return marked();
+                                             disable_(receiver, why, std::move(marked));
+                                           });
   asio::post(core_->context, [core = core_.get(), n = std::move(notification), subject = std::move(subject),
                               done = std::move(done)]() mutable {
     std::erase_if(core->lanes, [now = mono_clock_ms()](const auto& lane) {

@@ -11,7 +11,7 @@
 namespace weir::processor::monitor {
 
 /// Delivers notifications over HTTP and SMTP, to topics and to a program. Each attempt is built on a thread of its own,
-/// in the name of its receiver (service::Subject), and each channel has its own limits, so a slow or broken receiver
+/// in the name of its receiver (service::FaultScope), and each channel has its own limits, so a slow or broken receiver
 /// delays no other. What may pass, like network errors and the HTTP statuses 429 and 5xx, is retried with growing
 /// pauses. Lives on the event loop.
 class ChannelSender final : public NotificationSender, public service::Service {

@@ -9,7 +9,7 @@
 
 #include <re2/re2.h>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/text/url_text.h"
 #include "processor/plan/file_options.h"
 
@@ -89,7 +89,7 @@ class TableFiles::Choice {
 
 Status TableFiles::check_stop() {
   // A new piece of work, or a large file would look like a step that never ends.
-  if (const auto subject = ++checks_ % 256 == 0 ? service::Subject::current() : nullptr) (void)subject->attempt([] {});
+  if (const auto scope = ++checks_ % 256 == 0 ? service::FaultScope::current() : nullptr) (void)scope->attempt([] {});
   return stop_.stop_requested() ? Status(ErrorCode::cancelled) : Status();
 }
 

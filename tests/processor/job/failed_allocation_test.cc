@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <thread>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "tests/processor/job/job_world.h"
 
 namespace {
@@ -57,7 +57,7 @@ void fail_allocations_of(const std::string& query) {
       EXPECT_EQ(w.info().state, JobState::finished);
       return;
     }
-    w.host.reset();  // what is still posted never runs, as under a Subject that has failed
+    w.host.reset();  // what is still posted never runs, as under a FaultScope that has failed
   }
 }
 
@@ -76,7 +76,7 @@ TEST(FailedAllocation, OnAThreadOfRocksDbFailsOnlyItsState) {
   expect_in_own_process([] {
     static const std::thread::id own_thread = std::this_thread::get_id();
     const std::string folder = ::testing::TempDir() + "weir_failed_allocation_" + std::to_string(::getpid());
-    service::g_inject_fault = [](const service::Subject&) {
+    service::g_inject_fault = [](const service::FaultScope&) {
       if (std::this_thread::get_id() != own_thread) throw std::bad_alloc();
     };
     ManualRuntime loop;
@@ -85,7 +85,7 @@ TEST(FailedAllocation, OnAThreadOfRocksDbFailsOnlyItsState) {
     // The first waits for a flush, and the second for room to write.
     for (const int rows : {1, 5000}) {
       std::shared_ptr<DiskState> disk;
-      service::Subject::make(loop, "job a")->run([&] {
+      service::FaultScope::make(loop, "job a")->run([&] {
         disk = make_rocks_state(folder + std::to_string(rows), 1 << 20);
       });
       ASSERT_TRUE(disk->open().ok());

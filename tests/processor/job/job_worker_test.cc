@@ -6,7 +6,7 @@
 
 #include "base/io/backends/make_runtime.h"
 #include "base/io/task_runtime.h"
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/util/long_step.h"
 #include "processor/job/job_threads.h"
 
@@ -34,7 +34,7 @@ TEST(JobWorkers, ShareTheFirstThreadIfThereIsNoRoomForAnother) {
 
 TEST(JobWorkers, EndlessStepsHoldUpNoOtherJobAndCanBeCancelled) {
   const auto loop = io::make_task_runtime();
-  const auto busy = service::Subject::make(*loop, "job busy");
+  const auto busy = service::FaultScope::make(*loop, "job busy");
   JobThreads threads(job_worker_maker(io::make_task_runtime));
   for (int i = 0; i < 20; ++i) {
     busy->on(threads.assign().runtime())->post([] {

@@ -8,7 +8,7 @@
 #include <stdexcept>
 #include <thread>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "tests/sim/sim_node.h"
 #include "tests/sim/sim_runtime.h"
 #include "tests/sim/sim_world.h"
@@ -33,7 +33,7 @@ struct TargetWorld {
   size_t rows_max = 1000;  // more are too large
   bool throws = false;
   bool refuses_all = false, may_misjudge = false;
-  std::shared_ptr<service::Subject> writes_for;
+  std::shared_ptr<service::FaultScope> writes_for;
 };
 
 class FakeTarget final : public Target {
@@ -46,7 +46,7 @@ class FakeTarget final : public Target {
   }
   Status write(std::span<const OutputRow> rows) override {
     ++w_.writes;
-    w_.writes_for = service::Subject::current();
+    w_.writes_for = service::FaultScope::current();
     if (w_.throws) throw std::runtime_error("thrown");
     if (rows.size() > w_.rows_max) return Error(ErrorCode::message_too_large, "fake", "too large");
     Status s;
@@ -240,7 +240,7 @@ TEST(TargetThread, AnExceptionBecomesTheErrorOfTheOutput) {
 
 TEST(TargetThread, WorksForTheSubjectThatCreatesIt) {
   sim::SimWorld cluster(1);
-  const auto subject = service::Subject::make(cluster.add_node("n").start_shard(), "job j");
+  const auto subject = service::FaultScope::make(cluster.add_node("n").start_shard(), "job j");
   TargetWorld w;
   std::optional<Driver> d;
   ASSERT_TRUE(subject->attempt([&] { d.emplace(w); }).ok());

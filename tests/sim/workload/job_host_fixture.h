@@ -150,11 +150,11 @@ class JobHostTest : public ::testing::Test {
   sim::SimCluster cluster_;
 };
 
-/// While it lives, the work of the subjects with this name throws.
+/// While it lives, the work of the fault scopes with this name throws.
 struct Throwing {
-  explicit Throwing(std::string subject) {
-    name = std::move(subject);
-    service::g_inject_fault = [](const service::Subject& s) {
+  explicit Throwing(std::string scope_name) {
+    name = std::move(scope_name);
+    service::g_inject_fault = [](const service::FaultScope& s) {
       if (s.name() == name) throw std::logic_error("injected");
     };
   }

@@ -93,7 +93,7 @@ TEST(EventApi, AnExceptionAtAnyStepFailsOnlyItsRequest) {
   ApiWorld w;
   const std::string event = R"({"events":[{"type":"Seen","data":1}]})";
   ASSERT_EQ(w.post(event).status, 201);
-  service::g_inject_fault = [](const service::Subject& subject) {
+  service::g_inject_fault = [](const service::FaultScope& subject) {
     if (subject.name() == "events" && --steps_left == 0) throw std::bad_alloc();
   };
   const EventCall calls[] = {{.write = true, .body = event},

@@ -29,7 +29,7 @@ class JobScanServerTest : public testing::Test {
     partitions_->append({{"in", 0}, node().topic("in")->id}, batch.build(), 5s, [](const Result<Offset>&) {});
     world_.run_for(3s);
     server_.emplace(node(), *partitions_, threads_, [this](const std::string&) {
-      return JobScanServer::Script{script_, 0, [this] { return service::Subject::make(node().runtime, "job"); }};
+      return JobScanServer::Script{script_, 0, [this] { return service::FaultScope::make(node().runtime, "job"); }};
     });
   }
   service::Node& node() { return cluster_.local(0); }

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 #include "base/util/diag.h"
 #include "base/wire/record_batch.h"
 #include "broker/context/topic_creator.h"
@@ -75,10 +75,10 @@ class AlertCluster {
   /// From now on, work for these subjects throws. The first time, the subject also fails as after a crash.
   static void break_subjects(const std::string& beginning, bool crashes) {
     broken = {beginning, crashes};
-    service::g_inject_fault = [](const service::Subject& subject) {
+    service::g_inject_fault = [](const service::FaultScope& subject) {
       if (!subject.name().starts_with(broken.beginning)) return;
       if (++broken.attempts == 1 && broken.crashes)
-        service::Subject::current()->fail("it crashed the node", [] { broken.marked = true; });
+        service::FaultScope::current()->fail("it crashed the node", [] { broken.marked = true; });
       throw std::bad_alloc();
     };
   }
@@ -256,7 +256,7 @@ TEST(AlertHost, ARequestThatAReleasedLeaderDropsIsNoSuccess) {
   static AlertCluster* cluster = nullptr;
   AlertCluster c(14, 3);
   cluster = &c;
-  service::g_inject_fault = [](const service::Subject& subject) {
+  service::g_inject_fault = [](const service::FaultScope& subject) {
     if (subject.name().starts_with("alert request/")) cluster->write(subject.name().substr(6), std::nullopt);
   };
   const int follower = (c.leader(kAlertsTopic) + 1) % 3;

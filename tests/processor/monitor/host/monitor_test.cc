@@ -107,7 +107,7 @@ TEST(Monitor, AnExceptionCostsOneBatchOrOneQuery) {
   MonitorWorld w;
   ASSERT_EQ(w.nodes.create("metrics"), 0);
   ASSERT_EQ(first_count(w), "0");
-  service::g_inject_fault = [](const service::Subject&) { throw std::bad_alloc(); };
+  service::g_inject_fault = [](const service::FaultScope&) { throw std::bad_alloc(); };
   w.produce("metrics", {sample("a", 1)});
   w.nodes.world.run_for(1s);
   const Result<std::string> failed = count_samples(w);

@@ -192,7 +192,7 @@ TEST_F(MetricIntakeTest, OtlpGetsItsOwnResponses) {
 }
 
 TEST_F(MetricIntakeTest, AnExceptionFailsOneRequest) {
-  service::g_inject_fault = [](const service::Subject& subject) {
+  service::g_inject_fault = [](const service::FaultScope& subject) {
     if (subject.name() == "metrics push") throw std::bad_alloc();
   };
   EXPECT_EQ(write(series("a", 1, 1)).status, 500);
@@ -203,8 +203,8 @@ TEST_F(MetricIntakeTest, AnExceptionFailsOneRequest) {
 TEST_F(MetricIntakeTest, ARequestThatCrashesTheNodeIsNotToBeSentAgain) {
   static bool may_exit;
   may_exit = false;
-  service::g_inject_fault = [](const service::Subject& subject) {
-    if (subject.name() == "metrics push") service::Subject::current()->fail("it crashed", [] { may_exit = true; });
+  service::g_inject_fault = [](const service::FaultScope& subject) {
+    if (subject.name() == "metrics push") service::FaultScope::current()->fail("it crashed", [] { may_exit = true; });
   };
   const Reply reply = write(series("a", 1, 1));
   EXPECT_EQ(reply.status, 400);

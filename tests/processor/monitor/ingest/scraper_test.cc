@@ -146,10 +146,10 @@ TEST_F(ScraperTest, FollowsItsFiles) {
 }
 
 TEST_F(ScraperTest, AnExceptionFailsOneScrapeAndACrashPausesTheTarget) {
-  static std::shared_ptr<service::Subject> culprit;
-  service::g_inject_fault = [](const service::Subject& subject) {
+  static std::shared_ptr<service::FaultScope> culprit;
+  service::g_inject_fault = [](const service::FaultScope& subject) {
     if (subject.name() != "target http://a:1/metrics") return;
-    culprit = service::Subject::current();
+    culprit = service::FaultScope::current();
     throw std::bad_alloc();
   };
   start();

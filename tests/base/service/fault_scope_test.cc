@@ -1,4 +1,4 @@
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -19,41 +19,41 @@ using std::chrono::milliseconds;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-class SubjectTest : public testing::Test {
+class FaultScopeTest : public testing::Test {
  protected:
   sim::SimWorld world{1};
   io::Runtime& loop = world.add_node("n").start_shard();
   std::vector<std::string> failures;
-  const std::shared_ptr<Subject> subject = Subject::make(
+  const std::shared_ptr<FaultScope> scope = FaultScope::make(
       loop, "job j", [this](const std::string& why, const std::function<void()>& done) {
         failures.push_back(why);
         done();
       });
 };
 
-TEST_F(SubjectTest, AnAttemptGivesItsExceptionAsAnError) {
-  EXPECT_THAT(subject->attempt([] { throw std::bad_alloc(); }).error().detail, HasSubstr("out of memory"));
-  EXPECT_TRUE(subject->attempt([&] { EXPECT_EQ(Subject::current(), subject); }).ok());
-  EXPECT_EQ(Subject::current(), nullptr);
+TEST_F(FaultScopeTest, AnAttemptGivesItsExceptionAsAnError) {
+  EXPECT_THAT(scope->attempt([] { throw std::bad_alloc(); }).error().detail, HasSubstr("out of memory"));
+  EXPECT_TRUE(scope->attempt([&] { EXPECT_EQ(FaultScope::current(), scope); }).ok());
+  EXPECT_EQ(FaultScope::current(), nullptr);
   world.run_for(milliseconds(10));
   EXPECT_THAT(failures, ElementsAre());
 }
 
-TEST_F(SubjectTest, CancellationEndsItsWorkWithoutBlame) {
-  subject->run([&] {
-    subject->cancel();
-    subject->fail("by its own work", [] {});
+TEST_F(FaultScopeTest, CancellationEndsItsWorkWithoutBlame) {
+  scope->run([&] {
+    scope->cancel();
+    scope->fail("by its own work", [] {});
     stop_if_overdue();
     ADD_FAILURE();
   });
-  subject->run([] { ADD_FAILURE(); });
-  subject->fail("by the crash watch", [] {});
+  scope->run([] { ADD_FAILURE(); });
+  scope->fail("by the crash watch", [] {});
   world.run_for(milliseconds(10));
   EXPECT_THAT(failures, ElementsAre("by the crash watch"));
 }
 
-TEST_F(SubjectTest, AnExceptionInATimerFailsItOnceAndEndsItsWork) {
-  const auto runtime = subject->on(loop);
+TEST_F(FaultScopeTest, AnExceptionInATimerFailsItOnceAndEndsItsWork) {
+  const auto runtime = scope->on(loop);
   int runs = 0;
   io::Timer throws([] { throw std::logic_error("odd"); }), later([&] { ++runs; });
   runtime->post([&] { ++runs; });
@@ -66,26 +66,26 @@ TEST_F(SubjectTest, AnExceptionInATimerFailsItOnceAndEndsItsWork) {
   EXPECT_THAT(failures, ElementsAre(HasSubstr("odd")));
 }
 
-TEST_F(SubjectTest, AnExceptionInThePoolReachesTheCaller) {
+TEST_F(FaultScopeTest, AnExceptionInThePoolReachesTheCaller) {
   io::ThreadPool threads(2);
   std::atomic<int> runs = 0;
-  const Status done = subject->attempt([&] {
-    subject->on(threads)->run(8, [&](size_t task) {
+  const Status done = scope->attempt([&] {
+    scope->on(threads)->run(8, [&](size_t task) {
       if (task == 5) throw std::logic_error("five");
-      runs += Subject::current() == subject;
+      runs += FaultScope::current() == scope;
     });
   });
   EXPECT_THAT(done.error().detail, HasSubstr("five"));
   EXPECT_EQ(runs, 7);
 }
 
-TEST_F(SubjectTest, AThreadThatComputesWithoutEndIsFoundButNotOneThatWaits) {
+TEST_F(FaultScopeTest, AThreadThatComputesWithoutEndIsFoundButNotOneThatWaits) {
   std::atomic<bool> endless = true;
   std::promise<void> released;
   std::thread waits(
-      [&, release = released.get_future()] { Subject::make(loop, "query")->run([&] { release.wait(); }); });
+      [&, release = released.get_future()] { FaultScope::make(loop, "query")->run([&] { release.wait(); }); });
   std::thread loops([&] {
-    subject->run([&] {
+    scope->run([&] {
       while (endless) {
       }
     });
@@ -96,7 +96,7 @@ TEST_F(SubjectTest, AThreadThatComputesWithoutEndIsFoundButNotOneThatWaits) {
   released.set_value();
   waits.join();
   loops.join();
-  EXPECT_EQ(culprit->subject, subject);
+  EXPECT_EQ(culprit->scope, scope);
   EXPECT_THAT(culprit->why, HasSubstr("weir.service.step.max.ms"));
 }
 

@@ -1,4 +1,4 @@
-#include "base/service/subject.h"
+#include "base/service/fault_scope.h"
 
 #include <pthread.h>
 #include <semaphore.h>
@@ -17,7 +17,7 @@
 
 namespace weir::service {
 
-void (*g_inject_fault)(const Subject&) = nullptr;
+void (*g_inject_fault)(const FaultScope&) = nullptr;
 
 namespace {
 
@@ -28,7 +28,7 @@ struct ThreadWork {
   ThreadWork();
   ~ThreadWork();
   std::mutex mutex;
-  Subject* subject = nullptr;
+  FaultScope* scope = nullptr;
   uint64_t pieces = 0;  // of work that were begun or ended
   std::atomic<int> signal{0};
   const pid_t thread = ::gettid();
@@ -72,31 +72,31 @@ ThreadWork::~ThreadWork() {
   std::erase(working_threads().all, std::exchange(t_work, nullptr));
 }
 
-/// While it lives, this thread works for the subject.
+/// While it lives, this thread works for the scope.
 class PieceOfWork {
  public:
-  explicit PieceOfWork(Subject& subject) : outer_(change_to(&subject)) {}
+  explicit PieceOfWork(FaultScope& scope) : outer_(change_to(&scope)) {}
   ~PieceOfWork() { change_to(outer_); }
 
  private:
-  static Subject* change_to(Subject* subject) {
+  static FaultScope* change_to(FaultScope* scope) {
     thread_local ThreadWork work;
     const std::lock_guard lock(work.mutex);
     ++work.pieces;
-    t_step_overdue = subject ? &subject->overdue : nullptr;
-    return std::exchange(work.subject, subject);
+    t_step_overdue = scope ? &scope->overdue : nullptr;
+    return std::exchange(work.scope, scope);
   }
-  Subject* outer_;
+  FaultScope* outer_;
 };
 
 void on_crash(int signal) {
-  if (t_work && t_work->subject) {
+  if (t_work && t_work->scope) {
     if (::gettid() != working_threads().loop_thread) {
       t_work->signal = signal;
       ::sem_post(&working_threads().crashed);
       for (;;) ::pause();
     }
-    for (const char* text : {"weir: crashed while working for ", t_work->subject->name().c_str(),
+    for (const char* text : {"weir: crashed while working for ", t_work->scope->name().c_str(),
                              "; if that happens again, start with --safe-mode and remove it\n"})
       if (::write(STDERR_FILENO, text, std::strlen(text)) < 0) break;
   }
@@ -104,13 +104,13 @@ void on_crash(int signal) {
   (void)std::raise(signal);
 }
 
-class SubjectRuntime final : public io::Runtime {
+class ScopedRuntime final : public io::Runtime {
  public:
-  SubjectRuntime(io::Runtime& inner, std::shared_ptr<Subject> subject) : inner_(inner), subject_(std::move(subject)) {}
+  ScopedRuntime(io::Runtime& inner, std::shared_ptr<FaultScope> scope) : inner_(inner), scope_(std::move(scope)) {}
   void defer(std::function<void()> task) override { inner_.defer(wrap(std::move(task))); }
   void post(std::function<void()> task) override { inner_.post(wrap(std::move(task))); }
   void arm(io::Timer& timer, MonoTime due) override {
-    timer.set_scope(subject_);
+    timer.set_scope(scope_);
     inner_.arm(timer, due);
   }
   void disarm(io::Timer& timer) override { inner_.disarm(timer); }
@@ -128,39 +128,39 @@ class SubjectRuntime final : public io::Runtime {
 
  private:
   std::function<void()> wrap(std::function<void()> task) const {
-    return [subject = subject_, task = std::move(task)] { subject->run(task); };
+    return [scope = scope_, task = std::move(task)] { scope->run(task); };
   }
   io::Runtime& inner_;
-  const std::shared_ptr<Subject> subject_;
+  const std::shared_ptr<FaultScope> scope_;
 };
 
-class SubjectPool final : public io::WorkerPool {
+class ScopedPool final : public io::WorkerPool {
  public:
-  SubjectPool(io::WorkerPool& inner, std::shared_ptr<Subject> subject) : inner_(inner), subject_(std::move(subject)) {}
+  ScopedPool(io::WorkerPool& inner, std::shared_ptr<FaultScope> scope) : inner_(inner), scope_(std::move(scope)) {}
   void run(size_t count, const std::function<void(size_t)>& task) override {
     inner_.run(count, [&](size_t i) {
-      const PieceOfWork piece(*subject_);
+      const PieceOfWork piece(*scope_);
       task(i);
     });
   }
 
  private:
   io::WorkerPool& inner_;
-  const std::shared_ptr<Subject> subject_;
+  const std::shared_ptr<FaultScope> scope_;
 };
 
 }  // namespace
 
-std::shared_ptr<Subject> Subject::make(io::Runtime& loop, std::string name, Fail fail) {
-  return std::shared_ptr<Subject>(new Subject(loop, std::move(name), std::move(fail)));
+std::shared_ptr<FaultScope> FaultScope::make(io::Runtime& loop, std::string name, Fail fail) {
+  return std::shared_ptr<FaultScope>(new FaultScope(loop, std::move(name), std::move(fail)));
 }
 
-std::shared_ptr<Subject> Subject::make(io::Runtime& loop, std::string name) {
+std::shared_ptr<FaultScope> FaultScope::make(io::Runtime& loop, std::string name) {
   return make(loop, std::move(name), [](const std::string&, const std::function<void()>& done) { done(); });
 }
 
-Status Subject::attempt(const std::function<void()>& work) {
-  const std::shared_ptr<Subject> keep = shared_from_this();
+Status FaultScope::attempt(const std::function<void()>& work) {
+  const std::shared_ptr<FaultScope> keep = shared_from_this();
   const PieceOfWork piece(*this);
   const Status done = contain("service", [&] {
     if (g_inject_fault) g_inject_fault(*this);
@@ -170,34 +170,34 @@ Status Subject::attempt(const std::function<void()>& work) {
   return done || !overdue ? done : Error(ErrorCode::limit_reached, "service", kStepTooLong);
 }
 
-void Subject::run(const std::function<void()>& work) {
+void FaultScope::run(const std::function<void()>& work) {
   if (failed_) return;
-  const std::shared_ptr<Subject> keep = shared_from_this();
+  const std::shared_ptr<FaultScope> keep = shared_from_this();
   if (const Status done = attempt(work); !done && !failed_.exchange(true)) fail(done.error().detail, [] {});
 }
 
-void Subject::fail(std::string why, std::function<void()> done) {
+void FaultScope::fail(std::string why, std::function<void()> done) {
   if (cancelled_ && current().get() == this) return;  // the work has taken the cancellation for an error
   failed_ = true;
   loop_.post([self = shared_from_this(), why = std::move(why), done = std::move(done)] { self->fail_(why, done); });
 }
 
-void Subject::cancel() {
+void FaultScope::cancel() {
   cancelled_ = true;
   failed_ = true;
   overdue = true;
 }
 
-std::unique_ptr<io::Runtime> Subject::on(io::Runtime& runtime) {
-  return std::make_unique<SubjectRuntime>(runtime, shared_from_this());
+std::unique_ptr<io::Runtime> FaultScope::on(io::Runtime& runtime) {
+  return std::make_unique<ScopedRuntime>(runtime, shared_from_this());
 }
 
-std::unique_ptr<io::WorkerPool> Subject::on(io::WorkerPool& pool) {
-  return std::make_unique<SubjectPool>(pool, shared_from_this());
+std::unique_ptr<io::WorkerPool> FaultScope::on(io::WorkerPool& pool) {
+  return std::make_unique<ScopedPool>(pool, shared_from_this());
 }
 
-std::shared_ptr<Subject> Subject::current() {
-  return t_work && t_work->subject ? t_work->subject->shared_from_this() : nullptr;
+std::shared_ptr<FaultScope> FaultScope::current() {
+  return t_work && t_work->scope ? t_work->scope->shared_from_this() : nullptr;
 }
 
 void trace_crashes() {
@@ -217,18 +217,18 @@ std::optional<Culprit> find_culprit(Duration cpu_max) {
   const std::lock_guard all(threads.mutex);
   for (ThreadWork* work : threads.all) {
     const std::lock_guard one(work->mutex);
-    if (!work->subject || ::clock_gettime(work->cpu_clock, &time) != 0) continue;
+    if (!work->scope || ::clock_gettime(work->cpu_clock, &time) != 0) continue;
     if (const int signal = work->signal.exchange(0))
-      return Culprit{work->subject->shared_from_this(), fmt::format("it crashed the node ({})", ::sigdescr_np(signal))};
+      return Culprit{work->scope->shared_from_this(), fmt::format("it crashed the node ({})", ::sigdescr_np(signal))};
     // CPU time, because a thread that waits, or whose machine is paused, does nothing wrong.
     const Duration cpu = std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
     if (std::exchange(work->seen_pieces, work->pieces) != work->pieces) work->seen_cpu = cpu;
     if (cpu - work->seen_cpu < cpu_max) continue;
-    work->subject->overdue = true;
+    work->scope->overdue = true;
     // A single pass over a large state may lie between two calls of stop_if_overdue().
     if (cpu - work->seen_cpu < cpu_max + std::max<Duration>(cpu_max / 4, std::chrono::seconds(1))) continue;
     work->seen_cpu = cpu;
-    return Culprit{work->subject->shared_from_this(), kStepTooLong, work->thread == threads.loop_thread};
+    return Culprit{work->scope->shared_from_this(), kStepTooLong, work->thread == threads.loop_thread};
   }
   return std::nullopt;
 }

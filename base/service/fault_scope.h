@@ -11,24 +11,25 @@
 
 namespace weir::service {
 
-/// Something that a user gave a service to work on: a job, a rule, a receiver, a query. Work that is done in its name
-/// cannot harm others. An exception fails the subject alone. After a crash or in an endless loop on a service's thread,
-/// the node marks the subject as failed and only then exits (tools/weir/crash_watch.h), so no other node tries it.
+/// Contains the faults of one thing that a user gave a service to work on: a job, a rule, a receiver, a query. Work in
+/// this scope cannot harm others. An exception fails the scope alone. After a crash or in an endless loop on a
+/// service's thread, the node marks the scope as failed and only then exits (tools/weir/crash_watch.h), so no other
+/// node tries it.
 ///
 /// Lives in a shared_ptr. Any thread may use it.
-class Subject final : public io::TaskScope, public std::enable_shared_from_this<Subject> {
+class FaultScope final : public io::TaskScope, public std::enable_shared_from_this<FaultScope> {
  public:
-  /// Called on the event loop. Marks the subject as failed, in the replicated state if it is kept there, and calls
+  /// Called on the event loop. Marks the scope as failed, in the replicated state if it is kept there, and calls
   /// `done` when that is committed. It must not wait for a service's thread, which may never return.
   using Fail = std::function<void(const std::string& why, std::function<void()> done)>;
   /// `name` begins with its kind: "job orders".
-  static std::shared_ptr<Subject> make(io::Runtime& loop, std::string name, Fail fail);
+  static std::shared_ptr<FaultScope> make(io::Runtime& loop, std::string name, Fail fail);
   /// For work that nothing would repeat, such as a query.
-  static std::shared_ptr<Subject> make(io::Runtime& loop, std::string name);
+  static std::shared_ptr<FaultScope> make(io::Runtime& loop, std::string name);
 
-  /// Does `work` on this thread, and returns an exception as an error. The subject does not fail.
+  /// Does `work` on this thread, and returns an exception as an error. The scope does not fail.
   Status attempt(const std::function<void()>& work);
-  /// The same, but an exception fails the subject. From then on, this does nothing.
+  /// The same, but an exception fails the scope. From then on, this does nothing.
   void run(const std::function<void()>& work) override;
   /// Has the event loop call Fail.
   void fail(std::string why, std::function<void()> done);
@@ -38,12 +39,12 @@ class Subject final : public io::TaskScope, public std::enable_shared_from_this<
 
   /// A view of `runtime` whose tasks and timers go through run().
   std::unique_ptr<io::Runtime> on(io::Runtime& runtime);
-  /// A view of `pool` whose tasks are the subject's. An exception in one of them is thrown again by the pool's run().
+  /// A view of `pool` whose tasks are the scope's. An exception in one of them is thrown again by the pool's run().
   std::unique_ptr<io::WorkerPool> on(io::WorkerPool& pool);
 
   const std::string& name() const { return name_; }
-  /// The subject that this thread works for, or null: for code that hands work to another thread.
-  static std::shared_ptr<Subject> current();
+  /// The scope that this thread works for, or null: for code that hands work to another thread.
+  static std::shared_ptr<FaultScope> current();
 
   /// Several nodes do this work at the same time, so no mark can stop them. If it crashes them, they exit in turn.
   bool on_several_nodes = false;
@@ -51,7 +52,7 @@ class Subject final : public io::TaskScope, public std::enable_shared_from_this<
   std::atomic<bool> overdue{false};
 
  private:
-  Subject(io::Runtime& loop, std::string name, Fail fail)
+  FaultScope(io::Runtime& loop, std::string name, Fail fail)
       : loop_(loop), name_(std::move(name)), fail_(std::move(fail)) {}
 
   io::Runtime& loop_;
@@ -61,11 +62,11 @@ class Subject final : public io::TaskScope, public std::enable_shared_from_this<
 };
 
 /// Called on the event loop, before the services' threads start. From then on, another thread that crashes while it
-/// works for a subject stands still instead of ending the process.
+/// works for a scope stands still instead of ending the process.
 void trace_crashes();
 
 struct Culprit {
-  std::shared_ptr<Subject> subject;
+  std::shared_ptr<FaultScope> scope;
   std::string why;
   bool blocks_loop = false;  // the thread is the event loop, so Fail will never be called
 };
@@ -76,6 +77,6 @@ std::optional<Culprit> find_culprit(Duration cpu_max);
 void interrupt_find_culprit();
 
 /// Called at the beginning of each piece of work, unless it is null. Only `weir-lab` and tests set it.
-extern void (*g_inject_fault)(const Subject& subject);
+extern void (*g_inject_fault)(const FaultScope& scope);
 
 }  // namespace weir::service
