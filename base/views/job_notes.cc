@@ -7,7 +7,7 @@
 namespace weir::service {
 namespace {
 
-/// A summary is `before` alone, or the subject between `before` and `after`.
+/// A summary is `before` alone, or the name between `before` and `after`.
 struct WaitForm {
   WaitKind kind;
   std::string_view name, before;
@@ -48,7 +48,7 @@ bool has_form(std::string_view label, const WaitForm& form) {
   label.remove_prefix(form.before.size());
   if (!label.ends_with(*form.after)) return false;
   label.remove_suffix(form.after->size());
-  // Either would end the subject, so that more text could follow.
+  // Either would end the name, so that more text could follow.
   return label.find('`') == std::string_view::npos && label.find(": ") == std::string_view::npos;
 }
 
@@ -61,16 +61,16 @@ WaitKind wait_kind_named(std::string_view name) {
   return form == kWaitForms.end() ? WaitKind::unknown : form->kind;
 }
 
-JobWait JobWait::of(WaitKind kind, std::string subject) {
+JobWait JobWait::of(WaitKind kind, std::string name) {
   const WaitForm& form = form_of(kind);
   std::string text(form.before);
-  if (form.after) text.append(subject).append(*form.after);
-  return {kind, std::move(subject), std::move(text)};
+  if (form.after) text.append(name).append(*form.after);
+  return {kind, std::move(name), std::move(text)};
 }
 
 std::string JobWait::summary() const {
   // That text also names the missing right, and quotes nothing.
-  return kind == WaitKind::owner_right ? text : of(kind, subject).text;
+  return kind == WaitKind::owner_right ? text : of(kind, name).text;
 }
 
 bool is_wait_summary(std::string_view label) {

@@ -7,12 +7,12 @@
 
 /// What a job says about itself besides its figures: what it waits for, its warnings, and what gets it past a failure.
 ///
-/// Code decides by the kind. A subject is a name from the job's script or the cluster, so everybody who sees the job
+/// Code decides by the kind. `name` comes from the job's script or the cluster, so everybody who sees the job
 /// may see it. A text is for people, and may quote records and other systems; Sight::hide_texts() says who sees it.
 /// The kind `unknown` stands for a status from a release that has no kinds, or more than this one.
 namespace weir::service {
 
-/// The comments name the subject.
+/// The comments say what `name` holds.
 enum class WaitKind : uint8_t {
   unknown,
   topic,           // the input topic that does not exist
@@ -39,18 +39,18 @@ WaitKind wait_kind_named(std::string_view name);
 
 struct JobWait {
   WaitKind kind = WaitKind::unknown;
-  std::string subject{};
+  std::string name{};
   std::string text{};  // continues "The job waits for"
 
   /// A wait whose text is its summary.
-  static JobWait of(WaitKind kind, std::string subject = {});
+  static JobWait of(WaitKind kind, std::string name = {});
   /// What may stand in for the text anywhere, also in a metric's label.
   std::string summary() const;
   bool operator==(const JobWait&) const = default;
 
   template <class V>
   void fields(V& v) const {
-    v.field("kind", name_of(kind)).field("subject", subject).field("text", text);
+    v.field("kind", name_of(kind)).field("subject", name).field("text", text);
   }
 };
 
@@ -61,8 +61,8 @@ std::string text_of(const std::optional<JobWait>& wait);
 
 enum class WarningKind : uint8_t {
   unknown,
-  job,   // Weir's own words about the script or the run; it has no subject
-  sink,  // the subject is the table
+  job,   // Weir's own words about the script or the run; it has no name
+  sink,  // the name is the table's
 };
 std::string_view name_of(WarningKind kind);
 WarningKind warning_kind_named(std::string_view name);
@@ -70,13 +70,13 @@ WarningKind warning_kind_named(std::string_view name);
 /// Something that a job's user should know although the job has not failed.
 struct JobWarning {
   WarningKind kind = WarningKind::unknown;
-  std::string subject{};
+  std::string name{};
   std::string text{};
   bool operator==(const JobWarning&) const = default;
 
   template <class V>
   void fields(V& v) const {
-    v.field("kind", name_of(kind)).field("subject", subject).field("text", text);
+    v.field("kind", name_of(kind)).field("subject", name).field("text", text);
   }
 };
 std::vector<std::string> texts_of(const std::vector<JobWarning>& warnings);

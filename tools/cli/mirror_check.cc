@@ -18,14 +18,14 @@ struct MirrorCheckArgs {
   bool allow_public = false;
 };
 
-/// What holds for several subjects is said once.
+/// What holds for several names is said once.
 void print_check_notes(const copy::Notes& notes, copy::Note::Level level, const char* title) {
   constexpr size_t kNamedMax = 20;
-  std::map<std::pair<std::string, std::string>, std::vector<std::string>> subjects;
+  std::map<std::pair<std::string, std::string>, std::vector<std::string>> alike;
   for (const copy::Note& note : notes)
-    if (note.level == level) subjects[{note.kind, note.text}].push_back(note.subject);
-  if (!subjects.empty()) fmt::print("\n{}:\n", title);
-  for (auto& [what, names] : subjects) {
+    if (note.level == level) alike[{note.kind, note.text}].push_back(note.name);
+  if (!alike.empty()) fmt::print("\n{}:\n", title);
+  for (auto& [what, names] : alike) {
     if (names.size() > kNamedMax + 1) {
       names[kNamedMax] = fmt::format("and {} more (--json names them)", names.size() - kNamedMax);
       names.resize(kNamedMax + 1);

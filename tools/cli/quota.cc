@@ -29,10 +29,10 @@ constexpr std::array<QuotaKind, 5> kQuotaKinds{{
      "New connections per second, for an address"},
 }};
 
-struct QuotaSubject {
+struct QuotaEntityType {
   const char *type, *field, *title, *options, *help, *default_options, *default_help;
 };
-constexpr std::array<QuotaSubject, 3> kQuotaSubjects{{
+constexpr std::array<QuotaEntityType, 3> kQuotaEntityTypes{{
     {auth::kUserEntity, "user", "USER", "--user", "Name of a user", "--default-user,--user-defaults",
      "Each user without a quota of their own"},
     {auth::kClientEntity, "client_id", "CLIENT ID", "--client-id,--client",
@@ -44,8 +44,8 @@ constexpr std::array<QuotaSubject, 3> kQuotaSubjects{{
 
 struct QuotaArgs {
   ClusterOptions cluster;
-  std::array<std::string, kQuotaSubjects.size()> names;
-  std::array<bool, kQuotaSubjects.size()> defaults{};
+  std::array<std::string, kQuotaEntityTypes.size()> names;
+  std::array<bool, kQuotaEntityTypes.size()> defaults{};
   std::array<std::string, kQuotaKinds.size()> values;
   std::array<bool, kQuotaKinds.size()> kinds{};
   std::vector<std::string> by_key;  // with Kafka's names
@@ -65,12 +65,12 @@ Result<size_t> quota_kind_named(const std::string& key) {
 
 Result<auth::QuotaEntity> quota_entity_of(const QuotaArgs& args, bool required) {
   auth::QuotaEntity entity;
-  for (size_t i = 0; i < kQuotaSubjects.size(); ++i) {
-    const QuotaSubject& subject = kQuotaSubjects[i];
+  for (size_t i = 0; i < kQuotaEntityTypes.size(); ++i) {
+    const QuotaEntityType& entity_type = kQuotaEntityTypes[i];
     std::string_view name = args.names[i];
     if (i == 0 && name.starts_with("User:")) name.remove_prefix(5);
-    if (args.defaults[i]) entity[subject.type] = std::nullopt;
-    if (!args.names[i].empty()) entity[subject.type] = std::string(name);
+    if (args.defaults[i]) entity[entity_type.type] = std::nullopt;
+    if (!args.names[i].empty()) entity[entity_type.type] = std::string(name);
   }
   if (entity.contains(auth::kIpEntity) && entity.size() > 1)
     return usage("an address has quotas of its own; leave the user and the client id out");
@@ -81,8 +81,8 @@ Result<auth::QuotaEntity> quota_entity_of(const QuotaArgs& args, bool required) 
 
 void print_quotas(const QuotaArgs& args, const auth::QuotaTable& quotas) {
   std::vector<std::string> titles;
-  titles.reserve(kQuotaSubjects.size() + kQuotaKinds.size());
-  for (const QuotaSubject& subject : kQuotaSubjects) titles.emplace_back(subject.title);
+  titles.reserve(kQuotaEntityTypes.size() + kQuotaKinds.size());
+  for (const QuotaEntityType& entity_type : kQuotaEntityTypes) titles.emplace_back(entity_type.title);
   for (const QuotaKind& kind : kQuotaKinds) titles.emplace_back(kind.title);
   Table table(titles);
   JsonWriter w;
@@ -90,10 +90,10 @@ void print_quotas(const QuotaArgs& args, const auth::QuotaTable& quotas) {
   for (const auto& [entity, values] : quotas) {
     std::vector<std::string> row;
     w.begin_object().key("entity").begin_object();
-    for (const QuotaSubject& subject : kQuotaSubjects) {
-      const auto name = entity.find(subject.type);
+    for (const QuotaEntityType& entity_type : kQuotaEntityTypes) {
+      const auto name = entity.find(entity_type.type);
       row.push_back(name == entity.end() ? "-" : name->second.value_or("(default)"));
-      if (name != entity.end()) w.field(subject.field, name->second);
+      if (name != entity.end()) w.field(entity_type.field, name->second);
     }
     w.end_object().key("quotas").begin_object();
     for (const QuotaKind& kind : kQuotaKinds)
@@ -128,10 +128,10 @@ Status run_quota_change(QuotaArgs args) {
     if (pair.second.empty() || !std::exchange(args.values[kind], pair.second).empty())
       return usage(fmt::format("give exactly one value for {}", pair.first));
   }
-  for (size_t i = 0; i < kQuotaSubjects.size(); ++i) {
+  for (size_t i = 0; i < kQuotaEntityTypes.size(); ++i) {
     if (!args.names[i].ends_with('*') && args.names[i] != "<default>") continue;
     return usage(fmt::format("`{}` would be taken for a name; {} sets the quota of each one", args.names[i],
-                             first_option(kQuotaSubjects[i].default_options)));
+                             first_option(kQuotaEntityTypes[i].default_options)));
   }
   TRY_ASSIGN(const auth::QuotaEntity entity, quota_entity_of(args, true));
   QuotaChanges changes;
@@ -187,11 +187,11 @@ void add_quota(Command& app) {
   const auto not_empty = [](const std::string& text) { return text.empty() ? "a value is missing" : ""; };
   const auto add = [&](const char* name, const char* help, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
-    for (size_t i = 0; i < kQuotaSubjects.size(); ++i) {
-      const QuotaSubject& subject = kQuotaSubjects[i];
-      sub->add_option(subject.options, &args->names[i], subject.help)->check(not_empty);
-      sub->add_flag(subject.default_options, &args->defaults[i], subject.default_help)
-          ->excludes(first_option(subject.options));
+    for (size_t i = 0; i < kQuotaEntityTypes.size(); ++i) {
+      const QuotaEntityType& entity_type = kQuotaEntityTypes[i];
+      sub->add_option(entity_type.options, &args->names[i], entity_type.help)->check(not_empty);
+      sub->add_flag(entity_type.default_options, &args->defaults[i], entity_type.default_help)
+          ->excludes(first_option(entity_type.options));
     }
     add_cluster_options(*sub, args->cluster);
     set_action(*sub, std::move(run));

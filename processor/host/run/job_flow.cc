@@ -34,15 +34,14 @@ std::string input_topics(const JobView& job) {
 
 std::optional<JobFlow> held_up(const JobView& job, WallMillis now) {
   if (job.wait && job.wait->kind != service::WaitKind::first_record)
-    return JobFlow{
-        .kind = "waiting", .message = "The job waits for " + job.wait->text + ".", .subject = job.wait->text};
+    return JobFlow{.kind = "waiting", .message = "The job waits for " + job.wait->text + ".", .about = job.wait->text};
   if (job.state == "starting" || job.state == "created") return JobFlow{"starting", false, "The job is starting."};
   if (job.lag.value_or(0) == 0) return std::nullopt;
-  JobFlow f{.kind = "behind", .subject = input_topics(job), .count = job.lag, .span_ms = job.lag_ms};
+  JobFlow f{.kind = "behind", .about = input_topics(job), .count = job.lag, .span_ms = job.lag_ms};
   if (now - job.trends.input_ms.value_or(now) >= kCauseSettlesMs) {
     f.kind = "blocked";
     f.message = fmt::format("The job does not get to read the {} records that wait in `{}`.", grouped(*f.count),
-                            f.subject);
+                            f.about);
     return f;
   }
   if (std::min(now - job.trends.lagging_since_ms.value_or(now), job.lag_ms.value_or(0)) < kCauseSettlesMs)
@@ -63,10 +62,10 @@ JobFlow unhindered(const JobView& job, WallMillis now) {
   if (const int64_t quiet_ms = now - job.trends.input_ms.value_or(now); !has_read || quiet_ms >= kFlowQuietMs) {
     const bool open = f.time_ms && job.watermark_ms;
     f.kind = open ? "no_input_open_window" : "no_input";
-    f.subject = input_topics(job);
+    f.about = input_topics(job);
     f.span_ms = quiet_ms;
     f.message = fmt::format(
-        "No new records have come from `{}` for {}{}.", f.subject, rough_span(quiet_ms),
+        "No new records have come from `{}` for {}{}.", f.about, rough_span(quiet_ms),
         open ? "; the open window closes when a record moves the watermark to " + rfc3339(*f.time_ms) : "");
   } else if (f.time_ms && (job.rows_out == 0 || progress.silent.span_ms() >= kCauseSettlesMs)) {
     f.kind = "window_open";
@@ -93,9 +92,8 @@ JobFlow flow_of_problem(const service::ProblemView& p, const JobView& job, const
   if (p.kind == "job_skips_records") return {.kind = "unreadable", .count = t.skipped_rows, .of = t.skipped_of_rows};
   if (p.kind == "sink_refusing") return {.kind = "refused", .count = job.refused_rows};
   if (const service::JobInputView* in = service::slowest_partition(job); in && p.kind == "job_held_by_partition")
-    return {.kind = "idle_partition",
-            .subject = fmt::format("{}/{}", in->topic, in->partition),
-            .time_ms = in->watermark_ms};
+    return {
+        .kind = "idle_partition", .about = fmt::format("{}/{}", in->topic, in->partition), .time_ms = in->watermark_ms};
   const bool explains = is_held_up ? p.kind != "sink_slow" : plain.kind == "filtered" && p.kind == "job_without_output";
   return explains ? plain : JobFlow{.kind = p.kind};
 }

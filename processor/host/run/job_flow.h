@@ -14,13 +14,13 @@ struct JobFlow {
   std::string kind;
   bool warns = false;
   std::string message{};
-  std::string subject{};  // a partition, the input topics, or what the job waits for
+  std::string about{};  // a partition, the input topics, or what the job waits for
   JobStatus::Number count{}, of{};
   JobStatus::Number time_ms{};  // an event time
   JobStatus::Number span_ms{};
   template <class V>
   void fields(V& v) const {
-    v.field("kind", kind).field("warns", warns).field("message", message).field("subject", subject);
+    v.field("kind", kind).field("warns", warns).field("message", message).field("subject", about);
     v.field("count", count).field("of", of).field("time_ms", time_ms).field("span_ms", span_ms);
   }
 };

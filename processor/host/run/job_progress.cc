@@ -145,7 +145,7 @@ void JobProgress::follow_columns(const JobInfo& info, WallMillis now) {
 void JobProgress::follow_sinks(const JobInfo& info, WallMillis now) {
   if (info.wait && info.wait->kind == service::WaitKind::sink) {
     sink_failing_since_ms_ = sink_failing_since_ms_.value_or(now);
-    view_.failed_sink = info.wait->subject;
+    view_.failed_sink = info.wait->name;
   } else if (const auto since = std::exchange(sink_failing_since_ms_, {}); since && now - *since >= kSinkOutageMs) {
     add_occurrence(view_.sink_outages_ms, now);
   }

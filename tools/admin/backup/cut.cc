@@ -73,7 +73,7 @@ Status add_topics(client::Client& client, Cut& cut, const wire::WeirBackupRespon
     if (!present->contains(p.topic_id)) {
       cut.deleted.insert(p.topic);
     } else {
-      std::erase_if(unread, [&](const copy::Note& note) { return note.subject != p.topic; });
+      std::erase_if(unread, [&](const copy::Note& note) { return note.name != p.topic; });
       TRY(complete_for_now(unread));
       return manage::failed("topic " + p.topic + " is not known to all nodes", ErrorCode::inconsistent_topic_id);
     }

@@ -65,7 +65,7 @@ class RestoreAct {
   /// Prints and clears the notes of a step, apart from those that the plan has foreseen.
   Status report(const Status& step) {
     copy::Notes notes = std::exchange(notes_, {});
-    std::erase_if(notes, [this](const copy::Note& note) { return plan_.left_out.contains({note.kind, note.subject}); });
+    std::erase_if(notes, [this](const copy::Note& note) { return plan_.left_out.contains({note.kind, note.name}); });
     missing_ += std::ranges::count(notes, copy::Note::Level::missing, &copy::Note::level);
     for (const std::string& line : lines_of_notes(notes))
       if (std::ranges::count(plan_.review.warnings, line) == 0) target_.watcher().warn(line);

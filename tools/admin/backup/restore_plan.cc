@@ -187,15 +187,15 @@ std::string some_names(const std::vector<std::string>& names) {
 }
 
 std::vector<std::string> lines_of_notes(const copy::Notes& notes) {
-  std::map<copy::Note, std::vector<std::string>> subjects;  // thousands of topics may have the same note
+  std::map<copy::Note, std::vector<std::string>> alike;  // thousands of topics may have the same note
   for (const copy::Note& note : notes) {
     // No other command lists the ACLs of a backup.
     if (note.level != copy::Note::Level::blocks)
-      subjects[{note.level, note.kind, note.kind == "acl" ? note.subject : "", note.text}].push_back(note.subject);
+      alike[{note.level, note.kind, note.kind == "acl" ? note.name : "", note.text}].push_back(note.name);
   }
   std::vector<std::string> lines;
-  lines.reserve(subjects.size());
-  for (const auto& [note, names] : subjects)
+  lines.reserve(alike.size());
+  for (const auto& [note, names] : alike)
     lines.push_back(copy::Note{note.level, note.kind, some_names(names), note.text}.line());
   return lines;
 }

@@ -63,7 +63,7 @@ void plan_restored_jobs(const RestoreFacts& facts, const RestoreOptions& options
 
 /// The first ten, and how many more there are.
 std::string some_names(const std::vector<std::string>& names);
-/// One line for all notes that differ only in their subject, but one for each ACL. Leaves out the notes that block.
+/// One line for all notes that differ only in their name, but one for each ACL. Leaves out the notes that block.
 std::vector<std::string> lines_of_notes(const copy::Notes& notes);
 
 }  // namespace weir::backup

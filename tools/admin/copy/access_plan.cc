@@ -300,7 +300,7 @@ void plan_quota(const QuotaState& quota, const AccessRules& rules, const Moved& 
   const int64_t hash = access_hash(quota.entity, quota.key);
   const auto hash_with = [&](double value) { return access_hash(quota.entity, quota.key, value); };
   const auto note = [&](const std::string& text) {
-    notes.push_back({Note::Level::differs, "quota", quota_subject(quota.entity), quota.key + text});
+    notes.push_back({Note::Level::differs, "quota", quota_note_name(quota.entity), quota.key + text});
   };
   const bool was_copied = ledger.copied.contains(hash), is_pending = ledger.pending.contains(hash);
   if (!quota.source && (!was_copied || !rules.removes)) return;
@@ -370,7 +370,7 @@ int64_t access_hash(const auth::QuotaEntity& entity, const std::string& key, std
   return hash_of_identity(w);
 }
 
-std::string quota_subject(const auth::QuotaEntity& entity) {
+std::string quota_note_name(const auth::QuotaEntity& entity) {
   std::string out;
   for (const auto& [type, name] : entity)
     out += fmt::format("{} {}={}", out.empty() ? "of" : ",", type, name.value_or("(default)"));

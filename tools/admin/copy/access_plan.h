@@ -58,7 +58,7 @@ Status apply_plan(client::Client& client, AccessPlan plan, Notes& notes, const S
 /// Mirrors store these hashes, so they must not change.
 int64_t access_hash(const auth::Acl& acl);
 int64_t access_hash(const auth::QuotaEntity& entity, const std::string& key, std::optional<double> value = {});
-/// "of user=alice", as the subject of a note.
-std::string quota_subject(const auth::QuotaEntity& entity);
+/// "of user=alice", as the name in a note.
+std::string quota_note_name(const auth::QuotaEntity& entity);
 
 }  // namespace weir::copy

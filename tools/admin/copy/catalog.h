@@ -25,9 +25,9 @@ struct Note {
     blocks    // a move would lose, repeat or misread records
   };
   Level level = Level::differs;
-  std::string kind;     // "topic", "group", "schema": `subject` is its name. Else "acl", "quota", "user" or "cluster"
-  std::string subject;  // may be empty
-  std::string text;     // does not repeat the subject
+  std::string kind;  // "topic", "group", "schema", "acl", "quota", "user" or "cluster"
+  std::string name;  // may be empty
+  std::string text;  // does not repeat the name
   bool may_pass = false;
   auto operator<=>(const Note&) const = default;
 
@@ -37,7 +37,7 @@ struct Note {
   /// "topic orders: TEXT", safe for a terminal.
   std::string line() const;
   void fields(auto& v) const {
-    v.field("level", level_name()).field("kind", kind).field("subject", subject).field("text", text);
+    v.field("level", level_name()).field("kind", kind).field("subject", name).field("text", text);
   }
 };
 using Notes = std::vector<Note>;

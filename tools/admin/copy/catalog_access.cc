@@ -48,7 +48,7 @@ Status send_quotas(client::Client& client, AccessPlan& plan, Notes& notes) {
         auth::QuotaEntity entity;
         for (const auto& part : result.entity) entity[part.entity_type] = part.entity_name;
         notes.push_back(
-            Note{Note::Level::missing, "quota", quota_subject(entity), "it is refused"}.because(done.error()));
+            Note{Note::Level::missing, "quota", quota_note_name(entity), "it is refused"}.because(done.error()));
         if (!plan.quotas.contains(entity)) continue;
         for (const auto& [key, value] : plan.quotas.at(entity)) {
           plan.after.copied.insert(access_hash(entity, key));

@@ -12,7 +12,7 @@ const char* Note::level_name() const {
 }
 
 std::string Note::line() const {
-  return printable(subject.empty() ? text : fmt::format("{} {}: {}", kind, shortened(subject, 300), text));
+  return printable(name.empty() ? text : fmt::format("{} {}: {}", kind, shortened(name, 300), text));
 }
 
 Note Note::because(const Error& error) const {
@@ -21,7 +21,7 @@ Note Note::because(const Error& error) const {
   const std::string why = error.form != Error::Form::fragment ? error.detail
                           : error.detail.empty()              ? phrase
                                                               : phrase + ": " + error.detail;
-  return {level, kind, subject, fmt::format("{} ({})", text, shortened(why, 500)), error_is_retriable(error.code)};
+  return {level, kind, name, fmt::format("{} ({})", text, shortened(why, 500)), error_is_retriable(error.code)};
 }
 
 Status refuse_notes(const Notes& notes, Note::Level from) {

@@ -87,8 +87,8 @@ class MoveCheck {
  private:
   using enum copy::Note::Level;
 
-  void note(copy::Note::Level level, const char* kind, const std::string& subject, std::string text) {
-    out_.notes.push_back({level, kind, subject, std::move(text)});
+  void note(copy::Note::Level level, const char* kind, const std::string& name, std::string text) {
+    out_.notes.push_back({level, kind, name, std::move(text)});
   }
 
   Status check_clusters() {
@@ -345,8 +345,8 @@ class MoveCheck {
     }
     copy::drop_unfit_schemas(wanted, here, unfit);
     for (const copy::Note& found : unfit) {
-      const std::string topic(service::topic_of_subject(found.subject));
-      note(topic.empty() || pattern_.matches(topic) ? blocks : missing, "schema", found.subject, found.text);
+      const std::string topic(service::topic_of_subject(found.name));
+      note(topic.empty() || pattern_.matches(topic) ? blocks : missing, "schema", found.name, found.text);
     }
     for (const auto& [name, subject] : wanted) out_.schemas += std::ssize(subject.versions);
     return {};

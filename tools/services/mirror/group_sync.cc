@@ -24,7 +24,7 @@ void narrow_to(const GroupSync::Scope& scope, copy::Groups& groups) {
 std::set<std::string> groups_noted(const copy::Notes& notes, copy::Note::Level from) {
   std::set<std::string> out;
   for (const copy::Note& note : notes)
-    if (note.kind == "group" && note.level >= from) out.insert(note.subject);
+    if (note.kind == "group" && note.level >= from) out.insert(note.name);
   return out;
 }
 

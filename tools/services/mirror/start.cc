@@ -78,9 +78,8 @@ void report_skipped(const SyncReport& report, Outcome& out) {
 Status check_selection(Work& work, const copy::TopicPattern& pattern, bool allow_public, Outcome& out) {
   copy::Notes notes;
   TRY_ASSIGN(const copy::Topics fresh, topics_to_mirror(work.source(), work.local(), pattern, notes));
-  std::erase_if(notes, [&](const copy::Note& note) {
-    return note.kind == "topic" && work.state().topics.contains(note.subject);
-  });
+  std::erase_if(
+      notes, [&](const copy::Note& note) { return note.kind == "topic" && work.state().topics.contains(note.name); });
   if (!allow_public && work.state().definition.name.empty()) TRY(note_exposed(work, pattern, fresh, notes));
   const Status refused = copy::refuse_notes(notes);
   // A clash that has come up later must not keep a running mirror from getting new credentials.

@@ -43,7 +43,7 @@ class Stop : public Handover {
     const std::string& mirror = work_.mirror();
     copy::Notes unread;
     TRY_ASSIGN(copy::Topics here, copy::read_topics(task.local(), {}, unread));
-    std::erase_if(unread, [&](const copy::Note& note) { return !phase(note.subject); });
+    std::erase_if(unread, [&](const copy::Note& note) { return !phase(note.name); });
     TRY(copy::refuse_notes(unread));
     std::erase_if(here, [&](const auto& entry) {
       const std::string& mark = entry.second.mark;

@@ -115,19 +115,19 @@ class SyncRound {
     copy::Notes decisive;
     for (const SyncMemory::Part& part : memory_.parts) {
       for (const copy::Note& note : part.notes) {
-        const std::string topic(note.kind == "schema"  ? service::topic_of_subject(note.subject)
-                                : note.kind == "topic" ? std::string_view(note.subject)
+        const std::string topic(note.kind == "schema"  ? service::topic_of_subject(note.name)
+                                : note.kind == "topic" ? std::string_view(note.name)
                                                        : "");
         if (last_ && (topic.empty() || last_->contains(topic))) decisive.push_back(note);
         out.skipped.push_back(
-            {note.line(), note.kind == "schema" && topic.empty() ? note.subject : topic,
-             note.kind == "group" ? note.subject : "",
+            {note.line(), note.kind == "schema" && topic.empty() ? note.name : topic,
+             note.kind == "group" ? note.name : "",
              note.level == NoteLevel::differs || (note.may_pass && !last_ && part.troubled_runs < 2)});
         Skipped& skipped = out.skipped.back();
         skipped.blocks = note.level == NoteLevel::blocks;
         skipped.of_rights = note.kind == "acl" || note.kind == "quota";
         // The source's ACLs may name any of its topics.
-        if (note.kind == "acl" && !note.subject.empty() && note.level == NoteLevel::differs) skipped.topic = "*";
+        if (note.kind == "acl" && !note.name.empty() && note.level == NoteLevel::differs) skipped.topic = "*";
       }
     }
     TRY(copy::refuse_notes(decisive));

@@ -75,7 +75,7 @@ TEST_F(JobFlowTest, NeverKeepsUpBesideAWarning) {
     EXPECT_TRUE(flow().warns);
   }
   problems = {{.kind = "job_held_by_partition", .severity = service::Severity::info}};
-  EXPECT_EQ(flow().subject, "in/1");
+  EXPECT_EQ(flow().about, "in/1");
   EXPECT_FALSE(flow().warns);
 }
 

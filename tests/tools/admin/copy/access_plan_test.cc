@@ -44,7 +44,7 @@ struct Follower {
     rules.ledger = plan.after;
     return plan;
   }
-  bool names(const Acl& acl) const { return std::ranges::count(notes, acl.text(), &Note::subject) > 0; }
+  bool names(const Acl& acl) const { return std::ranges::count(notes, acl.text(), &Note::name) > 0; }
 };
 
 TEST(AccessPlan, OnlyCopiedAclsAreRemoved) {
