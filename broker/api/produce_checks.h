@@ -12,7 +12,7 @@ namespace weir::broker {
 /// batch that fails here is appended as it came, and gets its error then.
 class ProduceChecks {
  public:
-  /// Null if the request is cheaper to check than to hand over.
+  /// Null if the request is cheaper to check here than on another thread.
   static std::shared_ptr<ProduceChecks> plan(const ApiRequest& request, const wire::ProduceRequest& body);
   /// On any thread.
   void run();

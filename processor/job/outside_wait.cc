@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kWaitSlice = 50ms, kAttemptPauseMax = 3s, kWaitShownAfter = 1s;
 
-/// They are keyed by the flag of the fault scope, because jobs and scans may share a thread.
+/// The waits of this thread, keyed by their fault scope's flag, because jobs and scans may share a thread.
 thread_local std::map<const void*, OutsideWait*> t_outside_waits;
 
 }  // namespace

@@ -25,7 +25,7 @@ def test_weir_has_no_simulator_and_no_writable_switch():
     assert switches and all(kind in "Rr" for kind, _ in switches), switches
 
 
-def test_hand_over():
+def test_weir_starts_the_lab():
     """weir-lab is found next to the real file; without it, the error says how to get it."""
     with tempfile.TemporaryDirectory() as folder:
         link, copy = os.path.join(folder, "link"), os.path.join(folder, "weir")
@@ -47,4 +47,4 @@ def test_version():
 
 
 if __name__ == "__main__":
-    main([test_weir_has_no_simulator_and_no_writable_switch, test_hand_over, test_version])
+    main([test_weir_has_no_simulator_and_no_writable_switch, test_weir_starts_the_lab, test_version])

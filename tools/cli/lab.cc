@@ -16,8 +16,8 @@
 namespace weir::cli {
 namespace {
 
-/// Holds the version of the `weir` that has handed over.
-constexpr const char* kHandedOverBy = "WEIR_HANDED_OVER_BY";
+/// Holds the version of the `weir` that started the lab. Both programs may be of different releases, so the name stays.
+constexpr const char* kCallerVersion = "WEIR_HANDED_OVER_BY";
 
 Error exec_lab(char** argv, std::string_view feature) {
   std::error_code code;
@@ -26,8 +26,8 @@ Error exec_lab(char** argv, std::string_view feature) {
     return failed(fmt::format("{} needs weir-lab, which cannot be found without /proc; run it directly", feature));
   const std::string lab = (self.parent_path() / "weir-lab").string();
   std::string problem = "it is a copy of weir";
-  if (std::getenv(kHandedOverBy) == nullptr) {
-    ::setenv(kHandedOverBy, version_text().c_str(), 1);
+  if (std::getenv(kCallerVersion) == nullptr) {
+    ::setenv(kCallerVersion, version_text().c_str(), 1);
     ::execv(lab.c_str(), argv);
     problem = std::generic_category().message(errno);
   }
@@ -44,16 +44,16 @@ std::string version_text() {
   return commit.empty() ? fmt::format("weir {}", kVersion) : fmt::format("weir {} (commit {})", kVersion, commit);
 }
 
-Lab hand_over_to_lab(char** argv) {
+Lab delegate_to_lab(char** argv) {
   return {.simulate = [argv](const SimArgs&) { return report_status(exec_lab(argv, "the simulator")); },
           .mutate = [argv](const std::string&) -> Status { return exec_lab(argv, "--mutate"); }};
 }
 
 void take_over_from_weir() {
-  const char* from = std::getenv(kHandedOverBy);
+  const char* from = std::getenv(kCallerVersion);
   if (from != nullptr && from != version_text())
     fmt::print(stderr, "weir: weir-lab is {}, not {}; rebuild or reinstall both\n", version_text(), from);
-  ::unsetenv(kHandedOverBy);
+  ::unsetenv(kCallerVersion);
 }
 
 }  // namespace weir::cli

@@ -30,9 +30,9 @@ struct Lab {
 
 /// The lab of `weir`: both functions replace the process with the `weir-lab` in the program's directory, run with the
 /// same arguments. They return only if that fails.
-Lab hand_over_to_lab(char** argv);
+Lab delegate_to_lab(char** argv);
 
-/// Called by `weir-lab` at its start. Warns if a `weir` of another version handed over to it.
+/// Called by `weir-lab` at its start. Warns if a `weir` of another version started it.
 void take_over_from_weir();
 
 }  // namespace weir::cli

@@ -93,7 +93,7 @@ class BatchEvents {
   }
 
  private:
-  /// A leader that hands over on purpose stays in sync, or is being stopped, or its replica has moved away.
+  /// A leader that steps down on purpose stays in sync, or is being stopped, or its replica has moved away.
   const char* cause_of_election(const wire::PartitionChangeRecord& r, const replication::PartitionImage& was) const {
     const replication::BrokerImage* former = before_.broker(was.leader);
     if (!former) return "";

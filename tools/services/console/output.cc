@@ -14,7 +14,7 @@ class Output::Body final : public service::BodyStream {
   void next(std::function<void(std::string, State)> take) override {
     std::unique_lock lock(output_->mutex_);
     output_->reader_ = std::move(take);
-    output_->hand_over(lock);
+    output_->feed_reader(lock);
   }
 
  private:
@@ -32,7 +32,7 @@ bool Output::write(std::string_view bytes) {
   room_.wait(lock, [this] { return cancelled_ || unsent_.size() <= kBufferBytes; });
   if (cancelled_) return false;
   unsent_ += bytes;
-  hand_over(lock);
+  feed_reader(lock);
   return true;
 }
 
@@ -45,7 +45,7 @@ void Output::end(const Status& status) {
   begin(service::error_reply(503, "unavailable", "this node is stopping; use another one"), false);
   std::unique_lock lock(mutex_);
   state_ = status && !cancelled_ ? State::ended : State::failed;
-  hand_over(lock);
+  feed_reader(lock);
 }
 
 void Output::cancel() {
@@ -54,7 +54,7 @@ void Output::cancel() {
   room_.notify_all();
 }
 
-void Output::hand_over(std::unique_lock<std::mutex>& lock) {
+void Output::feed_reader(std::unique_lock<std::mutex>& lock) {
   if (!reader_ || (unsent_.empty() && state_ == State::more)) return;
   const auto reader = std::exchange(reader_, nullptr);
   std::string bytes = std::exchange(unsent_, {});

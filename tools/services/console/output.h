@@ -32,7 +32,7 @@ class Output : public std::enable_shared_from_this<Output> {
   class Body;
   using State = service::BodyStream::State;
   /// Gives the reader what there is, if it waits. Unlocks.
-  void hand_over(std::unique_lock<std::mutex>& lock);
+  void feed_reader(std::unique_lock<std::mutex>& lock);
 
   service::Respond respond_;  // empty once it was called
   std::atomic<bool> cancelled_{false};

@@ -19,9 +19,9 @@
 namespace weir::mirror {
 namespace {
 
-class WayBack : public Handover {
+class WayBack : public TaskRun {
  public:
-  using Handover::Handover;
+  using TaskRun::TaskRun;
 
   Status steps() {
     const Status done = options.cancel ? cancel() : go_back();

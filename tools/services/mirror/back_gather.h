@@ -1,14 +1,14 @@
 #pragma once
 #include "tools/services/mirror/back_facts.h"
 #include "tools/services/mirror/back_records.h"
-#include "tools/services/mirror/handover.h"
+#include "tools/services/mirror/task_run.h"
 
 namespace weir::mirror {
 
 /// Reads both clusters for the way back, and changes neither.
 class BackGatherer {
  public:
-  explicit BackGatherer(Handover& run) : run_(run), task_(run.task) {}
+  explicit BackGatherer(TaskRun& run) : run_(run), task_(run.task) {}
 
   /// `groups` are those here. A later call reads only the records that are new. Unless this is a dry run, it waits for
   /// members to leave the source's groups, and for the source's replicas to be in sync.
@@ -39,7 +39,7 @@ class BackGatherer {
   /// Repeats `attempt` while its error may pass. Its last error is said to be the source's.
   Status ask_source(const char* what, const std::function<Status()>& attempt);
 
-  Handover& run_;
+  TaskRun& run_;
   Task& task_;
   std::map<TopicPartition, RecordSurvey> surveys_;
   schema::Transport registry_;

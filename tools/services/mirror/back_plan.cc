@@ -8,8 +8,8 @@
 #include "base/text/shortened.h"
 #include "base/util/check.h"
 #include "tools/admin/manage/quantities.h"
-#include "tools/services/mirror/handover.h"
 #include "tools/services/mirror/reviews.h"
+#include "tools/services/mirror/task_run.h"
 
 namespace weir::mirror {
 namespace {

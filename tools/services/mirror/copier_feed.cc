@@ -5,9 +5,9 @@
 #include "base/metrics/exposition.h"
 #include "base/text/json_writer.h"
 #include "base/util/diag.h"
-#include "tools/services/mirror/handover.h"
 #include "tools/services/mirror/reports.h"
 #include "tools/services/mirror/source.h"
+#include "tools/services/mirror/task_run.h"
 
 namespace weir::mirror {
 namespace {

@@ -30,9 +30,9 @@ std::set<std::string> name_set(const copy::Topics& topics) {
 
 /// The release is the one step that cannot be undone. Before it the topics are sealed: they get a mark that only this
 /// attempt knows, which fences the copiers, the sync and earlier attempts.
-class Cutover : public Handover {
+class Cutover : public TaskRun {
  public:
-  Cutover(Task& of, const TaskOptions& with, Sync& sync) : Handover(of, with), sync_(sync) {}
+  Cutover(Task& of, const TaskOptions& with, Sync& sync) : TaskRun(of, with), sync_(sync) {}
 
   Status steps() {
     if (options.dry_run && has(Phase::cutting))

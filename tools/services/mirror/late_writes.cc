@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "tools/services/mirror/handover.h"
+#include "tools/services/mirror/task_run.h"
 
 namespace weir::mirror {
 namespace {

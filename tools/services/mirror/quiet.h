@@ -1,6 +1,6 @@
 #pragma once
 #include "tools/admin/manage/transactions.h"
-#include "tools/services/mirror/handover.h"
+#include "tools/services/mirror/task_run.h"
 
 namespace weir::mirror {
 
@@ -8,7 +8,7 @@ namespace weir::mirror {
 class Quiet {
  public:
   /// `staying`: the other topics that remain in use on that side.
-  Quiet(Handover& run, client::Client& side, const char* where, copy::Topics leaving, copy::Topics staying)
+  Quiet(TaskRun& run, client::Client& side, const char* where, copy::Topics leaving, copy::Topics staying)
       : run_(run), side_(side), where_(where), leaving_(std::move(leaving)), staying_(std::move(staying)) {}
 
   /// Looks once, and tells whether a record was written or a group has moved since the last time.
@@ -40,7 +40,7 @@ class Quiet {
   /// "topics that move (a) and topics that stay here (b)", or nothing.
   std::string split_of(const std::set<std::string>& topics) const;
 
-  Handover& run_;
+  TaskRun& run_;
   client::Client& side_;
   const char* where_;
   copy::Topics leaving_, staying_;

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "tools/admin/manage/quantities.h"
-#include "tools/services/mirror/handover.h"
 #include "tools/services/mirror/late_writes.h"
+#include "tools/services/mirror/task_run.h"
 
 namespace weir::mirror {
 namespace {

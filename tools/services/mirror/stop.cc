@@ -7,16 +7,16 @@
 #include "tools/admin/copy/copies.h"
 #include "tools/admin/manage/quantities.h"
 #include "tools/services/mirror/actions.h"
-#include "tools/services/mirror/handover.h"
 #include "tools/services/mirror/late_writes.h"
 #include "tools/services/mirror/reviews.h"
+#include "tools/services/mirror/task_run.h"
 
 namespace weir::mirror {
 namespace {
 
-class Stop : public Handover {
+class Stop : public TaskRun {
  public:
-  Stop(Work& work, const TaskOptions& with) : Handover(work, with), work_(work) {}
+  Stop(Work& work, const TaskOptions& with) : TaskRun(work, with), work_(work) {}
 
   Status steps() {
     task.progress("checking what would be left behind", 0, 0);

@@ -9,8 +9,8 @@
 #include "tools/admin/copy/bulk_requests.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"
-#include "tools/services/mirror/handover.h"
 #include "tools/services/mirror/reports.h"
+#include "tools/services/mirror/task_run.h"
 #include "tools/services/mirror/verify_partition.h"
 
 namespace weir::mirror {
@@ -32,9 +32,9 @@ Result<int64_t> partition_bytes(client::Client& client, const TopicPartition& tp
   });
 }
 
-class Verification : public Handover {
+class Verification : public TaskRun {
  public:
-  using Handover::Handover;
+  using TaskRun::TaskRun;
   std::optional<std::set<std::string>> only;  // narrows --topics
 
   Status steps() {

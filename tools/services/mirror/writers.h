@@ -1,5 +1,5 @@
 #pragma once
-#include "tools/services/mirror/handover.h"
+#include "tools/services/mirror/task_run.h"
 
 /// Who writes to a cluster, as far as it tells (KIP-664), and which topics belong together.
 namespace weir::mirror {

@@ -29,7 +29,7 @@ TEST(MetadataEvents, APartitionWithTwoRecordsInABatchCountsOnce) {
               testing::ElementsAre("3 partitions of t: leader 2 → 1", "3 partitions of t: node 1 is in the ISR again"));
 }
 
-TEST(MetadataEvents, SayWhetherALeaderHasHandedOverOrFailed) {
+TEST(MetadataEvents, SayWhetherALeaderHasSteppedDownOrFailed) {
   const Uuid id = Uuid::from_random(1, 2);
   replication::ImageBuilder before("cluster");
   before.replay(wire::RegisterBrokerRecord{.broker_id = 2, .fenced = false});

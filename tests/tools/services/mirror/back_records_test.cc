@@ -6,7 +6,7 @@
 
 #include "base/text/json_writer.h"
 #include "tests/tools/services/mirror/memory_log.h"
-#include "tools/services/mirror/handover.h"
+#include "tools/services/mirror/task_run.h"
 
 namespace weir::mirror {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/services/mirror/handover.h"
+#include "tools/services/mirror/task_run.h"
 
 #include <algorithm>
 #include <charconv>
@@ -26,7 +26,7 @@ void add_sentence(std::vector<std::string>& list, const std::string& sentence) {
 
 }  // namespace
 
-Result<Outcome> Handover::run(const std::function<Status()>& steps) {
+Result<Outcome> TaskRun::run(const std::function<Status()>& steps) {
   TRY_ASSIGN(mirrored, copy::TopicPattern::parse(task.state().definition.topics));
   TRY_ASSIGN(chosen, copy::TopicPattern::parse(options.topics));
   const Status done = steps();
@@ -37,22 +37,22 @@ Result<Outcome> Handover::run(const std::function<Status()>& steps) {
   return error;
 }
 
-std::optional<Phase> Handover::phase(const std::string& topic) const {
+std::optional<Phase> TaskRun::phase(const std::string& topic) const {
   const auto found = task.state().topics.find(topic);
   return found == task.state().topics.end() ? std::nullopt : std::optional(found->second.phase);
 }
 
-bool Handover::has(Phase wanted) const {
+bool TaskRun::has(Phase wanted) const {
   return std::ranges::any_of(task.state().topics, [&](const auto& entry) { return entry.second.phase == wanted; });
 }
 
-Offset Handover::cut_of(const TopicPartition& tp) const {
+Offset TaskRun::cut_of(const TopicPartition& tp) const {
   if (!phase(tp.topic)) return 0;
   const auto& cut = task.state().topics.at(tp.topic).cut;
   return std::cmp_less(tp.partition, cut.size()) ? cut[static_cast<size_t>(tp.partition)].source_end : 0;
 }
 
-Status Handover::set_phase(const copy::Topics& topics, Phase to, Change also) {
+Status TaskRun::set_phase(const copy::Topics& topics, Phase to, Change also) {
   for (const auto& [topic, unused] : topics) {
     TopicState state = phase(topic) ? task.state().topics.at(topic) : TopicState();
     state.phase = to;
@@ -62,25 +62,25 @@ Status Handover::set_phase(const copy::Topics& topics, Phase to, Change also) {
   return task.save(also);
 }
 
-void Handover::warn(const std::string& sentence) { add_sentence(outcome.warnings, sentence); }
+void TaskRun::warn(const std::string& sentence) { add_sentence(outcome.warnings, sentence); }
 
-void Handover::problem(const std::string& sentence) { add_sentence(outcome.problems, sentence); }
+void TaskRun::problem(const std::string& sentence) { add_sentence(outcome.problems, sentence); }
 
-Error Handover::refuse(const std::string& sentence) {
+Error TaskRun::refuse(const std::string& sentence) {
   problem(sentence);
   return ErrorCode::policy_violation;
 }
 
-Status Handover::refuse_problems() const {
+Status TaskRun::refuse_problems() const {
   return outcome.problems.empty() ? ErrorCode::none : ErrorCode::policy_violation;
 }
 
-Status Handover::refuse_problems(std::string advice) {
+Status TaskRun::refuse_problems(std::string advice) {
   if (!outcome.problems.empty()) outcome.lines.push_back(std::move(advice));
   return refuse_problems();
 }
 
-copy::Review Handover::review() const {
+copy::Review TaskRun::review() const {
   copy::Review out;
   for (const std::string& kind : options.accept) out.given.insert(copy::accept_option(kind));
   if (options.force) out.given.insert("--force");
@@ -90,7 +90,7 @@ copy::Review Handover::review() const {
   return out;
 }
 
-Status Handover::heed(const copy::Review& review) {
+Status TaskRun::heed(const copy::Review& review) {
   is_reviewed_ = true;
   outcome.steps.clear();
   for (const std::string& step : review.steps) add_sentence(outcome.steps, step);
@@ -105,14 +105,14 @@ Status Handover::heed(const copy::Review& review) {
   return ErrorCode::policy_violation;
 }
 
-Status Handover::check_choice(const std::set<std::string>& topics, std::string_view what) {
+Status TaskRun::check_choice(const std::set<std::string>& topics, std::string_view what) {
   const auto unmatched = chosen.unmatched(topics);
   if (!topics.empty() && unmatched.empty()) return {};
   return refuse(fmt::format("Mirror {0} has no topic to {1}{2}; `weir mirror status {0}` lists its topics.", name(),
                             what, unmatched.empty() ? "" : " that matches " + shortened(unmatched.front(), 200)));
 }
 
-Status Handover::reach_source(std::string_view advice) {
+Status TaskRun::reach_source(std::string_view advice) {
   task.progress("connecting to the source", 0, 0);
   const auto metadata = persist([&] { return task.source().metadata(std::vector<std::string>()); });
   if (!metadata) return refuse(fmt::format("The source does not respond ({}). {}", metadata.error().detail, advice));
@@ -121,13 +121,13 @@ Status Handover::reach_source(std::string_view advice) {
   return refuse(fmt::format("Another cluster has taken the source's address. {}", advice));
 }
 
-client::Client Handover::impatient_source() const {
+client::Client TaskRun::impatient_source() const {
   client::ClientOptions impatient = task.source().options();
   impatient.retry_ms = impatient.connection.connect_timeout_ms = impatient.connection.request_timeout_ms = 2'000;
   return client::Client(impatient);
 }
 
-Result<copy::Topics> Handover::topics(client::Client& side, const copy::NameFilter& wanted) {
+Result<copy::Topics> TaskRun::topics(client::Client& side, const copy::NameFilter& wanted) {
   return persist([&]() -> Result<copy::Topics> {
     TRY_ASSIGN(copy::Topics found, copy::list_topics(side));
     std::erase_if(found, [&](const auto& entry) { return !wanted(entry.first); });
@@ -138,8 +138,8 @@ Result<copy::Topics> Handover::topics(client::Client& side, const copy::NameFilt
   });
 }
 
-Result<copy::Groups> Handover::groups(client::Client& side, const copy::Topics& of, bool settled,
-                                      const copy::Groups* known) {
+Result<copy::Groups> TaskRun::groups(client::Client& side, const copy::Topics& of, bool settled,
+                                     const copy::Groups* known) {
   const copy::GroupQuery query{.topics = [&](const std::string& topic) { return of.contains(topic); },
                                .settled = settled,
                                .known = known,
@@ -152,11 +152,11 @@ Result<copy::Groups> Handover::groups(client::Client& side, const copy::Topics& 
   });
 }
 
-bool Handover::is_original(const std::string& topic, const copy::Topic& at_source) const {
+bool TaskRun::is_original(const std::string& topic, const copy::Topic& at_source) const {
   return !phase(topic) || task.state().topics.at(topic).is_copy_of(at_source.id);
 }
 
-Status Handover::await_copy(const manage::Offsets& ends, bool confirmed) {
+Status TaskRun::await_copy(const manage::Offsets& ends, bool confirmed) {
   manage::Offsets copied;
   std::map<TopicPartition, CopyReport> reports;
   const auto is_unsure = [&](const TopicPartition& tp) { return confirmed && !reports[tp].source_end; };
@@ -200,7 +200,7 @@ Status Handover::await_copy(const manage::Offsets& ends, bool confirmed) {
   return {};
 }
 
-void Handover::warn_of_losses(const copy::Topics& copies) {
+void TaskRun::warn_of_losses(const copy::Topics& copies) {
   std::set<std::string> lost;
   for (const Incident& i : incidents_of(task.state(), "deleted")) {
     if (copies.contains(i.topic) && copies.at(i.topic).id.to_string() == i.topic_id)
@@ -209,7 +209,7 @@ void Handover::warn_of_losses(const copy::Topics& copies) {
   if (!lost.empty()) warn(fmt::format("The source deleted records before they were copied: {}.", some_of(lost)));
 }
 
-Result<manage::Offsets> Handover::ends_under(const std::string& mark, const copy::Topics& marked) {
+Result<manage::Offsets> TaskRun::ends_under(const std::string& mark, const copy::Topics& marked) {
   const auto partitions = partitions_in(marked);
   return persist([&]() -> Result<manage::Offsets> {
     TRY_ASSIGN(const auto states, copy::copy_states(task.local(), partitions));
@@ -223,7 +223,7 @@ Result<manage::Offsets> Handover::ends_under(const std::string& mark, const copy
   });
 }
 
-Status Handover::await_writable(const copy::Topics& released) {
+Status TaskRun::await_writable(const copy::Topics& released) {
   task.progress("waiting for the leaders", 0, 0);
   const auto partitions = partitions_in(released);
   const Status writable = persist([&]() -> Status {

@@ -15,9 +15,9 @@ inline bool takes_in(const copy::TopicPattern& pattern, const std::string& topic
 }
 
 /// One run of a task. Its steps end it with refuse(), or with an error after which it may be run again.
-class Handover {
+class TaskRun {
  public:
-  Handover(Task& of, const TaskOptions& with) : task(of), options(with) {}
+  TaskRun(Task& of, const TaskOptions& with) : task(of), options(with) {}
   /// Parses the patterns, takes the steps, and puts a refusal into the outcome.
   Result<Outcome> run(const std::function<Status()>& steps);
 
