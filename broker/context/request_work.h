@@ -17,9 +17,9 @@ class RequestWork {
   explicit RequestWork(io::Runtime& runtime) : runtime_(runtime) {}
 
   bool busy_with(const Connection& connection) const { return !lanes_.empty() && lanes_.contains(&connection); }
-  /// Calls `go_on`, which must keep the connection alive, after `work` and after the connection's earlier calls. That
+  /// Calls `resume`, which must keep the connection alive, after `work` and after the connection's earlier calls. That
   /// is at once if there is neither.
-  void run(const Connection& connection, std::function<void()> work, std::function<void()> go_on);
+  void run(const Connection& connection, std::function<void()> work, std::function<void()> resume);
   /// Its requests still take effect, but no longer count against the memory for requests.
   void closed(const Connection& connection);
 

@@ -25,20 +25,20 @@ PartitionLogImpl::Ahead::Ahead(std::shared_ptr<int64_t> all_left, const ReadRequ
 void PartitionLogImpl::read_sequentially(const ReadRequest& request, ReadDone done) {
   ReadRequest once = request;
   once.sequential = false;
-  ReadDone go_on = [self = shared_from_this(), next = once, done = std::move(done)](Result<ReadResult> read) mutable {
+  ReadDone deliver = [self = shared_from_this(), next = once, done = std::move(done)](Result<ReadResult> read) mutable {
     // If a single batch exceeds the reader's limit, only its next request can tell whether it takes another.
     if (read && satisfies(*read, next)) next.from = read->next_offset, self->read_ahead(next);
     done(std::move(read));
   };
   const auto found = std::ranges::find(aheads_, request.from, [](const auto& ahead) { return ahead->request.from; });
-  if (found == aheads_.end()) return read_disk(once, std::move(go_on), 0);
+  if (found == aheads_.end()) return read_disk(once, std::move(deliver), 0);
   const std::shared_ptr<Ahead> ahead = std::move(*found);
   aheads_.erase(found);
-  ahead->reader = [self = shared_from_this(), once, go_on = std::move(go_on)](Ahead& a) {
+  ahead->reader = [self = shared_from_this(), once, deliver = std::move(deliver)](Ahead& a) {
     const bool current = !self->changed_since(a.generation) && !self->host_.offline() &&
                          once.from >= self->contents_.start && self->contents_.has(a.segment);
-    if (current && *a.result && satisfies(**a.result, once)) return go_on(std::move(*a.result));
-    self->read(once, go_on);
+    if (current && *a.result && satisfies(**a.result, once)) return deliver(std::move(*a.result));
+    self->read(once, deliver);
   };
   // Not at once: a fetch takes that for a sign that the records are in the tail cache, and would wait for more.
   if (ahead->result) host_.runtime().defer([ahead] { ahead->reader(*ahead); });

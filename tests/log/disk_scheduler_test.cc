@@ -99,7 +99,7 @@ TEST_F(DiskTurns, MoreIsWrittenThroughAtOnceWhenSmallAppendsHaveEnded) {
   EXPECT_EQ(turns_.size(), 8u);
 }
 
-TEST_F(DiskTurns, ReadsAreLimitedAndGoOnAfterAStop) {
+TEST_F(DiskTurns, ReadsAreLimitedAndResumeAfterAStop) {
   scheduler_.stop();
   ask(Kind::background, kMiB);
   ask(Kind::read, 3 * kMiB, 3);

@@ -8,7 +8,7 @@ import wording
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 CODE = ("base", "log", "replication", "broker", "processor", "web", "tools", "tests", "bench")
 
-# One shard is one thread: locks belong where threads meet. The only other places, each with its reason:
+# One thread owns the partitions: locks belong where threads meet. The only other places, each with its reason:
 MUTEX_HOMES = ("base/io/", "web/", "tests/", "bench/", "tools/")
 MUTEX_EXCEPTIONS = {
     "base/util/diag.cc": "the log line of one thread must not be cut by another's",
@@ -85,7 +85,7 @@ def text_rules():
         for number, line in enumerate(text, 1):
             code = line.split("//")[0]
             if MUTEX.search(code) and not path.startswith(MUTEX_HOMES) and path not in MUTEX_EXCEPTIONS:
-                yield path, number, "a lock outside base/io and web (one shard is one thread)"
+                yield path, number, "a lock outside base/io and web (one thread owns the partitions)"
             if unit_test and SLEEP.search(code):
                 yield path, number, "a unit test does not sleep: drive the clock"
             for pattern, home, rule in HOMES:

@@ -48,14 +48,14 @@ class Respeller {
   }
 
   CommandLine run() && {
-    while (goes_on() && !command().subcommands().empty() && rest_.front() != "--") take_word_before_command();
+    while (has_more() && !command().subcommands().empty() && rest_.front() != "--") take_word_before_command();
     if (is_plural_ && out_.error.empty() && out_.wish == CommandLine::Wish::run && !command().action()) {
       if (Path list = command_meant(out_.path, "ls").path; !list.empty()) out_.path = std::move(list);
     }
     if (!out_.error.empty() || out_.wish != CommandLine::Wish::run || !command().action()) return std::move(out_);
     place_early_options();
     const auto first_argument = std::ssize(out_.words);
-    while (goes_on() && rest_.front() != "--") take_word_of_command();
+    while (has_more() && rest_.front() != "--") take_word_of_command();
     out_.words.insert(out_.words.begin() + first_argument, arguments_.begin(), arguments_.end());
     out_.words.insert(out_.words.end(), rest_.begin(), rest_.end());
     return std::move(out_);
@@ -69,7 +69,7 @@ class Respeller {
   };
 
   const Command& command() const { return *out_.path.back(); }
-  bool goes_on() const { return !rest_.empty() && out_.error.empty(); }
+  bool has_more() const { return !rest_.empty() && out_.error.empty(); }
   std::string next_word() {
     std::string word = std::move(rest_.front());
     rest_.pop_front();

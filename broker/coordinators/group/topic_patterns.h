@@ -12,7 +12,7 @@
 namespace weir::broker {
 
 /// The topics that the regular expressions of consumer groups match (KIP-848). Heartbeats keep them up to date, and a
-/// pattern that none has used for a while is forgotten. Lives on the shard's thread.
+/// pattern that none has used for a while is forgotten. Lives on the event loop.
 class TopicPatterns {
  public:
   using Done = std::function<void(const Status&)>;

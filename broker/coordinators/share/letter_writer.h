@@ -13,8 +13,8 @@
 
 namespace weir::broker {
 
-/// Writes the dead letters of the share-partitions that this node leads, and accounts for them. Lives on the shard's
-/// thread.
+/// Writes the dead letters of the share-partitions that this node leads, and accounts for them. Lives on the event
+/// loop.
 class LetterWriter {
  public:
   /// Gets how many of the first letters are dealt with: committed to their topic, or dropped because the settings

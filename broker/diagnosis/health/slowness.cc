@@ -30,8 +30,8 @@ void Slowness::add(int64_t now_ms, int64_t took_ms, int64_t bytes) {
   const bool begins = slow.size() >= kSlownessSamplesMin && 2 * slow.size() >= samples_.size() &&
                       slow.back().at_ms == now_ms && now_ms - slow.front().at_ms >= kSlownessBeginsMs;
   // It takes less to go on than to begin, so that the problem does not flap.
-  const bool goes_on = was_high && 4 * slow.size() >= samples_.size() && now_ms - slow.back().at_ms < kSlownessEndsMs;
-  high_ms_ = begins || goes_on ? std::optional(median_took_ms(slow)) : std::nullopt;
+  const bool continues = was_high && 4 * slow.size() >= samples_.size() && now_ms - slow.back().at_ms < kSlownessEndsMs;
+  high_ms_ = begins || continues ? std::optional(median_took_ms(slow)) : std::nullopt;
 }
 
 std::optional<int64_t> Slowness::high_ms(int64_t now_ms) const {

@@ -146,11 +146,11 @@ std::shared_ptr<RefusalRun> ClientTable::extend_run(const auth::Identity& who, c
   std::shared_ptr<RefusalRun>& run = runs_[run_key(who, refusal)];
   // Not make_shared: the clients' weak pointers would keep its memory.
   if (!run) run.reset(new RefusalRun{.who = who});
-  const bool goes_on = run->recurrence.is_open(now);
-  if (goes_on) refusal.topic = run->latest.topic;  // those of transactions vary
-  run->id_changes = goes_on ? run->id_changes + (run->client_id == client_id ? 0 : 1) : 0;
-  run->groups_vary = goes_on && (run->groups_vary || run->latest.group != refusal.group);
-  run->count = (goes_on ? run->count : 0) + count;
+  const bool continues = run->recurrence.is_open(now);
+  if (continues) refusal.topic = run->latest.topic;  // those of transactions vary
+  run->id_changes = continues ? run->id_changes + (run->client_id == client_id ? 0 : 1) : 0;
+  run->groups_vary = continues && (run->groups_vary || run->latest.group != refusal.group);
+  run->count = (continues ? run->count : 0) + count;
   run->client_id = client_id;
   run->last = now;
   if (refusal.severity > service::Severity::info) run->severe_until = now + Recurrence::kPauseMax;

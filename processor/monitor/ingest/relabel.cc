@@ -103,7 +103,7 @@ std::string expand_groups(std::string_view pattern, const RE2& regex, const Rege
 }
 
 /// The last 8 bytes of the MD5.
-uint64_t shard_hash(const std::string& text) {
+uint64_t modulus_hash(const std::string& text) {
   unsigned char digest[EVP_MAX_MD_SIZE] = {};
   EVP_Digest(text.data(), text.size(), digest, nullptr, EVP_md5(), nullptr);
   uint64_t hash = 0;
@@ -134,7 +134,7 @@ bool apply_relabel_rule(const RelabelRule& rule, Labels& labels) {
       set_label(labels, rule.target, with_case(value, rule.action == Action::lowercase ? lower_case : upper_case));
       break;
     case Action::hashmod:
-      set_label(labels, rule.target, std::to_string(shard_hash(value) % rule.modulus));
+      set_label(labels, rule.target, std::to_string(modulus_hash(value) % rule.modulus));
       break;
     case Action::labelmap:
       for (const Label& l : Labels(labels))

@@ -117,7 +117,7 @@ TEST_F(Metered, QuotasOutlastARestart) {
   EXPECT_GT(c.produce(20'000), 9000);
 }
 
-TEST_F(Metered, AThrottledFetchHasNoRecordsAndItsSessionGoesOn) {
+TEST_F(Metered, AThrottledFetchHasNoRecordsAndItsSessionContinues) {
   for (int i = 0; i < 100; ++i) c.produce(1000);
   set_quota(w, kEveryUser, kConsumerByteRate, 1000);
   const MonoTime began = w.world.now();

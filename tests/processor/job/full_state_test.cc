@@ -78,7 +78,7 @@ TEST(FullState, TheLastRowsAsTheyComeNeedNoRoom) {
   EXPECT_LE(s.stats().state_bytes, 8192);
 }
 
-TEST(FullState, TheJobGoesOnFromItsCheckpointWithMoreMemory) {
+TEST(FullState, TheJobResumesFromItsCheckpointWithMoreMemory) {
   std::vector<std::string> records = {record(0, 0), record(20'000, 0)};
   for (int64_t key = 0; key < 200; ++key) records.push_back(record(20'000, key));
   records.push_back(record(40'000, 0));

@@ -170,7 +170,7 @@ class BackupHistory {
     command.meanwhile = [&](const bool& ended) { return consume_meanwhile(application, ended); };
     TRY_ASSIGN(const bool succeeded, scene_.run(command));
     const bool is_again = !brought_back_.insert(application.name()).second;
-    if (succeeded) return go_on_after_restore();
+    if (succeeded) return continue_after_restore();
     // A job cannot go back to an earlier topic than the one that it has read last, and a restart hides its position.
     const bool stops_job = application.has_job() && (is_again || scene_.crashes > crashes_before);
     const bool is_more_open = application.lets_auditor_read() && !earlier->lets_auditor_read();
@@ -184,7 +184,7 @@ class BackupHistory {
   }
 
   /// Retention and jobs get time to do harm, and new records must follow the restored ones.
-  Status go_on_after_restore() {
+  Status continue_after_restore() {
     weir_.client().forget_leaders();
     for (Application& application : scene_.applications) TRY(application.check_rights(weir_));
     if (scene_.random.chance(1, 2)) scene_.sleep(3s);
@@ -232,7 +232,7 @@ class BackupHistory {
       typed += " --config retention.ms=-1";
     }
     if (!succeeded) TRY(scene_.must(restore_command(options, typed)));
-    return go_on_after_restore();
+    return continue_after_restore();
   }
 
   Scene& scene_;
