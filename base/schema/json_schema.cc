@@ -55,7 +55,7 @@ class NodeBuilder {
   }
 
  private:
-  const Document::Target& current() const { return pending_.front(); }
+  const Document::Referent& current() const { return pending_.front(); }
   bool expect(bool holds, const JsonTree& json, const std::string& what) {
     if (!holds && failure_.empty())
       failure_ = fmt::format(
@@ -71,9 +71,9 @@ class NodeBuilder {
       failure_ = fmt::format("the schema has more than {} parts with its references; make it smaller", kNodesMax);
     return nodes_.back();
   }
-  const Node* node_for(Document::Target target, const std::string& place) {
-    Node*& node = known_[target.json];
-    if (!node) node = &add(place), pending_.push_back(target);
+  const Node* node_for(Document::Referent referent, const std::string& place) {
+    Node*& node = known_[referent.json];
+    if (!node) node = &add(place), pending_.push_back(referent);
     return node;
   }
   const Node* child(const JsonTree& json, const std::string& step) {
@@ -155,8 +155,8 @@ class NodeBuilder {
   }
 
   void refer(const JsonTree& json, std::vector<const Node*>& parts) {
-    const Document::Target target = json.is_string() ? current().document->resolve(json) : Document::Target();
-    if (target.json) return parts.push_back(node_for(target, json.text));
+    const Document::Referent referent = json.is_string() ? current().document->resolve(json) : Document::Referent();
+    if (referent.json) return parts.push_back(node_for(referent, json.text));
     const bool meta_schema = json.text.find("://json-schema.org/draft") <= 5;  // stands for any value
     expect(meta_schema, json, "a part of the schema or the name of one of its references (no address is fetched)");
   }
@@ -194,7 +194,7 @@ class NodeBuilder {
 
   std::deque<Node>& nodes_;
   std::map<const JsonTree*, Node*> known_;  // only looked up
-  std::deque<Document::Target> pending_;
+  std::deque<Document::Referent> pending_;
   std::string place_, failure_;
 };
 

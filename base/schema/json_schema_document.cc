@@ -47,20 +47,20 @@ Document::Document(JsonTree tree, Imported imports)
       imports_(std::move(imports)),
       modern_(tree_.string_at("$schema").find("/draft/20") != std::string_view::npos),
       id_keyword_(tree_.string_at("$schema").find("draft-04") != std::string_view::npos ? "id" : "$id") {
-  index(tree_, &by_address_.emplace("", Target{this, &tree_}).first->first, false);
+  index(tree_, &by_address_.emplace("", Referent{this, &tree_}).first->first, false);
   const auto id_of = [](const Document& d) {
     return absolute_address("", d.tree_.string_at(d.id_keyword_).substr(0, kAddressBytesMax));
   };
   for (const auto& [name, document] : imports_)
     for (const std::string& address :
          {absolute_address("", name), absolute_address(id_of(*this), name), id_of(*document)})
-      by_address_.emplace(address, Target{document.get(), &document->tree_});
+      by_address_.emplace(address, Referent{document.get(), &document->tree_});
 }
 
 void Document::index(const JsonTree& json, const std::string* base, bool holds_names) {
   const std::string_view id = json.string_at(id_keyword_);
   if (const std::string address = absolute_address(*base, id); !id.empty() && address.size() <= kAddressBytesMax)
-    base = &by_address_.emplace(address, Target{this, &json}).first->first;
+    base = &by_address_.emplace(address, Referent{this, &json}).first->first;
   for (const std::string& anchor :
        {fragment_of(id), std::string(json.string_at("$anchor")), std::string(json.string_at("$dynamicAnchor"))})
     if (!anchor.empty()) anchors_.emplace(std::pair(by_address_[*base].json, anchor), &json);
@@ -72,7 +72,7 @@ void Document::index(const JsonTree& json, const std::string* base, bool holds_n
   }
 }
 
-Document::Target Document::resolve(const JsonTree& reference) const {
+Document::Referent Document::resolve(const JsonTree& reference) const {
   auto found = by_address_.find(
       absolute_address(bases_.contains(&reference) ? *bases_.at(&reference) : "", reference.text));
   if (found == by_address_.end()) found = by_address_.find(absolute_address("", reference.text));

@@ -11,7 +11,7 @@ namespace weir::schema::json_schema {
 class Document {
  public:
   using Imported = std::map<std::string, std::shared_ptr<const Document>>;
-  struct Target {
+  struct Referent {
     const Document* document = nullptr;
     const JsonTree* json = nullptr;  // null: there is none
   };
@@ -23,7 +23,7 @@ class Document {
   /// Whether its draft is 2019-09 or later. Without `$schema` it is 7, as in Confluent's registry.
   bool is_modern() const { return modern_; }
   /// `reference` is a string in tree().
-  Target resolve(const JsonTree& reference) const;
+  Referent resolve(const JsonTree& reference) const;
 
  private:
   void index(const JsonTree& json, const std::string* base, bool holds_names);
@@ -32,7 +32,7 @@ class Document {
   const Imported imports_;
   const bool modern_;
   const char* const id_keyword_;
-  std::map<std::string, Target> by_address_;
+  std::map<std::string, Referent> by_address_;
   std::map<std::pair<const JsonTree*, std::string>, const JsonTree*> anchors_;  // only looked up, like the next
   std::map<const JsonTree*, const std::string*> bases_;                         // of references
 };

@@ -17,20 +17,20 @@
 namespace weir::service {
 
 /// A partition of the topic with this id; with a zero id, of whichever topic has the name.
-struct ReadTarget {
-  ReadTarget(TopicPartition p, Uuid id = {}) : tp(std::move(p)), topic_id(id) {}
+struct ReadPartition {
+  ReadPartition(TopicPartition p, Uuid id = {}) : tp(std::move(p)), topic_id(id) {}
   /// Read as by a read_committed consumer: the last stable offset takes the place of the high watermark, and the
   /// batches of aborted transactions are empty.
-  static ReadTarget committed_only(TopicPartition p, Uuid id) {
-    ReadTarget target(std::move(p), id);
-    target.read_committed = true;
-    return target;
+  static ReadPartition committed_only(TopicPartition p, Uuid id) {
+    ReadPartition partition(std::move(p), id);
+    partition.read_committed = true;
+    return partition;
   }
   TopicPartition tp;
   Uuid topic_id;
   bool read_committed = false;
   bool may_skip = false;  // the reader skips what it cannot keep up with, so the tail cache need not keep it
-  auto operator<=>(const ReadTarget&) const = default;
+  auto operator<=>(const ReadPartition&) const = default;
 };
 
 struct ReadBatches {
@@ -72,19 +72,19 @@ class Partitions {
   /// Reads whole batches from `from` up to the high watermark; if there are none, waits for it to move. Errors:
   /// offset_out_of_range, unknown_topic_or_partition; inconsistent_topic_id if the name now belongs to another topic.
   /// Other retriable errors are retried internally.
-  virtual void read(const ReadTarget& target, Offset from, size_t bytes_max,
+  virtual void read(const ReadPartition& partition, Offset from, size_t bytes_max,
                     std::function<void(Result<ReadBatches>)> done) = 0;
   /// Where about `bytes_max` bytes of batches are in this node's files, from `from` up to `up_to` and the high
   /// watermark. Empty: they can only be read().
-  virtual StoredParts locate(const ReadTarget& target, Offset from, Offset up_to, size_t bytes_max) const = 0;
+  virtual StoredParts locate(const ReadPartition& partition, Offset from, Offset up_to, size_t bytes_max) const = 0;
   /// Appends one batch with acks=all and returns its base offset. Errors: inconsistent_topic_id if the topic with the
-  /// target's id was deleted. Other retriable errors are retried until `timeout`, with the same bytes. If the batch has
-  /// a producer's sequence, a retry does not write it twice.
-  virtual void append(const ReadTarget& target, Buffer batch, Duration timeout,
+  /// partition's id was deleted. Other retriable errors are retried until `timeout`, with the same bytes. If the batch
+  /// has a producer's sequence, a retry does not write it twice.
+  virtual void append(const ReadPartition& partition, Buffer batch, Duration timeout,
                       std::function<void(Result<Offset>)> done) = 0;
 
   /// The bounds of a partition that this node leads. Errors: not_leader_or_follower.
-  virtual Result<Bounds> led(const ReadTarget& target) const = 0;
+  virtual Result<Bounds> led(const ReadPartition& partition) const = 0;
   /// Calls `moved` whenever led() may have changed. Precondition: it has just succeeded.
   [[nodiscard]] virtual Subscription watch(const TopicPartition& tp, std::function<void()> moved) = 0;
 

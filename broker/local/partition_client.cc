@@ -30,7 +30,7 @@ bool may_retry(ErrorCode code) {
          code == ErrorCode::unknown_topic_id;
 }
 
-Offset readable_end(const replication::Partition& partition, const service::ReadTarget& target) {
+Offset readable_end(const replication::Partition& partition, const service::ReadPartition& target) {
   return target.read_committed ? partition.last_stable_offset() : partition.high_watermark();
 }
 

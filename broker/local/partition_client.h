@@ -15,7 +15,7 @@ namespace weir::broker {
 /// Partitions on this node: it works directly on the log if this node leads it, otherwise through the leader.
 class PartitionClient final : public service::Partitions {
  public:
-  using Target = service::ReadTarget;
+  using Target = service::ReadPartition;
   using Batches = service::ReadBatches;
   using Bounds = service::Bounds;
   explicit PartitionClient(Services& node, service::PartitionsOptions options = {});

@@ -45,7 +45,7 @@ void SharedReads::close() {
   waiting_.clear();
 }
 
-void SharedReads::read(const service::ReadTarget& target, Offset from, size_t bytes_max, Done done) {
+void SharedReads::read(const service::ReadPartition& target, Offset from, size_t bytes_max, Done done) {
   if (lifetime_.ended()) return;
   Log& log = logs_[target];
   if (auto was = log.resting.find(from); was != log.resting.end()) log.resting.erase(was);
@@ -82,7 +82,7 @@ void SharedReads::begin_next() {
   }));
 }
 
-void SharedReads::on_read(const service::ReadTarget& target, Offset from, Result<service::ReadBatches> result) {
+void SharedReads::on_read(const service::ReadPartition& target, Offset from, Result<service::ReadBatches> result) {
   Log& log = logs_[target];
   const std::vector<ReaderPtr> readers = std::move(log.reads.extract(from).mapped());
   const auto alive = lifetime_.watch();  // a reader may end all this
@@ -138,7 +138,7 @@ void SharedReads::take(const ReaderPtr& reader, Log& log, const Part& part) {
   reader->done(std::move(reader->got));
 }
 
-void SharedReads::keep(const service::ReadTarget& target, Log& log, Offset from, Part part) {
+void SharedReads::keep(const service::ReadPartition& target, Log& log, Offset from, Part part) {
   const size_t bytes = chain_size(part.buffers);
   kept_bytes_ += bytes;
   kept_.push_back({target, from, bytes, runtime_.now()});

@@ -19,17 +19,17 @@ class SharedReads {
  public:
   using Done = std::function<void(Result<service::ReadBatches>)>;
   /// Reads about `bytes_max` bytes of whole batches, or waits for the first one.
-  using Read = std::function<void(const service::ReadTarget& target, Offset from, size_t bytes_max, Done done)>;
+  using Read = std::function<void(const service::ReadPartition& target, Offset from, size_t bytes_max, Done done)>;
   SharedReads(io::Runtime& runtime, Read read);
   ~SharedReads() { close(); }
 
-  void read(const service::ReadTarget& target, Offset from, size_t bytes_max, Done done);
+  void read(const service::ReadPartition& target, Offset from, size_t bytes_max, Done done);
   /// Drops all reads.
   void close();
 
  private:
   struct Reader {
-    service::ReadTarget target;
+    service::ReadPartition target;
     Offset next;
     size_t bytes_left;
     Done done;
@@ -50,31 +50,31 @@ class SharedReads {
     Offset high_watermark = 0, log_start_offset = 0;
   };
   struct Kept {
-    service::ReadTarget target;
+    service::ReadPartition target;
     Offset from;
     size_t bytes;
     MonoTime at;
   };
   void step(const ReaderPtr& reader);
   void begin_next();
-  void on_read(const service::ReadTarget& target, Offset from, Result<service::ReadBatches> result);
+  void on_read(const service::ReadPartition& target, Offset from, Result<service::ReadBatches> result);
   void take(const ReaderPtr& reader, Log& log, const Part& part);
   static bool others_follow(const Log& log, Offset end);
-  void keep(const service::ReadTarget& target, Log& log, Offset from, Part part);
+  void keep(const service::ReadPartition& target, Log& log, Offset from, Part part);
   void forget_oldest();
   void clean_up();
 
   io::Runtime& runtime_;
   Read read_;
   struct Waiting {
-    service::ReadTarget target;
+    service::ReadPartition target;
     Offset from;
     size_t bytes;
   };
-  std::map<service::ReadTarget, Log> logs_;  // those in use
-  std::deque<Waiting> waiting_;              // reads for later turns
-  bool began_ = false;                       // a read in this turn
-  std::deque<Kept> kept_;                    // the parts in all logs, the oldest first
+  std::map<service::ReadPartition, Log> logs_;  // those in use
+  std::deque<Waiting> waiting_;                 // reads for later turns
+  bool began_ = false;                          // a read in this turn
+  std::deque<Kept> kept_;                       // the parts in all logs, the oldest first
   size_t kept_bytes_ = 0;
   io::Timer timer_;
   Lifetime lifetime_;

@@ -42,14 +42,14 @@ int64_t flink_parallelism_max(const CompiledJob& job, const HandoverPlan& plan, 
 }
 
 std::map<std::string, std::string> flink_job_settings(const CompiledJob& job, int64_t parallelism_max,
-                                                      const FlinkTarget& target) {
-  std::map<std::string, std::string> out = target.settings;  // the first value of a key stays
+                                                      const FlinkOptions& flink) {
+  std::map<std::string, std::string> out = flink.settings;  // the first value of a key stays
   for (const auto& setting : job.settings)
     if (is_setting_for_flink(setting.first)) out.insert(setting);
   const int64_t interval_ms = job.checkpoint_interval_ms > 0 ? job.checkpoint_interval_ms : kFlinkCheckpointMsMax;
   out.insert({
-      {"pipeline.name", target.job_name.empty() ? job.name : target.job_name},
-      {"parallelism.default", std::to_string(std::max(target.parallelism, 1))},
+      {"pipeline.name", flink.job_name.empty() ? job.name : flink.job_name},
+      {"parallelism.default", std::to_string(std::max(flink.parallelism, 1))},
       {"execution.checkpointing.interval",
        std::to_string(std::clamp<int64_t>(interval_ms, 100, kFlinkCheckpointMsMax)) + " ms"},
       // The gateway's own configuration may say otherwise.
@@ -94,9 +94,9 @@ std::string declared_columns(const Table& table) {
 
 class FlinkWriter {
  public:
-  FlinkWriter(const CompiledJob& job, const HandoverPlan& plan, HandoverBoundary boundary, const FlinkTarget& target,
+  FlinkWriter(const CompiledJob& job, const HandoverPlan& plan, HandoverBoundary boundary, const FlinkOptions& flink,
               const ScriptText& script)
-      : job_(job), plan_(plan), boundary_(std::move(boundary)), target_(target), script_(script) {}
+      : job_(job), plan_(plan), boundary_(std::move(boundary)), flink_(flink), script_(script) {}
 
   Status add(const ast::Statement& statement) {
     if (const auto* insert = std::get_if<ast::Insert>(&statement)) {
@@ -114,7 +114,7 @@ class FlinkWriter {
 
   FlinkStatements finish() {
     FlinkStatements out;
-    for (const auto& [key, value] : flink_job_settings(job_, flink_parallelism_max(job_, plan_, boundary_), target_))
+    for (const auto& [key, value] : flink_job_settings(job_, flink_parallelism_max(job_, plan_, boundary_), flink_))
       out.setup.push_back("SET " + sql_literal(key) + " = " + sql_literal(value));
     std::vector<std::string> created;
     for (auto d = declared_.rbegin(); d != declared_.rend(); ++d) {
@@ -215,14 +215,13 @@ class FlinkWriter {
     TableOptions out = declared;
     std::erase_if(out, [](const ast::Option& o) { return !is_passed_to_flink(o.key); });
     for (const std::string& key : missing_registry_urls(out))
-      put_option(out, key,
-                 target_.registry_url.empty() ? guessed_registry_url(target_.bootstrap) : target_.registry_url);
+      put_option(out, key, flink_.registry_url.empty() ? guessed_registry_url(flink_.bootstrap) : flink_.registry_url);
     const size_t input = place_in(job_.inputs, table),
                  output = std::min(place_in(job_.outputs, table), output_of(table));
     if (output < plan_.outputs.size()) add_sink_options(output, declared, out);
-    for (const auto& [key, value] : target_.properties) put_option(out, "properties." + key, value);
-    put_option(out, "properties.bootstrap.servers", target_.bootstrap);
-    put_option(out, "properties.client.id", target_.client_id);
+    for (const auto& [key, value] : flink_.properties) put_option(out, "properties." + key, value);
+    put_option(out, "properties.bootstrap.servers", flink_.bootstrap);
+    put_option(out, "properties.client.id", flink_.client_id);
     if (input < job_.inputs.size()) add_source_options(input, out);
     return out;
   }
@@ -235,7 +234,7 @@ class FlinkWriter {
     if (!table.exactly_once) return;
     put_option(out, "sink.delivery-guarantee", "exactly-once");
     put_option(out, "sink.transactional-id-prefix",
-               option_in(declared, "sink.transactional-id-prefix") + target_.client_id + "-" +
+               option_in(declared, "sink.transactional-id-prefix") + flink_.client_id + "-" +
                    std::to_string(declared_.size()));
     // Flink's default is an hour, which is more than a node allows.
     const std::string timeout = option_in(declared, "properties.transaction.timeout.ms");
@@ -244,9 +243,9 @@ class FlinkWriter {
 
   void add_source_options(size_t input, TableOptions& out) const {
     const Table& table = job_.inputs[input].table;
-    put_option(out, "properties.client.id.prefix", target_.client_id);
+    put_option(out, "properties.client.id.prefix", flink_.client_id);
     put_option(out, "properties.isolation.level", "read_committed");
-    if (!target_.group.empty()) put_option(out, "properties.group.id", target_.group);
+    if (!flink_.group.empty()) put_option(out, "properties.group.id", flink_.group);
     if (!table.upsert) {
       put_start_offsets(out, boundary_.inputs[input].start);
       put_option(out, "scan.topic-partition-discovery.interval",
@@ -264,7 +263,7 @@ class FlinkWriter {
   const CompiledJob& job_;
   const HandoverPlan& plan_;
   const HandoverBoundary boundary_;
-  const FlinkTarget& target_;
+  const FlinkOptions& flink_;
   const ScriptText& script_;
   ContinuedQuery continued_{script_, held_options()};
   std::map<std::string, TableOptions> options_;  // by table, as the script has them
@@ -276,14 +275,14 @@ class FlinkWriter {
 }  // namespace
 
 Result<FlinkStatements> flink_statements(const CompiledJob& job, const HandoverPlan& plan,
-                                         const HandoverBoundary& boundary, const FlinkTarget& target) {
+                                         const HandoverBoundary& boundary, const FlinkOptions& flink) {
   TRY_ASSIGN(const std::vector<ast::Statement> statements, parse_script(job.sql, job.dialect));
   TRY_ASSIGN(std::vector<Token> tokens, tokenize(job.sql));
   const ScriptText script(std::move(tokens));
   HandoverBoundary whole = boundary;
   whole.inputs.resize(job.inputs.size(), {{0}, {0}});
   whole.written_until_ms.resize(plan.outputs.size());
-  FlinkWriter writer(job, plan, std::move(whole), target, script);
+  FlinkWriter writer(job, plan, std::move(whole), flink, script);
   for (const ast::Statement& statement : statements) TRY(writer.add(statement));
   return writer.finish();
 }

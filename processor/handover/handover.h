@@ -58,7 +58,7 @@ struct HandoverBoundary {
 Result<HandoverBoundary> find_boundary(const CompiledJob& job, const HandoverPlan& plan, const JobPosition& position,
                                        const std::vector<HandoverLog>& logs);
 
-struct FlinkTarget {
+struct FlinkOptions {
   std::string job_name{};
   std::string bootstrap{};     // the nodes, as Flink reaches them
   std::string client_id{};     // of its producers; the ids of its other clients begin with it and a `-`
@@ -69,7 +69,7 @@ struct FlinkTarget {
   int parallelism = 1;                              // unless either sets 'parallelism.default'
 };
 
-/// Single statements without a semicolon. They hold no secret but those of FlinkTarget.
+/// Single statements without a semicolon. They hold no secret but those of FlinkOptions.
 struct FlinkStatements {
   std::vector<std::string> setup{};  // SET, DROP and CREATE TEMPORARY; those of a later boundary may follow in a
                                      // session
@@ -80,6 +80,6 @@ struct FlinkStatements {
 /// Costs about as much as compiling the script. With an empty boundary, the statements are only good for EXPLAIN.
 /// Errors: unsupported.
 Result<FlinkStatements> flink_statements(const CompiledJob& job, const HandoverPlan& plan,
-                                         const HandoverBoundary& boundary, const FlinkTarget& target);
+                                         const HandoverBoundary& boundary, const FlinkOptions& flink);
 
 }  // namespace weir::processor

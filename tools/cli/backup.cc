@@ -23,7 +23,7 @@ namespace {
 
 struct BackupArgs {
   ClusterOptions cluster;
-  std::string target, throttle = "off", older_than, topics, until;
+  std::string location, throttle = "off", older_than, topics, until;
   std::optional<int64_t> number;
   std::optional<int> keep;
   std::vector<int> numbers;
@@ -37,45 +37,45 @@ struct BackupOutput {
   JsonWriter json;
   std::string text;
 };
-using BackupAction = Status (*)(const BackupArgs&, backup::Target&, BackupOutput&);
+using BackupAction = Status (*)(const BackupArgs&, backup::Repository&, BackupOutput&);
 
-Status run_on_target(const BackupArgs& args, BackupAction action) {
+Status run_on_repository(const BackupArgs& args, BackupAction action) {
   TRY_ASSIGN(const int64_t rate, moves::parse_throttle(args.throttle));
-  TRY_ASSIGN(const auto store, backup::open_store(args.target));
+  TRY_ASSIGN(const auto store, backup::open_store(args.location));
   Progress progress;
   std::vector<std::string> warnings;
   const auto warn = [&](const std::string& text) {
     show_progress("");
     fmt::print(stderr, "Warning: {}\n", printable(warnings.emplace_back(text)));
   };
-  backup::Target target(
+  backup::Repository repository(
       *store, {[&](auto... state) { progress.show(state...); }, warn, rate == moves::kNoThrottle ? INT64_MAX : rate});
   BackupOutput out;
   out.json.begin_object();
-  Status status = action(args, target, out);
+  Status status = action(args, repository, out);
   show_progress("");
   out.json.field("warnings", warnings).end_object();
   if (!out.text.empty()) fmt::print("{}", args.cluster.json ? out.json.text() + "\n" : printable(out.text, "\n"));
   return status;
 }
 
-Status run_backup_create(const BackupArgs& args, backup::Target& target, BackupOutput& out) {
+Status run_backup_create(const BackupArgs& args, backup::Repository& repository, BackupOutput& out) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  TRY_ASSIGN(const backup::BackupSummary made, backup::create_backup(client, target, args.full));
+  TRY_ASSIGN(const backup::BackupSummary made, backup::create_backup(client, repository, args.full));
   made.fields(out.json);
-  out.json.field("written_bytes", target.written_bytes());
+  out.json.field("written_bytes", repository.written_bytes());
   out.text = fmt::format("Created backup {} as of {} UTC: {}, {} ({} written).\n", made.number,
                          format_time(made.time_ms), count_text(made.topics, "topic"), size_text(made.bytes),
-                         size_text(target.written_bytes()));
-  if (target.numbers().size() == 1)
+                         size_text(repository.written_bytes()));
+  if (repository.numbers().size() == 1)
     out.text += "It is not encrypted, and holds secrets: users' keys, and the passwords of jobs and receivers.\n";
   return {};
 }
 
-Status check_backups(const BackupArgs& args, backup::Target& target, BackupOutput& out, backup::Depth depth) {
-  if (args.number) TRY(target.check_number(*args.number));
+Status check_backups(const BackupArgs& args, backup::Repository& repository, BackupOutput& out, backup::Depth depth) {
+  if (args.number) TRY(repository.check_number(*args.number));
   TRY_ASSIGN(const auto backups,
-             backup::verify_backups(target, args.number ? std::vector{*args.number} : target.numbers(), depth));
+             backup::verify_backups(repository, args.number ? std::vector{*args.number} : repository.numbers(), depth));
   Table table({">BACKUP", "AS OF (UTC)", "CLUSTER", ">TOPICS", ">SIZE", "STATE"});
   std::map<std::string, std::vector<int64_t>> affected;
   std::vector<backup::Blob> damaged;
@@ -87,9 +87,9 @@ Status check_backups(const BackupArgs& args, backup::Target& target, BackupOutpu
     for (const std::string& problem : one.problems) affected[problem].push_back(one.number);
     damaged.insert(damaged.end(), one.damaged.begin(), one.damaged.end());
   }
-  if (depth == backup::Depth::contents) backup::note_damage(target, damaged);
+  if (depth == backup::Depth::contents) backup::note_damage(repository, damaged);
   std::vector<std::string> problems;
-  if (!target.index_status()) problems.push_back(target.index_status().error().detail);
+  if (!repository.index_status()) problems.push_back(repository.index_status().error().detail);
   for (const auto& [problem, numbers] : affected)
     problems.push_back(
         fmt::format("backup{} {}: {}", numbers.size() > 1 ? "s" : "", fmt::join(numbers, ", "), problem));
@@ -100,11 +100,11 @@ Status check_backups(const BackupArgs& args, backup::Target& target, BackupOutpu
                             fmt::join(problems, "\n")));
 }
 
-Status run_backup_ls(const BackupArgs& args, backup::Target& target, BackupOutput& out) {
-  TRY(target.scan_existing());
-  Status complete = check_backups(args, target, out, backup::Depth::listing);
+Status run_backup_ls(const BackupArgs& args, backup::Repository& repository, BackupOutput& out) {
+  TRY(repository.scan_existing());
+  Status complete = check_backups(args, repository, out, backup::Depth::listing);
   if (!args.number || out.text.empty()) return complete;
-  TRY_ASSIGN(const backup::Manifest manifest, target.manifest(*args.number));
+  TRY_ASSIGN(const backup::Manifest manifest, repository.manifest(*args.number));
   Table table({"TOPIC", ">PARTITION", ">START", ">END", ">SIZE"});
   out.json.key("partitions").begin_array();
   for (const auto& [tp, saved] : manifest.partitions) {
@@ -120,13 +120,13 @@ Status run_backup_ls(const BackupArgs& args, backup::Target& target, BackupOutpu
   return complete;
 }
 
-Status run_backup_verify(const BackupArgs& args, backup::Target& target, BackupOutput& out) {
-  TRY(target.scan_existing());
-  TRY(check_backups(args, target, out, backup::Depth::contents));
-  return target.numbers().empty() ? failed("nothing could be restored from this target") : Status();
+Status run_backup_verify(const BackupArgs& args, backup::Repository& repository, BackupOutput& out) {
+  TRY(repository.scan_existing());
+  TRY(check_backups(args, repository, out, backup::Depth::contents));
+  return repository.numbers().empty() ? failed("nothing could be restored from this target") : Status();
 }
 
-Status run_backup_prune(const BackupArgs& args, backup::Target& target, BackupOutput& out) {
+Status run_backup_prune(const BackupArgs& args, backup::Repository& repository, BackupOutput& out) {
   const bool by_default = !args.keep && args.older_than.empty();
   backup::PruneOptions options{.keep = args.keep.value_or(by_default ? 7 : 1),
                                .numbers = {args.numbers.begin(), args.numbers.end()},
@@ -138,13 +138,13 @@ Status run_backup_prune(const BackupArgs& args, backup::Target& target, BackupOu
   if (!args.dry_run && !args.yes && typed_into_shell()) {
     backup::PruneOptions trial = options;
     trial.dry_run = true;
-    TRY_ASSIGN(const backup::Pruned plan, backup::prune_backups(target, trial));
+    TRY_ASSIGN(const backup::Pruned plan, backup::prune_backups(repository, trial));
     if (plan.review.allows() && !plan.removed.empty())
       TRY(confirm(fmt::format("remove {} ({}) for good", count_text(std::ssize(plan.removed), "backup"),
                               fmt::join(plan.removed, ", ")),
                   false));
   }
-  TRY_ASSIGN(const backup::Pruned pruned, backup::prune_backups(target, options));
+  TRY_ASSIGN(const backup::Pruned pruned, backup::prune_backups(repository, options));
   out.json.field("removed", pruned.removed)
       .field("kept", pruned.kept)
       .field("freed_bytes", pruned.freed_bytes)
@@ -230,10 +230,10 @@ Result<backup::RestoreOptions> restore_options(const BackupArgs& args) {
   return options;
 }
 
-Status run_restore(const BackupArgs& args, backup::Target& target, BackupOutput& out) {
+Status run_restore(const BackupArgs& args, backup::Repository& repository, BackupOutput& out) {
   TRY_ASSIGN(const backup::RestoreOptions options, restore_options(args));
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  TRY_ASSIGN(const backup::Restored restored, backup::restore_backup(client, target, options));
+  TRY_ASSIGN(const backup::Restored restored, backup::restore_backup(client, repository, options));
   const copy::Review& review = restored.review;
   out.json.field("backup", restored.number).field("time_ms", restored.time_ms).field("until_ms", options.until);
   out.json.field("topics", restored.topics).field("groups", restored.groups).field("bytes", restored.bytes);
@@ -259,11 +259,11 @@ std::string refuse_empty_value(const std::string& value) { return value.empty() 
 Command* add_backup_command(Command& parent, const char* name, const char* help,
                             const std::shared_ptr<BackupArgs>& args, BackupAction action) {
   Command* command = parent.add_subcommand(name, help);
-  command->add_option("TARGET", &args->target, "A directory, or s3://BUCKET/PREFIX with the usual AWS_* variables")
+  command->add_option("TARGET", &args->location, "A directory, or s3://BUCKET/PREFIX with the usual AWS_* variables")
       ->required()
       ->check(refuse_empty_value);
   add_cluster_options(*command, args->cluster);
-  set_action(*command, [args, action] { return run_on_target(*args, action); });
+  set_action(*command, [args, action] { return run_on_repository(*args, action); });
   return command;
 }
 

@@ -13,27 +13,27 @@
 namespace weir::cli {
 namespace {
 
-using PropertyTargets = std::map<std::string, std::variant<bool*, std::string*>>;
+using PropertyVariables = std::map<std::string, std::variant<bool*, std::string*>>;
 
 /// `otherwise` says what there is instead of an unknown property.
-Status read_properties(const std::vector<std::string>& properties, const PropertyTargets& targets,
+Status read_properties(const std::vector<std::string>& properties, const PropertyVariables& variables,
                        std::string_view otherwise) {
   for (const std::string& property : properties) {
     const size_t equals = property.find('=');
     if (equals == std::string::npos) return manage::usage("--property takes KEY=VALUE, such as key.separator=:");
     const std::string key = property.substr(0, equals), value = property.substr(equals + 1);
-    const auto target = targets.find(key);
-    if (target == targets.end()) {
+    const auto variable = variables.find(key);
+    if (variable == variables.end()) {
       std::vector<std::string> known;
-      for (const auto& entry : targets) known.push_back(entry.first);
+      for (const auto& entry : variables) known.push_back(entry.first);
       const std::string near = nearest_name(key, known);
       return manage::usage(fmt::format("--property {} is not supported; {}{}", key,
                                        near.empty() ? "" : fmt::format("did you mean `{}`? ", near), otherwise));
     }
-    if (std::string* const* text = std::get_if<std::string*>(&target->second))
+    if (std::string* const* text = std::get_if<std::string*>(&variable->second))
       **text = value;
     else if (equals_ignore_case(value, "true") || equals_ignore_case(value, "false"))
-      *std::get<bool*>(target->second) = equals_ignore_case(value, "true");
+      *std::get<bool*>(variable->second) = equals_ignore_case(value, "true");
     else
       return manage::usage(fmt::format("--property {}: expected true or false", property));
   }

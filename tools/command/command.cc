@@ -30,7 +30,7 @@ std::string value_text(const std::vector<T>& values) {
 }  // namespace
 
 Option* Option::show_default() {
-  return show_default(std::visit([](const auto* value) { return value_text(*value); }, declared_.target));
+  return show_default(std::visit([](const auto* value) { return value_text(*value); }, declared_.variable));
 }
 
 Option* Option::required() {
@@ -111,8 +111,9 @@ Option* Option::reports_to(bool* given) {
 std::vector<std::string> Option::names() const { return parts_of(declared_.names, ','); }
 
 bool Option::is_list() const {
-  const Target& target = declared_.target;
-  return std::holds_alternative<std::vector<int>*>(target) || std::holds_alternative<std::vector<std::string>*>(target);
+  const Variable& variable = declared_.variable;
+  return std::holds_alternative<std::vector<int>*>(variable) ||
+         std::holds_alternative<std::vector<std::string>*>(variable);
 }
 
 void Option::set_given(bool given) {
@@ -135,13 +136,13 @@ Command* Command::add_subcommand(std::string name, std::string help) {
   return &subcommands_.emplace_back(std::move(name), std::move(help));
 }
 
-Option* Command::add_option(std::string names, Target target, std::string help) {
+Option* Command::add_option(std::string names, Variable variable, std::string help) {
   return &options_.emplace_back(
-      Option::Declaration{.names = std::move(names), .help = std::move(help), .target = target});
+      Option::Declaration{.names = std::move(names), .help = std::move(help), .variable = variable});
 }
 
-Option* Command::add_flag(std::string names, bool* target, std::string help) {
-  return add_option(std::move(names), target, std::move(help));
+Option* Command::add_flag(std::string names, bool* variable, std::string help) {
+  return add_option(std::move(names), variable, std::move(help));
 }
 
 Command* Command::alias(std::string name) {
@@ -197,7 +198,7 @@ std::vector<std::string> parts_of(std::string_view text, char separator) {
 }
 
 Option* takes_time(Option* option, int64_t unit_ms) {
-  const bool whole = !std::holds_alternative<double*>(option->declared().target);
+  const bool whole = !std::holds_alternative<double*>(option->declared().variable);
   return option->value_name("TIME")->rewrite([unit_ms, whole](std::string& text) -> std::string {
     char* end = nullptr;
     (void)std::strtod(text.c_str(), &end);

@@ -13,15 +13,15 @@
 namespace weir::command {
 
 /// The variable that receives an option's value. It must outlive the Command.
-using Target = std::variant<bool*, int*, int64_t*, uint64_t*, double*, std::string*, std::optional<int>*,
-                            std::optional<int64_t>*, std::vector<int>*, std::vector<std::string>*>;
+using Variable = std::variant<bool*, int*, int64_t*, uint64_t*, double*, std::string*, std::optional<int>*,
+                              std::optional<int64_t>*, std::vector<int>*, std::vector<std::string>*>;
 
-/// An option ("-t,--topic"), a flag (its target is a bool) or a positional argument ("NAME").
+/// An option ("-t,--topic"), a flag (its variable is a bool) or a positional argument ("NAME").
 class Option {
  public:
   struct Declaration {
     std::string names, help;
-    Target target;
+    Variable variable;
     std::string default_text, value_name, heading;
     bool required = false, one_value_each = false, positive = false, non_negative = false;
     char separator = '\0';
@@ -66,7 +66,7 @@ class Option {
   std::vector<std::string> names() const;
   const Declaration& declared() const { return declared_; }
   bool is_positional() const { return !declared_.names.starts_with('-'); }
-  bool is_flag() const { return std::holds_alternative<bool*>(declared_.target); }
+  bool is_flag() const { return std::holds_alternative<bool*>(declared_.variable); }
   bool is_list() const;
   /// Whether the command line has this option.
   bool given() const { return given_; }
@@ -113,8 +113,8 @@ class Command {
 
   /// The pointers that these return stay valid as long as this command.
   Command* add_subcommand(std::string name, std::string help);
-  Option* add_option(std::string names, Target target, std::string help);
-  Option* add_flag(std::string names, bool* target, std::string help);
+  Option* add_option(std::string names, Variable variable, std::string help);
+  Option* add_flag(std::string names, bool* variable, std::string help);
   Command* alias(std::string name);
   void add_spelling(Spelling spelling) { spellings_.push_back(std::move(spelling)); }
   void add_signpost(Signpost signpost) { signposts_.push_back(std::move(signpost)); }

@@ -90,8 +90,8 @@ std::string option_label(const Option& option, std::string_view separator) {
   std::string names = fmt::format("{}", fmt::join(option.names(), separator));
   if (option.is_positional() || option.is_flag()) return names;
   if (!declared.value_name.empty()) return names + " " + declared.value_name;
-  const bool is_text = std::holds_alternative<std::string*>(declared.target) ||
-                       std::holds_alternative<std::vector<std::string>*>(declared.target);
+  const bool is_text = std::holds_alternative<std::string*>(declared.variable) ||
+                       std::holds_alternative<std::vector<std::string>*>(declared.variable);
   return names + (is_text ? " VALUE" : " N");
 }
 

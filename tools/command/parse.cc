@@ -19,16 +19,16 @@ namespace {
 /// The options of the parser, each with the declaration that it was made from.
 using Bindings = std::vector<std::pair<const CLI::Option*, Option*>>;
 
-CLI::Option* bind_target(CLI::App& app, const Option::Declaration& declared) {
+CLI::Option* bind_variable(CLI::App& app, const Option::Declaration& declared) {
   return std::visit(
-      [&]<class T>(T* target) {
+      [&]<class T>(T* variable) {
         if constexpr (std::is_same_v<T, bool>) {
-          return app.add_flag(declared.names, *target, declared.help);
+          return app.add_flag(declared.names, *variable, declared.help);
         } else {
-          return app.add_option(declared.names, *target, declared.help);
+          return app.add_option(declared.names, *variable, declared.help);
         }
       },
-      declared.target);
+      declared.variable);
 }
 
 /// What is wrong with a value, or an empty string. The parser's own messages would name its types and their limits.
@@ -54,7 +54,7 @@ std::string value_problem(const Option& option, const std::string& text) {
 
 CLI::Option* declare_option(CLI::App& app, const Option& source) {
   const Option::Declaration& declared = source.declared();
-  CLI::Option* option = bind_target(app, declared);
+  CLI::Option* option = bind_variable(app, declared);
   if (declared.required) option->required();
   if (declared.separator != '\0') option->delimiter(declared.separator);
   if (declared.one_value_each) option->allow_extra_args(false);
@@ -83,7 +83,7 @@ std::string surplus_text(const Command& command, std::vector<std::string> words)
 }
 
 /// Fills the targets. Returns what is wrong, or an empty string. The parser is freed before a server starts.
-std::string fill_targets(Command& program, const CommandLine& line) {
+std::string fill_variables(Command& program, const CommandLine& line) {
   CLI::App app{program.help(), program.name()};
   Bindings bindings;
   declare_command(app, program, bindings);
@@ -114,7 +114,7 @@ int run_line(Command& program, const CommandLine& line, const std::string& versi
     fmt::print(stderr, "\n{}", help_text(line.path));
     return 2;
   }
-  if (error.empty()) error = fill_targets(program, line);
+  if (error.empty()) error = fill_variables(program, line);
   if (!error.empty()) {
     tell(error);
     fmt::print(stderr, "`{} --help` {}\n", path_text(line.path),

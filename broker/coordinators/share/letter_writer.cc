@@ -92,7 +92,7 @@ void LetterWriter::pack(const AttemptPtr& attempt) {
 
 void LetterWriter::append(const AttemptPtr& attempt, const std::shared_ptr<LetterBatch>& batch) {
   if (!partitions_) partitions_ = node_.open_partitions();
-  const service::ReadTarget target(attempt->target, attempt->target_id);
+  const service::ReadPartition target(attempt->target, attempt->target_id);
   partitions_->append(target, batch->bytes, kLetterTimeout, [this, attempt, batch](const Result<Offset>& at) {
     if (!at)
       return fail(attempt, at.code(),

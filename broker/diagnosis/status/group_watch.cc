@@ -52,7 +52,7 @@ void GroupWatch::begin() {
 }
 
 void GroupWatch::read(const LagTimes::Read& wanted, const std::function<void()>& done) {
-  service::ReadTarget target(wanted.at.first);
+  service::ReadPartition target(wanted.at.first);
   target.read_committed = wanted.committed_only;
   partitions_.read(target, wanted.from, kLagReadBytes, [this, at = wanted.at, done](Result<service::ReadBatches> r) {
     reading_.erase(at);

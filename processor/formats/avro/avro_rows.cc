@@ -51,20 +51,20 @@ const AvroType& meant_type(const AvroType& written, const AvroType* declared) {
 
 }  // namespace
 
-struct AvroRows::Target {
+struct AvroRows::Slot {
   TableColumn column;
-  std::string path{};           // "person.id"
-  Vector values{};              // empty if no query reads them; inside a collection it has one row
-  std::vector<Target> parts{};  // the fields, or the element
-  bool is_read = false;         // it or one of its fields
-  bool is_exact = false;        // a DECIMAL that may neither round a value nor make it NULL
+  std::string path{};         // "person.id"
+  Vector values{};            // empty if no query reads them; inside a collection it has one row
+  std::vector<Slot> parts{};  // the fields, or the element
+  bool is_read = false;       // it or one of its fields
+  bool is_exact = false;      // a DECIMAL that may neither round a value nor make it NULL
 
   Vector* out() { return values.null.empty() ? nullptr : &values; }
 
   void set_null(size_t row) {
     if (out()) values.null[row] = 1;
     if (column.type.kind != TypeKind::row) return;
-    for (Target& part : parts) part.set_null(row);
+    for (Slot& part : parts) part.set_null(row);
   }
 
   /// Whoever declares a DECIMAL that is narrower than their schema's asks for rounding. The others do not.
@@ -75,7 +75,7 @@ struct AvroRows::Target {
       is_exact |= sql.precision == kDecimalDigitsMax ||
                   sql.precision - sql.scale >= declared.precision - declared.scale;
     for (const AvroType* branch : declared.branches) find_exact_decimals(*branch);
-    for (Target& part : parts) {
+    for (Slot& part : parts) {
       if (const AvroType::Field* field = avro_field(&declared, part.column.name))
         part.find_exact_decimals(*field->type);
       else if (declared.element && sql.is_collection())
@@ -88,7 +88,7 @@ struct AvroRows::Target {
     if (values.null[0]) return void(json += "null");
     if (column.type.kind != TypeKind::row) return append_json_value(json, values, 0, {});
     json += '{';
-    for (const Target& part : parts) {
+    for (const Slot& part : parts) {
       if (json.back() != '{') json += ',';
       append_json_string(json, part.column.name);
       json += ':';
@@ -144,7 +144,7 @@ AvroRows::AvroRows(const AvroFormat& format, TableColumn row, const AvroType* de
       declared_(declared),
       wanted_(value_count),
       columns_(value_count),
-      row_(std::make_unique<Target>(Target{std::move(row)})) {
+      row_(std::make_unique<Slot>(Slot{std::move(row)})) {
   for (const int number : wanted) wanted_[static_cast<size_t>(number)] = true;
   prepare(*row_, false);
   row_->is_read = true;
@@ -155,20 +155,19 @@ AvroRows::AvroRows(const AvroFormat& format, TableColumn row, const AvroType* de
 
 AvroRows::~AvroRows() = default;
 
-void AvroRows::prepare(Target& target, bool in_collection) {
-  const TableColumn& column = target.column;
+void AvroRows::prepare(Slot& slot, bool in_collection) {
+  const TableColumn& column = slot.column;
   const auto number = static_cast<size_t>(column.number);
-  target.is_read = in_collection || (column.number >= 0 && wanted_[number]);
-  if (target.is_read) target.values.reset(column.type, in_collection ? 1 : kBatchRows);
-  if (target.is_read && !in_collection) columns_[number] = &target.values;
-  if (column.type.is_collection() && target.is_read)
-    prepare(target.parts.emplace_back(Target{column.element_column(), target.path}), true);
-  target.parts.reserve(column.fields.size());  // columns_ points into them
+  slot.is_read = in_collection || (column.number >= 0 && wanted_[number]);
+  if (slot.is_read) slot.values.reset(column.type, in_collection ? 1 : kBatchRows);
+  if (slot.is_read && !in_collection) columns_[number] = &slot.values;
+  if (column.type.is_collection() && slot.is_read)
+    prepare(slot.parts.emplace_back(Slot{column.element_column(), slot.path}), true);
+  slot.parts.reserve(column.fields.size());  // columns_ points into them
   for (const TableColumn& field : column.fields) {
-    Target& part = target.parts.emplace_back(
-        Target{field, target.path + (target.path.empty() ? "" : ".") + field.name});
+    Slot& part = slot.parts.emplace_back(Slot{field, slot.path + (slot.path.empty() ? "" : ".") + field.name});
     prepare(part, in_collection);
-    target.is_read |= part.is_read;
+    slot.is_read |= part.is_read;
   }
 }
 
@@ -176,70 +175,67 @@ AvroRows::Step AvroRows::compile(const AvroType& root, size_t& steps) {
   return compile(root, declared_, row_.get(), steps);
 }
 
-AvroRows::Step AvroRows::compile(const AvroType& written, const AvroType* declared, Target* target, size_t& steps) {
+AvroRows::Step AvroRows::compile(const AvroType& written, const AvroType* declared, Slot* slot, size_t& steps) {
   using Op = Step::Op;
   using enum AvroType::Kind;
   stop_if_overdue();
   if (++steps > kStepsMax) return {};
   if (written.branches.size() == 2 && &written.without_null() != &written) {
-    Step step = compile(written.without_null(), declared, target, steps);
+    Step step = compile(written.without_null(), declared, slot, steps);
     step.null_branch = written.branches[1]->kind == null;
     return step;
   }
   if (written.kind != union_) declared = reader_type_for(written, declared);
   const AvroType& type = meant_type(written, declared);
-  if (target == row_.get() && type.kind != union_ && is_single_value(type, target->column)) target = &target->parts[0];
-  Step step{.out = target ? target->out() : nullptr, .type = &type, .target = target, .declared = declared};
-  if (!target || !target->is_read)
+  if (slot == row_.get() && type.kind != union_ && is_single_value(type, slot->column)) slot = &slot->parts[0];
+  Step step{.out = slot ? slot->out() : nullptr, .type = &type, .slot = slot, .declared = declared};
+  if (!slot || !slot->is_read)
     step.op = type.is_integer() ? Op::skip_long : type.kind == string || type.kind == bytes ? Op::skip_bytes : Op::skip;
   else
-    step.op = type.kind == union_ ? Op::branch : type.kind == null ? Op::null : op_for(type, target->column.type);
+    step.op = type.kind == union_ ? Op::branch : type.kind == null ? Op::null : op_for(type, slot->column.type);
   if (step.op == Op::record) compile_fields(step, steps);
   if (step.op == Op::collection)
-    step.parts.push_back(compile(*type.element, declared ? declared->element : nullptr, &target->parts[0], steps));
+    step.parts.push_back(compile(*type.element, declared ? declared->element : nullptr, &slot->parts[0], steps));
   if (step.op == Op::branch)
-    for (const AvroType* branch : type.branches) step.parts.push_back(compile(*branch, declared, target, steps));
+    for (const AvroType* branch : type.branches) step.parts.push_back(compile(*branch, declared, slot, steps));
   return step;
 }
 
 void AvroRows::compile_fields(Step& record, size_t& steps) {
   const AvroType& type = *record.type;
-  std::vector<Target*> targets(type.fields.size()), unmatched;
-  auto field_of = [&](const Target* target) {
-    return target ? avro_field(record.declared, target->column.name) : nullptr;
-  };
-  auto match = [&](Target* target, std::optional<size_t> at) { return at && !targets[*at] && (targets[*at] = target); };
-  for (Target& target : record.target->parts)
-    if (!match(&target, type.position(target.column.name))) unmatched.push_back(&target);
+  std::vector<Slot*> slots(type.fields.size()), unmatched;
+  auto field_of = [&](const Slot* slot) { return slot ? avro_field(record.declared, slot->column.name) : nullptr; };
+  auto match = [&](Slot* slot, std::optional<size_t> at) { return at && !slots[*at] && (slots[*at] = slot); };
+  for (Slot& slot : record.slot->parts)
+    if (!match(&slot, type.position(slot.column.name))) unmatched.push_back(&slot);
   // The writer's aliases count, too: a table that is older than the schema still has the old name.
-  auto match_alias = [&](Target* target) {
+  auto match_alias = [&](Slot* slot) {
     stop_if_overdue();
-    const AvroType::Field* field = field_of(target);
+    const AvroType::Field* field = field_of(slot);
     for (size_t i = 0; field && i < field->aliases.size(); ++i)
-      if (match(target, type.position(field->aliases[i]))) return true;
+      if (match(slot, type.position(field->aliases[i]))) return true;
     for (size_t i = 0; i < type.fields.size(); ++i)
-      if (std::ranges::count(type.fields[i].aliases, target->column.name) > 0 && match(target, i)) return true;
+      if (std::ranges::count(type.fields[i].aliases, slot->column.name) > 0 && match(slot, i)) return true;
     return false;
   };
   std::erase_if(unmatched, match_alias);
-  for (size_t i = 0; i < targets.size(); ++i) {
-    const AvroType::Field* field = field_of(targets[i]);
-    record.parts.push_back(compile(*type.fields[i].type, field ? field->type : nullptr, targets[i], steps));
+  for (size_t i = 0; i < slots.size(); ++i) {
+    const AvroType::Field* field = field_of(slots[i]);
+    record.parts.push_back(compile(*type.fields[i].type, field ? field->type : nullptr, slots[i], steps));
   }
-  for (Target* target : unmatched) {
+  for (Slot* slot : unmatched) {
     ++steps;
-    if (!target->is_read) continue;
-    Step& step = record.parts.emplace_back(Step{.op = Step::Op::missing, .target = target});
-    const AvroType::Field* field = field_of(target);
+    if (!slot->is_read) continue;
+    Step& step = record.parts.emplace_back(Step{.op = Step::Op::missing, .slot = slot});
+    const AvroType::Field* field = field_of(slot);
     if (std::optional<std::string> bytes = field ? avro_default(*field) : std::nullopt) {
       step.op = Step::Op::default_value;
       step.default_bytes = std::move(*bytes);
-      step.parts = {compile(*field->type, field->type, target, steps)};
+      step.parts = {compile(*field->type, field->type, slot, steps)};
     }
     stop_if_overdue();
-    for (size_t i = 0; i < targets.size(); ++i)
-      if (!targets[i] && equals_ignore_case(type.fields[i].name, target->column.name))
-        step.other_case = &type.fields[i];
+    for (size_t i = 0; i < slots.size(); ++i)
+      if (!slots[i] && equals_ignore_case(type.fields[i].name, slot->column.name)) step.other_case = &type.fields[i];
   }
 }
 
@@ -256,9 +252,9 @@ bool AvroRows::take_all(const Step* steps, size_t count, AvroInput& in, size_t r
   using Op = Step::Op;
   for (const Step& step : std::span(steps, count)) {
     if (size_t branch = 0; step.null_branch >= 0) {
-      if (!in.take_index(2, branch)) return fail(step.target);
+      if (!in.take_index(2, branch)) return fail(step.slot);
       if (branch == static_cast<size_t>(step.null_branch)) {
-        if (!store_null(step.target, row)) return false;
+        if (!store_null(step.slot, row)) return false;
         continue;
       }
     }
@@ -287,7 +283,7 @@ bool AvroRows::take_all(const Step* steps, size_t count, AvroInput& in, size_t r
       default:
         ok = take_other(step, in, row);
     }
-    if (!ok) return fail(step.target);
+    if (!ok) return fail(step.slot);
   }
   return true;
 }
@@ -299,7 +295,7 @@ bool AvroRows::take_other(const Step& step, AvroInput& in, size_t row) {
       AvroInput::Scalar value;
       return in.take_scalar(*step.type, value) &&
              (store(step, value, row) ||
-              fail(step.target, "its " + avro_type_name(*step.type) + " does not fit; change the column's type"));
+              fail(step.slot, "its " + avro_type_name(*step.type) + " does not fit; change the column's type"));
     }
     case Op::json: {
       std::string json;
@@ -322,17 +318,16 @@ bool AvroRows::take_other(const Step& step, AvroInput& in, size_t row) {
     }
     case Op::missing:
       if (step.other_case)
-        return fail(step.target,
-                    "its schema has `" + step.other_case->name + "`; write the column's name in that case");
-      if (step.target->column.not_null)
-        return fail(step.target, "its schema lacks the field; declare the column without NOT NULL");
+        return fail(step.slot, "its schema has `" + step.other_case->name + "`; write the column's name in that case");
+      if (step.slot->column.not_null)
+        return fail(step.slot, "its schema lacks the field; declare the column without NOT NULL");
       [[fallthrough]];
     case Op::null:
-      return store_null(step.target, row);
+      return store_null(step.slot, row);
     case Op::misfit:
-      return fail(step.target, "its schema has " + avro_type_name(*step.type) +
-                                   (step.target == row_.get() ? ", which fills only a single column"
-                                                              : "; change the column's type"));
+      return fail(step.slot,
+                  "its schema has " + avro_type_name(*step.type) +
+                      (step.slot == row_.get() ? ", which fills only a single column" : "; change the column's type"));
     default:
       return in.skip(*step.type);
   }
@@ -345,7 +340,7 @@ bool AvroRows::take_collection(const Step& step, AvroInput& in, size_t row) {
     if (json.size() > 1) json += ',';
     if (map) append_json_string(json, key), json += ':';
     if (!take_all(step.parts.data(), 1, in, 0)) return false;
-    step.target->parts[0].append_json(json);
+    step.slot->parts[0].append_json(json);
     return in.allows_text(json.size());
   });
   if (ok) step.out->strings[row] = arena_.copy(json += map ? '}' : ']');
@@ -390,12 +385,12 @@ bool AvroRows::store_decimal_of(const Step& step, const AvroInput::Scalar& value
     const std::string text = avro_number_text(type, value);
     if (!parse_decimal(text, sql, v)) return false;
     std::string kept;
-    if (step.target->is_exact) append_decimal(kept, v.value_or(0), sql.scale);
-    is_rounded = step.target->is_exact && !has_same_digits(text, kept);
+    if (step.slot->is_exact) append_decimal(kept, v.value_or(0), sql.scale);
+    is_rounded = step.slot->is_exact && !has_same_digits(text, kept);
   }
-  if (step.target->is_exact && (!v || is_rounded))
-    return fail(step.target, avro_number_text(type, value).substr(0, 80) +
-                                 " does not fit; declare the column with another scale, or as STRING");
+  if (step.slot->is_exact && (!v || is_rounded))
+    return fail(step.slot, avro_number_text(type, value).substr(0, 80) +
+                               " does not fit; declare the column with another scale, or as STRING");
   step.out->null[row] = !v;
   if (v) step.out->strings[row] = store_decimal(*v, arena_);
   return true;
@@ -424,20 +419,20 @@ bool AvroRows::store_time(const AvroType& type, const AvroInput::Scalar& value, 
   return true;
 }
 
-bool AvroRows::store_null(Target* target, size_t row) {
-  if (!target || !target->is_read) return true;
-  if (target->column.not_null && !partial_) return fail(target, "it is null");
-  target->set_null(row);
+bool AvroRows::store_null(Slot* slot, size_t row) {
+  if (!slot || !slot->is_read) return true;
+  if (slot->column.not_null && !partial_) return fail(slot, "it is null");
+  slot->set_null(row);
   return true;
 }
 
-bool AvroRows::fail(const Target* target, const std::string& why) {
+bool AvroRows::fail(const Slot* slot, const std::string& why) {
   if (!failure_.empty()) return false;
-  if (!target || target == row_.get())
+  if (!slot || slot == row_.get())
     failure_ = why.empty() ? "the bytes do not fit their Avro schema" : "no row in this Avro record";
   else
-    failure_ = "no " + type_name(target->column.type) + (target->column.not_null ? " NOT NULL" : "") + " for field `" +
-               target->path + "` in this Avro record";
+    failure_ = "no " + type_name(slot->column.type) + (slot->column.not_null ? " NOT NULL" : "") + " for field `" +
+               slot->path + "` in this Avro record";
   if (!why.empty()) failure_ += ": " + why;
   return false;
 }

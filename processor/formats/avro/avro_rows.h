@@ -15,7 +15,7 @@ namespace weir::processor {
 class AvroRows {
  public:
   /// A column, a field of a ROW, or the element of a collection.
-  struct Target;
+  struct Slot;
   /// How one value of the writer's is read. It points into the writer's schema.
   struct Step {
     enum class Op : uint8_t {
@@ -40,7 +40,7 @@ class AvroRows {
     int null_branch = -1;  // of a union of null and `type`
     Vector* out = nullptr;
     const schema::AvroType* type = nullptr;
-    Target* target = nullptr;  // null if the table lacks the field
+    Slot* slot = nullptr;  // null if the table lacks the field
     std::vector<Step> parts{};
     const schema::AvroType::Field* other_case = nullptr;  // of `missing`: the field that was probably meant
     const schema::AvroType* declared = nullptr;           // what the option `schema` has for `type`
@@ -63,8 +63,8 @@ class AvroRows {
   const std::string& failure() const { return failure_; }
 
  private:
-  void prepare(Target& target, bool in_collection);
-  Step compile(const schema::AvroType& written, const schema::AvroType* declared, Target* target, size_t& steps);
+  void prepare(Slot& slot, bool in_collection);
+  Step compile(const schema::AvroType& written, const schema::AvroType* declared, Slot* slot, size_t& steps);
   void compile_fields(Step& record, size_t& steps);
 
   bool take_all(const Step* steps, size_t count, schema::AvroInput& in, size_t row);
@@ -73,14 +73,14 @@ class AvroRows {
   bool store(const Step& step, schema::AvroInput::Scalar value, size_t row);
   bool store_decimal_of(const Step& step, const schema::AvroInput::Scalar& value, size_t row);
   bool store_time(const schema::AvroType& type, const schema::AvroInput::Scalar& value, Vector& out, size_t row);
-  bool store_null(Target* target, size_t row);
-  bool fail(const Target* target, const std::string& why = {});
+  bool store_null(Slot* slot, size_t row);
+  bool fail(const Slot* slot, const std::string& why = {});
 
   const bool checks_times_;  // their range and precision, which 'avro' does not
   const schema::AvroType* const declared_;
   std::vector<bool> wanted_;
   std::vector<const Vector*> columns_;
-  std::unique_ptr<Target> row_;
+  std::unique_ptr<Slot> row_;
   Arena arena_;
   bool partial_ = false;
   std::string failure_;

@@ -72,7 +72,7 @@ void describe_logs(const HandoverApi::Parts& parts, const std::vector<std::strin
 struct HandoverDraft {
   ScriptPtr script;
   std::optional<JobPosition> position;  // a rehearsal does not wait for a job that is in a long step
-  FlinkTarget target;
+  FlinkOptions flink;
   HandoverPlan plan{};
   HandoverReply reply{};
 
@@ -83,7 +83,7 @@ struct HandoverDraft {
   Status finish(const std::vector<HandoverLog>& logs) {
     const HandoverBoundary open{.summary = "The job is busy, so where Flink begins is found when it has stopped."};
     TRY_ASSIGN(const HandoverBoundary boundary, position ? find_boundary(*script->job, plan, *position, logs) : open);
-    TRY_ASSIGN(const FlinkStatements made, flink_statements(*script->job, plan, boundary, target));
+    TRY_ASSIGN(const FlinkStatements made, flink_statements(*script->job, plan, boundary, flink));
     reply = {.mode = std::string(handover_kind_name(plan.kind)),
              .start = boundary.summary,
              .differences = plan.differences,

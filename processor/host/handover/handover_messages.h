@@ -10,7 +10,7 @@ namespace weir::processor::host {
 struct HandoverRequest {
   std::string attempt{};                 // of the plan; for all other steps
   std::string flink_url{}, flink_job{};  // for commit
-  /// See FlinkTarget. Without `bootstrap`, a reply has no statements.
+  /// See FlinkOptions. Without `bootstrap`, a reply has no statements.
   std::string bootstrap{}, registry_url{};
   std::map<std::string, std::string> properties{}, settings{};
   int32_t parallelism = 1;

@@ -123,7 +123,7 @@ namespace {
 
 using FetchBack = std::function<void(Result<processor::Source::Batches>)>;
 
-void read_batches(const BridgeEnds& ends, const service::ReadTarget& target, Offset from, size_t bytes_max,
+void read_batches(const BridgeEnds& ends, const service::ReadPartition& target, Offset from, size_t bytes_max,
                   FetchBack back) {
   if (const Status allowed = require_read(ends, target.tp.topic); !allowed) return back(allowed.error());
   ends.partitions.read(target, from, bytes_max, [back = std::move(back)](Result<service::ReadBatches> r) {
@@ -142,7 +142,7 @@ bool is_compressed(ConstBytes batches) {
 class StoredPart final : public processor::StoredBatches {
  public:
   /// `compressed` will tell whether they are.
-  StoredPart(const BridgeEnds& ends, const service::ReadTarget& target, Offset from, log::StoredBatches batches,
+  StoredPart(const BridgeEnds& ends, const service::ReadPartition& target, Offset from, log::StoredBatches batches,
              std::shared_ptr<std::atomic<bool>> compressed)
       : ends_(ends), target_(target), from_(from), batches_(std::move(batches)), compressed_(std::move(compressed)) {}
   size_t size() const override { return batches_.size; }
@@ -159,7 +159,7 @@ class StoredPart final : public processor::StoredBatches {
 
  private:
   const BridgeEnds ends_;
-  const service::ReadTarget target_;
+  const service::ReadPartition target_;
   const Offset from_;
   const log::StoredBatches batches_;
   const std::shared_ptr<std::atomic<bool>> compressed_;
@@ -173,7 +173,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
  public:
   Scans(BridgeEnds ends, ScannedJob job) : ends_(std::move(ends)), job_(std::move(job)) {}
 
-  void read(const Scan& scan, const service::ReadTarget& target, Offset from, size_t bytes_max, FetchBack back) {
+  void read(const Scan& scan, const service::ReadPartition& target, Offset from, size_t bytes_max, FetchBack back) {
     Partition& partition = partitions_[{scan.input, target.tp.partition}];
     if (++partition.reads > kFirstReads) tried_inputs_.insert(scan.input);
     if (!tried_inputs_.contains(scan.input) || partition.reads_left > 0 || partition.has_little ||
@@ -230,7 +230,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
     return static_cast<uint64_t>(range.end) - static_cast<uint64_t>(range.from) < job_.bytes_min / kRecordBytes;
   }
 
-  void read_here(Partition& partition, const Scan& scan, const service::ReadTarget& target, Offset from,
+  void read_here(Partition& partition, const Scan& scan, const service::ReadPartition& target, Offset from,
                  size_t bytes_max, FetchBack back) {
     if (!*partition.compressed && give_stored(partition, scan, target, from, bytes_max, back)) return;
     read_batches(ends_, target, from, bytes_max,
@@ -245,7 +245,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
   }
 
   /// Lets the job read the records from their file. False if they are not there.
-  bool give_stored(Partition& partition, const Scan& scan, const service::ReadTarget& target, Offset from,
+  bool give_stored(Partition& partition, const Scan& scan, const service::ReadPartition& target, Offset from,
                    size_t bytes_max, const FetchBack& back) {
     auto stored = ends_.partitions.locate(target, from, scan.end_offset < 0 ? INT64_MAX : scan.end_offset, bytes_max);
     if (stored.parts.empty()) return false;
@@ -272,15 +272,15 @@ BridgeSource::BridgeSource(BridgeEnds ends, ScannedJob job)
 void BridgeSource::fetch(const std::string& topic, const Uuid& id, PartitionId partition, Offset from, size_t bytes_max,
                          FetchDone done) {
   auto back = on_worker<Result<Batches>>(ends_, lifetime_, std::move(done));
-  on_shard(ends_, [ends = ends_, target = service::ReadTarget::committed_only({topic, partition}, id), from, bytes_max,
-                   back] { read_batches(ends, target, from, bytes_max, back); });
+  on_shard(ends_, [ends = ends_, target = service::ReadPartition::committed_only({topic, partition}, id), from,
+                   bytes_max, back] { read_batches(ends, target, from, bytes_max, back); });
 }
 
 void BridgeSource::scan(const Scan& scan, const std::string& topic, const Uuid& id, PartitionId partition, Offset from,
                         size_t bytes_max, FetchDone done) {
   if (!scans_) return fetch(topic, id, partition, from, bytes_max, std::move(done));
   auto back = on_worker<Result<Batches>>(ends_, lifetime_, std::move(done));
-  on_shard(ends_, [scans = scans_, scan, target = service::ReadTarget::committed_only({topic, partition}, id), from,
+  on_shard(ends_, [scans = scans_, scan, target = service::ReadPartition::committed_only({topic, partition}, id), from,
                    bytes_max, back] { scans->read(scan, target, from, bytes_max, back); });
 }
 
@@ -366,7 +366,7 @@ void scan(const BufferChain& bytes, const std::string& job_header, processor::Wr
 
 /// Searches [from, until) of one output partition, all of it committed, for the job's rows.
 struct Scan : std::enable_shared_from_this<Scan> {
-  Scan(BridgeEnds e, service::ReadTarget t, std::string h, Offset f, Offset u,
+  Scan(BridgeEnds e, service::ReadPartition t, std::string h, Offset f, Offset u,
        std::function<void(Result<processor::WrittenRows>)> d)
       : ends(e), target(std::move(t)), header(std::move(h)), from(f), until(u), done(std::move(d)) {}
   void step() {
@@ -388,7 +388,7 @@ struct Scan : std::enable_shared_from_this<Scan> {
     });
   }
   BridgeEnds ends;
-  service::ReadTarget target;
+  service::ReadPartition target;
   std::string header;
   Offset from, until;
   std::function<void(Result<processor::WrittenRows>)> done;
@@ -458,7 +458,7 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
                         std::function<void(Result<std::vector<processor::WrittenRows>>)> found) {
     auto ask = [&](size_t p, auto answered) {
       const processor::Sink::Output& o = (*outputs)[i];
-      service::ReadTarget target{{o.topic, static_cast<PartitionId>(p)}, o.id};
+      service::ReadPartition target{{o.topic, static_cast<PartitionId>(p)}, o.id};
       ends_.partitions.append(
           target, log::make_producer_fence(writer_.producer_id, writer_.epoch), kFenceTimeout,
           [self = shared_from_this(), outputs, i, p, target, answered](Result<Offset> end) {

@@ -16,8 +16,8 @@ constexpr size_t kReadBytesMax = 8 << 20;   // of one partition at a time
 constexpr size_t kPollBytesMax = 64 << 20;  // of all partitions of a request, but at least one batch of each
 constexpr size_t kBulkBytes = 256 << 10;
 
-service::ReadTarget scan_target(const wire::WeirScanRequest::Scan& asked) {
-  return service::ReadTarget::committed_only({asked.topic, asked.partition}, asked.topic_id);
+service::ReadPartition scan_target(const wire::WeirScanRequest::Scan& asked) {
+  return service::ReadPartition::committed_only({asked.topic, asked.partition}, asked.topic_id);
 }
 
 }  // namespace
@@ -189,7 +189,7 @@ void JobScanServer::look(const PollPtr& poll) {
 }
 
 void JobScanServer::look(const PollPtr& poll, Part& part) {
-  const service::ReadTarget target = scan_target(part.asked);
+  const service::ReadPartition target = scan_target(part.asked);
   const Result<service::Bounds> led = partitions_.led(target);
   if (!led || part.asked.from < led->log_start_offset)
     return part.refuse(led ? ErrorCode::offset_out_of_range : led.code());

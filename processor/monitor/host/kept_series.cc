@@ -137,7 +137,7 @@ SeriesNote KeptSeries::note(WallMillis now) {
 }
 
 /// A new gap is saved at once. Else a start after a crash would find it again, and give it a later time.
-void KeptSeries::note_deleted(const service::ReadTarget& target, Offset end, WallMillis now) {
+void KeptSeries::note_deleted(const service::ReadPartition& target, Offset end, WallMillis now) {
   const size_t known = note_.gaps.size();
   note_.note_deleted(target, end, now);
   if (note_.gaps.size() == known) return;
@@ -145,7 +145,7 @@ void KeptSeries::note_deleted(const service::ReadTarget& target, Offset end, Wal
   save_at_ = now;
 }
 
-void KeptSeries::date_gap(const service::ReadTarget& target, Offset offset, WallMillis written_ms) {
+void KeptSeries::date_gap(const service::ReadPartition& target, Offset offset, WallMillis written_ms) {
   for (SeriesNote::Gap& gap : note_.gaps)
     if (gap.target == target && gap.end == offset) gap.until_ms = std::min(gap.until_ms, written_ms);
 }
@@ -172,7 +172,7 @@ Result<SeriesOffer> KeptSeries::offer(BrokerId node, WallMillis now) {
   return offers_.make(node, *store_->archive(), now);
 }
 
-void KeptSeries::begin(const service::ReadTarget& target, WallMillis now) {
+void KeptSeries::begin(const service::ReadPartition& target, WallMillis now) {
   advance(now);
   Uuid& topic = topics_.try_emplace(target.tp.topic, target.topic_id).first->second;
   if (topic != target.topic_id) forget(std::exchange(topic, target.topic_id));  // another one has its name now

@@ -36,12 +36,12 @@ class KeptSeries {
   /// Tells the store the time.
   void advance(WallMillis now);
   /// Call the first before records of a partition are added to the store, and the second afterwards.
-  void begin(const service::ReadTarget& target, WallMillis now);
+  void begin(const service::ReadPartition& target, WallMillis now);
   void added(const Progress& progress, WallMillis now);
   /// Between the two: see SeriesNote::note_deleted().
-  void note_deleted(const service::ReadTarget& target, Offset end, WallMillis now);
+  void note_deleted(const service::ReadPartition& target, Offset end, WallMillis now);
   /// Between the two: the record at `offset` is from this time, so a gap that ends there is no younger.
-  void date_gap(const service::ReadTarget& target, Offset offset, WallMillis written_ms);
+  void date_gap(const service::ReadPartition& target, Offset offset, WallMillis written_ms);
   /// Drops the series of a topic that was deleted.
   void forget(const Uuid& topic);
 

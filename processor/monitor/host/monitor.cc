@@ -85,7 +85,7 @@ void Monitor::on_files_loaded(std::vector<KeptSeries::Progress> progress) {
 /// Continues where the series on disk end, if the records still mean the same.
 void Monitor::follow(const std::string& topic) {
   const Replay::Meaning meaning = meaning_of(topic);
-  std::map<service::ReadTarget, Offset> starts;
+  std::map<service::ReadPartition, Offset> starts;
   for (const KeptSeries::Progress& p : progress_)
     if (p.target.tp.topic == topic && p.meaning == meaning.hash()) starts.emplace(p.target, p.next);
   std::erase_if(progress_, [&](const auto& p) { return p.target.tp.topic == topic; });

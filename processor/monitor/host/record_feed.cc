@@ -38,7 +38,7 @@ struct RecordFeed::Rows {
 
 /// Of one partition. Ends when its topic is deleted or forgotten.
 struct RecordFeed::Reader : std::enable_shared_from_this<Reader> {
-  Reader(RecordFeed& feed, service::ReadTarget t)
+  Reader(RecordFeed& feed, service::ReadPartition t)
       : target(std::move(t)), pause([this, &feed] { feed.begin(shared_from_this()); }) {}
   /// Whether the next rows will soon come with this one's records.
   bool is_at_rows() const { return next != kNoOffset && next <= rows->next && rows->next - next <= kBacklogRows; }
@@ -46,7 +46,7 @@ struct RecordFeed::Reader : std::enable_shared_from_this<Reader> {
     if (!goal_since && next < end) goal = end, goal_since = now;
   }
 
-  const service::ReadTarget target;
+  const service::ReadPartition target;
   Offset next = kNoOffset;
   Offset first_end = kNoOffset;  // end of the partition when it was first read
   bool is_new = false;           // the partition was created while its topic was followed
@@ -65,7 +65,7 @@ RecordFeed::RecordFeed(service::Node& node, Duration history, Take take)
       history_ms_(history / std::chrono::milliseconds(1)),
       take_(std::move(take)) {
   metadata_ = node.on_metadata([this] {
-    drop_readers([this](const service::ReadTarget& target) {
+    drop_readers([this](const service::ReadPartition& target) {
       const auto topic = node_.topic(target.tp.topic);
       return !topic || topic->id != target.topic_id;
     });
@@ -76,7 +76,7 @@ RecordFeed::RecordFeed(service::Node& node, Duration history, Take take)
 void RecordFeed::stop() {
   lifetime_.end();
   topics_.clear();
-  drop_readers([](const service::ReadTarget&) { return true; });
+  drop_readers([](const service::ReadPartition&) { return true; });
   partitions_->close();
 }
 
@@ -104,7 +104,7 @@ std::vector<RecordFeed::Trouble> RecordFeed::troubles() const {
   return out;
 }
 
-void RecordFeed::follow(const std::string& topic, std::map<service::ReadTarget, Offset> starts) {
+void RecordFeed::follow(const std::string& topic, std::map<service::ReadPartition, Offset> starts) {
   if (lifetime_.ended() || !topics_.insert(topic).second) return;
   starts_.merge(starts);
   look_for_partitions(topic, false);
@@ -120,10 +120,10 @@ void RecordFeed::show(const std::string& topic, bool shown) {
 void RecordFeed::forget(const std::string& topic) {
   topics_.erase(topic);
   shown_.erase(topic);
-  drop_readers([&](const service::ReadTarget& target) { return target.tp.topic == topic; });
+  drop_readers([&](const service::ReadPartition& target) { return target.tp.topic == topic; });
 }
 
-void RecordFeed::drop_readers(const std::function<bool(const service::ReadTarget&)>& which) {
+void RecordFeed::drop_readers(const std::function<bool(const service::ReadPartition&)>& which) {
   std::erase_if(readers_, [&](const auto& entry) {
     if (!which(entry.first)) return false;
     Reader& reader = *entry.second;
@@ -139,7 +139,7 @@ void RecordFeed::look_for_partitions(const std::string& topic, bool are_new) {
   const auto found = node_.topic(topic);
   if (!found) return;
   for (size_t i = 0; i < found->partitions; ++i) {
-    const service::ReadTarget target({topic, static_cast<PartitionId>(i)}, found->id);
+    const service::ReadPartition target({topic, static_cast<PartitionId>(i)}, found->id);
     auto [entry, added] = readers_.try_emplace(target);
     if (!added) continue;
     entry->second = std::make_shared<Reader>(*this, target);
@@ -239,7 +239,7 @@ void RecordFeed::read_rows(const ReaderPtr& reader) {
   const std::shared_ptr<Rows> rows = reader->rows;
   rows->apart = !reader->is_at_rows();
   if (!rows->apart) return;
-  service::ReadTarget target = reader->target;
+  service::ReadPartition target = reader->target;
   target.may_skip = true;
   partitions_->read(target, rows->next, kRowBytes, [this, reader, rows](Result<service::ReadBatches> got) {
     if (reader->rows != rows) return;

@@ -26,7 +26,7 @@ class RecordFeed {
   /// Records of one partition, in order. The next ones come once `done` is released, on any thread. Where reading
   /// begins or skips records, there is an entry without batches, and `done` is null.
   struct Records {
-    service::ReadTarget target;
+    service::ReadPartition target;
     BufferChain batches;
     Offset next = 0;            // the one after the last
     Offset from = kNone;        // the first one that is new to the series
@@ -40,7 +40,7 @@ class RecordFeed {
   ~RecordFeed() { stop(); }
 
   /// `starts`: where to begin in partitions that have been read before.
-  void follow(const std::string& topic, std::map<service::ReadTarget, Offset> starts = {});
+  void follow(const std::string& topic, std::map<service::ReadPartition, Offset> starts = {});
   /// Whether the dashboard gets the rows of a topic that is followed. If so, it gets the newest ones again.
   void show(const std::string& topic, bool shown);
   void forget(const std::string& topic);
@@ -50,7 +50,7 @@ class RecordFeed {
   std::string missing() const;
 
   struct Trouble {
-    service::ReadTarget target;
+    service::ReadPartition target;
     bool behind = false;  // records have waited for long
     /// These were deleted before they were read, and may not have been too old. From kNoOffset: before the first read.
     Offset gap_from = 0, gap_end = 0;
@@ -62,7 +62,7 @@ class RecordFeed {
   struct Rows;
   using ReaderPtr = std::shared_ptr<Reader>;
   void look_for_partitions(const std::string& topic, bool are_new);
-  void drop_readers(const std::function<bool(const service::ReadTarget&)>& which);
+  void drop_readers(const std::function<bool(const service::ReadPartition&)>& which);
   void begin(const ReaderPtr& reader);
   void read(const ReaderPtr& reader);
   void try_later(Reader& reader, const Error& error);
@@ -79,8 +79,8 @@ class RecordFeed {
   const int64_t history_ms_;
   const Take take_;
   std::set<std::string> topics_, shown_;
-  std::map<service::ReadTarget, Offset> starts_;  // of partitions without a reader yet
-  std::map<service::ReadTarget, ReaderPtr> readers_;
+  std::map<service::ReadPartition, Offset> starts_;  // of partitions without a reader yet
+  std::map<service::ReadPartition, ReaderPtr> readers_;
   Subscription metadata_;
   Lifetime lifetime_;
 };

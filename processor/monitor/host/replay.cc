@@ -84,7 +84,8 @@ std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, 
   return shown;
 }
 
-Status Replay::attempt_batch(const service::ReadTarget& target, Offset base_offset, const std::function<void()>& work) {
+Status Replay::attempt_batch(const service::ReadPartition& target, Offset base_offset,
+                             const std::function<void()>& work) {
   std::string name = fmt::format("metrics at offset {} of {}-{}", base_offset, target.tp.topic, target.tp.partition);
   std::string line = name + " " + target.topic_id.to_string();
   if (crashed_.contains(line))

@@ -43,7 +43,7 @@ class Replay {
  private:
   /// `line`: for the file `crashed`, unless it is empty.
   std::shared_ptr<service::FaultScope> make_scope(std::string name, std::string line) const;
-  Status attempt_batch(const service::ReadTarget& target, Offset base_offset, const std::function<void()>& work);
+  Status attempt_batch(const service::ReadPartition& target, Offset base_offset, const std::function<void()>& work);
   void add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,
                  WallMillis now, std::vector<service::SeriesRow>& shown);
 

@@ -8,11 +8,11 @@
 namespace weir::processor::monitor {
 namespace {
 
-std::string noted_target(const service::ReadTarget& target) {
+std::string noted_target(const service::ReadPartition& target) {
   return fmt::format("{} {} {}", target.tp.topic, target.tp.partition, target.topic_id.to_string());
 }
 
-service::ReadTarget read_noted_target(std::istream& in) {
+service::ReadPartition read_noted_target(std::istream& in) {
   TopicPartition tp;
   std::string id;
   in >> tp.topic >> tp.partition >> id;
@@ -67,7 +67,7 @@ std::string SeriesNote::text() const {
          fmt::format("+keeps {} {} {} {} {}\n", retention_ms, disk_bytes_max, disk_bytes, oldest_ms, cut_before_ms);
 }
 
-void SeriesNote::note_deleted(const service::ReadTarget& target, Offset end, WallMillis now) {
+void SeriesNote::note_deleted(const service::ReadPartition& target, Offset end, WallMillis now) {
   const auto read = progress.find(target);
   const Offset from = read == progress.end() ? kNoOffset : read->second.next;
   if (std::max<Offset>(from, 0) >= end) return;

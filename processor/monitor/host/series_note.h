@@ -12,13 +12,13 @@ namespace weir::processor::monitor {
 struct SeriesNote {
   /// How far a partition has been read.
   struct Progress {
-    service::ReadTarget target;
+    service::ReadPartition target;
     uint64_t meaning = 0;  // of its records; if it changes, they have to be read again
     Offset next = 0;
   };
   /// Records that were deleted before they were read.
   struct Gap {
-    service::ReadTarget target;
+    service::ReadPartition target;
     Offset from = 0, end = 0;  // from kNoOffset: the partition had never been read
     WallMillis until_ms = 0;   // they were written before this time
     bool operator==(const Gap&) const = default;
@@ -33,7 +33,7 @@ struct SeriesNote {
   /// For one partition. Further ones widen the last.
   static constexpr size_t kGapsMax = 16;
 
-  std::map<service::ReadTarget, Progress> progress;
+  std::map<service::ReadPartition, Progress> progress;
   std::vector<Gap> gaps;
   std::vector<std::string> topics;  // of metrics
   int64_t retention_ms = 0;
@@ -45,7 +45,7 @@ struct SeriesNote {
   std::string text() const;
 
   /// The partition's records before `end` are gone. Those that have not been read become a gap.
-  void note_deleted(const service::ReadTarget& target, Offset end, WallMillis now);
+  void note_deleted(const service::ReadPartition& target, Offset end, WallMillis now);
   /// Whether the other node's series fill a part of these gaps, and lack nothing that these series have.
   bool gains_from(const SeriesNote& other, WallMillis now) const;
 };

@@ -53,14 +53,15 @@ struct SharedReadsTest : ::testing::Test {
   }
 
   ManualRuntime runtime;
-  service::ReadTarget target{{"t", 0}, Uuid::from_random(1, 2)};
+  service::ReadPartition target{{"t", 0}, Uuid::from_random(1, 2)};
   wire::Compression compression = wire::Compression::none;
   std::vector<Buffer> log;
   std::vector<std::pair<Offset, SharedReads::Done>> waiting;
   ErrorCode failure = ErrorCode::none, last = ErrorCode::none;
   Offset high_watermark = 0;
   std::vector<std::pair<Offset, size_t>> asked;  // offset and bytes
-  SharedReads reads{runtime, [this](const service::ReadTarget&, Offset from, size_t bytes_max, SharedReads::Done done) {
+  SharedReads reads{runtime,
+                    [this](const service::ReadPartition&, Offset from, size_t bytes_max, SharedReads::Done done) {
                       asked.emplace_back(from, bytes_max);
                       read(from, bytes_max, std::move(done));
                     }};
@@ -137,7 +138,7 @@ TEST_F(SharedReadsTest, NothingIsKeptForAReaderThatHasPassed) {
 
 TEST_F(SharedReadsTest, HighWatermarkIsNotBelowTheRecordsAlthoughReadsOvertakeEachOther) {
   std::map<Offset, std::pair<Offset, SharedReads::Done>> open;  // the log's end when they began
-  SharedReads slow(runtime, [&](const service::ReadTarget&, Offset from, size_t, SharedReads::Done done) {
+  SharedReads slow(runtime, [&](const service::ReadPartition&, Offset from, size_t, SharedReads::Done done) {
     open[from] = {static_cast<Offset>(log.size()), std::move(done)};
   });
   auto end = [&](Offset from, Offset until) {

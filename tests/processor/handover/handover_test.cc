@@ -137,7 +137,7 @@ struct Reading {
                          {job->inputs.size(), {std::vector(log.size(), log_start), compacted}});
   }
 
-  std::vector<std::string> statements(const FlinkTarget& target = {
+  std::vector<std::string> statements(const FlinkOptions& target = {
                                           .bootstrap = "nodes:9092", .client_id = "id", .parallelism = 4}) const {
     const auto found = boundary();
     CHECK(found.ok(), "there is a boundary", found.error().message());

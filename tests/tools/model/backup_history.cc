@@ -49,19 +49,19 @@ class BackupHistory {
   }
 
   /// The limit stretches a few records to the time that a large topic takes.
-  backup::Target open_target() {
+  backup::Repository open_target() {
     backup::Watcher watcher;
     watcher.warn = [this](const std::string& text) { scene_.note("warning: " + text); };
     if (scene_.random.chance(1, 2)) watcher.bytes_per_second = 1000;
     scene_.store.now = wall_clock_ms();
-    return backup::Target(scene_.store, watcher);
+    return backup::Repository(scene_.store, watcher);
   }
 
   Command create_command(int64_t& number) {
     const bool full = scene_.random.chance(1, 6);
     return {"backup create", full ? "--full" : "", [this, full, &number](client::Client& client) -> Status {
-              backup::Target target = open_target();
-              TRY_ASSIGN(const backup::BackupSummary made, backup::create_backup(client, target, full));
+              backup::Repository repository = open_target();
+              TRY_ASSIGN(const backup::BackupSummary made, backup::create_backup(client, repository, full));
               number = made.number;
               return {};
             }};
@@ -69,8 +69,8 @@ class BackupHistory {
 
   Command prune_command(int keep) {
     return {"backup prune", fmt::format("--keep {}", keep), [this, keep](client::Client&) -> Status {
-              backup::Target target = open_target();
-              TRY_ASSIGN(const backup::Pruned pruned, backup::prune_backups(target, {.keep = keep}));
+              backup::Repository repository = open_target();
+              TRY_ASSIGN(const backup::Pruned pruned, backup::prune_backups(repository, {.keep = keep}));
               const int64_t newest = saved_.rbegin()->first;
               // The newest stays in the model, so that its restore fails if it is gone.
               std::erase_if(saved_, [&](const auto& saved) {
@@ -84,8 +84,8 @@ class BackupHistory {
     return {.name = "restore",
             .options = typed,
             .run = [this, options](client::Client& client) -> Status {
-              backup::Target target = open_target();
-              TRY(backup::restore_backup(client, target, options));
+              backup::Repository repository = open_target();
+              TRY(backup::restore_backup(client, repository, options));
               return {};
             },
             .if_done = ErrorCode::topic_already_exists};

@@ -23,20 +23,20 @@ constexpr int kCutsMax = 30;
 constexpr size_t kPartitionsPerFetch = 500;
 
 /// An empty manifest if that backup is damaged or of another cluster.
-Result<Manifest> usable_manifest(Target& target, int64_t number, const std::string& cluster_id) {
-  TRY(target.lock().renew());
-  auto manifest = target.manifest(number);
+Result<Manifest> usable_manifest(Repository& repository, int64_t number, const std::string& cluster_id) {
+  TRY(repository.lock().renew());
+  auto manifest = repository.manifest(number);
   if (manifest ? manifest->cluster_id == cluster_id : !is_damage(manifest.code())) return manifest;
   if (!manifest && (number != 0 || manifest.code() != ErrorCode::not_found))
-    target.watcher().warn(manifest.error().detail + "; this backup does not build on it");
+    repository.watcher().warn(manifest.error().detail + "; this backup does not build on it");
   return Manifest();
 }
 
-Result<Manifest> base_of_increment(Target& target, const std::string& cluster_id) {
-  TRY_ASSIGN(Manifest unfinished, usable_manifest(target, 0, cluster_id));
-  const std::vector<int64_t>& numbers = target.numbers();
+Result<Manifest> base_of_increment(Repository& repository, const std::string& cluster_id) {
+  TRY_ASSIGN(Manifest unfinished, usable_manifest(repository, 0, cluster_id));
+  const std::vector<int64_t>& numbers = repository.numbers();
   for (auto at = numbers.rbegin(); at != numbers.rend(); ++at) {
-    TRY_ASSIGN(Manifest newest, usable_manifest(target, *at, cluster_id));
+    TRY_ASSIGN(Manifest newest, usable_manifest(repository, *at, cluster_id));
     // The unfinished one is older if it could not be removed.
     if (newest.number != 0) return std::move(unfinished.time_ms > newest.time_ms ? unfinished : newest);
   }
@@ -58,17 +58,17 @@ void leave_out_restores(Cut& cut) {
 /// cut needs, another cut is taken. Little is left to read then.
 class BackupRun {
  public:
-  BackupRun(client::Client& client, Target& target, std::string cluster_id, Manifest base, KnownDamage damage)
+  BackupRun(client::Client& client, Repository& repository, std::string cluster_id, Manifest base, KnownDamage damage)
       : client_(client),
-        target_(target),
+        repository_(repository),
         cluster_id_(std::move(cluster_id)),
         damage_(std::move(damage)),
-        recorder_(target, std::move(base), Recorder::kPackBytes, damage_) {}
+        recorder_(repository, std::move(base), Recorder::kPackBytes, damage_) {}
 
   Status read() {
     client::Patience pauses(INT32_MAX);
     for (int cuts = 0; cuts < kCutsMax; ++cuts, pauses.pause()) {
-      TRY(target_.advance("Taking a cut", 0, 0, 0));
+      TRY(repository_.advance("Taking a cut", 0, 0, 0));
       TRY_ASSIGN(cut_, take_cut(client_));
       leave_out_restores(cut_);
       TRY(recorder_.aim_at(cut_));
@@ -95,29 +95,30 @@ class BackupRun {
     manifest.catalog = copy::catalog_json(cut_.catalog);
     TRY(cut_.own.save([&](std::string_view piece) -> Status {
       const Blob& blob = manifest.own_state.emplace_back(Blob::of(piece));
-      if (!full && damage_.check(target_, blob)) return {};
-      TRY(target_.put(blob, piece));
-      return target_.advance("Saving users, jobs and rules", 0, 0, std::ssize(piece));
+      if (!full && damage_.check(repository_, blob)) return {};
+      TRY(repository_.put(blob, piece));
+      return repository_.advance("Saving users, jobs and rules", 0, 0, std::ssize(piece));
     }));
-    TRY(target_.scan());
+    TRY(repository_.scan());
     for (const auto* blobs : {&manifest.own_state, &manifest.packs})
-      for (const Blob& blob : *blobs) TRY(target_.find(blob));
-    std::vector<int64_t> numbers = target_.numbers();
+      for (const Blob& blob : *blobs) TRY(repository_.find(blob));
+    std::vector<int64_t> numbers = repository_.numbers();
     manifest.number = numbers.emplace_back(numbers.empty() ? 1 : numbers.back() + 1);
     const std::string bytes = encode_manifest(manifest);
     if (bytes.size() > kObjectBytesMax)
       return manage::failed("the cluster is too large: the manifest would exceed 1 GiB");
     if (!decode_manifest(bytes) || !catalog_of(manifest))
       return manage::failed("no backup was made, because its manifest could not be read back; try --full");
-    TRY(target_.lock().renew(true));
-    TRY(target_.store().put(manifest_name(manifest.number), bytes));
-    TRY(target_.write_index(std::move(numbers)));
-    if (const Status removed = target_.store().remove(kUnfinishedObject); !removed)
-      target_.watcher().warn("the backup is complete, but it cannot tidy up: " + manage::explain(removed.error()));
+    TRY(repository_.lock().renew(true));
+    TRY(repository_.store().put(manifest_name(manifest.number), bytes));
+    TRY(repository_.write_index(std::move(numbers)));
+    if (const Status removed = repository_.store().remove(kUnfinishedObject); !removed)
+      repository_.watcher().warn("the backup is complete, but it cannot tidy up: " + manage::explain(removed.error()));
     if (!cut_.deleted.empty())
-      target_.watcher().warn(fmt::format("{} deleted during the backup, and left out, such as {}",
-                                         manage::count_text(std::ssize(cut_.deleted), "topic"), *cut_.deleted.begin()));
-    for (const copy::Note& note : cut_.notes) target_.watcher().warn(note.line());
+      repository_.watcher().warn(fmt::format("{} deleted during the backup, and left out, such as {}",
+                                             manage::count_text(std::ssize(cut_.deleted), "topic"),
+                                             *cut_.deleted.begin()));
+    for (const copy::Note& note : cut_.notes) repository_.watcher().warn(note.line());
     return BackupSummary::of(manifest);
   }
 
@@ -180,7 +181,7 @@ class BackupRun {
     request.wants_compaction = true;
     request.min_bytes = 1;
     request.max_wait_ms = 200;
-    request.max_bytes = std::min<int64_t>(8 << 20, target_.watcher().bytes_per_second / 4);
+    request.max_bytes = std::min<int64_t>(8 << 20, repository_.watcher().bytes_per_second / 4);
     size_t count = 0;
     for (const TopicPartition& tp : unread) {
       if (++count > kPartitionsPerFetch) break;
@@ -218,7 +219,7 @@ class BackupRun {
     }
     unsaved_bytes_ += bytes;
     if (unsaved_bytes_ >= save_after_bytes_ && mono_clock_ms() - saved_ms_ >= 1000) TRY(save_unfinished());
-    TRY(target_.advance("Reading records", done_, total_, bytes));
+    TRY(repository_.advance("Reading records", done_, total_, bytes));
     if (bytes > 0 || response->throttle_time_ms > 0) served_ms_ = mono_clock_ms();
     return {};
   }
@@ -250,7 +251,7 @@ class BackupRun {
   Status save_unfinished() {
     TRY_ASSIGN(const Manifest manifest, snapshot());
     const std::string bytes = encode_manifest(manifest);
-    TRY(target_.store().put(kUnfinishedObject, bytes));
+    TRY(repository_.store().put(kUnfinishedObject, bytes));
     save_after_bytes_ = std::max<int64_t>(save_after_bytes_, 100 * std::ssize(bytes));
     unsaved_bytes_ = 0;
     saved_ms_ = mono_clock_ms();
@@ -258,7 +259,7 @@ class BackupRun {
   }
 
   client::Client& client_;
-  Target& target_;
+  Repository& repository_;
   const std::string cluster_id_;
   const KnownDamage damage_;
   Recorder recorder_;
@@ -271,26 +272,26 @@ class BackupRun {
 
 }  // namespace
 
-Result<BackupSummary> create_backup(client::Client& client, Target& target, bool full) {
+Result<BackupSummary> create_backup(client::Client& client, Repository& repository, bool full) {
   TRY_ASSIGN(const auto metadata, client.metadata(std::vector<std::string>()));
   const std::string cluster_id = metadata.cluster_id.value_or("");
-  TRY(target.lock().take(client.options().retry_ms));
-  TRY(target.scan());
-  if (const Status& index = target.index_status(); !index) {
-    if (!target.objects().empty()) target.watcher().warn(index.error().detail + "; it is rebuilt");
-    TRY(target.write_index(target.numbers()));
+  TRY(repository.lock().take(client.options().retry_ms));
+  TRY(repository.scan());
+  if (const Status& index = repository.index_status(); !index) {
+    if (!repository.objects().empty()) repository.watcher().warn(index.error().detail + "; it is rebuilt");
+    TRY(repository.write_index(repository.numbers()));
   }
-  TRY_ASSIGN(Manifest base, full ? Manifest() : base_of_increment(target, cluster_id));
-  TRY_ASSIGN(KnownDamage damage, full ? KnownDamage() : KnownDamage::read(target));
-  BackupRun run(client, target, cluster_id, std::move(base), std::move(damage));
+  TRY_ASSIGN(Manifest base, full ? Manifest() : base_of_increment(repository, cluster_id));
+  TRY_ASSIGN(KnownDamage damage, full ? KnownDamage() : KnownDamage::read(repository));
+  BackupRun run(client, repository, cluster_id, std::move(base), std::move(damage));
   TRY(run.read());
   TRY_ASSIGN(BackupSummary summary, run.finish(full));
   const auto told = client::call_route(
       client, kMirrorsTopic,
       {.method = "POST", .path = "/v1/backups/last", .body = fmt::format(R"({{"time_ms":{}}})", summary.time_ms)});
   if (!told)
-    target.watcher().warn("the backup is complete, but the cluster has not noted its time: " +
-                          manage::explain(told.error()));
+    repository.watcher().warn("the backup is complete, but the cluster has not noted its time: " +
+                              manage::explain(told.error()));
   return summary;
 }
 

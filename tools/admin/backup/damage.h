@@ -3,22 +3,22 @@
 #include <string>
 #include <vector>
 
-#include "tools/admin/backup/target.h"
+#include "tools/admin/backup/repository.h"
 
 /// What one command has found damaged, the next ones know (format.md, "Known damage").
 namespace weir::backup {
 
-/// Leaves a note for each blob whose damage a listing does not show. Only warns if the target takes none.
-void note_damage(Target& target, const std::vector<Blob>& blobs);
+/// Leaves a note for each blob whose damage a listing does not show. Only warns if the repository takes none.
+void note_damage(Repository& repository, const std::vector<Blob>& blobs);
 
 struct KnownDamage {
   std::set<std::string> blobs{};  // by name
-  std::set<std::string> notes{};  // all that the target has, also those about blobs that are whole again or gone
+  std::set<std::string> notes{};  // all that the repository has, also those about blobs that are whole again or gone
 
-  /// Reads the noted blobs again, because somebody may have put them back. The target must have been scanned.
-  static Result<KnownDamage> read(Target& target);
+  /// Reads the noted blobs again, because somebody may have put them back. The repository must have been scanned.
+  static Result<KnownDamage> read(Repository& repository);
   /// Whether the blob is listed with its size, and not known to be damaged.
-  Status check(const Target& target, const Blob& blob) const;
+  Status check(const Repository& repository, const Blob& blob) const;
 };
 
 /// The name of the blob that a note is about.

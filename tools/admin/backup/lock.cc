@@ -13,7 +13,7 @@
 
 #include "base/util/clock.h"
 #include "base/util/rng.h"
-#include "tools/admin/backup/target.h"
+#include "tools/admin/backup/repository.h"
 #include "tools/admin/manage/errors.h"
 
 namespace weir::backup {
@@ -45,21 +45,21 @@ bool process_has_ended(const std::string& space, pid_t pid) {
 
 }  // namespace
 
-TargetLock::TargetLock(Store& store)
+RepositoryLock::RepositoryLock(Store& store)
     : store_(store),
       name_(fmt::format("locks/{:016x}.weir", system_random_seed())),
       text_(fmt::format("{} {} {}\n", ::getpid(), process_space(), first_line_of("/proc/sys/kernel/hostname"))) {}
 
-TargetLock::~TargetLock() {
+RepositoryLock::~RepositoryLock() {
   if (written_ms_ != 0) (void)release(name_).ok();  // otherwise it expires
 }
 
 /// A store may allow writes and deny deletions.
-Status TargetLock::release(const std::string& name) {
+Status RepositoryLock::release(const std::string& name) {
   return store_.remove(name) ? Status() : store_.put(name, kReleasedLock);
 }
 
-Status TargetLock::try_once() {
+Status RepositoryLock::try_once() {
   TRY(store_.put(name_, text_));
   written_ms_ = wall_clock_ms();
   TRY_ASSIGN(const auto locks, store_.list("locks/"));
@@ -92,7 +92,7 @@ Status TargetLock::try_once() {
   return {};
 }
 
-Status TargetLock::take(int wait_ms) {
+Status RepositoryLock::take(int wait_ms) {
   for (const int64_t deadline = mono_clock_ms() + wait_ms;;) {
     Status taken = try_once();
     if (taken.code() != ErrorCode::already_exists) return taken;
@@ -104,7 +104,7 @@ Status TargetLock::take(int wait_ms) {
   }
 }
 
-Status TargetLock::renew(bool now) {
+Status RepositoryLock::renew(bool now) {
   // The wall clock also counts the time in which the machine was suspended.
   if (written_ms_ == 0 || (!now && std::abs(wall_clock_ms() - written_ms_) < kExpiryMs / 10)) return {};
   const auto text = store_.get(name_, kLockBytesMax);

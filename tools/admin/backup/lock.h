@@ -6,15 +6,15 @@
 
 namespace weir::backup {
 
-/// Lets only one command at a time change a target (format.md, "Locks").
-class TargetLock {
+/// Lets only one command at a time change a repository (format.md, "Locks").
+class RepositoryLock {
  public:
   static constexpr int64_t kExpiryMs = 300'000;
 
-  explicit TargetLock(Store& store);
-  TargetLock(const TargetLock&) = delete;
-  TargetLock& operator=(const TargetLock&) = delete;
-  ~TargetLock();
+  explicit RepositoryLock(Store& store);
+  RepositoryLock(const RepositoryLock&) = delete;
+  RepositoryLock& operator=(const RepositoryLock&) = delete;
+  ~RepositoryLock();
 
   /// Waits up to `wait_ms` for another holder. Errors: already_exists, naming it.
   Status take(int wait_ms);

@@ -2,7 +2,7 @@
 #include <vector>
 
 #include "tools/admin/backup/prune_plan.h"
-#include "tools/admin/backup/target.h"
+#include "tools/admin/backup/repository.h"
 
 namespace weir::backup {
 
@@ -13,6 +13,6 @@ struct Pruned {
 };
 /// Removes backups, and the objects that no other needs. Removes nothing if the review has an objection. Its warnings
 /// go to the watcher before anything is removed.
-Result<Pruned> prune_backups(Target& target, const PruneOptions& options);
+Result<Pruned> prune_backups(Repository& repository, const PruneOptions& options);
 
 }  // namespace weir::backup

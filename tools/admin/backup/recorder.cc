@@ -31,14 +31,14 @@ bool may_continue(const SavedPartition& saved, const Cut::Range& range) {
 
 }  // namespace
 
-Recorder::Recorder(Target& target, Manifest base, size_t pack_bytes, const KnownDamage& damage)
-    : target_(target),
+Recorder::Recorder(Repository& repository, Manifest base, size_t pack_bytes, const KnownDamage& damage)
+    : repository_(repository),
       manifest_{.packs = std::move(base.packs), .partitions = std::move(base.partitions)},
       pack_bytes_(pack_bytes) {
   std::vector<bool> lost;
   for (const Blob& pack : manifest_.packs) {
-    const Status found = damage.check(target_, pack);
-    if (!found) target_.watcher().warn(found.error().detail + "; its partitions are read again");
+    const Status found = damage.check(repository_, pack);
+    if (!found) repository_.watcher().warn(found.error().detail + "; its partitions are read again");
     lost.push_back(!found);
   }
   forget_packs(lost);
@@ -144,7 +144,7 @@ Status Recorder::write_pack() {
     pack += batches;
   }
   const Blob blob = Blob::of(pack);
-  TRY(target_.put(blob, pack));
+  TRY(repository_.put(blob, pack));
   manifest_.packs.push_back(blob);
   open_.clear();
   open_bytes_ = 0;
@@ -161,22 +161,22 @@ Result<bool> Recorder::repack() {
     uint64_t used = 0;
     for (const Extent* extent : contents[i]) used += extent->bytes;
     if (used == 0 || 2 * used >= manifest_.packs[i].bytes) continue;
-    const auto old = target_.get(manifest_.packs[i]);
+    const auto old = repository_.get(manifest_.packs[i]);
     if (!old) {
       if (!is_damage(old.code())) return old.error();
-      target_.watcher().warn(old.error().detail + "; its partitions are read again");
-      note_damage(target_, {manifest_.packs[i]});
+      repository_.watcher().warn(old.error().detail + "; its partitions are read again");
+      note_damage(repository_, {manifest_.packs[i]});
       lost[i] = true;
       continue;
     }
     std::string pack;
     for (const Extent* extent : contents[i]) pack.append(*old, extent->position, extent->bytes);
     const Blob blob = Blob::of(pack);
-    TRY(target_.put(blob, pack));
+    TRY(repository_.put(blob, pack));
     manifest_.packs[i] = blob;
     uint64_t position = 0;
     for (Extent* extent : contents[i]) extent->position = std::exchange(position, position + extent->bytes);
-    TRY(target_.advance("Repacking", i, std::ssize(contents), std::ssize(*old)));
+    TRY(repository_.advance("Repacking", i, std::ssize(contents), std::ssize(*old)));
   }
   forget_packs(lost);
   return std::count(lost.begin(), lost.end(), true) == 0;

@@ -5,7 +5,7 @@
 
 #include "tools/admin/backup/cut.h"
 #include "tools/admin/backup/damage.h"
-#include "tools/admin/backup/target.h"
+#include "tools/admin/backup/repository.h"
 
 namespace weir::backup {
 
@@ -22,7 +22,7 @@ class Recorder {
   };
 
   /// It builds on no pack that is missing or known to be damaged.
-  Recorder(Target& target, Manifest base, size_t pack_bytes = kPackBytes, const KnownDamage& damage = {});
+  Recorder(Repository& repository, Manifest base, size_t pack_bytes = kPackBytes, const KnownDamage& damage = {});
 
   /// May be called again with a later cut. What was read for the earlier one is kept.
   Status aim_at(const Cut& cut);
@@ -32,8 +32,8 @@ class Recorder {
   std::optional<Offset> next_fetch(const TopicPartition& tp) const;
   /// False if compaction has removed something that this cut needs; a later cut does not need it.
   Result<bool> take(const TopicPartition& tp, const Fetched& fetched);
-  /// Rewrites the packs of which less than half is in use, so that a few records do not keep many others in the target.
-  /// False if one was damaged: its partitions are then to be read again, for a later cut.
+  /// Rewrites the packs of which less than half is in use, so that a few records do not keep many others in the
+  /// repository. False if one was damaged: its partitions are then to be read again, for a later cut.
   Result<bool> repack();
   /// Writes the open pack. Only packs and partitions are set in the result.
   Result<Manifest> snapshot();
@@ -49,7 +49,7 @@ class Recorder {
   void forget_packs(const std::vector<bool>& lost);
   Status write_pack();
 
-  Target& target_;
+  Repository& repository_;
   Manifest manifest_;
   const size_t pack_bytes_;
   std::map<TopicPartition, Reading> readings_;

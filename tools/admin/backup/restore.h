@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "tools/admin/backup/repository.h"
 #include "tools/admin/backup/salvage.h"
-#include "tools/admin/backup/target.h"
 #include "tools/admin/copy/review.h"
 
 namespace weir::backup {
@@ -58,6 +58,6 @@ struct Restored {
 };
 /// Gathers, plans, and acts unless there is an objection. That is an error, except in a dry run, whose review has it.
 /// After an error, the same call continues.
-Result<Restored> restore_backup(client::Client& client, Target& target, const RestoreOptions& options);
+Result<Restored> restore_backup(client::Client& client, Repository& repository, const RestoreOptions& options);
 
 }  // namespace weir::backup

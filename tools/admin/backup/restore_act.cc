@@ -19,10 +19,10 @@ namespace {
 
 class RestoreAct {
  public:
-  RestoreAct(client::Client& client, Target& target, const RestorePlan& plan, const BackupContents& contents,
+  RestoreAct(client::Client& client, Repository& repository, const RestorePlan& plan, const BackupContents& contents,
              const RestoreOptions& options)
       : client_(client),
-        target_(target),
+        repository_(repository),
         plan_(plan),
         contents_(contents),
         options_(options),
@@ -32,7 +32,7 @@ class RestoreAct {
   Result<int64_t> run() {
     CHECK(plan_.review.allows() && !options_.dry_run, "a restore acts only on a plan without objections");
     CHECK(options_.salvage || contents_.damage.empty(), "known damage needs --salvage");
-    const OwnPieces pieces = own_pieces_of(target_, plan_.manifest, contents_);
+    const OwnPieces pieces = own_pieces_of(repository_, plan_.manifest, contents_);
     if (options_.is_whole()) TRY(report(begin_own_restore(client_, pieces, notes_)));
     copy::CopyOrder order{.rights = [this] { return restore_rights(); }, .open = [this] { return open_topics(); }};
     if (!plan_.finishing) {
@@ -42,7 +42,7 @@ class RestoreAct {
     }
     TRY(order.run());
     if (options_.is_whole()) {
-      TRY(target_.advance("Restoring users, jobs and rules", 0, 0, 0));
+      TRY(repository_.advance("Restoring users, jobs and rules", 0, 0, 0));
       const Manifest shared = history_shared_with_original();
       TRY(report(restore_own_state(client_, pieces, {altered_, plan_.is_origin, shared}, notes_)));
     }
@@ -68,12 +68,12 @@ class RestoreAct {
     std::erase_if(notes, [this](const copy::Note& note) { return plan_.left_out.contains({note.kind, note.name}); });
     missing_ += std::ranges::count(notes, copy::Note::Level::missing, &copy::Note::level);
     for (const std::string& line : lines_of_notes(notes))
-      if (std::ranges::count(plan_.review.warnings, line) == 0) target_.watcher().warn(line);
+      if (std::ranges::count(plan_.review.warnings, line) == 0) repository_.watcher().warn(line);
     return step ? copy::refuse_notes(notes) : step;
   }
 
   Status restore_rights() {
-    TRY(target_.advance("Restoring ACLs and quotas", 0, 0, 0));
+    TRY(repository_.advance("Restoring ACLs and quotas", 0, 0, 0));
     const Status applied = copy::apply_plan(client_, plan_.access, notes_);
     if (notes_.empty() && !plan_.lacks_rights && plan_.begun.empty())
       mark_ += options_.is_whole() ? kAfterAllRights : kAfterOwnRights;
@@ -101,7 +101,7 @@ class RestoreAct {
   }
 
   Status restore_groups() {
-    TRY(target_.advance("Restoring groups", 0, 0, 0));
+    TRY(repository_.advance("Restoring groups", 0, 0, 0));
     return report(copy::apply_groups(client_, plan_.catalog.groups, copy::Commit::copied, notes_));
   }
 
@@ -111,7 +111,7 @@ class RestoreAct {
   }
 
   Status begin(const std::vector<copy::NewCopy>& topics) {
-    TRY(target_.advance("Creating topics", 0, 0, 0));
+    TRY(repository_.advance("Creating topics", 0, 0, 0));
     TRY_ASSIGN(const auto ids, copy::begin_copies(client_, mark_, topics));
     for (size_t i = 0; i < topics.size(); ++i) {
       const copy::NewCopy& topic = topics[i];
@@ -181,7 +181,7 @@ class RestoreAct {
     TRY_ASSIGN(const auto states, copy::copy_states(client_, partitions));
     PartitionOffsets ends;
     for (size_t i = 0; i < partitions.size(); ++i) ends[partitions[i]] = states[i].log_end;
-    TRY(read_packs(target_, manifest, "Restoring records", ends,
+    TRY(read_packs(repository_, manifest, "Restoring records", ends,
                    [&](const PackPieces& pack) { return append(pack, ends); }));
     // A reader would skip new records at the offsets that it has passed.
     TRY_ASSIGN(PartitionOffsets reached, reached_by_readers());
@@ -197,7 +197,7 @@ class RestoreAct {
   }
 
   client::Client& client_;
-  Target& target_;
+  Repository& repository_;
   const RestorePlan& plan_;
   const BackupContents& contents_;
   const RestoreOptions& options_;
@@ -209,12 +209,12 @@ class RestoreAct {
 
 }  // namespace
 
-Result<int64_t> carry_out_restore(client::Client& client, Target& target, const RestorePlan& plan,
+Result<int64_t> carry_out_restore(client::Client& client, Repository& repository, const RestorePlan& plan,
                                   const BackupContents& contents, const RestoreOptions& options) {
-  return RestoreAct(client, target, plan, contents, options).run();
+  return RestoreAct(client, repository, plan, contents, options).run();
 }
 
-Status finish_restore(client::Client& client, Target& target, int64_t missing, const RestoreOptions& options) {
+Status finish_restore(client::Client& client, Repository& repository, int64_t missing, const RestoreOptions& options) {
   if (missing > 0) {
     return manage::failed(fmt::format(
         "the topics are restored, but {} named above could not be{}", manage::count_text(missing, "other thing"),
@@ -225,7 +225,7 @@ Status finish_restore(client::Client& client, Target& target, int64_t missing, c
   if (!options.is_whole()) return {};
   const auto results = manage::delete_topics(client, {kFinishingTopic});
   if (const Status deleted = results ? results->at(0).second : results.error(); !deleted)
-    target.watcher().warn(
+    repository.watcher().warn(
         fmt::format("the empty topic {} is left to be deleted: {}", kFinishingTopic, manage::explain(deleted.error())));
   return {};
 }

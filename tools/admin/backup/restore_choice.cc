@@ -35,7 +35,7 @@ bool is_same_in_both(const std::string& topic, const Manifest& a, const Manifest
 }
 
 /// After a loss, clients create their topics again, and a timer backs up what is yet to be filled.
-Status doubt_empty(Target& target, const Manifest& chosen, const copy::TopicPattern& pattern) {
+Status doubt_empty(Repository& repository, const Manifest& chosen, const copy::TopicPattern& pattern) {
   const std::set<std::string> filled = topics_with_records(chosen, pattern);
   const auto is_doubted = [&](const std::string& topic) {
     return filled.empty() || (pattern.names(topic) && !filled.contains(topic));
@@ -43,9 +43,9 @@ Status doubt_empty(Target& target, const Manifest& chosen, const copy::TopicPatt
   if (!filled.empty() &&
       std::ranges::none_of(chosen.partitions, [&](auto& entry) { return is_doubted(entry.first.topic); }))
     return {};
-  for (auto at = target.numbers().rbegin(); at != target.numbers().rend(); ++at) {
+  for (auto at = repository.numbers().rbegin(); at != repository.numbers().rend(); ++at) {
     if (*at >= chosen.number) continue;
-    const auto earlier = target.manifest(*at);
+    const auto earlier = repository.manifest(*at);
     if (!earlier && chosen.partitions.empty()) return earlier.error();
     if (!earlier) continue;
     if (chosen.partitions.empty() && !earlier->partitions.empty())
@@ -68,13 +68,13 @@ Status doubt_empty(Target& target, const Manifest& chosen, const copy::TopicPatt
 
 /// A producer has created a deleted topic again, and a timer has backed up the new one. A user who restores that
 /// next to itself is likely to mean the deleted one.
-Status doubt_recreated(Target& target, const Manifest& chosen, const RestoreOptions& options,
+Status doubt_recreated(Repository& repository, const Manifest& chosen, const RestoreOptions& options,
                        const copy::Topics& present, std::vector<std::string>& warnings) {
   std::set<std::string> named = topics_with_records(chosen, options.topics);
   std::erase_if(named, [&](auto& topic) { return !options.topics.names(topic) && !options.renames.contains(topic); });
-  for (auto at = target.numbers().rbegin(); !named.empty() && at != target.numbers().rend(); ++at) {
+  for (auto at = repository.numbers().rbegin(); !named.empty() && at != repository.numbers().rend(); ++at) {
     if (*at >= chosen.number) continue;
-    const auto earlier = target.manifest(*at);
+    const auto earlier = repository.manifest(*at);
     if (!earlier) continue;
     for (const std::string& topic : topics_with_records(*earlier, options.topics)) {
       if (is_same_in_both(topic, chosen, *earlier) || named.erase(topic) == 0) continue;
@@ -104,12 +104,12 @@ uint64_t sum_of_end_offsets(const Manifest& manifest, const std::set<std::string
 
 /// A cluster has lost its disks, clients have written to the empty one, and a timer has backed that up. Once later
 /// backups have outgrown the lost ones, the new beginning counts as intended.
-Status doubt_new_history(Target& target, const Manifest& chosen, std::vector<std::string>& warnings) {
+Status doubt_new_history(Repository& repository, const Manifest& chosen, std::vector<std::string>& warnings) {
   const std::vector<std::string> ids = internal_topic_ids_in(chosen);
   bool is_first = true;  // of its history
-  for (auto at = target.numbers().rbegin(); at != target.numbers().rend(); ++at) {
+  for (auto at = repository.numbers().rbegin(); at != repository.numbers().rend(); ++at) {
     if (*at >= chosen.number) continue;
-    const auto earlier = target.manifest(*at);
+    const auto earlier = repository.manifest(*at);
     if (!earlier) continue;
     std::set<std::string> lost = topics_with_records(*earlier, {});
     if (lost.empty()) continue;
@@ -136,14 +136,15 @@ Status doubt_new_history(Target& target, const Manifest& chosen, std::vector<std
   return {};
 }
 
-Result<Manifest> newest_with_topics(Target& target, const RestoreOptions& options, std::vector<std::string>& warnings) {
-  TRY_ASSIGN(Manifest chosen, target.manifest(options.number.value_or(target.numbers().back())));
+Result<Manifest> newest_with_topics(Repository& repository, const RestoreOptions& options,
+                                    std::vector<std::string>& warnings) {
+  TRY_ASSIGN(Manifest chosen, repository.manifest(options.number.value_or(repository.numbers().back())));
   const auto missing = patterns_missing_in(chosen, options.topics);
   if (missing.empty()) return chosen;
   const std::string lack = fmt::format("no topic in backup {} matches {}", chosen.number, some_names(missing));
   // A topic is often missed only after the next backup.
-  for (auto at = target.numbers().rbegin() + 1; !options.number && at != target.numbers().rend(); ++at) {
-    TRY_ASSIGN(Manifest earlier, target.manifest(*at));
+  for (auto at = repository.numbers().rbegin() + 1; !options.number && at != repository.numbers().rend(); ++at) {
+    TRY_ASSIGN(Manifest earlier, repository.manifest(*at));
     if (earlier.cluster_id != chosen.cluster_id || !patterns_missing_in(earlier, options.topics).empty()) continue;
     warnings.push_back(fmt::format("{}, so backup {} is used", lack, *at));
     return earlier;
@@ -153,19 +154,19 @@ Result<Manifest> newest_with_topics(Target& target, const RestoreOptions& option
 
 }  // namespace
 
-Result<Manifest> choose_backup(Target& target, const RestoreOptions& options, const copy::Topics& present,
+Result<Manifest> choose_backup(Repository& repository, const RestoreOptions& options, const copy::Topics& present,
                                std::vector<std::string>& warnings) {
-  if (!target.index_status() && !options.number && !options.salvage) return target.index_status().error();
-  if (!target.index_status()) warnings.push_back(target.index_status().error().detail);
-  if (target.numbers().empty()) return manage::failed("no backup in this target is complete");
-  TRY_ASSIGN(Manifest chosen, newest_with_topics(target, options, warnings));
+  if (!repository.index_status() && !options.number && !options.salvage) return repository.index_status().error();
+  if (!repository.index_status()) warnings.push_back(repository.index_status().error().detail);
+  if (repository.numbers().empty()) return manage::failed("no backup in this target is complete");
+  TRY_ASSIGN(Manifest chosen, newest_with_topics(repository, options, warnings));
   if (options.number) return chosen;
-  TRY(doubt_empty(target, chosen, options.topics));
-  TRY(doubt_recreated(target, chosen, options, present, warnings));
-  if (options.is_whole()) TRY(doubt_new_history(target, chosen, warnings));
-  const auto at = std::ranges::find(target.numbers(), chosen.number);
-  if (!options.until || at == target.numbers().begin()) return chosen;
-  if (const auto earlier = target.manifest(*std::prev(at)); earlier && earlier->time_ms >= *options.until)
+  TRY(doubt_empty(repository, chosen, options.topics));
+  TRY(doubt_recreated(repository, chosen, options, present, warnings));
+  if (options.is_whole()) TRY(doubt_new_history(repository, chosen, warnings));
+  const auto at = std::ranges::find(repository.numbers(), chosen.number);
+  if (!options.until || at == repository.numbers().begin()) return chosen;
+  if (const auto earlier = repository.manifest(*std::prev(at)); earlier && earlier->time_ms >= *options.until)
     warnings.push_back(fmt::format(
         "backup {} lacks what was deleted since that time; an earlier --backup is nearer to it", chosen.number));
   return chosen;

@@ -63,9 +63,9 @@ Status gather_identity(client::Client& client, RestoreFacts& facts) {
 }
 
 /// Empty if the first piece is damaged, which gather_contents() reports.
-Result<OwnEntries> first_own_entries(Target& target, const Manifest& manifest) {
+Result<OwnEntries> first_own_entries(Repository& repository, const Manifest& manifest) {
   if (manifest.own_state.empty()) return OwnEntries();
-  const auto piece = target.get(manifest.own_state[0]);
+  const auto piece = repository.get(manifest.own_state[0]);
   if (is_damage(piece.code())) return OwnEntries();
   return piece ? parse_own_piece(*piece) : piece.error();
 }
@@ -149,29 +149,30 @@ ExtentTimes times_of_batches(ConstBytes batches) {
   return times;
 }
 
-bool needs_records(Target& target, const RestorePlan& plan, const RestoreOptions& options) {
+bool needs_records(Repository& repository, const RestorePlan& plan, const RestoreOptions& options) {
   if (options.until || options.salvage || (!options.single_pass && plan.begun.empty())) return true;
   if (plan.may_expire && !options.accepted.contains(kExpiredRecords)) return true;
   const auto contents = contents_of_packs(plan.manifest);
   for (size_t i = 0; i < contents.size(); ++i)
-    if (!contents[i].empty() && !target.find(plan.manifest.packs[i])) return true;
+    if (!contents[i].empty() && !repository.find(plan.manifest.packs[i])) return true;
   return false;
 }
 
 }  // namespace
 
-Result<RestoreFacts> gather_restore(client::Client& client, Target& target, const RestoreOptions& options) {
+Result<RestoreFacts> gather_restore(client::Client& client, Repository& repository, const RestoreOptions& options) {
   RestoreFacts facts{.now_ms = wall_clock_ms()};
   TRY_ASSIGN(facts.topics, copy::list_topics(client));
-  TRY_ASSIGN(facts.manifest, choose_backup(target, options, facts.topics, facts.warnings));
+  TRY_ASSIGN(facts.manifest, choose_backup(repository, options, facts.topics, facts.warnings));
   TRY_ASSIGN(facts.catalog, catalog_of(facts.manifest));
   // Clients remember the numbers of later backups, too.
   stay_above(facts.manifest, facts);
-  if (facts.manifest.number != target.numbers().back()) {
-    if (const auto newest = target.manifest(target.numbers().back())) stay_above(*newest, facts);
+  if (facts.manifest.number != repository.numbers().back()) {
+    if (const auto newest = repository.manifest(repository.numbers().back())) stay_above(*newest, facts);
   }
   facts.highest_schema_id = above_earlier_restores(facts.highest_schema_id, facts.now_ms - facts.manifest.time_ms);
-  TRY_ASSIGN(const OwnEntries entries, options.is_whole() ? first_own_entries(target, facts.manifest) : OwnEntries());
+  TRY_ASSIGN(const OwnEntries entries,
+             options.is_whole() ? first_own_entries(repository, facts.manifest) : OwnEntries());
   TRY(take_saved_jobs(entries, facts));
 
   copy::Notes unused;  // the plan finds out what it lacks
@@ -186,18 +187,18 @@ Result<RestoreFacts> gather_restore(client::Client& client, Target& target, cons
   return facts;
 }
 
-Result<BackupContents> gather_contents(Target& target, const RestorePlan& plan, const RestoreOptions& options) {
+Result<BackupContents> gather_contents(Repository& repository, const RestorePlan& plan, const RestoreOptions& options) {
   BackupContents contents;
   for (size_t i = 0; i < plan.manifest.own_state.size(); ++i) {
-    const auto piece = target.get(plan.manifest.own_state[i]);
+    const auto piece = repository.get(plan.manifest.own_state[i]);
     if (piece) continue;
     if (!is_damage(piece.code())) return piece.error();
     contents.damage.push_back(piece.error().detail);
     contents.lost_pieces.insert(i);
   }
   if (options.until) contents.until.emplace(*options.until);
-  if (!needs_records(target, plan, options)) return contents;
-  TRY(read_packs(target, plan.manifest, "Checking the backup", {}, [&](const PackPieces& pack) -> Status {
+  if (!needs_records(repository, plan, options)) return contents;
+  TRY(read_packs(repository, plan.manifest, "Checking the backup", {}, [&](const PackPieces& pack) -> Status {
     if (!pack.damage) contents.damage.push_back(pack.damage.error().detail);
     for (const PackPieces::Piece& piece : pack.pieces) {
       contents.salvage.scan(piece.tp, piece.batches, piece.lost);
@@ -209,10 +210,10 @@ Result<BackupContents> gather_contents(Target& target, const RestorePlan& plan, 
   return contents;
 }
 
-OwnPieces own_pieces_of(Target& target, const Manifest& manifest, const BackupContents& contents) {
+OwnPieces own_pieces_of(Repository& repository, const Manifest& manifest, const BackupContents& contents) {
   return {manifest.own_state.size(), [&](size_t i) -> Result<std::string> {
             if (contents.lost_pieces.contains(i)) return own_piece({});
-            return target.get(manifest.own_state[i]);
+            return repository.get(manifest.own_state[i]);
           }};
 }
 

@@ -5,11 +5,11 @@
 namespace weir::backup {
 
 /// All but the contents.
-Result<RestoreFacts> gather_restore(client::Client& client, Target& target, const RestoreOptions& options);
+Result<RestoreFacts> gather_restore(client::Client& client, Repository& repository, const RestoreOptions& options);
 /// Reads and checks the objects that a first plan has chosen. With --single-pass, and when a restore is continued, the
 /// records are read only if the plan depends on them.
-Result<BackupContents> gather_contents(Target& target, const RestorePlan& plan, const RestoreOptions& options);
+Result<BackupContents> gather_contents(Repository& repository, const RestorePlan& plan, const RestoreOptions& options);
 /// A lost piece reads as an empty one. The result refers to the arguments.
-OwnPieces own_pieces_of(Target& target, const Manifest& manifest, const BackupContents& contents);
+OwnPieces own_pieces_of(Repository& repository, const Manifest& manifest, const BackupContents& contents);
 
 }  // namespace weir::backup

@@ -7,17 +7,17 @@ namespace weir::backup {
 namespace {
 
 /// Its bytes as they are stored. They are empty if it is missing.
-Result<std::string> stored_pack(Target& target, const Blob& blob, Status& damage) {
-  auto pack = target.get(blob);
+Result<std::string> stored_pack(Repository& repository, const Blob& blob, Status& damage) {
+  auto pack = repository.get(blob);
   if (!is_damage(pack.code())) return pack;
   damage = pack.error();
-  auto unchecked = target.store().get(blob.name(), kObjectBytesMax);
+  auto unchecked = repository.store().get(blob.name(), kObjectBytesMax);
   return is_damage(unchecked.code()) ? Result<std::string>(std::string()) : unchecked;
 }
 
 }  // namespace
 
-Status read_packs(Target& target, const Manifest& manifest, const char* step, const PartitionOffsets& from,
+Status read_packs(Repository& repository, const Manifest& manifest, const char* step, const PartitionOffsets& from,
                   const std::function<Status(const PackPieces&)>& each) {
   const auto contents = contents_of_packs(manifest);
   const int64_t total = BackupSummary::of(manifest).bytes;
@@ -32,7 +32,7 @@ Status read_packs(Target& target, const Manifest& manifest, const char* step, co
       const Offset first = std::max(saved.start, from.empty() ? 0 : from.at(*tp));
       if (first >= std::min(extent->end, saved.end)) continue;
       if (wanted.pieces.empty()) {
-        TRY_ASSIGN(pack, stored_pack(target, manifest.packs[i], wanted.damage));
+        TRY_ASSIGN(pack, stored_pack(repository, manifest.packs[i], wanted.damage));
       }
       if (wanted.damage) {
         const auto batches = batches_of(pack, *extent, first);
@@ -47,7 +47,7 @@ Status read_packs(Target& target, const Manifest& manifest, const char* step, co
           {*tp, *extent, as_bytes(salvaged.emplace_back(std::move(whole.batches))), std::move(whole.lost)});
     }
     if (!wanted.pieces.empty()) TRY(each(wanted));
-    TRY(target.advance(step, done, total, std::ssize(pack)));
+    TRY(repository.advance(step, done, total, std::ssize(pack)));
   }
   return {};
 }

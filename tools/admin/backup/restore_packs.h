@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "tools/admin/backup/repository.h"
 #include "tools/admin/backup/salvage.h"
-#include "tools/admin/backup/target.h"
 
 namespace weir::backup {
 
@@ -24,7 +24,7 @@ struct PackPieces {
 };
 
 /// Reads each pack once that has batches above the partitions' starts and above `from`, which may be empty.
-Status read_packs(Target& target, const Manifest& manifest, const char* step, const PartitionOffsets& from,
+Status read_packs(Repository& repository, const Manifest& manifest, const char* step, const PartitionOffsets& from,
                   const std::function<Status(const PackPieces&)>& each);
 
 }  // namespace weir::backup

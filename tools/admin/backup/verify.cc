@@ -18,13 +18,13 @@ std::string topics_in_pack(const PackContents& contents) {
 
 class BackupChecker {
  public:
-  BackupChecker(Target& target, Depth depth) : target_(target), depth_(depth) {
-    for (const auto& [name, object] : target.objects()) total_ += object.bytes;
+  BackupChecker(Repository& repository, Depth depth) : repository_(repository), depth_(depth) {
+    for (const auto& [name, object] : repository.objects()) total_ += object.bytes;
   }
 
   Result<BackupSummary> check(int64_t number) {
-    TRY(target_.advance("Checking", done_, depth_ == Depth::contents ? total_ : 0, 0));
-    const auto manifest = target_.manifest(number);
+    TRY(repository_.advance("Checking", done_, depth_ == Depth::contents ? total_ : 0, 0));
+    const auto manifest = repository_.manifest(number);
     if (!manifest && !concerns_object(manifest.code())) return manifest.error();
     if (!manifest) return BackupSummary{.number = number, .problems = {manifest.error().detail}};
     BackupSummary summary = BackupSummary::of(*manifest);
@@ -53,15 +53,15 @@ class BackupChecker {
   }
 
   Status read(const Blob& blob, const PackContents& contents) {
-    TRY(target_.find(blob));
+    TRY(repository_.find(blob));
     if (depth_ == Depth::listing) return {};
-    TRY_ASSIGN(const std::string pack, target_.get(blob));
+    TRY_ASSIGN(const std::string pack, repository_.get(blob));
     for (const auto& [tp, extent] : contents)
       if (!batches_of(pack, *extent, 0)) return fault_of_object(blob.name(), ErrorCode::malformed);
-    return target_.advance("Checking", done_ += blob.bytes, total_, blob.bytes);
+    return repository_.advance("Checking", done_ += blob.bytes, total_, blob.bytes);
   }
 
-  Target& target_;
+  Repository& repository_;
   const Depth depth_;
   std::map<std::string, Status> verdicts_;  // by hash
   int64_t done_ = 0, total_ = 0;
@@ -69,8 +69,9 @@ class BackupChecker {
 
 }  // namespace
 
-Result<std::vector<BackupSummary>> verify_backups(Target& target, const std::vector<int64_t>& numbers, Depth depth) {
-  BackupChecker checker(target, depth);
+Result<std::vector<BackupSummary>> verify_backups(Repository& repository, const std::vector<int64_t>& numbers,
+                                                  Depth depth) {
+  BackupChecker checker(repository, depth);
   std::vector<BackupSummary> summaries;
   for (const int64_t number : numbers) {
     TRY_ASSIGN(summaries.emplace_back(), checker.check(number));

@@ -1,7 +1,7 @@
 #pragma once
 #include <vector>
 
-#include "tools/admin/backup/target.h"
+#include "tools/admin/backup/repository.h"
 
 namespace weir::backup {
 
@@ -10,6 +10,7 @@ enum class Depth : uint8_t {
   contents  // and is read, once for all backups
 };
 /// A summary of each of these backups, with what is missing or damaged among its problems.
-Result<std::vector<BackupSummary>> verify_backups(Target& target, const std::vector<int64_t>& numbers, Depth depth);
+Result<std::vector<BackupSummary>> verify_backups(Repository& repository, const std::vector<int64_t>& numbers,
+                                                  Depth depth);
 
 }  // namespace weir::backup

@@ -19,7 +19,7 @@ using AclOperations = std::vector<auth::Operation>;
 constexpr size_t kAclsPerCommandMax = 10'000;
 
 /// A resource that the choice names.
-struct AclTarget {
+struct AclResource {
   auth::ResourceType type;
   std::string name;
   AclOperations operations;
@@ -68,7 +68,7 @@ AclOperations operations_of_roles(const AclChoice& choice, auth::ResourceType ty
   return out;
 }
 
-Result<AclTarget> own_permission(const std::string& text, bool only_view) {
+Result<AclResource> own_permission(const std::string& text, bool only_view) {
   const std::string name = text.starts_with("weir:") ? text : "weir:" + text;
   if (std::ranges::count(auth::kOwnResources, name) == 0) {
     std::vector<std::string_view> known;
@@ -79,7 +79,8 @@ Result<AclTarget> own_permission(const std::string& text, bool only_view) {
   if (only_view && (name == auth::kFiles || name == auth::kSecrets || name == auth::kNetwork))
     return usage(fmt::format("there is nothing to view in `{0}`; --permission {0} allows their use", text));
   const bool describes = only_view || name == auth::kAudit;
-  return AclTarget{auth::ResourceType::cluster, name, {describes ? auth::Operation::describe : auth::Operation::alter}};
+  return AclResource{
+      auth::ResourceType::cluster, name, {describes ? auth::Operation::describe : auth::Operation::alter}};
 }
 
 Result<AclOperations> named_operations(const AclChoice& choice) {
@@ -91,10 +92,10 @@ Result<AclOperations> named_operations(const AclChoice& choice) {
 }
 
 /// Kafka's resources, each with the named operations and those of the roles.
-Result<std::vector<AclTarget>> kafka_targets(const AclChoice& choice, bool with_describe) {
+Result<std::vector<AclResource>> kafka_resources(const AclChoice& choice, bool with_describe) {
   using auth::ResourceType;
   TRY_ASSIGN(const AclOperations named, named_operations(choice));
-  std::vector<AclTarget> out;
+  std::vector<AclResource> out;
   const auto add = [&](ResourceType type, const std::vector<std::string>& names, bool prefixed) {
     AclOperations operations = operations_of_roles(choice, type, with_describe);
     operations.insert(operations.end(), named.begin(), named.end());
@@ -111,12 +112,12 @@ Result<std::vector<AclTarget>> kafka_targets(const AclChoice& choice, bool with_
   return out;
 }
 
-Result<std::vector<AclTarget>> own_targets(const AclChoice& choice) {
-  std::vector<AclTarget> out;
+Result<std::vector<AclResource>> own_resources(const AclChoice& choice) {
+  std::vector<AclResource> out;
   for (const auto* names : {&choice.permissions, &choice.views}) {
     for (const std::string& name : *names) {
-      TRY_ASSIGN(AclTarget target, own_permission(name, names == &choice.views));
-      out.push_back(std::move(target));
+      TRY_ASSIGN(AclResource resource, own_permission(name, names == &choice.views));
+      out.push_back(std::move(resource));
     }
   }
   return out;
@@ -127,10 +128,10 @@ Status check_acl_text(const std::string& text) {
   return usage(fmt::format("`{}` is empty, or has a control character or a space at one end", text));
 }
 
-Status check_target(const AclTarget& target) {
-  const std::string& name = target.name;
-  const std::string_view type = auth::name_of(target.type);
-  const bool prefixed = target.pattern == auth::Pattern::prefixed;
+Status check_resource(const AclResource& resource) {
+  const std::string& name = resource.name;
+  const std::string_view type = auth::name_of(resource.type);
+  const bool prefixed = resource.pattern == auth::Pattern::prefixed;
   TRY(check_acl_text(name));
   if (name == "*" && prefixed) return usage("`*` stands for every name; leave --prefix out");
   if (name != "*" && name.find('*') != std::string::npos) {
@@ -140,18 +141,18 @@ Status check_target(const AclTarget& target) {
                     name));
   }
   constexpr std::string_view kInTopics = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-*";
-  if (target.type == auth::ResourceType::topic && name.find_first_not_of(kInTopics) != std::string::npos)
+  if (resource.type == auth::ResourceType::topic && name.find_first_not_of(kInTopics) != std::string::npos)
     return usage(fmt::format("no topic can be named `{}`: a name has letters, digits, `.`, `_` and `-`", name));
-  const AclOperations possible = operations_on(target.type);
-  if (target.operations.empty()) {
-    const char* role = target.type == auth::ResourceType::topic              ? "--producer, --consumer or "
-                       : target.type == auth::ResourceType::group            ? "--consumer or "
-                       : target.type == auth::ResourceType::transactional_id ? "--producer or "
-                                                                             : "";
+  const AclOperations possible = operations_on(resource.type);
+  if (resource.operations.empty()) {
+    const char* role = resource.type == auth::ResourceType::topic              ? "--producer, --consumer or "
+                       : resource.type == auth::ResourceType::group            ? "--consumer or "
+                       : resource.type == auth::ResourceType::transactional_id ? "--producer or "
+                                                                               : "";
     return usage(fmt::format("nothing is named to do with {} {}; give {}--operation ({})", type, name, role,
                              operation_names(possible)));
   }
-  for (const auth::Operation operation : target.operations) {
+  for (const auth::Operation operation : resource.operations) {
     if (std::ranges::count(possible, operation) > 0) continue;
     return usage(fmt::format("{} has no effect on a {}, which has {}; name it in a command of its own",
                              auth::name_of(operation), type, operation_names(possible)));
@@ -192,20 +193,20 @@ Result<std::set<auth::Acl>> AclChoice::expand(auth::Effect effect) const {
   if (users.empty()) return usage("name a user, or `*` for all");
   for (const std::string& user : users) TRY(check_acl_user(user));
   for (const std::string& host : hosts) TRY(check_acl_host(host));
-  TRY_ASSIGN(std::vector<AclTarget> targets, kafka_targets(*this, effect == auth::Effect::allow));
-  for (const AclTarget& target : targets) TRY(check_target(target));
-  if (targets.empty() && !operations.empty())
+  TRY_ASSIGN(std::vector<AclResource> resources, kafka_resources(*this, effect == auth::Effect::allow));
+  for (const AclResource& resource : resources) TRY(check_resource(resource));
+  if (resources.empty() && !operations.empty())
     return usage("--operation needs --topic, --group, --transactional-id or --cluster");
-  TRY_ASSIGN(const std::vector<AclTarget> own, own_targets(*this));
-  targets.insert(targets.end(), own.begin(), own.end());
-  if (targets.empty())
+  TRY_ASSIGN(const std::vector<AclResource> own, own_resources(*this));
+  resources.insert(resources.end(), own.begin(), own.end());
+  if (resources.empty())
     return usage("name what it is about: --topic, --group, --transactional-id, --cluster, --permission or --view");
   std::set<auth::Acl> out;
-  for (const AclTarget& target : targets) {
+  for (const AclResource& resource : resources) {
     for (const std::string& user : users) {
       for (const std::string& host : hosts.empty() ? std::vector<std::string>{"*"} : hosts)
-        for (const auth::Operation operation : target.operations)
-          out.insert({target.type, target.pattern, target.name, principal_named(user), host, operation, effect});
+        for (const auth::Operation operation : resource.operations)
+          out.insert({resource.type, resource.pattern, resource.name, principal_named(user), host, operation, effect});
       if (out.size() > kAclsPerCommandMax) return usage("one command creates at most 10,000 ACLs; split it");
     }
   }
@@ -215,18 +216,19 @@ Result<std::set<auth::Acl>> AclChoice::expand(auth::Effect effect) const {
 Result<std::set<auth::Acl>> AclChoice::select(const std::set<auth::Acl>& all, Match match) const {
   const bool wide = match == Match::applying;
   TRY_ASSIGN(const AclOperations named, named_operations(*this));
-  TRY_ASSIGN(std::vector<AclTarget> targets, kafka_targets(*this, true));
-  TRY_ASSIGN(std::vector<AclTarget> own, own_targets(*this));
+  TRY_ASSIGN(std::vector<AclResource> resources, kafka_resources(*this, true));
+  TRY_ASSIGN(std::vector<AclResource> own, own_resources(*this));
   for (size_t i = 0; i < permissions.size(); ++i) own[i].operations = named;
-  targets.insert(targets.end(), own.begin(), own.end());
+  resources.insert(resources.end(), own.begin(), own.end());
   const auto selects = [&](const auth::Acl& acl) {
     const auto has_operation = [&](const AclOperations& wanted) {
       return wanted.empty() || std::ranges::count(wanted, acl.operation) > 0 ||
              (wide && acl.operation == auth::Operation::all);
     };
-    const auto is_target = [&](const AclTarget& target) {
-      const bool same = acl.pattern == target.pattern && acl.name == target.name;
-      return acl.type == target.type && (same || (wide && acl.covers(target.name))) && has_operation(target.operations);
+    const auto is_chosen = [&](const AclResource& resource) {
+      const bool same = acl.pattern == resource.pattern && acl.name == resource.name;
+      return acl.type == resource.type && (same || (wide && acl.covers(resource.name))) &&
+             has_operation(resource.operations);
     };
     const auto is_user = [&](const std::string& user) {
       return acl.principal == principal_named(user) || acl.principal == user || (wide && acl.principal == "User:*");
@@ -234,7 +236,7 @@ Result<std::set<auth::Acl>> AclChoice::select(const std::set<auth::Acl>& all, Ma
     const auto is_host = [&](const std::string& host) {
       return acl.covers_host(host) && (wide || auth::Acl{.host = host}.covers_host(acl.host));
     };
-    return (targets.empty() ? has_operation(named) : std::ranges::any_of(targets, is_target)) &&
+    return (resources.empty() ? has_operation(named) : std::ranges::any_of(resources, is_chosen)) &&
            (users.empty() || std::ranges::any_of(users, is_user)) &&
            (hosts.empty() || std::ranges::any_of(hosts, is_host));
   };

@@ -55,7 +55,7 @@ TEST_F(KeptSeriesTest, ADamagedFileOfOldSamplesCostsOnlyThose) {
 }
 
 TEST_F(KeptSeriesTest, AGapKeepsItsTimeAfterACrash) {
-  const service::ReadTarget target{{"metrics", 0}, Uuid()};
+  const service::ReadPartition target{{"metrics", 0}, Uuid()};
   for (const int64_t now : {kNowMs, kNowMs + 5000}) {
     KeptSeries series(options);
     series.load(now);

@@ -7,7 +7,7 @@
 namespace weir::processor::monitor {
 namespace {
 
-const service::ReadTarget kNotedTarget({"metrics", 0});
+const service::ReadPartition kNotedTarget({"metrics", 0});
 
 /// It has read up to offset 100, but for these ranges.
 SeriesNote note_without(const std::vector<std::pair<Offset, Offset>>& ranges) {

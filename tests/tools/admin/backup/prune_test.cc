@@ -28,8 +28,8 @@ struct BackupPruning : testing::Test {
     store.objects[kIndexObject] = encode_index(numbers);
   }
   Result<Pruned> prune(const PruneOptions& options = {}) {
-    Target target(store);
-    return prune_backups(target, options);
+    Repository repository(store);
+    return prune_backups(repository, options);
   }
 };
 
@@ -61,17 +61,17 @@ TEST_F(BackupPruning, ReadsWhatStaysAndNotesItsDamageUntilItIsRepaired) {
   EXPECT_EQ(store.objects, before);
   EXPECT_EQ(prune()->kept, (Numbers{1, 2, 3, 4}));
 
-  Target target(store);
-  ASSERT_TRUE(target.scan());
-  EXPECT_EQ(KnownDamage::read(target)->check(target, blob).code(), ErrorCode::malformed);
+  Repository repository(store);
+  ASSERT_TRUE(repository.scan());
+  EXPECT_EQ(KnownDamage::read(repository)->check(repository, blob).code(), ErrorCode::malformed);
   store.objects[blob.name()] = "4";
   EXPECT_EQ(prune()->kept, (Numbers{1, 4}));
-  EXPECT_TRUE(KnownDamage::read(target)->notes.empty());
+  EXPECT_TRUE(KnownDamage::read(repository)->notes.empty());
 }
 
 TEST_F(BackupPruning, ALockThatCannotBeRemovedHoldsUpNobody) {
   store.denies_removal = true;
-  for (int run = 0; run < 3; ++run) EXPECT_TRUE(TargetLock(store).take(0));
+  for (int run = 0; run < 3; ++run) EXPECT_TRUE(RepositoryLock(store).take(0));
   store.denies_removal = false;
   EXPECT_TRUE(prune());
   EXPECT_TRUE(store.list("locks/")->empty());
@@ -80,19 +80,19 @@ TEST_F(BackupPruning, ALockThatCannotBeRemovedHoldsUpNobody) {
 TEST_F(BackupPruning, AnInterruptionLeavesOnlyWholeBackups) {
   const auto before = store.objects;
   for (int changes = 0; store.objects = before, store.changes_left = changes, !prune(); ++changes) {
-    Target target(store);
-    ASSERT_TRUE(target.scan());
-    const auto left = verify_backups(target, target.numbers(), Depth::listing);
+    Repository repository(store);
+    ASSERT_TRUE(repository.scan());
+    const auto left = verify_backups(repository, repository.numbers(), Depth::listing);
     for (const BackupSummary& one : *left) EXPECT_TRUE(one.problems.empty()) << changes;
   }
 }
 
 TEST_F(BackupPruning, WaitsForALockUntilItExpires) {
-  TargetLock creating(store);
+  RepositoryLock creating(store);
   ASSERT_TRUE(creating.take(0));
-  store.now += TargetLock::kExpiryMs;
+  store.now += RepositoryLock::kExpiryMs;
   ASSERT_TRUE(creating.renew(true));
-  store.now += TargetLock::kExpiryMs;
+  store.now += RepositoryLock::kExpiryMs;
   EXPECT_EQ(prune().code(), ErrorCode::already_exists);
   ++store.now;
   EXPECT_TRUE(prune());

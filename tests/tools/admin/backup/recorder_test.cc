@@ -13,7 +13,7 @@ namespace {
 struct BackupRecorder : testing::Test {
   const TopicPartition tp{"t", 0};
   MemoryStore store;
-  Target target{store};
+  Repository repository{store};
   Manifest stored;
   std::optional<Recorder> recorder;
   std::string log = "abcd";
@@ -28,8 +28,8 @@ struct BackupRecorder : testing::Test {
     ASSERT_TRUE(recorder->aim_at(cut));
   }
   void begin(size_t pack_bytes = 100) {
-    ASSERT_TRUE(target.scan());
-    recorder.emplace(target, stored, pack_bytes);
+    ASSERT_TRUE(repository.scan());
+    recorder.emplace(repository, stored, pack_bytes);
     aim();
   }
   bool fetch(const TopicPartition& from) {
@@ -48,7 +48,7 @@ struct BackupRecorder : testing::Test {
     const SavedPartition& saved = stored.partitions.at(tp);
     std::string letters(saved.end, '.');
     for (const Extent& extent : saved.extents) {
-      const std::string pack = target.get(stored.packs[extent.pack]).value();
+      const std::string pack = repository.get(stored.packs[extent.pack]).value();
       wire::BatchIterator batches(batches_of(pack, extent, saved.start).value());
       while (const auto batch = batches.next())
         letters[batch->base_offset()] = as_string(*wire::RecordIterator::open(*batch)->next()->value)[0];

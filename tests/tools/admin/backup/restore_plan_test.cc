@@ -303,10 +303,10 @@ struct ChosenBackup : testing::Test {
   }
   /// The backup's number, or 0 if the user must choose.
   int64_t choice() {
-    Target target(store);
-    EXPECT_TRUE(target.scan_existing().ok());
+    Repository repository(store);
+    EXPECT_TRUE(repository.scan_existing().ok());
     warnings.clear();
-    const auto chosen = choose_backup(target, options, present, warnings);
+    const auto chosen = choose_backup(repository, options, present, warnings);
     if (chosen) return chosen->number;
     EXPECT_TRUE(chosen.error().detail.ends_with("Choose one with --backup")) << chosen.error().detail;
     return 0;

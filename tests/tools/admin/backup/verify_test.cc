@@ -19,11 +19,11 @@ struct StoredBackup : testing::Test {
     for (const StoredObject& file : listed) store.objects[file.name] = files->get(file.name, file.bytes).value();
   }
   std::string problems() {
-    Target target(store);
-    if (const Status scanned = target.scan_existing(); !scanned) return scanned.error().detail;
-    const auto backups = verify_backups(target, target.numbers(), Depth::contents);
+    Repository repository(store);
+    if (const Status scanned = repository.scan_existing(); !scanned) return scanned.error().detail;
+    const auto backups = verify_backups(repository, repository.numbers(), Depth::contents);
     if (!backups) return backups.error().detail;
-    std::string all = target.index_status() ? "" : target.index_status().error().detail;
+    std::string all = repository.index_status() ? "" : repository.index_status().error().detail;
     for (const BackupSummary& one : *backups)
       for (const std::string& problem : one.problems) all += problem;
     return all;
@@ -78,7 +78,7 @@ TEST_F(StoredBackup, NoSwollenObjectIsReadWhole) {
 TEST_F(StoredBackup, ALargeManifestIsReadIfItsChecksumFits) {
   const Manifest large{.catalog = std::string(20 << 20, ' ')};
   store.objects[kUnfinishedObject] = encode_manifest(large);
-  EXPECT_TRUE(Target(store).manifest(0).value() == large);
+  EXPECT_TRUE(Repository(store).manifest(0).value() == large);
 }
 
 TEST_F(StoredBackup, WrongBytesUnderARightChecksumStayInBounds) {

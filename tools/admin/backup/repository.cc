@@ -1,4 +1,4 @@
-#include "tools/admin/backup/target.h"
+#include "tools/admin/backup/repository.h"
 
 #include <algorithm>
 #include <set>
@@ -99,7 +99,7 @@ BackupSummary BackupSummary::of(const Manifest& manifest) {
   return summary;
 }
 
-Status Target::scan() {
+Status Repository::scan() {
   // In the reverse order of writing, so that a backup that is being created does not look incomplete.
   const auto bytes = store_.get(kIndexObject, kUncheckedBytesMax);
   if (!bytes && !is_damage(bytes.code())) return bytes.error();
@@ -121,19 +121,19 @@ Status Target::scan() {
   return {};
 }
 
-Status Target::scan_existing() {
+Status Repository::scan_existing() {
   TRY(scan());
   if (!objects_.empty() || index_status_.code() != ErrorCode::not_found) return {};
   return manage::failed("there are no backups in this target; check its name", ErrorCode::not_found);
 }
 
-Status Target::check_number(int64_t number) const {
+Status Repository::check_number(int64_t number) const {
   if (std::ranges::binary_search(numbers_, number)) return {};
   return manage::failed(fmt::format("there is no backup {}; `weir backup ls TARGET` lists them", number),
                         ErrorCode::not_found);
 }
 
-Result<Manifest> Target::manifest(int64_t number) {
+Result<Manifest> Repository::manifest(int64_t number) {
   const std::string name = manifest_name(number);
   const auto bytes = manifest_bytes(store_, name);
   if (!bytes && !is_damage(bytes.code())) return bytes.error();
@@ -143,26 +143,26 @@ Result<Manifest> Target::manifest(int64_t number) {
   return manifest;
 }
 
-Status Target::find(const Blob& blob) const {
+Status Repository::find(const Blob& blob) const {
   const auto found = objects_.find(blob.name());
   if (found == objects_.end()) return fault_of_object(blob.name(), ErrorCode::not_found);
   return found->second.bytes == blob.bytes ? Status() : fault_of_object(blob.name(), ErrorCode::malformed);
 }
 
-Result<std::string> Target::get(const Blob& blob) {
+Result<std::string> Repository::get(const Blob& blob) {
   auto content = store_.get(blob.name(), blob.bytes);
   if (is_damage(content.code())) return fault_of_object(blob.name(), content.code());
   if (content && Blob::of(*content) != blob) return fault_of_object(blob.name(), ErrorCode::malformed);
   return content;
 }
 
-Status Target::put(const Blob& blob, std::string_view content) {
+Status Repository::put(const Blob& blob, std::string_view content) {
   TRY(lock_.renew());
   written_bytes_ += std::ssize(content);
   return store_.put(blob.name(), content);
 }
 
-Status Target::write_index(std::vector<int64_t> numbers) {
+Status Repository::write_index(std::vector<int64_t> numbers) {
   TRY(lock_.renew(true));
   TRY(store_.put(kIndexObject, encode_index(numbers)));
   numbers_ = std::move(numbers);
@@ -170,7 +170,7 @@ Status Target::write_index(std::vector<int64_t> numbers) {
   return {};
 }
 
-Status Target::advance(const char* step, int64_t done, int64_t total, int64_t new_bytes) {
+Status Repository::advance(const char* step, int64_t done, int64_t total, int64_t new_bytes) {
   if (step_ != step) step_ = step, step_bytes_ = 0;
   step_bytes_ += new_bytes;
   // The transfer has taken time, too; but an idle spell earns no more than half a second.

@@ -17,7 +17,7 @@ std::string manifest_name(int64_t number);
 enum class ObjectKind : uint8_t { foreign, index, unfinished, manifest, blob, lock, draft };
 ObjectKind kind_of_object(std::string_view name);
 
-/// Whether an error of Target is about the object, and not about reaching it.
+/// Whether an error of Repository is about the object, and not about reaching it.
 inline bool is_damage(ErrorCode code) { return code == ErrorCode::not_found || code == ErrorCode::malformed; }
 
 /// What a command wants to hear, and how fast it may go.
@@ -44,9 +44,9 @@ struct BackupSummary {
 
 /// The backups in a store, for one command. Whatever it reads is checked. Errors name the object: not_found if it is
 /// missing, malformed if it is damaged, unsupported if a later release wrote it, and those of the store.
-class Target {
+class Repository {
  public:
-  explicit Target(Store& store, Watcher watcher = {}) : store_(store), watcher_(std::move(watcher)), lock_(store) {}
+  explicit Repository(Store& store, Watcher watcher = {}) : store_(store), watcher_(std::move(watcher)), lock_(store) {}
 
   /// Reads the index and lists the objects. Call it first, or again after taking the lock.
   Status scan();
@@ -73,12 +73,12 @@ class Target {
   int64_t written_bytes() const { return written_bytes_; }
   const Watcher& watcher() const { return watcher_; }
   Store& store() { return store_; }
-  TargetLock& lock() { return lock_; }
+  RepositoryLock& lock() { return lock_; }
 
  private:
   Store& store_;
   const Watcher watcher_;
-  TargetLock lock_;
+  RepositoryLock lock_;
   std::vector<int64_t> numbers_;
   Status index_status_;
   std::map<std::string, StoredObject> objects_;
