@@ -26,7 +26,7 @@ Status may_back_up(const ApiRequest& request) {
 /// The users' keys need ClusterAction, like the metadata log. Without an authorizer they need a super user, if
 /// clients log in.
 WEIR_API(WeirBackup, weir_backup) {
-  if (body.step != wire::WeirBackupRequest::kUsers) return request.node.transactions.cut().serve(body, reply);
+  if (body.step != wire::WeirBackupRequest::kUsers) return request.node.transactions.barrier().serve(body, reply);
   if (const Status allowed = may_back_up(request); !allowed)
     return reply(error_response<wire::WeirBackupResponse>(allowed.error()));
   wire::WeirBackupResponse response;

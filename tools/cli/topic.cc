@@ -141,7 +141,7 @@ Status run_topic_truncate(const TopicArgs& args) {
       TRY_ASSIGN(usage, usages.of(name));
     }
     parts.push_back(count_text(plan.records(), "record") + " of " + topic_and_users(name, "", usage));
-    for (const Cut& cut : plan.cuts) {
+    for (const DeletedRange& cut : plan.cuts) {
       table.add({name, std::to_string(cut.partition), std::to_string(cut.start), std::to_string(cut.before),
                  std::to_string(cut.before - cut.start)});
     }

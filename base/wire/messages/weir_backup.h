@@ -7,7 +7,7 @@
 
 namespace weir::wire {
 
-/// Our own API, with which `weir backup create` takes a consistent cut (broker/coordinators/txn/backup_cut.h).
+/// Our own API, with which `weir backup create` finds a consistent point (broker/coordinators/txn/backup_barrier.h).
 struct WeirBackupRequest {
   static constexpr int16_t kApiKey = 30007;
   static constexpr int16_t kMinVersion = 0;

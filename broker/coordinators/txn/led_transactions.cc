@@ -117,7 +117,7 @@ void LedTransactions::resume(const std::string& id) {
 // --- markers
 
 void LedTransactions::begin_due_markers() {
-  if (node().transactions.cut().holds_markers()) return;
+  if (node().transactions.barrier().holds_markers()) return;
   marking_ += due_.size();
   for (const std::string& id : std::exchange(due_, {})) begin_markers(id);
 }

@@ -9,7 +9,7 @@
 #include "base/wire/messages/list_transactions.h"
 #include "broker/context/name_pattern.h"
 #include "broker/coordinators/led_partitions.h"
-#include "broker/coordinators/txn/backup_cut.h"
+#include "broker/coordinators/txn/backup_barrier.h"
 #include "broker/coordinators/txn/led_transactions.h"
 
 namespace weir::broker {
@@ -22,15 +22,15 @@ class TxnCoordinator {
   using Addition = wire::AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction;
   using Added = wire::AddPartitionsToTxnResponse::AddPartitionsToTxnResult;
 
-  void attach(Services& node) { node_ = &node, search_.emplace(node.runtime), cut_.emplace(node); }
+  void attach(Services& node) { node_ = &node, search_.emplace(node.runtime), barrier_.emplace(node); }
   void on_leadership(replication::Partition& partition, bool leads) {
-    if (partition.tp().topic == kTransactionsTopic) cut_->on_coordinators_changed();
+    if (partition.tp().topic == kTransactionsTopic) barrier_->on_coordinators_changed();
     led_.on_leadership(*node_, partition, leads, kept_bytes_);
   }
   void tick() { led_.tick(); }
   void check_invariants() const { led_.check_invariants(); }
   const LedPartitions<LedTransactions>& led() const { return led_; }
-  BackupCut& cut() { return *cut_; }
+  BackupBarrier& barrier() { return *barrier_; }
 
   /// Precondition: the request has a transactional id.
   void init(const wire::InitProducerIdRequest& request, Reply<wire::InitProducerIdResponse> reply);
@@ -50,7 +50,7 @@ class TxnCoordinator {
   Services* node_ = nullptr;
   size_t kept_bytes_ = 0;
   std::optional<NameSearch> search_;
-  std::optional<BackupCut> cut_;
+  std::optional<BackupBarrier> barrier_;
   LedPartitions<LedTransactions> led_{kTransactionsTopic};
 };
 

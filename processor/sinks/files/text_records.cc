@@ -27,7 +27,7 @@ int64_t TextRecords::line() const {
   return number;
 }
 
-TextRecords::Cut TextRecords::csv_cut(std::string_view text, bool is_all) const {
+TextRecords::RecordEnd TextRecords::csv_end(std::string_view text, bool is_all) const {
   const CsvFormat& csv = *csv_;
   if (csv.allow_comments && text.starts_with('#')) return {first_line_length(text)};
   bool quoted = false, may_open = true;  // at the start of a field, or in a doubled quote
@@ -55,10 +55,10 @@ TextRecords::Cut TextRecords::csv_cut(std::string_view text, bool is_all) const 
       inner_break = kNoRecordEnd;
     }
   }
-  return is_all && !quoted ? checked_by_columns(text, fields) : Cut{kNoRecordEnd};
+  return is_all && !quoted ? checked_by_columns(text, fields) : RecordEnd{kNoRecordEnd};
 }
 
-TextRecords::Cut TextRecords::checked_by_columns(std::string_view record, size_t fields) const {
+TextRecords::RecordEnd TextRecords::checked_by_columns(std::string_view record, size_t fields) const {
   const CsvFormat& csv = *csv_;
   const bool has_spare_delimiter = csv.allow_trailing_delimiter && record.ends_with(csv.delimiter);
   const bool fits = fields == columns_ ||
@@ -76,7 +76,7 @@ TextRecords::Cut TextRecords::checked_by_columns(std::string_view record, size_t
   return {are_rows ? first : record.size(), record.size()};
 }
 
-TextRecords::Cut TextRecords::json_cut(std::string_view text) const {
+TextRecords::RecordEnd TextRecords::json_end(std::string_view text) const {
   if (!text.starts_with('{')) return {in_array_ ? text.find_first_of(",]\r\n") : first_line_length(text)};
   int depth = 0;
   char before = ':';
@@ -131,17 +131,17 @@ Result<std::optional<std::string_view>> TextRecords::next() {
     const std::string_view rest = std::string_view(text_).substr(at_), text = rest.substr(0, kBytesMax);
     if (rest.empty() && ended_) return std::optional<std::string_view>();
     const bool is_long = rest.size() > kBytesMax, is_all = ended_ && !is_long;
-    Cut cut = csv_ ? csv_cut(text, is_all) : json_cut(text);
-    if (csv_ && cut.searched > cut.length) differs_from_v0_3_ = true;
-    if (cut.length == kNoRecordEnd && (ended_ || is_long)) cut = {first_line_length(text), text.size()};
-    if (cut.length == kNoRecordEnd && is_long) return ErrorCode::message_too_large;
-    const size_t length = std::min(cut.length, rest.size());
+    RecordEnd end = csv_ ? csv_end(text, is_all) : json_end(text);
+    if (csv_ && end.searched > end.length) differs_from_v0_3_ = true;
+    if (end.length == kNoRecordEnd && (ended_ || is_long)) end = {first_line_length(text), text.size()};
+    if (end.length == kNoRecordEnd && is_long) return ErrorCode::message_too_large;
+    const size_t length = std::min(end.length, rest.size());
     if (!ended_ && length + 2 > rest.size()) {
       TRY(read_more());
       continue;
     }
     record_bytes_ += length;
-    vain_bytes_ += cut.searched - std::min(cut.searched, length);
+    vain_bytes_ += end.searched - std::min(end.searched, length);
     if (vain_bytes_ > kVainBytesBase + kVainBytesPerByte * record_bytes_) return ErrorCode::invalid_record;
     at_ += length;
     if (csv_ && length < rest.size()) at_ += rest.substr(length).starts_with("\r\n") ? 2 : 1;

@@ -38,17 +38,17 @@ class TextRecords {
   bool differs_from_v0_3() const { return differs_from_v0_3_; }
 
  private:
-  struct Cut {
+  struct RecordEnd {
     size_t length;
     size_t searched = 0;  // if the record is broken: how far its end was looked for
   };
 
   void skip_separators();
   /// The length of the first record; npos if it does not end within the text.
-  Cut csv_cut(std::string_view text, bool is_all) const;
+  RecordEnd csv_end(std::string_view text, bool is_all) const;
   /// For a record whose quotes are in order. Where it spans lines, these may still be rows between two stray quotes.
-  Cut checked_by_columns(std::string_view record, size_t fields) const;
-  Cut json_cut(std::string_view text) const;
+  RecordEnd checked_by_columns(std::string_view record, size_t fields) const;
+  RecordEnd json_end(std::string_view text) const;
   Status read_more();
 
   const CsvFormat* csv_;  // null: JSON

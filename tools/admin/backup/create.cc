@@ -19,7 +19,7 @@
 namespace weir::backup {
 namespace {
 
-constexpr int kCutsMax = 30;
+constexpr int kPointsMax = 30;
 constexpr size_t kPartitionsPerFetch = 500;
 
 /// An empty manifest if that backup is damaged or of another cluster.
@@ -44,18 +44,18 @@ Result<Manifest> base_of_increment(Repository& repository, const std::string& cl
 }
 
 /// Half a topic must not pass for a whole one.
-void leave_out_restores(Cut& cut) {
+void leave_out_restores(BackupPoint& point) {
   std::vector<std::string> restored;
-  for (const auto& [name, topic] : cut.catalog.topics)
+  for (const auto& [name, topic] : point.catalog.topics)
     if (topic.mark.starts_with(kRestoreMark)) restored.push_back(name);
   for (const std::string& name : restored) {
-    cut.notes.push_back({copy::Note::Level::differs, "topic", name, "left out, because it is being restored"});
-    cut.leave_out(name);
+    point.notes.push_back({copy::Note::Level::differs, "topic", name, "left out, because it is being restored"});
+    point.leave_out(name);
   }
 }
 
-/// Reads the logs up to a cut. The cluster does not wait for that: if it moves a leader, or removes records that the
-/// cut needs, another cut is taken. Little is left to read then.
+/// Reads the logs up to a point. The cluster does not wait for that: if it moves a leader, or removes records that the
+/// point needs, another point is taken. Little is left to read then.
 class BackupRun {
  public:
   BackupRun(client::Client& client, Repository& repository, std::string cluster_id, Manifest base, KnownDamage damage)
@@ -67,14 +67,14 @@ class BackupRun {
 
   Status read() {
     client::Patience pauses(INT32_MAX);
-    for (int cuts = 0; cuts < kCutsMax; ++cuts, pauses.pause()) {
+    for (int cuts = 0; cuts < kPointsMax; ++cuts, pauses.pause()) {
       TRY(repository_.advance("Taking a cut", 0, 0, 0));
-      TRY_ASSIGN(cut_, take_cut(client_));
-      leave_out_restores(cut_);
-      TRY(recorder_.aim_at(cut_));
+      TRY_ASSIGN(point_, take_point(client_));
+      leave_out_restores(point_);
+      TRY(recorder_.aim_at(point_));
       setbacks_.clear();
       done_ = total_ = 0;
-      for (const auto& [tp, range] : cut_.partitions) total_ += left_in(tp);
+      for (const auto& [tp, range] : point_.partitions) total_ += left_in(tp);
       TRY(read_partitions(true));
       if (setbacks_.empty()) TRY(read_partitions(false));
       if (setbacks_.empty()) {
@@ -85,15 +85,15 @@ class BackupRun {
     }
     TRY(save_unfinished());
     return manage::failed(
-        fmt::format("no backup was made in {} attempts: {}. The next run continues this one", kCutsMax,
+        fmt::format("no backup was made in {} attempts: {}. The next run continues this one", kPointsMax,
                     setbacks_.empty() ? "the target damages what it stores" : setbacks_.begin()->second));
   }
 
   Result<BackupSummary> finish(bool full) {
     TRY_ASSIGN(Manifest manifest, snapshot());
-    manifest.next_producer_id = cut_.next_producer_id;
-    manifest.catalog = copy::catalog_json(cut_.catalog);
-    TRY(cut_.own.save([&](std::string_view piece) -> Status {
+    manifest.next_producer_id = point_.next_producer_id;
+    manifest.catalog = copy::catalog_json(point_.catalog);
+    TRY(point_.own.save([&](std::string_view piece) -> Status {
       const Blob& blob = manifest.own_state.emplace_back(Blob::of(piece));
       if (!full && damage_.check(repository_, blob)) return {};
       TRY(repository_.put(blob, piece));
@@ -114,17 +114,17 @@ class BackupRun {
     TRY(repository_.write_index(std::move(numbers)));
     if (const Status removed = repository_.store().remove(kUnfinishedObject); !removed)
       repository_.watcher().warn("the backup is complete, but it cannot tidy up: " + manage::explain(removed.error()));
-    if (!cut_.deleted.empty())
+    if (!point_.deleted.empty())
       repository_.watcher().warn(fmt::format("{} deleted during the backup, and left out, such as {}",
-                                             manage::count_text(std::ssize(cut_.deleted), "topic"),
-                                             *cut_.deleted.begin()));
-    for (const copy::Note& note : cut_.notes) repository_.watcher().warn(note.line());
+                                             manage::count_text(std::ssize(point_.deleted), "topic"),
+                                             *point_.deleted.begin()));
+    for (const copy::Note& note : point_.notes) repository_.watcher().warn(note.line());
     return BackupSummary::of(manifest);
   }
 
  private:
   int64_t left_in(const TopicPartition& tp) const {
-    const Offset end = cut_.partitions.at(tp).end;
+    const Offset end = point_.partitions.at(tp).end;
     return end - recorder_.next_fetch(tp).value_or(end);
   }
 
@@ -139,18 +139,18 @@ class BackupRun {
     return {};
   }
 
-  /// A topic that cannot be read because it is gone is no reason for another cut.
+  /// A topic that cannot be read because it is gone is no reason for another point.
   Status leave_out_deleted() {
     if (setbacks_.empty()) return {};
     TRY_ASSIGN(const std::set<Uuid> present, topics_of_any_node(client_));
     for (const auto& [name, why] : std::exchange(setbacks_, {})) {
-      if (present.contains(cut_.catalog.topics.at(name).id)) {
+      if (present.contains(point_.catalog.topics.at(name).id)) {
         setbacks_[name] = why;
         continue;
       }
       TRY(recorder_.forget(name));
-      cut_.leave_out(name);
-      cut_.deleted.insert(name);
+      point_.leave_out(name);
+      point_.deleted.insert(name);
     }
     return {};
   }
@@ -158,7 +158,7 @@ class BackupRun {
   Status read_partitions(bool fleeting) {
     std::map<BrokerId, std::set<TopicPartition>> led;
     TRY(client_.metadata(std::nullopt));
-    for (const auto& [tp, range] : cut_.partitions) {
+    for (const auto& [tp, range] : point_.partitions) {
       if (fleeting_.contains(tp.topic) != fleeting || !recorder_.next_fetch(tp)) continue;
       if (const auto leader = client_.leader(tp))
         led[*leader].insert(tp);
@@ -186,17 +186,17 @@ class BackupRun {
     for (const TopicPartition& tp : unread) {
       if (++count > kPartitionsPerFetch) break;
       if (request.topics.empty() || request.topics.back().topic != tp.topic)
-        request.topics.push_back({tp.topic, cut_.catalog.topics.at(tp.topic).id, {}});
+        request.topics.push_back({tp.topic, point_.catalog.topics.at(tp.topic).id, {}});
       auto& wanted = request.topics.back().partitions.emplace_back();
       wanted.partition = tp.partition;
-      wanted.current_leader_epoch = cut_.partitions.at(tp).leader_epoch;
+      wanted.current_leader_epoch = point_.partitions.at(tp).leader_epoch;
       wanted.fetch_offset = *recorder_.next_fetch(tp);
       wanted.partition_max_bytes = 4 << 20;
     }
     return request;
   }
 
-  /// Takes out of `unread` what has reached the cut, and what cannot.
+  /// Takes out of `unread` what has reached the point, and what cannot.
   Status fetch(BrokerId leader, std::set<TopicPartition>& unread) {
     const wire::FetchRequest request = request_for(unread);
     const auto response = client_.call_node<wire::FetchRequest, wire::FetchResponse>(leader, request, 13);
@@ -243,7 +243,7 @@ class BackupRun {
 
   Result<Manifest> snapshot() {
     TRY_ASSIGN(Manifest manifest, recorder_.snapshot());
-    manifest.time_ms = cut_.time_ms;
+    manifest.time_ms = point_.time_ms;
     manifest.cluster_id = cluster_id_;
     return manifest;
   }
@@ -263,8 +263,8 @@ class BackupRun {
   const std::string cluster_id_;
   const KnownDamage damage_;
   Recorder recorder_;
-  Cut cut_;
-  std::map<std::string, std::string> setbacks_;  // by topic: why it cannot reach this cut
+  BackupPoint point_;
+  std::map<std::string, std::string> setbacks_;  // by topic: why it cannot reach this point
   std::set<std::string> fleeting_;               // topics that have outrun the reader, and are read first from then on
   int64_t done_ = 0, total_ = 0;                 // offsets
   int64_t unsaved_bytes_ = 0, save_after_bytes_ = 1 << 20, saved_ms_ = mono_clock_ms(), served_ms_ = 0;

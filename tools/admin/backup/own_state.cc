@@ -12,7 +12,7 @@
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/init_producer_id.h"
 #include "processor/monitor/alerting/stored_alerts.h"
-#include "tools/admin/backup/cut.h"
+#include "tools/admin/backup/backup_point.h"
 #include "tools/admin/backup/own_logs.h"
 #include "tools/admin/client/producer.h"
 #include "tools/admin/manage/errors.h"

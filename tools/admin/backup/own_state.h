@@ -11,7 +11,7 @@
 /// panels and paused targets. A backup holds it as a list of pieces (format.md).
 namespace weir::backup {
 
-/// As take_cut() has read it.
+/// As take_point() has read it.
 struct OwnState {
   using Put = std::function<Status(std::string_view piece)>;
   /// Calls `put` with each piece, of which there is at least one. Large state that has not changed gives equal pieces.

@@ -24,7 +24,7 @@ bool is_scattered(const SavedPartition& saved) {
 }
 
 /// A restore begins a new era (log/format.md), and may give a topic its old id with other records.
-bool may_continue(const SavedPartition& saved, const Cut::Range& range) {
+bool may_continue(const SavedPartition& saved, const BackupPoint::Range& range) {
   return saved.end <= range.end && saved.leader_epoch <= range.leader_epoch &&
          era_of(saved.leader_epoch) == era_of(range.leader_epoch);
 }
@@ -52,17 +52,17 @@ void Recorder::forget_packs(const std::vector<bool>& lost) {
   });
 }
 
-Status Recorder::aim_at(const Cut& cut) {
+Status Recorder::aim_at(const BackupPoint& point) {
   TRY(write_pack());
-  std::erase_if(manifest_.partitions, [&](const auto& entry) { return !cut.partitions.contains(entry.first); });
-  for (const auto& [tp, range] : cut.partitions) {
+  std::erase_if(manifest_.partitions, [&](const auto& entry) { return !point.partitions.contains(entry.first); });
+  for (const auto& [tp, range] : point.partitions) {
     SavedPartition& saved = manifest_.partitions[tp];
     Reading& reading = readings_[tp];
     reading.range = range;
     reading.confirmed = reading.confirmed && saved.leader_epoch == range.leader_epoch;
     saved.start = std::max(saved.start, range.start);
     std::erase_if(saved.extents, [&](const Extent& extent) { return extent.end <= saved.start; });
-    const Uuid& id = cut.catalog.topics.at(tp.topic).id;
+    const Uuid& id = point.catalog.topics.at(tp.topic).id;
     if (std::exchange(saved.topic_id, id) != id || saved.extents.empty() || !may_continue(saved, range)) restart(tp);
     saved.leader_epoch = range.leader_epoch;
   }
@@ -129,9 +129,9 @@ Result<bool> Recorder::take(const TopicPartition& tp, const Fetched& fetched) {
   if (!batches.status() || (batch && !batch->crc_matches()))
     return manage::failed(
         fmt::format("{} has a damaged batch at offset {}; see `weir health`", tp.to_string(), saved.end));
-  if (batch) saved.end = reading.range.end;  // a gap may lie before the cut
+  if (batch) saved.end = reading.range.end;  // a gap may lie before the point
   if (open_bytes_ >= pack_bytes_) TRY(write_pack());
-  // A value may have made way for one above the cut, or for one that a restore would abort.
+  // A value may have made way for one above the point, or for one that a restore would abort.
   return fetched.compacting <= reading.range.last_stable;
 }
 

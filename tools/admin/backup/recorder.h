@@ -3,19 +3,19 @@
 #include <optional>
 #include <string>
 
-#include "tools/admin/backup/cut.h"
+#include "tools/admin/backup/backup_point.h"
 #include "tools/admin/backup/damage.h"
 #include "tools/admin/backup/repository.h"
 
 namespace weir::backup {
 
-/// Brings the partitions of an earlier manifest up to a cut. It decides what of them still holds, says what to fetch,
+/// Brings the partitions of an earlier manifest up to a point. It decides what of them still holds, says what to fetch,
 /// and writes the batches into packs (format.md, "Increments").
 class Recorder {
  public:
   static constexpr size_t kPackBytes = size_t{8} << 20;
 
-  /// A response of the leader that the cut names. The offsets are those of log/partition_log.h.
+  /// A response of the leader that the point names. The offsets are those of log/partition_log.h.
   struct Fetched {
     ConstBytes batches{};
     Offset compacted = 0, compacting = 0, purged = 0;
@@ -24,23 +24,23 @@ class Recorder {
   /// It builds on no pack that is missing or known to be damaged.
   Recorder(Repository& repository, Manifest base, size_t pack_bytes = kPackBytes, const KnownDamage& damage = {});
 
-  /// May be called again with a later cut. What was read for the earlier one is kept.
-  Status aim_at(const Cut& cut);
+  /// May be called again with a later point. What was read for the earlier one is kept.
+  Status aim_at(const BackupPoint& point);
   /// Drops what was read of a topic that has been deleted.
   Status forget(const std::string& topic);
-  /// None if the partition has reached the cut.
+  /// None if the partition has reached the point.
   std::optional<Offset> next_fetch(const TopicPartition& tp) const;
-  /// False if compaction has removed something that this cut needs; a later cut does not need it.
+  /// False if compaction has removed something that this point needs; a later point does not need it.
   Result<bool> take(const TopicPartition& tp, const Fetched& fetched);
   /// Rewrites the packs of which less than half is in use, so that a few records do not keep many others in the
-  /// repository. False if one was damaged: its partitions are then to be read again, for a later cut.
+  /// repository. False if one was damaged: its partitions are then to be read again, for a later point.
   Result<bool> repack();
   /// Writes the open pack. Only packs and partitions are set in the result.
   Result<Manifest> snapshot();
 
  private:
   struct Reading {
-    Cut::Range range{};
+    BackupPoint::Range range{};
     bool confirmed = false;  // the leader's log continues the extents
     bool inherited = true;   // nothing was fetched in this run
   };

@@ -32,10 +32,10 @@ Status refuse_open_transactions(client::Client& client, const Truncation& plan) 
   Survey survey(client);
   Survey::Partitions held;
   Offsets before;
-  for (const Cut& cut : plan.cuts) {
-    if (cut.before <= cut.start) continue;
-    held.insert({plan.topic, cut.partition});
-    before[{plan.topic, cut.partition}] = cut.before;
+  for (const DeletedRange& range : plan.cuts) {
+    if (range.before <= range.start) continue;
+    held.insert({plan.topic, range.partition});
+    before[{plan.topic, range.partition}] = range.before;
   }
   do {
     for (const auto& [tp, stable] : survey.offsets(held, Survey::Position::last_stable))
@@ -60,7 +60,7 @@ Status refuse_open_transactions(client::Client& client, const Truncation& plan) 
 
 int64_t Truncation::records() const {
   int64_t total = 0;
-  for (const Cut& cut : cuts) total += cut.before - cut.start;
+  for (const DeletedRange& range : cuts) total += range.before - range.start;
   return total;
 }
 
@@ -72,7 +72,7 @@ Result<Truncation> plan_truncation(client::Client& client, const std::string& to
   if (request.cuts) {
     if (request.cuts->empty() || !numbers.empty() || !request.before.empty() || request.before_offset)
       return usage("`cuts` must be those of a preview, without other fields");
-    for (const Cut& cut : *request.cuts) numbers.push_back(cut.partition);
+    for (const DeletedRange& range : *request.cuts) numbers.push_back(range.partition);
   }
   TRY_ASSIGN(const auto partitions, select_partitions(client, topic, numbers));
   TRY(refuse_compacted(client, topic));
@@ -85,11 +85,11 @@ Result<Truncation> plan_truncation(client::Client& client, const std::string& to
       return usage(fmt::format("`{}` is before 1970", request.before));
     TRY_ASSIGN(before, offsets_at(client, end, request.before));
   }
-  for (const Cut& cut : request.cuts.value_or(std::vector<Cut>())) {
-    const TopicPartition tp{topic, cut.partition};
-    if (cut.before < 0 || cut.before > end[tp])
+  for (const DeletedRange& range : request.cuts.value_or(std::vector<DeletedRange>())) {
+    const TopicPartition tp{topic, range.partition};
+    if (range.before < 0 || range.before > end[tp])
       return usage(fmt::format("`before` must be an offset of {}, which ends at {}", tp.to_string(), end[tp]));
-    before[tp] = cut.before;
+    before[tp] = range.before;
   }
   Truncation plan{topic, {}};
   for (const TopicPartition& tp : partitions) {
@@ -104,9 +104,9 @@ Status truncate(client::Client& client, const Truncation& plan) {
   // Repeating the request is harmless, because it names its offsets.
   return client.retry([&]() -> Status {
     std::map<BrokerId, wire::DeleteRecordsRequest> by_leader;
-    for (const Cut& cut : plan.cuts) {
-      TRY_ASSIGN(const BrokerId leader, client.leader({plan.topic, cut.partition}));
-      entry_for(by_leader[leader].topics, plan.topic).partitions.push_back({cut.partition, cut.before});
+    for (const DeletedRange& range : plan.cuts) {
+      TRY_ASSIGN(const BrokerId leader, client.leader({plan.topic, range.partition}));
+      entry_for(by_leader[leader].topics, plan.topic).partitions.push_back({range.partition, range.before});
     }
     for (auto& [leader, request] : by_leader) {
       request.timeout_ms = client.options().connection.request_timeout_ms / 2;

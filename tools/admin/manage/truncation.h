@@ -9,7 +9,7 @@
 namespace weir::manage {
 
 /// The records [start, before) of a partition.
-struct Cut {
+struct DeletedRange {
   PartitionId partition = -1;
   Offset start = 0, before = -1;
   template <class V>
@@ -23,7 +23,7 @@ struct TruncateRequest {
   std::vector<int32_t> partitions;  // empty: all
   std::string before;               // a time, as parse_time_ms() reads it
   std::optional<int64_t> before_offset;
-  std::optional<std::vector<Cut>> cuts;  // those of a preview
+  std::optional<std::vector<DeletedRange>> cuts;  // those of a preview
   template <class V>
   void fields(V& v) const {
     v.field("partitions", partitions).field("before", before).field("before_offset", before_offset);
@@ -33,7 +33,7 @@ struct TruncateRequest {
 
 struct Truncation {
   std::string topic;
-  std::vector<Cut> cuts;
+  std::vector<DeletedRange> cuts;
   /// By offsets, so this includes the markers of transactions and what compaction has removed.
   int64_t records() const;
   template <class V>

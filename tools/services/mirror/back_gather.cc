@@ -233,7 +233,7 @@ Result<ReturnJob> BackGatherer::job_of(const TopicPartition& tp, const copy::Top
   ReturnProgress& progress = job.progress;
   TRY_ASSIGN(progress, read_note<ReturnProgress>(task_.state(), return_key(tp)));
   if (progress.landmarks.empty()) {
-    TRY_ASSIGN(const auto cut, read_note<CutNote>(task_.state(), cut_key(tp.topic)));
+    TRY_ASSIGN(const auto cut, read_note<CutoverNote>(task_.state(), cut_key(tp.topic)));
     progress.topic_id = cut.topic_id;
     progress.at = {run_.cut_of(tp), run_.cut_of(tp)};
     progress.landmarks = {progress.at};
@@ -251,7 +251,7 @@ Status BackGatherer::read_partitions(BackFacts& facts) {
   std::vector<TopicPartition> partitions;
   manage::Offsets known_there;
   for (auto& [name, topic] : facts.topics) {
-    TRY_ASSIGN(const auto cut, read_note<CutNote>(task_.state(), cut_key(name)));
+    TRY_ASSIGN(const auto cut, read_note<CutoverNote>(task_.state(), cut_key(name)));
     topic.recreated_here = !cut.topic_id.empty() && cut.topic_id != topic.here.id.to_string();
     for (PartitionId partition = 0; partition < topic.here.partitions; ++partition) {
       partitions.push_back({name, partition});
@@ -297,9 +297,9 @@ Status BackGatherer::read_partitions(BackFacts& facts) {
 }
 
 Result<BackGatherer::GroupsToSet> BackGatherer::await_groups(const copy::Topics& ours, const copy::Groups& here) {
-  std::map<std::string, CutNote> cuts;
+  std::map<std::string, CutoverNote> cuts;
   for (const auto& [topic, unused] : ours) {
-    TRY_ASSIGN(cuts[topic], read_note<CutNote>(task_.state(), cut_key(topic)));
+    TRY_ASSIGN(cuts[topic], read_note<CutoverNote>(task_.state(), cut_key(topic)));
   }
   for (const int64_t deadline = mono_clock_ms() + run_.timeout_ms();;) {
     TRY_ASSIGN(copy::Groups there, run_.groups(task_.source(), ours, false));

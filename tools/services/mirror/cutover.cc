@@ -117,10 +117,10 @@ class Cutover : public TaskRun {
     Change change;
     for (const auto& [topic, here] : moving) {
       (change.topics[topic] = task.state().topics.at(topic))->cut_ms = wall_clock_ms();
-      const CutNote note{here.id.to_string(), {positions[topic].begin(), positions[topic].end()}};
+      const CutoverNote note{here.id.to_string(), {positions[topic].begin(), positions[topic].end()}};
       change.notes[cut_key(topic)] = JsonWriter().value(note).take();
     }
-    for (const auto& [tp, end] : ends) change.topics.at(tp.topic)->cut.push_back({end});
+    for (const auto& [tp, end] : ends) change.topics.at(tp.topic)->forks.push_back({end});
     for (const Incident& earlier : incidents_of(task.state(), "written"))
       if (moving.contains(earlier.topic)) change.notes[earlier.key()] = std::nullopt;
     if (!has(Phase::cut) && !has(Phase::returning)) {

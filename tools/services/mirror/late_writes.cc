@@ -40,8 +40,8 @@ Result<std::optional<Offset>> first_late_write(const State& state, client::Clien
   if (!state.topics.contains(tp.topic)) return std::optional(from);
   const TopicState& topic = state.topics.at(tp.topic);
   TRY_ASSIGN(const auto returned, read_note<ReturnProgress>(state, return_key(tp)));
-  if (tp.partition < std::ssize(topic.cut) && topic.is_copy_of(source_id))
-    from = std::max({from, returned.at.source, topic.cut[static_cast<size_t>(tp.partition)].source_end});
+  if (tp.partition < std::ssize(topic.forks) && topic.is_copy_of(source_id))
+    from = std::max({from, returned.at.source, topic.forks[static_cast<size_t>(tp.partition)].source_end});
   ClientLog log(source, tp, kAtSource);
   for (LogCursor cursor(log, from, end);;) {
     TRY(cursor.next_batch());

@@ -28,7 +28,7 @@ struct TopicRecord {
         .field("source_id", source_id)
         .field("since_ms", topic.since_ms)
         .field("starts", topic.starts);
-    v.field("cut", topic.cut).field("cut_ms", topic.cut_ms).field("held", topic.held).field("gone", topic.gone);
+    v.field("cut", topic.forks).field("cut_ms", topic.cut_ms).field("held", topic.held).field("gone", topic.gone);
   }
 };
 

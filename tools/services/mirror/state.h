@@ -54,10 +54,10 @@ enum class Phase : uint8_t {
 };
 
 /// Where a partition's two logs part.
-struct Cut {
+struct ForkPoint {
   Offset source_end = 0;  // both sides are equal below it
 
-  bool operator==(const Cut&) const = default;
+  bool operator==(const ForkPoint&) const = default;
   template <class V>
   void fields(V& v) const {
     v.field("source_end", source_end);
@@ -66,8 +66,8 @@ struct Cut {
 
 struct TopicState {
   Phase phase = Phase::copying;
-  Uuid source_id{};        // zero: the source has no topic ids
-  std::vector<Cut> cut{};  // by partition, from Phase::cutting on
+  Uuid source_id{};                // zero: the source has no topic ids
+  std::vector<ForkPoint> forks{};  // by partition, from Phase::cutting on
   WallMillis cut_ms = 0;
   WallMillis since_ms = 0;       // when the mirror took the topic; nodes of release 0.3.0 need it
   std::vector<Offset> starts{};  // the source's log starts at that time, by partition

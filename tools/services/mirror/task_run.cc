@@ -48,15 +48,15 @@ bool TaskRun::has(Phase wanted) const {
 
 Offset TaskRun::cut_of(const TopicPartition& tp) const {
   if (!phase(tp.topic)) return 0;
-  const auto& cut = task.state().topics.at(tp.topic).cut;
-  return std::cmp_less(tp.partition, cut.size()) ? cut[static_cast<size_t>(tp.partition)].source_end : 0;
+  const auto& forks = task.state().topics.at(tp.topic).forks;
+  return std::cmp_less(tp.partition, forks.size()) ? forks[static_cast<size_t>(tp.partition)].source_end : 0;
 }
 
 Status TaskRun::set_phase(const copy::Topics& topics, Phase to, Change also) {
   for (const auto& [topic, unused] : topics) {
     TopicState state = phase(topic) ? task.state().topics.at(topic) : TopicState();
     state.phase = to;
-    if (to == Phase::copying) state.cut.clear();
+    if (to == Phase::copying) state.forks.clear();
     also.topics[topic] = std::move(state);
   }
   return task.save(also);
@@ -257,7 +257,7 @@ Result<Note> read_note(const State& state, const std::string& key) {
   const auto found = state.notes.find(key);
   return found == state.notes.end() ? Note() : JsonFields::parse<Note>(found->second, JsonFields::Check::types);
 }
-template Result<CutNote> read_note(const State&, const std::string&);
+template Result<CutoverNote> read_note(const State&, const std::string&);
 template Result<ResidentsNote> read_note(const State&, const std::string&);
 template Result<ReturnProgress> read_note(const State&, const std::string&);
 

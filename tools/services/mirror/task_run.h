@@ -92,7 +92,7 @@ class TaskRun {
 };
 
 /// The note `cutover/TOPIC`.
-struct CutNote {
+struct CutoverNote {
   std::string topic_id{};            // here
   std::vector<int64_t> positions{};  // from position_hashes() of each group at the cut, sorted
   void fields(auto& v) const { v.field("topic_id", topic_id).field("positions", positions); }

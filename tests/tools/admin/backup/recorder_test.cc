@@ -17,15 +17,15 @@ struct BackupRecorder : testing::Test {
   Manifest stored;
   std::optional<Recorder> recorder;
   std::string log = "abcd";
-  Cut cut{.catalog = {.topics = {{"t", {}}}}};
-  Cut::Range& range = cut.partitions[tp];
+  BackupPoint point{.catalog = {.topics = {{"t", {}}}}};
+  BackupPoint::Range& range = point.partitions[tp];
   Recorder::Fetched upkeep;
-  std::optional<Offset> open_from;  // the first offset of a transaction that is open at the cut
+  std::optional<Offset> open_from;  // the first offset of a transaction that is open at the point
 
   void aim() {
     range.end = std::ssize(log);
     range.last_stable = open_from.value_or(range.end);
-    ASSERT_TRUE(recorder->aim_at(cut));
+    ASSERT_TRUE(recorder->aim_at(point));
   }
   void begin(size_t pack_bytes = 100) {
     ASSERT_TRUE(repository.scan());
@@ -41,7 +41,7 @@ struct BackupRecorder : testing::Test {
   }
   /// What a restore would write.
   std::string finish() {
-    for (const auto& entry : cut.partitions)
+    for (const auto& entry : point.partitions)
       while (recorder->next_fetch(entry.first)) EXPECT_TRUE(fetch(entry.first));
     EXPECT_TRUE(recorder->repack().value());
     stored = decode_manifest(encode_manifest(recorder->snapshot().value())).value();
@@ -77,7 +77,7 @@ TEST_F(BackupRecorder, AnotherHistoryIsNeverChainedToOldRecords) {
   back_up("abcd");
   EXPECT_EQ(back_up("abXYe"), "abXYe");
   EXPECT_EQ(back_up("aZ"), "aZ");
-  cut.catalog.topics["t"].id = Uuid::from_random(1, 2);
+  point.catalog.topics["t"].id = Uuid::from_random(1, 2);
   EXPECT_EQ(back_up("bZc"), "bZc");
   range.leader_epoch = kEraEpochs;
   EXPECT_EQ(back_up("xyc"), "xyc");
@@ -165,11 +165,11 @@ TEST_F(BackupRecorder, ATrickleDoesNotGrowTheManifestForEver) {
 TEST_F(BackupRecorder, AFewRecordsDoNotKeepALargePack) {
   for (const bool damaged : {false, true}) {
     stored = {};
-    cut.catalog.topics["gone"];
-    cut.partitions[{"gone", 0}] = cut.partitions[{"gone", 1}] = {0, 4, 4};
+    point.catalog.topics["gone"];
+    point.partitions[{"gone", 0}] = point.partitions[{"gone", 1}] = {0, 4, 4};
     back_up("abcd", 1 << 20);
     const Blob shared = stored.packs.at(0);
-    cut.partitions.erase(cut.partitions.begin(), cut.partitions.find(tp));
+    point.partitions.erase(point.partitions.begin(), point.partitions.find(tp));
     begin(1 << 20);
     if (damaged) store.objects[shared.name()][0] ^= 1;
     EXPECT_EQ(recorder->repack().value(), !damaged);

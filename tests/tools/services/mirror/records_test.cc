@@ -44,7 +44,7 @@ TEST(MirrorRecords, HaveTheDocumentedForm) {
           .ok());
   EXPECT_TRUE(stored.replay("later/m", "?").ok());
   EXPECT_EQ(stored.mirrors["m"].definition.secrets.all["k"], "v");
-  EXPECT_EQ(stored.mirrors["m"].topics["t"].cut.at(0).source_end, 4);
+  EXPECT_EQ(stored.mirrors["m"].topics["t"].forks.at(0).source_end, 4);
 }
 
 TEST(MirrorRecords, ThatAreRefusedChangeNothing) {

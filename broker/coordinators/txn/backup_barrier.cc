@@ -1,4 +1,4 @@
-#include "broker/coordinators/txn/backup_cut.h"
+#include "broker/coordinators/txn/backup_barrier.h"
 
 #include <algorithm>
 
@@ -13,7 +13,7 @@ namespace {
 constexpr Duration kHoldPoll = std::chrono::milliseconds(2);
 
 /// Of the freeze, and of the waits for markers and for a node.
-Duration step_limit(const BackupCut::Request& request) { return std::chrono::milliseconds(request.lease_ms) / 4; }
+Duration step_limit(const BackupBarrier::Request& request) { return std::chrono::milliseconds(request.lease_ms) / 4; }
 
 int64_t hash_of_leaders(const replication::MetadataImage& image) {
   uint64_t hash = 0;
@@ -28,20 +28,20 @@ int64_t hash_of_leaders(const replication::MetadataImage& image) {
 
 }  // namespace
 
-void BackupCut::serve(Request request, const Reply<Response>& reply) {
+void BackupBarrier::serve(Request request, const Reply<Response>& reply) {
   request.lease_ms = std::clamp(request.lease_ms, 1, Request::kLeaseMsMax);
   if (request.step == Request::kHold) return hold_all(request, node_.runtime.now() + step_limit(request), reply);
   if (request.step != Request::kCut) return reply(answer(request));
   request.leaders = hash_of_leaders(node_.image());
-  ask_all(request, Request::kFreezeHere, [this, request, reply](Response cut) {
-    cut.time_ms = node_.runtime.wall_now();
-    ask_all(request, Request::kReleaseHere, [reply, cut = std::move(cut)](const Response& released) {
-      reply(cut.error_code == 0 && released.error_code != 0 ? released : cut);
+  ask_all(request, Request::kFreezeHere, [this, request, reply](Response point) {
+    point.time_ms = node_.runtime.wall_now();
+    ask_all(request, Request::kReleaseHere, [reply, point = std::move(point)](const Response& released) {
+      reply(point.error_code == 0 && released.error_code != 0 ? released : point);
     });
   });
 }
 
-void BackupCut::hold_all(Request request, MonoTime deadline, const Reply<Response>& reply) {
+void BackupBarrier::hold_all(Request request, MonoTime deadline, const Reply<Response>& reply) {
   request.leaders = hash_of_leaders(node_.image());
   ask_all(request, Request::kHoldHere, [=, this](const Response& held) {
     if (held.error_code == 0) return reply(held);
@@ -51,7 +51,7 @@ void BackupCut::hold_all(Request request, MonoTime deadline, const Reply<Respons
   });
 }
 
-void BackupCut::ask_all(Request request, int8_t step, const Reply<Response>& reply) {
+void BackupBarrier::ask_all(Request request, int8_t step, const Reply<Response>& reply) {
   request.step = step;
   const Gather<Response> all(lifetime_.guard(reply));
   *all = answer(request);
@@ -72,7 +72,7 @@ void BackupCut::ask_all(Request request, int8_t step, const Reply<Response>& rep
   all.seal();
 }
 
-BackupCut::Response BackupCut::answer(const Request& request) {
+BackupBarrier::Response BackupBarrier::answer(const Request& request) {
   Response out{.next_producer_id = node_.image().next_producer_id};
   Status done = request.step == Request::kHoldHere ? hold(request) : check_held(request);
   if (done && request.step == Request::kFreezeHere) {
@@ -85,10 +85,10 @@ BackupCut::Response BackupCut::answer(const Request& request) {
   return {error_number(done.code()), fmt::format("on node {}, {}", node_.node_id(), done.error().detail)};
 }
 
-Status BackupCut::hold(const Request& request) {
+Status BackupBarrier::hold(const Request& request) {
   if (!held_for_) {
     Response unused;
-    TRY(list_led(unused));  // no transaction should wait for a cut that cannot succeed
+    TRY(list_led(unused));  // no transaction should wait for a point that cannot succeed
     held_for_ = request.id;
     coordinators_changed_ = false;
     node_.runtime.arm_in(lease_, std::chrono::milliseconds(request.lease_ms));
@@ -102,14 +102,14 @@ Status BackupCut::hold(const Request& request) {
   return {};
 }
 
-Status BackupCut::check_held(const Request& request) const {
+Status BackupBarrier::check_held(const Request& request) const {
   if (held_for_ != request.id) return Error(ErrorCode::request_timed_out, "backup", "the cut has taken too long");
   if (coordinators_changed_ || request.leaders != hash_of_leaders(node_.image()))
     return Error(ErrorCode::not_leader_or_follower, "backup", "topics or their leaders are changing");
   return {};
 }
 
-Status BackupCut::list_led(Response& out) const {
+Status BackupBarrier::list_led(Response& out) const {
   for (const auto& [name, topic] : node_.image().topics) {
     for (PartitionId p = 0; p < std::ssize(topic->partitions); ++p) {
       const BrokerId leader = topic->partitions[static_cast<size_t>(p)].leader;
@@ -125,9 +125,9 @@ Status BackupCut::list_led(Response& out) const {
   return {};
 }
 
-bool BackupCut::holds_markers() const { return held_for_ && !faults().cut_without_hold; }
+bool BackupBarrier::holds_markers() const { return held_for_ && !faults().cut_without_hold; }
 
-void BackupCut::release() {
+void BackupBarrier::release() {
   node_.runtime.disarm(lease_);
   held_for_.reset();
   node_.replicas.set_frozen(false);

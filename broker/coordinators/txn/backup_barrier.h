@@ -14,16 +14,16 @@ namespace weir::broker {
 ///    none. The command now reads the groups' offsets.
 /// 2. Freeze. Each node tells its high watermarks, and stops raising them.
 /// 3. Release, as soon as all have answered. There was a moment at which all high watermarks were as told, so whatever
-///    was written because of a committed record is in the cut only with that record. Jobs need no more than that.
+///    was written because of a committed record is in the point only with that record. Jobs need no more than that.
 ///
-/// A node ends hold and freeze by itself when their lease is over. That voids the cut, and so does a new transaction
+/// A node ends hold and freeze by itself when their lease is over. That voids the point, and so does a new transaction
 /// coordinator, or any new leader during the freeze. Lives on the event loop.
-class BackupCut {
+class BackupBarrier {
  public:
   using Request = wire::WeirBackupRequest;
   using Response = wire::WeirBackupResponse;
 
-  explicit BackupCut(Services& node) : node_(node), polls_(node.runtime) {}
+  explicit BackupBarrier(Services& node) : node_(node), polls_(node.runtime) {}
   /// Takes all steps but kUsers. Errors: request_timed_out if a longer lease may help, and others that may pass.
   void serve(Request request, const Reply<Response>& reply);
   bool holds_markers() const;

@@ -1,4 +1,4 @@
-#include "tools/admin/backup/cut.h"
+#include "tools/admin/backup/backup_point.h"
 
 #include <fmt/format.h>
 
@@ -13,20 +13,20 @@
 namespace weir::backup {
 namespace {
 
-using CutRequest = wire::WeirBackupRequest;
+using BarrierRequest = wire::WeirBackupRequest;
 
 constexpr int32_t kFirstLeaseMs = 2000;
-constexpr int kCutPatienceMs = 60'000, kCutPauseMsMax = 2000;
+constexpr int kPointPatienceMs = 60'000, kPointPauseMsMax = 2000;
 
-Result<wire::WeirBackupResponse> ask_for_cut(client::Client& client, const CutRequest& request) {
+Result<wire::WeirBackupResponse> ask_for_point(client::Client& client, const BarrierRequest& request) {
   TRY_ASSIGN(client::Connection * node, client.any());
-  if (!node->has_api(CutRequest::kApiKey)) {
+  if (!node->has_api(BarrierRequest::kApiKey)) {
     return manage::failed(
         "this cluster is not Weir, or runs a release without backups; upgrade it, or copy it with "
         "`weir mirror`",
         ErrorCode::unsupported_version);
   }
-  TRY_ASSIGN(auto response, (node->call<CutRequest, wire::WeirBackupResponse>(request)));
+  TRY_ASSIGN(auto response, (node->call<BarrierRequest, wire::WeirBackupResponse>(request)));
   const auto code = static_cast<ErrorCode>(response.error_code);
   if (auth::is_denial(code)) {
     return manage::failed(
@@ -52,26 +52,26 @@ bool has_topic(const copy::Topics& topics, const std::string& name, const Uuid& 
   return topic != topics.end() && topic->second.id == id;
 }
 
-/// The topics of the cut that still exist. What is created or deleted meanwhile does not concern the others.
-Status add_topics(client::Client& client, Cut& cut, const wire::WeirBackupResponse& ends) {
+/// The topics of the point that still exist. What is created or deleted meanwhile does not concern the others.
+Status add_topics(client::Client& client, BackupPoint& point, const wire::WeirBackupResponse& ends) {
   copy::Notes unread;
   TRY_ASSIGN(copy::Topics described, copy::read_topics(client, {}, unread));
   std::optional<std::set<Uuid>> present;
   for (const auto& p : ends.partitions) {
     if (p.partition != 0) continue;
     if (is_internal_topic(p.topic)) {
-      cut.catalog.internal_topic_ids.push_back(p.topic_id.to_string());
+      point.catalog.internal_topic_ids.push_back(p.topic_id.to_string());
       continue;
     }
     if (has_topic(described, p.topic, p.topic_id)) {
-      cut.catalog.topics.insert(described.extract(p.topic)).position->second.partitions = 0;
+      point.catalog.topics.insert(described.extract(p.topic)).position->second.partitions = 0;
       continue;
     }
     if (!present) {
       TRY_ASSIGN(present, topics_of_any_node(client));
     }
     if (!present->contains(p.topic_id)) {
-      cut.deleted.insert(p.topic);
+      point.deleted.insert(p.topic);
     } else {
       std::erase_if(unread, [&](const copy::Note& note) { return note.name != p.topic; });
       TRY(complete_for_now(unread));
@@ -81,62 +81,63 @@ Status add_topics(client::Client& client, Cut& cut, const wire::WeirBackupRespon
   return {};
 }
 
-void add_ranges(Cut& cut, const wire::WeirBackupResponse& ends) {
+void add_ranges(BackupPoint& point, const wire::WeirBackupResponse& ends) {
   for (const auto& p : ends.partitions) {
-    const auto topic = cut.catalog.topics.find(p.topic);
-    if (topic == cut.catalog.topics.end()) continue;
+    const auto topic = point.catalog.topics.find(p.topic);
+    if (topic == point.catalog.topics.end()) continue;
     ++topic->second.partitions;
-    cut.partitions[{p.topic, p.partition}] = {p.start, p.last_stable, p.end, p.leader_epoch};
+    point.partitions[{p.topic, p.partition}] = {p.start, p.last_stable, p.end, p.leader_epoch};
   }
-  for (auto& [name, group] : cut.catalog.groups) {
-    std::erase_if(group.offsets, [&](const auto& offset) { return !cut.partitions.contains(offset.first); });
-    for (auto& [tp, position] : group.offsets) position.offset = std::min(position.offset, cut.partitions.at(tp).end);
+  for (auto& [name, group] : point.catalog.groups) {
+    std::erase_if(group.offsets, [&](const auto& offset) { return !point.partitions.contains(offset.first); });
+    for (auto& [tp, position] : group.offsets) position.offset = std::min(position.offset, point.partitions.at(tp).end);
   }
   std::vector<std::string> mirrored;
-  for (const auto& [name, topic] : cut.catalog.topics)
+  for (const auto& [name, topic] : point.catalog.topics)
     if (is_inbound_copy(topic.mark) && !topic.mark.starts_with(kRestoreMark)) mirrored.push_back(name);
   if (!mirrored.empty())
-    cut.notes.push_back(
+    point.notes.push_back(
         {copy::Note::Level::differs, "topic",
          mirrored.front() + (mirrored.size() > 1 ? fmt::format(" and {} more", mirrored.size() - 1) : ""),
          "it is still being copied, so a transaction may have reached only some of its partitions"});
 }
 
-Result<Cut> try_cut(client::Client& client, OwnLogs& logs, int32_t lease_ms) {
-  Cut cut;
+Result<BackupPoint> try_point(client::Client& client, OwnLogs& logs, int32_t lease_ms) {
+  BackupPoint point;
   TRY(logs.catch_up(client));
-  // A trial, so that no transaction waits for connections, or for a cut that will fail.
+  // A trial, so that no transaction waits for connections, or for a point that will fail.
   copy::Notes trial;
   TRY_ASSIGN(const copy::Groups known, copy::read_groups(client, {}, trial));
   TRY(complete_for_now(trial));
 
   const auto id = load_be<int64_t>(as_bytes(auth::secret_bytes(8)).data());
-  TRY(ask_for_cut(client, {CutRequest::kHold, id, lease_ms}));
-  auto groups = copy::read_groups(client, {.known = &known}, cut.notes);
-  TRY_ASSIGN(const auto taken, ask_for_cut(client, {CutRequest::kCut, id, lease_ms}));
-  TRY_ASSIGN(cut.catalog.groups, std::move(groups));
-  cut.time_ms = taken.time_ms;
-  cut.next_producer_id = taken.next_producer_id;
+  TRY(ask_for_point(client, {BarrierRequest::kHold, id, lease_ms}));
+  auto groups = copy::read_groups(client, {.known = &known}, point.notes);
+  TRY_ASSIGN(const auto taken, ask_for_point(client, {BarrierRequest::kCut, id, lease_ms}));
+  TRY_ASSIGN(point.catalog.groups, std::move(groups));
+  point.time_ms = taken.time_ms;
+  point.next_producer_id = taken.next_producer_id;
 
   std::map<TopicPartition, Offset> ends;
   for (const auto& p : taken.partitions) ends[{p.topic, p.partition}] = p.end;
   TRY(logs.read_to(client, ends, true));
-  TRY(complete_for_now(cut.notes));
-  TRY(add_topics(client, cut, taken));
-  add_ranges(cut, taken);
-  return cut;
+  TRY(complete_for_now(point.notes));
+  TRY(add_topics(client, point, taken));
+  add_ranges(point, taken);
+  return point;
 }
 
-Result<Cut> cut_patiently(client::Client& client, OwnLogs& logs) {
-  client::Patience patience(std::max(kCutPatienceMs, client.options().retry_ms), kCutPauseMsMax, client.options().stop);
+Result<BackupPoint> take_point_patiently(client::Client& client, OwnLogs& logs) {
+  client::Patience patience(std::max(kPointPatienceMs, client.options().retry_ms), kPointPauseMsMax,
+                            client.options().stop);
   for (int32_t lease_ms = kFirstLeaseMs;; client.forget_leaders()) {
-    Result<Cut> cut = try_cut(client, logs, lease_ms);
-    if (cut || !error_is_retriable(cut.code())) return cut;
+    Result<BackupPoint> point = try_point(client, logs, lease_ms);
+    if (point || !error_is_retriable(point.code())) return point;
     if (!patience.pause()) {
-      return manage::failed("no consistent state could be read: " + manage::explain(cut.error()) +
+      return manage::failed("no consistent state could be read: " + manage::explain(point.error()) +
                             "; see `weir health`");
     }
-    if (cut.code() == ErrorCode::request_timed_out) lease_ms = std::min(2 * lease_ms, CutRequest::kLeaseMsMax);
+    if (point.code() == ErrorCode::request_timed_out) lease_ms = std::min(2 * lease_ms, BarrierRequest::kLeaseMsMax);
   }
 }
 
@@ -155,7 +156,7 @@ Result<std::set<Uuid>> topics_of_any_node(client::Client& client) {
   return ids;
 }
 
-void Cut::leave_out(const std::string& topic) {
+void BackupPoint::leave_out(const std::string& topic) {
   const auto is_in_topic = [&](const auto& entry) { return entry.first.topic == topic; };
   std::erase_if(partitions, is_in_topic);
   for (auto& [name, group] : catalog.groups) std::erase_if(group.offsets, is_in_topic);
@@ -163,20 +164,20 @@ void Cut::leave_out(const std::string& topic) {
 }
 
 Result<std::vector<wire::UserScramCredentialRecord>> read_credentials(client::Client& client) {
-  TRY_ASSIGN(auto response, client.retry([&] { return ask_for_cut(client, {CutRequest::kUsers}); }));
+  TRY_ASSIGN(auto response, client.retry([&] { return ask_for_point(client, {BarrierRequest::kUsers}); }));
   return std::move(response.users);
 }
 
-Result<Cut> take_cut(client::Client& client) {
+Result<BackupPoint> take_point(client::Client& client) {
   TRY_ASSIGN(const auto credentials, read_credentials(client));
   const auto logs = std::make_shared<OwnLogs>();
-  TRY(logs->catch_up(client));  // little is then left to read after the cut, when a log may shrink at any time
-  TRY_ASSIGN(Cut cut, cut_patiently(client, *logs));
+  TRY(logs->catch_up(client));  // little is then left to read after the point, when a log may shrink at any time
+  TRY_ASSIGN(BackupPoint point, take_point_patiently(client, *logs));
   // A schema is registered before its records are written, so a later list lacks none.
   const schema::RegistryClient registry(client::registry_transport(client.options()));
-  TRY_ASSIGN(cut.catalog.schemas, copy::read_schemas(registry, cut.notes));
-  TRY_ASSIGN(cut.catalog.access, copy::read_access(client, cut.notes));
-  TRY(copy::refuse_notes(cut.notes, copy::Note::Level::missing));
+  TRY_ASSIGN(point.catalog.schemas, copy::read_schemas(registry, point.notes));
+  TRY_ASSIGN(point.catalog.access, copy::read_access(client, point.notes));
+  TRY(copy::refuse_notes(point.notes, copy::Note::Level::missing));
 
   TRY_ASSIGN(const auto settings,
              client.retry([&] { return manage::describe_settings(client, manage::Resource::broker, ""); }));
@@ -186,10 +187,11 @@ Result<Cut> take_cut(client::Client& client) {
   for (const auto& credential : credentials)
     entries.push_back({"user", credential.name, std::string(as_string(wire::encode_versioned(credential, 0)))});
   processor::OffsetsById unstable;
-  for (const auto& [tp, range] : cut.partitions)
-    if (range.last_stable < range.end) unstable[{cut.catalog.topics.at(tp.topic).id, tp.partition}] = range.last_stable;
-  cut.own.save = [logs, entries, unstable](const OwnState::Put& put) { return logs->save(entries, put, unstable); };
-  return cut;
+  for (const auto& [tp, range] : point.partitions)
+    if (range.last_stable < range.end)
+      unstable[{point.catalog.topics.at(tp.topic).id, tp.partition}] = range.last_stable;
+  point.own.save = [logs, entries, unstable](const OwnState::Put& put) { return logs->save(entries, put, unstable); };
+  return point;
 }
 
 }  // namespace weir::backup

@@ -9,10 +9,10 @@
 
 namespace weir::backup {
 
-/// What a cluster had committed at one moment (broker/coordinators/txn/backup_cut.h). A transaction has its markers
+/// What a cluster had committed at one moment (broker/coordinators/txn/backup_barrier.h). A transaction has its markers
 /// below the ends of all its partitions and its offsets in the groups, or neither. So a restore aborts those that are
 /// open.
-struct Cut {
+struct BackupPoint {
   struct Range {
     Offset start = 0, last_stable = 0, end = 0;
     LeaderEpoch leader_epoch = 0;
@@ -23,7 +23,7 @@ struct Cut {
   std::map<TopicPartition, Range> partitions{};  // of the catalog's topics
   OwnState own{};
   copy::Notes notes{};              // for the user
-  std::set<std::string> deleted{};  // topics that were left out, because they were deleted after the cut
+  std::set<std::string> deleted{};  // topics that were left out, because they were deleted after the point
 
   /// Takes a topic out, with the groups' offsets in it.
   void leave_out(const std::string& topic);
@@ -33,7 +33,7 @@ struct Cut {
 Result<std::set<Uuid>> topics_of_any_node(client::Client& client);
 
 /// Tries again while leaders change. Fails if anything would be missing, as for want of a right.
-Result<Cut> take_cut(client::Client& client);
+Result<BackupPoint> take_point(client::Client& client);
 /// Their stored keys. Fails unless the cluster has backups, and the user may see all of it.
 Result<std::vector<wire::UserScramCredentialRecord>> read_credentials(client::Client& client);
 
