@@ -1,7 +1,7 @@
 #pragma once
 #include "base/wire/codec.h"
 #include "base/wire/layout.h"
-#include "base/wire/outcomes.h"
+#include "base/wire/response_errors.h"
 
 /// Definitions of the templates of codec.h, included only by the files that instantiate them
 /// (messages/instantiate_*.cc), so that a message's header stays cheap.

@@ -58,7 +58,7 @@ class Layout {
     size_t offset;  // in the structure
     TaggedFacet facet;
   };
-  /// What a field says about the outcome of a request (outcomes.h).
+  /// What a field says about the outcome of a request (response_errors.h).
   enum class Role : uint8_t { topic, topic_id, group, message, error, nested_errors };
   struct FieldRole {
     Role role;

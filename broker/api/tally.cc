@@ -48,7 +48,7 @@ void count_churn(const ApiRequest& request, Churn::Of of) {
 
 /// The equal errors of one topic in a response.
 struct TopicErrors {
-  wire::Outcome first;
+  wire::ResponseError first;
   int64_t count = 0;
 };
 
@@ -205,7 +205,7 @@ void Tally::add_outcomes(Connection& connection, const wire::Layout& layout, con
   std::map<ErrorCode, int64_t> unnamed;
   std::vector<std::string_view> served;  // topics
   std::string_view group = group_;
-  const auto collect = [&](wire::Outcome outcome) {
+  const auto collect = [&](wire::ResponseError outcome) {
     if (!outcome.group.empty()) group = outcome.group;
     if (outcome.code == ErrorCode::none && !awaits_success) return;
     outcome.group = group;
@@ -219,7 +219,7 @@ void Tally::add_outcomes(Connection& connection, const wire::Layout& layout, con
       if (known.first.code == outcome.code && known.first.topic == outcome.topic) return void(++known.count);
     errors.size() < kNamedErrorsMax ? errors.push_back({outcome, 1}) : void(++unnamed[outcome.code]);
   };
-  wire::visit_outcomes(layout, response, version_, std::cref(collect));
+  wire::visit_response_errors(layout, response, version_, std::cref(collect));
 
   const wire::ApiRow& row = *wire::find_api(api_);
   const auto api = static_cast<wire::ApiKey>(api_);

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/wire/outcomes.h"
+#include "base/wire/response_errors.h"
 #include "broker/api/handlers.h"
 
 namespace weir::broker {

@@ -118,26 +118,26 @@ Status act_on_mirror(const MirrorArgs& args, Command& command) {
   ClusterOptions cluster = args.cluster;
   cluster.timeout_s = std::max(cluster.timeout_s, 10);  // a shorter one is meant for the task, and not for each poll
   TRY_ASSIGN(client::Client client, connect(cluster));
-  TRY_ASSIGN(mirror::Outcome outcome, run_mirror_task(client, args.name, command.name(), order));
+  TRY_ASSIGN(mirror::TaskSummary summary, run_mirror_task(client, args.name, command.name(), order));
   // A node of release 0.3.0 would refuse the field, and has no such objection.
-  if (args.yes && std::ranges::count(outcome.objections, "--yes", &copy::Objection::option) > 0) {
+  if (args.yes && std::ranges::count(summary.objections, "--yes", &copy::Objection::option) > 0) {
     order.options.yes = true;
-    TRY_ASSIGN(outcome, run_mirror_task(client, args.name, command.name(), order));
+    TRY_ASSIGN(summary, run_mirror_task(client, args.name, command.name(), order));
   }
   if (args.cluster.json) {
     JsonWriter json;
-    outcome.fields(json.begin_object().field("mirror", args.name).field("ok", outcome.problems.empty()));
+    summary.fields(json.begin_object().field("mirror", args.name).field("ok", summary.problems.empty()));
     fmt::print("{}\n", json.end_object().text());
   } else {
     if (args.options.dry_run)
-      for (const std::string& step : outcome.steps) print_mirror_line(stdout, "Plan: ", step);
-    for (const std::string& warning : outcome.warnings) print_mirror_line(stderr, "Warning: ", warning);
-    for (const std::string& problem : outcome.problems) print_mirror_line(stdout, "Problem: ", problem);
-    for (const std::string& line : outcome.lines) print_mirror_line(stdout, "", line);
+      for (const std::string& step : summary.steps) print_mirror_line(stdout, "Plan: ", step);
+    for (const std::string& warning : summary.warnings) print_mirror_line(stderr, "Warning: ", warning);
+    for (const std::string& problem : summary.problems) print_mirror_line(stdout, "Problem: ", problem);
+    for (const std::string& line : summary.lines) print_mirror_line(stdout, "", line);
   }
-  if (outcome.problems.empty()) return {};
+  if (summary.problems.empty()) return {};
   return failed(
-      fmt::format("mirror {} has ended with {}", command.name(), count_text(std::ssize(outcome.problems), "problem")));
+      fmt::format("mirror {} has ended with {}", command.name(), count_text(std::ssize(summary.problems), "problem")));
 }
 
 }  // namespace

@@ -41,8 +41,8 @@ Result<std::string> call_mirrors(client::Client& client, const char* method, con
   return manage::failed("this cluster runs a release without mirrors; upgrade it first", ErrorCode::unsupported);
 }
 
-Result<mirror::Outcome> run_mirror_task(client::Client& client, const std::string& name, const std::string& action,
-                                        mirror::Order order) {
+Result<mirror::TaskSummary> run_mirror_task(client::Client& client, const std::string& name, const std::string& action,
+                                            mirror::Order order) {
   struct sigaction once {};
   once.sa_handler = [](int) { g_mirror_interrupted = true; };
   once.sa_flags = static_cast<int>(SA_RESETHAND);
@@ -58,10 +58,10 @@ Result<mirror::Outcome> run_mirror_task(client::Client& client, const std::strin
     const auto task = follow_task(client, name, std::move(json), progress);
     if (task.code() == ErrorCode::resource_not_found) continue;
     if (!task) return task.error();
-    if (task->outcome) return *task->outcome;
+    if (task->summary) return *task->summary;
     const auto code = static_cast<ErrorCode>(task->error_code);
     if (again && action == "stop" && code == ErrorCode::not_found)
-      return mirror::Outcome{{fmt::format("Mirror {} is stopped.", name)}};
+      return mirror::TaskSummary{{fmt::format("Mirror {} is stopped.", name)}};
     // A source that cannot be reached at the start is most likely a wrong address.
     if (!patience)
       patience.emplace(

@@ -36,10 +36,10 @@ bool TopicPatterns::up_to_date(const std::string& pattern) {
 
 void TopicPatterns::refresh(const std::vector<std::string>& patterns, const std::string& brought, Done done) {
   constexpr Duration kPatience = std::chrono::milliseconds(200);
-  struct Outcome {
+  struct FirstFailure {
     Status status;
   };
-  const Gather<Outcome> all([done = std::move(done)](const Outcome& outcome) { done(outcome.status); });
+  const Gather<FirstFailure> all([done = std::move(done)](const FirstFailure& failure) { done(failure.status); });
   for (const std::string& pattern : patterns) {
     const bool unproven = pattern == brought && !topics(pattern);
     auto ended = [unproven, part = all.part(), first = std::make_shared<bool>(true)](const Status& status) {

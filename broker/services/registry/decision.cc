@@ -62,7 +62,7 @@ std::span<const Operation> Decision::operations() {
   return kAll;
 }
 
-Outcome Decision::make(const Operation& operation) {
+PendingReply Decision::make(const Operation& operation) {
   Body body = decide(operation);
   if (body) return {{200, std::move(*body)}, std::move(records_)};
   const int code = code_ != 0                                  ? code_

@@ -7,7 +7,7 @@
 namespace weir::broker::registry {
 
 /// The reply holds once the records are committed.
-struct Outcome {
+struct PendingReply {
   service::Reply reply;
   SchemaTable::Records records{};
 };
@@ -29,7 +29,7 @@ class Decision {
 
   Decision(const SchemaTable& table, const service::Request& request, size_t table_bytes_max)
       : table_(table), request_(request), rights_(table, request.rights), table_bytes_max_(table_bytes_max) {}
-  Outcome make(const Operation& operation);
+  PendingReply make(const Operation& operation);
   /// Whether the request is for a known id, and takes so little work that the event loop may do it.
   bool is_quick(const Operation& operation) const;
 

@@ -206,34 +206,34 @@ void SchemaRegistry::decide(const CallPtr& call) {
   deciding_ = service::FaultScope::make(node_.runtime,
                                         "schema request " + json_text(call->request->path.substr(0, 200)));
   decide_until_ = node_.runtime.now() + kDecisionTimeMax;
-  const auto outcome = std::make_shared<Outcome>();
+  const auto pending = std::make_shared<PendingReply>();
   work_.run(
-      [outcome, subject = deciding_, table = table_, request = call->request, &operation = call->operation,
+      [pending, subject = deciding_, table = table_, request = call->request, &operation = call->operation,
        limit = table_bytes_max()] {
-        const Status made = subject->attempt([&] { *outcome = Decision(*table, *request, limit).make(operation); });
+        const Status made = subject->attempt([&] { *pending = Decision(*table, *request, limit).make(operation); });
         if (subject->overdue)
-          *outcome = {service::registry_refusal(
+          *pending = {service::registry_refusal(
               50002, "The request takes too long; simplify the schema, or delete old versions")};
         else if (!made)
-          *outcome = {service::registry_refusal(500, made.error().detail)};
+          *pending = {service::registry_refusal(500, made.error().detail)};
       },
-      [this, call, outcome, table = table_, decided_at = applied_] {
+      [this, call, pending, table = table_, decided_at = applied_] {
         deciding_ = nullptr;
         if (stopped_) return std::exchange(stopped_, nullptr)();
-        table == table_ ? carry_out(call, std::move(*outcome), decided_at) : retry(call);
+        table == table_ ? carry_out(call, std::move(*pending), decided_at) : retry(call);
         wake();
       });
 }
 
-void SchemaRegistry::carry_out(const CallPtr& call, Outcome outcome, Offset decided_at) {
-  if (!call->end && outcome.reply.status != 200) return retry(call);
-  if (outcome.records.empty()) return finish(call, std::move(outcome.reply));
+void SchemaRegistry::carry_out(const CallPtr& call, PendingReply pending, Offset decided_at) {
+  if (!call->end && pending.reply.status != 200) return retry(call);
+  if (pending.records.empty()) return finish(call, std::move(pending.reply));
   if (node_.weir_version() < kLevel0_3) {
     // A new cluster reaches its level within moments.
     if (node_.runtime.now() + kReadWait < call->until) return retry(call);
     return finish(call, service::registry_refusal(501, "The schema registry needs weir.version 3: upgrade all nodes"));
   }
-  if (log_.leads() && decided_at == log_.log_end_offset()) return write(call, outcome);
+  if (log_.leads() && decided_at == log_.log_end_offset()) return write(call, pending);
   const BrokerId leader = node_.leader({kSchemasTopic, 0});
   if (leader != kNoBroker && leader != node_.node_id() && !call->forwarded) return forward(call, leader);
   if (!node_.topic(kSchemasTopic) && !std::exchange(creating_, true))
@@ -242,10 +242,10 @@ void SchemaRegistry::carry_out(const CallPtr& call, Outcome outcome, Offset deci
 }
 
 /// Uncompressed records are in the log at once, so no other decision is carried out until they are replayed.
-void SchemaRegistry::write(const CallPtr& call, const Outcome& outcome) {
+void SchemaRegistry::write(const CallPtr& call, const PendingReply& pending) {
   call->stage = Call::Stage::writing;
   call->sent_to = node_.node_id();
-  const auto written = [this, call, reply = outcome.reply](const Status& status) {
+  const auto written = [this, call, reply = pending.reply](const Status& status) {
     const service::Request& r = *call->request;
     const bool refused = status.code() == ErrorCode::not_enough_replicas;
     if (const auto& audit = node_.services().audit; audit && !refused) {
@@ -262,7 +262,7 @@ void SchemaRegistry::write(const CallPtr& call, const Outcome& outcome) {
     if (call->sent_to != node_.node_id()) return;
     on_written(call, status ? reply : refused ? Result<service::Reply>(unavailable()) : status.error());
   };
-  log_.write(outcome.records, lifetime_.guard(written), wire::Compression::none);
+  log_.write(pending.records, lifetime_.guard(written), wire::Compression::none);
 }
 
 void SchemaRegistry::forward(const CallPtr& call, BrokerId leader) {

@@ -37,8 +37,8 @@ class SchemaRegistry final : public service::Service, private service::StateLog:
   void apply_records();
   CallPtr next_to_decide() const;
   void decide(const CallPtr& call);
-  void carry_out(const CallPtr& call, Outcome outcome, Offset decided_at);
-  void write(const CallPtr& call, const Outcome& outcome);
+  void carry_out(const CallPtr& call, PendingReply pending, Offset decided_at);
+  void write(const CallPtr& call, const PendingReply& pending);
   void forward(const CallPtr& call, BrokerId leader);
   void on_written(const CallPtr& call, const Result<service::Reply>& reply);
   size_t table_bytes_max() const { return static_cast<size_t>(node_.config.weir_schemas_memory_bytes); }

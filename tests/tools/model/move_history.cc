@@ -85,10 +85,10 @@ class MoveHistory {
     order.options.quiet_ms = 1000;
     order.options.timeout_ms = 30'000;
     const auto run = [this, action, order](client::Client& client) -> Status {
-      TRY_ASSIGN(const mirror::Outcome outcome, cli::run_mirror_task(client, "old", action, order));
-      for (const std::string& warning : outcome.warnings) scene_.note("warning: " + warning);
-      if (outcome.problems.empty()) return {};
-      return manage::failed(fmt::to_string(fmt::join(outcome.problems, " ")));
+      TRY_ASSIGN(const mirror::TaskSummary summary, cli::run_mirror_task(client, "old", action, order));
+      for (const std::string& warning : summary.warnings) scene_.note("warning: " + warning);
+      if (summary.problems.empty()) return {};
+      return manage::failed(fmt::to_string(fmt::join(summary.problems, " ")));
     };
     std::string typed = options.topics.empty() ? "" : "--topics " + options.topics;
     if (options.force) typed += "--force";

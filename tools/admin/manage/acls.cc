@@ -49,9 +49,9 @@ Status check_takes_ranges(client::Connection& node) {
 }
 
 /// A creation and a filter have the same fields. Both requests can be repeated safely.
-template <class Request, class Entry, class Response, class Outcome>
+template <class Request, class Entry, class Response, class EntryResult>
 Status change_acls(client::Client& client, const std::set<auth::Acl>& acls, std::vector<Entry> Request::*entries,
-                   std::vector<Outcome> Response::*outcomes) {
+                   std::vector<EntryResult> Response::*results) {
   const bool wanted = std::is_same_v<Request, wire::CreateAclsRequest>;
   int64_t done = 0;
   for (auto at = acls.begin(); at != acls.end();) {
@@ -66,9 +66,9 @@ Status change_acls(client::Client& client, const std::set<auth::Acl>& acls, std:
       TRY_ASSIGN(client::Connection* const node, client.any());
       if (wanted && std::ranges::any_of(acls, &auth::Acl::has_range)) TRY(check_takes_ranges(*node));
       TRY_ASSIGN(const Response response, (node->call<Request, Response>(request)));
-      accepted = std::ranges::count(response.*outcomes, 0, &Outcome::error_code);
-      for (const Outcome& outcome : response.*outcomes)
-        TRY(client::answered(outcome.error_code, "ACLs", outcome.error_message));
+      accepted = std::ranges::count(response.*results, 0, &EntryResult::error_code);
+      for (const EntryResult& result : response.*results)
+        TRY(client::answered(result.error_code, "ACLs", result.error_message));
       return {};
     });
     done += accepted;

@@ -26,13 +26,13 @@ struct Order {
 struct TaskView {
   std::string id{}, step{};
   int64_t done = 0, total = 0;
-  std::optional<Outcome> outcome{};
+  std::optional<TaskSummary> summary{};
   int32_t error_code = 0;
   std::string error{};
 
-  bool ended() const { return outcome || error_code != 0; }
+  bool ended() const { return summary || error_code != 0; }
   void fields(auto& v) const {
-    v.field("id", id).field("step", step).field("done", done).field("total", total).field("outcome", outcome);
+    v.field("id", id).field("step", step).field("done", done).field("total", total).field("outcome", summary);
     v.field("error_code", error_code).field("error", error);
   }
 };

@@ -30,7 +30,7 @@ class WayBack : public TaskRun {
         "The topics refuse writes here until `weir mirror back {0}` has completed. It continues where it "
         "has stopped; `weir mirror back {0} --cancel` makes them writable again.",
         name());
-    if (!outcome.problems.empty()) return refuse_problems(way_on);
+    if (!summary.problems.empty()) return refuse_problems(way_on);
     return manage::failed(manage::explain(done.error()) + "\n" + way_on, done.code());
   }
 
@@ -40,14 +40,14 @@ class WayBack : public TaskRun {
     TRY_ASSIGN(ours_, topics(task.local(), [&](const auto& t) {
                  return chosen.matches(t) && (phase(t) == Phase::returning || phase(t) == Phase::cut);
                }));
-    outcome.topics = copy::names_in(ours_);
-    TRY(check_choice({outcome.topics.begin(), outcome.topics.end()}, "keep here"));
+    summary.topics = copy::names_in(ours_);
+    TRY(check_choice({summary.topics.begin(), summary.topics.end()}, "keep here"));
     copy::Review plan = review();
     plan.steps.push_back(
-        fmt::format("Make these topics writable here: {}.", some_of({outcome.topics.begin(), outcome.topics.end()})));
+        fmt::format("Make these topics writable here: {}.", some_of({summary.topics.begin(), summary.topics.end()})));
     TRY(heed(plan));
     TRY(reopen(ours_));
-    outcome.lines.push_back(fmt::format(
+    summary.lines.push_back(fmt::format(
         "The topics are writable here. A later `weir mirror back {}` brings the source what it lacks.", name()));
     return {};
   }
@@ -131,7 +131,7 @@ class WayBack : public TaskRun {
     if (std::ranges::all_of(ends, is_reviewed)) return {};
     TRY_ASSIGN(const copy::Review verdict, examine(quiet.groups()));
     if (heed(verdict)) return prepare_source();
-    outcome.lines.back() = "No record has gone back in this run.";
+    summary.lines.back() = "No record has gone back in this run.";
     TRY(reopen(closing, std::move(undone)));
     return refuse_problems();
   }
@@ -306,7 +306,7 @@ class WayBack : public TaskRun {
     for (const auto& [tp, end] : ends) {
       TRY_ASSIGN(const ReturnJob job, gatherer_.job_of(tp, ours_.at(tp.topic)));
       CHECK(job.progress.at.here >= end, "the stored progress is short of the end", tp.to_string());
-      outcome.records += job.progress.written;
+      summary.records += job.progress.written;
       if (job.progress.deleted > known_deleted.at(tp) && !is_repartition_topic(tp.topic))
         warn(fmt::format("Up to {} of {} expired here while the others went back.",
                          manage::count_text(job.progress.deleted - known_deleted.at(tp), "record"), tp.to_string()));
@@ -350,7 +350,7 @@ class WayBack : public TaskRun {
     }
     task.progress("setting the source's groups", 0, 0);
     for (auto& [group_name, group] : wanted) TRY(translate(group_name, group));
-    outcome.groups = std::ssize(wanted);
+    summary.groups = std::ssize(wanted);
     return persist([&]() -> Status {
       TRY(task.save({}));  // a deposed run must set no group back
       copy::Notes notes;
@@ -362,13 +362,13 @@ class WayBack : public TaskRun {
   Status conclude() {
     TRY(set_phase(deleted_, Phase::returned));
     for (const auto& [topic, state] : task.state().topics)
-      if (state.phase == Phase::returned && chosen.matches(topic)) outcome.topics.push_back(topic);
-    outcome.lines.push_back(fmt::format("Back at the source, and read-only here: {}.",
-                                        some_of({outcome.topics.begin(), outcome.topics.end()})));
+      if (state.phase == Phase::returned && chosen.matches(topic)) summary.topics.push_back(topic);
+    summary.lines.push_back(fmt::format("Back at the source, and read-only here: {}.",
+                                        some_of({summary.topics.begin(), summary.topics.end()})));
     if (!ours_.empty())
-      outcome.lines.push_back(fmt::format("Wrote {} and set {}.", manage::count_text(outcome.records, "record"),
-                                          manage::count_text(outcome.groups, "group")));
-    outcome.lines.push_back(
+      summary.lines.push_back(fmt::format("Wrote {} and set {}.", manage::count_text(summary.records, "record"),
+                                          manage::count_text(summary.groups, "group")));
+    summary.lines.push_back(
         fmt::format("Start the applications with the source's address. To move in again, run `weir mirror stop {}`, "
                     "delete these topics here, and start a new mirror.",
                     name()));
@@ -385,7 +385,7 @@ class WayBack : public TaskRun {
 
 }  // namespace
 
-Result<Outcome> back(Task& task, const TaskOptions& options) {
+Result<TaskSummary> back(Task& task, const TaskOptions& options) {
   WayBack work(task, options);
   return work.run([&] { return work.steps(); });
 }

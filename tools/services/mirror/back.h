@@ -5,6 +5,6 @@ namespace weir::mirror {
 
 /// Stops writes here, appends the committed records since the cut to the source exactly once, and sets the source's
 /// groups to the same records.
-Result<Outcome> back(Task& task, const TaskOptions& options);
+Result<TaskSummary> back(Task& task, const TaskOptions& options);
 
 }  // namespace weir::mirror

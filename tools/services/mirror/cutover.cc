@@ -109,7 +109,7 @@ class Cutover : public TaskRun {
 
   Status release(const copy::Topics& moving, const manage::Offsets& ends, const copy::Groups& at_cut,
                  copy::SourceNumbers numbers) {
-    CHECK(outcome.problems.empty() && !options.dry_run, "topics are released only without an objection", name());
+    CHECK(summary.problems.empty() && !options.dry_run, "topics are released only without an objection", name());
     CHECK(!seal_.empty() && ends.size() == partitions_in(moving).size(), "every partition is sealed", name());
     std::map<std::string, std::set<int64_t>> positions;
     for (const auto& [group_name, group] : at_cut)
@@ -134,7 +134,7 @@ class Cutover : public TaskRun {
     TRY(task.save(change));
     TRY(raced(copy::release_copies(task.local(), seal_, copy::names_in(moving), numbers)));
     released_ = true;
-    outcome.groups = std::ranges::count_if(at_cut, [](const auto& entry) { return !entry.second.offsets.empty(); });
+    summary.groups = std::ranges::count_if(at_cut, [](const auto& entry) { return !entry.second.offsets.empty(); });
     return set_phase(moving, Phase::cut);
   }
 
@@ -338,10 +338,10 @@ class Cutover : public TaskRun {
     TRY_ASSIGN(const copy::Topics moved,
                topics(task.local(), [&](const auto& t) { return phase(t) == Phase::cut && chosen.matches(t); }));
     TRY(await_writable(moved));
-    outcome.topics = copy::names_in(moved);
+    summary.topics = copy::names_in(moved);
     look_behind_cut();
-    outcome.lines.push_back(fmt::format("Cut over, and writable here: {}.", some_of(chosen_in(Phase::cut))));
-    outcome.lines.push_back(
+    summary.lines.push_back(fmt::format("Cut over, and writable here: {}.", some_of(chosen_in(Phase::cut))));
+    summary.lines.push_back(
         fmt::format("Start the applications with this cluster's address. `weir mirror back {0}` is the way back, "
                     "until `weir mirror stop {0}`.",
                     name()));
@@ -357,7 +357,7 @@ class Cutover : public TaskRun {
 
 }  // namespace
 
-Result<Outcome> cutover(Task& task, const TaskOptions& options, Sync& sync) {
+Result<TaskSummary> cutover(Task& task, const TaskOptions& options, Sync& sync) {
   Cutover work(task, options, sync);
   return work.run([&] { return work.steps(); });
 }

@@ -5,6 +5,6 @@ namespace weir::mirror {
 
 /// Waits until the source is quiet and copied, settles its open transactions, and makes the topics writable here.
 /// `sync` is the one that runs the mirror's rounds.
-Result<Outcome> cutover(Task& task, const TaskOptions& options, Sync& sync);
+Result<TaskSummary> cutover(Task& task, const TaskOptions& options, Sync& sync);
 
 }  // namespace weir::mirror

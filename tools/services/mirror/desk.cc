@@ -18,7 +18,7 @@ namespace {
 constexpr Duration kDeskTick = std::chrono::milliseconds(500), kRoundPause = std::chrono::milliseconds(1500);
 constexpr int kRoundRetryMs = 10'000, kTaskRetryMs = 45'000;
 
-Result<Outcome> perform(Work& work, const std::string& action, const TaskOptions& options, Sync* sync) {
+Result<TaskSummary> perform(Work& work, const std::string& action, const TaskOptions& options, Sync* sync) {
   const bool exists = !work.state().definition.name.empty();
   const Status aimed = exists ? work.aim_at(work.state().definition) : no_such_mirror(work.mirror());
   if (action == "stop") return stop_mirror(work, options);
@@ -155,18 +155,18 @@ void Desk::begin(Submitted& task) {
   if (!work) return fail_task(task.view, work.error());
   if (task.action == "start") rounds_of(task.mirror).memory = std::make_shared<Memory>();
   const auto memory = task.action == "verify" ? nullptr : rounds_of(task.mirror).memory;  // verify has no turn
-  const auto outcome = std::make_shared<Outcome>();
-  auto body = [outcome, memory, action = task.action, order = std::exchange(task.order, {}),
+  const auto summary = std::make_shared<TaskSummary>();
+  auto body = [summary, memory, action = task.action, order = std::exchange(task.order, {}),
                owner = service::owner_field(service::owner_for(task.rights))](Work& on) -> Status {
-    TRY_ASSIGN(*outcome, action == "start" ? start_mirror(on, order, owner, memory->sync, memory->report)
+    TRY_ASSIGN(*summary, action == "start" ? start_mirror(on, order, owner, memory->sync, memory->report)
                                            : perform(on, action, order.options, memory ? &memory->sync : nullptr));
     return {};
   };
-  (task.work = *work)->run(std::move(body), [this, &task, outcome](const Status& result) {
+  (task.work = *work)->run(std::move(body), [this, &task, summary](const Status& result) {
     WEIR_INFO("mirror {}: {} {}", task.mirror, task.action,
-              result && outcome->problems.empty() ? "is done" : "has not succeeded");
+              result && summary->problems.empty() ? "is done" : "has not succeeded");
     task.work.reset();
-    result ? void(task.view.outcome = std::move(*outcome)) : fail_task(task.view, result.error());
+    result ? void(task.view.summary = std::move(*summary)) : fail_task(task.view, result.error());
     if (task.action == "start") {
       Rounds& rounds = rounds_of(task.mirror);
       rounds.work.reset();  // it acts for the former owner

@@ -62,7 +62,7 @@ Status note_exposed(Work& work, const copy::TopicPattern& pattern, const copy::T
   return {};
 }
 
-void report_skipped(const SyncReport& report, Outcome& out) {
+void report_skipped(const SyncReport& report, TaskSummary& out) {
   constexpr int64_t kRightsNamedMax = 100;
   int64_t rights = 0;
   for (const Skipped& skipped : report.skipped) {
@@ -75,7 +75,7 @@ void report_skipped(const SyncReport& report, Outcome& out) {
     out.warnings.emplace_back("More ACLs or quotas are left out or narrowed; `weir mirror check --json` names all.");
 }
 
-Status check_selection(Work& work, const copy::TopicPattern& pattern, bool allow_public, Outcome& out) {
+Status check_selection(Work& work, const copy::TopicPattern& pattern, bool allow_public, TaskSummary& out) {
   copy::Notes notes;
   TRY_ASSIGN(const copy::Topics fresh, topics_to_mirror(work.source(), work.local(), pattern, notes));
   std::erase_if(
@@ -142,8 +142,8 @@ Definition changed_definition(Definition before, const Order& order) {
   return before;
 }
 
-Result<Outcome> start_mirror(Work& work, const Order& order, const std::string& owner, Sync& sync,
-                             std::optional<SyncReport>& synced) {
+Result<TaskSummary> start_mirror(Work& work, const Order& order, const std::string& owner, Sync& sync,
+                                 std::optional<SyncReport>& synced) {
   Definition definition = changed_definition(work.state().definition, order);
   if (definition.name.empty()) {
     definition.name = work.mirror();
@@ -152,7 +152,7 @@ Result<Outcome> start_mirror(Work& work, const Order& order, const std::string& 
   }
   definition.owner = owner;
   TRY_ASSIGN(const auto pattern, copy::TopicPattern::parse(definition.topics));
-  Outcome out;
+  TaskSummary out;
   work.progress("reading the source", 0, 0);
   TRY(try_source(work, definition));
   TRY(check_selection(work, pattern, order.options.allow_public, out));

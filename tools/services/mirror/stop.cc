@@ -32,7 +32,7 @@ class Stop : public TaskRun {
     for (const auto& [mark, some] : topics_by_mark(marked))
       TRY(copy::release_copies(task.local(), mark, copy::names_in(some)));
     TRY(work_.remove());
-    outcome.topics = copy::names_in(marked);
+    summary.topics = copy::names_in(marked);
     conclude(facts);
     return {};
   }
@@ -83,16 +83,16 @@ class Stop : public TaskRun {
                       returned = topics(Phase::returned);
     const bool is_source_spent = uncut.empty() && returned.empty() && facts.late.empty() && facts.has_seen_source &&
                                  mirrored.is_all() && !task.state().notes.contains(kLeftOutKey);
-    outcome.lines = {fmt::format(
+    summary.lines = {fmt::format(
         "Mirror {} is stopped. Its topics keep their records and take writes; the source is unchanged.", facts.mirror)};
     if (!uncut.empty())
-      outcome.lines.push_back(
+      summary.lines.push_back(
           fmt::format("Next: keep using {} at the source. To mirror them again, delete the copies here first.", uncut));
     if (!moved.empty())
-      outcome.lines.push_back(fmt::format("Next: keep using {} here{}. There is no way back any more.", moved,
+      summary.lines.push_back(fmt::format("Next: keep using {} here{}. There is no way back any more.", moved,
                                           is_source_spent ? ", and retire the source" : ""));
     if (!returned.empty())
-      outcome.lines.push_back(fmt::format(
+      summary.lines.push_back(fmt::format(
           "Next: keep using {} at the source, and delete the copies here, so that nobody writes to them.", returned));
   }
 
@@ -101,7 +101,7 @@ class Stop : public TaskRun {
 
 }  // namespace
 
-Result<Outcome> stop_mirror(Work& work, const TaskOptions& options) {
+Result<TaskSummary> stop_mirror(Work& work, const TaskOptions& options) {
   Stop stop(work, options);
   return stop.run([&] { return stop.steps(); });
 }

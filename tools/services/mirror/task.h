@@ -94,7 +94,7 @@ struct TaskOptions {
 };
 
 /// What a command prints. It exits with 1 if there are `problems`. All texts are whole sentences.
-struct Outcome {
+struct TaskSummary {
   std::vector<std::string> lines{};           // what was done, and the next step
   std::vector<std::string> warnings{};        // what the user should know
   std::vector<std::string> problems{};        // the first difference; who still writes

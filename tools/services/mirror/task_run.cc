@@ -26,12 +26,12 @@ void add_sentence(std::vector<std::string>& list, const std::string& sentence) {
 
 }  // namespace
 
-Result<Outcome> TaskRun::run(const std::function<Status()>& steps) {
+Result<TaskSummary> TaskRun::run(const std::function<Status()>& steps) {
   TRY_ASSIGN(mirrored, copy::TopicPattern::parse(task.state().definition.topics));
   TRY_ASSIGN(chosen, copy::TopicPattern::parse(options.topics));
   const Status done = steps();
   const bool is_rehearsed = options.dry_run && is_reviewed_;
-  if (done || is_rehearsed || (!outcome.problems.empty() && !task.stopped())) return outcome;
+  if (done || is_rehearsed || (!summary.problems.empty() && !task.stopped())) return summary;
   Error error = done.error();
   if (error.code == ErrorCode::invalid_partitions) error.code = ErrorCode::unknown_topic_or_partition;
   return error;
@@ -62,9 +62,9 @@ Status TaskRun::set_phase(const copy::Topics& topics, Phase to, Change also) {
   return task.save(also);
 }
 
-void TaskRun::warn(const std::string& sentence) { add_sentence(outcome.warnings, sentence); }
+void TaskRun::warn(const std::string& sentence) { add_sentence(summary.warnings, sentence); }
 
-void TaskRun::problem(const std::string& sentence) { add_sentence(outcome.problems, sentence); }
+void TaskRun::problem(const std::string& sentence) { add_sentence(summary.problems, sentence); }
 
 Error TaskRun::refuse(const std::string& sentence) {
   problem(sentence);
@@ -72,11 +72,11 @@ Error TaskRun::refuse(const std::string& sentence) {
 }
 
 Status TaskRun::refuse_problems() const {
-  return outcome.problems.empty() ? ErrorCode::none : ErrorCode::policy_violation;
+  return summary.problems.empty() ? ErrorCode::none : ErrorCode::policy_violation;
 }
 
 Status TaskRun::refuse_problems(std::string advice) {
-  if (!outcome.problems.empty()) outcome.lines.push_back(std::move(advice));
+  if (!summary.problems.empty()) summary.lines.push_back(std::move(advice));
   return refuse_problems();
 }
 
@@ -92,16 +92,16 @@ copy::Review TaskRun::review() const {
 
 Status TaskRun::heed(const copy::Review& review) {
   is_reviewed_ = true;
-  outcome.steps.clear();
-  for (const std::string& step : review.steps) add_sentence(outcome.steps, step);
+  summary.steps.clear();
+  for (const std::string& step : review.steps) add_sentence(summary.steps, step);
   for (const std::string& warning : review.warnings) warn(warning);
   for (const copy::Objection& objection : review.objections) {
     problem(objection.line());
-    if (outcome.objections.size() < outcome.problems.size())
-      outcome.objections.push_back({printable(objection.text, "\n"), objection.option});
+    if (summary.objections.size() < summary.problems.size())
+      summary.objections.push_back({printable(objection.text, "\n"), objection.option});
   }
   if (review.allows() && !options.dry_run) return {};
-  outcome.lines.emplace_back(options.dry_run ? "This was a dry run, so nothing has changed." : "Nothing has moved.");
+  summary.lines.emplace_back(options.dry_run ? "This was a dry run, so nothing has changed." : "Nothing has moved.");
   return ErrorCode::policy_violation;
 }
 

@@ -19,7 +19,7 @@ class TaskRun {
  public:
   TaskRun(Task& of, const TaskOptions& with) : task(of), options(with) {}
   /// Parses the patterns, takes the steps, and puts a refusal into the outcome.
-  Result<Outcome> run(const std::function<Status()>& steps);
+  Result<TaskSummary> run(const std::function<Status()>& steps);
 
   const std::string& name() const { return task.state().definition.name; }
   int64_t timeout_ms() const { return options.timeout_ms > 0 ? options.timeout_ms : 60'000; }
@@ -85,7 +85,7 @@ class TaskRun {
   Task& task;
   const TaskOptions& options;
   copy::TopicPattern mirrored, chosen;  // by the mirror; by --topics
-  Outcome outcome;
+  TaskSummary summary;
 
  private:
   bool is_reviewed_ = false;

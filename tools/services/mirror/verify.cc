@@ -52,24 +52,24 @@ class Verification : public TaskRun {
     TRY_ASSIGN(our_ends_, task.local().list_offsets(partitions_in(ours_), -1));
     TRY_ASSIGN(our_stable_, task.local().list_offsets(partitions_in(ours_), -1, true));
 
-    const auto other_problems = std::exchange(outcome.problems, {});  // differences come first
+    const auto other_problems = std::exchange(summary.problems, {});  // differences come first
     for (const TopicPartition& tp : partitions) total_ += ends_[tp] - starts_[tp];
     for (const TopicPartition& tp : partitions) {
       const Status read = verify_partition(tp);
-      if (!read && may_pass(read.code()) && outcome.problems.empty() && other_problems.empty()) return read;
+      if (!read && may_pass(read.code()) && summary.problems.empty() && other_problems.empty()) return read;
       if (!read) problem(fmt::format("{} cannot be compared: {}", tp.to_string(), manage::explain(read.error())));
       if (task.stopped()) return ErrorCode::cancelled;
       done_ += ends_[tp] - starts_[tp];
     }
     for (const std::string& sentence : other_problems) problem(sentence);
-    outcome.topics = copy::names_in(theirs_);
+    summary.topics = copy::names_in(theirs_);
     TRY(refuse_problems());
     TRY(settle_doubts());
-    outcome.lines.push_back(fmt::format(
-        "Both sides are equal: {} in {} of {}.", manage::count_text(outcome.records, "record"),
+    summary.lines.push_back(fmt::format(
+        "Both sides are equal: {} in {} of {}.", manage::count_text(summary.records, "record"),
         manage::count_text(std::ssize(partitions), "partition"), manage::count_text(std::ssize(theirs_), "topic")));
     if (removed_ > 0)
-      outcome.lines.push_back(fmt::format("Retention or compaction has removed {} from one side only.",
+      summary.lines.push_back(fmt::format("Retention or compaction has removed {} from one side only.",
                                           manage::count_text(removed_, "record")));
     return {};
   }
@@ -190,7 +190,7 @@ class Verification : public TaskRun {
     const Offset wanted = cut ? cut_of(tp) : ends_[tp], end = std::min({wanted, ends_[tp], our_ends_[tp]});
     const Allowances allowed = allowances(tp);
     TRY_ASSIGN(const Comparison compared, compare_logs(source, here, starts_[tp], end, allowed));
-    outcome.records += compared.equal;
+    summary.records += compared.equal;
     removed_ += compared.removed;
     if (allowed.compacted && allowed.later_tombstones_expired && compared.removed > 0)
       warn(fmt::format(
@@ -244,7 +244,7 @@ class Verification : public TaskRun {
     LogCursor theirs(source, from.source, to.source), ours(here, from.here, to.here);
     for (; their_count > our_count; --their_count) TRY(next_returned(theirs));
     for (; our_count > their_count; --our_count) TRY(ours.next_committed());
-    for (; our_count > 0; --our_count, ++outcome.records) {
+    for (; our_count > 0; --our_count, ++summary.records) {
       TRY(next_returned(theirs));
       TRY(ours.next_committed());
       if (theirs.done() || ours.done()) return not_compared();
@@ -267,7 +267,7 @@ class Verification : public TaskRun {
 
 }  // namespace
 
-Result<Outcome> verify(Task& task, const TaskOptions& options) {
+Result<TaskSummary> verify(Task& task, const TaskOptions& options) {
   Verification work(task, options);
   return work.run([&] { return work.steps(); });
 }
@@ -278,11 +278,11 @@ Result<std::vector<std::string>> unproven_differences(Task& task, int64_t timeou
   const TaskOptions options{.timeout_ms = timeout_ms};
   Verification starts(task, options);
   TRY(starts.compare_starts(topics));
-  std::vector<std::string> differences = starts.outcome.problems;
+  std::vector<std::string> differences = starts.summary.problems;
   Verification doubted(task, options);
   doubted.only = doubted_among(task.state(), topics);
   if (doubted.only->empty()) return differences;
-  TRY_ASSIGN(const Outcome compared, doubted.run([&] { return doubted.steps(); }));
+  TRY_ASSIGN(const TaskSummary compared, doubted.run([&] { return doubted.steps(); }));
   differences.insert(differences.end(), compared.problems.begin(), compared.problems.end());
   return differences;
 }

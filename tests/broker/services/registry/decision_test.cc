@@ -22,13 +22,13 @@ class RegistryDecision : public testing::Test {
   RegistryDecision() {
     for (const Operation& operation : Decision::operations()) {
       const auto handle = [this, &operation](const service::Request& request, const service::Respond& respond) {
-        const Outcome outcome = Decision(table, request, limit).make(operation);
-        for (const service::StateRecord& record : outcome.records) {
+        const PendingReply pending = Decision(table, request, limit).make(operation);
+        for (const service::StateRecord& record : pending.records) {
           EXPECT_TRUE(table.replay(record, now).ok()) << record.key;
           std::erase_if(compacted, [&](const auto& old) { return old.key == record.key; });
           if (record.value) compacted.push_back(record);
         }
-        respond(outcome.reply);
+        respond(pending.reply);
       };
       routes.add({operation.method, operation.path,
                   service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::none), handle});

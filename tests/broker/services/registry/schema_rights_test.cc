@@ -87,7 +87,7 @@ class OneSubject {
   }
 
   /// Sends what would succeed with enough rights, and stores nothing.
-  Outcome try_as_alice(const std::string& route) {
+  PendingReply try_as_alice(const std::string& route) {
     if (route.starts_with("PUT /config")) return decide("alice", route, R"({"compatibility":"FULL"})");
     if (route.starts_with("PUT /mode")) return decide("alice", route, R"({"mode":"READONLY"})");
     return decide("alice", route, schema_body(kDemands.at(route) == Demand::new_version ? "long" : "int"));
@@ -102,7 +102,7 @@ class OneSubject {
  private:
   static std::string schema_body(const char* type) { return "{\"schema\":" + json_text(json_text(type)) + "}"; }
 
-  Outcome decide(const std::string& user, const std::string& route, const std::string& body) {
+  PendingReply decide(const std::string& user, const std::string& route, const std::string& body) {
     service::Request request{.body = body};
     request.names = {route.find("/ID") == std::string::npos ? name : "1", "1"};
     request.rights = acls.rights_of(user);
@@ -111,9 +111,9 @@ class OneSubject {
     return {{404}};
   }
   void store(const std::string& user, const std::string& route, const std::string& body) {
-    const Outcome outcome = decide(user, route, body);
-    EXPECT_EQ(outcome.reply.status, 200) << outcome.reply.body;
-    for (const service::StateRecord& record : outcome.records) EXPECT_TRUE(table_.replay(record).ok());
+    const PendingReply pending = decide(user, route, body);
+    EXPECT_EQ(pending.reply.status, 200) << pending.reply.body;
+    for (const service::StateRecord& record : pending.records) EXPECT_TRUE(table_.replay(record).ok());
   }
 
   SchemaTable table_;
@@ -131,11 +131,11 @@ void expect_all_routes(SubjectKind kind, const std::string& right, RightOn on) {
     ASSERT_TRUE(kDemands.contains(route)) << "a new route needs a row";
     const Demand demand = kDemands.at(route);
     const bool allowed = suffices(right, on, demand, kind);
-    const Outcome outcome = subject.try_as_alice(route);
-    EXPECT_EQ(outcome.reply.status, allowed || demand == Demand::listing ? 200 : 403) << outcome.reply.body;
-    EXPECT_TRUE(allowed || outcome.records.empty());
+    const PendingReply pending = subject.try_as_alice(route);
+    EXPECT_EQ(pending.reply.status, allowed || demand == Demand::listing ? 200 : 403) << pending.reply.body;
+    EXPECT_TRUE(allowed || pending.records.empty());
     if (demand == Demand::listing) {
-      EXPECT_EQ(outcome.reply.body != "[]", allowed);
+      EXPECT_EQ(pending.reply.body != "[]", allowed);
     }
   }
 }

@@ -1,50 +1,50 @@
-#include "base/wire/outcomes.h"
+#include "base/wire/response_errors.h"
 
 #include "base/wire/layout.h"
 
 namespace weir::wire {
 namespace {
 
-struct OutcomeWalk {
+struct ErrorFinder {
   using Role = Layout::Role;
   int16_t version;
-  const std::function<void(const Outcome&)>& visit;
+  const std::function<void(const ResponseError&)>& visit;
 
   static std::string_view text(const FieldType& type, const char* value) {
     if (type.element) value = type.elements(value).data;
     return value ? *reinterpret_cast<const std::string*>(value) : std::string_view();
   }
 
-  void structure(const Layout& layout, const char* object, Outcome outcome) const {
-    outcome.message = {};
+  void structure(const Layout& layout, const char* object, ResponseError found) const {
+    found.message = {};
     for (const auto& [role, field] : layout.roles()) {
       // The operator is told the reason even if the client's version has no room for it.
       if (role != Role::message && !field.facet.present(version)) continue;
       const char* value = object + field.offset;
       switch (role) {
         case Role::topic:
-          outcome.topic = text(*field.type, value);
+          found.topic = text(*field.type, value);
           break;
         case Role::topic_id:
-          outcome.topic_id = *reinterpret_cast<const Uuid*>(value);
+          found.topic_id = *reinterpret_cast<const Uuid*>(value);
           break;
         case Role::group:
-          outcome.group = text(*field.type, value);
+          found.group = text(*field.type, value);
           break;
         case Role::message:
-          if (outcome.message.empty()) outcome.message = text(*field.type, value);
+          if (found.message.empty()) found.message = text(*field.type, value);
           break;
         case Role::error:
-          outcome.code = static_cast<ErrorCode>(*reinterpret_cast<const int16_t*>(value));
-          visit(outcome);
+          found.code = static_cast<ErrorCode>(*reinterpret_cast<const int16_t*>(value));
+          visit(found);
           break;
         case Role::nested_errors:
-          descend(*field.type, value, outcome);
+          descend(*field.type, value, found);
       }
     }
   }
 
-  void descend(const FieldType& type, const char* value, const Outcome& around) const {
+  void descend(const FieldType& type, const char* value, const ResponseError& around) const {
     if (!type.element) return structure(type.layout(), value, around);
     const FieldType::Elements all = type.elements(value);
     for (size_t i = 0; i < all.count; ++i) descend(*type.element, all.data + i * type.element->size, around);
@@ -53,9 +53,9 @@ struct OutcomeWalk {
 
 }  // namespace
 
-void visit_outcomes(const Layout& layout, const void* response, int16_t version,
-                    const std::function<void(const Outcome&)>& visit) {
-  OutcomeWalk{version, visit}.structure(layout, static_cast<const char*>(response), {});
+void visit_response_errors(const Layout& layout, const void* response, int16_t version,
+                           const std::function<void(const ResponseError&)>& visit) {
+  ErrorFinder{version, visit}.structure(layout, static_cast<const char*>(response), {});
 }
 
 }  // namespace weir::wire

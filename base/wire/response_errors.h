@@ -14,14 +14,14 @@ template <class M>
 const Layout& layout_of();
 
 /// An error code of a response, which may be `none`, with the names in the structures around it.
-struct Outcome {
+struct ResponseError {
   ErrorCode code = ErrorCode::none;
   std::string_view message, topic, group;
   Uuid topic_id;
 };
 
 /// Visits every error code that `version` of the response has. They are found by the names of their fields.
-void visit_outcomes(const Layout& layout, const void* response, int16_t version,
-                    const std::function<void(const Outcome&)>& visit);
+void visit_response_errors(const Layout& layout, const void* response, int16_t version,
+                           const std::function<void(const ResponseError&)>& visit);
 
 }  // namespace weir::wire
