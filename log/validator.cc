@@ -94,7 +94,7 @@ Status check_records(Bytes batch, const LogConfig& config, WallMillis now, size_
     return Error(ErrorCode::invalid_timestamp, "validator", "a producer may not set log append time");
   TRY_ASSIGN(auto view, wire::RecordBatchView::parse(batch));
   TRY_ASSIGN(auto records, open_records(view, expansion_left));
-  const auto all = wire::summarize(records);
+  const auto all = wire::summary_of_records(records);
   const bool plainly_valid = all && (all->all_have_keys || !config.cleanup_compact) &&
                              check_timestamp(all->min_timestamp, config, now) &&
                              check_timestamp(all->max_timestamp, config, now);

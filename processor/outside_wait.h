@@ -12,11 +12,11 @@
 /// How a step gets an answer from another system, such as a schema registry or a database.
 ///
 /// A job's own thread waits in the middle of its step for as long as it takes, so an outage cannot change its rows.
-/// Cancelling the job's fault scope ends the wait. Every other thread tries once, and then throws NoAnswer: a borrowed
-/// worker or a scan leaves the records to the job's thread, and a query fails.
+/// Cancelling the job's fault scope ends the wait. Every other thread tries once, and then throws OutsideUnavailable: a
+/// borrowed worker or a scan leaves the records to the job's thread, and a query fails.
 namespace weir::processor {
 
-struct NoAnswer : std::runtime_error {
+struct OutsideUnavailable : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
@@ -30,12 +30,12 @@ void pause_step(Duration pause);
 /// it must own all that it uses, and have a timeout.
 void run_aside(std::function<void()> call);
 
-/// Calls `work`, which returns a Result or Status, and turns NoAnswer into an error.
+/// Calls `work`, which returns a Result or Status, and turns OutsideUnavailable into an error.
 template <class Work>
 auto unless_unanswered(const Work& work) -> decltype(work()) {
   try {
     return work();
-  } catch (const NoAnswer& e) {
+  } catch (const OutsideUnavailable& e) {
     return Error::complete(ErrorCode::request_timed_out, "sql", e.what());
   }
 }

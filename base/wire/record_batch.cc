@@ -246,7 +246,7 @@ std::optional<RecordView> RecordIterator::next() {
       Parsed{add(base_offset_, offset_delta), timestamp, offset_delta, header_count, key, value, {headers, end}});
 }
 
-[[gnu::flatten]] std::optional<RecordSummary> summarize(RecordIterator records) {
+[[gnu::flatten]] std::optional<RecordSummary> summary_of_records(RecordIterator records) {
   RecordSummary all;
   while (const auto record = records.next()) {
     if (record->offset_delta != all.count++) return std::nullopt;
@@ -370,7 +370,7 @@ Status check_counts(const RecordBatchView& batch, const BatchChecks& checks) {
   return {};
 }
 
-Status check_records(CheckedBatch& out, const BatchChecks& checks) {
+Status summary_of_records(CheckedBatch& out, const BatchChecks& checks) {
   const RecordBatchView& batch = out.header;
   Result<RecordIterator> it = RecordIterator::open(batch, checks.decompressed_max);
   if (it.code() == ErrorCode::limit_reached) return Error(ErrorCode::message_too_large, "decompressed records");
@@ -400,7 +400,7 @@ Result<CheckedBatch> validate_batch(ConstBytes bytes, const BatchChecks& checks)
   }
   TRY(check_counts(*batch, checks));
   CheckedBatch out{.header = *batch};
-  if (checks.records) TRY(check_records(out, checks));
+  if (checks.records) TRY(summary_of_records(out, checks));
   return out;
 }
 

@@ -14,6 +14,6 @@ struct RecordSummary {
 
 /// Faster than a caller's own loop, because next() is inlined here. None if one is invalid, or if their offset deltas
 /// do not count up from 0.
-std::optional<RecordSummary> summarize(RecordIterator records);
+std::optional<RecordSummary> summary_of_records(RecordIterator records);
 
 }  // namespace weir::wire

@@ -42,7 +42,7 @@ void ask_outside(const service::JobWait& what, const std::function<Status()>& at
     stop_if_overdue();
     const Error& error = answered.error();
     const std::string problem = what.text + ": " + (error.detail.empty() ? error.message() : error.detail);
-    if (!wait) throw NoAnswer("the query needs " + problem);
+    if (!wait) throw OutsideUnavailable("the query needs " + problem);
     wait->set(service::JobWait{what.kind, what.name, problem});
     pause_step(pause);
   }

@@ -54,7 +54,7 @@ bool Pipeline::read_next() {
   } while (!next_read_.compare_exchange_weak(piece, piece + 1));
   try {
     steps_.read(piece, piece % slots_);
-  } catch (const NoAnswer&) {
+  } catch (const OutsideUnavailable&) {
     unanswered_[piece] = 1;
     release_readers();
   }

@@ -78,7 +78,7 @@ bool ScanStage::scan(const Piece& piece, bool grouping) try {
     }
   } while (reader_.more());
   return !reader_.failure();
-} catch (const NoAnswer&) {
+} catch (const OutsideUnavailable&) {
   return false;  // the host waits for the schema
 }
 

@@ -40,7 +40,7 @@ std::string shown_text(std::string_view text, bool hidden) {
   return text.empty() || text.find(' ') != std::string::npos ? fmt::format("\"{}\"", text) : std::string(text);
 }
 
-void summarize(std::string& out, const std::string& name, simdjson::dom::element value, int depth) {
+void append_fields(std::string& out, const std::string& name, simdjson::dom::element value, int depth) {
   if (out.size() > kSummaryBytesMax) return;
   const bool hidden = is_sensitive(name) || depth > kSummaryDepthMax;
   simdjson::dom::object members;
@@ -48,13 +48,13 @@ void summarize(std::string& out, const std::string& name, simdjson::dom::element
   std::string_view text;
   if (!hidden && !value.get(members)) {
     for (const auto member : members)
-      summarize(out, (depth == 0 ? "" : name + ".") + shown_text(member.key, false), member.value, depth + 1);
+      append_fields(out, (depth == 0 ? "" : name + ".") + shown_text(member.key, false), member.value, depth + 1);
   } else if (!value.get(items)) {
     if (hidden || items.size() == 0 || items.size() > kShownItemsMax) {
       out += fmt::format(" {}=({} item{})", name, items.size(), items.size() == 1 ? "" : "s");
       return;
     }
-    for (const simdjson::dom::element item : items) summarize(out, name, item, depth + 1);
+    for (const simdjson::dom::element item : items) append_fields(out, name, item, depth + 1);
   } else if (!value.get(text)) {
     out += fmt::format(" {}={}", name, shown_text(text, hidden));
   } else {
@@ -89,7 +89,7 @@ std::string input_summary(const service::Request& request) {
   simdjson::dom::parser parser;
   simdjson::dom::element body;
   if (!request.body.empty() && !opaque && !parser.parse(request.body).get(body) && body.is_object())
-    summarize(out, "", body, 0);
+    append_fields(out, "", body, 0);
   else if (!request.body.empty())
     out += " " + size_in_place(request.body.size());
   if (out.size() > kSummaryBytesMax) out = out.substr(0, out.rfind(' ', kSummaryBytesMax)) + " …";

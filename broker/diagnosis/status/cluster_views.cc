@@ -196,7 +196,7 @@ void ClusterViews::fill(service::ClusterView& view, const ClusterSnapshot& clust
 }
 
 const ImageSummary& ClusterViews::summary(const replication::ImagePtr& image) {
-  if (std::exchange(summary_of_, image) != image) summary_ = summarize(*image, node_.config);
+  if (std::exchange(summary_of_, image) != image) summary_ = summary_of_image(*image, node_.config);
   return summary_;
 }
 

@@ -18,7 +18,7 @@ service::TopicView view_of_settings(const config::TopicConfig& c) {
 
 }  // namespace
 
-ImageSummary summarize(const replication::MetadataImage& image, const config::BrokerConfig& config) {
+ImageSummary summary_of_image(const replication::MetadataImage& image, const config::BrokerConfig& config) {
   ImageSummary out;
   out.topics.reserve(image.topics.size());
   std::map<replication::ConfigMap, service::TopicView> by_settings;  // most topics have the same

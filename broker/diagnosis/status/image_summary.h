@@ -24,6 +24,6 @@ struct ImageSummary {
   Load load_of(BrokerId node) const { return loads.contains(node) ? loads.at(node) : Load(); }
 };
 
-ImageSummary summarize(const replication::MetadataImage& image, const config::BrokerConfig& config);
+ImageSummary summary_of_image(const replication::MetadataImage& image, const config::BrokerConfig& config);
 
 }  // namespace weir::broker

@@ -28,7 +28,7 @@ const replication::ConfigMap kSnapshotConfigs = {{"cleanup.policy", "compact"}};
 constexpr size_t kEntityKeyBytesMax = 1024;
 
 /// False if there is such a parameter, but it is not a number.
-bool number_in(std::string_view query, std::string_view name, std::optional<int64_t>& out) {
+bool read_number_parameter(std::string_view query, std::string_view name, std::optional<int64_t>& out) {
   const std::string text = query_value(query, name);
   if (text.empty()) return true;
   int64_t number = 0;
@@ -214,7 +214,7 @@ void EventApi::add_routes(service::RouteTable& routes) {
     EventCall c{
         r.method == "POST", std::ranges::count(r.path, '/') == 5, r.names[0], r.names[1], {}, {}, std::move(r.body),
         std::move(r.rights)};
-    if (!number_in(r.query, "after", c.after) || !number_in(r.query, "limit", c.limit))
+    if (!read_number_parameter(r.query, "after", c.after) || !read_number_parameter(r.query, "limit", c.limit))
       return done(error_reply(wrong("'after' and 'limit' must be whole numbers")));
     call(std::move(c), std::move(done));
   };

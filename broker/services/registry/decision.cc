@@ -132,7 +132,7 @@ std::vector<int32_t> Decision::live_versions(const std::string& subject) const {
 }
 
 Result<VersionName> Decision::find_version(const std::string& text, bool with_deleted) {
-  const int32_t number = equals_ignore_case(text, "latest") ? -1 : number_in(text).value_or(0);
+  const int32_t number = equals_ignore_case(text, "latest") ? -1 : whole_number(text).value_or(0);
   if (number <= 0 && number != -1) {
     return refuse(42202, fmt::format("The specified version '{}' is not a valid version id: give a number from 1 on, "
                                      "or \"latest\"",

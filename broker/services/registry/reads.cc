@@ -15,7 +15,7 @@ template <class T>
 Result<std::vector<T>> Decision::page_of(std::vector<T> all) {
   const auto parameter = [this](const char* name) {
     const std::string text = query_value(request_.query, name);
-    return number_in(text.empty() ? "0" : text);
+    return whole_number(text.empty() ? "0" : text);
   };
   const auto offset = parameter("offset"), limit = parameter("limit");
   if (!offset || !limit || *offset < 0) return refuse(400, "offset and limit must be numbers, and offset at least 0");
@@ -69,7 +69,7 @@ Decision::Body Decision::get_contexts() { return json_page_of<std::string>({"."}
 bool Decision::is_quick(const Operation& operation) const {
   constexpr size_t kQuickSteps = 32;
   if (operation.decide != &Decision::get_schema || !query_value(request_.query, "format").empty()) return false;
-  const SchemaTable::Stored* stored = table_.find(number_in(request_.names.at(0)).value_or(-1));
+  const SchemaTable::Stored* stored = table_.find(whole_number(request_.names.at(0)).value_or(-1));
   if (!stored) return false;
   if (details_ && stored->uses.size() > kQuickSteps && table_.find(*stored->uses.begin())->deleted) return false;
   return rights_.reads_any(stored->uses, kQuickSteps);
@@ -79,7 +79,7 @@ Result<const SchemaTable::Stored*> Decision::named_schema() {
   std::string hint = query_value(request_.query, "subject");
   TRY(take_subject(hint));
   const std::string& id = request_.names.at(0);
-  const SchemaTable::Stored* stored = table_.find(number_in(id).value_or(-1));
+  const SchemaTable::Stored* stored = table_.find(whole_number(id).value_or(-1));
   if (!stored) return refuse(40403, fmt::format("Schema {} not found", id));
   if (rights_.reads_any(stored->uses)) return stored;
   return refuse(40301, fmt::format("{} may describe no topic that uses schema {}; an administrator allows it with "
@@ -176,14 +176,14 @@ Decision::Body Decision::list_schemas() {
 }
 
 Decision::Body Decision::list_versions() {
-  TRY(rights_.require_use(auth::Operation::describe, subject_));
+  TRY(rights_.require_allowing_shared(auth::Operation::describe, subject_));
   TRY(find_version("latest", deleted_too_ || deleted_only_));
   return json_page_of(listed_versions(subject_));
 }
 
 Result<VersionName> Decision::named_version() {
   const std::string& version = request_.names.at(1);
-  if (!rights_.reads_any({{subject_, number_in(version).value_or(-1)}}))
+  if (!rights_.reads_any({{subject_, whole_number(version).value_or(-1)}}))
     TRY(rights_.require(auth::Operation::describe, subject_));
   return find_version(version, deleted_too_);
 }
@@ -199,7 +199,7 @@ Decision::Body Decision::get_version_text() {
 }
 
 Decision::Body Decision::list_referrers() {
-  TRY(rights_.require_use(auth::Operation::describe, subject_));
+  TRY(rights_.require_allowing_shared(auth::Operation::describe, subject_));
   TRY_ASSIGN(const VersionName name, find_version(request_.names.at(1), true));
   const auto counts = [this](const VersionName& use) { return deleted_too_ || !table_.find(use)->deleted; };
   std::vector<SchemaId> ids;

@@ -149,7 +149,7 @@ Result<std::vector<std::string>> Decision::obstacles_to(const Offer& offer, std:
 }
 
 Decision::Body Decision::look_up() {
-  TRY(rights_.require_use(auth::Operation::describe, subject_));
+  TRY(rights_.require_allowing_shared(auth::Operation::describe, subject_));
   TRY(find_version("latest", deleted_too_));
   TRY_ASSIGN(Offer offer, offered());
   offer.document.id = -1;
@@ -161,13 +161,13 @@ Decision::Body Decision::look_up() {
 }
 
 Decision::Body Decision::check() {
-  TRY(rights_.require_use(auth::Operation::describe, subject_));
+  TRY(rights_.require_allowing_shared(auth::Operation::describe, subject_));
   std::vector<int32_t> versions = live_versions(subject_);
   if (const std::string& version = request_.names.back(); request_.names.size() > 1) {
     const Result<VersionName> name = find_version(version, false);
     if (name) versions = {name->version};
     if (!name && std::exchange(code_, 0) == 42202) return refuse(42202, name.error().detail);
-    if (!name && number_in(version) > 0) return refuse(40402, fmt::format("Version {} not found.", version));
+    if (!name && whole_number(version) > 0) return refuse(40402, fmt::format("Version {} not found.", version));
   }
   Result<Offer> offer = offered();
   if (const Status fit = offer ? check_defaults(*offer) : Status(); !fit) offer = fit.error();
@@ -220,7 +220,7 @@ Status Decision::number_imported(const VersionDocument& document) {
 }
 
 Decision::Body Decision::add() {
-  TRY(rights_.require_use(auth::Operation::write, subject_));
+  TRY(rights_.require_allowing_shared(auth::Operation::write, subject_));
   TRY_ASSIGN(Offer offer, offered());
   TRY_ASSIGN(const auto found, find_offer(offer, false));
   if (found) return id_json(table_.find(*found)->id);
@@ -243,14 +243,14 @@ Decision::Body Decision::add_version(Offer& offer) {
   if (document.version <= 0) document.version = last_number(versions) + 1;
   const bool imports = table_.settings_for(subject_).mode == "IMPORT";
   const std::string max_id = query_value(request_.query, "maxId");
-  if (!max_id.empty() && !(imports && number_in(max_id)))
+  if (!max_id.empty() && !(imports && whole_number(max_id)))
     return refuse(42205, "maxId must be a number, and needs import mode");
   TRY(imports ? number_imported(document) : number_new(offer));
   TRY(require_room(SchemaTable::bytes_of(subject_, document)));
   // Readers get the stored text, which need not be the one that was parsed.
   if (const auto again = parsed(document); !again)
     return refuse(kInvalidSchema, "Invalid schema: " + again.error().detail);
-  table_.put_version(records_, document, rights_.user(), number_in(max_id).value_or(0));
+  table_.put_version(records_, document, rights_.user(), whole_number(max_id).value_or(0));
   return id_json(document.id);
 }
 

@@ -43,7 +43,7 @@ struct SchemaRegistry::Call {
   size_t bytes() const { return kCallBytes + request->body.size(); }
   /// False if the request's kind does not allow that, or it was tried before.
   bool try_without_leader() {
-    const bool for_latest = request->names.size() > 1 && number_in(request->names[1]).value_or(-1) < 0;
+    const bool for_latest = request->names.size() > 1 && whole_number(request->names[1]).value_or(-1) < 0;
     if (operation.kind != Operation::Kind::lasting || for_latest || std::exchange(tried_without_leader, true))
       return false;
     stage = Stage::waiting;

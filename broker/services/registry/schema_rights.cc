@@ -70,13 +70,13 @@ Status SchemaRights::require(auth::Operation operation, const std::string& subje
   return titled.empty() ? Status() : rights_.require(operation, auth::ResourceType::topic, titled);
 }
 
-Status SchemaRights::require_use(auth::Operation operation, const std::string& subject) const {
+Status SchemaRights::require_allowing_shared(auth::Operation operation, const std::string& subject) const {
   return may_use(operation, subject) ? Status() : require(operation, subject);
 }
 
 Status SchemaRights::require_new_version(const std::string& subject) const {
   const bool own = table_.versions_of(subject).empty() || has_founded(subject);
-  return own ? require_use(auth::Operation::write, subject) : require(auth::Operation::write, subject);
+  return own ? require_allowing_shared(auth::Operation::write, subject) : require(auth::Operation::write, subject);
 }
 
 }  // namespace weir::broker::registry

@@ -20,7 +20,7 @@ class SchemaRights {
   /// Asks for the operation on the subject's topic; the empty subject stands for the cluster.
   Status require(auth::Operation operation, const std::string& subject) const;
   /// The same, but for a shared subject any topic will do.
-  Status require_use(auth::Operation operation, const std::string& subject) const;
+  Status require_allowing_shared(auth::Operation operation, const std::string& subject) const;
   Status require_new_version(const std::string& subject) const;
 
  private:

@@ -45,7 +45,7 @@ const typename Map::mapped_type& entry_or_empty(const Map& map, const typename M
 
 }  // namespace
 
-std::optional<int32_t> number_in(std::string_view text) {
+std::optional<int32_t> whole_number(std::string_view text) {
   int32_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
@@ -77,7 +77,7 @@ Status SchemaTable::replay(const service::StateRecord& record, WallMillis timest
   std::string_view rest = record.key;
   const std::string_view kind = take_part(rest), value = record.value ? as_string(record.value->bytes()) : "";
   if (kind == "last-id") {
-    last_id_ = std::max(last_id_, number_in(value).value_or(0));
+    last_id_ = std::max(last_id_, whole_number(value).value_or(0));
     return {};
   }
   if (kind == "settings") {
@@ -88,7 +88,7 @@ Status SchemaTable::replay(const service::StateRecord& record, WallMillis timest
     bytes_.take(settings_[subject].user, bytes_of(subject));
     return {};
   }
-  const auto number = number_in(take_part(rest));
+  const auto number = whole_number(take_part(rest));
   if (!number || (kind != "version" && kind != "deleted")) return record.value ? ErrorCode::malformed : ErrorCode::none;
   const VersionName name{std::string(rest), *number};
   if (kind == "deleted") {

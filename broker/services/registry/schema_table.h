@@ -95,6 +95,6 @@ class SchemaTable {
 };
 
 /// Nothing unless the whole text is a number.
-std::optional<int32_t> number_in(std::string_view text);
+std::optional<int32_t> whole_number(std::string_view text);
 
 }  // namespace weir::broker::registry

@@ -95,7 +95,7 @@ Status Decision::store(SchemaTable::Settings settings) {
 }
 
 Decision::Body Decision::get_config() {
-  if (!subject_.empty()) TRY(rights_.require_use(auth::Operation::describe, subject_));
+  if (!subject_.empty()) TRY(rights_.require_allowing_shared(auth::Operation::describe, subject_));
   if (subject_.empty() && flag("fetchMaxId"))
     return config_json(table_.settings_for(""), "compatibilityLevel", table_.last_id());
   const SchemaTable::Settings own = table_.settings_of(subject_);
@@ -137,7 +137,7 @@ Decision::Body Decision::delete_config() {
 }
 
 Decision::Body Decision::get_mode() {
-  if (!subject_.empty()) TRY(rights_.require_use(auth::Operation::describe, subject_));
+  if (!subject_.empty()) TRY(rights_.require_allowing_shared(auth::Operation::describe, subject_));
   if (subject_.empty() || table_.settings_of(subject_).mode || flag("defaultToGlobal"))
     return mode_json(*table_.settings_for(subject_).mode);
   return refuse(40409, fmt::format("Subject '{}' has no mode of its own", subject_));
@@ -159,8 +159,8 @@ Decision::Body Decision::set_mode() {
     return refuse(42205, "Cannot import where there are schemas already; force=true allows it");
   if (const std::string max_id = query_value(request_.query, "maxId"); !max_id.empty()) {
     TRY(rights_.require(auth::Operation::alter, ""));  // ids belong to the whole cluster
-    if (!number_in(max_id)) return refuse(42205, "maxId must be a number");
-    table_.put_last_id(records_, *number_in(max_id));
+    if (!whole_number(max_id)) return refuse(42205, "maxId must be a number");
+    table_.put_last_id(records_, *whole_number(max_id));
   }
   SchemaTable::Settings own = table_.settings_of(subject_);
   own.mode = clears ? std::nullopt : std::optional(mode);

@@ -9,7 +9,7 @@ namespace {
 constexpr int64_t kClaimAgainUs = 60'000'000;
 
 /// A bigint that is far from any overflow, times `unit`.
-Result<int64_t> number_in(const std::string& cell, int64_t unit = 1) {
+Result<int64_t> number_of_cell(const std::string& cell, int64_t unit = 1) {
   const int64_t number = cell.size() == sizeof(int64_t) ? load_be<int64_t>(as_bytes(cell).data()) : -1;
   if (number < 0 || number > INT64_MAX / 2 / unit) return unexpected_response();
   return number * unit;
@@ -64,7 +64,7 @@ Status WriteClock::claim(Connection& node) {
 Status WriteClock::read(Connection& node) {
   TRY_ASSIGN(const Response local, node.ask(clock_.execute(kConsistencyOne)));
   if (local.rows.size() != 1 || local.rows[0].size() != 3) return unexpected_response();
-  TRY_ASSIGN(const int64_t now_us, number_in(local.rows[0][0], 1000));
+  TRY_ASSIGN(const int64_t now_us, number_of_cell(local.rows[0][0], 1000));
   last_us_ = std::max(last_us_, now_us);
   process_ = local.rows[0][1] + local.rows[0][2];
   return {};
@@ -90,8 +90,8 @@ Status WriteClock::check(Connection& node, std::vector<Request> requests) {
   TRY_ASSIGN(const std::vector<Response> responses, node.ask_all(requests));
   for (const std::vector<std::string>& host : responses.back().rows) {
     if (host.size() != 2) return unexpected_response();
-    TRY_ASSIGN(const int64_t epoch, number_in(host[0]));
-    TRY_ASSIGN(const int64_t taken_us, number_in(host[1]));
+    TRY_ASSIGN(const int64_t epoch, number_of_cell(host[0]));
+    TRY_ASSIGN(const int64_t taken_us, number_of_cell(host[1]));
     if (epoch > epoch_) return Error(ErrorCode::invalid_producer_epoch, kSystem, "another node writes these rows");
     last_us_ = std::max(last_us_, taken_us);
   }

@@ -193,7 +193,7 @@ CutFaults cut_under_faults(uint64_t seed, const broker::Faults& bugs = {}) {
   return {cutter.torn, cutter.ahead};
 }
 
-TEST(BackupCut, HasWholeTransactionsAndNoEffectWithoutItsCause) {
+TEST(BackupBarrier, HasWholeTransactionsAndNoEffectWithoutItsCause) {
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     const CutFaults found = cut_under_faults(seed + 4 * static_cast<uint64_t>(GTEST_FLAG_GET(random_seed)));
     EXPECT_EQ(found.torn, 0) << seed;
@@ -201,7 +201,7 @@ TEST(BackupCut, HasWholeTransactionsAndNoEffectWithoutItsCause) {
   }
 }
 
-TEST(BackupCut, NeedsTheHoldAndTheFreeze) {
+TEST(BackupBarrier, NeedsTheHoldAndTheFreeze) {
   // Few seeds show the second bug, and any change of the nodes' timing moves them.
   const auto shows = [](const broker::Faults& bugs, int CutFaults::*count, uint64_t first) {
     for (uint64_t seed = first; seed < first + 40; ++seed) {

@@ -31,7 +31,7 @@ Result<StateReader> open_document(std::string_view bytes, std::string_view magic
   return in;
 }
 
-int64_t number_in(StateReader& in, int64_t min = 0, int64_t max = INT64_MAX) {
+int64_t read_bounded(StateReader& in, int64_t min = 0, int64_t max = INT64_MAX) {
   const auto value = static_cast<int64_t>(in.count(0));
   if (value >= min && value <= max) return value;
   in.fail();
@@ -53,21 +53,21 @@ void write_partition(StateWriter& out, const SavedPartition& saved) {
 SavedPartition read_partition(StateReader& in, const std::vector<Blob>& packs) {
   SavedPartition saved;
   for (uint8_t& byte : saved.topic_id.bytes) byte = in.u8();
-  saved.start = number_in(in);
-  saved.end = number_in(in, saved.start);
-  saved.leader_epoch = number_in(in, 0, INT32_MAX);
-  saved.compacted = number_in(in);
-  saved.increments = number_in(in);
+  saved.start = read_bounded(in);
+  saved.end = read_bounded(in, saved.start);
+  saved.leader_epoch = read_bounded(in, 0, INT32_MAX);
+  saved.compacted = read_bounded(in);
+  saved.increments = read_bounded(in);
   saved.last_batch = in.string();
   Extent extent;
   for (uint64_t left = in.count(); left > 0; --left) {
-    extent.pack = number_in(in, saved.extents.empty() ? 0 : extent.pack + 1, std::ssize(packs) - 1);
+    extent.pack = read_bounded(in, saved.extents.empty() ? 0 : extent.pack + 1, std::ssize(packs) - 1);
     if (!in.ok()) break;
-    extent.position = number_in(in, 0, packs[extent.pack].bytes);
-    extent.bytes = number_in(in, wire::kBatchHeaderBytes, packs[extent.pack].bytes - extent.position);
-    extent.base = number_in(in, extent.end, saved.end - 1);
-    extent.end = number_in(in, extent.base + 1, saved.end);
-    extent.oldest_ms = number_in(in);
+    extent.position = read_bounded(in, 0, packs[extent.pack].bytes);
+    extent.bytes = read_bounded(in, wire::kBatchHeaderBytes, packs[extent.pack].bytes - extent.position);
+    extent.base = read_bounded(in, extent.end, saved.end - 1);
+    extent.end = read_bounded(in, extent.base + 1, saved.end);
+    extent.oldest_ms = read_bounded(in);
     saved.extents.push_back(extent);
   }
   return saved;
@@ -110,21 +110,21 @@ bool begins_like_manifest(std::string_view bytes) {
 Result<Manifest> decode_manifest(std::string_view bytes) {
   TRY_ASSIGN(StateReader in, open_document(bytes, kManifestMagic));
   Manifest manifest;
-  manifest.number = number_in(in, 0, kNumberMax);
-  manifest.time_ms = number_in(in);
+  manifest.number = read_bounded(in, 0, kNumberMax);
+  manifest.time_ms = read_bounded(in);
   manifest.cluster_id = in.string();
-  manifest.next_producer_id = number_in(in);
+  manifest.next_producer_id = read_bounded(in);
   manifest.catalog = in.string();
   for (auto* blobs : {&manifest.own_state, &manifest.packs}) {
     for (uint64_t left = in.count(); left > 0 && in.ok(); --left) {
       Blob& blob = blobs->emplace_back();
       blob.sha256 = in.string();
-      blob.bytes = number_in(in, 0, kObjectBytesMax);
+      blob.bytes = read_bounded(in, 0, kObjectBytesMax);
       if (blob.sha256.size() != SHA256_DIGEST_LENGTH) in.fail();
     }
   }
   for (uint64_t left = in.count(); left > 0 && in.ok(); --left) {
-    const TopicPartition tp{std::string(in.string()), static_cast<int32_t>(number_in(in, 0, INT32_MAX))};
+    const TopicPartition tp{std::string(in.string()), static_cast<int32_t>(read_bounded(in, 0, INT32_MAX))};
     if (!manifest.partitions.emplace(tp, read_partition(in, manifest.packs)).second) in.fail();
   }
   if (!in.ok() || !in.at_end()) return ErrorCode::malformed;
@@ -142,7 +142,7 @@ Result<std::vector<int64_t>> decode_index(std::string_view bytes) {
   TRY_ASSIGN(StateReader in, open_document(bytes, kIndexMagic));
   std::vector<int64_t> numbers;
   for (uint64_t left = in.count(); left > 0 && in.ok(); --left)
-    numbers.push_back(number_in(in, numbers.empty() ? 1 : numbers.back() + 1, kNumberMax));
+    numbers.push_back(read_bounded(in, numbers.empty() ? 1 : numbers.back() + 1, kNumberMax));
   if (!in.ok() || !in.at_end()) return ErrorCode::malformed;
   return numbers;
 }

@@ -14,7 +14,7 @@
 #include "tools/admin/manage/quantities.h"
 #include "tools/services/mirror/back_gather.h"
 #include "tools/services/mirror/back_plan.h"
-#include "tools/services/mirror/quiet.h"
+#include "tools/services/mirror/leaving_side.h"
 
 namespace weir::mirror {
 namespace {
@@ -54,7 +54,7 @@ class WayBack : public TaskRun {
 
   Status reopen(const copy::Topics& closed, Change also = {}) {
     TRY(task.save({}));  // a deposed run must open nothing
-    TRY(copy::release_copies(task.local(), back_mark(name()), copy::names_in(closed)));
+    TRY(copy::release_copies(task.local(), way_back_mark(name()), copy::names_in(closed)));
     TRY(set_phase(closed, Phase::cut, std::move(also)));
     return await_writable(closed);
   }
@@ -66,24 +66,24 @@ class WayBack : public TaskRun {
       return conclude();
     }
     TRY(reach_source("Start it, and run the command again."));
-    Quiet quiet(*this, task.local(), kHere, ours_, staying);
-    TRY(quiet.changed());
+    LeavingSide side(*this, task.local(), kHere, ours_, staying);
+    TRY(side.changed());
     // The obstacles come first, so that nobody stops the applications only to learn of one.
-    TRY_ASSIGN(copy::Review verdict, examine(quiet.groups()));
+    TRY_ASSIGN(copy::Review verdict, examine(side.groups()));
     if (verdict.allows() && !options.force && !options.dry_run) {
-      TRY(quiet.await(quiet_ms()));
-      TRY_ASSIGN(verdict, examine(quiet.groups()));
+      TRY(side.await(quiet_ms()));
+      TRY_ASSIGN(verdict, examine(side.groups()));
     }
-    TRY(quiet.review_split(verdict));
-    TRY_ASSIGN(const auto open, persist([&] { return quiet.open_transactions(); }));
+    TRY(side.review_split(verdict));
+    TRY_ASSIGN(const auto open, persist([&] { return side.open_transactions(); }));
     review_aborts(open, verdict);
     TRY(heed(verdict));
 
     // What the source may still refuse is asked of it while the topics take writes here.
     TRY(prepare_source());
-    TRY(close_topics(quiet));
-    TRY(quiet.settle("`weir transaction ls` shows how to end them."));
-    TRY_ASSIGN(const copy::Groups standing, groups(task.local(), ours_, true, &quiet.groups()));
+    TRY(close_topics(side));
+    TRY(side.settle("`weir transaction ls` shows how to end them."));
+    TRY_ASSIGN(const copy::Groups standing, groups(task.local(), ours_, true, &side.groups()));
     TRY(bring_records(standing));
     TRY(bring_groups(standing));
     TRY(set_phase(ours_, Phase::returned));
@@ -112,7 +112,7 @@ class WayBack : public TaskRun {
 
   /// Makes the topics read-only. Records that arrived after the review are reviewed now, and an objection to them
   /// makes the topics writable again.
-  Status close_topics(const Quiet& quiet) {
+  Status close_topics(const LeavingSide& side) {
     copy::Topics closing = ours_;
     std::erase_if(closing, [&](const auto& entry) { return phase(entry.first) == Phase::returning; });
     Change begun, undone;
@@ -121,15 +121,15 @@ class WayBack : public TaskRun {
       if (!task.state().notes.contains("back/" + topic)) undone.notes["back/" + topic] = std::nullopt;
     }
     TRY(set_phase(ours_, Phase::returning, begun));
-    TRY(copy::mark_copies(task.local(), back_mark(name()), copy::names_in(ours_)));
+    TRY(copy::mark_copies(task.local(), way_back_mark(name()), copy::names_in(ours_)));
     TRY(read_our_topics());
-    TRY_ASSIGN(const manage::Offsets ends, ends_under(back_mark(name()), ours_));
+    TRY_ASSIGN(const manage::Offsets ends, ends_under(way_back_mark(name()), ours_));
     const auto is_reviewed = [&](const auto& entry) {
       const BackFacts::Partition* known = facts_of(entry.first);
       return known && known->pending.end >= entry.second;
     };
     if (std::ranges::all_of(ends, is_reviewed)) return {};
-    TRY_ASSIGN(const copy::Review verdict, examine(quiet.groups()));
+    TRY_ASSIGN(const copy::Review verdict, examine(side.groups()));
     if (heed(verdict)) return prepare_source();
     summary.lines.back() = "No record has gone back in this run.";
     TRY(reopen(closing, std::move(undone)));
@@ -288,7 +288,7 @@ class WayBack : public TaskRun {
     Stops stops;
     for (const auto& [group_name, group] : standing)
       for (const auto& [tp, position] : group.offsets) stops[tp].insert(position.offset);
-    TRY_ASSIGN(const manage::Offsets ends, ends_under(back_mark(name()), ours_));
+    TRY_ASSIGN(const manage::Offsets ends, ends_under(way_back_mark(name()), ours_));
     std::map<TopicPartition, int64_t> known_deleted;
     for (const auto& [tp, end] : ends) {
       const BackFacts::Partition* known = facts_of(tp);

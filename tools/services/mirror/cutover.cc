@@ -14,7 +14,7 @@
 #include "tools/admin/manage/errors.h"
 #include "tools/services/mirror/access_notes.h"
 #include "tools/services/mirror/late_writes.h"
-#include "tools/services/mirror/quiet.h"
+#include "tools/services/mirror/leaving_side.h"
 #include "tools/services/mirror/reviews.h"
 #include "tools/services/mirror/source_producers.h"
 #include "tools/services/mirror/verify.h"
@@ -186,14 +186,14 @@ class Cutover : public TaskRun {
   }
 
   /// Changes nothing that a sync round would not.
-  Result<CutoverFacts> gather(const copy::Topics& leaving, Quiet& quiet) {
+  Result<CutoverFacts> gather(const copy::Topics& leaving, LeavingSide& side) {
     CutoverFacts facts;
     TRY_ASSIGN(facts.differences, unproven_differences(task, options.timeout_ms, name_set(leaving)));
     TRY_ASSIGN(const SyncReport report, sync_.full_round(task));
     facts.skipped = report.skipped;
     facts.moving = facts_of(leaving);
-    TRY_ASSIGN(facts.open, quiet.open_transactions());
-    facts.attached_groups = quiet.attached_groups();
+    TRY_ASSIGN(facts.open, side.open_transactions());
+    facts.attached_groups = side.attached_groups();
     facts.sees_all_groups = !auth::is_denial(manage::list_acls(task.source()).code());
     if (chosen_in(Phase::cut).empty()) return facts;
     TRY_ASSIGN(const LateWrites late, look_for_late_writes(task, task.source()));
@@ -208,13 +208,13 @@ class Cutover : public TaskRun {
     TRY_ASSIGN(const auto divided, divide_source());
     const copy::Topics& leaving = divided.first;
     TRY(check_copies(leaving));
-    Quiet quiet(*this, task.source(), kAtSource, leaving, divided.second);
-    TRY(quiet.changed());
-    TRY_ASSIGN(CutoverFacts facts, gather(leaving, quiet));
+    LeavingSide side(*this, task.source(), kAtSource, leaving, divided.second);
+    TRY(side.changed());
+    TRY_ASSIGN(CutoverFacts facts, gather(leaving, side));
     for (const auto& [tp, report] : task.reports())
       if (leaving.contains(tp.topic) && !report.trouble.empty()) facts.stopped[tp.to_string()] = report.trouble;
     copy::Review plan = review();
-    TRY(quiet.review_split(plan));
+    TRY(side.review_split(plan));
     review_cutover(facts, plan);
     TRY_ASSIGN(const copy::Topics moving, copies());
     warn_of_losses(moving);
@@ -222,17 +222,17 @@ class Cutover : public TaskRun {
   }
 
   /// Ends the source's open transactions. Returns false if the source has changed in another way.
-  Result<bool> settle_source(Quiet& quiet, const copy::Topics& leaving) {
-    TRY(quiet.settle(
+  Result<bool> settle_source(LeavingSide& side, const copy::Topics& leaving) {
+    TRY(side.settle(
         "Nothing has moved. To fence their producers, the mirror's user needs Write on the transactional ids, and "
         "Kafka 3.0. A longer --timeout waits until they expire; --force aborts them only in the copy."));
-    TRY_ASSIGN(const bool changed, quiet.changed());
+    TRY_ASSIGN(const bool changed, side.changed());
     if (!changed) return true;
     // A fenced producer that is still alive may begin again.
-    TRY(quiet.await(std::min<int64_t>(quiet_ms(), 2'000)));
+    TRY(side.await(std::min<int64_t>(quiet_ms(), 2'000)));
     TRY_ASSIGN(const auto stable, task.source().list_offsets(partitions_in(leaving), -1, true));
-    if (stable != quiet.ends()) return false;
-    TRY(await_copy(quiet.ends(), true));
+    if (stable != side.ends()) return false;
+    TRY(await_copy(side.ends(), true));
     TRY(refuse_problems());
     return true;
   }
@@ -253,21 +253,21 @@ class Cutover : public TaskRun {
     TRY_ASSIGN(const auto divided, divide_source());
     const copy::Topics& leaving = divided.first;
     TRY(check_copies(leaving));
-    Quiet quiet(*this, task.source(), kAtSource, leaving, divided.second);
-    TRY(quiet.await(quiet_ms()));
-    if (quiet.ends().size() != partitions_in(leaving).size()) return {};
+    LeavingSide side(*this, task.source(), kAtSource, leaving, divided.second);
+    TRY(side.await(quiet_ms()));
+    if (side.ends().size() != partitions_in(leaving).size()) return {};
     copy::Review split = review();
-    TRY(quiet.review_split(split));
+    TRY(side.review_split(split));
     TRY(heed(split));
-    TRY(await_copy(quiet.ends(), true));
+    TRY(await_copy(side.ends(), true));
     TRY(refuse_problems());
-    TRY_ASSIGN(CutoverFacts facts, gather(leaving, quiet));
+    TRY_ASSIGN(CutoverFacts facts, gather(leaving, side));
     copy::Review first = review();
     review_cutover(facts, first);
     if (!first.allows()) return heed(first);
-    TRY_ASSIGN(bool changed, quiet.changed());
+    TRY_ASSIGN(bool changed, side.changed());
     if (changed) return {};
-    TRY_ASSIGN(const bool is_settled, settle_source(quiet, leaving));
+    TRY_ASSIGN(const bool is_settled, settle_source(side, leaving));
     if (!is_settled) return {};
 
     task.progress("copying offsets and schemas", 0, 0);
@@ -276,21 +276,21 @@ class Cutover : public TaskRun {
     TRY_ASSIGN(const manage::Offsets ends, seal(moving));
     TRY_ASSIGN(const SyncReport report, persist([&] { return sync_.last_round(task, chosen_in(Phase::cutting)); }));
     TRY_ASSIGN(const auto lastly, divide_source());
-    TRY_ASSIGN(changed, quiet.changed());
+    TRY_ASSIGN(changed, side.changed());
     TRY(task.refresh());
-    if (changed || ends != quiet.ends() || partitions_in(lastly.first) != partitions_in(moving) ||
+    if (changed || ends != side.ends() || partitions_in(lastly.first) != partitions_in(moving) ||
         !doubted_among(task.state(), name_set(moving)).empty() ||
         !std::ranges::all_of(lastly.first, [&](const auto& t) { return is_original(t.first, t.second); }))
       return {};
     facts.skipped = report.skipped;
     facts.moving = facts_of(moving);
-    facts.attached_groups = quiet.attached_groups();
+    facts.attached_groups = side.attached_groups();
     copy::Review last = review();
     review_cutover(facts, last);
     warn_of_losses(moving);
     TRY(heed(last));
     TRY(note_left_out(lastly.second));
-    return release(moving, ends, quiet.groups(), numbers);
+    return release(moving, ends, side.groups(), numbers);
   }
 
   /// Changes nothing at the source, which may be in use.

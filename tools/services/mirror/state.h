@@ -102,6 +102,6 @@ struct Change {
 
 /// The values of the setting weir.copy.
 inline std::string mirror_mark(const std::string& name) { return "mirror:" + name; }
-inline std::string back_mark(const std::string& name) { return "back:" + name; }
+inline std::string way_back_mark(const std::string& name) { return "back:" + name; }
 
 }  // namespace weir::mirror

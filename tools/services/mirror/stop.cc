@@ -47,7 +47,7 @@ class Stop : public TaskRun {
     TRY(copy::refuse_notes(unread));
     std::erase_if(here, [&](const auto& entry) {
       const std::string& mark = entry.second.mark;
-      return mark != mirror_mark(mirror) && mark != back_mark(mirror) && !mark.starts_with(kCutMark + mirror + ":");
+      return mark != mirror_mark(mirror) && mark != way_back_mark(mirror) && !mark.starts_with(kCutMark + mirror + ":");
     });
     return here;
   }

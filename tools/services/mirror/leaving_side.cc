@@ -1,4 +1,4 @@
-#include "tools/services/mirror/quiet.h"
+#include "tools/services/mirror/leaving_side.h"
 
 #include <algorithm>
 
@@ -18,7 +18,7 @@ bool holds_only_offsets(const manage::Transaction& txn) {
 
 }  // namespace
 
-Result<bool> Quiet::changed() {
+Result<bool> LeavingSide::changed() {
   TRY_ASSIGN(copy::Groups groups, run_.groups(side_, leaving_, false, &groups_));
   TRY_ASSIGN(const copy::Topics present, copy::list_topics(side_));
   for (auto& [name, topic] : leaving_)
@@ -40,14 +40,14 @@ Result<bool> Quiet::changed() {
   return any;
 }
 
-std::set<std::string> Quiet::attached_groups() const {
+std::set<std::string> LeavingSide::attached_groups() const {
   std::set<std::string> out;
   for (const auto& [name, group] : groups_)
     if (group.active && !group.offsets.empty()) out.insert(name);
   return out;
 }
 
-Status Quiet::await(int64_t quiet_ms) {
+Status LeavingSide::await(int64_t quiet_ms) {
   TRY(changed());
   const int64_t deadline = mono_clock_ms() + run_.timeout_ms();
   std::optional<Writers> before;  // from shortly before the deadline, so that those who have stopped are not blamed
@@ -82,7 +82,7 @@ Status Quiet::await(int64_t quiet_ms) {
   return run_.refuse_problems("Nothing has moved. Stop these applications, and run the command again.");
 }
 
-std::string Quiet::split_of(const std::set<std::string>& topics) const {
+std::string LeavingSide::split_of(const std::set<std::string>& topics) const {
   std::set<std::string> moving, left;
   for (const std::string& topic : topics) {
     if (leaving_.contains(topic)) moving.insert(topic);
@@ -92,7 +92,7 @@ std::string Quiet::split_of(const std::set<std::string>& topics) const {
   return fmt::format("topics that move ({}) and topics that stay {} ({})", some_of(moving), where_, some_of(left));
 }
 
-Status Quiet::review_split(copy::Review& review) {
+Status LeavingSide::review_split(copy::Review& review) {
   if (staying_.empty()) return {};
   const auto object = [&](const std::string& sentence) {
     review.object(sentence + " Move these topics together.", "--split");
@@ -128,7 +128,7 @@ Status Quiet::review_split(copy::Review& review) {
   return {};
 }
 
-Result<Quiet::OpenWork> Quiet::open_work() {
+Result<LeavingSide::OpenWork> LeavingSide::open_work() {
   OpenWork out;
   const auto partitions = partitions_in(leaving_);
   TRY_ASSIGN(const manage::Offsets ends, side_.list_offsets(partitions, -1));
@@ -153,12 +153,12 @@ Result<Quiet::OpenWork> Quiet::open_work() {
   return out;
 }
 
-Result<std::vector<manage::Transaction>> Quiet::open_transactions() {
+Result<std::vector<manage::Transaction>> LeavingSide::open_transactions() {
   TRY_ASSIGN(OpenWork open, open_work());
   return std::move(open.transactions);
 }
 
-Status Quiet::settle(std::string_view advice) {
+Status LeavingSide::settle(std::string_view advice) {
   // By default a transaction expires after 60 s, and Kafka looks for such every 10 s.
   const int64_t wait_ms = run_.options.timeout_ms > 0 ? run_.options.timeout_ms : 90'000;
   // A transaction with only offsets may be another application's. One that is at work ends it sooner than this.

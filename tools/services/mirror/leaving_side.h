@@ -5,10 +5,10 @@
 namespace weir::mirror {
 
 /// Brings some topics to rest on the side that the applications are leaving.
-class Quiet {
+class LeavingSide {
  public:
   /// `staying`: the other topics that remain in use on that side.
-  Quiet(TaskRun& run, client::Client& side, const char* where, copy::Topics leaving, copy::Topics staying)
+  LeavingSide(TaskRun& run, client::Client& side, const char* where, copy::Topics leaving, copy::Topics staying)
       : run_(run), side_(side), where_(where), leaving_(std::move(leaving)), staying_(std::move(staying)) {}
 
   /// Looks once, and tells whether a record was written or a group has moved since the last time.
