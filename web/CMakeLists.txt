@@ -4,8 +4,10 @@ find_library(WEIR_YAML yaml-cpp REQUIRED)
 add_compile_definitions(BOOST_ERROR_CODE_HEADER_ONLY BOOST_ASIO_NO_DEPRECATED)
 include_directories(SYSTEM ${Boost_INCLUDE_DIRS})  # a newer copy than Debian's may lie in /usr/local
 weir_library(weir_web WARM http live api DEPS weir_service weir_tls ssl ${WEIR_SIMDJSON} ${WEIR_YAML})
-file(GLOB api_fragments CONFIGURE_DEPENDS api/*.yaml)
+set(api_fragments api http ../broker ../processor ../tools)  # tests/docs/http_page.py has the same folders
+list(TRANSFORM api_fragments APPEND /*.openapi.yaml)
+file(GLOB_RECURSE api_fragments CONFIGURE_DEPENDS ${api_fragments})
 add_custom_command(OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/api_fragments.cc DEPENDS ${api_fragments} api/embed.cmake
-  COMMAND ${CMAKE_COMMAND} -DOUTPUT=api_fragments.cc -P ${CMAKE_CURRENT_SOURCE_DIR}/api/embed.cmake VERBATIM)
+  COMMAND ${CMAKE_COMMAND} -DOUTPUT=api_fragments.cc "-DFRAGMENTS=${api_fragments}" -P ${CMAKE_CURRENT_SOURCE_DIR}/api/embed.cmake VERBATIM)
 target_sources(weir_web PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/api_fragments.cc)
 include(ui.cmake)

@@ -1,4 +1,4 @@
-"""Checks that the tables of docs/http.md match the fragments in web/api. With --write, regenerates them."""
+"""Checks that the tables of docs/http.md match the files *.openapi.yaml. With --write, regenerates them."""
 import argparse
 import re
 import sys
@@ -9,7 +9,8 @@ import yaml
 from markdown import ROOT
 
 PAGE = ROOT / "docs/http.md"
-MARK = "<!-- The rest is generated from web/api/*.yaml by `python3 tests/docs/http_page.py --write`. -->\n"
+MARK = "<!-- The rest is generated from the files *.openapi.yaml by `python3 tests/docs/http_page.py --write`. -->\n"
+FOLDERS = ("web/api", "web/http", "broker", "processor", "tools")  # web/CMakeLists.txt has the same ones
 Json = dict[str, Any]
 
 
@@ -26,8 +27,8 @@ def merge(into: Json, fragment: Json, place: str) -> None:
 def description() -> Json:
     """The document that a node serves as /v1/openapi.json."""
     whole: Json = {}
-    for path in sorted((ROOT / "web/api").glob("*.yaml")):
-        merge(whole, yaml.safe_load(path.read_text(encoding="utf-8")), f"web/api/{path.name}:")
+    for path in sorted(path for folder in FOLDERS for path in (ROOT / folder).rglob("*.openapi.yaml")):
+        merge(whole, yaml.safe_load(path.read_text(encoding="utf-8")), f"{path.relative_to(ROOT)}:")
     return whole
 
 
@@ -53,7 +54,7 @@ def tables(api: Json) -> str:
     # Routes that begin alike stand together, whichever fragment they are in.
     for method, path, operation in sorted(operations(api), key=lambda o: (o[1].startswith(("/api", "/-")), o[1].split("/"))):
         if operation["tags"][0] not in rows:
-            sys.exit(f"{method} {path}: add the tag {operation['tags'][0]} to web/api/api.yaml")
+            sys.exit(f"{method} {path}: add the tag {operation['tags'][0]} to web/api/common.openapi.yaml")
         if not operation.get("x-same-as-get"):
             shown = re.sub(r"\{(\w+)\}", lambda name: name[1].upper(), path)
             text = " ".join(operation["description"].split()).replace("|", r"\|")

@@ -1,6 +1,6 @@
-"""Every operation of web/api against a secured node: it needs a login and its ACL, and tells a user without rights nothing.
+"""Every described operation against a secured node: it needs a login and its ACL, and tells a user without rights nothing.
 
-http_test.py checks that web/api has all routes of the source."""
+http_test.py checks that all routes of the source are described."""
 import base64
 import contextlib
 import http.client

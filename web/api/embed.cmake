@@ -1,6 +1,5 @@
-# Writes the fragments of this folder to OUTPUT, as one stream of YAML documents in a C++ string.
-file(GLOB fragments ${CMAKE_CURRENT_LIST_DIR}/*.yaml)
-foreach(fragment ${fragments})
+# Writes the files in the list FRAGMENTS to OUTPUT, as one stream of YAML documents in a C++ string.
+foreach(fragment ${FRAGMENTS})
   file(READ ${fragment} text)
   string(APPEND all "---\n${text}\n")
 endforeach()

@@ -29,7 +29,7 @@ void write_merged(JsonWriter& out, const std::string& place, const std::vector<Y
     for (const auto& [name, all] : members) write_merged(out.key(name), place + " " + name, all);
     out.end_object();
   } else if (values.size() > 1) {
-    throw std::runtime_error("several fragments in web/api have" + place);
+    throw std::runtime_error("several files *.openapi.yaml have" + place);
   } else if (first.IsSequence()) {
     out.begin_array();
     for (const auto& item : first) write_merged(out, place, {item});

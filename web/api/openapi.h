@@ -5,7 +5,7 @@
 
 namespace weir::web {
 
-/// The YAML files of this folder, as one stream of documents (embed.cmake).
+/// All files *.openapi.yaml of the tree, as one stream of documents (embed.cmake).
 extern const char* const kApiFragments;
 
 /// Merges YAML documents into one JSON object. Throws if they are not YAML, or if two of them set the same value.

@@ -1,7 +1,7 @@
 #pragma once
 #include "tools/services/mirror/task.h"
 
-/// The documents of the routes under /v1/mirrors, which web/api/mirrors.yaml describes.
+/// The documents of the routes under /v1/mirrors, which mirrors.openapi.yaml describes.
 namespace weir::mirror {
 
 /// What a task is asked to do.
