@@ -1,4 +1,4 @@
-"""The fragments in web/api against the source, a validator of OpenAPI, and a real node. A new route needs an operation there."""
+"""The files *.openapi.yaml against the source, a validator of OpenAPI, and a real node. A new route needs an operation there."""
 import glob
 import json
 import re
@@ -7,7 +7,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from http_page import description, operations, resolved
+from http_page import FOLDERS, description, operations, resolved
 from markdown import ROOT
 
 sys.path.insert(0, str(ROOT / "tests/e2e"))
@@ -26,26 +26,6 @@ WINDOWED = """CREATE TABLE a (ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', n I
 CREATE TABLE b (window_start TIMESTAMP(3), window_end TIMESTAMP(3), n BIGINT) WITH ('connector' = 'kafka', 'topic' = 'counts', 'format' = 'json');
 INSERT INTO b SELECT window_start, window_end, COUNT(*) FROM TABLE(TUMBLE(TABLE a, DESCRIPTOR(ts), INTERVAL '2' SECOND)) GROUP BY window_start, window_end;"""
 DETECTOR = {"groups": [{"name": "g", "rules": [{"alert": "Odd", "expr": "queue", "ewma": {"over": "1h", "limit": 4}}]}]}
-# The examples that cannot succeed here: the status, and why.
-REFUSED = {
-    "POST /v1/jobs/{job}/move": (400, "the cluster has one node"),
-    **{f"POST /v1/jobs/{{job}}/handover/{step}": (409, "the attempt is made up") for step in ("hold", "renew", "commit")},
-    "GET /v1/live": (426, "a WebSocket, which dashboard_test.py opens"),
-    "POST /v1/login": (409, "logins are off; http_rights_test.py has them"),
-    "DELETE /v1/login": (409, "logins are off"),
-    "POST /api/v1/write": (415, "protobuf, which metrics_test.py sends"),
-    "POST /v1/health/acknowledge": (404, "nothing was lost"),
-    "GET /v1/metrics/history/part": (404, "there is no such offer; metric_history_test.py copies one"),
-    "POST /v1/transactions/abort": (404, "no transaction is open"),
-    "GET /v1/mirrors/{mirror}": (404, "there is no mirror"),
-    "POST /v1/mirrors/{mirror}/{action}": (404, "there is no mirror"),
-    "GET /v1/mirrors/{mirror}/tasks/{task}": (404, "there is no mirror"),
-    "DELETE /v1/mirrors/{mirror}/tasks/{task}": (404, "there is no mirror"),
-    "POST /v1/mirror-reports/{mirror}": (404, "there is no mirror"),
-    "POST /v1/drills": (403, "drills are not allowed"),
-    "GET /v1/drills/{id}": (403, "drills are not allowed"),
-    "POST /v1/drills/{id}/stop": (403, "drills are not allowed"),
-}
 
 
 def source(*names):
@@ -66,8 +46,8 @@ def description_is_valid():
 
 def source_is_described():
     """Every path that the routing code names begins a described one."""
-    code = [path for folder in ("web", "broker", "processor/host", "processor/monitor", "tools/services/console", "tools/services/mirror")
-            for path in (ROOT / folder).rglob("*.cc")]
+    clients = (ROOT / "tools/cli", ROOT / "tools/admin")
+    code = [path for folder in (*FOLDERS, "web/live") for path in (ROOT / folder).rglob("*.cc") if not any(map(path.is_relative_to, clients))]
     routing = source("web/http/routes.cc", "web/http/login_route.h", "processor/monitor/promql/api.h", "processor/monitor/alerting/alert_api.cc",
                      "processor/monitor/alerting/rule_tests.cc", "broker/services/registry/decision.cc",
                      *(path for path in code if re.search(r"RouteTable&|service::Route ", source(path))))
@@ -78,7 +58,7 @@ def source_is_described():
     assert len(named) > 60, f"only {len(named)} paths were found: has the routing code moved?"
     listed = [general(text) for method, path, _ in operations(API) for text in (path, f"{method} {path}")]
     missing = sorted(name for name in named if not any((text + "/").startswith(general(name).rstrip("/") + "/") for text in listed))
-    assert not missing, f"describe in web/api: {missing}"
+    assert not missing, f"describe in a file *.openapi.yaml beside the route: {missing}"
 
 
 def call(cluster, method, target, body=None, headers=TOKEN):
@@ -149,8 +129,8 @@ def try_example(cluster, method, path, operation, drawn):
     assert ("Bearer TOKEN" in text and status == 403) == (access == "write"), f"is described as {access}, and gives {status} without the token"
     if access == "write":
         status, text = call(cluster, method, target, body, {**TOKEN, **kind})
-    if f"{method} {path}" in REFUSED:
-        assert status == REFUSED[f"{method} {path}"][0] and "no such write" not in text and "no such resource" not in text, f"{status} {text}"
+    if "x-example-status" in operation:  # the example cannot succeed on this node
+        assert status == operation["x-example-status"] and "no such write" not in text and "no such resource" not in text, f"{status} {text}"
     else:
         assert status < 300 and str(status) in operation["responses"], f"{status} {text}"
     response = resolved(API, operation["responses"].get(str(status), operation["responses"]["default"]))
@@ -179,7 +159,7 @@ def node_serves_the_description():
         # The node names the writes that it takes when it is sent an unknown one.
         taken = {general(route) for route in re.findall(r"(?:POST|PUT|DELETE) /[\w/-]+", call(cluster, "POST", "/v1/unknown")[1])}
         listed = {general(f"{method} {path}") for method, path, _ in operations(API)}
-        assert taken and taken <= listed, f"describe in web/api: {taken - listed}"
+        assert taken and taken <= listed, f"describe in a file *.openapi.yaml beside the route: {taken - listed}"
 
 
 def nodes_report_a_url_for_browsers():

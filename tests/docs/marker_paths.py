@@ -1,46 +1,11 @@
-"""Each route and command, and how markers_test.py asks it. Before you add one, plant a marker in whatever it might give away."""
+"""How markers_test.py asks routes and commands. Before you add one, plant a marker in whatever it might give away."""
 
 OWN_TOPICS = ("__weir_jobs", "__weir_job_state", "__weir_alerts", "__weir_mirrors", "__weir_metrics", "__weir_history", "__weir_audit", "__weir_panels")
 TABLES = ("i", "r", "state_ttl", "vault", "counts")
 EVERY_SERIES = '{__name__=~".+"}'
 
-# These get the example of their description, with the names of what was planted.
-BY_EXAMPLE = {
-    "GET": """
-        / /-/healthy /-/ready /api/v1/alerts /api/v1/format_query /api/v1/label/{label}/values /api/v1/labels /api/v1/metadata /api/v1/query_exemplars
-        /api/v1/query_range /api/v1/rules /api/v1/status/buildinfo /api/v1/targets /api/v2/alerts /api/v2/alerts/groups /api/v2/receivers
-        /api/v2/silence/{id} /api/v2/silences /api/v2/status /config /config/{subject} /contexts /healthz /metrics /mode /mode/{subject} /readyz
-        /schemas /schemas/ids/{id} /schemas/ids/{id}/schema /schemas/ids/{id}/subjects /schemas/ids/{id}/versions /schemas/types /subjects
-        /subjects/{subject}/versions /subjects/{subject}/versions/{version} /subjects/{subject}/versions/{version}/referencedby
-        /subjects/{subject}/versions/{version}/schema /v1/acls /v1/alerts /v1/alerts/bands/{rule}/{seconds} /v1/alerts/latest /v1/alerts/rules
-        /v1/alerts/silences /v1/audit /v1/clients /v1/cluster /v1/dashboard /v1/drained /v1/drills /v1/drills/{id} /v1/events/{topic}/{key}
-        /v1/events/{topic}/{key}/snapshot /v1/groups /v1/groups/{group} /v1/health /v1/health/loss /v1/health/removed /v1/history /v1/jobs
-        /v1/jobs/{job} /v1/jobs/{job}/results /v1/jobs/{job}/window /v1/live /v1/login /v1/metrics/history /v1/metrics/history/offer
-        /v1/metrics/history/part /v1/mirror-reports /v1/mirrors /v1/mirrors/{mirror} /v1/mirrors/{mirror}/tasks/{task} /v1/moves /v1/moves/plan
-        /v1/nodes /v1/nodes/{id} /v1/nodes/{id}/settings /v1/openapi.json /v1/panels /v1/panels/{id}/result /v1/partitions /v1/peer /v1/progress
-        /v1/query/functions /v1/query/tables /v1/schemas/end /v1/sql/topics/{topic} /v1/targets/own /v1/topics /v1/topics/{topic}
-        /v1/topics/{topic}/records /v1/topics/{topic}/schemas /v1/topics/{topic}/settings /v1/topics/{topic}/usage /v1/transactions /v1/users""",
-    "POST": """
-        /-/reload /api/v1/format_query /api/v1/labels /api/v1/otlp/v1/metrics /api/v1/query /api/v1/query_range /api/v1/series /api/v1/write
-        /api/v2/alerts /api/v2/silences /compatibility/subjects/{subject}/versions /compatibility/subjects/{subject}/versions/{version}
-        /subjects/{subject} /subjects/{subject}/versions /v1/alerts/acknowledge/{fingerprint} /v1/alerts/rules /v1/alerts/silences
-        /v1/alerts/test/{seconds} /v1/backups/last /v1/drills /v1/drills/{id}/stop /v1/events/{topic}/{key} /v1/events/{topic}/{key}/snapshot
-        /v1/groups/{group}/reset /v1/groups/{group}/reset/preview /v1/health/acknowledge /v1/history/drills /v1/jobs /v1/jobs/{job}/handover/abort
-        /v1/jobs/{job}/handover/commit /v1/jobs/{job}/handover/hold /v1/jobs/{job}/handover/plan /v1/jobs/{job}/handover/renew /v1/jobs/{job}/move
-        /v1/jobs/{job}/pause /v1/jobs/{job}/resume /v1/jobs/{job}/savepoints/{savepoint} /v1/login /v1/metrics /v1/mirror-reports/{mirror}
-        /v1/mirrors/{mirror}/{action} /v1/moves /v1/moves/throttle /v1/nodes/{node}/undrain /v1/panels /v1/panels/{id} /v1/panels/{id}/move /v1/query
-        /v1/health/mute /v1/health/unmute /v1/targets/resume /v1/topics /v1/topics/{topic}/partitions /v1/topics/{topic}/records /v1/topics/{topic}/settings
-        /v1/topics/{topic}/settings/preview /v1/topics/{topic}/truncate /v1/topics/{topic}/truncate/preview /v1/transactions/abort""",
-    "DELETE": """
-        /api/v2/silence/{id} /config /config/{subject} /mode /mode/{subject} /subjects/{subject} /subjects/{subject}/versions/{version} /v1/alerts/rules
-        /v1/alerts/silences/{id} /v1/groups/{group} /v1/jobs/{job} /v1/login /v1/mirrors/{mirror}/tasks/{task} /v1/moves /v1/panels/{id}
-        /v1/savepoints/{savepoint} /v1/topics/{topic}""",
-    "PUT": """
-        /config /config/{subject} /mode /mode/{subject}""",
-}
-ROUTES = {
-    **{f"{method} {path}": [] for method, paths in BY_EXAMPLE.items() for path in paths.split()},
-    # These also get further queries or bodies.
+# Every described route gets its example, with the names of what was planted. These also get further queries or bodies.
+FURTHER_REQUESTS = {
     "GET /v1/job-details": ["scripts=true"],
     "GET /v1/series": ["job=windows&range_ms=600000"],
     "GET /api/v1/query": [f"query={EVERY_SERIES}"],

@@ -1,6 +1,6 @@
 """A marker is planted in each kind of secret and hidden text. No route, command, metric, log or export shows it to a user without the right.
 
-A new route or command needs an entry in marker_paths.py."""
+Every described route is tried, and http_test.py checks that each one is described. A new command needs an entry in marker_paths.py."""
 import base64
 import concurrent.futures
 import contextlib
@@ -18,7 +18,7 @@ import urllib.parse
 from http_page import operations
 from http_rights_test import basic, call, snapshots
 from http_test import API, example_of, harness, source
-from marker_paths import COMMANDS, ROUTES, WITHOUT_A_CLUSTER
+from marker_paths import COMMANDS, FURTHER_REQUESTS, WITHOUT_A_CLUSTER
 
 # isort: split
 from outside_systems import Echo
@@ -182,7 +182,7 @@ def requests(names, writes):
             drawn |= {("/", p["name"]): lambda: "1" for p in operation["parameters"] if p.get("required") and "example" not in p and p["name"] not in values}
             target, body, kind = example_of(path, operation, drawn)
             yield method, target, body, kind
-        for more in ROUTES[f"{method} {path}"]:
+        for more in FURTHER_REQUESTS.get(f"{method} {path}", ()):
             yield (method, path, more, {}) if isinstance(more, dict) else (method, path + "?" + urllib.parse.quote(more, safe="=&"), None, {})
 
 
@@ -205,9 +205,12 @@ def files_of(folder):
             yield str(path), (gzip.decompress(data) if data.startswith(b"\x1f\x8b") else data).decode(errors="replace")
 
 
-def every_route_and_command_is_in_the_table():
+def every_route_and_command_is_tried():
     routes = {f"{method} {path}" for method, path, _ in operations(API)}
-    assert routes == ROUTES.keys(), f"add to ROUTES in marker_paths.py, or remove: {sorted(routes ^ ROUTES.keys())}"
+    assert FURTHER_REQUESTS.keys() <= routes, f"remove from marker_paths.py: {sorted(FURTHER_REQUESTS.keys() - routes)}"
+    tried = [f"{method} {target.partition('?')[0]}" for writes in (False, True) for method, target, *_ in requests(["job"], writes)]
+    untried = [route for route in routes if not any(map(re.compile(re.sub(r"\{\w+\}", "[^/]+", route)).fullmatch, tried))]
+    assert not untried, f"no request is made to {sorted(untried)}"
     listed = re.findall(r"^#+ weir (.+)$", source("docs/cli.md"), re.M)
     commands = {command for command in listed if not any(other.startswith(command + " ") for other in listed)}
     known = COMMANDS.keys() | WITHOUT_A_CLUSTER
@@ -254,4 +257,4 @@ def no_marker_is_shown_without_the_right():
 
 
 if __name__ == "__main__":
-    harness.main([every_route_and_command_is_in_the_table, no_marker_is_shown_without_the_right])
+    harness.main([every_route_and_command_is_tried, no_marker_is_shown_without_the_right])

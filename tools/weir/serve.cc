@@ -53,7 +53,6 @@
 #include "processor/sql/passwords.h"
 #include "tools/cluster/local_security.h"
 #include "tools/services/console/client_routes.h"
-#include "tools/services/console/drill_routes.h"
 #include "tools/services/console/panel_store.h"
 #include "tools/services/mirror/mirror_service.h"
 #include "tools/weir/crash_watch.h"
@@ -400,15 +399,6 @@ void configure_jobs(processor::host::JobHost& jobs, const ServeOptions& options)
       {{"/proc/self/exe", processor::host::ScriptTrial::kArgument}, folder_in_log_dir(options, "tried-scripts")});
 }
 
-void add_action_routes(service::RouteTable& routes, console::ClientWork& client_work, const ServeOptions& options) {
-  console::add_cluster_routes(routes, client_work);
-  console::add_topic_routes(routes, client_work);
-  console::add_group_routes(routes, client_work);
-  console::add_record_routes(routes, client_work, schema::outside_registry_of(options.config));
-  console::add_move_routes(routes, client_work);
-  console::add_drill_routes(routes, client_work, options.config.weir_drills_dir, options.config.node_id);
-}
-
 void print_ready(const ServeOptions& options, const OpenedNode& opened, const std::string& http_url,
                  int64_t startup_ms) {
   io::Endpoint kafka = opened.node->listeners()[0].endpoint;
@@ -554,7 +544,7 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
               &clients,       &losses,      &trends,  &mirrors, &abandoned};
 
   monitor::add_window_routes(local.routes, rt, jobs, selects);
-  add_action_routes(local.routes, client_work, options);
+  console::add_action_routes(local.routes, client_work, options.config);
   for (service::Service* service : services) service->add_routes(local.routes);
   mutes.add_routes(local.routes);
   local.routes.add(web::openapi_route());

@@ -207,6 +207,7 @@ paths:
       tags: [Cluster]
       x-access: read
       x-acl: filtered
+      x-example-status: 426  # this is a WebSocket, which dashboard_test.py opens
       description: >-
         A WebSocket that pushes changes of these documents and of job results; see [the protocol](../web/README.md#the-live-protocol-v1live).
       responses: {'101': {description: The WebSocket is open.}, default: {$ref: '#/components/responses/Error'}}

@@ -15,6 +15,7 @@ paths:
       tags: [Login]
       x-access: read
       x-acl: no login
+      x-example-status: 409  # logins are off; http_rights_test.py has them
       security: []
       description: Starts a session for `user` and `password`, or for a `token`, and sets its cookie. 401 if they are wrong; 429 after many failures; 409 if the node takes no logins.
       requestBody:
@@ -30,6 +31,7 @@ paths:
       tags: [Login]
       x-access: read
       x-acl: no login
+      x-example-status: 409  # logins are off
       description: Ends the session, with its WebSockets and record searches.
       responses:
         '200': {$ref: '#/components/responses/Login'}

@@ -32,6 +32,7 @@ paths:
       description: 'For other nodes: a part of one of those files.'
       x-access: read
       x-acl: ClusterAction on the cluster
+      x-example-status: 404  # there is no such offer; metric_history_test.py copies one
       parameters:
         - {name: offer, in: query, required: true, schema: {type: integer}, example: 1}
         - {name: file, in: query, required: true, schema: {type: integer}, example: 1}

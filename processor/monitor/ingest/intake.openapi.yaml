@@ -35,6 +35,7 @@ paths:
       tags: [Sending metrics]
       x-access: write
       x-acl: Write on the topic of metrics
+      x-example-status: 415  # the body is protobuf, which metrics_test.py sends
       description: Prometheus remote write 1.0 or 2.0.
       requestBody: {content: {application/x-protobuf: {}}}
       responses: {'204': {description: Stored.}, default: {$ref: '#/components/responses/Error'}}

@@ -277,6 +277,7 @@ paths:
         Responds with 404 if it is not open, and with 409 if it is being committed.
       x-access: write
       x-acl: Write on the transactional id
+      x-example-status: 404  # no transaction is open
       requestBody:
         content:
           application/json:

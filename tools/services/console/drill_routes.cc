@@ -1,5 +1,3 @@
-#include "tools/services/console/drill_routes.h"
-
 #include <unistd.h>
 
 #include <fmt/format.h>
@@ -10,6 +8,7 @@
 #include "tools/admin/manage/quantities.h"
 #include "tools/drill/drill.h"
 #include "tools/drill/faults.h"
+#include "tools/services/console/client_routes.h"
 #include "tools/services/console/drill_process.h"
 
 namespace weir::console {

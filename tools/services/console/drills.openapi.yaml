@@ -35,6 +35,7 @@ paths:
       description: Starts a drill on this local cluster, in a process of its own. 403 without `weir.drills.dir`; 409 while another drill runs or a node is down.
       x-access: write
       x-acl: Alter on weir:drills
+      x-example-status: 403  # drills are not allowed
       requestBody:
         required: true
         content:
@@ -63,6 +64,7 @@ paths:
       description: The report and the timeline of a drill, or what there is of them while it runs. 403 without `weir.drills.dir`.
       x-access: read
       x-acl: Describe on weir:drills
+      x-example-status: 403  # drills are not allowed
       parameters:
         - {name: id, in: path, required: true, schema: {type: integer}, example: 1}
       responses:
@@ -79,6 +81,7 @@ paths:
       description: Asks a running drill to end its fault and to report. 403 without `weir.drills.dir`; 409 if it is over.
       x-access: write
       x-acl: Alter on weir:drills
+      x-example-status: 403  # drills are not allowed
       parameters:
         - {name: id, in: path, required: true, schema: {type: integer}, example: 1}
       responses:

@@ -20,6 +20,7 @@ paths:
         Its progress and problems, and the topics that you may describe. A lag that is not known is null.
       x-access: read
       x-acl: Describe on the cluster
+      x-example-status: 404  # there is no mirror
       parameters:
         - {name: mirror, in: path, required: true, schema: {type: string}, example: old}
       responses:
@@ -35,6 +36,7 @@ paths:
         Begins the task `start`, `verify`, `cutover`, `back` or `stop`, which acts with your rights. A request with the same `id` begins no second one.
       x-access: write
       x-acl: Alter on the cluster
+      x-example-status: 404  # there is no mirror
       parameters:
         - {name: mirror, in: path, required: true, schema: {type: string}, example: old}
         - {name: action, in: path, required: true, schema: {type: string, enum: [start, verify, cutover, back, stop]}, example: verify}
@@ -77,6 +79,7 @@ paths:
         After that, or after a failover, this gives 404: submit it again.
       x-access: read
       x-acl: Alter on the cluster
+      x-example-status: 404  # there is no mirror
       parameters:
         - {name: mirror, in: path, required: true, schema: {type: string}, example: old}
         - {name: task, in: path, required: true, schema: {type: string}, example: first}
@@ -92,6 +95,7 @@ paths:
         Cancels your task.
       x-access: write
       x-acl: Alter on the cluster
+      x-example-status: 404  # there is no mirror
       parameters:
         - {name: mirror, in: path, required: true, schema: {type: string}, example: old}
         - {name: task, in: path, required: true, schema: {type: string}, example: first}
@@ -121,6 +125,7 @@ paths:
         For other nodes: stores that the source has deleted or replaced records.
       x-access: write
       x-acl: ClusterAction on the cluster
+      x-example-status: 404  # there is no mirror
       parameters:
         - {name: mirror, in: path, required: true, schema: {type: string}, example: old}
       requestBody:

@@ -1,0 +1,98 @@
+paths:
+  /v1/jobs/{job}/results:
+    get:
+      operationId: getJobResults
+      tags: [Dashboard]
+      description: >-
+        The rows of a job whose windows end after `from_ms` and up to `to_ms`, read from its topic. The windows of a key that end in
+        one `step_ms` become one row, with the `mean` and `max` of each column.
+      x-access: read
+      x-acl: Describe on weir:jobs
+      parameters:
+        - {name: job, in: path, required: true, schema: {type: string}, example: service_metrics}
+        - {name: table, in: query, description: "The job's output; by default its first.", schema: {type: string}}
+        - {name: from_ms, in: query, required: true, schema: {type: integer}, example: 1700000000000}
+        - {name: to_ms, in: query, required: true, schema: {type: integer}, example: 1700003600000}
+        - {name: step_ms, in: query, description: 'By default a 200th of the range, and at least a 2,000th.', schema: {type: integer}}
+      responses:
+        '200':
+          description: The rows, by key and time.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [topic, keys, metrics, rows, caveats]
+                properties:
+                  topic: {type: string}
+                  keys: {type: array, items: {type: string}}
+                  metrics: {type: array, items: {type: string}}
+                  rows:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        key: {type: array, items: {type: string}}
+                        start_ms: {type: integer, description: Of the last window of the step.}
+                        end_ms: {type: integer}
+                        windows: {type: integer}
+                        mean: {type: array, items: {type: [number, 'null']}}
+                        max: {type: array, items: {type: [number, 'null']}}
+                  caveats: {$ref: '#/components/schemas/Caveats'}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/jobs/{job}/window:
+    get:
+      operationId: getJobWindow
+      tags: [Dashboard]
+      description: >-
+        The input records [behind the window](dashboard.md#the-records-behind-a-point) from `start_ms` to `end_ms`: those that were
+        `counted`, and those that came `late`. `key.COLUMN=VALUE` restricts them to a key.
+      x-access: read
+      x-acl: Describe on weir:jobs
+      parameters:
+        - {name: job, in: path, required: true, schema: {type: string}, example: service_metrics}
+        - {name: table, in: query, description: "The job's output; by default its first.", schema: {type: string}}
+        - {name: start_ms, in: query, required: true, schema: {type: integer}, example: 1700000000000}
+        - {name: end_ms, in: query, required: true, schema: {type: integer}, example: 1700000002000}
+        - name: key
+          in: query
+          description: 'One `key.COLUMN=VALUE` for each key column that has to match; `NULL` stands for null.'
+          style: form
+          explode: true
+          schema: {type: object, propertyNames: {pattern: '^key\.'}, additionalProperties: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 0, maximum: 1000, default: 100}}
+      responses:
+        '200':
+          description: The records.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [topic, counted, late, caveats]
+                properties:
+                  topic: {type: string}
+                  counted: {$ref: '#/components/schemas/WindowRecords'}
+                  late: {$ref: '#/components/schemas/WindowRecords'}
+                  caveats: {$ref: '#/components/schemas/Caveats'}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    WindowRecords:
+      type: object
+      required: [count, records]
+      properties:
+        count: {type: integer}
+        records:
+          type: array
+          description: The earliest ones by event time.
+          items:
+            type: object
+            properties:
+              partition: {type: integer}
+              offset: {type: integer}
+              event_time_ms: {type: integer}
+              value: {type: string, description: Its first 500 bytes.}
+    Caveats:
+      type: array
+      description: What may be missing or wrong; docs/dashboard.md explains each.
+      items:
+        enum: [deleted, start, end, late_end, watermark, keys, key, lateness, job_start, time_only, unreadable]
