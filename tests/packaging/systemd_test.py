@@ -91,6 +91,25 @@ class Service(unittest.TestCase):
         self.sh("mv /var/lib/weir/unmounted /var/lib/weir/data")
         self.until("systemctl is-active weir")
 
+    def test_the_status_names_the_remedy_for_a_refused_log_directory(self):
+        def fails_with(words):
+            self.sh("systemctl reset-failed; systemctl restart weir", fails=True)
+            self.until(f"systemctl status weir --full | grep 'Status: .*{words}'")
+
+        self.install(self.package)
+        self.sh("chown root: /var/lib/weir/data")
+        fails_with("user weir .* belongs to user root .*chown -R")
+        self.sh("chown weir: /var/lib/weir/data; systemctl restart weir")
+
+        self.sh(f"sed -i 's|^log.dirs=.*|log.dirs=/srv/weir|' {SETTINGS}")
+        fails_with("weir format .* as user weir")
+        self.assertIn("chown -R weir /srv/weir", self.sh(f"weir format -c {SETTINGS} -t {CLUSTER_ID}"))
+        fails_with("ReadWritePaths=/srv/weir.*chown -R")
+        self.sh("chown -R weir /srv/weir; cd /etc/systemd/system; mkdir weir.service.d; cat >weir.service.d/own.conf; systemctl daemon-reload",
+                input="[Service]\nReadWritePaths=/srv/weir\n")
+        self.sh("systemctl reset-failed; systemctl restart weir")
+        self.assertEqual(self.show("StatusText"), "Serving")
+
     def test_an_upgrade_hides_the_settings_and_fails_when_the_node_does(self):
         self.install(os.environ.get("WEIR_OLD_PACKAGE", self.package))
         self.sh(f"chown root: {SETTINGS} /etc/default/weir; chmod 644 {SETTINGS} /etc/default/weir")  # as release 0.2.0 has them

@@ -1,5 +1,6 @@
 """A node as a service: what it tells a socket that stands in for systemd's, and who can read its secrets."""
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -113,6 +114,34 @@ class Service(unittest.TestCase):
             self.enterContext(silent.accept()[0])
             send(command, number)
             self.assertEqual(command.wait(60), 128 + number)
+
+    @unittest.skipIf(run([*AS_FIRST_PROCESS, "true"], check=False).returncode, "other users and mounts need root")
+    def test_a_refused_log_directory_names_the_user_the_owner_and_the_remedy(self):
+        top = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="weir-service-")))
+        top.chmod(0o755)
+        data, file = top / "data", top / "server.properties"
+        file.write_text(f"node.id=1\nlog.dirs={data}\nlisteners=PLAINTEXT://127.0.0.1:{free_base()}\nweir.http.listeners=\n")
+        server, formatting = ["server", file, "--auto-format"], ["format", "-c", file, "-t", "4L6g3nShT-eMCtK--X86sw"]
+
+        def refusal(*arguments, before=":"):
+            with open(WEIR, "rb") as program:  # the other user may not be able to reach the build directory
+                done = run(["unshare", "--mount", "sh", "-c", f'{before}; exec "$@"', "sh", "setpriv", "--reuid=54321", "--regid=54321",
+                            "--clear-groups", "/proc/self/fd/0", *arguments], stdin=program, check=False)
+            self.assertEqual(done.returncode, 1, done.stdout)
+            self.assertIn(f"user 54321 cannot use the log directory {data}", done.stdout)
+            return done.stdout
+
+        for command in server, formatting:
+            self.assertIn(f"{top} belongs to user root (0); run `install -d -m 700 -o 54321 {data}`", refusal(*command))
+        self.assertRegex(run([WEIR, *formatting]).stdout, f"belong to root.*chown -R .* {data}")
+        self.assertIn(f"{data} belongs to user root (0); run `chown -R 54321 {data}`", refusal(*server))
+        shutil.chown(data, 54321)
+        shutil.chown(data / "meta.properties", 54321)
+        read_only = f"mount --bind -o ro {data} {data}; export NOTIFY_SOCKET={top}/notify"
+        self.assertIn(f"ReadWritePaths={data}", refusal(*server, before=read_only))
+        (data / ".lock").touch()
+        shutil.chown(data / ".lock", 54322)
+        self.assertRegex(refusal(*server, "--container"), ".lock belongs to user 54322; .* run the container as user 54322")
 
     def test_a_local_cluster_keeps_its_token_private(self):
         with Cluster(1, settings={"weir.http.token": TOKEN}) as cluster:

@@ -1,5 +1,7 @@
 #include <sys/stat.h>
 
+#include <cstdlib>
+
 #include <fmt/format.h>
 
 #include "base/io/backends/make_runtime.h"
@@ -7,6 +9,7 @@
 #include "broker/setup/listen_plan.h"
 #include "broker/setup/log_dir.h"
 #include "tools/cluster/local_security.h"
+#include "tools/weir/log_dir_access.h"
 #include "tools/weir/program.h"
 #include "tools/weir/serve.h"
 #include "tools/weir/startup_error.h"
@@ -32,15 +35,14 @@ Status store_first_users(io::Disk& disk, const std::string& dir, const std::vect
     users.push_back(std::move(user));
   }
   if (users.empty() || broker::read_meta_properties(disk, dir).code() != ErrorCode::not_found) return {};
-  TRY(cluster::make_private_log_dir(dir));
+  TRY(disk.make_dirs(dir));
   const mode_t before = ::umask(077);
   const Status written = broker::write_first_users(disk, dir, users);
   ::umask(before);
   return written;
 }
 
-Status format(const FormatArgs& args) {
-  TRY_ASSIGN(auto config, main::load_config(args.file, {}));
+Status format_with(const FormatArgs& args, const config::BrokerConfig& config) {
   if (args.cluster_id.empty())
     return Error(ErrorCode::invalid_argument, "format", "-t CLUSTER_ID is missing; `weir uuid` creates one");
   std::string url_safe = args.cluster_id;  // scripts that work with Kafka also use the standard alphabet
@@ -88,7 +90,16 @@ Status format(const FormatArgs& args) {
   fmt::print("Formatting {} with cluster id {} and node id {}.\n", dir, args.cluster_id, config.node_id);
   if (!voters.empty() && !config.controller_quorum_voters.empty())
     fmt::print("The controllers given here only count once controller.quorum.voters is removed from {}.\n", args.file);
+  main::note_if_formatted_by_root(dir);
   return {};
+}
+
+Status format(const FormatArgs& args) {
+  TRY_ASSIGN(const auto config, main::load_config(args.file, {}));
+  const Status formatted = format_with(args, config);
+  if (formatted) return {};
+  const main::Starter starter = std::getenv("NOTIFY_SOCKET") ? main::Starter::systemd : main::Starter::shell;
+  return main::explain_refused_log_dir(formatted.error(), broker::log_dir_of(config), starter);
 }
 
 }  // namespace

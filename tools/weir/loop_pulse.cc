@@ -1,5 +1,6 @@
 #include "tools/weir/loop_pulse.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace weir::main {
@@ -14,6 +15,11 @@ LoopPulse::Verdict LoopPulse::step(uint64_t turns, MonoTime now) {
   }
   if (now - turned_at_ < limit_) return Verdict::turning;
   return std::exchange(stopped_, true) ? Verdict::still_stopped : Verdict::stopped;
+}
+
+void LoopStall::add(Duration interval, bool runnable, Duration cpu_time) {
+  const Duration computed = cpu_time - std::exchange(cpu_time_, cpu_time);
+  total_ += runnable ? std::clamp(computed, Duration{}, interval) : interval;
 }
 
 }  // namespace weir::main

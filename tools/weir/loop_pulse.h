@@ -5,7 +5,7 @@
 
 namespace weir::main {
 
-/// Decides whether an event loop is stuck, from how often it has turned. Pure. Time during which step() was not called
+/// Decides whether an event loop is silent, from how often it has turned. Pure. Time during which step() was not called
 /// does not count: the whole process was stopped then.
 class LoopPulse {
  public:
@@ -22,6 +22,20 @@ class LoopPulse {
   uint64_t turns_ = UINT64_MAX;
   MonoTime turned_at_, looked_at_;
   bool stopped_ = false;
+};
+
+/// Adds up for how long one turn of a loop has been blocked or computing. Pure. Time in which its thread only waited
+/// for a processor does not count, and neither does a pause of the whole process.
+class LoopStall {
+ public:
+  static constexpr Duration kLimit = 20s;
+
+  /// Called every `interval` while the loop does not turn. `cpu_time` is all that its thread has used so far.
+  void add(Duration interval, bool runnable, Duration cpu_time);
+  bool is_stuck() const { return total_ >= kLimit; }
+
+ private:
+  Duration total_{}, cpu_time_{};
 };
 
 }  // namespace weir::main

@@ -10,7 +10,9 @@
 #include <chrono>
 #include <cstdlib>
 #include <fstream>
+#include <sstream>
 #include <string>
+#include <utility>
 
 #include "base/util/clock.h"
 #include "base/util/diag.h"
@@ -19,14 +21,24 @@ namespace weir::main {
 
 namespace {
 
-/// Whether a thread of this process is in uninterruptible sleep, the state in which it waits for a disk. A loop that is
-/// merely short of CPU is not.
-bool waits_for_disk(int thread_id) {
+struct ThreadState {
+  char letter = '?';  // R while it runs or waits for a processor, and D while it waits for a disk
+  Duration cpu_time{};
+};
+
+ThreadState state_of_thread(int thread_id) {
   std::ifstream file("/proc/self/task/" + std::to_string(thread_id) + "/stat");
   std::string text;
   std::getline(file, text);
-  const size_t name_end = text.rfind(')');
-  return name_end != std::string::npos && text.size() > name_end + 2 && text[name_end + 2] == 'D';
+  // In proc_pid_stat(5), the state follows the name, and the two times come ten fields later.
+  std::istringstream fields(text.substr(text.rfind(')') + 1));
+  ThreadState state;
+  fields >> state.letter;
+  for (int skipped = 0; skipped < 10; ++skipped) fields >> text;
+  int64_t user_ticks = 0, system_ticks = 0;
+  fields >> user_ticks >> system_ticks;
+  state.cpu_time = Duration(1s) / ::sysconf(_SC_CLK_TCK) * (user_ticks + system_ticks);
+  return state;
 }
 
 uint16_t local_port(int fd) {
@@ -57,10 +69,11 @@ int end_connections(const std::vector<uint16_t>& ports) {
 
 }  // namespace
 
-LoopWatchdog::LoopWatchdog(io::Runtime& runtime, std::vector<uint16_t> ports, Duration limit)
-    : runtime_(runtime), ports_(std::move(ports)), interval_(limit / 3), pulse_(limit, interval_), thread_([this] {
-        watch();
-      }) {}
+LoopWatchdog::LoopWatchdog(Options options)
+    : options_(std::move(options)),
+      interval_(std::min<Duration>(options_.disk_limit / 3, 1s)),
+      pulse_(options_.disk_limit, interval_),
+      thread_([this] { watch(); }) {}
 
 LoopWatchdog::~LoopWatchdog() {
   stop_.release();
@@ -68,28 +81,43 @@ LoopWatchdog::~LoopWatchdog() {
 }
 
 void LoopWatchdog::watch() {
-  uint64_t asked_at = UINT64_MAX;
+  std::vector<Watched> loops(options_.loops.size());
+  bool was_stuck = false;
   while (!stop_.try_acquire_for(interval_)) {
-    const uint64_t turns = shared_->turns;
-    // One task at a time, so that they do not pile up in a loop that is stuck.
-    if (std::exchange(asked_at, turns) != turns) {
-      runtime_.post([shared = shared_] {
-        shared->thread_id = ::gettid();
-        ++shared->turns;
-      });
-    }
-    look();
+    for (size_t i = 0; i < loops.size(); ++i) ask(*options_.loops[i], loops[i]);
+    look_at_disk(*loops.front().shared);
+    const bool stuck = std::ranges::any_of(loops, &LoopStall::is_stuck, &Watched::stall);
+    if (stuck == std::exchange(was_stuck, stuck)) continue;
+    options_.on_stuck(stuck);  // before the log line, whose output may be what blocks the loop
+    if (stuck)
+      WEIR_ERROR("an event loop has been stuck for {} s, so /healthz fails; check the disk, and restart this node",
+                 LoopStall::kLimit / 1s);
   }
 }
 
-void LoopWatchdog::look() {
+void LoopWatchdog::ask(io::Runtime& runtime, Watched& loop) const {
+  const uint64_t turns = loop.shared->turns;
+  // One task at a time, so that they do not pile up in a loop that is stuck.
+  if (std::exchange(loop.asked_at, turns) == turns) {
+    const ThreadState thread = state_of_thread(loop.shared->thread_id);
+    loop.stall.add(interval_, thread.letter == 'R', thread.cpu_time);
+    return;
+  }
+  loop.stall = {};
+  runtime.post([shared = loop.shared] {
+    shared->thread_id = ::gettid();
+    ++shared->turns;
+  });
+}
+
+void LoopWatchdog::look_at_disk(const Shared& loop) {
   const MonoTime now = mono_clock();
   const Duration silent = pulse_.silent(now);
-  const LoopPulse::Verdict verdict = pulse_.step(shared_->turns, now);
+  const LoopPulse::Verdict verdict = pulse_.step(loop.turns, now);
   if (verdict == LoopPulse::Verdict::back) WEIR_WARN("the event loop turns again after {} ms", silent / 1ms);
   if (verdict != LoopPulse::Verdict::stopped && verdict != LoopPulse::Verdict::still_stopped) return;
-  if (!waits_for_disk(shared_->thread_id)) return;
-  const int ended = end_connections(ports_);
+  if (state_of_thread(loop.thread_id).letter != 'D') return;
+  const int ended = end_connections(options_.ports);
   if (ended > 0 || verdict == LoopPulse::Verdict::stopped)
     WEIR_ERROR(
         "the disk does not answer: a file call has held up this node for {} ms. Others lead its partitions meanwhile; "

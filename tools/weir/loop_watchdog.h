@@ -11,13 +11,20 @@
 
 namespace weir::main {
 
-/// Checks from a thread of its own that the node's event loop is running. A file call on a frozen disk blocks it. The
-/// other nodes notice and take over, but connected clients would wait until their requests time out. So the watchdog
-/// closes their connections, and they look for the new leaders.
+/// Checks from a thread of its own that the node's event loop and those of its network threads are running.
+///
+/// A file call on a frozen disk blocks the node's loop. The other nodes notice and take over, but connected clients
+/// would wait until their requests time out. So the watchdog closes their connections, and they look for the new
+/// leaders. If any loop stays stuck, for whatever reason, the watchdog reports that, so that the node can be restarted.
 class LoopWatchdog {
  public:
-  /// `ports`: the listeners whose connections are closed. `limit`: how long the loop may be blocked.
-  LoopWatchdog(io::Runtime& runtime, std::vector<uint16_t> ports, Duration limit);
+  struct Options {
+    std::vector<io::Runtime*> loops;     // the node's own loop comes first
+    std::vector<uint16_t> ports;         // the listeners whose connections are closed
+    Duration disk_limit;                 // how long the disk may block the node's loop before that
+    std::function<void(bool)> on_stuck;  // called on the watchdog's thread with each change
+  };
+  explicit LoopWatchdog(Options options);
   ~LoopWatchdog();
 
  private:
@@ -25,14 +32,18 @@ class LoopWatchdog {
     std::atomic<uint64_t> turns{0};
     std::atomic<int> thread_id{0};
   };
+  struct Watched {
+    std::shared_ptr<Shared> shared = std::make_shared<Shared>();
+    uint64_t asked_at = UINT64_MAX;
+    LoopStall stall;
+  };
   void watch();
-  void look();
+  void ask(io::Runtime& runtime, Watched& loop) const;
+  void look_at_disk(const Shared& loop);
 
-  io::Runtime& runtime_;
-  const std::vector<uint16_t> ports_;
+  const Options options_;
   const Duration interval_;
   LoopPulse pulse_;
-  std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
   std::binary_semaphore stop_{0};
   std::thread thread_;
 };

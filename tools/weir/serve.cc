@@ -55,8 +55,10 @@
 #include "tools/services/console/client_routes.h"
 #include "tools/services/console/panel_store.h"
 #include "tools/services/mirror/mirror_service.h"
+#include "tools/weir/container_mounts.h"
 #include "tools/weir/crash_watch.h"
 #include "tools/weir/exposed_files.h"
+#include "tools/weir/log_dir_access.h"
 #include "tools/weir/loop_watchdog.h"
 #include "tools/weir/network_runtimes.h"
 #include "tools/weir/reloader.h"
@@ -149,9 +151,9 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
   if (!meta && meta.code() == ErrorCode::not_found) {
     if (!options.auto_format) {
       return Error(ErrorCode::not_found, "log directory",
-                   fmt::format("{} is not formatted; run `weir format -c FILE -t CLUSTER_ID` (`weir uuid` makes the id "
-                               "of a new cluster), or start with --auto-format",
-                               node.log_dir));
+                   fmt::format("{} is not formatted; run `weir format -c FILE -t CLUSTER_ID` as {} (`weir uuid` makes "
+                               "the id of a new cluster), or start with --auto-format",
+                               node.log_dir, own_user_text()));
     }
     (void)cluster::make_private_log_dir(node.log_dir);  // formatting reports a failure
     TRY(broker::format_log_dir(runtime.disk(), node.log_dir, {node.cluster_id, c.node_id, node.directory_id}, {}));
@@ -314,17 +316,26 @@ Result<std::unique_ptr<io::Runtime>> open_runtime(const config::BrokerConfig& co
   return runtime;
 }
 
+Error with_remedy(const Error& error, const ServeOptions& options, const ServiceManager& manager) {
+  if (options.memory_only) return error;
+  const Starter starter = options.container      ? Starter::container
+                          : manager.is_present() ? Starter::systemd
+                                                 : Starter::shell;
+  return explain_refused_log_dir(error, broker::log_dir_of(options.config), starter);
+}
+
 Result<broker::NodeOptions> options_of_node(io::Runtime& rt, const ServeOptions& options, ServiceManager& manager) {
   broker::NodeOptions node_options;
   node_options.config = options.config;
   node_options.host_name = host_name;
   node_options.reserve_bytes = 8 << 20;
   node_options.retry_locked = LockWait(broker::log_dir_of(options.config));
-  node_options.on_storage_failed = [&manager, dir = broker::log_dir_of(options.config)](const Error& why) {
+  node_options.on_storage_failed = [&manager, &options](const Error& why) {
     // Without its only directory a node would just keep others waiting. When it exits, they notice at once and lead its
     // partitions. There is nothing left to close cleanly.
-    WEIR_ERROR("this node ends, because its log directory {} failed", dir);
-    manager.end("Failed: " + startup_text(why));
+    const std::string reason = startup_text(with_remedy(why, options, manager));
+    WEIR_ERROR("this node ends, because its log directory {} failed: {}", broker::log_dir_of(options.config), reason);
+    manager.end("Failed: " + reason);
     std::fflush(nullptr);
     ::_exit(1);
   };
@@ -365,6 +376,7 @@ Result<OpenedNode> open_node(const ServeOptions& options, ServiceManager& manage
   for (const std::string& w : out.plan.warnings) WEIR_WARN("{}", w);
   warn_if_others_read(node_options.log_dir, out.plan);
   if (!options.container) warn_if_others_read_secrets(options.config);  // a container has no other users
+  if (options.container) warn_if_lost_with_container(node_options.log_dir);
   out.cluster_id = node_options.cluster_id;
   out.voters = node_options.voters;
   if (node_options.readmit_voter) out.admission_file = broker::admission_file(node_options.log_dir);
@@ -431,6 +443,19 @@ ServiceManager::Standing standing_of(broker::Node& node) {
           .is_only_voter = voters.size() == 1 && voters.contains(node.services().config.node_id)};
 }
 
+LoopWatchdog::Options watchdog_options(const ServeOptions& options, const OpenedNode& opened, web::WebServer& server,
+                                       ServiceManager& manager) {
+  LoopWatchdog::Options out{.loops = {opened.runtime.get()},
+                            .disk_limit = std::chrono::milliseconds(options.config.broker_session_timeout_ms)};
+  for (const auto& runtime : opened.network) out.loops.push_back(runtime.get());
+  for (const auto& listener : opened.node->listeners()) out.ports.push_back(listener.endpoint.port);
+  out.on_stuck = [&server, &manager](bool stuck) {
+    server.set_stuck(stuck);
+    manager.set_stuck(stuck);
+  };
+  return out;
+}
+
 /// Starts the node and, once it is ready, its services. Returns when a signal has stopped them all.
 Status run_node(const ServeOptions& options, const OpenedNode& opened, broker::NodeStatus& status,
                 const service::ServiceList& services, Reloader& reloader, web::WebServer& server,
@@ -471,12 +496,7 @@ Status run_node(const ServeOptions& options, const OpenedNode& opened, broker::N
   if (!opened.admission_file.empty()) {  // the admission is valid for one start
     if (Status s = rt.disk().remove(opened.admission_file); !s) WEIR_WARN("{}", s.error().message());
   }
-  std::optional<LoopWatchdog> watchdog;
-  if (!options.memory_only) {
-    std::vector<uint16_t> ports;
-    for (const auto& l : node.listeners()) ports.push_back(l.endpoint.port);
-    watchdog.emplace(rt, std::move(ports), std::chrono::milliseconds(options.config.broker_session_timeout_ms));
-  }
+  std::optional<LoopWatchdog> watchdog(std::in_place, watchdog_options(options, opened, server, manager));
   const auto network_threads = io::run_on_threads(opened.network);
   rt.run();
   watchdog.reset();
@@ -596,6 +616,7 @@ Result<config::BrokerConfig> load_config(const std::string& path, const std::vec
 Status serve(const ServeOptions& options) {
   ServiceManager manager;
   Status outcome = open_and_run(options, manager);
+  if (!outcome) outcome = with_remedy(outcome.error(), options, manager);
   manager.end(outcome ? "Stopped" : "Failed: " + startup_text(outcome.error()));
   return outcome;
 }

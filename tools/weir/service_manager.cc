@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
 #include <utility>
 
 #include <fmt/format.h>
@@ -38,9 +39,10 @@ void ServiceManager::begin_recovery() {
   recovering_ = true;
   state_ = "Not serving yet: opening the log directory";
   tell(kMoreTime);
-  thread_ = std::thread([this] {
+  thread_ = std::thread([this, is_watched = std::getenv("WATCHDOG_USEC") != nullptr] {
     while (!quit_.try_acquire_for(std::chrono::seconds(1))) {
       const std::lock_guard lock(mutex_);
+      if (is_watched && !stuck_) socket_.send("WATCHDOG=1");
       recovering_ && !is_asked_to_stop() ? tell(kMoreTime) : socket_.flush();
     }
   });
@@ -73,6 +75,12 @@ void ServiceManager::end_reload(const std::string& failure) {
   tell("READY=1\n");
 }
 
+void ServiceManager::set_stuck(bool stuck) {
+  const std::lock_guard lock(mutex_);
+  stuck_ = stuck;
+  tell("");
+}
+
 void ServiceManager::stopping() {
   const std::lock_guard lock(mutex_);
   ending_ = true;
@@ -89,7 +97,8 @@ void ServiceManager::end(const std::string& status) {
 
 void ServiceManager::tell(std::string_view fields) {
   constexpr size_t kStatusBytesMax = 1000;  // escapes can quadruple it, and systemd drops messages over 4 KiB
-  const std::string status = ending_ ? state_ : state_ + reload_note_;
+  std::string status = ending_ ? state_ : state_ + reload_note_;
+  if (stuck_ && !ending_) status = "Stuck: an event loop has stopped. Check the disk, and restart the node";
   socket_.send(fmt::format("{}STATUS={}", fields, printable(status.substr(0, kStatusBytesMax))));
 }
 

@@ -31,6 +31,8 @@ class ServiceManager {
   void begin_reload();
   /// `failure` is empty after a success.
   void end_reload(const std::string& failure);
+  /// While the node is stuck, its status says so, and a unit with WatchdogSec= gets no sign of life.
+  void set_stuck(bool stuck);
   void stopping();
   /// The process is about to exit.
   void end(const std::string& status);
@@ -42,7 +44,7 @@ class ServiceManager {
   std::mutex mutex_;
   NotifySocket socket_;
   std::string state_, reload_note_;
-  bool recovering_ = false, started_ = false, ending_ = false;
+  bool recovering_ = false, started_ = false, ending_ = false, stuck_ = false;
   int leaderless_looks_ = 0, reloads_ = 0;
   std::binary_semaphore quit_{0};
   std::thread thread_;

@@ -16,8 +16,11 @@ paths:
       x-access: open
       x-acl: no login
       security: []
-      description: 200 while the process serves HTTP. It says nothing about the cluster.
-      responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
+      description: 503 while an event loop of the node has been stuck for 20 seconds, otherwise 200. It says nothing about the cluster.
+      responses:
+        '200': {description: Success., content: {text/plain: {schema: {type: string}}}}
+        '503': {description: The node is stuck.}
+        default: {$ref: '#/components/responses/Error'}
   /readyz:
     get:
       operationId: getReadiness
@@ -25,7 +28,7 @@ paths:
       x-access: open
       x-acl: no login
       security: []
-      description: 503 while the node starts, then 200. With `rolling`, 503 and the reason until another node may be stopped, and while this one is out of sync or stops. Otherwise, if `cluster` and `node` are the ids of this node, a page of another origin may read the response.
+      description: 503 while the node starts or is stuck, otherwise 200. With `rolling`, 503 and the reason until another node may be stopped, and while this one is out of sync or stops. Otherwise, if `cluster` and `node` are the ids of this node, a page of another origin may read the response.
       parameters: [{name: cluster, in: query, schema: {type: string}}, {name: node, in: query, schema: {type: integer}}, {name: rolling, in: query, schema: {type: string}}]
       responses:
         '200': {description: Success., content: {text/plain: {schema: {type: string}}}}

@@ -61,6 +61,8 @@ void Routes::handle(Request request, const AccessRequest& access, const std::opt
     reply.headers.emplace_back("Allow", "GET, HEAD, POST, DELETE");
     return done(std::move(reply));
   }
+  if (gets && stuck_ && (request.path == "/healthz" || request.path == "/readyz"))
+    return done(text_reply(503, "an event loop is stuck; restart this node\n"));
   if (gets && request.path == "/healthz") return done(text_reply(200, "ok\n"));
   if (gets && request.path == "/readyz") return tell_readiness(request.query, std::move(done));
   if (request.path == kLoginPath) {

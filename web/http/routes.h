@@ -1,4 +1,5 @@
 #pragma once
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -41,6 +42,8 @@ class Routes {
              std::function<void(Admission)> done);
   /// The request's path still has its query. `caller` is that of its admission.
   void handle(Request request, const AccessRequest& access, const std::optional<Caller>& caller, Done done);
+  /// Any thread may call this.
+  void set_stuck(bool stuck) { stuck_ = stuck; }
   const AccessRules& rules() const { return rules_; }
   /// Whether the target takes metrics, whose bodies may be larger than others.
   bool takes_large_body(std::string_view target) const;
@@ -66,6 +69,7 @@ class Routes {
   RouteTable table_;
   AccessRules rules_;
   std::shared_ptr<Loop> loop_;
+  std::atomic<bool> stuck_{false};
 };
 
 }  // namespace weir::web

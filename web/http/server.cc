@@ -238,6 +238,10 @@ service::Route WebServer::share_sessions(BrokerId node, CallNode call) {
   return impl_->core->gate->share_sessions(node, std::move(call));
 }
 
+void WebServer::set_stuck(bool stuck) {
+  if (impl_) impl_->core->routes.set_stuck(stuck);
+}
+
 const std::vector<Endpoint>& WebServer::endpoints() const {
   static const std::vector<Endpoint> kNone;
   return impl_ ? impl_->endpoints : kNone;

@@ -83,6 +83,8 @@ class WebServer {
   const std::vector<Endpoint>& endpoints() const;
   /// Closes everything and joins the thread. Idempotent.
   void stop();
+  /// While the node is stuck, /healthz and /readyz fail. Any thread may call this, but not during start() or stop().
+  void set_stuck(bool stuck);
 
  private:
   struct Impl;

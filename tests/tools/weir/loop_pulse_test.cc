@@ -30,5 +30,25 @@ TEST(LoopPulse, AProcessThatStoodStillAsAWholeBlamesNoLoop) {
   EXPECT_EQ(pulse.step(7, kStart + 61500ms), Verdict::stopped);
 }
 
+/// The number of looks, one a second, after which the loop counts as stuck; 0 if an hour of them is not enough.
+int looks_until_stuck(bool runnable, Duration cpu_time_per_look) {
+  LoopStall stall;
+  for (int looks = 1; looks <= 3600; ++looks) {
+    stall.add(1s, runnable, 900s + cpu_time_per_look * looks);
+    if (stall.is_stuck()) return looks;
+  }
+  return 0;
+}
+
+TEST(LoopStall, ABlockedOrSpinningLoopIsStuckAtTheLimit) {
+  EXPECT_EQ(looks_until_stuck(false, 0s), 20);
+  EXPECT_EQ(looks_until_stuck(true, 1s), 20);
+}
+
+TEST(LoopStall, WaitingForAProcessorDoesNotCount) {
+  EXPECT_EQ(looks_until_stuck(true, 0s), 0);
+  EXPECT_EQ(looks_until_stuck(true, 100ms), 191);
+}
+
 }  // namespace
 }  // namespace weir::main

@@ -62,6 +62,15 @@ class WebServerTest : public testing::Test {
   uint16_t port = 0;
 };
 
+TEST_F(WebServerTest, AStuckNodeIsNeitherAliveNorReady) {
+  start();
+  for (const bool stuck : {true, false}) {
+    server.set_stuck(stuck);
+    for (const char* line : {"GET /healthz", "GET /readyz", "GET /readyz?rolling"})
+      EXPECT_THAT(request(line), StartsWith(stuck ? "HTTP/1.1 503" : "HTTP/1.1 200")) << line;
+  }
+}
+
 TEST_F(WebServerTest, HealthReadyMetrics) {
   start();
   EXPECT_THAT(request("GET /healthz"), StartsWith("HTTP/1.1 200"));
