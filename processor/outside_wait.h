@@ -26,9 +26,9 @@ void ask_outside(const service::JobWait& what, const std::function<Status()>& at
 /// Sleeps, unless the fault scope is cancelled.
 void pause_step(Duration pause);
 
-/// Runs a blocking call on another thread and waits for it. If the wait is cancelled, the call continues by itself, so
-/// it must own all that it uses, and have a timeout.
-void run_aside(std::function<void()> call);
+/// Runs a blocking call as an io::BlockingTask and waits for it. If the wait is cancelled, the call continues by
+/// itself, so it must own all that it uses, and have a timeout.
+Status run_aside(std::function<Status()> call);
 
 /// Calls `work`, which returns a Result or Status, and turns OutsideUnavailable into an error.
 template <class Work>

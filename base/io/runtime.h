@@ -20,6 +20,8 @@ class TaskScope {
  public:
   virtual ~TaskScope() = default;
   virtual void run(const std::function<void()>& task) = 0;
+  /// Like run(), but returns an exception as an error.
+  virtual Status attempt(const std::function<void()>& task) = 0;
 };
 
 /// A timer, embedded in its owner. Fires once per arm(), on the runtime's thread. Destroying an armed timer disarms it.

@@ -28,7 +28,7 @@ class FaultScope final : public io::TaskScope, public std::enable_shared_from_th
   static std::shared_ptr<FaultScope> make(io::Runtime& loop, std::string name);
 
   /// Does `work` on this thread, and returns an exception as an error. The scope does not fail.
-  Status attempt(const std::function<void()>& work);
+  Status attempt(const std::function<void()>& work) override;
   /// The same, but an exception fails the scope. From then on, this does nothing.
   void run(const std::function<void()>& work) override;
   /// Has the event loop call Fail.

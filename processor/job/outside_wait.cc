@@ -1,10 +1,10 @@
 #include "processor/outside_wait.h"
 
 #include <algorithm>
-#include <future>
 #include <map>
 #include <thread>
 
+#include "base/io/blocking_task.h"
 #include "base/io/time_slices.h"
 #include "base/service/fault_scope.h"
 #include "base/util/clock.h"
@@ -48,15 +48,15 @@ void ask_outside(const service::JobWait& what, const std::function<Status()>& at
   }
 }
 
-void run_aside(std::function<void()> call) {
-  std::packaged_task<void()> task(std::move(call));
-  std::future<void> done = task.get_future();
-  std::thread(std::move(task)).detach();
-  for (io::TimeSlices::rest(); done.wait_for(kWaitSlice) != std::future_status::ready; io::TimeSlices::rest()) {
+Status run_aside(std::function<Status()> call) {
+  io::BlockingTask<> task("job");  // without the fault scope, whose limit on CPU time is meant for steps
+  task.start(std::move(call));
+  for (;;) {
+    io::TimeSlices::rest();
+    if (std::optional<Status> result = task.take(kWaitSlice)) return *result;
     if (OutsideWait::before_pause) (*OutsideWait::before_pause)();
     stop_if_overdue();
   }
-  done.get();
 }
 
 void OutsideWait::attach() { t_outside_waits[t_step_overdue] = this; }

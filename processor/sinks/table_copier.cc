@@ -1,10 +1,7 @@
 #include "processor/sinks/table_copier.h"
 
-#include <future>
-#include <thread>
-
+#include "base/io/blocking_task.h"
 #include "base/service/fault_scope.h"
-#include "base/util/contain.h"
 #include "base/wire/record_batch.h"
 #include "processor/sinks/files/file_source.h"
 #include "processor/sinks/jdbc_reader.h"
@@ -40,47 +37,22 @@ Result<TableCopy> copy_all_rows(DatabaseReader& reader, size_t held_bytes, size_
   return out;
 }
 
-/// Work for a table on a thread of its own, which the destructor asks to stop, but does not wait for.
+/// The result of the task, if it has ended. An error names the table.
 template <class T>
-class TableWork {
- public:
-  explicit TableWork(std::string table) : table_(std::move(table)) {}
-  ~TableWork() { stop_.request_stop(); }
-
-  std::stop_token stop_token() const { return stop_.get_token(); }
-  bool is_started() const { return result_.valid(); }
-  void start(std::function<Result<T>()> work) {
-    std::packaged_task<Result<T>()> task([work = std::move(work), scope = scope_]() -> Result<T> {
-      if (!scope) return contain("job", work);
-      Result<T> out = ErrorCode::cancelled;
-      TRY(scope->attempt([&] { out = work(); }));
-      return out;
-    });
-    result_ = task.get_future();
-    std::thread(std::move(task)).detach();
-  }
-  std::optional<Result<T>> take() {
-    if (result_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return std::nullopt;
-    Result<T> out = result_.get();
-    if (out) return out;
-    return Error::complete(out.code(), "job", "table `" + table_ + "`: " + out.error().detail);
-  }
-
- private:
-  const std::string table_;
-  const std::shared_ptr<service::FaultScope> scope_ = service::FaultScope::current();
-  std::stop_source stop_;
-  std::future<Result<T>> result_;
-};
+std::optional<Result<T>> take_for_table(io::BlockingTask<T>& task, const std::string& table) {
+  std::optional<Result<T>> out = task.take();
+  if (!out || *out) return out;
+  return Error::complete(out->code(), "job", "table `" + table + "`: " + out->error().detail);
+}
 
 /// Reads one batch ahead.
 FileFeed feed_of_files(const Table& table, const TableCopy& copy, const FileAccess& access) {
-  const auto work = std::make_shared<TableWork<Buffer>>(table.name);
+  const auto work = std::make_shared<io::BlockingTask<Buffer>>("job", service::FaultScope::current());
   const auto batches = std::make_shared<FileBatches>(table, copy, access, work->stop_token());
-  return [work, batches, end = copy.end](Offset from) -> std::optional<Result<Buffer>> {
+  return [work, batches, name = table.name, end = copy.end](Offset from) -> std::optional<Result<Buffer>> {
     const auto start = [&](Offset at) { work->start([batches, at] { return batches->read(at); }); };
     if (!work->is_started()) start(from);
-    std::optional<Result<Buffer>> bytes = work->take();
+    std::optional<Result<Buffer>> bytes = take_for_table(*work, name);
     if (!bytes || !*bytes) return bytes;
     const wire::RecordBatchView batch = *wire::RecordBatchView::parse(**bytes);
     if (batch.base_offset() != from) return std::nullopt;
@@ -98,12 +70,12 @@ size_t copy_bytes_max(const CompiledJob& job) {
 TableCopier table_copier(const CompiledJob& job, const FileAccess& access) {
   const auto copy = [access, zone = job.zone, bytes_max = copy_bytes_max(job)](const InputPlan& input,
                                                                                size_t held_bytes) -> PendingCopy {
-    const auto work = std::make_shared<TableWork<TableCopy>>(input.table.name);
+    const auto work = std::make_shared<io::BlockingTask<TableCopy>>("job", service::FaultScope::current());
     work->start([=, stop = work->stop_token()] {
       if (input.table.has_files()) return survey_files(input, zone.get(), access, stop);
       return copy_all_rows(*make_database_reader(input.table, access, zone, stop), held_bytes, bytes_max);
     });
-    return [work] { return work->take(); };
+    return [work, name = input.table.name] { return take_for_table(*work, name); };
   };
   return {copy, [access](const Table& table, const TableCopy& survey) { return feed_of_files(table, survey, access); }};
 }

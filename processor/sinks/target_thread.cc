@@ -12,9 +12,9 @@
 #include <fmt/format.h>
 
 #include "base/http/url_passwords.h"
+#include "base/io/blocking_task.h"
 #include "base/service/fault_scope.h"
 #include "base/text/printable.h"
-#include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "processor/plan/refused_rows.h"
 
@@ -48,7 +48,10 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
 
   /// An exception outside the target may have lost an answer, so it fails the subject instead of a request.
   void run() {
-    const Status served = contained([this] { return serve(), Status(); });
+    const Status served = io::contain_in(subject.get(), "sink", [this] {
+      serve();
+      return Status();
+    });
     if (!served && subject) tell_owner([&] { subject->fail(served.error().detail, [] {}); });
     target.reset();  // it may block, so the owner's thread must not do it
   }
@@ -75,21 +78,12 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
     if (!s) outcome = Error(s.code(), s.error().where, printable_error(s.error().detail));
   }
 
-  /// Does a piece of the subject's work. An exception becomes its error.
-  template <class Work>
-  auto contained(const Work& work) -> decltype(work()) {
-    if (!subject) return contain("sink", work);
-    std::optional<decltype(work())> result;
-    TRY(subject->attempt([&] { result.emplace(work()); }));
-    return std::move(*result);
-  }
-
-  /// The same for a call of the target, which problem() names if it is slow.
+  /// Calls the target as a piece of the subject's work. problem() names a call that is slow.
   template <class Work>
   auto call(const Work& work) -> decltype(work()) {
     if (closed()) return ErrorCode::cancelled;
     set_called_at(SteadyClock::now());
-    auto result = contained(work);
+    auto result = io::contain_in(subject.get(), "sink", work);
     set_called_at(std::nullopt);
     if (result || !target) return result;
     Error error = result.error();

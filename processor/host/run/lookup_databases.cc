@@ -24,11 +24,12 @@ class AwaitedDatabase final : public DatabaseReader {
     if (mono_clock() > until_)
       return Error(ErrorCode::request_timed_out, "sql", "it takes too long here; use `weir sql`");
     const auto query = std::make_shared<Query>(Query{columns, {keys.begin(), keys.end()}});
+    Status status;
     ask_outside(what_, [&] {
-      run_aside([query, reader = reader_] { query->run(*reader); });
-      return !query->status && error_is_retriable(query->status.code()) ? query->status : Status();
+      status = run_aside([query, reader = reader_] { return query->run(*reader); });
+      return !status && error_is_retriable(status.code()) ? status : Status();
     });
-    TRY(query->status);
+    if (!status) return status;
     broken_ = reader_->broken_records();
     for (const auto& [key, row] : query->rows) TRY(take(key, row));
     return {};
@@ -40,12 +41,11 @@ class AwaitedDatabase final : public DatabaseReader {
   struct Query {
     std::vector<std::string> columns, keys;
     std::vector<std::pair<size_t, std::string>> rows{};
-    Status status{};
 
-    void run(DatabaseReader& reader) {
+    Status run(DatabaseReader& reader) {
       rows.clear();
       size_t bytes = 0;
-      status = reader.look_up(columns, keys, [&](size_t key, std::string_view row) {
+      return reader.look_up(columns, keys, [&](size_t key, std::string_view row) {
         rows.emplace_back(key, row);
         bytes += sizeof rows[0] + row.size();
         return bytes <= kLookupBytesMax ? Status() : too_many_matches(kLookupBytesMax);

@@ -42,9 +42,12 @@ Result<schema::Transport> outside_transport(const RegistryOptions& options, cons
 schema::Transport cancellable_transport(const RegistryOptions& options, const Registries& reach) {
   return [options, reach](const schema::RegistryRequest& request) -> Result<schema::RegistryReply> {
     TRY_ASSIGN(const schema::Transport send, outside_transport(options, reach));
-    const auto reply = std::make_shared<std::optional<Result<schema::RegistryReply>>>();
-    run_aside([send, request, reply] { reply->emplace(send(request)); });
-    return std::move(**reply);
+    const auto reply = std::make_shared<schema::RegistryReply>();
+    TRY(run_aside([send, request, reply]() -> Status {
+      TRY_ASSIGN(*reply, send(request));
+      return {};
+    }));
+    return std::move(*reply);
   };
 }
 

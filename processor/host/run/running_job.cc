@@ -22,13 +22,17 @@ Status find_lookup_files(const CompiledJob& job, const FileAccess& access) {
   for (const Table* table : looked_up_tables(job)) {
     if (!table->has_files()) continue;
     const auto what = service::JobWait::of(service::WaitKind::lookup, table->name);
-    const auto found = std::make_shared<Status>();
-    const auto list = [found, copy = *table, access] {
-      if (const auto files = TableFiles(copy, access, {}).list(); !files) *found = files.error();
+    const auto list = [copy = *table, access]() -> Status {
+      TRY(TableFiles(copy, access, {}).list());
+      return {};
     };
-    ask_outside(what, [&] { return run_aside(list), Status(); });
-    if (!*found && !error_is_retriable(found->code()))
-      return Error::complete(found->code(), "job", what.text + ": " + found->error().detail);
+    Status found;
+    ask_outside(what, [&] {
+      found = run_aside(list);
+      return Status();
+    });
+    if (!found && !error_is_retriable(found.code()))
+      return Error::complete(found.code(), "job", what.text + ": " + found.error().detail);
   }
   return {};
 }

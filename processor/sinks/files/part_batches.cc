@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <atomic>
-#include <thread>
 #include <utility>
 
+#include "base/io/worker_pool.h"
 #include "base/text/printable.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
@@ -21,10 +21,7 @@ Status PartBatches::for_each(size_t count, const std::function<Status(size_t, si
       if (!results[worker]) next = count;
     }
   };
-  std::vector<std::jthread> threads;
-  for (size_t worker = 1; worker < results.size(); ++worker) threads.emplace_back(serve, worker);
-  serve(0);
-  threads.clear();
+  io::ThreadPool(results.size() - 1).run(results.size(), serve);
   // A retriable error must not hide a final one, which the next attempt might not meet again.
   for (const Status& result : results)
     if (!result && !error_is_retriable(result.code())) return result;

@@ -3,14 +3,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/util/contain.h"
 #include "base/util/shares.h"
 
 namespace weir::console {
 
 ClientWork::~ClientWork() {
   stop([] {});
-  for (Work& work : running_) work.thread.join();
+  for (Work& work : running_) work.task.join();
 }
 
 void ClientWork::stop(std::function<void()> done) {
@@ -66,24 +65,21 @@ void ClientWork::begin(const Streamer& run, bool streams, service::Request reque
   if (!request.rights.of_node()) options.connection.act_for = request.rights.who();
   options.retry_ms = 10'000;
   options.stop = options.connection.abandon = &output->cancelled();
-  const auto work = running_.insert(running_.end(), {streams, request.rights.who().principal, output});
-  auto serve = [this, work, output, run, options = std::move(options), request = std::move(request)] {
-    output->end(contain("request", [&] {
-      client::Client client(options);
-      return run(client, request, *output);
-    }));
+  const auto work = running_.emplace(running_.end());
+  work->streams = streams;
+  work->user = request.rights.who().principal;
+  work->output = output;
+  auto serve = [output, run, options = std::move(options), request = std::move(request)] {
+    client::Client client(options);
+    return run(client, request, *output);
+  };
+  work->task.start(std::move(serve), [this, work, output](const Status& result) {
+    output->end(result);
     loop_.post([this, work] {
-      work->thread.join();
+      work->task.join();
       running_.erase(work);
     });
-  };
-  const Status started = contain("request", [&] {
-    work->thread = std::thread(std::move(serve));
-    return Status();
   });
-  if (started) return;
-  running_.erase(work);
-  output->end(started);
 }
 
 }  // namespace weir::console

@@ -3,8 +3,8 @@
 #include <list>
 #include <memory>
 #include <string>
-#include <thread>
 
+#include "base/io/blocking_task.h"
 #include "base/io/runtime.h"
 #include "base/service/service.h"
 #include "tools/admin/client/client.h"
@@ -37,10 +37,10 @@ class ClientWork final : public service::Service {
 
  private:
   struct Work {
-    bool streams;
+    bool streams = false;
     std::string user;
     std::shared_ptr<Output> output;
-    std::thread thread{};
+    io::BlockingTask<> task{"request"};
   };
   std::function<void(service::Request, service::Respond)> on_thread(Streamer run, bool streams);
   void begin(const Streamer& run, bool streams, service::Request request, const service::Respond& respond);

@@ -1,11 +1,9 @@
 #include "tools/services/mirror/work.h"
 
 #include <algorithm>
-#include <thread>
 
 #include <fmt/format.h>
 
-#include "base/util/contain.h"
 #include "base/util/own_topics.h"
 #include "tools/services/mirror/reports.h"
 #include "tools/services/mirror/source.h"
@@ -23,23 +21,15 @@ Work::Work(service::Node& node, Leader leader, std::string mirror, client::Clien
 
 void Work::run(std::function<Status(Work&)> body, const StateStore::Done& done) {
   all_ = leader_.store.snapshot();
-  const auto end = [this, done](const Status& result) {
-    signal([this] { running_ = false; });
-    loop_->post([term = leader_.term, done, result] {
+  auto work = [this, keep = shared_from_this(), body = std::move(body)] {
+    state_ = all_.contains(mirror_) ? *all_[mirror_] : State();
+    return body(*this);
+  };
+  task_.start(std::move(work), [loop = loop_, term = leader_.term, done](const Status& result) {
+    loop->post([term, done, result] {
       if (term) done(result);
     });
-  };
-  signal([this] { running_ = true; });
-  const Status started = contain("mirror", [&] {
-    std::thread([this, keep = shared_from_this(), body = std::move(body), end] {
-      end(contain("mirror", [&] {
-        state_ = all_.contains(mirror_) ? *all_[mirror_] : State();
-        return body(*this);
-      }));
-    }).detach();
-    return Status();
   });
-  if (!started) end(started);
 }
 
 void Work::signal(const std::function<void()>& change) {
@@ -50,11 +40,6 @@ void Work::signal(const std::function<void()>& change) {
 
 void Work::cancel() {
   signal([this] { stop_ = true; });
-}
-
-void Work::await_end(std::chrono::steady_clock::time_point limit) {
-  std::unique_lock lock(mutex_);
-  changed_.wait_until(lock, limit, [this] { return !running_; });
 }
 
 Status Work::pause(int64_t ms) {

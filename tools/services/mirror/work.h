@@ -2,6 +2,7 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "base/io/blocking_task.h"
 #include "tools/services/mirror/api.h"
 #include "tools/services/mirror/state_store.h"
 
@@ -28,7 +29,9 @@ class Work final : public Task, public std::enable_shared_from_this<Work> {
   void run(std::function<Status(Work&)> body, const StateStore::Done& done);
   void cancel();
   /// Blocks until the thread has ended, but not beyond `limit`.
-  void await_end(std::chrono::steady_clock::time_point limit);
+  void await_end(std::chrono::steady_clock::time_point limit) {
+    (void)task_.take(limit - std::chrono::steady_clock::now());
+  }
   void show_progress(TaskView& view);
 
   // For the thread.
@@ -62,7 +65,8 @@ class Work final : public Task, public std::enable_shared_from_this<Work> {
   const Leader leader_;
   const std::string mirror_;
   const Uuid state_log_id_;
-  std::atomic<bool> stop_{false};
+  io::BlockingTask<> task_{"mirror"};
+  std::atomic<bool> stop_{false};  // the clients watch this flag
   // These belong to the thread while there is one.
   StateStore::Snapshot all_;
   State state_;
@@ -73,7 +77,6 @@ class Work final : public Task, public std::enable_shared_from_this<Work> {
   std::mutex mutex_;  // for the rest
   std::condition_variable changed_;
   TaskView progress_;
-  bool running_ = false;
 };
 
 }  // namespace weir::mirror
