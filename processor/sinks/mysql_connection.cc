@@ -6,12 +6,16 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <memory>
+#include <system_error>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "base/text/ascii.h"
+#include "base/tls/socket.h"
 #include "processor/expr/text.h"
 
 namespace weir::processor {
@@ -42,6 +46,24 @@ struct Libmariadb : ClientLibrary {
   WEIR_CLIENT_FUNCTION(mysql_sqlstate);
   WEIR_CLIENT_FUNCTION(mysql_close);
 };
+
+namespace {
+
+/// The library names no port, and gives the cause only as an errno. That is EINPROGRESS if the attempt was refused or
+/// found no route, so a second attempt has to tell.
+Error mysql_unreachable(const MysqlAddress& address, int number) {
+  std::string cause = ascii_lower(std::generic_category().message(number));
+  if (number == EINPROGRESS) {
+    const Result<int> socket = tls::connect_socket(address.host, static_cast<uint16_t>(address.port), 1000);
+    if (socket) ::close(*socket);
+    cause = socket ? "connection refused" : socket.error().detail;
+  }
+  return {ErrorCode::connection_failed, "MySQL",
+          fmt::format("cannot connect to {}, port {}: {}; start the server, or correct 'url'", address.host,
+                      address.port, cause)};
+}
+
+}  // namespace
 
 /// Leaves its error in the connection.
 bool MysqlConnection::log_in() {
@@ -80,6 +102,9 @@ Status MysqlConnection::open(std::stop_token stop) {
   const auto slow = std::chrono::steady_clock::now() + std::chrono::seconds(address_.connect_timeout_s);
   for (int attempt = 1; !log_in(); ++attempt) {
     const auto now = std::chrono::steady_clock::now();
+    static const RE2 kUnreachable(R"(Can't connect to .*server on '.*' \((\d+)\))");
+    if (int number = 0; RE2::FullMatch(my_->mysql_error(connection_), kUnreachable, &number))
+      return mysql_unreachable(address_, number);
     if (my_->mysql_errno(connection_) != CR_SSL_CONNECTION_ERROR || now >= slow) return failure(now);
     if (attempt < 3) continue;
     return Error(ErrorCode::invalid_config, "MySQL",

@@ -15,12 +15,22 @@ void put_short_bytes(std::string& out, std::string_view bytes) {
   out += bytes;
 }
 
-ErrorCode code_of_server_error(uint32_t code) {
+/// Guardrails share the code of invalid rows, so only their names tell those that have nothing to do with the row.
+ErrorCode code_of_invalid_request(const std::string& text) {
+  static const RE2 kGuardrail(R"(^Guardrail (\w+) violated: )", RE2::Latin1);
+  static const RE2 kAboutAllRows(R"(\w+_consistency_levels|user_timestamps|(max|min)imum_timestamp)");
+  std::string guardrail;
+  if (!RE2::PartialMatch(text, kGuardrail, &guardrail)) return ErrorCode::invalid_record;
+  if (guardrail.find("disk_usage") != std::string::npos) return ErrorCode::connection_failed;
+  return RE2::FullMatch(guardrail, kAboutAllRows) ? ErrorCode::invalid_config : ErrorCode::invalid_record;
+}
+
+ErrorCode code_of_server_error(uint32_t code, const std::string& text) {
   switch (code) {
     case 0x1000:  // unavailable
       return ErrorCode::not_enough_replicas;
-    case 0x2200:  // invalid
-      return ErrorCode::invalid_record;
+    case 0x2200:
+      return code_of_invalid_request(text);
     case 0x0000:  // server error
     case 0x2500:  // unprepared: the next connection prepares again
       return ErrorCode::connection_failed;
@@ -42,8 +52,9 @@ class ResponseReader {
     take(4);
     skip_extras(flags);
     if (out.opcode == Opcode::error) {
-      const ErrorCode code = code_of_server_error(number<uint32_t>());
-      out.status = Error(code, kSystem, std::string(short_bytes().substr(0, 1000)));
+      const auto code = number<uint32_t>();
+      const std::string text(short_bytes().substr(0, 1000));
+      out.status = Error(code_of_server_error(code, text), kSystem, text);
     } else if (out.opcode == Opcode::result) {
       read_result(out);
     }

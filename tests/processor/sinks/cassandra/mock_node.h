@@ -22,7 +22,9 @@ inline std::string short_text(const std::string& text) { return wire<uint16_t>(t
 inline std::string response_frame(Opcode opcode, const std::string& body, uint8_t flags = 0) {
   return "\x84" + wire(flags) + wire<uint16_t>(0) + wire(opcode) + wire<uint32_t>(body.size()) + body;
 }
-inline std::string error_frame(uint32_t code) { return response_frame(Opcode::error, wire(code) + short_text("no")); }
+inline std::string error_frame(uint32_t code, const std::string& text = "no") {
+  return response_frame(Opcode::error, wire(code) + short_text(text));
+}
 inline std::string column_specs(size_t count, const std::string& type) {
   std::string out = short_text("ks") + short_text("t");
   while (count-- > 0) out += short_text("c") + type;
@@ -54,6 +56,7 @@ struct MockData {
   Rows columns = {{"k", "partition_key", "text"}, {"v", "regular", "text"}};
   std::string password;
   std::deque<uint32_t> errors;  // for the next rows
+  std::string error_text = "no";
   bool allows_outputs = true;
   int64_t now_ms = 1'000'000;
   int generation = 1, rows_received = 0;
@@ -132,7 +135,8 @@ class MockNode {
       if (values[0].empty()) return error_frame(0x2200);
       if (!data_.errors.empty()) {
         const uint32_t code = data_.errors.front();
-        return data_.errors.pop_front(), error_frame(code);
+        data_.errors.pop_front();
+        return error_frame(code, data_.error_text);
       }
       MockData::Cell& cell = data_.cells[values[0]];
       if (data_.columns[1][2].starts_with("list<") && cell.timestamp_us == timestamp_us) cell.value += values.back();

@@ -25,6 +25,19 @@ TEST(CassandraProtocol, ReadsTypesRowsAndErrorsBehindWarnings) {
     for (size_t size = 0; size < frame.size(); ++size) EXPECT_FALSE(parsed(frame.substr(0, size)).value().has_value());
 }
 
+TEST(CassandraProtocol, BlamesARowOnlyForGuardrailsThatConcernIt) {
+  const auto code_of = [](const std::string& text) { return parsed(error_frame(0x2200, text)).value()->status.code(); };
+  const auto violated = [&](const std::string& name) { return code_of("Guardrail " + name + " violated: why"); };
+  for (const char* name : {"replica_disk_usage", "local_data_disk_usage"})
+    EXPECT_TRUE(error_is_retriable(violated(name))) << name;
+  for (const char* name : {"write_consistency_levels", "user_timestamps", "maximum_timestamp", "minimum_timestamp"})
+    EXPECT_EQ(violated(name), ErrorCode::invalid_config) << name;
+  for (const char* name : {"column_value_size", "collection_size", "items_per_collection", "sai_string_term_size"})
+    EXPECT_EQ(violated(name), ErrorCode::invalid_record) << name;
+  // An error may quote a value of the row.
+  EXPECT_EQ(code_of("Invalid value 'Guardrail replica_disk_usage violated: '"), ErrorCode::invalid_record);
+}
+
 TEST(CassandraProtocol, BoundsSizeDepthAndCounts) {
   std::string deep;
   for (int i = 0; i < 10'000; ++i) deep += wire(CqlKind::list);
