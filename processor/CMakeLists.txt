@@ -3,14 +3,9 @@ find_library(WEIR_ROARING roaring REQUIRED)
 find_library(WEIR_RE2 re2 REQUIRED)
 find_library(WEIR_ROCKSDB rocksdb REQUIRED)
 weir_library(weir_processor HOT expr aggregates functions formats formats/json formats/csv formats/avro formats/protobuf formats/parquet formats/raw ops state job
-  COLD sql plan handover job/job_start job/input_topics job/state_* state/forks formats/*/*_columns formats/protobuf/protobuf_binding formats/protobuf/protobuf_lineage formats/parquet/parquet_options formats/parquet/parquet_schema
+  COLD sql plan sinks/connectors handover job/job_start job/input_topics job/state_* state/forks formats/*/*_columns formats/protobuf/protobuf_binding formats/protobuf/protobuf_lineage formats/parquet/parquet_options formats/parquet/parquet_schema
   DEPS weir_schema ${WEIR_SIMDJSON} ${WEIR_XXHASH} ${WEIR_ROARING} ${WEIR_RE2} ${WEIR_CRYPTO} ${WEIR_ROCKSDB})
-# Systems that jobs write to.
-find_library(WEIR_HIREDIS hiredis REQUIRED)
-find_path(WEIR_LIBPQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)  # the library itself is loaded when a job needs it
-find_path(WEIR_MARIADB_INCLUDE mariadb/mysql.h REQUIRED)  # likewise
-weir_library(weir_sinks HOT sinks sinks/cassandra sinks/files WARM sinks/files/file_list sinks/files/part_batches sinks/files/part_note sinks/files/part_target sinks/files/*_store DEPS weir_series weir_s3 weir_tls ${WEIR_HIREDIS} dl)
-target_include_directories(weir_sinks_hot SYSTEM PRIVATE ${WEIR_LIBPQ_INCLUDE})
+add_subdirectory(sinks)
 weir_library(weir_jobs HOT host/run/job_bridge host/run/job_sink host/run/job_scan_*
   WARM host/jobs/job_status host/jobs/job_table host/run/job_scheduler host/run/job_view host/run/status_writer
        host/jobs/job_scripts host/homes/job_placer host/jobs/job_host

@@ -90,9 +90,10 @@ MAY_USE = {
     "processor/sql": f"base/schema base/http {SQL} processor/aggregates processor/formats/*",
     "processor/ops": f"{SQL} processor/aggregates processor/formats processor/state",
     "processor/job": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/ops processor/sql processor/state",
-    "processor/sinks": f"{SERVICE} base/http {SQL} processor/sinks/files processor/sql processor/formats/*",
+    "processor/sinks/connectors": f"{SQL} processor/sql",  # part of the compiler, so it knows no target
+    "processor/sinks": f"{SERVICE} base/http {SQL} processor/sinks/connectors processor/sinks/files processor/sql processor/formats/*",
     "processor/sinks/files": f"{SERVICE} base/objects/s3 {SQL} processor/formats/* processor/sinks",
-    "processor/sinks/cassandra": f"{SERVICE} {SQL} processor/formats/* processor/sinks",
+    "processor/sinks/cassandra": f"{SERVICE} {SQL} processor/formats/* processor/sinks processor/sinks/connectors",
     "processor/handover": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/job processor/ops processor/sql",
     "processor/host": "",
     "processor/host/jobs": HOST,

@@ -30,10 +30,7 @@ std::unique_ptr<RowEncoder> make_encoder(const Format& format, const std::vector
 }
 
 bool takes_typed_values(const Table& sink) {
-  if (sink.has_connector("redis"))
-    return sink.outside->option("command") == "HSET" || sink.outside->option("command") == "XADD";
-  return sink.has_connector("jdbc") || sink.has_connector("influxdb") || sink.has_connector("prometheus") ||
-         sink.has_connector("cassandra");
+  return sink.outside && sink.outside->traits().typed_rows && sink.outside->traits().typed_rows(*sink.outside);
 }
 
 std::unique_ptr<RowEncoder> make_key_encoder(const Table& sink, bool kept) {

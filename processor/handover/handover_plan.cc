@@ -107,7 +107,7 @@ Status check_input_for_flink(const CompiledJob& job, const Table& table) {
 /// `job_has_state`: its tables may begin before the held offsets.
 Result<HandoverKind> handover_kind_of(const Table& table, PassedSteps steps, bool job_has_state) {
   const std::string name = "`" + table.name + "`";
-  if (table.outside && !table.has_connector("print") && !table.has_connector("blackhole"))
+  if (table.outside && table.outside->traits().has_address)
     return handover_refusal("the job writes to " + name +
                                 ", which is not a topic, so nothing could keep Flink and Weir from writing at once",
                             "write to a topic, copy it with a second job, and hand the first one over");

@@ -21,7 +21,8 @@ std::string place_of_part_files(const Table& table) {
 OutputCommits::OutputCommits(RunContext& run, Sink& sink, JournalWriter& journal)
     : run_(run), sink_(sink), journal_(journal) {
   for (size_t o = 0; o < run.job->outputs.size(); ++o)
-    if (const Table& table = run.job->outputs[o].table; writes_part_files(table) || table.has_connector("cassandra"))
+    if (const Table& table = run.job->outputs[o].table;
+        writes_part_files(table) || (table.outside && table.outside->traits().prepares))
       outputs_.push_back({o});
 }
 

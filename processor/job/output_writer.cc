@@ -89,8 +89,8 @@ void OutputWriter::open(size_t o) {
 
 std::string OutputWriter::header_of(size_t o) const {
   const auto output = static_cast<int>(o);
-  // Cassandra has no row numbers, and keeps the job's last write time under this name.
-  if (table(o).has_connector("cassandra")) return job_header_value(run_.id, output);
+  // A system without row numbers, such as Cassandra, keeps the job's last write time under this name.
+  if (table(o).outside && table(o).outside->traits().keeps_name) return job_header_value(run_.id, output);
   // Part files have none either, and a restored job must not take the original's drafts for its own.
   if (writes_part_files(table(o))) return job_header_value(run_.forks.final_name(run_.id), output);
   return job_header_value(run_.forks.present_name(run_.id), output);

@@ -50,7 +50,7 @@ void add_touches_outside(const Table& table, Touches& out) {
     if (s3_url(path).empty()) return;
     out.addresses.insert(shown_address(path));
     out.secrets.insert("AWS_SECRET_ACCESS_KEY");
-  } else if (!table.has_connector("print") && !table.has_connector("blackhole")) {
+  } else if (table.outside->traits().has_address) {
     CHECK(!out.addresses.empty(), "a table of another system has an address");
   }
 }

@@ -11,9 +11,9 @@
 
 #include "processor/expr/text.h"
 #include "processor/formats/typed_row.h"
+#include "processor/sinks/connectors/redis.h"
 #include "processor/sinks/redis_reply.h"
 #include "processor/sinks/target.h"
-#include "processor/sql/outside_options.h"
 
 namespace weir::processor {
 namespace {
@@ -77,7 +77,9 @@ class RedisTarget final : public Target {
 
   Status connect() {
     context_.reset(::redisConnectWithTimeout(address_.host.c_str(), address_.port, kConnectTimeout));
-    if (!context_ || context_->err) return lost();
+    if (!context_ || context_->err)
+      return Error(ErrorCode::connection_failed, "Redis",
+                   fmt::format("{} ({}, port {})", lost().detail, address_.host, address_.port));
     ::redisSetTimeout(context_.get(), {timeout_.count() / 1000, timeout_.count() % 1000 * 1000});
     replies_.emplace([this](std::string& out) { return read_more(out); });
     if (!password_.empty()) {

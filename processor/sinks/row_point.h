@@ -8,7 +8,7 @@
 
 #include "processor/expr/fine_time.h"
 #include "processor/formats/typed_row.h"
-#include "processor/plan/point_role.h"
+#include "processor/sinks/connectors/point_role.h"
 #include "processor/sinks/target.h"
 
 namespace weir::processor {

@@ -1,5 +1,7 @@
 #include "processor/sinks/target.h"
 
+#include <array>
+
 #include "base/http/url_passwords.h"
 #include "base/text/duration.h"
 #include "base/text/secret_file.h"
@@ -39,20 +41,19 @@ Result<std::string> read_secret(const OutsideTable& table, const FileAccess& acc
 }
 
 MadeTarget make_for_connector(const TargetSetup& setup) {
-  const std::string& connector = setup.table.outside->connector;
-  if (connector == "jdbc") return make_jdbc_target(setup);
-  if (connector == "redis") return make_redis_target(setup);
-  if (connector == "cassandra") return make_cassandra_target(setup);
-  if (connector == "http") return make_http_target(setup);
-  if (connector == "influxdb") return make_influx_target(setup);
-  if (connector == "prometheus") return make_prometheus_target(setup);
-  if (connector == "filesystem") return make_file_target(setup);
-  if (connector == "blackhole") return std::unique_ptr<Target>(std::make_unique<BlackholeTarget>());
-  if (connector == "print") return std::unique_ptr<Target>(std::make_unique<PrintTarget>());
-  return Error(ErrorCode::unsupported, "job", "no connector '" + connector + "'");
+  static constexpr std::array kMakers = {
+#define WEIR_CONNECTOR(declare, make) make,
+#include "processor/sinks/connectors/connectors.def"
+#undef WEIR_CONNECTOR
+  };
+  return kMakers.at(&setup.table.outside->traits() - outside_connectors().data())(setup);
 }
 
 }  // namespace
+
+MadeTarget make_blackhole_target(const TargetSetup& /*setup*/) { return {std::make_unique<BlackholeTarget>()}; }
+
+MadeTarget make_print_target(const TargetSetup& /*setup*/) { return {std::make_unique<PrintTarget>()}; }
 
 std::vector<std::string> TargetSetup::secrets() const {
   Touches touches;

@@ -107,12 +107,9 @@ struct TargetSetup {
 };
 /// Errors: those of make_target().
 Result<TargetSetup> target_setup(const Table& table, const FileAccess& access, const TargetJob& job);
-MadeTarget make_jdbc_target(const TargetSetup& setup);
-MadeTarget make_redis_target(const TargetSetup& setup);
-MadeTarget make_cassandra_target(const TargetSetup& setup);
-MadeTarget make_http_target(const TargetSetup& setup);
-MadeTarget make_influx_target(const TargetSetup& setup);
-MadeTarget make_prometheus_target(const TargetSetup& setup);
-MadeTarget make_file_target(const TargetSetup& setup);
+
+#define WEIR_CONNECTOR(declare, make) MadeTarget make(const TargetSetup& setup);
+#include "processor/sinks/connectors/connectors.def"
+#undef WEIR_CONNECTOR
 
 }  // namespace weir::processor

@@ -133,8 +133,8 @@ Result<std::string> flink_script(std::string_view script, const std::string& boo
   for (const ast::Statement& s : statements) {
     if (const auto* table = std::get_if<ast::CreateTable>(&s)) {
       const ast::Option* connector = connector_of(*table);
-      if (connector && (connector->value == "redis" || connector->value == "http" || connector->value == "influxdb" ||
-                        connector->value == "prometheus" || connector->value == "cassandra"))
+      const OutsideConnector* outside = connector ? find_outside_connector(connector->value) : nullptr;
+      if (outside && !outside->in_flink)
         return sql_error(connector->value_at, "Flink has no connector '" + connector->value + "' of its own");
       for (const ast::Option& o : table->options)
         if (o.key.ends_with("csv.header"))

@@ -1,9 +1,9 @@
 #include <thread>
 
-#include "processor/plan/cassandra_options.h"
 #include "processor/sinks/cassandra/recent_writes.h"
 #include "processor/sinks/cassandra/statements.h"
 #include "processor/sinks/cassandra/write_clock.h"
+#include "processor/sinks/connectors/cassandra.h"
 
 namespace weir::processor {
 namespace cassandra {

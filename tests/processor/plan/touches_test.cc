@@ -50,8 +50,7 @@ TEST(Touches, EveryConnectorOfAnotherSystemLeavesTheCluster) {
     table.outside = std::make_shared<const OutsideTable>(outside);
     Touches touches;
     touches.add_written(table);
-    EXPECT_EQ(touches.outside().empty(), outside.connector == "print" || outside.connector == "blackhole")
-        << connector.name;
+    EXPECT_EQ(touches.outside().empty(), !connector.has_address) << connector.name;
   }
 }
 

@@ -25,11 +25,14 @@ class FilesOfANode : public testing::Test {
   }
   ~FilesOfANode() override { std::filesystem::remove_all(dir); }
 
-  MadeTarget target_of(const std::string& connector, std::map<std::string, std::string> options) const {
+  static Table outside_table_of(const std::string& connector, std::map<std::string, std::string> options) {
     Table table;
     table.name = "t";
     table.outside = std::make_shared<const OutsideTable>(OutsideTable{connector, std::move(options)});
-    return make_target(table, access);
+    return table;
+  }
+  MadeTarget target_of(const std::string& connector, std::map<std::string, std::string> options) const {
+    return make_target(outside_table_of(connector, std::move(options)), access);
   }
 
   static Status open_source(const FileAccess& rules, const std::string& path) {
@@ -61,19 +64,14 @@ TEST_F(FilesOfANode, EveryConnectorObeysTheRuleAboutSecrets) {
   for (const OutsideConnector& connector : outside_connectors()) {
     for (const OutsideOption& option : connector.options) {
       if (!std::string_view(option.name).ends_with("-file")) continue;
-      auto made = [&](const std::string& file) {
-        const std::string scheme = std::string_view(connector.name) == "redis" ? "redis" : "http";
-        return target_of(connector.name, {{"url", scheme + "://127.0.0.1:1"},
-                                          {"hosts", "127.0.0.1:1"},
-                                          {"consistency", "ONE"},
-                                          {option.name, file}})
-            .code();
+      const auto with = [&](const std::string& file) {
+        return outside_table_of(connector.name, {{"url", "http://127.0.0.1:1"}, {option.name, file}});
       };
-      EXPECT_EQ(made(dir + "/private"), ErrorCode::invalid_config) << connector.name;
-      EXPECT_EQ(made("missing"), ErrorCode::not_found) << connector.name;
-      // Cassandra's certificates are parsed at once.
-      if (connector.name != std::string_view("cassandra") || option.name == std::string_view("password-file")) {
-        EXPECT_EQ(made("token"), ErrorCode::none) << connector.name;
+      EXPECT_EQ(make_target(with(dir + "/private"), access).code(), ErrorCode::invalid_config) << connector.name;
+      EXPECT_EQ(make_target(with("missing"), access).code(), ErrorCode::not_found) << connector.name;
+      EXPECT_EQ(target_setup(with("token"), access, {}).code(), ErrorCode::none) << connector.name;
+      if (connector.takes_requests) {
+        EXPECT_EQ(make_target(with("token"), access).code(), ErrorCode::none) << connector.name;
       }
       ++checked;
     }

@@ -2,7 +2,7 @@
 
 #include <future>
 
-#include "processor/plan/cassandra_options.h"
+#include "processor/sinks/connectors/cassandra.h"
 #include "processor/sinks/target_thread.h"
 #include "tests/processor/sinks/cassandra/mock_node.h"
 #include "tests/processor/sinks/cassandra/test_table.h"
@@ -61,6 +61,16 @@ TEST_F(CassandraTargets, KeepTheOrderWhenEarlierRowsArriveLast) {
   }
   data()->errors = {0x2100};
   EXPECT_EQ(write(*target, {row("a")}), ErrorCode::invalid_config);
+}
+
+TEST_F(CassandraTargets, WaitWhileADiskIsFull) {
+  const auto target = started();
+  data()->error_text =
+      "Guardrail replica_disk_usage violated: Write request failed because disk usage exceeds failure threshold";
+  data()->errors.assign(20, 0x2200);
+  EXPECT_EQ(write(*target, {row("a", "1"), row("b", "2")}), ErrorCode::none);
+  EXPECT_EQ(data()->table(), "a=1 b=2 ");
+  EXPECT_TRUE(data()->errors.empty());
 }
 
 TEST_F(CassandraTargets, FenceTheDeposedHostAndOutrankItsClock) {

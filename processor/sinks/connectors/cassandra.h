@@ -17,6 +17,4 @@ struct CassandraOptions {
 /// Errors: invalid_argument.
 Result<CassandraOptions> cassandra_options(const OutsideTable& table);
 
-OutsideConnector cassandra_connector();
-
 }  // namespace weir::processor

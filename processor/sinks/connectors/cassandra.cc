@@ -1,10 +1,11 @@
-#include "processor/plan/cassandra_options.h"
+#include "processor/sinks/connectors/cassandra.h"
 
 #include <fmt/format.h>
 #include <re2/re2.h>
 
 #include "base/text/ascii.h"
 #include "processor/expr/text.h"
+#include "processor/sinks/connectors/connectors.h"
 
 namespace weir::processor {
 namespace {
@@ -16,6 +17,11 @@ const std::map<std::string, uint16_t>& consistency_levels() {
                                                           {"QUORUM", 4},      {"ALL", 5},       {"LOCAL_QUORUM", 6},
                                                           {"EACH_QUORUM", 7}, {"LOCAL_ONE", 10}};
   return kLevels;
+}
+
+std::string cassandra_refusal(const Table& table) {
+  const auto checked = cassandra_options(*table.outside);
+  return checked ? login_refusal(*table.outside) : checked.error().detail;
 }
 
 }  // namespace
@@ -47,25 +53,37 @@ OutsideConnector cassandra_connector() {
   std::vector<const char*> levels;
   for (const auto& [name, number] : consistency_levels()) levels.push_back(name.c_str());
   OutsideConnector out{
-      "cassandra",
-      "a table of Apache Cassandra. A row that comes again replaces itself. See [cassandra.md](cassandra.md)",
-      {{.name = "hosts", .text = "nodes of one cluster: `HOST[:PORT],…`; the default port is 9042", .required = true},
-       {.name = "keyspace", .text = "the keyspace", .required = true},
-       {.name = "table-name", .text = "an existing table in it", .required = true},
-       {.name = "consistency",
-        .text = "`ONE`, `TWO`, `THREE`, `QUORUM`, `ALL`, `LOCAL_ONE`, `LOCAL_QUORUM` or `EACH_QUORUM`",
-        .otherwise = "LOCAL_QUORUM",
-        .values = levels},
-       {.name = "username", .text = "the user"},
-       {.name = "password-file", .text = "a [secret file](#secrets) with the password"},
-       {.name = "password", .text = "the password itself, which is [never shown](#secrets)"},
-       {.name = "timeout", .text = "how long a host may be silent before the next one is tried", .otherwise = "10 s"},
-       {.name = "tls", .text = "`true`: use TLS; each of the next five options implies it", .form = Form::boolean},
-       {.name = "ca-file", .text = "a secret file with the authorities to trust, in PEM (default: the system's)"},
-       {.name = "cert-file", .text = "a secret file with the client's certificate"},
-       {.name = "key-file", .text = "a secret file with its key"},
-       {.name = "server-name", .text = "the name in the servers' certificates (default: each one's name in `hosts`)"},
-       {.name = "insecure-skip-verify", .text = "`true`: any certificate is accepted", .form = Form::boolean}}};
+      .name = "cassandra",
+      .text = "a table of Apache Cassandra. A row that comes again replaces itself. See [cassandra.md](cassandra.md)",
+      .options =
+          {{.name = "hosts",
+            .text = "nodes of one cluster: `HOST[:PORT],…`; the default port is 9042",
+            .required = true},
+           {.name = "keyspace", .text = "the keyspace", .required = true},
+           {.name = "table-name", .text = "an existing table in it", .required = true},
+           {.name = "consistency",
+            .text = "`ONE`, `TWO`, `THREE`, `QUORUM`, `ALL`, `LOCAL_ONE`, `LOCAL_QUORUM` or `EACH_QUORUM`",
+            .otherwise = "LOCAL_QUORUM",
+            .values = levels},
+           {.name = "username", .text = "the user"},
+           {.name = "password-file", .text = "a [secret file](#secrets) with the password"},
+           password_option(),
+           {.name = "timeout",
+            .text = "how long a host may be silent before the next one is tried",
+            .otherwise = "10 s"},
+           {.name = "tls", .text = "`true`: use TLS; each of the next five options implies it", .form = Form::boolean},
+           {.name = "ca-file", .text = "a secret file with the authorities to trust, in PEM (default: the system's)"},
+           {.name = "cert-file", .text = "a secret file with the client's certificate"},
+           {.name = "key-file", .text = "a secret file with its key"},
+           {.name = "server-name",
+            .text = "the name in the servers' certificates (default: each one's name in `hosts`)"},
+           {.name = "insecure-skip-verify", .text = "`true`: any certificate is accepted", .form = Form::boolean}},
+      .refusal = cassandra_refusal,
+      .typed_rows = for_all_options,
+      .takes_key = true,
+      .may_refuse_rows = true,
+      .prepares = true,
+      .keeps_name = true};
   for (OutsideOption& option : out.options) option.since_v0_3 = true;
   return out;
 }

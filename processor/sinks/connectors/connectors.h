@@ -1,0 +1,29 @@
+#pragma once
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "processor/plan/table.h"
+
+namespace weir::processor {
+
+#define WEIR_CONNECTOR(declare, make) OutsideConnector declare();
+#include "processor/sinks/connectors/connectors.def"
+#undef WEIR_CONNECTOR
+
+inline bool for_all_options(const OutsideTable& /*table*/) { return true; }
+
+/// An option that release 0.3.0 has added.
+inline OutsideOption added_option(const char* name, const char* text, OutsideOption::Form form = {},
+                                  std::vector<const char*> values = {}) {
+  return {.name = name, .text = text, .values = std::move(values), .form = form, .since_v0_3 = true};
+}
+
+inline OutsideOption password_option() {
+  return added_option("password", "the password itself, which is [never shown](#secrets)");
+}
+
+/// Why the options for a login and a client's certificate do not fit together; otherwise "".
+std::string login_refusal(const OutsideTable& table, bool password_needs_user = true);
+
+}  // namespace weir::processor
