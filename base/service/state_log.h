@@ -33,12 +33,12 @@ class StateLog {
     /// A record that gives an error or throws is reported and skipped. `again`: it was replayed before on_elected().
     virtual Status replay(const wire::RecordView& record, bool again) = 0;
     /// Follows each run of records.
-    virtual void on_replayed() = 0;
+    virtual void on_replayed() {}
     /// This node has become the leader. The log is replayed once more, and then on_lead() follows.
-    virtual void on_elected() = 0;
-    virtual void on_lead() = 0;
+    virtual void on_elected() {}
+    virtual void on_lead() {}
     /// Ends what on_elected() began.
-    virtual void on_resigned() = 0;
+    virtual void on_resigned() {}
     /// Writes every record that still counts once more. After that, the log before them is deleted.
     virtual void write_state(Done done) = 0;
     virtual void on_shrunk() {}
@@ -59,6 +59,10 @@ class StateLog {
   void request(StateRecord record, Done done) { request_all({std::move(record)}, std::move(done)); }
   /// The same for several, in one batch.
   virtual void request_all(std::vector<StateRecord> records, Done done) = 0;
+  /// Calls `done` when the follower has had all that was committed before this call. That is at once if the log is
+  /// started and has no topic. Errors: leader_not_available if no leader has told the end of the log within `timeout`,
+  /// request_timed_out if one has, and broker_not_available after stop().
+  virtual void catch_up(Duration timeout, Done done) = 0;
   /// Reads the value of one record on the leader. Errors: not_leader_or_follower, also if the record has been deleted.
   virtual void read(Offset offset, std::function<void(Result<Buffer>)> done) = 0;
   /// Has the follower write its state, unless records are in flight. A large log does that by itself.

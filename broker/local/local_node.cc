@@ -92,6 +92,13 @@ void LocalNode::call_route(service::Request request, service::Respond respond) {
   });
 }
 
+void LocalNode::call(BrokerId node, service::Request request, Duration timeout,
+                     std::function<void(Result<service::Reply>)> done) {
+  // A change of a schema may take seconds, and would hold up the calls behind it.
+  const auto lane = service::is_registry_path(request.path) ? replication::Lane::schema_write : replication::Lane::call;
+  call_on(lane, node, std::move(request), timeout, std::move(done));
+}
+
 void LocalNode::call_on(replication::Lane lane, BrokerId node, service::Request request, Duration timeout,
                         std::function<void(Result<service::Reply>)> done) {
   if (node == node_id()) return call_route(std::move(request), std::move(done));

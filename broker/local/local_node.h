@@ -33,9 +33,7 @@ class LocalNode final : public service::Node, private replication::MetadataListe
   std::unique_ptr<service::StateLog> leaders_log(TopicPartition tp, service::StateLog::Follower& follower,
                                                  uint64_t shrink_bytes) override;
   void call(BrokerId node, service::Request request, Duration timeout,
-            std::function<void(Result<service::Reply>)> done) override {
-    call_on(replication::Lane::call, node, std::move(request), timeout, std::move(done));
-  }
+            std::function<void(Result<service::Reply>)> done) override;
   void call_on(replication::Lane lane, BrokerId node, service::Request request, Duration timeout,
                std::function<void(Result<service::Reply>)> done);
   void scan(BrokerId node, wire::WeirScanRequest request, Duration timeout,

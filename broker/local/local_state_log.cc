@@ -1,6 +1,7 @@
 #include "broker/local/local_state_log.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/text/json_text.h"
 #include "base/util/contain.h"
@@ -14,6 +15,7 @@ namespace {
 constexpr size_t kStateReadBytes = 4 << 20, kStateBatchBytes = 512 << 10;
 constexpr Duration kStateWriteTimeout = std::chrono::seconds(30);
 constexpr Duration kStateTick = std::chrono::seconds(1), kStatePause = std::chrono::milliseconds(500);
+constexpr Duration kCatchUpPoll = std::chrono::milliseconds(50);
 
 void add_state_record(wire::RecordBatchBuilder& batch, const service::StateRecord& record, WallMillis now) {
   std::vector<wire::RecordHeaderView> headers;
@@ -43,6 +45,7 @@ class LocalStateLog::Term final : public CoordinatorRuntime {
   void on_loaded() override {
     log_.next_ = std::max(log_.next_, end_);
     log_.follower_.on_lead();
+    log_.wake_catch_ups();
     log_.read_on();
   }
 
@@ -63,10 +66,14 @@ LocalStateLog::LocalStateLog(Services& node, service::Node& events, TopicPartiti
   reading_.end();
 }
 
-LocalStateLog::~LocalStateLog() { LocalStateLog::stop(); }
+LocalStateLog::~LocalStateLog() {
+  catch_ups_.clear();  // their owner is being destroyed
+  LocalStateLog::stop();
+}
 
 void LocalStateLog::start() {
   started_.renew();
+  stopped_ = false;
   metadata_ = events_.on_metadata([this] { look(); });
   node_.replicas.on_leadership(started_.guard([this](replication::Partition& p, bool leads) {
     if (p.tp() == tp_) leads ? look() : resign();
@@ -81,6 +88,8 @@ void LocalStateLog::stop() {
   node_.runtime.disarm(timer_);
   if (term_) std::exchange(term_, nullptr)->unload();
   partitions_.close();
+  stopped_ = true;
+  pursue_all();
 }
 
 void LocalStateLog::start_over() {
@@ -224,6 +233,7 @@ void LocalStateLog::take(const Buffer& batches) {
   if (replication::Partition* replica = local_replica(); replica && known_ <= replica->log_end_offset())
     if (const auto epoch = replica->log().epoch_of(known_ - 1)) taken_ = {*epoch, known_};
   follower_.on_replayed();
+  wake_catch_ups();
 }
 
 void LocalStateLog::write(const std::vector<service::StateRecord>& records, Done done, wire::Compression compression) {
@@ -252,6 +262,41 @@ void LocalStateLog::request_all(std::vector<service::StateRecord> records, Done 
     partitions_.append(tp_, batch.build(), kStateWriteTimeout,
                        [done](const Result<Offset>& written) { done(written ? Status() : Status(written.error())); });
   });
+}
+
+void LocalStateLog::catch_up(Duration timeout, Done done) {
+  pursue(std::make_shared<CatchUp>(CatchUp{std::move(done), node_.runtime.now() + timeout}));
+}
+
+/// Ends the wait, or keeps it for the next look.
+void LocalStateLog::pursue(const std::shared_ptr<CatchUp>& wait) {
+  if (stopped_) return wait->done(ErrorCode::broker_not_available);
+  const BrokerId leader = events_.leader(tp_);
+  const bool started = !started_.ended();  // until then, the node may not know of the topic
+  if (started && !wait->end && std::exchange(wait->asked, leader) != leader) {
+    partitions_.bounds(tp_, -1, [this, wait](const Result<service::Bounds>& bounds) {
+      wait->asked = kNoBroker;
+      if (!bounds || wait->end) return;
+      wait->end = bounds->high_watermark;
+      wake_catch_ups();
+    });
+  }
+  // A follower may have dropped its state at this node's election, and has it again only when the log is loaded.
+  const bool loading = leader == node_.config.node_id && !leads();
+  const bool current = wait->end && known_ >= *wait->end && !loading;
+  if (current || (started && !events_.topic(tp_.topic))) return wait->done({});
+  if (node_.runtime.now() >= wait->until)
+    return wait->done(wait->end ? ErrorCode::request_timed_out : ErrorCode::leader_not_available);
+  catch_ups_.push_back(wait);
+  if (!catch_up_timer_.armed()) node_.runtime.arm_in(catch_up_timer_, kCatchUpPoll);
+}
+
+void LocalStateLog::pursue_all() {
+  for (const auto& wait : std::exchange(catch_ups_, {})) pursue(wait);
+}
+
+void LocalStateLog::wake_catch_ups() {
+  if (!catch_ups_.empty()) node_.runtime.arm_in(catch_up_timer_, Duration(0));
 }
 
 void LocalStateLog::read(Offset offset, std::function<void(Result<Buffer>)> done) {

@@ -1,6 +1,8 @@
 #pragma once
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/service/node.h"
 #include "base/util/lifetime.h"
@@ -22,6 +24,7 @@ class LocalStateLog final : public service::StateLog {
   void start_over() override;
   void write(const std::vector<service::StateRecord>& records, Done done, wire::Compression compression) override;
   void request_all(std::vector<service::StateRecord> records, Done done) override;
+  void catch_up(Duration timeout, Done done) override;
   void read(Offset offset, std::function<void(Result<Buffer>)> done) override;
   void shrink(Duration grace) override;
   Offset replayed_offset() const override { return known_; }
@@ -35,6 +38,15 @@ class LocalStateLog final : public service::StateLog {
 
  private:
   class Term;
+  struct CatchUp {
+    Done done;
+    MonoTime until;
+    BrokerId asked = kNoBroker;   // the leader whose response is due
+    std::optional<Offset> end{};  // of the log, once a leader has told it
+  };
+  void pursue(const std::shared_ptr<CatchUp>& wait);
+  void pursue_all();
+  void wake_catch_ups();
   void look();
   void tick();
   void reset();
@@ -65,6 +77,9 @@ class LocalStateLog final : public service::StateLog {
   log::EpochEnd taken_;         // the last record that it has had from the local replica
   MonoTime paused_until_;
   io::Timer timer_{[this] { tick(); }};
+  std::vector<std::shared_ptr<CatchUp>> catch_ups_;
+  io::Timer catch_up_timer_{[this] { pursue_all(); }};
+  bool stopped_ = false;
 };
 
 }  // namespace weir::broker

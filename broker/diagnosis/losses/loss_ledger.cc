@@ -21,14 +21,15 @@ constexpr Duration kLossExchangeTimeout = 2s;
 constexpr Duration kFindingsCachedFor = 300ms;  // by broker/diagnosis/status
 constexpr Duration kJobGoneAfter = 60s;         // a host that is still loading lists no jobs
 
-service::Reply ledger_not_running() {
-  return service::error_reply(Error(ErrorCode::leader_not_available, "losses", "this node is starting or stopping"));
-}
+Error ledger_not_running() { return {ErrorCode::leader_not_available, "losses", "this node is starting or stopping"}; }
 
 }  // namespace
 
 LossLedger::LossLedger(LocalNode& node, const service::ServiceList& services, bool stored)
-    : node_(node), services_(services), store_(node, book_, stored) {}
+    : node_(node),
+      services_(services),
+      store_(node, book_, stored),
+      routes_(node, service::error_reply(ledger_not_running())) {}
 
 void LossLedger::start() {
   if (lifetime_.ended()) return;
@@ -136,11 +137,10 @@ void LossLedger::add_metrics(metrics::Exposition& out) {
 void LossLedger::add_routes(service::RouteTable& routes) {
   const auto add = [&](const char* method, const char* path, service::Permission permission,
                        decltype(&LossLedger::acknowledge) handler) {
-    const auto handle = [this, &loop = node_.runtime, alive = lifetime_.watch(), handler](
-                            const service::Request& request, const service::Respond& respond) {
-      loop.post([=, this] { alive&& running_ ? (this->*handler)(request, respond) : respond(ledger_not_running()); });
+    const auto handle = [this, handler](const service::Request& request, const service::Respond& respond) {
+      return running_ ? (this->*handler)(request, respond) : ledger_not_running();
     };
-    routes.add({.method = method, .path = path, .permission = permission, .handle = handle, .for_commands = true});
+    routes.add(routes_.route(method, path, permission, handle));
   };
   const auto of_nodes = service::reads(auth::Operation::cluster_action, service::cluster(), auth::Quota::time);
   add("POST", "/v1/health/acknowledge", service::writes(auth::Operation::alter, service::cluster(), auth::Quota::time),
@@ -149,23 +149,21 @@ void LossLedger::add_routes(service::RouteTable& routes) {
   add("GET", UnreadWatch::kPath, of_nodes, &LossLedger::send_removed);
 }
 
-void LossLedger::acknowledge(const service::Request& request, const service::Respond& respond) {
+Status LossLedger::acknowledge(const service::Request& request, const service::Respond& respond) {
   std::optional<std::string> kind, subject;
-  const Status parsed = JsonFields::parse(request.body, JsonFields::Check::names,
-                                          [&](JsonFields& in) { in.field("kind", kind).field("subject", subject); });
-  if (!parsed) return respond(service::error_reply(parsed.error()));
-  if (!kind || !subject)
-    return respond(
-        service::error_reply(Error(ErrorCode::invalid_request, "losses", "`kind` and `subject` are required")));
+  TRY(JsonFields::parse(request.body, JsonFields::Check::names,
+                        [&](JsonFields& in) { in.field("kind", kind).field("subject", subject); }));
+  if (!kind || !subject) return Error(ErrorCode::invalid_request, "losses", "`kind` and `subject` are required");
   const LossBook::Key key{kind->substr(0, 100), subject->substr(0, 1000)};  // no loss has longer ones
   when_current(respond, [this, key, respond] {
     exchange(key, lifetime_.guard([this, key, respond] { commit_acknowledgement(key, respond); },
-                                  [respond] { respond(ledger_not_running()); }));
+                                  [respond] { respond(service::error_reply(ledger_not_running())); }));
   });
+  return {};
 }
 
 void LossLedger::when_current(const service::Respond& respond, const std::function<void()>& then) {
-  if (!running_) return respond(ledger_not_running());
+  if (!running_) return respond(service::error_reply(ledger_not_running()));
   store_.catch_up([=](const Status& current) { current ? then() : respond(service::error_reply(current.error())); });
 }
 
@@ -214,13 +212,14 @@ void LossLedger::exchange(const LossBook::Key& key, const std::function<void()>&
   all.seal();
 }
 
-void LossLedger::send_account(const service::Request& request, const service::Respond& respond) {
+Status LossLedger::send_account(const service::Request& request, const service::Respond& respond) {
   const LossBook::Key key{query_value(request.query, "kind"), query_value(request.query, "subject")};
   collect(store_.loaded());
   store_.catch_up([this, key, respond](const Status&) {
     const LossAccount* known = book_.find(key);
     respond(service::json_reply(JsonWriter().value(known ? *known : LossAccount{key.first, key.second}).take()));
   });
+  return {};
 }
 
 }  // namespace weir::broker

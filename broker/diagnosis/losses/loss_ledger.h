@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "base/service/loop_routes.h"
 #include "base/service/service.h"
 #include "broker/context/delayed_tasks.h"
 #include "broker/diagnosis/losses/broker_losses.h"
@@ -28,6 +29,7 @@ class LossLedger final : public service::Service {
   void look_at(const std::shared_ptr<const service::GroupsView>& groups);
 
   // Mutes are kept in the book, too (broker/diagnosis/mutes).
+  service::LoopRoutes& loop_routes() { return routes_; }
   const LossBook& book() const { return book_; }
   /// Calls `then` when the book has all that is committed, or else responds with an error.
   void when_current(const service::Respond& respond, const std::function<void()>& then);
@@ -43,13 +45,14 @@ class LossLedger final : public service::Service {
   void close_orphans();
   std::vector<service::Finding> open_losses() const;
 
-  void acknowledge(const service::Request& request, const service::Respond& respond);
+  Status acknowledge(const service::Request& request, const service::Respond& respond);
   void commit_acknowledgement(const LossBook::Key& key, const service::Respond& respond);
   /// Has every running node catch up with the log, and merges their copies of the account.
   void exchange(const LossBook::Key& key, const std::function<void()>& done);
-  void send_account(const service::Request& request, const service::Respond& respond);
-  void send_removed(const service::Request& request, const service::Respond& respond) {
+  Status send_account(const service::Request& request, const service::Respond& respond);
+  Status send_removed(const service::Request& request, const service::Respond& respond) {
     respond(unread_.removed(request));
+    return {};
   }
 
   LocalNode& node_;
@@ -66,6 +69,7 @@ class LossLedger final : public service::Service {
   io::Timer timer_{[this] { tick(); }};
   uint64_t ticks_ = 0;
   bool running_ = false;
+  service::LoopRoutes routes_;
   Lifetime lifetime_;
 };
 

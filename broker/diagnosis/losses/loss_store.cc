@@ -14,7 +14,7 @@ namespace {
 constexpr const char* kLossesCell = "open-losses";
 constexpr size_t kLossesCellBytes = 128 << 10;
 constexpr uint64_t kLossesShrinkBytes = 16 << 20;
-constexpr Duration kLossesWriteEvery = 10s, kLossesCatchUpMax = 5s, kLossesPoll = 50ms;
+constexpr Duration kLossesWriteEvery = 10s, kLossesCatchUpMax = 5s;
 
 service::StateRecord record_of_account(const LossAccount& account) {
   return {account.kind + "/" + account.subject, Buffer::copy_of(as_bytes(JsonWriter().value(account).take()))};
@@ -28,11 +28,7 @@ Error losses_unavailable() {
 }  // namespace
 
 LossStore::LossStore(LocalNode& node, LossBook& book, bool stored)
-    : node_(node),
-      book_(book),
-      stored_(stored),
-      partitions_(node.partitions()),
-      log_(node.state_log(kLossesTopic, *this, kLossesShrinkBytes)) {}
+    : node_(node), book_(book), stored_(stored), log_(node.state_log(kLossesTopic, *this, kLossesShrinkBytes)) {}
 
 Result<LossAccount> LossStore::parse(std::string_view json) {
   TRY_ASSIGN(LossAccount account, JsonFields::parse<LossAccount>(json, JsonFields::Check::types));
@@ -52,9 +48,6 @@ void LossStore::stop() {
   save_cell();
   lifetime_.end();
   log_->stop();
-  partitions_->close();
-  node_.runtime.disarm(timer_);
-  for (const auto& wait : std::exchange(waits_, {})) wait->done(losses_unavailable());
 }
 
 void LossStore::tick() {
@@ -101,26 +94,8 @@ void LossStore::write(const LossAccount& account, const Done& done) {
 }
 
 void LossStore::catch_up(const Done& done) {
-  if (!stored_ || !node_.topic(kLossesTopic)) return done({});
-  waits_.push_back(std::make_shared<Wait>(Wait{done, node_.runtime.now() + kLossesCatchUpMax}));
-  node_.runtime.arm_in(timer_, Duration(0));
-}
-
-void LossStore::end_waits() {
-  for (const auto& wait : std::exchange(waits_, {})) {
-    if (wait->end == INT64_MAX && !std::exchange(wait->asking, true))
-      partitions_->bounds({kLossesTopic, 0}, -1, [wait](const Result<service::Bounds>& bounds) {
-        wait->asking = false;
-        if (bounds) wait->end = bounds->high_watermark;
-      });
-    if (log_->replayed_offset() >= wait->end)
-      wait->done({});
-    else if (node_.runtime.now() >= wait->until)
-      wait->done(losses_unavailable());
-    else
-      waits_.push_back(wait);
-  }
-  if (!waits_.empty()) node_.runtime.arm_in(timer_, kLossesPoll);
+  if (!stored_) return done({});
+  log_->catch_up(kLossesCatchUpMax, [done](const Status& current) { done(current ? Status() : losses_unavailable()); });
 }
 
 /// Nothing in the book is ever void. If the log has lost records, they are written again.

@@ -1,6 +1,5 @@
 #pragma once
 #include <memory>
-#include <vector>
 
 #include "base/util/lifetime.h"
 #include "broker/diagnosis/losses/loss_book.h"
@@ -30,30 +29,16 @@ class LossStore final : private service::StateLog::Follower {
   static Result<LossAccount> parse(std::string_view json);
 
  private:
-  struct Wait {
-    Done done;
-    MonoTime until;
-    Offset end = INT64_MAX;  // of the log, once its leader has responded
-    bool asking = false;
-  };
-  void end_waits();
   void save_cell();
 
   void on_reset() override;
   Status replay(const wire::RecordView& record, bool again) override;
-  void on_replayed() override {}
-  void on_elected() override {}
-  void on_lead() override {}
-  void on_resigned() override {}
   void write_state(Done done) override;
 
   LocalNode& node_;
   LossBook& book_;
   const bool stored_;
-  const std::unique_ptr<service::Partitions> partitions_;
   const std::unique_ptr<service::StateLog> log_;
-  std::vector<std::shared_ptr<Wait>> waits_;
-  io::Timer timer_{[this] { end_waits(); }};
   bool loaded_ = false;
   size_t writing_ = 0;
   MonoTime next_write_{0};

@@ -60,11 +60,8 @@ std::optional<std::string> muting_user(const service::Request& request) {
 
 void MuteDesk::add_routes(service::RouteTable& routes) {
   const auto add = [&](const char* path, decltype(&MuteDesk::take_mute) handler) {
-    routes.add({.method = "POST",
-                .path = path,
-                .permission = service::writes(auth::Operation::alter, service::cluster(), auth::Quota::time),
-                .handle = std::bind_front(handler, this),
-                .for_commands = true});
+    const auto permission = service::writes(auth::Operation::alter, service::cluster(), auth::Quota::time);
+    routes.add(ledger_.loop_routes().route("POST", path, permission, std::bind_front(handler, this)));
   };
   add("/v1/health/mute", &MuteDesk::take_mute);
   add("/v1/health/unmute", &MuteDesk::take_unmute);
@@ -87,26 +84,23 @@ std::vector<service::MuteView> MuteDesk::in_force() {
   return out;
 }
 
-void MuteDesk::take_mute(const service::Request& request, const service::Respond& respond) {
-  const Result<MuteOrder> parsed = parse_mute_order(request.body, true);
-  if (!parsed) return respond(service::error_reply(parsed.error()));
-  if (const Status known = check_kind_to_mute(parsed->kind); !known)
-    return respond(service::error_reply(known.error()));
-  diagnose_([this, order = *parsed, user = muting_user(request), respond](const auto& diagnosis) {
+Status MuteDesk::take_mute(const service::Request& request, const service::Respond& respond) {
+  TRY_ASSIGN(const MuteOrder order, parse_mute_order(request.body, true));
+  TRY(check_kind_to_mute(order.kind));
+  diagnose_([this, order, user = muting_user(request), respond](const auto& diagnosis) {
     if (!diagnosis) return respond(service::error_reply(diagnosis.error()));
     service::MuteView mute = health::mute_for(**diagnosis, order.kind, order.subject);
     mute.user = user;
     const bool present = health::find_problem(**diagnosis, order.kind, order.subject) != nullptr;
     ledger_.when_current(respond, [=, this] { commit_mute(mute, order.for_ms, present, respond); });
   });
+  return {};
 }
 
-void MuteDesk::take_unmute(const service::Request& request, const service::Respond& respond) {
-  const Result<MuteOrder> parsed = parse_mute_order(request.body, false);
-  if (!parsed) return respond(service::error_reply(parsed.error()));
-  runtime_.post([this, order = *parsed, respond] {
-    ledger_.when_current(respond, [=, this] { commit_unmute(order.kind, order.subject, respond); });
-  });
+Status MuteDesk::take_unmute(const service::Request& request, const service::Respond& respond) {
+  TRY_ASSIGN(const MuteOrder order, parse_mute_order(request.body, false));
+  ledger_.when_current(respond, [=, this] { commit_unmute(order.kind, order.subject, respond); });
+  return {};
 }
 
 Status MuteDesk::check_room(const LossBook::Key& key) {

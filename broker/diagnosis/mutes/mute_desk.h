@@ -17,7 +17,7 @@ class MuteDesk {
   static constexpr size_t kMutesMax = 100, kSubjectBytesMax = 1000;
   static constexpr int64_t kForMsMax = int64_t{365} * 24 * 3600 * 1000;
 
-  /// Any thread calls it. It calls back on the event loop.
+  /// It calls back on the event loop.
   using Diagnose = std::function<void(service::ViewCallback<service::DiagnosisView>)>;
   MuteDesk(io::Runtime& runtime, LossLedger& ledger, Diagnose diagnose)
       : runtime_(runtime), ledger_(ledger), diagnose_(std::move(diagnose)) {}
@@ -27,8 +27,8 @@ class MuteDesk {
   std::vector<service::MuteView> in_force();
 
  private:
-  void take_mute(const service::Request& request, const service::Respond& respond);
-  void take_unmute(const service::Request& request, const service::Respond& respond);
+  Status take_mute(const service::Request& request, const service::Respond& respond);
+  Status take_unmute(const service::Request& request, const service::Respond& respond);
   void commit_mute(service::MuteView mute, std::optional<int64_t> for_ms, bool present,
                    const service::Respond& respond);
   void commit_unmute(const std::string& kind, const std::string& subject, const service::Respond& respond);

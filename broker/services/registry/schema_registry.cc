@@ -16,6 +16,7 @@ namespace {
 
 constexpr Duration kLeaderWait = 1s, kReadWait = 5s, kWriteWait = 10s, kDecisionTimeMax = 10s, kRetryPause = 100ms;
 constexpr size_t kCallsBytesMax = 32 << 20, kCallBytes = 32 << 10;
+constexpr const char* kForwardedMark = "forwarded=true";
 
 service::Reply unavailable() {
   return service::registry_refusal(
@@ -32,7 +33,7 @@ struct SchemaRegistry::Call {
   const service::Respond respond;
   const MonoTime until;
   const std::string user = service::share_holder(request->rights);
-  const bool forwarded = query_value(request->query, "forwarded") == "true";
+  const bool forwarded = service::was_passed_on(*request, kForwardedMark);
   Stage stage = Stage::paused;
   MonoTime resume_at{};
   std::optional<Offset> end{};  // to wait for; none: the leader has not told it
@@ -53,7 +54,9 @@ struct SchemaRegistry::Call {
 };
 
 SchemaRegistry::SchemaRegistry(LocalNode& node)
-    : node_(node), log_(node.services(), node, {kSchemasTopic, 0}, *this, UINT64_MAX, LocalStateLog::Readers::all) {}
+    : node_(node),
+      log_(node.services(), node, {kSchemasTopic, 0}, *this, UINT64_MAX, LocalStateLog::Readers::all),
+      routes_(node, unavailable()) {}
 
 SchemaRegistry::~SchemaRegistry() {
   lifetime_.end();
@@ -64,21 +67,18 @@ SchemaRegistry::~SchemaRegistry() {
 void SchemaRegistry::add_routes(service::RouteTable& routes) {
   routes.add(end_.route());
   for (const Operation& operation : Decision::operations()) {
-    const auto handle = [this, &operation](service::Request request, service::Respond respond) {
-      node_.runtime.post([this, &operation, request = std::move(request), respond = std::move(respond)]() mutable {
-        take(operation, std::move(request), std::move(respond));
-      });
+    const auto handle = [this, &operation](const service::Request& request, const service::Respond& respond) {
+      take(operation, request, respond);
+      return Status();
     };
     const bool writes = operation.kind == Operation::Kind::writes;
-    routes.add({.method = operation.method,
-                .path = operation.path,
-                .permission = {writes, writes ? auth::Operation::write : auth::Operation::describe, service::kEachTopic,
-                               auth::Quota::time},
-                .handle = handle,
-                .body_types = {schema::kRegistryContentType, "application/vnd.schemaregistry+json", "application/json",
-                               "application/octet-stream"},
-                .large_body = true,
-                .for_commands = true});
+    const auth::Operation needed = writes ? auth::Operation::write : auth::Operation::describe;
+    service::Route route = routes_.route(operation.method, operation.path,
+                                         {writes, needed, service::kEachTopic, auth::Quota::time}, handle);
+    route.body_types = {schema::kRegistryContentType, "application/vnd.schemaregistry+json", "application/json",
+                        "application/octet-stream"};
+    route.large_body = true;
+    routes.add(std::move(route));
   }
 }
 
@@ -93,6 +93,7 @@ void SchemaRegistry::stop(std::function<void()> done) {
     finish(call, call->result.value_or(unavailable()));
   }
   lifetime_.end();
+  routes_.stop();
   log_.stop();
   node_.runtime.disarm(timer_);
   if (!deciding_) return done();
@@ -113,13 +114,13 @@ void SchemaRegistry::add_usage(std::vector<service::Usage>& out) {
                  "Delete subjects permanently, or raise weir.schemas.memory.bytes.", "weir schema ls"});
 }
 
-void SchemaRegistry::take(const Operation& operation, service::Request request, service::Respond respond) {
-  if (lifetime_.ended()) return respond(unavailable());
+void SchemaRegistry::take(const Operation& operation, const service::Request& request,
+                          const service::Respond& respond) {
   if (Decision decision(*table_, request, 0); caught_up_once_ && decision.is_quick(operation))
     return respond(decision.make(operation).reply);
   const Duration wait = operation.kind == Operation::Kind::writes ? kWriteWait : kReadWait;
-  const auto call = std::make_shared<Call>(Call{operation, std::make_shared<const service::Request>(std::move(request)),
-                                                std::move(respond), node_.runtime.now() + wait});
+  const auto call = std::make_shared<Call>(
+      Call{operation, std::make_shared<const service::Request>(request), respond, node_.runtime.now() + wait});
   if (!call_bytes_.has_room(call->user, kCallsBytesMax, call->bytes()))
     return call->respond(service::registry_refusal(429, "Too many requests are waiting; try again in a moment"));
   call_bytes_.take(call->user, call->bytes());
@@ -234,8 +235,7 @@ void SchemaRegistry::carry_out(const CallPtr& call, PendingReply pending, Offset
     return finish(call, service::registry_refusal(501, "The schema registry needs weir.version 3: upgrade all nodes"));
   }
   if (log_.leads() && decided_at == log_.log_end_offset()) return write(call, pending);
-  const BrokerId leader = node_.leader({kSchemasTopic, 0});
-  if (leader != kNoBroker && leader != node_.node_id() && !call->forwarded) return forward(call, leader);
+  if (forward(call)) return;
   if (!node_.topic(kSchemasTopic) && !std::exchange(creating_, true))
     node_.ensure_topic(kSchemasTopic, lifetime_.guard([this](ErrorCode) { creating_ = false; }));
   retry(call);
@@ -265,18 +265,18 @@ void SchemaRegistry::write(const CallPtr& call, const PendingReply& pending) {
   log_.write(pending.records, lifetime_.guard(written), wire::Compression::none);
 }
 
-void SchemaRegistry::forward(const CallPtr& call, BrokerId leader) {
+bool SchemaRegistry::forward(const CallPtr& call) {
+  const service::LeaderWay way{{kSchemasTopic, 0}, kForwardedMark, kWriteWait + kDecisionTimeMax};
   call->stage = Call::Stage::writing;
-  call->sent_to = leader;
+  call->sent_to = node_.leader(way.tp);
   service::Request request = *call->request;
-  request.query.insert(0, "forwarded=true&");
   // Where no rights depend on it, the sender's name goes along for the audit log.
   if (call->user.empty() && !node_.authority.enforces())
     request.rights = {node_.authority, {request.principal, request.address}};
-  node_.call_on(replication::Lane::schema_write, leader, std::move(request), kWriteWait + kDecisionTimeMax,
-                lifetime_.guard([this, call, leader](const Result<service::Reply>& reply) {
-                  if (call->sent_to == leader) on_written(call, reply);
-                }));
+  return service::pass_on(node_, way, std::move(request),
+                          lifetime_.guard([this, call, leader = call->sent_to](const Result<service::Reply>& reply) {
+                            if (call->sent_to == leader) on_written(call, reply);
+                          }));
 }
 
 /// After an error, the records may or may not be committed. After 503, a deletion has not been written.

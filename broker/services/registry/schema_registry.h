@@ -5,6 +5,7 @@
 
 #include "base/io/background_work.h"
 #include "base/service/fault_scope.h"
+#include "base/service/loop_routes.h"
 #include "base/service/service.h"
 #include "broker/services/registry/committed_end.h"
 #include "broker/services/registry/decision.h"
@@ -27,7 +28,7 @@ class SchemaRegistry final : public service::Service, private service::StateLog:
   struct Call;
   using CallPtr = std::shared_ptr<Call>;
 
-  void take(const Operation& operation, service::Request request, service::Respond respond);
+  void take(const Operation& operation, const service::Request& request, const service::Respond& respond);
   void finish(const CallPtr& call, service::Reply reply);
   void retry(const CallPtr& call);
   void wake() { node_.runtime.arm_in(timer_, Duration(0)); }
@@ -39,16 +40,14 @@ class SchemaRegistry final : public service::Service, private service::StateLog:
   void decide(const CallPtr& call);
   void carry_out(const CallPtr& call, PendingReply pending, Offset decided_at);
   void write(const CallPtr& call, const PendingReply& pending);
-  void forward(const CallPtr& call, BrokerId leader);
+  bool forward(const CallPtr& call);
   void on_written(const CallPtr& call, const Result<service::Reply>& reply);
   size_t table_bytes_max() const { return static_cast<size_t>(node_.config.weir_schemas_memory_bytes); }
 
   void on_reset() override;
   Status replay(const wire::RecordView& record, bool again) override;
   void on_replayed() override { wake(); }
-  void on_elected() override {}
   void on_lead() override { wake(); }
-  void on_resigned() override {}
   /// Compaction alone keeps this log short.
   void write_state(service::StateLog::Done done) override { done(ErrorCode::unsupported); }
 
@@ -69,6 +68,7 @@ class SchemaRegistry final : public service::Service, private service::StateLog:
   std::function<void()> stopped_;
   io::BackgroundWork work_{node_.runtime};
   io::Timer timer_{[this] { step(); }};
+  service::LoopRoutes routes_;
   Lifetime lifetime_;
 };
 

@@ -237,20 +237,21 @@ void HandoverApi::report(const Call& call) {
 /// Only the job's host knows its position.
 void HandoverApi::statements(const Call& call, const Planned& then) {
   const bool held = state_of(call) == JobHandover::kHeld || query_value(call.request.query, "held") == "true";
-  const BrokerId host = parts_.node.leader(partition_of_home(parts_.table.holder(call.job).value_or(kMainHome)));
-  if (host != parts_.node.node_id()) {
-    if (host == kNoBroker || !query_value(call.request.query, "held").empty())
-      return call.refuse(handover_not_yet(call.job));
+  const TopicPartition home = partition_of_home(parts_.table.holder(call.job).value_or(kMainHome));
+  if (parts_.node.leader(home) != parts_.node.node_id()) {
+    const service::LeaderWay way{home, fmt::format("held={}", held), 2 * kHandoverStepTimeout};
     service::Request passed{"POST", "/v1/jobs/" + url_encoded(call.job.name) + "/handover/plan",
-                            fmt::format("held={}&id={}", held, url_encoded(call.job.id)),
-                            JsonWriter().value(call.asked).take(), "application/json"};
+                            "id=" + url_encoded(call.job.id), JsonWriter().value(call.asked).take(),
+                            "application/json"};
     passed.rights = call.request.rights;
-    return parts_.node.call(host, std::move(passed), 2 * kHandoverStepTimeout,
-                            lifetime_.guard([call, then](const Result<service::Reply>& reply) {
-                              if (reply && reply->status != 200) return call.respond(*reply);
-                              const auto document = JsonFields::parse<HandoverReply>(reply ? reply->body : "");
-                              document ? then(*document) : call.refuse(handover_not_yet(call.job));
-                            }));
+    const auto take = lifetime_.guard([call, then](const Result<service::Reply>& reply) {
+      if (reply && reply->status != 200) return call.respond(*reply);
+      const auto document = JsonFields::parse<HandoverReply>(reply ? reply->body : "");
+      document ? then(*document) : call.refuse(handover_not_yet(call.job));
+    });
+    if (service::was_passed_on(call.request, way.mark) || !service::pass_on(parts_.node, way, std::move(passed), take))
+      call.refuse(handover_not_yet(call.job));
+    return;
   }
   if (held) {
     const JobPosition* position = parts_.scheduler.held_position(call.job.name, call.asked.attempt);

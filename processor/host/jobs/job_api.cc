@@ -81,32 +81,30 @@ bool waits_for_verdict(const service::Request& request) { return query_value(req
 
 }  // namespace
 
+JobApi::JobApi(service::Node& node, service::StateLog& log, const JobTable& table, JobScripts& scripts,
+               const JobPlacer& placer)
+    : node_(node), log_(log), table_(table), scripts_(scripts), placer_(placer), routes_(node, jobs_unavailable()) {}
+
 service::Route JobApi::route(std::string method, std::string path,
                              const std::function<void(const Request&, const Respond&)>& serve) {
   const auto permission = method == "GET" ? service::reads(auth::Operation::describe, service::cluster(auth::kJobs),
                                                            auth::Quota::time)
                                           : service::writes(auth::Operation::alter, service::cluster(auth::kJobs),
                                                             auth::Quota::time);
-  const auto handle = [this, serve](Request request, Respond respond) {
-    node_.runtime.post([this, serve, alive = lifetime_.watch(), request = std::move(request),
-                        respond = std::move(respond)] {
-      if (!alive) return respond(jobs_unavailable());
-      const std::string& user = request.rights.who().principal;
-      if (waits_.size() >= kOpenRequestsMax && !open_.has_room(user, kOpenRequestsMax))
-        return respond(job_refusal(ErrorCode::limit_reached, "too many requests about jobs are open; try again"));
-      open_.take(user);
-      const Respond counted = [this, alive, user, respond, open = std::make_shared<bool>(true)](service::Reply reply) {
-        if (alive && std::exchange(*open, false)) open_.release(user);
-        respond(std::move(reply));
-      };
-      catch_up(counted, [=] { serve(request, counted); });
-    });
+  const auto handle = [this, serve](const Request& request, const Respond& respond) -> Status {
+    const std::string& user = request.rights.who().principal;
+    if (waits_.size() + catching_up_ >= kOpenRequestsMax && !open_.has_room(user, kOpenRequestsMax))
+      return Error(ErrorCode::limit_reached, "job", "too many requests about jobs are open; try again");
+    open_.take(user);
+    const Respond counted = [this, alive = lifetime_.watch(), user, respond,
+                             open = std::make_shared<bool>(true)](service::Reply reply) {
+      if (alive && std::exchange(*open, false)) open_.release(user);
+      respond(std::move(reply));
+    };
+    catch_up(counted, [=] { serve(request, counted); });
+    return {};
   };
-  return {.method = std::move(method),
-          .path = std::move(path),
-          .permission = permission,
-          .handle = handle,
-          .for_commands = true};
+  return routes_.route(std::move(method), std::move(path), permission, handle);
 }
 
 void JobApi::add_routes(service::RouteTable& routes) {
@@ -534,23 +532,15 @@ void JobApi::write(service::StateRecord record, const Respond& respond, const st
 
 /// Calls `then` when the table has all that is committed by now. `respond` gets errors.
 void JobApi::catch_up(const Respond& respond, const std::function<void()>& then) {
-  const auto end = std::make_shared<std::optional<Result<service::Bounds>>>();
-  if (!node_.topic(kJobsTopic)) {
-    end->emplace(service::Bounds());
-  } else if (serving_) {
-    partitions_.bounds({kJobsTopic, 0}, -1, [this, end](Result<service::Bounds> bounds) {
-      end->emplace(std::move(bounds));
-      look();
+  if (!serving_) return respond(jobs_unavailable());
+  ++catching_up_;
+  log_.catch_up(kCatchUpTimeout, [this, respond, then](const Status& current) {
+    --catching_up_;
+    if (!current) return respond(jobs_unavailable());
+    const Status served = contain("request", [&] {
+      then();
+      return Status();
     });
-  }
-  const auto decided = [this, end] {
-    // A leader that is still loading has not looked at its jobs yet.
-    const bool loading = node_.leader({kJobsTopic, 0}) == node_.node_id() && !log_.leads();
-    return *end && (!**end || (!loading && log_.replayed_offset() >= (**end)->high_watermark));
-  };
-  wait(decided, kCatchUpTimeout, [end, respond, then](bool in_time) {
-    if (!in_time || !**end) return respond(jobs_unavailable());
-    const Status served = contain("request", [&] { return then(), Status(); });
     if (!served) respond(service::error_reply(served.error()));
   });
 }

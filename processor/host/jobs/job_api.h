@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "base/service/node.h"
+#include "base/service/loop_routes.h"
 #include "base/util/lifetime.h"
 #include "base/util/shares.h"
 #include "base/views/sight.h"
@@ -20,9 +20,8 @@ namespace weir::processor::host {
 /// release would write. Lives on the event loop.
 class JobApi {
  public:
-  JobApi(service::Node& node, service::Partitions& partitions, service::StateLog& log, const JobTable& table,
-         JobScripts& scripts, const JobPlacer& placer)
-      : node_(node), partitions_(partitions), log_(log), table_(table), scripts_(scripts), placer_(placer) {}
+  JobApi(service::Node& node, service::StateLog& log, const JobTable& table, JobScripts& scripts,
+         const JobPlacer& placer);
 
   /// Set before the node starts. Without it, no flow warns.
   JobJudge judge;
@@ -83,7 +82,6 @@ class JobApi {
   void change(const Request& request, service::StateRecord record, const std::string& said, const Respond& respond);
 
   service::Node& node_;
-  service::Partitions& partitions_;
   service::StateLog& log_;
   const JobTable& table_;
   JobScripts& scripts_;
@@ -93,6 +91,8 @@ class JobApi {
   Shares open_;  // requests without a response
   std::list<Submission> submissions_;
   std::set<std::string> storing_;  // names
+  size_t catching_up_ = 0;
+  service::LoopRoutes routes_;
   Lifetime lifetime_;
 };
 

@@ -27,7 +27,7 @@ JobHost::JobHost(service::Node& node, const processor::JobThreads::Make& make_th
       scheduler_({node, *partitions_, *log_, table_, homes_, scripts_, threads_, [this] { act_soon(); }},
                  std::move(state_dir), scan_bytes_min),
       scans_(node, *partitions_, *threads_, [this](const std::string& id) { return script_to_scan(id); }),
-      api_(node, *partitions_, *log_, table_, scripts_, placer_) {}
+      api_(node, *log_, table_, scripts_, placer_) {}
 
 JobHost::~JobHost() {
   stopped_ = nullptr;

@@ -23,7 +23,7 @@ constexpr uint64_t kAlertsShrinkBytes = 32 << 20;
 constexpr Duration kCatchUpWait = std::chrono::seconds(3);
 constexpr Duration kAlertsPoll = std::chrono::milliseconds(100);
 
-ApiReply ask_again(ErrorCode code, const std::string& why) { return {503, error_json(error_name(code), why)}; }
+service::Reply ask_again(ErrorCode code, const std::string& why) { return {503, error_json(error_name(code), why)}; }
 
 }  // namespace
 
@@ -34,7 +34,7 @@ AlertHost::AlertHost(service::Node& node, Monitor& monitor, MetricWriter& writer
       own_writer_(node, monitor.runtime(), kMetricsTopic),
       sender_(sender),
       log_(node.state_log(kAlertsTopic, *this, kAlertsShrinkBytes)),
-      partitions_(node.partitions()),
+      routes_(node, ask_again(ErrorCode::broker_not_available, "this node is stopping; ask another")),
       mark_timer_([this] {
         for (const auto& again : std::exchange(mark_again_, {})) again();
       }),
@@ -59,50 +59,33 @@ void AlertHost::set_defaults(RuleDefaults defaults) {
   run([defaults = std::move(defaults)](AlertDriver& d) { d.set_defaults(defaults); });
 }
 
-void AlertHost::start() {
-  started_ = true;
-  log_->start();
-}
+void AlertHost::start() { log_->start(); }
 
 void AlertHost::stop(std::function<void()> done) {
   if (!lifetime_.ended()) {
     lifetime_.end();
     log_->stop();
-    partitions_->close();
+    routes_.stop();
     own_writer_.stop();
-    node_.runtime.disarm(calls_timer_);
     node_.runtime.disarm(mark_timer_);
-    calls_.clear();
     run([](AlertDriver& d) { d.reset(); });
   }
   done();
 }
 
 void AlertHost::add_routes(service::RouteTable& routes) {
-  const auto handle = [this](service::Request r, service::Respond respond) {
-    call({std::move(r.method), path_decode(r.path), query_value(r.query, "file"), std::move(r.body), r.query,
-          std::move(r.rights)},
-         [respond = std::move(respond)](ApiReply reply) {
-           respond({reply.status, std::move(reply.json)});
-         });
+  const auto add = [&](const char* method, const char* path, service::Permission permission) {
+    service::Route route = routes_.route(method, path, permission, std::bind_front(&AlertHost::take_request, this));
+    route.body_types.emplace_back("application/yaml");
+    routes.add(std::move(route));
   };
   // Rules or receivers: require_permission() decides.
   constexpr service::Resource kEither{auth::ResourceType::cluster, service::Resource::Named::each, auth::kRules};
   for (const char* path : {"/v1/alerts/*", "/api/v1/rules", "/api/v1/alerts", "/api/v2/*"}) {
-    routes.add({.method = "GET",
-                .path = path,
-                .permission = service::reads(auth::Operation::describe, kEither, auth::Quota::time),
-                .handle = handle,
-                .for_commands = true});
+    add("GET", path, service::reads(auth::Operation::describe, kEither, auth::Quota::time));
     if (!std::string_view(path).ends_with('*')) continue;
     for (const char* method : {"POST", "DELETE"})
-      routes.add({method,
-                  path,
-                  service::writes(auth::Operation::alter, kEither, auth::Quota::time),
-                  handle,
-                  {"application/json", "application/yaml"},
-                  false,
-                  true});
+      add(method, path, service::writes(auth::Operation::alter, kEither, auth::Quota::time));
   }
 }
 
@@ -158,7 +141,6 @@ void AlertHost::on_lead() {
     d.set_level(level);
     d.lead(term);
   });
-  admit_calls();
 }
 
 Status AlertHost::replay(const wire::RecordView& record, bool) {
@@ -185,7 +167,6 @@ void AlertHost::on_replayed() {
     d.set_level(level);
     d.take(std::move(records));
   });
-  admit_calls();
 }
 
 // Writing.
@@ -266,51 +247,27 @@ void AlertHost::write_state(std::function<void(Status)> done) {
 
 // Calls of the API.
 
-void AlertHost::call(ApiCall call, std::function<void(ApiReply)> done) {
-  if (const Status allowed = require_permission(call); !allowed) return done(refusal(allowed.error()));
-  auto once = [called = std::make_shared<std::atomic_flag>(), done = std::move(done)](ApiReply reply) {
-    if (!called->test_and_set()) done(std::move(reply));
+Status AlertHost::take_request(const service::Request& r, const service::Respond& respond) {
+  ApiCall call{r.method, path_decode(r.path), query_value(r.query, "file"), r.body, r.query, r.rights};
+  const auto once = [called = std::make_shared<std::atomic_flag>(), respond](ApiReply reply) {
+    if (!called->test_and_set()) respond({reply.status, std::move(reply.json)});
   };
-  node_.runtime.post(
-      [this, alive = lifetime_.watch(), waiting = std::make_shared<Call>(Call{std::move(call), std::move(once)})] {
-        if (!alive)
-          return waiting->done(ask_again(ErrorCode::broker_not_available, "this node is stopping; ask another"));
-        waiting->until = node_.runtime.now() + kCatchUpWait;
-        calls_.push_back(waiting);
-        admit_calls();
-      });
-}
-
-void AlertHost::admit_calls() {
-  for (const std::shared_ptr<Call>& c : std::exchange(calls_, {})) {
-    const bool follows = started_ && !elected_;
-    const bool current = term_ != 0 || (follows && (!node_.topic(kAlertsTopic) ||
-                                                    (c->needs && log_->replayed_offset() >= *c->needs)));
-    const bool late = node_.runtime.now() >= c->until;
-    // Without a leader, what this node knows is better than nothing, but not a part of it that may lack the rules.
-    const bool whole = !current_.empty() && log_->replayed_offset() >= replayed_most_;
-    if (current || (late && follows && !c->needs && whole)) {
-      c->call.level = node_.weir_version();
-      run([c](AlertDriver& d) { d.call(c->call, c->done); });
-    } else if (late) {
-      c->done(ask_again(ErrorCode::coordinator_load_in_progress,
-                        fmt::format("this node has not read the topic {} yet; try again in a moment", kAlertsTopic)));
-    } else {
-      calls_.push_back(c);
-      if (follows && !c->needs && !c->asking) ask_leader(c);
-    }
+  if (const Status allowed = require_permission(call); !allowed) {
+    once(refusal(allowed.error()));
+    return {};
   }
-  if (!calls_.empty() && !calls_timer_.armed()) node_.runtime.arm_in(calls_timer_, kAlertsPoll);
-}
-
-void AlertHost::ask_leader(const std::shared_ptr<Call>& call) {
-  call->asking = true;
-  partitions_->bounds({kAlertsTopic, 0}, -1, [this, call](const Result<service::Bounds>& bounds) {
-    call->asking = false;
-    if (!bounds) return;
-    call->needs = bounds->high_watermark;
-    node_.runtime.arm_in(calls_timer_, Duration(0));
-  });
+  auto admit = [this, call = std::move(call), once, respond](const Status& current) mutable {
+    // Without a leader, what this node knows is better than nothing, but not a part of it that may lack the rules.
+    const bool whole = !elected_ && !current_.empty() && log_->replayed_offset() >= replayed_most_;
+    if (!current && !(current.code() == ErrorCode::leader_not_available && whole))
+      return respond(
+          ask_again(ErrorCode::coordinator_load_in_progress,
+                    fmt::format("this node has not read the topic {} yet; try again in a moment", kAlertsTopic)));
+    call.level = node_.weir_version();
+    run([call = std::move(call), once](AlertDriver& d) { d.call(call, once); });
+  };
+  term_ != 0 ? admit({}) : log_->catch_up(kCatchUpWait, std::move(admit));
+  return {};
 }
 
 }  // namespace weir::processor::monitor

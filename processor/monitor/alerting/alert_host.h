@@ -1,11 +1,11 @@
 #pragma once
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "base/service/loop_routes.h"
 #include "base/service/loss_tally.h"
 #include "base/service/service.h"
 #include "base/util/lifetime.h"
@@ -45,21 +45,9 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   void on_diagnosis(const service::DiagnosisView& diagnosis) override;
   bool uses_metric(std::string_view name) const override;
 
-  /// Handles a request of the API. From any thread; `done` is called on any. It sees every change that was carried out
-  /// before, if the leader can be reached. Changes are answered when they are carried out.
-  void call(processor::alert::ApiCall call, std::function<void(processor::alert::ApiReply)> done);
-
  private:
   friend class AlertDriver;
   using Records = std::vector<processor::alert::AlertRecord>;
-  /// Waits until this node has replayed what the leader had committed when it arrived.
-  struct Call {
-    processor::alert::ApiCall call;
-    std::function<void(processor::alert::ApiReply)> done;
-    MonoTime until{};
-    std::optional<Offset> needs{};  // none: the leader has not told yet
-    bool asking = false;
-  };
 
   void on_reset() override;
   Status replay(const wire::RecordView& record, bool again) override;
@@ -80,8 +68,9 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   void mark(Records records, const std::function<void()>& done);
   /// Runs `task` on the monitor thread.
   void run(std::function<void(AlertDriver&)> task);
-  void admit_calls();
-  void ask_leader(const std::shared_ptr<Call>& call);
+  /// A request sees every change that was carried out before it, if the leader can be reached. A change gets its
+  /// response when it is carried out.
+  Status take_request(const service::Request& request, const service::Respond& respond);
 
   service::Node& node_;
   Monitor& monitor_;
@@ -89,13 +78,11 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   MetricWriter own_writer_;  // for ALERTS
   NotificationSender& sender_;
   const std::unique_ptr<service::StateLog> log_;
-  const std::unique_ptr<service::Partitions> partitions_;
+  service::LoopRoutes routes_;
   Records replayed_;                                   // that the driver has not had yet
   std::map<std::string, alert::AlertRecord> current_;  // the newest record of each key
   uint64_t term_ = 0, terms_ = 0;  // the number of the present one, 0 if this node does not lead; how many there were
-  bool started_ = false, elected_ = false;
-  std::list<std::shared_ptr<Call>> calls_;
-  io::Timer calls_timer_{[this] { admit_calls(); }};
+  bool elected_ = false;
   std::vector<std::function<void()>> mark_again_;
   io::Timer mark_timer_;
   bool names_incidents_ = false;  // the last configuration may have kIncidentKey; this outlasts a reset

@@ -51,34 +51,32 @@ HistoryRoutes::HistoryRoutes(service::Node& node, Monitor& monitor, FencedBroker
       unused_([this] { monitor_.runtime().post([series = monitor_.kept()] { series->offers().end_all(); }); }) {}
 
 void HistoryRoutes::add_routes(service::RouteTable& routes, bool keeps_series) {
-  const auto handle = [this, &loop = node_.runtime, alive = lifetime_.watch(),
-                       on_disk = keeps_series && !monitor_.directory().empty()](const service::Request& request,
-                                                                                const service::Respond& respond) {
-    if (!on_disk) return respond(service::error_reply(404, "not_found", "this node keeps no series on disk"));
-    loop.post([=, this] {
-      alive ? respond_to(request, respond) : respond(service::error_reply(ErrorCode::broker_not_available));
-    });
+  const bool on_disk = keeps_series && !monitor_.directory().empty();
+  const auto handle = [this, on_disk](const service::Request& request, const service::Respond& respond) {
+    return on_disk ? respond_to(request, respond)
+                   : Error(ErrorCode::not_found, "metrics", "this node keeps no series on disk");
   };
   const auto of_nodes = service::reads(auth::Operation::cluster_action, service::cluster(), auth::Quota::time);
   for (const char* path : {kHistoryNotePath, kHistoryOfferPath, kHistoryPartPath})
-    routes.add({.method = "GET", .path = path, .permission = of_nodes, .handle = handle, .for_commands = true});
+    routes.add(routes_.route("GET", path, of_nodes, handle));
 }
 
 void HistoryRoutes::stop() {
-  lifetime_.end();
+  routes_.stop();
   node_.runtime.disarm(unused_);
 }
 
-void HistoryRoutes::respond_to(const service::Request& request, const service::Respond& respond) {
-  if (const Status loaded = monitor_.loaded(); !loaded) return respond(service::error_reply(loaded.error()));
+Status HistoryRoutes::respond_to(const service::Request& request, const service::Respond& respond) {
+  TRY(monitor_.loaded());
   if (request.path == kHistoryOfferPath && !brokers_().contains(receiver_of(request)))
-    return respond(service::error_reply(400, "invalid_request", "`node` must be a registered broker"));
+    return Error(ErrorCode::invalid_request, "metrics", "`node` must be a registered broker");
   if (request.path != kHistoryNotePath) node_.runtime.arm_in(unused_, kOffersKept);
   monitor_.runtime().post([request, respond, series = monitor_.kept(), now = node_.runtime.wall_now()] {
     auto body = contain("metrics", [&] { return history_response(request, *series, now); });
     respond(body ? service::Reply{200, std::move(*body), "application/octet-stream"}
                  : service::error_reply(body.error()));
   });
+  return {};
 }
 
 }  // namespace weir::processor::monitor

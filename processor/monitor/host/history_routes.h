@@ -2,6 +2,7 @@
 #include <functional>
 #include <map>
 
+#include "base/service/loop_routes.h"
 #include "processor/monitor/host/monitor.h"
 
 namespace weir::processor::monitor {
@@ -22,13 +23,13 @@ class HistoryRoutes {
   void stop();
 
  private:
-  void respond_to(const service::Request& request, const service::Respond& respond);
+  Status respond_to(const service::Request& request, const service::Respond& respond);
 
   service::Node& node_;
   Monitor& monitor_;
   const FencedBrokers brokers_;
   io::Timer unused_;
-  Lifetime lifetime_;
+  service::LoopRoutes routes_{node_, service::error_reply(ErrorCode::broker_not_available)};
 };
 
 }  // namespace weir::processor::monitor

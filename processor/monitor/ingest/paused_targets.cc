@@ -1,42 +1,29 @@
 #include "processor/monitor/ingest/paused_targets.h"
 
+#include <utility>
+#include <vector>
+
 #include "base/util/own_topics.h"
 
 namespace weir::processor::monitor {
 
+PausedTargets::PausedTargets(service::Node& node) : log_(node.state_log(kTargetsTopic, *this, UINT64_MAX)) {}
+
 void PausedTargets::stop() {
   lifetime_.end();
-  partitions_->close();
+  log_->stop();
 }
 
-void PausedTargets::refresh(const Done& done) {
-  const auto topic = node_.topic(kTargetsTopic);
-  if (const Uuid id = topic ? topic->id : Uuid(); std::exchange(topic_id_, id) != id) {
-    paused_.clear();
-    next_ = 0;
-  }
-  if (!topic) return done({});
-  partitions_->bounds({kTargetsTopic, 0}, -1, [this, done](const Result<service::Bounds>& bounds) {
-    if (!bounds) return done(bounds.error());
-    next_ = std::max(next_, bounds->log_start_offset);
-    read_to(bounds->high_watermark, done);
-  });
-}
+void PausedTargets::refresh(const Done& done) { log_->catch_up(std::chrono::seconds(3), lifetime_.guard(done)); }
 
-void PausedTargets::read_to(Offset end, const Done& done) {
-  if (next_ >= end) return done({});
-  const auto on_read = [this, end, done](const Result<service::ReadBatches>& read) {
-    if (!read) return done(read.error());
-    next_ = service::each_record(read->buffers, next_, [this](const wire::RecordView& record) {
-      const std::string url(as_string(record.key.value_or(ConstBytes())));
-      if (record.value)
-        paused_[url] = as_string(*record.value);
-      else
-        paused_.erase(url);
-    });
-    read_to(end, done);
-  };
-  partitions_->read({{kTargetsTopic, 0}, topic_id_}, next_, 256 << 10, on_read);
+Status PausedTargets::replay(const wire::RecordView& record, bool again) {
+  if (again) return {};
+  const std::string url(as_string(*record.key));
+  if (record.value)
+    paused_[url] = as_string(*record.value);
+  else
+    paused_.erase(url);
+  return {};
 }
 
 std::string PausedTargets::why(const std::string& url) const {
@@ -45,28 +32,21 @@ std::string PausedTargets::why(const std::string& url) const {
 }
 
 void PausedTargets::pause(const std::string& url, const std::string& why, const Done& done) {
-  node_.ensure_topic(kTargetsTopic, lifetime_.guard([this, url, why, done](ErrorCode code) {
-    code == ErrorCode::none ? write({url}, why, done) : done(code);
-  }));
+  log_->request({url, Buffer::copy_of(as_bytes(why))}, lifetime_.guard(done));
 }
 
 void PausedTargets::resume_all(const std::function<void(Result<size_t>)>& done) {
   refresh([this, done](const Status& read) {
     if (!read) return done(read.error());
     if (paused_.empty()) return done(size_t{0});
-    std::vector<std::string> urls;
-    urls.reserve(paused_.size());
-    for (const auto& [url, why] : paused_) urls.push_back(url);
-    write(urls, "", [done, count = urls.size()](const Status& s) { done(s ? Result<size_t>(count) : s.error()); });
+    std::vector<service::StateRecord> deletions;
+    deletions.reserve(paused_.size());
+    for (const auto& [url, why] : paused_) deletions.push_back({url, std::nullopt});
+    const auto written = [done, count = deletions.size()](const Status& s) {
+      done(s ? Result<size_t>(count) : s.error());
+    };
+    log_->request_all(std::move(deletions), lifetime_.guard(written));
   });
-}
-
-void PausedTargets::write(const std::vector<std::string>& urls, const std::string& why, const Done& done) {
-  wire::RecordBatchBuilder batch;
-  for (const std::string& url : urls)
-    batch.append(node_.runtime.wall_now(), as_bytes(url), why.empty() ? std::nullopt : std::optional(as_bytes(why)));
-  partitions_->append(TopicPartition{kTargetsTopic, 0}, batch.build(), std::chrono::seconds(10),
-                      [done](const Result<Offset>& written) { done(written ? Status() : written.error()); });
 }
 
 }  // namespace weir::processor::monitor

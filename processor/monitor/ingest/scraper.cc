@@ -257,6 +257,7 @@ Scraper::Scraper(service::Node& node, io::Runtime& parser, MetricWriter& writer,
 Scraper::~Scraper() { stop(); }
 
 void Scraper::start() {
+  paused_.start();
   set_targets({});
   if (options_.files) look_at_files();
 }

@@ -53,40 +53,41 @@ std::string targets_document(const Scraper& scraper, const std::string& query,
   return json.end_object().take();
 }
 
-}  // namespace
-
-void TargetApi::add_routes(service::RouteTable& routes) {
-  const auto on_loop = [this](void (TargetApi::*handle)(const service::Request&, const service::Respond&)) {
-    return
-        [this, handle, alive = lifetime_.watch(), &node = node_](service::Request request, service::Respond respond) {
-          node.runtime.post([this, handle, alive, request = std::move(request), respond = std::move(respond)] {
-            alive ? (this->*handle)(request, respond)
-                  : respond(service::error_reply(503, "broker_not_available", "this node is stopping"));
-          });
-        };
-  };
-  routes.add({"GET", "/api/v1/targets",
-              service::reads(auth::Operation::describe, service::cluster(), auth::Quota::time),
-              on_loop(&TargetApi::list)});
-  routes.add({.method = "GET",
-              .path = kOwnTargetsPath,
-              .permission = service::reads(auth::Operation::describe, service::cluster(), auth::Quota::time),
-              .handle = on_loop(&TargetApi::list_own),
-              .for_commands = true});
-  routes.add({"POST", "/v1/targets/resume",
-              service::writes(auth::Operation::alter, service::cluster(), auth::Quota::time),
-              on_loop(&TargetApi::resume)});
+service::Reply scraper_is_stopping() {
+  return service::error_reply(503, "broker_not_available", "this node is stopping");
 }
 
-void TargetApi::list(const service::Request& request, const service::Respond& respond) {
+}  // namespace
+
+TargetApi::TargetApi(service::Node& node, Scraper& scraper)
+    : node_(node), scraper_(scraper), routes_(node, scraper_is_stopping()) {}
+
+void TargetApi::add_routes(service::RouteTable& routes) {
+  const auto add = [&](const char* method, std::string_view path, service::Permission permission, auto handler) {
+    service::Route route = routes_.route(method, std::string(path), permission, std::bind_front(handler, this));
+    route.for_commands = path == kOwnTargetsPath;
+    routes.add(std::move(route));
+  };
+  const auto reads = service::reads(auth::Operation::describe, service::cluster(), auth::Quota::time);
+  add("GET", "/api/v1/targets", reads, &TargetApi::list);
+  add("GET", kOwnTargetsPath, reads, &TargetApi::list_own);
+  add("POST", "/v1/targets/resume", service::writes(auth::Operation::alter, service::cluster(), auth::Quota::time),
+      &TargetApi::resume);
+}
+
+void TargetApi::stop() {
+  lifetime_.end();
+  routes_.stop();
+}
+
+Status TargetApi::list(const service::Request& request, const service::Respond& respond) {
   std::set<BrokerId> nodes;
   for (const ScrapeTarget& target : scraper_.list().targets)
     if (!target.dropped) nodes.insert(scraper_.node_of(target));
   nodes.erase(kNoBroker);
   using Told = std::map<std::string, std::string>;
   const Gather<Told> all([this, alive = lifetime_.watch(), query = request.query, respond](const Told& told) {
-    respond(alive ? service::json_reply(targets_document(scraper_, query, told))
-                  : service::error_reply(503, "broker_not_available", "this node is stopping"));
+    respond(alive ? service::json_reply(targets_document(scraper_, query, told)) : scraper_is_stopping());
   });
   for (const BrokerId node : nodes) {
     const auto on_reply = [part = all.part()](const Result<service::Reply>& reply) {
@@ -97,21 +98,24 @@ void TargetApi::list(const service::Request& request, const service::Respond& re
     node_.call(node, {"GET", kOwnTargetsPath}, std::chrono::seconds(3), on_reply);
   }
   all.seal();
+  return {};
 }
 
-void TargetApi::list_own(const service::Request&, const service::Respond& respond) {
+Status TargetApi::list_own(const service::Request&, const service::Respond& respond) {
   std::string text;
   for (const ScrapeTarget& target : scraper_.list().targets)
     if (!target.dropped && scraper_.node_of(target) == node_.node_id())
       text += target.id() + '\n' + target_json(target, node_.node_id(), scraper_.health(target)) + '\n';
   respond(service::text_reply(200, std::move(text)));
+  return {};
 }
 
-void TargetApi::resume(const service::Request&, const service::Respond& respond) {
+Status TargetApi::resume(const service::Request&, const service::Respond& respond) {
   scraper_.paused().resume_all([respond](const Result<size_t>& count) {
     respond(count ? service::json_reply(fmt::format("{{\"resumed\":{}}}", *count))
                   : service::error_reply(count.error()));
   });
+  return {};
 }
 
 }  // namespace weir::processor::monitor

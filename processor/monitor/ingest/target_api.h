@@ -1,6 +1,7 @@
 #pragma once
 #include <memory>
 
+#include "base/service/loop_routes.h"
 #include "base/util/lifetime.h"
 #include "processor/monitor/ingest/scraper.h"
 
@@ -10,17 +11,18 @@ namespace weir::processor::monitor {
 /// the event loop.
 class TargetApi {
  public:
-  TargetApi(service::Node& node, Scraper& scraper) : node_(node), scraper_(scraper) {}
+  TargetApi(service::Node& node, Scraper& scraper);
   void add_routes(service::RouteTable& routes);
-  void stop() { lifetime_.end(); }
+  void stop();
 
  private:
-  void list(const service::Request& request, const service::Respond& respond);
-  void list_own(const service::Request& request, const service::Respond& respond);
-  void resume(const service::Request& request, const service::Respond& respond);
+  Status list(const service::Request& request, const service::Respond& respond);
+  Status list_own(const service::Request& request, const service::Respond& respond);
+  Status resume(const service::Request& request, const service::Respond& respond);
 
   service::Node& node_;
   Scraper& scraper_;
+  service::LoopRoutes routes_;
   Lifetime lifetime_;
 };
 

@@ -40,7 +40,6 @@ class MapFollower final : public service::Service, public service::StateLog::Fol
     record.value ? (void)(state[key] = as_string(*record.value)) : (void)state.erase(key);
     return {};
   }
-  void on_replayed() override {}
   void on_elected() override { roles += "elected "; }
   void on_lead() override {
     roles += "lead ";
@@ -190,6 +189,37 @@ TEST_F(StateLogs, ANodeThatWasAwayDuringAShrinkLearnsOfDeletions) {
   cluster_.kill(restarted);
   ASSERT_TRUE(cluster_.start(restarted));
   expect_everywhere({{"a", "1"}});
+}
+
+TEST_F(StateLogs, ACatchUpSeesWhatWasCommittedAlsoAcrossAnElection) {
+  const int first = leader(), reader = follower(false), replica = follower(true);
+  const auto sees = [&](int node, const std::string& value) {
+    return await([&](auto done) {
+      at(node).log->catch_up(60s, [&, done](const Status& current) {
+        EXPECT_EQ(at(node).state["a"], value) << "node " << node + 1;
+        done(current);
+      });
+    });
+  };
+  for (int node = 0; node < kNodes; ++node) {
+    ASSERT_TRUE(write(first, {state_put("a", std::to_string(node))}));
+    EXPECT_TRUE(sees(node, std::to_string(node)));
+  }
+  ASSERT_TRUE(write(first, {state_put("a", "last")}));
+  cluster_.machine(first).pause();
+  EXPECT_TRUE(sees(reader, "last"));
+  EXPECT_TRUE(sees(replica, "last"));
+}
+
+TEST_F(StateLogs, ACatchUpEndsWithoutALeaderAndAtAStop) {
+  service::StateLog& log = *at(follower(true)).log;
+  cluster_.machine(leader()).pause();
+  EXPECT_EQ(await([&](auto done) { log.catch_up(100ms, done); }).code(), ErrorCode::leader_not_available);
+  const Status stopped = await([&](auto done) {
+    log.catch_up(60s, done);
+    log.stop();
+  });
+  EXPECT_EQ(stopped.code(), ErrorCode::broker_not_available);
 }
 
 TEST_F(StateLogs, RecordsThatCannotBeReplayedAreSkipped) {

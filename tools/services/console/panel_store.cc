@@ -12,7 +12,7 @@ namespace weir::console {
 namespace {
 
 constexpr uint64_t kPanelsShrinkBytes = 16 << 20;
-constexpr Duration kPanelsWait = std::chrono::seconds(3), kPanelsPoll = std::chrono::milliseconds(100);
+constexpr Duration kPanelsWait = std::chrono::seconds(3);
 
 Error panels_unavailable() {
   return {ErrorCode::broker_not_available, "panel",
@@ -39,39 +39,26 @@ service::Reply panel_reply(const Panel& panel) { return service::json_reply(Json
 PanelStore::PanelStore(service::Node& node, HasSecret has_secret)
     : node_(node),
       has_secret_(has_secret),
-      partitions_(node.partitions()),
-      log_(node.state_log(kPanelsTopic, *this, kPanelsShrinkBytes)) {}
-
-void PanelStore::start() {
-  started_ = true;
-  log_->start();
-}
+      log_(node.state_log(kPanelsTopic, *this, kPanelsShrinkBytes)),
+      routes_(node, service::error_reply(panels_unavailable())) {}
 
 void PanelStore::stop(std::function<void()> done) {
   if (!lifetime_.ended()) {
     lifetime_.end();
     log_->stop();
-    partitions_->close();
-    node_.runtime.disarm(timer_);
-    for (const auto& waiter : std::exchange(waiters_, {})) waiter->done(panels_unavailable());
+    routes_.stop();
   }
   done();
 }
 
 void PanelStore::add_routes(service::RouteTable& routes) {
-  routes_ = &routes;
+  table_ = &routes;
   const auto route = [&](const std::string& method, const char* path, Handler handler) {
-    const auto on_loop = [this, &loop = node_.runtime, alive = lifetime_.watch(), handler](service::Request request,
-                                                                                           service::Respond respond) {
-      loop.post([this, alive, handler, request = std::move(request), respond = std::move(respond)] {
-        alive ? handle(handler, request, respond) : respond(service::error_reply(panels_unavailable()));
-      });
-    };
     const auto permission = method == "GET"
                                 ? service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time)
                                 : service::writes(auth::Operation::alter, service::cluster(auth::kPanels),
                                                   auth::Quota::time);
-    routes.add({.method = method, .path = path, .permission = permission, .handle = on_loop, .for_commands = true});
+    routes.add(routes_.route(method, path, permission, std::bind_front(&PanelStore::handle, this, handler)));
   };
   route("GET", "/v1/panels", &PanelStore::list);
   route("GET", "/v1/panels/ID/result", &PanelStore::result);
@@ -81,17 +68,15 @@ void PanelStore::add_routes(service::RouteTable& routes) {
   route("DELETE", "/v1/panels/ID", &PanelStore::remove);
 }
 
-void PanelStore::handle(Handler handler, const service::Request& request, const service::Respond& respond) {
-  if (handler == &PanelStore::result && panels_.find(request.names[0])) return serve(handler, request, respond);
-  catch_up([this, handler, request, respond](const Status& current) {
+Status PanelStore::handle(Handler handler, const service::Request& request, const service::Respond& respond) {
+  if (handler == &PanelStore::result && panels_.find(request.names[0])) return result(request, respond);
+  log_->catch_up(kPanelsWait, [this, handler, request, respond](const Status& current) {
     // The wall is needed most when the cluster is ill, so it gets the panels that this node knows.
     const bool serves = current || (handler == &PanelStore::list && panels_.size() > 0);
-    serves ? serve(handler, request, respond) : respond(service::error_reply(current.error()));
+    const Status taken = serves ? (this->*handler)(request, respond) : panels_unavailable();
+    if (!taken) respond(service::error_reply(taken.error()));
   });
-}
-
-void PanelStore::serve(Handler handler, const service::Request& request, const service::Respond& respond) {
-  if (const Status taken = (this->*handler)(request, respond); !taken) respond(service::error_reply(taken.error()));
+  return {};
 }
 
 Status PanelStore::list(const service::Request& request, const service::Respond& respond) {
@@ -172,14 +157,14 @@ Status PanelStore::remove(const service::Request& request, const service::Respon
 
 void PanelStore::run_query(const Panel& panel, const std::string& times, auth::Rights rights,
                            const service::Respond& respond) {
-  routes_->call({.method = "POST",
-                 .path = "/v1/query",
-                 .body = (panel.language == "sql" ? "sql=" : "query=") + url_encoded(panel.query) + times,
-                 .content_type = "application/x-www-form-urlencoded",
-                 .rights = std::move(rights)},
-                [respond](service::Reply reply) {
-                  respond(reply.action.empty() ? std::move(reply) : refusal_of_action(reply.action));
-                });
+  table_->call({.method = "POST",
+                .path = "/v1/query",
+                .body = (panel.language == "sql" ? "sql=" : "query=") + url_encoded(panel.query) + times,
+                .content_type = "application/x-www-form-urlencoded",
+                .rights = std::move(rights)},
+               [respond](service::Reply reply) {
+                 respond(reply.action.empty() ? std::move(reply) : refusal_of_action(reply.action));
+               });
 }
 
 /// Runs the query over the last second, and responds with its refusal or else calls `then`.
@@ -204,43 +189,15 @@ void PanelStore::write(service::StateRecord record, const Panel& panel, const se
   log_->request(std::move(record), [this, alive = lifetime_.watch(), panel, respond](const Status& written) {
     if (!written) return respond(service::error_reply(written.error()));
     if (!alive) return respond(panel_reply(panel));
-    catch_up([panel, respond](const Status&) { respond(panel_reply(panel)); });  // it is committed in any case
+    log_->catch_up(kPanelsWait, [panel, respond](const Status&) { respond(panel_reply(panel)); });  // it is committed
+                                                                                                    // in any case
   });
-}
-
-void PanelStore::catch_up(Done done) {
-  waiters_.push_back(std::make_shared<Waiter>(Waiter{std::move(done), node_.runtime.now() + kPanelsWait}));
-  node_.runtime.arm_in(timer_, Duration(0));
-}
-
-void PanelStore::wake_waiters() {
-  for (const std::shared_ptr<Waiter>& w : std::exchange(waiters_, {})) {
-    if (started_ && (!node_.topic(kPanelsTopic) || (w->end && log_->replayed_offset() >= *w->end))) {
-      w->done({});
-    } else if (node_.runtime.now() >= w->until) {
-      w->done(panels_unavailable());
-    } else {
-      waiters_.push_back(w);
-      if (!started_ || w->end || std::exchange(w->asking, true)) continue;
-      partitions_->bounds({kPanelsTopic, 0}, -1, [this, w](const Result<service::Bounds>& bounds) {
-        w->asking = false;
-        if (!bounds) return;
-        w->end = bounds->high_watermark;
-        on_replayed();
-      });
-    }
-  }
-  if (!waiters_.empty() && !timer_.armed()) node_.runtime.arm_in(timer_, kPanelsPoll);
 }
 
 void PanelStore::on_reset() { panels_ = {}; }
 
 Status PanelStore::replay(const wire::RecordView& record, bool /*again*/) {
   return panels_.replay(as_string(*record.key), record.value ? std::optional(as_string(*record.value)) : std::nullopt);
-}
-
-void PanelStore::on_replayed() {
-  if (!waiters_.empty()) node_.runtime.arm_in(timer_, Duration(0));
 }
 
 }  // namespace weir::console

@@ -1,8 +1,7 @@
 #pragma once
 #include <memory>
-#include <vector>
 
-#include "base/service/node.h"
+#include "base/service/loop_routes.h"
 #include "base/service/service.h"
 #include "base/util/lifetime.h"
 #include "tools/services/console/panels.h"
@@ -23,18 +22,12 @@ class PanelStore final : public service::Service, private service::StateLog::Fol
   /// A query is tried through the table's `/v1/query` before it is pinned, with the rights of the user who pins it.
   /// For a viewer, it runs there with the rights that both have, and never as an action.
   void add_routes(service::RouteTable& routes) override;
-  void start() override;
+  void start() override { log_->start(); }
   void stop(std::function<void()> done) override;
 
  private:
   using Done = service::StateLog::Done;
   using Handler = Status (PanelStore::*)(const service::Request&, const service::Respond&);
-  struct Waiter {
-    Done done;
-    MonoTime until;
-    std::optional<Offset> end{};  // of the log, as its leader has told
-    bool asking = false;
-  };
 
   /// Each responds, now or later, unless it returns an error.
   Status list(const service::Request& request, const service::Respond& respond);
@@ -44,31 +37,22 @@ class PanelStore final : public service::Service, private service::StateLog::Fol
   Status remove(const service::Request& request, const service::Respond& respond);
   Status result(const service::Request& request, const service::Respond& respond);
   void run_query(const Panel& panel, const std::string& times, auth::Rights rights, const service::Respond& respond);
-  void handle(Handler handler, const service::Request& request, const service::Respond& respond);
-  void serve(Handler handler, const service::Request& request, const service::Respond& respond);
+  Status handle(Handler handler, const service::Request& request, const service::Respond& respond);
   void try_query(const Panel& panel, const auth::Rights& rights, const service::Respond& respond,
                  std::function<Status()> then);
   void write(service::StateRecord record, const Panel& panel, const service::Respond& respond);
-  void catch_up(Done done);
-  void wake_waiters();
 
   void on_reset() override;
   Status replay(const wire::RecordView& record, bool again) override;
-  void on_replayed() override;
   void on_elected() override { on_reset(); }
-  void on_lead() override { on_replayed(); }
-  void on_resigned() override {}
   void write_state(Done done) override { log_->write(panels_.records(), std::move(done)); }
 
   service::Node& node_;
   const HasSecret has_secret_;
-  const std::unique_ptr<service::Partitions> partitions_;
   const std::unique_ptr<service::StateLog> log_;
-  const service::RouteTable* routes_ = nullptr;
+  const service::RouteTable* table_ = nullptr;
   Panels panels_;
-  std::vector<std::shared_ptr<Waiter>> waiters_;
-  io::Timer timer_{[this] { wake_waiters(); }};
-  bool started_ = false;
+  service::LoopRoutes routes_;
   Lifetime lifetime_;
 };
 

@@ -11,10 +11,7 @@
 namespace weir::mirror {
 namespace {
 
-constexpr Duration kReportTimeout = std::chrono::seconds(3), kPassOnTimeout = std::chrono::seconds(10);
-constexpr Duration kLeaderWait = std::chrono::seconds(5), kLeaderPoll = std::chrono::milliseconds(50);
-constexpr size_t kWaitingCallsMax = 64;
-constexpr const char* kPassedOn = "passed_on";
+constexpr Duration kReportTimeout = std::chrono::seconds(3);
 
 Error bad_mirror_request(const char* why) { return {ErrorCode::invalid_argument, "mirror", why}; }
 
@@ -75,7 +72,7 @@ void MirrorService::stop(std::function<void()> done) {
     watch_.reset(), desk_.reset(), feed_.reset();
     store_.stop();
     node_.runtime.disarm(feed_timer_);
-    serve_waiting();
+    routes_.stop();
   }
   done();
 }
@@ -124,14 +121,13 @@ void MirrorService::add_losses(std::vector<service::Loss>& out) {
 
 void MirrorService::add_routes(service::RouteTable& routes) {
   const auto add = [&](const char* method, const char* path, service::Permission permission, Handler handler) {
-    const auto handle = [this, loop = node_.loop_link, alive = lifetime_.watch(), handler](
-                            const service::Request& request, const service::Respond& respond) {
-      loop->post([this, alive, handler, request, respond] {
-        if (!alive) return respond(service::error_reply(mirrors_unavailable()));
-        serve({handler, request, respond, node_.runtime.now() + kLeaderWait});
-      });
+    const auto handle = [this, handler](const service::Request& request, const service::Respond& respond) -> Status {
+      if (!request.names.empty()) TRY(check_mirror_name(request.names[0]));
+      if (feed_) return (this->*handler)(request, respond);
+      respond(service::error_reply(mirrors_unavailable()));  // this node is starting
+      return {};
     };
-    routes.add({.method = method, .path = path, .permission = permission, .handle = handle, .for_commands = true});
+    routes.add(routes_.leader_route(method, path, permission, handle, {{kMirrorsTopic, 0}, "passed_on"}));
   };
   using enum auth::Operation;
   const auto reads = [](auth::Operation needed) {
@@ -150,22 +146,7 @@ void MirrorService::add_routes(service::RouteTable& routes) {
   add("POST", "/v1/backups/last", writes(alter), &MirrorService::note_backup);
 }
 
-void MirrorService::serve(Call call) {
-  Status taken = call.request.names.empty() ? Status() : check_mirror_name(call.request.names[0]);
-  if (taken) taken = feed_ ? (this->*call.handler)(call.request, call.respond) : mirrors_unavailable();
-  if (taken) return;
-  if (!feed_ || taken.code() != ErrorCode::not_leader_or_follower || node_.runtime.now() >= call.until ||
-      waiting_.size() >= kWaitingCallsMax)
-    return call.respond(service::error_reply(taken.error()));
-  waiting_.push_back(std::move(call));
-  if (!waiting_timer_.armed()) node_.runtime.arm_in(waiting_timer_, kLeaderPoll);
-}
-
-void MirrorService::serve_waiting() {
-  for (Call& call : std::exchange(waiting_, {})) serve(std::move(call));
-}
-
-Status MirrorService::pass_on(service::Request request, const service::Respond& respond, bool creates_log) {
+Error MirrorService::leave_to_leader(const service::Request& request, bool creates_log) {
   if (!node_.topic(kMirrorsTopic)) {
     if (!creates_log) return no_such_mirror(request.names[0]);
     if (node_.weir_version() < kLevel0_3)
@@ -173,18 +154,12 @@ Status MirrorService::pass_on(service::Request request, const service::Respond& 
                    "this needs the cluster's level 3: upgrade all nodes, and see `weir quorum`");
     node_.ensure_topic(kMirrorsTopic, [](ErrorCode) {});
   }
-  const BrokerId leader = node_.leader({kMirrorsTopic, 0});
-  if (leader == kNoBroker || leader == node_.node_id() || std::exchange(request.query, kPassedOn) == kPassedOn)
-    return mirrors_unavailable();
-  node_.call(leader, std::move(request), kPassOnTimeout, [respond](const Result<service::Reply>& reply) {
-    respond(reply ? *reply : service::error_reply(mirrors_unavailable()));
-  });
-  return {};
+  return mirrors_unavailable();
 }
 
 Status MirrorService::show(const service::Request& request, const service::Respond& respond) {
   if (request.names.empty() && !node_.topic(kMirrorsTopic)) return respond(document_reply(MirrorList())), Status();
-  if (!watch_) return pass_on(request, respond);
+  if (!watch_) return leave_to_leader(request);
   watch_->status(request.names.empty() ? "" : request.names[0], request.rights, respond);
   return {};
 }
@@ -192,14 +167,14 @@ Status MirrorService::show(const service::Request& request, const service::Respo
 Status MirrorService::submit(const service::Request& request, const service::Respond& respond) {
   const std::string& action = request.names[1];
   TRY_ASSIGN(Order order, order_in(action, request.body));
-  if (!desk_) return pass_on(request, respond, action == "start");
+  if (!desk_) return leave_to_leader(request, action == "start");
   TRY_ASSIGN(const TaskView task, desk_->submit(request.names[0], action, std::move(order), request.rights));
   respond(document_reply(task));
   return {};
 }
 
 Status MirrorService::poll(const service::Request& request, const service::Respond& respond) {
-  if (!desk_) return pass_on(request, respond);
+  if (!desk_) return leave_to_leader(request);
   TRY_ASSIGN(const TaskView task,
              desk_->poll(request.names[0], request.names[1], request.rights, request.method == "DELETE"));
   respond(document_reply(task));
@@ -215,7 +190,7 @@ Status MirrorService::record(const service::Request& request, const service::Res
   TRY_ASSIGN(const auto incident, JsonFields::parse<Incident>(request.body, JsonFields::Check::types));
   if (incident.from < 0 || incident.end < 0 || request.body.size() > 1024)
     return bad_mirror_request("this is not an incident");
-  if (!watch_) return pass_on(request, respond);
+  if (!watch_) return leave_to_leader(request);
   watch_->record(request.names[0], incident, respond_when_stored(respond));
   return {};
 }
@@ -224,7 +199,7 @@ Status MirrorService::note_backup(const service::Request& request, const service
   WallMillis time_ms = 0;
   TRY(JsonFields::parse(request.body, JsonFields::Check::names, [&](JsonFields& in) { in.field("time_ms", time_ms); }));
   if (time_ms <= 0) return bad_mirror_request("'time_ms' must be the time of the backup");
-  if (!store_.leads()) return pass_on(request, respond, true);
+  if (!store_.leads()) return leave_to_leader(request, true);
   time_ms = std::min(std::max(time_ms, store_.backup_ms().value_or(0)), node_.runtime.wall_now());
   store_.write("", backup_record(time_ms), respond_when_stored(respond));
   return {};

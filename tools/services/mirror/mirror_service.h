@@ -1,4 +1,5 @@
 #pragma once
+#include "base/service/loop_routes.h"
 #include "tools/services/mirror/copier_feed.h"
 #include "tools/services/mirror/watch.h"
 
@@ -31,15 +32,8 @@ class MirrorService final : public service::Service {
   Status report(const service::Request& request, const service::Respond& respond);
   Status record(const service::Request& request, const service::Respond& respond);
   Status note_backup(const service::Request& request, const service::Respond& respond);
-  Status pass_on(service::Request request, const service::Respond& respond, bool creates_log = false);
-  struct Call {
-    Handler handler;
-    service::Request request;
-    service::Respond respond;
-    MonoTime until;
-  };
-  void serve(Call call);
-  void serve_waiting();
+  /// The error with which a node that does not lead has the request passed on, if there can be a leader.
+  Error leave_to_leader(const service::Request& request, bool creates_log = false);
   void ask_nodes(std::function<void(std::vector<std::string>)> done);
   void on_changed();
 
@@ -50,8 +44,7 @@ class MirrorService final : public service::Service {
   std::optional<Desk> desk_;        // these two while this node leads
   std::optional<Watch> watch_;
   std::vector<std::shared_ptr<Work>> ending_;
-  std::vector<Call> waiting_;  // for a leader
-  io::Timer waiting_timer_{[this] { serve_waiting(); }};
+  service::LoopRoutes routes_{node_, service::error_reply(mirrors_unavailable())};
   io::Timer feed_timer_{[this] { feed_->feed(); }};
   Lifetime lifetime_;
 };
