@@ -265,6 +265,7 @@ void SchemaRegistry::write(const CallPtr& call, const PendingReply& pending) {
   log_.write(pending.records, lifetime_.guard(written), wire::Compression::none);
 }
 
+/// False if nothing was sent; the call must then be retried.
 bool SchemaRegistry::forward(const CallPtr& call) {
   const service::LeaderWay way{{kSchemasTopic, 0}, kForwardedMark, kWriteWait + kDecisionTimeMax};
   call->stage = Call::Stage::writing;
