@@ -87,7 +87,10 @@ class TokenLogin final : public SaslClient, public std::enable_shared_from_this<
     if (auto fresh = kept(kRenewedAt)) return std::move(*fresh);
     if (Clock::now() >= next_try_) {
       Result<IssuedToken> issued = source_();
-      if (issued) return keep(*issued), std::move(issued->text);
+      if (issued) {
+        keep(*issued);
+        return std::move(issued->text);
+      }
       failure_ = issued.error();
       if (failure_.code == ErrorCode::connection_failed) next_try_ = Clock::now() + std::chrono::seconds(2);
     }

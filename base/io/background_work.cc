@@ -60,7 +60,12 @@ class BackgroundWork::Pool {
     lane->work.emplace_back(number, std::move(work));
     queue(lane);
     if (lane->serial() && lane->running > 0) return;
-    if (idle_ > woken_) return ++woken_, lock.unlock(), wake_.notify_one();
+    if (idle_ > woken_) {
+      ++woken_;
+      lock.unlock();
+      wake_.notify_one();
+      return;
+    }
     if (threads_ == threads_max_) return;
     try {
       std::thread([this, mode = lane->mode] { work_on(mode); }).detach();

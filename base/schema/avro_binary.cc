@@ -9,7 +9,8 @@ bool AvroInput::take_scalar(const AvroType& type, Scalar& out) {
   switch (type.kind) {
     case boolean:
       if (at_ == end_) return false;
-      return out.whole = *at_++ == 1, true;
+      out.whole = *at_++ == 1;
+      return true;
     case int_:
       return take_int(out.whole);
     case long_:
@@ -25,7 +26,8 @@ bool AvroInput::take_scalar(const AvroType& type, Scalar& out) {
       return take_fixed(type.size, out.bytes);
     case enum_:
       if (!take_index(type.symbols.size(), index)) return false;
-      return out.bytes = type.symbols[index], true;
+      out.bytes = type.symbols[index];
+      return true;
     case record:
       return take_int(out.whole) && take_bytes(out.bytes);
     default:
@@ -54,30 +56,37 @@ bool append_avro_scalar(std::string& out, const AvroType& type, const AvroInput:
   auto append_real = [&](auto real) { out.append(reinterpret_cast<const char*>(&real), sizeof real); };
   switch (type.kind) {
     case boolean:
-      return out += static_cast<char>(value.whole != 0), true;
+      out += static_cast<char>(value.whole != 0);
+      return true;
     case int_:
     case long_:
       append_avro_long(out, value.whole);
       return type.kind == long_ || value.whole == static_cast<int32_t>(value.whole);
     case float_:
-      return append_real(static_cast<float>(value.real)), true;
+      append_real(static_cast<float>(value.real));
+      return true;
     case double_:
-      return append_real(value.real), true;
+      append_real(value.real);
+      return true;
     case record:
       append_avro_long(out, value.whole);
       [[fallthrough]];
     case bytes:
     case string:
-      return append_avro_bytes(out, value.bytes), true;
+      append_avro_bytes(out, value.bytes);
+      return true;
     case fixed:
       if (type.precision > 0 && !value.bytes.empty() && value.bytes.size() < type.size && type.size <= kAvroDigitsMax)
         out.append(type.size - value.bytes.size(), (value.bytes[0] & 0x80) ? '\xFF' : '\0');
       else if (value.bytes.size() != type.size)
         return false;
-      return out += value.bytes, true;
+      out += value.bytes;
+      return true;
     case enum_:
-      if (const auto index = type.position(value.bytes))
-        return append_avro_long(out, static_cast<int64_t>(*index)), true;
+      if (const auto index = type.position(value.bytes)) {
+        append_avro_long(out, static_cast<int64_t>(*index));
+        return true;
+      }
       return false;
     default:
       return true;

@@ -28,7 +28,11 @@ class AvroInput {
     for (int shift = 0; at != end_ && shift < 70; shift += 7) {
       const auto byte = static_cast<uint8_t>(*at++);
       bits |= static_cast<uint64_t>(byte & 0x7F) << shift;
-      if (byte < 0x80) return at_ = at, out = unzigzag64(bits), true;
+      if (byte < 0x80) {
+        at_ = at;
+        out = unzigzag64(bits);
+        return true;
+      }
     }
     return false;
   }
@@ -40,7 +44,9 @@ class AvroInput {
   }
   bool take_fixed(size_t size, std::string_view& out) {
     if (size > bytes_left()) return false;
-    return out = {at_, size}, at_ += size, true;
+    out = {at_, size};
+    at_ += size;
+    return true;
   }
   bool take_bytes(std::string_view& out) {
     int64_t size = 0;
@@ -51,7 +57,9 @@ class AvroInput {
     T value;
     if (sizeof value > bytes_left()) return false;
     std::memcpy(&value, at_, sizeof value);
-    return at_ += sizeof value, out = static_cast<double>(value), true;
+    at_ += sizeof value;
+    out = static_cast<double>(value);
+    return true;
   }
 
   /// A value without parts. A decimal has its unscaled value in `bytes`, and its scale in `whole`.
@@ -84,8 +92,12 @@ class AvroInput {
   /// Both return false at the limit.
   bool count_value(int depth = 0) {
     if (values_left_ % 1024 == 0) stop_if_overdue();
-    if (values_left_ == 0 || depth > kDepthMax) return values_left_ = 0, false;
-    return --values_left_, true;
+    if (values_left_ == 0 || depth > kDepthMax) {
+      values_left_ = 0;
+      return false;
+    }
+    --values_left_;
+    return true;
   }
   bool allows_text(size_t bytes) {
     if (bytes > std::min((64 << 10) + 256 * size_, (32 << 20) + 8 * size_)) values_left_ = 0;

@@ -66,7 +66,10 @@ class AvroFromJson {
     return "one of " + shortened(names, 200);
   }
 
-  bool fail(const AvroType& type) { return failure_ = {&type}, false; }
+  bool fail(const AvroType& type) {
+    failure_ = {&type};
+    return false;
+  }
   bool fail_at(const std::string& name, const char* why = nullptr) {
     if (why) failure_ = {nullptr, why};
     std::string step = ".";
@@ -176,7 +179,8 @@ class AvroFromJson {
       if (type.kind == Kind::map) append_avro_bytes(out_, json.items[i].name);
       if (append(*type.element, json.items[i], level.inside())) continue;
       if (type.kind == Kind::map) return fail_at(json.items[i].name);
-      return failure_.path.insert(0, '[' + std::to_string(i) + ']'), false;
+      failure_.path.insert(0, '[' + std::to_string(i) + ']');
+      return false;
     }
     append_avro_long(out_, 0);
     return true;

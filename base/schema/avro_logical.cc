@@ -17,7 +17,10 @@ std::optional<std::string> decimal_text(std::string_view bytes, int64_t scale) {
   if (bytes.size() > kAvroDigitsMax / 2 || std::abs(scale) > kAvroDigitsMax) return std::nullopt;
   const bool negative = !bytes.empty() && (bytes[0] & 0x80);
   Unscaled magnitude;
-  for (const char c : bytes) magnitude <<= 8, magnitude += static_cast<uint8_t>(negative ? ~c : c);
+  for (const char c : bytes) {
+    magnitude <<= 8;
+    magnitude += static_cast<uint8_t>(negative ? ~c : c);
+  }
   if (negative) ++magnitude;
   std::string text = magnitude.str();
   if (scale < 0) text += 'e' + std::to_string(-scale);

@@ -53,7 +53,8 @@ void find_logical_type(AvroType& type, const JsonTree& json) {
   const std::string_view name = json.string_at("logicalType"), connect = json.string_at("connect.name");
   for (const AvroTime& t : avro_times()) {
     if (t.kind != type.kind || (t.name != name && t.name != connect)) continue;
-    type.logical = t.logical, type.scale = t.digits;
+    type.logical = t.logical;
+    type.scale = t.digits;
     return;
   }
   if (name == "uuid" && type.size == 16) type.logical = AvroType::Logical::uuid;
@@ -67,13 +68,19 @@ void find_logical_type(AvroType& type, const JsonTree& json) {
   };
   int precision = 0, scale = 0;
   const JsonTree* parameters = json.find("connect.parameters");
-  if (name == "decimal")
-    precision = number(json.find("precision")), scale = number(json.find("scale"));
-  else if (connect == "org.apache.kafka.connect.data.Decimal" && parameters)
-    precision = kAvroDigitsMax, scale = number(parameters->find("scale"));
+  if (name == "decimal") {
+    precision = number(json.find("precision"));
+    scale = number(json.find("scale"));
+  } else if (connect == "org.apache.kafka.connect.data.Decimal" && parameters) {
+    precision = kAvroDigitsMax;
+    scale = number(parameters->find("scale"));
+  }
   precision = std::min(precision, kAvroDigitsMax);
-  if ((type.kind == bytes || type.size > 0) && precision > 0 && scale >= 0 && scale <= precision)
-    type.logical = AvroType::Logical::decimal, type.precision = precision, type.scale = scale;
+  if ((type.kind == bytes || type.size > 0) && precision > 0 && scale >= 0 && scale <= precision) {
+    type.logical = AvroType::Logical::decimal;
+    type.precision = precision;
+    type.scale = scale;
+  }
 }
 
 }  // namespace
@@ -137,7 +144,10 @@ class AvroParser {
   }
 
   Result<std::string> full_name(std::string_view name, std::string_view space) {
-    if (const size_t dot = name.rfind('.'); dot != name.npos) space = name.substr(0, dot), name.remove_prefix(dot + 1);
+    if (const size_t dot = name.rfind('.'); dot != name.npos) {
+      space = name.substr(0, dot);
+      name.remove_prefix(dot + 1);
+    }
     TRY(check_name(name));
     name_bytes_ += space.size() + name.size();
     if (space.size() > kNameBytesMax || name_bytes_ > kAllNameBytesMax)
@@ -184,7 +194,10 @@ class AvroParser {
   /// The node of a type that is not defined yet.
   AvroType& awaited(const std::string& name) {
     AvroType*& type = awaited_[name];
-    if (!type) type = &add(Kind::record), type->name = name;
+    if (!type) {
+      type = &add(Kind::record);
+      type->name = name;
+    }
     return *type;
   }
 
@@ -229,7 +242,8 @@ class AvroParser {
     AvroType& type = awaited(name);
     awaited_.erase(name);
     out_->names_[type.name] = &type;
-    type.kind = kind, type.declaration = &json;
+    type.kind = kind;
+    type.declaration = &json;
     TRY_ASSIGN(type.aliases, strings_at(json, "aliases"));
     for (std::string& alias : type.aliases) {
       TRY_ASSIGN(alias, full_name(alias, type.space()));

@@ -114,7 +114,10 @@ class AvroPrinter {
     } else {
       out_.begin_object().field("type", type.declaration->string_at("type"));
       if (type.is_named()) print_definition(type, space);
-      if (type.element) out_.key(type.kind == Kind::array ? "items" : "values"), print(*type.element, space);
+      if (type.element) {
+        out_.key(type.kind == Kind::array ? "items" : "values");
+        print(*type.element, space);
+      }
       print(members);
       print_aliases(type.aliases, &type);
       out_.end_object();

@@ -40,19 +40,25 @@ struct AvroToJson {
     AvroInput::Scalar value;
     if (!in.take_scalar(type, value)) return false;
     const auto text = type.logical == AvroType::Logical::none ? std::nullopt : avro_logical_text(type, value);
-    if (type.is_decimal()) return out += text.value_or(""), text.has_value();
-    if (text)
+    if (type.is_decimal()) {
+      out += text.value_or("");
+      return text.has_value();
+    }
+    if (text) {
       append_string(*text);
-    else if (type.is_integer())
+    } else if (type.is_integer()) {
       out += std::to_string(value.whole);
-    else if (type.is_real())
+    } else if (type.is_real()) {
       append_real(type.kind, value.real);
-    else if (type.kind == Kind::string || type.kind == Kind::enum_)
+    } else if (type.kind == Kind::string || type.kind == Kind::enum_) {
       append_string(value.bytes);
-    else if (type.kind == Kind::bytes || type.kind == Kind::fixed)
-      out += '"', append_base64(out, value.bytes), out += '"';
-    else
+    } else if (type.kind == Kind::bytes || type.kind == Kind::fixed) {
+      out += '"';
+      append_base64(out, value.bytes);
+      out += '"';
+    } else {
       out += type.kind == Kind::null ? "null" : value.whole ? "true" : "false";
+    }
     return true;
   }
 
@@ -72,7 +78,10 @@ struct AvroToJson {
     }
     for (const AvroType::Field& field : type.fields) {
       append_key(field.name);
-      if (!append(*field.type, depth + 1)) return path.insert(0, '.' + field.name), false;
+      if (!append(*field.type, depth + 1)) {
+        path.insert(0, '.' + field.name);
+        return false;
+      }
     }
     auto append_element = [&](std::string_view key) {
       if (type.kind == Kind::map)
@@ -122,7 +131,10 @@ Status append_avro_json(std::string& out, const AvroType& type, AvroInput& in) {
 
 Result<std::string> AvroSchema::to_json(std::string_view payload) const {
   std::string out, framed;
-  if (is_bare_payload(root())) append_avro_bytes(framed, payload), payload = framed;
+  if (is_bare_payload(root())) {
+    append_avro_bytes(framed, payload);
+    payload = framed;
+  }
   AvroInput in(payload);
   TRY(append_avro_json(out, root(), in));
   // Otherwise any bytes that happen to begin like a prefix would be shown in part.

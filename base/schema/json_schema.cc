@@ -73,7 +73,10 @@ class NodeBuilder {
   }
   const Node* node_for(Document::Referent referent, const std::string& place) {
     Node*& node = known_[referent.json];
-    if (!node) node = &add(place), pending_.push_back(referent);
+    if (!node) {
+      node = &add(place);
+      pending_.push_back(referent);
+    }
     return node;
   }
   const Node* child(const JsonTree& json, const std::string& step) {
@@ -115,41 +118,69 @@ class NodeBuilder {
     if (!current().document->is_modern() && (name.starts_with("unevaluated") || name.starts_with("dependent") ||
                                              name.ends_with("Contains") || name == "prefixItems"))
       return std::nullopt;
-    if (name == "type") return node.types &= types_in(json), kAnyType;
+    if (name == "type") {
+      node.types &= types_in(json);
+      return kAnyType;
+    }
     if (name == "const" || (name == "enum" && expect(json.is_array(), json, "an array") && !schema.find("const"))) {
       Types types = 0;
       node.values.emplace();
-      for (const JsonTree& v : name == "const" ? std::span(&json, 1) : std::span(json.items))
-        node.values->insert(canonical_text(v)), types |= type_of(v);
-      return node.types &= types, kAnyType;
+      for (const JsonTree& v : name == "const" ? std::span(&json, 1) : std::span(json.items)) {
+        node.values->insert(canonical_text(v));
+        types |= type_of(v);
+      }
+      node.types &= types;
+      return kAnyType;
     }
-    if (name == "pattern" && expect(json.is_string(), json, "a string")) return node.pattern = &json, kString;
-    if (name == "multipleOf" && expect(is_short_number(json) && number_of(json) > 0, json, "a positive number"))
-      return node.multiple_of = &json, kNumber;
-    if (name == "uniqueItems" && expect(json.is_boolean(), json, "a boolean"))
-      return node.unique_items = json.text == "true", kArray;
-    if (name == "required" && !json.is_boolean()) return require(node, json), kObject;  // draft 3 had a boolean
-    if (name == "patternProperties") return named_children(json, node.pattern_properties), kObject;
-    if (name == "dependencies" || name == "dependentRequired" || name == "dependentSchemas")
-      return named_children(json, node.dependencies), kObject;
+    if (name == "pattern" && expect(json.is_string(), json, "a string")) {
+      node.pattern = &json;
+      return kString;
+    }
+    if (name == "multipleOf" && expect(is_short_number(json) && number_of(json) > 0, json, "a positive number")) {
+      node.multiple_of = &json;
+      return kNumber;
+    }
+    if (name == "uniqueItems" && expect(json.is_boolean(), json, "a boolean")) {
+      node.unique_items = json.text == "true";
+      return kArray;
+    }
+    if (name == "required" && !json.is_boolean()) {  // draft 3 had a boolean
+      require(node, json);
+      return kObject;
+    }
+    if (name == "patternProperties") {
+      named_children(json, node.pattern_properties);
+      return kObject;
+    }
+    if (name == "dependencies" || name == "dependentRequired" || name == "dependentSchemas") {
+      named_children(json, node.dependencies);
+      return kObject;
+    }
     if (name == "properties") {
       for (const JsonTree& property : json.items) node.property_order.emplace_back(property.name);
-      return named_children(json, node.properties), kObject;
+      named_children(json, node.properties);
+      return kObject;
     }
     if (name == "prefixItems" || (name == "items" && json.is_array())) {
       if (const JsonTree* more = schema.find("additionalItems"); more && name == "items")
         node.by_keyword[name] = child(*more, more->name);
-      return node.first_items = children(json), kArray;
+      node.first_items = children(json);
+      return kArray;
     }
-    for (const auto& [known, types] : kSchemaKeywords)
-      if (name == known) return node.by_keyword[name] = child(json, name), types;
+    for (const auto& [known, types] : kSchemaKeywords) {
+      if (name == known) {
+        node.by_keyword[name] = child(json, name);
+        return types;
+      }
+    }
     for (const Bound& bound : kBounds) {
       if (name != bound.keyword || (bound.exclusive && json.is_boolean()) ||
           !expect(is_short_number(json), json, "a number of at most 400 digits"))
         continue;
       const Bound* next = &bound + 1;  // in draft 4, a boolean makes the bound exclusive
       const JsonTree* flag = bound.of == kNumber && !bound.exclusive ? schema.find(next->keyword) : nullptr;
-      return node.bounds[flag && flag->text == "true" ? next : &bound] = &json, bound.of;
+      node.bounds[flag && flag->text == "true" ? next : &bound] = &json;
+      return bound.of;
     }
     return std::nullopt;
   }

@@ -110,8 +110,14 @@ class NodeComparison {
     for (size_t i = first; i < first + reader.parts.size() && effort_.failure().empty(); ++i) {
       const Node* part = reader.parts[i % reader.parts.size()];
       Obstacles found = compare(part, &writer, depth, types);
-      if (found.empty()) return last_choice_[&reader] = i, Obstacles();
-      if (part->meant_types & types) out = std::move(found), ++near_misses;
+      if (found.empty()) {
+        last_choice_[&reader] = i;
+        return Obstacles();
+      }
+      if (part->meant_types & types) {
+        out = std::move(found);
+        ++near_misses;
+      }
     }
     if (const Types one = std::bit_floor(types); one != types && compare(&reader, &writer, depth, one).empty())
       return compare(&reader, &writer, depth, types - one);

@@ -46,7 +46,8 @@ class Validation {
 
   bool fail(const JsonTree& value, std::string reason) {
     effort_.spend(reason.size() / 64);
-    culprit_ = &value, reason_ = shortened(std::move(reason), 300);
+    culprit_ = &value;
+    reason_ = shortened(std::move(reason), 300);
     return false;
   }
   std::string canonical(const JsonTree& value) {
@@ -136,10 +137,16 @@ class Validation {
         return fail(item, "has a name that " + reason_);
       if (!object && node.unique_items && !distinct.insert(canonical(item)).second)
         return fail(item, "repeats an earlier element");
-      if (wanted && holds(*wanted, item, depth)) seen[i] = true, ++matches;
+      if (wanted && holds(*wanted, item, depth)) {
+        seen[i] = true;
+        ++matches;
+      }
       bool applied = false;
       const auto fits = [&](const Node* part) {
-        return !part || (seen[i] = applied = true, holds(*part, item, depth));
+        if (!part) return true;
+        seen[i] = true;
+        applied = true;
+        return holds(*part, item, depth);
       };
       if (!fits(object                        ? Node::find(node.properties, item.name)
                 : i < node.first_items.size() ? node.first_items[i]

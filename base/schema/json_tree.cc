@@ -47,11 +47,20 @@ struct JsonTreeBuilder {
   bool number_float(double /*value*/, const std::string& token) { return add(Kind::number, token); }
   bool string(const std::string& text) { return add(Kind::string, text); }
   bool binary(const nlohmann::json::binary_t& /*bytes*/) { return false; }
-  bool key(const std::string& text) { return name = text, true; }
+  bool key(const std::string& text) {
+    name = text;
+    return true;
+  }
   bool start_object(size_t /*size*/) { return begin(Kind::object); }
   bool start_array(size_t /*size*/) { return begin(Kind::array); }
-  bool end_object() { return index_members(*open.back()), end_array(); }
-  bool end_array() { return open.pop_back(), true; }
+  bool end_object() {
+    index_members(*open.back());
+    return end_array();
+  }
+  bool end_array() {
+    open.pop_back();
+    return true;
+  }
   bool parse_error(size_t /*position*/, const std::string& /*token*/, const std::exception& error) {
     const std::string_view what = error.what();  // "[json.exception.…] parse error at line …"
     problem = "the text is not JSON: ";

@@ -57,7 +57,10 @@ bool parse_scalar(const JsonTree& json, Value& out, std::string& bytes) {
       return json.is_string() && decode_base64(text, bytes) && parse_key(bytes, out);
     }
     case Field::TYPE_ENUM:
-      if (const auto* named = field.enum_type()->FindValueByName(json.text)) return out.whole = named->number(), true;
+      if (const auto* named = field.enum_type()->FindValueByName(json.text)) {
+        out.whole = named->number();
+        return true;
+      }
       return parse_whole(json.text, out) && (field.file()->syntax() == File::SYNTAX_PROTO3 ||
                                              field.enum_type()->FindValueByNumber(static_cast<int>(out.whole)));
     default:

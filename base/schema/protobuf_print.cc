@@ -162,7 +162,8 @@ class ProtoPrinter {
     Ranges ranges(static_cast<size_t>(type.reserved_range_count()));
     for (int i = 0; auto& [first, last] : ranges) {
       const auto* range = type.reserved_range(i++);
-      first = range->start, last = static_cast<int>(int64_t{range->end} - kMessage);
+      first = range->start;
+      last = static_cast<int>(int64_t{range->end} - kMessage);
     }
     range_lines("reserved", ranges, kMessage ? Field::kMaxNumber : INT32_MAX);
     Texts names(static_cast<size_t>(type.reserved_name_count()));
@@ -221,8 +222,10 @@ class ProtoPrinter {
       close();
     }
     Ranges ranges(static_cast<size_t>(m.extension_range_count()));
-    for (int i = 0; auto& [first, last] : ranges)
-      first = m.extension_range(i)->start, last = m.extension_range(i++)->end - 1;
+    for (int i = 0; auto& [first, last] : ranges) {
+      first = m.extension_range(i)->start;
+      last = m.extension_range(i++)->end - 1;
+    }
     gap_ = true;
     range_lines("extensions", ranges, Field::kMaxNumber);
     while (nested < m.nested_type_count()) messages_up_to_next_map();

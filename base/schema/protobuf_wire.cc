@@ -232,7 +232,8 @@ std::string key_text(const Value& key) {
 bool parse_key(std::string_view text, Value& out) {
   switch (out.field->cpp_type()) {
     case Field::CPPTYPE_STRING:
-      return out.bytes = text, true;
+      out.bytes = text;
+      return true;
     case Field::CPPTYPE_BOOL:
       return (out.whole = text == "true") || text == "false";
     case Field::CPPTYPE_UINT32:

@@ -62,16 +62,22 @@ class JsonFields {
   static bool read(Element from, double& to) { return !from.get(to); }
   static bool read(Element from, int32_t& to) {
     int64_t wide = 0;
-    return read(from, wide) && std::in_range<int32_t>(wide) && (to = static_cast<int32_t>(wide), true);
+    if (!read(from, wide) || !std::in_range<int32_t>(wide)) return false;
+    to = static_cast<int32_t>(wide);
+    return true;
   }
   static bool read(Element from, std::string& to) {
     std::string_view text;
-    return !from.get(text) && (to = text, true);
+    if (from.get(text)) return false;
+    to = text;
+    return true;
   }
   template <class T>
   bool read(Element from, std::optional<T>& to) {
     T value{};
-    return read(from, value) && (to = std::move(value), true);
+    if (!read(from, value)) return false;
+    to = std::move(value);
+    return true;
   }
   template <class T>
   bool read(Element from, std::vector<T>& to) {

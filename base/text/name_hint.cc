@@ -13,7 +13,10 @@ std::string nearest_name(std::string_view name, const std::vector<std::string>& 
   size_t best_distance = std::max<size_t>(2, name.size() / 3) + 1;
   for (const std::string& c : candidates) {
     size_t d = edit_distance(upper, ascii_upper(c));
-    if (d < best_distance && d < std::max(c.size(), name.size())) best = c, best_distance = d;
+    if (d < best_distance && d < std::max(c.size(), name.size())) {
+      best = c;
+      best_distance = d;
+    }
   }
   return best;
 }

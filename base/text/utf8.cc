@@ -31,9 +31,19 @@ size_t find_invalid_utf8(std::string_view text) {
 void append_utf8(std::string& out, uint32_t c) {
   auto add = [&](uint32_t byte) { out += static_cast<char>(byte); };
   if (c < 0x80) return add(c);
-  if (c < 0x800) return add(0xC0 | c >> 6), add(0x80 | (c & 63));
-  if (c < 0x10000) return add(0xE0 | c >> 12), add(0x80 | (c >> 6 & 63)), add(0x80 | (c & 63));
-  add(0xF0 | c >> 18), add(0x80 | (c >> 12 & 63)), add(0x80 | (c >> 6 & 63)), add(0x80 | (c & 63));
+  if (c < 0x800) {
+    add(0xC0 | c >> 6);
+    return add(0x80 | (c & 63));
+  }
+  if (c < 0x10000) {
+    add(0xE0 | c >> 12);
+    add(0x80 | (c >> 6 & 63));
+    return add(0x80 | (c & 63));
+  }
+  add(0xF0 | c >> 18);
+  add(0x80 | (c >> 12 & 63));
+  add(0x80 | (c >> 6 & 63));
+  add(0x80 | (c & 63));
 }
 
 }  // namespace weir

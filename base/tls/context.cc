@@ -176,9 +176,14 @@ Status set_trusted(LoadedContext& out, const Settings& settings, const StoreCont
   constexpr size_t kNamedToClientsMax = 100;  // Java refuses handshake messages over 32 KiB
   SSL_CTX* native = out.native.get();
   const bool server = settings.side == Context::Side::server;
-  if (!settings.trusted_directory.empty())
-    return SSL_CTX_load_verify_dir(native, settings.trusted_directory.c_str()), Status();
-  if (settings.trusted.empty()) return server ? void() : trust_the_system(native), Status();
+  if (!settings.trusted_directory.empty()) {
+    SSL_CTX_load_verify_dir(native, settings.trusted_directory.c_str());
+    return Status();
+  }
+  if (settings.trusted.empty()) {
+    if (!server) trust_the_system(native);
+    return Status();
+  }
   TRY_ASSIGN(const Store trusted, read_stores(settings.trusted, contents.trusted, settings.trusted_passwords, false));
   const std::string& source = contents.trusted[0].name;
   if (trusted.certificates.empty())
@@ -240,7 +245,10 @@ class OpenSslContext final : public Context {
   Session session(const std::string& host) const override {
     Session made(SSL_new(native().get()));
     if (!made) throw std::bad_alloc();
-    if (settings_.side == Side::server) return SSL_set_accept_state(made.get()), std::move(made);
+    if (settings_.side == Side::server) {
+      SSL_set_accept_state(made.get());
+      return made;
+    }
     SSL_set_connect_state(made.get());
     const bool numeric = Owned<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free>(a2i_IPADDRESS(host.c_str())) != nullptr;
     const std::string name = host.substr(0, host.size() - (host.ends_with('.') ? 1 : 0));
@@ -281,7 +289,10 @@ class OpenSslContext final : public Context {
     const std::lock_guard lock(reloading_);
     TRY_ASSIGN(StoreContents contents, read_contents(settings_));
     if (contents == loaded()->contents) return std::shared_ptr<const Context>();
-    if (contents != last_read_) last_made_ = make(settings_, contents), last_read_ = std::move(contents);
+    if (contents != last_read_) {
+      last_made_ = make(settings_, contents);
+      last_read_ = std::move(contents);
+    }
     if (!last_made_) return last_made_.error();
     std::shared_ptr<const Context> next = *last_made_;
     if (settings_.own.empty()) return next;

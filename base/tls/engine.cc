@@ -17,7 +17,10 @@ int Engine::read_input(BIO* bio, char* into, size_t size, size_t* done) {
   Buffer& input = static_cast<Engine*>(BIO_get_data(bio))->input;
   BIO_clear_retry_flags(bio);
   *done = std::min(size, input.size());
-  if (*done == 0) return BIO_set_retry_read(bio), 0;
+  if (*done == 0) {
+    BIO_set_retry_read(bio);
+    return 0;
+  }
   std::memcpy(into, input.data(), *done);
   input = *done == input.size() ? Buffer() : input.slice(*done);
   return 1;

@@ -37,7 +37,10 @@ std::string tidy_pem(std::string_view label, std::string_view body) {
   }
   for (const char c : text) {
     if (c == ' ' || c == '\t' || c == '\n') continue;
-    if (in_line++ == kLineBytes) out += '\n', in_line = 1;
+    if (in_line++ == kLineBytes) {
+      out += '\n';
+      in_line = 1;
+    }
     out += c;
   }
   return out + fmt::format("\n-----END {}-----\n", label);

@@ -67,9 +67,10 @@ Result<KeyAndCertificate> issue(const KeyAndCertificate& ca, const std::string& 
                                 const std::vector<std::string>& hosts, std::chrono::seconds valid_for) {
   TRY_ASSIGN(const Store signer, read_store({"the CA", ca.key + ca.certificate}, {}));
   if (!signer.key || signer.certificates.empty() ||
-      X509_check_private_key(signer.certificates.front().get(), signer.key.get()) != 1)
-    return ERR_clear_error(),
-           Error(ErrorCode::invalid_argument, "tls", "the CA needs a key and the certificate for it");
+      X509_check_private_key(signer.certificates.front().get(), signer.key.get()) != 1) {
+    ERR_clear_error();
+    return Error(ErrorCode::invalid_argument, "tls", "the CA needs a key and the certificate for it");
+  }
   Extensions extensions{{NID_basic_constraints, "critical,CA:FALSE"},
                         {NID_key_usage, "critical,digitalSignature"},
                         {NID_ext_key_usage, "serverAuth,clientAuth"},

@@ -103,7 +103,10 @@ Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {
                        printable(rule.pattern->error()));
       if (replacement->find("${") != std::string::npos) return invalid("refers to a group by name; use its number");
       rule.replacement = *replacement;
-      if (text.starts_with('L') || text.starts_with('U')) rule.letter_case = text[0], text.remove_prefix(1);
+      if (text.starts_with('L') || text.starts_with('U')) {
+        rule.letter_case = text[0];
+        text.remove_prefix(1);
+      }
     } else {
       return invalid(kForms);
     }

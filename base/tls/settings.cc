@@ -76,7 +76,10 @@ Status choose_checks(const config::Values& values, Settings& out) {
   if (!auth.empty() && auth != "none" && auth != "requested" && auth != "required")
     return bad_setting(fmt::format("ssl.client.auth: '{}' is none of required, requested and none", auth));
   out.peer_certificate = auth == "required" ? required : auth == "requested" ? requested : ignored;
-  if (out.peer_certificate == ignored) return out.trusted.clear(), Status();
+  if (out.peer_certificate == ignored) {
+    out.trusted.clear();
+    return Status();
+  }
   // Java would trust the public authorities, whose certificates anybody can get.
   if (out.trusted.empty())
     return bad_setting(fmt::format(

@@ -65,7 +65,10 @@ int connect_to(const addrinfo& address, int timeout_ms) {
     else if (::getsockopt(fd, SOL_SOCKET, SO_ERROR, &code, &size) != 0)
       code = errno;
   }
-  if (code != 0) return ::close(fd), -code;
+  if (code != 0) {
+    ::close(fd);
+    return -code;
+  }
   int one = 1;
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
   return fd;

@@ -98,10 +98,12 @@ std::vector<EventView> Sight::of(const std::vector<EventView>& whole) {
   for (const EventView& event : whole) {
     if (!sees(event)) continue;
     EventView& e = out.emplace_back(event);
-    if (e.kind == EventKind::problem && e.reason)  // only its first sentence, the effect, has no names
-      e.reason = e.reason->substr(0, e.reason->find('.') + 1), e.subject.reset();
-    else if (e.reason && e.state != "handed_over" && !sees_errors(e.scope))
+    if (e.kind == EventKind::problem && e.reason) {  // only its first sentence, the effect, has no names
+      e.reason = e.reason->substr(0, e.reason->find('.') + 1);
+      e.subject.reset();
+    } else if (e.reason && e.state != "handed_over" && !sees_errors(e.scope)) {
       e.reason = kHiddenReason;
+    }
     const bool may_have_more = e.topics.size() >= kEventTopicsMax;
     if (std::erase_if(e.topics, [this](const std::string& topic) { return !sees_topic(topic); }) > 0 || may_have_more) {
       e.count = is_about_topics(e.kind) ? static_cast<int32_t>(e.topics.size()) : 0;

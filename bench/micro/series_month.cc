@@ -59,7 +59,10 @@ Status write_month(const char* folder, int64_t end_ms, int64_t days) {
 }  // namespace weir::processor
 
 int main(int argc, char** argv) {
-  if (argc != 4) return std::fputs("usage: weir_bench_month FOLDER END_MS DAYS\n", stderr), 2;
+  if (argc != 4) {
+    std::fputs("usage: weir_bench_month FOLDER END_MS DAYS\n", stderr);
+    return 2;
+  }
   const weir::Status written = weir::processor::write_month(argv[1], std::atoll(argv[2]), std::atoll(argv[3]));
   if (!written) std::fprintf(stderr, "%s\n", written.error().message().c_str());
   return written ? 0 : 1;

@@ -17,7 +17,8 @@ void list_in_slices(const ApiRequest& request, size_t count, std::function<size_
   request.connection->hold_others();
   request.node.listings.add([request, rest = std::move(slice), done = std::move(done)]() mutable {
     if (const Metering<auth::Quota::time> metering(request); rest()) return true;
-    return done(), false;
+    done();
+    return false;
   });
 }
 

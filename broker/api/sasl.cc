@@ -20,12 +20,14 @@ Response no_delegation_tokens(const ApiRequest& request) {
 }  // namespace
 
 WEIR_API(SaslHandshake, sasl_handshake) {
-  (void)request, (void)body;
+  (void)request;
+  (void)body;
   reply({wire_code(ErrorCode::illegal_sasl_state), {}});
 }
 
 WEIR_API(SaslAuthenticate, sasl_authenticate) {
-  (void)request, (void)body;
+  (void)request;
+  (void)body;
   reply(
       {wire_code(ErrorCode::illegal_sasl_state), "SaslAuthenticate request received after successful authentication"});
 }

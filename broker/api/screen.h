@@ -98,7 +98,10 @@ Result failed_topic(const Topic& asked, ErrorCode code) {
     if constexpr (requires { out.low_watermark; }) out.low_watermark = kNoOffset;
     if constexpr (requires { out.committed_offset; }) out.committed_offset = kNoOffset;
     if constexpr (requires { out.lag; }) out.start_offset = kNoOffset;
-    if constexpr (requires { out.high_watermark; }) out.high_watermark = kNoOffset, out.records.emplace();
+    if constexpr (requires { out.high_watermark; }) {
+      out.high_watermark = kNoOffset;
+      out.records.emplace();
+    }
   }
   return result;
 }

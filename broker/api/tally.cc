@@ -71,7 +71,10 @@ bool is_expected(const Services& node, const ClientSession& session, wire::ApiKe
 void tally_request(const ApiRequest& request) {
   using wire::ApiKey;
   ClientSession& session = request.connection->session;
-  if (request.from_peer) return void(session.is_own = true);
+  if (request.from_peer) {
+    session.is_own = true;
+    return;
+  }
   ClientTable& table = *request.node.clients;
   const MonoTime now = request.node.runtime.now();
   const auto& sent = request.header.client_id;
@@ -215,9 +218,16 @@ void Tally::add_outcomes(Connection& connection, const wire::Layout& layout, con
       if (served.empty() || served.back() != outcome.topic) served.push_back(outcome.topic);
       return;
     }
-    for (TopicErrors& known : errors)
-      if (known.first.code == outcome.code && known.first.topic == outcome.topic) return void(++known.count);
-    errors.size() < kNamedErrorsMax ? errors.push_back({outcome, 1}) : void(++unnamed[outcome.code]);
+    for (TopicErrors& known : errors) {
+      if (known.first.code == outcome.code && known.first.topic == outcome.topic) {
+        ++known.count;
+        return;
+      }
+    }
+    if (errors.size() < kNamedErrorsMax)
+      errors.push_back({outcome, 1});
+    else
+      ++unnamed[outcome.code];
   };
   wire::visit_response_errors(layout, response, version_, std::cref(collect));
 

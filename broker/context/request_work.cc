@@ -12,7 +12,10 @@ void RequestWork::run(const Connection& connection, std::function<void()> work, 
   auto& lane = lanes_[&connection];
   if (!lane) lane = std::make_unique<io::BackgroundWork>(runtime_, io::BackgroundWork::Mode::parallel);
   lane->run(std::move(work), [this, key = &connection, resume = std::move(resume)] {
-    if (lanes_.at(key)->pending() == 0) lanes_.erase(key), closed_.erase(key);
+    if (lanes_.at(key)->pending() == 0) {
+      lanes_.erase(key);
+      closed_.erase(key);
+    }
     resume();
   });
 }

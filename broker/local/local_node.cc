@@ -107,7 +107,10 @@ void LocalNode::call_on(replication::Lane lane, BrokerId node, service::Request 
                              std::move(request.query),
                              std::move(request.content_type),
                              {request.body.begin(), request.body.end()}};
-  if (!request.rights.of_node()) sent.principal = request.rights.who().principal, sent.host = request.rights.who().host;
+  if (!request.rights.of_node()) {
+    sent.principal = request.rights.who().principal;
+    sent.host = request.rights.who().host;
+  }
   replication::call<wire::WeirCallResponse>(
       node_.peers, node, lane, std::move(sent), 0, timeout, [done = std::move(done)](Result<wire::WeirCallResponse> r) {
         if (!r) return done(r.error());

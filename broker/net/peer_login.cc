@@ -66,7 +66,10 @@ void PeerLogin::step(std::string from_server) {
   auto compute = [progress = progress_, client = client_, from_server = std::move(from_server)] {
     if (!progress->exchange) {
       auto begun = client->begin();
-      if (!begun) return void(progress->next = begun.error());
+      if (!begun) {
+        progress->next = begun.error();
+        return;
+      }
       progress->exchange = std::move(*begun);
     }
     progress->next = progress->exchange->step(from_server);

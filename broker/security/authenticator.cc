@@ -108,12 +108,16 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
   bool intercept(Buffer& frame, ReplyTicket& ticket) override {
     SaslSession& session = *ticket.connection().session.sasl;
     if (session.state == State::complete && session.ends == MonoTime::max()) return false;
-    if (session.state == State::raw_tokens) return step(as_string(frame), {std::move(ticket), std::nullopt}), true;
+    if (session.state == State::raw_tokens) {
+      step(as_string(frame), {std::move(ticket), std::nullopt});
+      return true;
+    }
     const int16_t key = load_be<int16_t>(frame.data());
     const bool is_handshake = key == wire::SaslHandshakeRequest::kApiKey;
     if (session.state == State::complete && !is_handshake) {
       if (node_.runtime.now() < session.ends) return false;
-      return ticket.refuse(RefusalCause::login_ended, "its login has expired, and it has not logged in again"), true;
+      ticket.refuse(RefusalCause::login_ended, "its login has expired, and it has not logged in again");
+      return true;
     }
     if (session.state == State::handshake && key == wire::ApiVersionsRequest::kApiKey && session.versions_left-- > 0)
       return false;

@@ -27,7 +27,10 @@ void PartitionLogImpl::read_sequentially(const ReadRequest& request, ReadDone do
   once.sequential = false;
   ReadDone deliver = [self = shared_from_this(), next = once, done = std::move(done)](Result<ReadResult> read) mutable {
     // If a single batch exceeds the reader's limit, only its next request can tell whether it takes another.
-    if (read && satisfies(*read, next)) next.from = read->next_offset, self->read_ahead(next);
+    if (read && satisfies(*read, next)) {
+      next.from = read->next_offset;
+      self->read_ahead(next);
+    }
     done(std::move(read));
   };
   const auto found = std::ranges::find(aheads_, request.from, [](const auto& ahead) { return ahead->request.from; });

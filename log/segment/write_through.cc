@@ -30,7 +30,10 @@ bool SegmentStore::may_write_through() {
   const auto in_newest = [&](const RecoveryPoint& point) {
     return point.segment_base == contents_.active().base || mutations().through_in_any_segment;
   };
-  if (!in_newest(recovery_point_)) return host_.checkpoint_soon(), false;
+  if (!in_newest(recovery_point_)) {
+    host_.checkpoint_soon();
+    return false;
+  }
   // A checkpoint that began while a cut was waiting moves the point back to the end of the previous segment.
   const bool leaves = sync_wanted_ && syncing_point_.offset >= 0 && !in_newest(syncing_point_);
   if (leaves && !mutations().through_ignores_checkpoint) return false;

@@ -86,7 +86,10 @@ void FileRemover::free_step(DiskScheduler::Turn turn) {
   work_.run(
       [file = held_.front().file, bytes, left, patient = !at_once && waited < kInUseFor] {
         *left = file->shrink(bytes);
-        if (*left == Left::in_use && !patient) file->close(), *left = Left::nothing;
+        if (*left == Left::in_use && !patient) {
+          file->close();
+          *left = Left::nothing;
+        }
       },
       [this, left, turn = std::move(turn)] {
         freeing_ = false;

@@ -23,7 +23,10 @@ void for_each_read_batch(const BufferChain& batches, const Visit& visit) {
 }
 
 size_t& renewed(size_t& budget) {
-  if (budget == 0) io::give_way(), budget = kRecordsAtOnce;
+  if (budget == 0) {
+    io::give_way();
+    budget = kRecordsAtOnce;
+  }
   return budget;
 }
 
@@ -34,8 +37,14 @@ void CompactionWork::map_keys(const BufferChain& batches) {
   for_each_read_batch(batches, [this](BatchHeader b) {
     for (BatchCompaction batch(b); !batch.done();) {
       const auto room = batch.note_keys(aborted, last, renewed(budget_));
-      if (!room) return status = room.error(), false;
-      if (!*room) return known_to = b.base_offset(), false;
+      if (!room) {
+        status = room.error();
+        return false;
+      }
+      if (!*room) {
+        known_to = b.base_offset();
+        return false;
+      }
     }
     return true;
   });

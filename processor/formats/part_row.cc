@@ -38,7 +38,10 @@ class PartRowWriter final : public RowEncoder {
   }
 
   void append(std::string& out, const std::vector<const Vector*>& values, size_t row) const override {
-    for (const Level& level : levels_) append_name(out, level, *values[level.column], row), out += '/';
+    for (const Level& level : levels_) {
+      append_name(out, level, *values[level.column], row);
+      out += '/';
+    }
     out += '\0';
     body_->append(out, values, row);
   }

@@ -26,18 +26,26 @@ class TypedOutput {
       if (cell.type.kind == TypeKind::row) {
         used = put(column.fields, v.fields.data(), row, used, false);
       } else if (!cell.type.is_string()) {
-        store_le(buffer_ + used, cell.word), used += 8;
+        store_le(buffer_ + used, cell.word);
+        used += 8;
       } else {
-        store_le(buffer_ + used, static_cast<uint32_t>(cell.bytes.size())), used += 4;
-        if (cell.bytes.size() > kShortBytes)
-          used = flush(used), out_ += cell.bytes;
-        else
-          copy_bytes(buffer_ + used, cell.bytes.data(), cell.bytes.size()), used += cell.bytes.size();
+        store_le(buffer_ + used, static_cast<uint32_t>(cell.bytes.size()));
+        used += 4;
+        if (cell.bytes.size() > kShortBytes) {
+          used = flush(used);
+          out_ += cell.bytes;
+        } else {
+          copy_bytes(buffer_ + used, cell.bytes.data(), cell.bytes.size());
+          used += cell.bytes.size();
+        }
       }
     }
     return used;
   }
-  size_t flush(size_t used) { return out_ += as_string({buffer_, used}), 0; }
+  size_t flush(size_t used) {
+    out_ += as_string({buffer_, used});
+    return 0;
+  }
 
  private:
   static constexpr size_t kShortBytes = 128;
@@ -98,7 +106,10 @@ void TypedValue::append_json(std::string& out) const {
 
 std::string TypedValue::text() const {
   std::string out;
-  if (type().is_text() && !is_null()) return append_decoded(out, vector.strings[0]), out;
+  if (type().is_text() && !is_null()) {
+    append_decoded(out, vector.strings[0]);
+    return out;
+  }
   append_json(out);
   return out.starts_with('"') ? out.substr(1, out.size() - 2) : out;  // other types need no escapes
 }

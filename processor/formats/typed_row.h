@@ -39,11 +39,16 @@ inline TypedCell typed_cell(const Vector& v, size_t row) {
   TypedCell cell{{static_cast<TypeKind>(p[0])}};
   size_t size = 1;
   if (cell.type.kind != TypeKind::null) {
-    cell.type.precision = p[1], cell.type.scale = p[2], size = 3;
-    if (cell.type.is_string())
-      cell.bytes = as_string({p + 7, load_le<uint32_t>(p + 3)}), size = 7 + cell.bytes.size();
-    else if (cell.type.kind != TypeKind::row)
-      cell.word = load_le<int64_t>(p + 3), size = 11;
+    cell.type.precision = p[1];
+    cell.type.scale = p[2];
+    size = 3;
+    if (cell.type.is_string()) {
+      cell.bytes = as_string({p + 7, load_le<uint32_t>(p + 3)});
+      size = 7 + cell.bytes.size();
+    } else if (cell.type.kind != TypeKind::row) {
+      cell.word = load_le<int64_t>(p + 3);
+      size = 11;
+    }
   }
   CHECK(size <= row.size(), "a typed row is complete");
   row.remove_prefix(size);

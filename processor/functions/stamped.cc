@@ -55,7 +55,10 @@ double drawn_fraction(int64_t seed, int64_t number, int64_t call, std::optional<
 int64_t drawn_integer(Row& row, int64_t seed, int64_t number, int64_t call, int64_t first,
                       std::optional<int64_t> second) {
   const int64_t bound = second.value_or(first);
-  if (bound <= 0) return row.fail("the bound of RAND_INTEGER must be positive"), 0;
+  if (bound <= 0) {
+    row.fail("the bound of RAND_INTEGER must be positive");
+    return 0;
+  }
   if (!second) return static_cast<int64_t>(drawn_bits(seed, number, call) >> 1) % bound;
   const auto bits = static_cast<int64_t>(java_random_state(first, static_cast<uint64_t>(number) + 1) >> 17);
   return (bound & (bound - 1)) == 0 ? bits * bound >> 31 : bits % bound;

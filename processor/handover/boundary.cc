@@ -97,7 +97,8 @@ Result<HandoverBoundary::Input> boundary_of_input(const CompiledJob& job, size_t
     for (const RecordRange& skipped : position.skipped)
       if (std::cmp_equal(skipped.input, input) && std::cmp_equal(skipped.partition, p) && skipped.end > start)
         return refusal("it would fail at offset " + std::to_string(skipped.from) + ", which the job has skipped");
-    out.start[p] = start, out.held[p] = held;
+    out.start[p] = start;
+    out.held[p] = held;
   }
   return out;
 }

@@ -48,10 +48,14 @@ std::vector<PassedSteps> find_passed_steps(const CompiledJob& job) {
       const PassedSteps& before = out[static_cast<size_t>(input)];
       if (!steps.state) steps.state = before.state;
       steps.clocks.insert(before.clocks.begin(), before.clocks.end());
-      steps.assigned |= before.assigned, steps.unrepeatable |= before.unrepeatable;
+      steps.assigned |= before.assigned;
+      steps.unrepeatable |= before.unrepeatable;
     }
     if (!steps.state) steps.state = lasting_state_of(job, node);
-    if (closes_windows(node)) steps.clocks.insert(clocks[n]), steps.assigned = false;
+    if (closes_windows(node)) {
+      steps.clocks.insert(clocks[n]);
+      steps.assigned = false;
+    }
     steps.assigned |= node.as<WindowAssignNode>() != nullptr;
     steps.unrepeatable |= value_memory(node) && value_memory(node)->notes;
   }

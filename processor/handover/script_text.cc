@@ -61,7 +61,10 @@ std::string ScriptText::word(size_t& at) const {
   if ((*this)[at].is("/*+") && (*this)[at + 1].is("OPTIONS")) return hint(at);
   const Token& t = (*this)[at++];
   if (t.is("APPROX_PERCENTILE") && (*this)[at].is("(")) return "PERCENTILE";
-  if (t.is("APPROX_COUNT_DISTINCT") && (*this)[at].is("(")) return ++at, "COUNT(DISTINCT";
+  if (t.is("APPROX_COUNT_DISTINCT") && (*this)[at].is("(")) {
+    ++at;
+    return "COUNT(DISTINCT";
+  }
   if (t.kind == TokenKind::string) return sql_literal(t.text);
   if (t.kind == TokenKind::binary) return "x" + sql_literal(t.text);
   return t.kind == TokenKind::quoted_identifier ? quoted_name(t.text) : t.text;

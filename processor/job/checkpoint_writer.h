@@ -66,7 +66,10 @@ class CheckpointWriter {
   WallMillis last_ms_ = 0;
   int64_t last_bytes_ = 0, count_ = 0;
   Duration last_duration_{};
-  io::Timer timer_{[this] { take(), take_regularly(); }};
+  io::Timer timer_{[this] {
+    take();
+    take_regularly();
+  }};
 };
 
 }  // namespace weir::processor

@@ -61,7 +61,10 @@ void describe_table(Source& source, const Table& table, bool to_begin, const Sou
     if (!found) return done(found.error());
     std::vector<std::string> names;
     size_t partitions = 0;
-    for (const auto& [name, shape] : *found) names.push_back(name), partitions += shape.partitions;
+    for (const auto& [name, shape] : *found) {
+      names.push_back(name);
+      partitions += shape.partitions;
+    }
     if (partitions > kTablePartitionsMax) return done(too_many_partitions(table));
     const auto ask = [&](size_t t, const auto& answered) {
       describe_topic(source, names[t], table.source, to_begin, answered);

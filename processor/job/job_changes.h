@@ -24,7 +24,10 @@ class JobChanges {
   /// Called once, when the core has its state.
   void begin();
   /// Called when the job begins to run or pauses.
-  void watch_inputs() { check_idle(), look_for_partitions(); }
+  void watch_inputs() {
+    check_idle();
+    look_for_partitions();
+  }
   /// Brings the job's clock to the present for the records that follow, but not to a moment at which windows end: that
   /// takes a barrier. Until then no row depends on the clock, so that a restart may give records other times.
   void follow_clock();

@@ -17,7 +17,10 @@ Buffer journal_part(ConstBytes entry, size_t at) {
   uint8_t flags = (at == 0 ? kBeginsEntry : 0) | (at + bytes.size() == entry.size() ? kEndsEntry : 0);
   const Result<Buffer> packed = bytes.size() > kJournalPlainBytes ? wire::compress(wire::Compression::zstd, bytes, 1)
                                                                   : Buffer();
-  if (packed && !packed->empty()) bytes = packed->bytes(), flags |= kIsCompressed;
+  if (packed && !packed->empty()) {
+    bytes = packed->bytes();
+    flags |= kIsCompressed;
+  }
   Buffer part = Buffer::allocate(bytes.size() + 1);
   part.data()[0] = flags;
   std::ranges::copy(bytes, part.data() + 1);

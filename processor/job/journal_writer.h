@@ -22,7 +22,10 @@ class JournalWriter {
   /// Begins to write the core's notes, and tells whether they are durable already.
   bool sync();
   /// After sync() has returned false: calls `task` when they are. Tasks keep their order.
-  void after_sync(std::function<void()> task) { waiting_.emplace_back(kOpenEntry, std::move(task)), name_entry(); }
+  void after_sync(std::function<void()> task) {
+    waiting_.emplace_back(kOpenEntry, std::move(task));
+    name_entry();
+  }
   /// Ends the journal of the last checkpoint, and returns where that of the next one begins.
   std::optional<uint64_t> cut();
   /// Writes the notes if there are many, and tells whether it is time for a checkpoint.

@@ -108,7 +108,8 @@ void ReadTrail::load(StateReader& in, const Partitions& partitions, bool other_r
       PartitionTrail& trail = inputs_[i].partitions[p].trail;
       if (stored) trail.start = in.i64();
       for (uint64_t left = stored ? in.count(2) : 0, offset = 0, time_ms = 0; left > 0; --left) {
-        offset += in.count(0), time_ms += in.count(0);
+        offset += in.count(0);
+        time_ms += in.count(0);
         trail.marks.push_back({static_cast<Offset>(offset), static_cast<int64_t>(time_ms)});
       }
       const PartitionProgress& at = partitions[i][p];

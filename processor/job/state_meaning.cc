@@ -52,7 +52,8 @@ class PartDescriber {
     if (detail_ == Detail::type) return (*this)(e->type);
     if (detail_ == Detail::column_meanings && e->op == Op::column) return columns_[static_cast<size_t>(e->column)];
     Expr own = *e;
-    own.height = 0, own.parts = 0;
+    own.height = 0;
+    own.parts = 0;
     return (*this)("expression", own, may_read_time_zone(own) ? zone_ : "");
   }
 
@@ -98,8 +99,11 @@ class PartDescriber {
 
 /// The options of a table that decide what the bytes of a record mean.
 Table record_options_of(Table table) {
-  table.name.clear(), table.topic.clear(), table.columns.clear();
-  table.time_column = -1, table.time = table.watermark = nullptr;
+  table.name.clear();
+  table.topic.clear();
+  table.columns.clear();
+  table.time_column = -1;
+  table.time = table.watermark = nullptr;
   table.source = {};
   table.outside.reset();
   if (auto* json = std::get_if<JsonFormat>(&table.format)) json->plain_events = json->schema_included = false;
@@ -126,7 +130,10 @@ std::vector<int> strip_numbers(Step& step) {
     step.metadata.clear();  // a column's meaning tells whether it is one of these
     step.memory = {};
   }
-  if constexpr (std::is_same_v<Step, WindowJoinNode>) take(step.window[0], 0), take(step.window[1], step.left_columns);
+  if constexpr (std::is_same_v<Step, WindowJoinNode>) {
+    take(step.window[0], 0);
+    take(step.window[1], step.left_columns);
+  }
   if constexpr (std::is_same_v<Step, WindowRankNode>)
     if (step.windowed) take(step.window, 0);
   if constexpr (std::is_same_v<Step, WindowAggregateNode>) {
@@ -177,10 +184,17 @@ class PlanDescriber {
   /// The job without what is described elsewhere or has no bearing on the state.
   CompiledJob other_settings() const {
     CompiledJob rest = job_;
-    rest.sql.clear(), rest.name.clear(), rest.settings.clear(), rest.zone.reset();
-    rest.inputs.clear(), rest.nodes.clear(), rest.outputs.clear();
+    rest.sql.clear();
+    rest.name.clear();
+    rest.settings.clear();
+    rest.zone.reset();
+    rest.inputs.clear();
+    rest.nodes.clear();
+    rest.outputs.clear();
     rest.checkpoint_interval_ms = rest.state_bytes_max = rest.early_fire_ms = 0;
-    rest.dialect = {}, rest.released = false, rest.warnings.clear();
+    rest.dialect = {};
+    rest.released = false;
+    rest.warnings.clear();
     return rest;
   }
 
@@ -216,7 +230,8 @@ class PlanDescriber {
       if (own.computed) continue;
       const size_t number = parent == 0 ? f : static_cast<size_t>(own.number);
       const bool in_record = own.metadata == Metadata::none;
-      own.fields.clear(), own.number = -1;
+      own.fields.clear();
+      own.number = -1;
       flow.columns[number] = of_("field", parent, own, by_name || !in_record ? 0 : ++position);
       name_fields(fields[f].fields, flow.columns[number], by_name, flow);
     }
@@ -319,8 +334,12 @@ class PlanDescriber {
     std::vector<Meaning> named, kept;
     for (int column : strip_numbers(step)) named.push_back(flow.columns[static_cast<size_t>(column)]);
     std::vector<std::pair<bool, Type>> kept_types;
-    for (size_t c = 0; c < passed; ++c)
-      if (node.needed[c]) kept.push_back(flow.columns[c]), kept_types.emplace_back(c < left, node.types[c]);
+    for (size_t c = 0; c < passed; ++c) {
+      if (node.needed[c]) {
+        kept.push_back(flow.columns[c]);
+        kept_types.emplace_back(c < left, node.types[c]);
+      }
+    }
     // Groups that never close stay in memory if their old results are needed.
     const bool off_disk = kGroups && !follows_watermarks(node) && uses_rocksdb(job_) && node.takes_back;
     StateMeaning state{.definition = layout_of_(node.step.index(), step, named.size(), off_disk),
@@ -346,7 +365,8 @@ class PlanDescriber {
   void keep(const PlanNode& node, StateMeaning state, Flow& flow) {
     state.node = flows_.size();
     state.zone = of_(zone_of_windows());
-    state.formats = flow.formats, state.rows = flow.rows;
+    state.formats = flow.formats;
+    state.rows = flow.rows;
     state.watermarks = follows_watermarks(node) ? flow.watermarks : 0;
     flow = {0, follows_watermarks(node) ? 0 : flow.watermarks, of_("state", out_.states.size()), {}};
     out_.states.push_back(std::move(state));

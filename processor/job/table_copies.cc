@@ -111,7 +111,10 @@ void TableCopies::save(const JobCore& core, PartSink& parts) {
     list.i64(table.copy->end);
     list.count(batches.size());
     for (const auto& [end, batch] : batches) list.i64(end);
-    if (read >= table.copy->end) table.copy->listing = std::string(), table.feed = nullptr;
+    if (read >= table.copy->end) {
+      table.copy->listing = std::string();
+      table.feed = nullptr;
+    }
     const std::string_view listing = table.copy->listing;
     if (!listing.empty()) list.u64(listing.size());
     parts.take(list.bytes());

@@ -73,7 +73,10 @@ void GivenValues::keep(const RowBatch& rows, KeyAges* ages) {
     const std::string& row = contents_[i];
     std::vector<Kept>& equal = kept_[row];
     if (rows.taken_back && rows.taken_back[i]) {
-      if (!equal.empty()) bytes_ -= cost(row, equal.back()), equal.pop_back();
+      if (!equal.empty()) {
+        bytes_ -= cost(row, equal.back());
+        equal.pop_back();
+      }
     } else if (bytes_ >= bytes_max_) {
       ++refused_rows_;
     } else {
@@ -98,8 +101,13 @@ void GivenValues::save(StateWriter& out) const {
   if (!memory_.keeps) return;
   out.count(kept_.size());
   for (const auto& [row, equal] : kept_) {
-    out.string(row), out.count(equal.size());
-    for (const Kept& kept : equal) out.string(kept.value), out.count(kept.number), out.may_end_part();
+    out.string(row);
+    out.count(equal.size());
+    for (const Kept& kept : equal) {
+      out.string(kept.value);
+      out.count(kept.number);
+      out.may_end_part();
+    }
   }
 }
 

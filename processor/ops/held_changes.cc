@@ -65,7 +65,10 @@ bool HeldChanges::restore(StateReader& in) {
     const Place place{in.i64(), in.i64()};
     const uint8_t taken_back = in.u8();
     const std::string_view values = in.string();
-    if (!in.ok() || !is_safe_time(place.watermark) || !codec_.valid(values)) return in.fail(), false;
+    if (!in.ok() || !is_safe_time(place.watermark) || !codec_.valid(values)) {
+      in.fail();
+      return false;
+    }
     hold(place, values, taken_back);
   }
   return in.ok();

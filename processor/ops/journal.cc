@@ -32,8 +32,10 @@ void JournalTape::note(uint64_t stream, Given given, bool numbered) {
     const auto known = last_run_.find(stream);
     last = known == last_run_.end() ? nullptr : &new_[known->second];
   }
-  if (last && last->value == given.value && (!numbered || last->number + last->rows == given.number))
-    return void(++last->rows);
+  if (last && last->value == given.value && (!numbered || last->number + last->rows == given.number)) {
+    ++last->rows;
+    return;
+  }
   last_run_[stream] = new_.size();
   new_.push_back({stream, 1, given.number, std::string(given.value)});
   new_bytes_ += sizeof(Run) + given.value.size();
@@ -50,7 +52,10 @@ namespace {
 /// Without its first `used` rows.
 void save_journal_run(const auto& run, uint64_t used, StateWriter& out) {
   stop_if_overdue();
-  out.u64(run.stream), out.count(run.rows - used), out.count(run.number + used), out.string(run.value);
+  out.u64(run.stream);
+  out.count(run.rows - used);
+  out.count(run.number + used);
+  out.string(run.value);
   out.may_end_part();
 }
 
@@ -59,9 +64,12 @@ void save_journal_run(const auto& run, uint64_t used, StateWriter& out) {
 void Journal::take_entry(StateWriter& out) {
   out.count(tapes_.size());
   for (JournalTape& tape : tapes_) {
-    out.count(tape.next_number), out.count(tape.new_.size());
+    out.count(tape.next_number);
+    out.count(tape.new_.size());
     for (const JournalTape::Run& run : tape.new_) save_journal_run(run, 0, out);
-    tape.new_.clear(), tape.last_run_.clear(), tape.new_bytes_ = 0;
+    tape.new_.clear();
+    tape.last_run_.clear();
+    tape.new_bytes_ = 0;
   }
 }
 
@@ -72,7 +80,8 @@ void Journal::save(StateWriter& out) const {
   for (const JournalTape& tape : tapes_) {
     size_t runs = 0;
     for (const auto& [id, stream] : tape.old_) runs += stream.runs.size() - stream.next.run;
-    out.count(tape.next_number), out.count(runs);
+    out.count(tape.next_number);
+    out.count(runs);
     for (const auto& [id, stream] : tape.old_)
       for (size_t r = stream.next.run; r < stream.runs.size(); ++r)
         save_journal_run(stream.runs[r], r == stream.next.run ? stream.next.row : 0, out);
@@ -93,7 +102,10 @@ void Journal::load(StateReader& in) {
 }
 
 void Journal::forget() {
-  for (JournalTape& tape : tapes_) tape.old_.clear(), tape.ahead_.clear();
+  for (JournalTape& tape : tapes_) {
+    tape.old_.clear();
+    tape.ahead_.clear();
+  }
 }
 
 }  // namespace weir::processor

@@ -86,7 +86,10 @@ void KnownRows::checkpoint(StateWriter& out) const {
   for (const auto& [key, equal] : rows_) {
     out.string(key);
     out.count(equal.size());
-    for (const std::string& values : equal) out.string(values), out.may_end_part();
+    for (const std::string& values : equal) {
+      out.string(values);
+      out.may_end_part();
+    }
   }
 }
 
@@ -96,7 +99,10 @@ bool KnownRows::restore(StateReader& in) {
     const std::string key(in.string());
     for (uint64_t equal = in.count(1); equal > 0 && in.ok(); --equal) {
       const std::string_view values = in.string();
-      if (!in.ok() || !codec_.valid(values)) return in.fail(), false;
+      if (!in.ok() || !codec_.valid(values)) {
+        in.fail();
+        return false;
+      }
       if (!memory_.keeps_rows) continue;
       bytes_ += cost(key, values);
       rows_[key].emplace_back(values);

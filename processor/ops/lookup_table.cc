@@ -32,24 +32,32 @@ Status LookupTable::fetch(const std::vector<const std::string*>& keys) {
   for (const std::string* key : keys) {
     const auto [answer, is_new] = answers_.try_emplace(*key);
     if (!is_new) continue;
-    if (const std::string* known = cached(*key, began))
-      answer->second = *known, ++stats_.cache_hits;
-    else
+    if (const std::string* known = cached(*key, began)) {
+      answer->second = *known;
+      ++stats_.cache_hits;
+    } else {
       unknown.push_back(*key);
+    }
     answer_bytes_ += lookup_cost(*key, answer->second);
   }
   if (unknown.empty()) return {};
   std::vector<std::string> missing = unknown;
   for (int64_t attempt = 0; attempt <= step_.retries && !missing.empty(); ++attempt) {
     if (attempt > 0)
-      ask_outside(service::JobWait::of(service::WaitKind::lookup_retry, step_.table->name),
-                  [this] { return pause_step(std::chrono::milliseconds(step_.retry_delay_ms)), Status(); });
-    if (Status asked = ask(missing); !asked) return end_round(), asked;
+      ask_outside(service::JobWait::of(service::WaitKind::lookup_retry, step_.table->name), [this] {
+        pause_step(std::chrono::milliseconds(step_.retry_delay_ms));
+        return Status();
+      });
+    if (Status asked = ask(missing); !asked) {
+      end_round();
+      return asked;
+    }
     std::erase_if(missing, [&](const std::string& key) { return !matches(key).empty(); });
   }
   const WallMillis now = clock_();
-  stats_.keys += std::ssize(unknown), stats_.misses += std::ssize(missing),
-      stats_.wait_ms += std::max<int64_t>(0, now - began);
+  stats_.keys += std::ssize(unknown);
+  stats_.misses += std::ssize(missing);
+  stats_.wait_ms += std::max<int64_t>(0, now - began);
   for (const std::string& key : unknown) remember(key, now);
   return {};
 }
@@ -65,7 +73,8 @@ Status LookupTable::ask(const std::vector<std::string>& keys) {
   StateWriter match;
   Status asked = database_->look_up(names, keys, [&](size_t key, std::string_view row) -> Status {
     stop_if_overdue();
-    decoder_.clear(), match.clear();
+    decoder_.clear();
+    match.clear();
     if (decoder_.decode(row, row.size(), 0) != TableReader::Outcome::decoded)
       return Error(ErrorCode::invalid_record, "job", "a row does not fit the declared columns: " + decoder_.failure());
     match.string(codec_.encode(values, 0, scratch));
@@ -88,8 +97,10 @@ const std::string* LookupTable::cached(const std::string& key, WallMillis now) {
   const auto is_over = [&](WallMillis since, int64_t limit) {
     return limit > 0 && (now < since || now - since >= limit);
   };
-  if (is_over(entry->written, limits_->after_write_ms) || is_over(entry->read, limits_->after_access_ms))
-    return evict(entry), nullptr;
+  if (is_over(entry->written, limits_->after_write_ms) || is_over(entry->read, limits_->after_access_ms)) {
+    evict(entry);
+    return nullptr;
+  }
   entry->read = now;
   by_use_.splice(by_use_.end(), by_use_, entry);
   return &entry->matches;

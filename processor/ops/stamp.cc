@@ -31,7 +31,8 @@ void Stamp::prepare(int /*port*/, const RowBatch& rows, EvalContext& context) {
     const GivenValues::Given& given = given_.of(i);
     Value value;
     if (given.value.size() == sizeof value) std::memcpy(&value, given.value.data(), sizeof value);
-    columns_[0].ints[i] = value.time, columns_[1].ints[i] = value.seed;
+    columns_[0].ints[i] = value.time;
+    columns_[1].ints[i] = value.seed;
     columns_[2].ints[i] = static_cast<int64_t>(given.number);
   });
   out_ = rows;

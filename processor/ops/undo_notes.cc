@@ -51,8 +51,10 @@ void UndoNotes::undo(const std::function<void(std::string_view, Value)>& write) 
     stop_if_overdue();
     if (*keys_.state(k) == 0) write(keys_.key(keys_.state(k)), loaded_[k]);
   }
-  loaded_.clear(), loaded_.shrink_to_fit();
-  keys_.clear(), key_bytes_ = 0;
+  loaded_.clear();
+  loaded_.shrink_to_fit();
+  keys_.clear();
+  key_bytes_ = 0;
 }
 
 }  // namespace weir::processor

@@ -20,7 +20,10 @@ const Vector* UnseenRow::value_of(Evaluator& evaluator, EvalContext& context) co
   context.watermark_before = nullptr;
   const Vector& value = evaluator.eval(columns, kOnly, context);
   if (!context.failed) return &value;
-  if (context.failed_row != kNoRow) context.failed = false, context.failure.clear();
+  if (context.failed_row != kNoRow) {
+    context.failed = false;
+    context.failure.clear();
+  }
   return nullptr;
 }
 

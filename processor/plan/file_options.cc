@@ -76,9 +76,12 @@ Status read_time_extractor(const Table& table, FileOptions& out) {
     int& column = out.time_pattern.emplace_back(rest.substr(0, at), -1).second;
     rest.remove_prefix(at + 1);
     size_t longest = 0;
-    for (size_t c = 0; c < table.partition_columns.size(); ++c)
-      if (const std::string& name = table.partition_columns[c]; rest.starts_with(name) && name.size() > longest)
-        column = static_cast<int>(c), longest = name.size();
+    for (size_t c = 0; c < table.partition_columns.size(); ++c) {
+      if (const std::string& name = table.partition_columns[c]; rest.starts_with(name) && name.size() > longest) {
+        column = static_cast<int>(c);
+        longest = name.size();
+      }
+    }
     if (column < 0)
       return bad_file_option(pattern, "needs a column of PARTITIONED BY after each `$`, as in '$dt $hour:00:00'");
     rest.remove_prefix(longest);

@@ -35,16 +35,20 @@ RowFlow flow_behind(const PlanNode& node, const std::vector<RowFlow>& flows, boo
   int64_t all_ways = 0;
   for (const int input : node.inputs) {
     const RowFlow& in = flows[static_cast<size_t>(input)];
-    out.changes |= in.changes, out.unordered |= in.unordered;
+    out.changes |= in.changes;
+    out.unordered |= in.unordered;
     for (const int lane : in.lanes) lanes_meet |= keeps_lanes(node) && !out.lanes.insert(lane).second;
     out.shifts.push_back(std::min(all_ways, kLaneWaysMax) << kLaneWayBit);
-    all_ways += in.ways, out.ways = std::max(out.ways, in.ways);
+    all_ways += in.ways;
+    out.ways = std::max(out.ways, in.ways);
     out.mixed |= in.mixed;
   }
-  if (lanes_meet && may_shift && all_ways <= kLaneWaysMax)
+  if (lanes_meet && may_shift && all_ways <= kLaneWaysMax) {
     out.ways = all_ways;
-  else
-    out.shifts.clear(), out.mixed |= lanes_meet;
+  } else {
+    out.shifts.clear();
+    out.mixed |= lanes_meet;
+  }
   out.unordered |= out.mixed;
   out.mixed &= keeps_lanes(node);
   const auto* groups = node.as<WindowAggregateNode>();

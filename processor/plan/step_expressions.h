@@ -12,7 +12,10 @@ inline std::vector<ExprPtr*> step_expressions(PlanNode& node, size_t port) {
     for (ExprPtr& e : list) out.push_back(&e);
   };
   const auto collect = [&](auto& step) {
-    if constexpr (requires { step.where; }) out.push_back(&step.where), add(step.columns);
+    if constexpr (requires { step.where; }) {
+      out.push_back(&step.where);
+      add(step.columns);
+    }
     if constexpr (requires { step.collection; }) out.push_back(&step.collection);
     if constexpr (requires { step.partition_by; }) add(step.partition_by);
     if constexpr (requires { step.values; }) add(step.values);

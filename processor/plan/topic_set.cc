@@ -46,10 +46,12 @@ std::vector<std::string> topics_among(const Table& table, std::vector<std::strin
 std::string topic_prefix(const Table& table) {
   constexpr int kNameBytes = 256;
   std::string first, last;
-  if (const std::vector<std::string> names = named_topics(table); !names.empty())
-    first = names.front(), last = names.back();
-  else if (!RE2(table.topic, RE2::Quiet).PossibleMatchRange(&first, &last, kNameBytes))
+  if (const std::vector<std::string> names = named_topics(table); !names.empty()) {
+    first = names.front();
+    last = names.back();
+  } else if (!RE2(table.topic, RE2::Quiet).PossibleMatchRange(&first, &last, kNameBytes)) {
     return {};
+  }
   return {first.begin(), std::ranges::mismatch(first, last).in1};
 }
 

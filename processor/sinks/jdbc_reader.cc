@@ -157,7 +157,10 @@ class JdbcReader final : public DatabaseReader {
   Status append_cell(std::string& row, size_t c, const Cell& cell) {
     const Type type = declared_[c].column->type;
     row += fields_[c].label;
-    if (!cell) return row += "null", Status();
+    if (!cell) {
+      row += "null";
+      return Status();
+    }
     if (row.size() + cell->size() > kReadRowBytesMax)
       return Error(ErrorCode::invalid_config, "job", "a row has more than 16 MiB; leave its large columns out");
     if (type.kind == TypeKind::array ? append_array(row, fields_[c], *cell) : append_value(row, fields_[c], *cell))

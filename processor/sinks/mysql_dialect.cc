@@ -105,7 +105,10 @@ class MysqlDialect final : public JdbcDialect {
 
   Status add(std::string& list, const TypedRow& row, bool deletes) override {
     if (!list.empty()) list += deletes ? " OR " : ",";
-    if (deletes) return list += has_key(row, true), Status();
+    if (deletes) {
+      list += has_key(row, true);
+      return Status();
+    }
     for (const TypedValue& v : row.values()) {
       if (!v.is_null() && v.type().is_float() && !std::isfinite(v.vector.reals[0]))
         return Error(ErrorCode::invalid_record, system, "column `" + v.name + "` cannot hold " + v.text());

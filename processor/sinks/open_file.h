@@ -44,7 +44,10 @@ class OpenFile {
     while (!bytes.empty()) {
       const ssize_t n = ::pwrite(descriptor_, bytes.data(), bytes.size(), position);
       if (n < 0 && errno != EINTR) return false;
-      if (n > 0) position += n, bytes.remove_prefix(static_cast<size_t>(n));
+      if (n > 0) {
+        position += n;
+        bytes.remove_prefix(static_cast<size_t>(n));
+      }
     }
     return true;
   }

@@ -137,8 +137,12 @@ Status PostgresConnection::open(std::stop_token stop) {
     return Error(ErrorCode::unsupported, "PostgreSQL", "libpq.so.5 is missing on this node: install libpq5");
   TRY_ASSIGN(const Parameters all, parameters());
   std::vector<const char*> names, values;
-  for (const auto& [name, value] : all)
-    if (!value.empty()) names.push_back(name), values.push_back(value.c_str());
+  for (const auto& [name, value] : all) {
+    if (!value.empty()) {
+      names.push_back(name);
+      values.push_back(value.c_str());
+    }
+  }
   names.push_back(nullptr);
   values.push_back(nullptr);
   connection_ = pq_->PQconnectdbParams(names.data(), values.data(), 1);
@@ -223,7 +227,10 @@ Result<int64_t> PostgresConnection::exchange(const std::string& statement, const
       cells.clear();
       for (int c = 0; c < pq_->PQnfields(result.get()); ++c)
         cells.push_back(pq_->PQgetisnull(result.get(), r, c) ? Cell() : pq_->PQgetvalue(result.get(), r, c));
-      if (const Status taken = take(cells); !taken) return close(), taken.error();
+      if (const Status taken = take(cells); !taken) {
+        close();
+        return taken.error();
+      }
     }
     changed = parse_int(pq_->PQcmdTuples(result.get())).value_or(0);
   }

@@ -10,7 +10,10 @@ namespace {
 bool is_date_or_time(Type type) { return type.kind == TypeKind::date || type.kind == TypeKind::time; }
 
 bool is_corrected_cast(Type from, Type to) {
-  if (from.is_collection()) from = from.element_type(), to = to.element_type();
+  if (from.is_collection()) {
+    from = from.element_type();
+    to = to.element_type();
+  }
   return (from.is_text() && is_date_or_time(to)) || (from.kind == TypeKind::float_ && to.is_decimal());
 }
 

@@ -100,7 +100,8 @@ Result<Relation> bind_lookup_join(const ast::Join& join, const ast::Expr* where,
                      "others as of an event time, or without FOR SYSTEM_TIME AS OF");
   TRY(require_journal(left.dialect, join.at, "a lookup join"));
   const auto read = std::make_shared<Table>(*table);
-  read->upsert = false, read->key_format.reset();  // these are for writing
+  read->upsert = false;
+  read->key_format.reset();  // these are for writing
   if (read->has_files()) plan_file_records(*read);
   LookupNode step{read, join.kind == ast::JoinKind::left};
   TRY(apply_lookup_hint(join.with->lookup_hint, step));

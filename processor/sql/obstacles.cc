@@ -154,8 +154,12 @@ std::vector<Error> find_obstacles(std::string_view script) {
     std::vector<Parser::Piece> pieces = parser.pieces();
     for (const Error& cut : cuts) {
       const std::optional<Position> at = position_of(cut);
-      for (Parser::Piece& piece : pieces)
-        if (piece.tokens.back().at == at) piece.status = cut, piece.statements.clear();
+      for (Parser::Piece& piece : pieces) {
+        if (piece.tokens.back().at == at) {
+          piece.status = cut;
+          piece.statements.clear();
+        }
+      }
     }
     return ObstacleFinder().run(pieces);
   });

@@ -31,7 +31,8 @@ std::vector<StatementText> statement_texts(std::string_view script, const std::v
     if (!tokens[t].is(";") && tokens[t].kind != TokenKind::end) continue;
     const size_t end = lines[static_cast<size_t>(tokens[t].at.line - 1)] + static_cast<size_t>(tokens[t].at.column);
     out.push_back({kind_of_statement(tokens[first]), script.substr(from, end - from)});
-    first = t + 1, from = end;
+    first = t + 1;
+    from = end;
   }
   return out;
 }

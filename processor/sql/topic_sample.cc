@@ -176,7 +176,8 @@ void TopicSample::use_schemas(const SchemaColumns& values, SchemaColumns keys) {
   top_.parts.clear();
   for (const auto& [name, type] : values.columns)
     top_.parts.push_back({.name = name.empty() ? "value" : name, .type = type});
-  only_objects_ = true, has_blanks_ = false;
+  only_objects_ = true;
+  has_blanks_ = false;
   format_ = values.format;
   schema_option_ = schema_option("value", values);
   keys_ = std::move(keys);

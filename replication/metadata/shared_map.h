@@ -34,7 +34,10 @@ class SharedMap {
     reference operator*() const { return (**chunk_)[at_]; }
     pointer operator->() const { return &**this; }
     const_iterator& operator++() {
-      if (++at_ == (*chunk_)->size()) ++chunk_, at_ = 0;
+      if (++at_ == (*chunk_)->size()) {
+        ++chunk_;
+        at_ = 0;
+      }
       return *this;
     }
     const_iterator operator++(int) { return std::exchange(*this, std::next(*this)); }
@@ -72,7 +75,10 @@ class SharedMap {
     Chunk& chunk = own(c);
     const auto place = place_in(chunk, key);
     if (place != chunk.end() && place->first == key) return place->second;
-    if (chunk.size() < kChunkMax) return ++size_, chunk.emplace(place, key, Value())->second;
+    if (chunk.size() < kChunkMax) {
+      ++size_;
+      return chunk.emplace(place, key, Value())->second;
+    }
     chunks_.insert(chunks_.begin() + c + 1, std::make_shared<Chunk>(chunk.begin() + kChunkMax / 2, chunk.end()));
     chunk.resize(kChunkMax / 2);
     return (*this)[key];

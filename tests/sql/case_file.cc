@@ -51,7 +51,8 @@ CaseFile parse_case_file(std::istream& in) {
   std::string* text = nullptr;
   for (std::string line; std::getline(in, line);) {
     if (line.starts_with("#")) {
-      lines = nullptr, text = nullptr;
+      lines = nullptr;
+      text = nullptr;
       std::istringstream words(line);
       std::string word, name;
       words >> word >> name;

@@ -67,7 +67,10 @@ void print_plan_notes(const MoveArgs& args, const moves::Plan& plan) {
       print_hint(fmt::format(
           "Node {0} is down, so it keeps its replicas and gets none; if it is lost, run `weir node drain {0}`.",
           node.id));
-    if (node.up && !node.drained) least = std::min(least, replicas), most = std::max(most, replicas);
+    if (node.up && !node.drained) {
+      least = std::min(least, replicas);
+      most = std::max(most, replicas);
+    }
   }
   if (most - least > 1)
     print_hint(args.node ? "The other nodes remain uneven; `weir balance` evens them out as far as racks allow."
@@ -120,7 +123,10 @@ Result<moves::Layout> watch_moves(client::Client& client, const MoveArgs& args) 
     const auto now = steady_clock::now();
     int64_t left = 0;
     for (const moves::Move& move : under_way) left += move.bytes_left;
-    if (left < least_left) least_left = left, shrunk_at = now;
+    if (left < least_left) {
+      least_left = left;
+      shrunk_at = now;
+    }
     std::string text = progress_text(under_way, layout.throttle);
     if (under_way.empty() || std::ranges::any_of(under_way, &std::string::empty, &moves::Move::waits_for)) {
       able_at = now;

@@ -22,7 +22,11 @@ void Progress::show(const std::string& line) {
 }
 
 void Progress::show(std::string_view step, int64_t done, int64_t total, int64_t bytes) {
-  if (step != step_) step_ = step, step_began_ms_ = mono_clock_ms(), bytes_before_ = bytes;
+  if (step != step_) {
+    step_ = step;
+    step_began_ms_ = mono_clock_ms();
+    bytes_before_ = bytes;
+  }
   std::string line(step);
   if (total > 0) line += fmt::format(": {}%", static_cast<int>(std::clamp(100.0 * done / total, 0.0, 100.0)));
   if (bytes > 0) line += (total > 0 ? ", " : ": ") + size_text(bytes);

@@ -103,8 +103,10 @@ Status show_schema(const SchemaArgs& args, const schema::RegistryClient& registr
                                : subject_version(registry, args.subject, args.version.empty() ? "latest" : args.version,
                                                  args.deleted_query()));
   version.id = args.id.value_or(version.id);
-  if (JsonWriter w; args.cluster.json)
-    return args.report(begin_version(w, version).field("schema", version.schema), ""), Status();
+  if (JsonWriter w; args.cluster.json) {
+    args.report(begin_version(w, version).field("schema", version.schema), "");
+    return Status();
+  }
   std::string text = schema_listing(version);
   if (::isatty(STDOUT_FILENO)) {
     text = printable(
@@ -288,7 +290,10 @@ void add_schema(Command& app) {
                                                                                         : "expected a number or latest";
     });
   };
-  const auto in_capitals = [](std::string& text) { return text = ascii_upper(text), std::string(); };
+  const auto in_capitals = [](std::string& text) {
+    text = ascii_upper(text);
+    return std::string();
+  };
 
   auto* listed = add("ls", "List the subjects with their latest versions", list_schemas,
                      "List the versions of this subject");

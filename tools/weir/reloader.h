@@ -19,7 +19,10 @@ class Reloader final : public service::Service {
 
   void add_routes(service::RouteTable& routes) override;
   void start() override { serving_ = true; }
-  void stop(std::function<void()> done) override { serving_ = false, done(); }
+  void stop(std::function<void()> done) override {
+    serving_ = false;
+    done();
+  }
 
   /// Logs the outcome. A part that fails keeps no other from being reloaded.
   void reload(const service::Respond& respond);

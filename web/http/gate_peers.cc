@@ -36,7 +36,10 @@ std::string token_proof(const WebOptions& options, const std::string& digest) {
 
 service::Route Gate::share_sessions(BrokerId node, CallNode call) {
   loop_->post([weak = weak_from_this(), node, call = std::move(call)] {
-    if (const auto gate = weak.lock()) gate->node_ = node, gate->call_node_ = call;
+    if (const auto gate = weak.lock()) {
+      gate->node_ = node;
+      gate->call_node_ = call;
+    }
   });
   const auto handle = [loop = loop_, weak = weak_from_this()](const service::Request& request,
                                                               const service::Respond& respond) {

@@ -62,7 +62,10 @@ void BackupBarrier::ask_all(Request request, int8_t step, const Reply<Response>&
         one = Response{error_number(ErrorCode::request_timed_out),
                        fmt::format("node {} does not answer: {}", node, one.error().message())};
       }
-      if (part->error_code == 0) part->error_code = one->error_code, part->error_message = one->error_message;
+      if (part->error_code == 0) {
+        part->error_code = one->error_code;
+        part->error_message = one->error_message;
+      }
       part->next_producer_id = std::max(part->next_producer_id, one->next_producer_id);
       std::ranges::move(one->partitions, std::back_inserter(part->partitions));
       part.done();

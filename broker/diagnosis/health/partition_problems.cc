@@ -67,7 +67,8 @@ void add_moves(const Facts& f, ProblemList& out) {
     if (!p.move) continue;
     moving.push_back(&p);
     const auto weight = static_cast<double>(p.size_bytes.value_or(0) + 1);
-    size += weight, copied += weight * p.move->progress.value_or(0);
+    size += weight;
+    copied += weight * p.move->progress.value_or(0);
     copying += p.isr.size() >= p.move->from.size() && p.isr.size() < p.replicas.size();
   }
   if (moving.empty()) return;
@@ -127,8 +128,10 @@ void add_skew(const Facts& f, ProblemList& out) {
   for (auto first = all.begin(), end = first; first != all.end(); first = end) {
     double sum = 0;
     bool known = true;
-    for (; end != all.end() && end->topic == first->topic; ++end)
-      sum += static_cast<double>(records(*end)), known &= end->log_end.has_value();
+    for (; end != all.end() && end->topic == first->topic; ++end) {
+      sum += static_cast<double>(records(*end));
+      known &= end->log_end.has_value();
+    }
     if (!known || end - first < kPartitionsMin || sum < kRecordsMin || is_unlisted_topic(first->topic)) continue;
     const PartitionView& most = *std::ranges::max_element(first, end, {}, records);
     const auto percent = static_cast<int64_t>(100 * static_cast<double>(records(most)) / sum);

@@ -27,8 +27,10 @@ void follow(ResourceTrends::Trend& t) {
   const int64_t before = t.samples[0].empty() ? 0 : t.samples[0].back();
   if (t.looks - t.peak_look > kPeakLooks) t.peak = 0;
   // A peak at which the resource was nearly gone is no usual level.
-  if (before - used > limit / 100 && percent_of(before, limit) < kNearlyFullPercent)
-    t.peak = before + (before - used) / 4, t.peak_look = t.looks;
+  if (before - used > limit / 100 && percent_of(before, limit) < kNearlyFullPercent) {
+    t.peak = before + (before - used) / 4;
+    t.peak_look = t.looks;
+  }
   // A problem ends only when the end is twice as far away, so that it does not flap.
   const bool ran_out = std::exchange(t.runs_out, false);
   const double horizon = (used >= limit / 2 ? kHorizonSteps : kShortHorizonSteps) * (ran_out ? 2 : 1);

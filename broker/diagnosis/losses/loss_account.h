@@ -23,7 +23,10 @@ struct LossAccount {
     int32_t severity = 0;
 
     bool is_open(WallMillis now) const { return mark > acknowledged_mark && (severity > 0 || now - kFadeMs < grew_ms); }
-    void acknowledge() { acknowledged_mark = mark, acknowledged_total = total; }
+    void acknowledge() {
+      acknowledged_mark = mark;
+      acknowledged_total = total;
+    }
     /// What it had lost is back. If it reports a loss again, that counts under its name with a `+` appended.
     void withdraw() {
       mark = kWithdrawn;

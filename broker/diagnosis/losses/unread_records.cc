@@ -33,7 +33,10 @@ void UnreadRecords::look(Look next) {
   }
   if (next_ >= *at.log_start && at.lag_ms) {
     record_seen_ = *at.lag_ms > 0;
-    if (!record_seen_) next_ = std::max(next_, *at.log_end), waits_since_ms_ = next.time_ms;
+    if (!record_seen_) {
+      next_ = std::max(next_, *at.log_end);
+      waits_since_ms_ = next.time_ms;
+    }
   }
   lags_ |= next.time_ms - at.lag_ms.value_or(0) < next.committed_ms - kReaderLagsMs;
   if (next.time_ms - std::min(next.committed_ms, waits_since_ms_) >= kReaderAwayMs) stopped_at_ = *at.committed;
@@ -55,7 +58,8 @@ void UnreadRecords::judge(const RemovedOffsets& removed, WallMillis acknowledged
     const RemovedOffsets::Span& gone = expired ? removed.expired : removed.deleted;
     const Cause cause = !expired ? Cause::request : unused ? Cause::retention_unused : Cause::retention;
     const auto add = [&](Offset from, Offset end) {
-      from = std::max(from, gone.from), end = std::min(end, gone.end);
+      from = std::max(from, gone.from);
+      end = std::min(end, gone.end);
       // A single offset may be the marker after the last record that the group has read.
       if (end - from > (record_seen_ ? 0 : 1)) out.push_back(loss(cause, from, end));
     };

@@ -33,7 +33,8 @@ void ChangeLog::put(ReplicaFigures replica) {
   lists_.replicas.put(changes_[last_].replica = std::make_shared<const ReplicaFigures>(std::move(replica)));
   if (removals_ <= kRemovalsKept) return;
   std::erase_if(changes_, [](const auto& c) { return c.second.replica && c.second.replica->removed; });
-  removals_ = 0, ++id_;  // so all readers start over
+  removals_ = 0;
+  ++id_;  // All readers start over.
 }
 
 void ChangeLog::put(NodeState::Part part) {
@@ -65,9 +66,13 @@ void ChangeLog::add_all(NodeState& out) const {
     std::ranges::copy(part->share_offsets, std::back_inserter(out.share_offsets));
     std::ranges::copy(part->findings, std::back_inserter(out.findings));
   }
-  for (NodeState::GroupState& g : out.groups)
-    for (const auto& b : std::ranges::equal_range(out.backlogs, g.group_id, {}, &NodeState::Backlog::group_id))
-      g.backlog = b.kind, g.backlog_since_ms = b.since_ms, g.backlog_age_ms = b.age_ms;
+  for (NodeState::GroupState& g : out.groups) {
+    for (const auto& b : std::ranges::equal_range(out.backlogs, g.group_id, {}, &NodeState::Backlog::group_id)) {
+      g.backlog = b.kind;
+      g.backlog_since_ms = b.since_ms;
+      g.backlog_age_ms = b.age_ms;
+    }
+  }
   out.backlogs.clear();
 }
 

@@ -58,7 +58,8 @@ service::MoveView move_of(const service::PartitionView& p, const replication::Pa
   }
   if (!p.log_end) return move;
   const auto records = static_cast<double>(std::max<int64_t>(1, *p.log_end - *p.log_start));
-  move.progress = 1, move.bytes_left = 0;
+  move.progress = 1;
+  move.bytes_left = 0;
   for (const service::ReplicaView& r : p.replica_states) {
     if (r.in_sync || std::ranges::count(image.adding_replicas, r.broker) == 0) continue;
     const double copied = std::clamp(static_cast<double>(r.log_end.value_or(0) - *p.log_start) / records, 0.0, 1.0);
@@ -158,7 +159,10 @@ service::QuorumView ClusterViews::quorum(const ClusterSnapshot& cluster) const {
     out.voters.clear();
     for (const auto& r : heard->second.state->quorum) {
       auto& voter = out.voters.emplace_back(service::QuorumVoterView{.id = r.id, .observer = !r.voter});
-      if (r.log_end != kNoOffset) voter.log_end_offset = r.log_end, voter.lag = r.lag;
+      if (r.log_end != kNoOffset) {
+        voter.log_end_offset = r.log_end;
+        voter.lag = r.lag;
+      }
       if (r.caught_up_ago_ms >= 0) voter.last_caught_up_ms = node_.runtime.wall_now() - r.caught_up_ago_ms;
     }
   }
@@ -174,13 +178,17 @@ void ClusterViews::fill(service::ClusterView& view, const ClusterSnapshot& clust
   view.topics = placed.topics;
   for (service::NodeView& n : view.nodes) {
     const ImageSummary::Load load = placed.load_of(n.id);
-    n.leaders = load.leaders, n.replicas = load.replicas;
+    n.leaders = load.leaders;
+    n.replicas = load.replicas;
     if (const auto heard = cluster.nodes.find(n.id); heard != cluster.nodes.end() && n.alive)
       add_own_figures(n, heard->second, *cluster.image);
   }
   const auto add = [&](const replication::TopicImage& topic) {
     TopicPartition tp{topic.name, 0};
-    for (const auto& p : topic.partitions) view.partitions.push_back(partition_view(cluster, tp, p)), ++tp.partition;
+    for (const auto& p : topic.partitions) {
+      view.partitions.push_back(partition_view(cluster, tp, p));
+      ++tp.partition;
+    }
   };
   if (wanted == Partitions::all || std::ranges::any_of(view.nodes, service::is_silent)) {
     view.partitions.reserve(placed.partitions);

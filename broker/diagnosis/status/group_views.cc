@@ -49,12 +49,17 @@ void add_group_offsets(const ClusterSnapshot& cluster, const NodeState::GroupSta
   for (PartitionId p = 0; p < partitions; ++p) positions.try_emplace(p);
   for (const auto& [p, at] : positions) {
     service::GroupOffsetView& o = out.offsets.emplace_back();
-    o.topic = name, o.partition = p, o.copied = copied;
+    o.topic = name;
+    o.partition = p;
+    o.copied = copied;
     if (at.member) o.member_id = at.member->member_id;
-    o.committed = at.committed, o.committed_ms = at.committed_ms;
+    o.committed = at.committed;
+    o.committed_ms = at.committed_ms;
     const BrokerId leader = p >= 0 && p < partitions ? topic->partitions[static_cast<size_t>(p)].leader : kNoBroker;
     if (const auto* led = cluster.led(name, p, leader); led && led->high_watermark != kNoOffset) {
-      o.log_start = led->log_start, o.log_end = led->high_watermark, o.last_stable = cluster.last_stable(*led, leader);
+      o.log_start = led->log_start;
+      o.log_end = led->high_watermark;
+      o.last_stable = cluster.last_stable(*led, leader);
       o.fetches_known = led->knows_readers;
       o.retention_ms = led->retention_ms;
       // Flink's results count only once it commits.

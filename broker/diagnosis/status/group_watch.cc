@@ -64,13 +64,17 @@ void GroupWatch::read(const LagTimes::Read& wanted, const std::function<void()>&
 void GroupWatch::finish() {
   node_.runtime.disarm(late_);
   waiting_.renew();
-  work_.make<Verdicts>([this, read = std::exchange(arrived_, {})] { return lag_times_.take(read), judge(); },
-                       [this](Verdicts& made) {
-                         verdicts_.backlogs.swap(made.backlogs);
-                         next_look_ = node_.runtime.now() + (made.urgent ? kGroupsLookSoon : kGroupsLookLater);
-                         looked_(made.view);
-                         looks_.ended([&](const Done& done) { done(made.view); });
-                       });
+  work_.make<Verdicts>(
+      [this, read = std::exchange(arrived_, {})] {
+        lag_times_.take(read);
+        return judge();
+      },
+      [this](Verdicts& made) {
+        verdicts_.backlogs.swap(made.backlogs);
+        next_look_ = node_.runtime.now() + (made.urgent ? kGroupsLookSoon : kGroupsLookLater);
+        looked_(made.view);
+        looks_.ended([&](const Done& done) { done(made.view); });
+      });
 }
 
 GroupWatch::Verdicts GroupWatch::judge() {

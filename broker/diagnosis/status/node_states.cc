@@ -114,8 +114,10 @@ std::map<BrokerId, service::NodeView> NodeStates::known_nodes() const {
   std::map<BrokerId, service::NodeView> nodes;
   for (const auto& [id, broker] : node_.image().brokers) {
     service::NodeView& n = nodes[id];
-    if (!broker->listeners.empty())
-      n.host = broker->listeners[0].endpoint.host, n.port = broker->listeners[0].endpoint.port;
+    if (!broker->listeners.empty()) {
+      n.host = broker->listeners[0].endpoint.host;
+      n.port = broker->listeners[0].endpoint.port;
+    }
     n.rack = broker->rack;
     n.alive = !broker->fenced;
     n.fenced = broker->fenced;

@@ -62,8 +62,10 @@ ReplicaFigures figures_of(Services& node, replication::Partition& partition, con
   for (const auto& at : fetches.positions(node.runtime.now())) out.readers.push_back({at.client, at.first, at.next});
   out.knows_readers = view.leads && fetches.is_complete(node.runtime.now());
   if (view.leads && partition.log().config().cleanup_delete) out.retention_ms = partition.log().config().retention_ms;
-  if (const auto progress = node.logs.compaction_progress(partition.tp()))
-    out.compacted_to = progress->compacted_to, out.dirty_bytes = static_cast<int64_t>(progress->dirty_bytes);
+  if (const auto progress = node.logs.compaction_progress(partition.tp())) {
+    out.compacted_to = progress->compacted_to;
+    out.dirty_bytes = static_cast<int64_t>(progress->dirty_bytes);
+  }
   const WallMillis now = node.runtime.wall_now();
   if (before) out.usual_hold_ms = usual_hold_ms(partition, *before, view.last_stable, now);
   if (view.last_stable >= view.high_watermark) return out;
@@ -94,7 +96,8 @@ void OwnLists::tick() {
 void OwnLists::update(std::function<void()> then) {
   if (then) waiting_.push_back(std::move(then));
   if (!running_) {
-    running_ = true, ++rounds_;
+    running_ = true;
+    ++rounds_;
     if (node_.runtime.now() >= for_replicas_.rests_until) find_due_replicas();
     if (node_.runtime.now() >= for_parts_.rests_until) find_due_parts();
   }
@@ -135,10 +138,14 @@ bool OwnLists::step() {
     const size_t limit = read() + kReplicasPerSlice;
     for (; !due_parts_.empty() && read() < limit; due_parts_.pop_back()) read_part(due_parts_.back());
     for (; !due_.empty() && read() < limit; due_.pop_back()) read_replica(due_.back());
-    if (!due_.empty() || !due_parts_.empty()) return node_.runtime.arm_in(timer_, Duration{0}), true;
+    if (!due_.empty() || !due_parts_.empty()) {
+      node_.runtime.arm_in(timer_, Duration{0});
+      return true;
+    }
     running_ = false;
     due_.shrink_to_fit();
-    for_replicas_.settle(node_.runtime.now()), for_parts_.settle(node_.runtime.now());
+    for_replicas_.settle(node_.runtime.now());
+    for_parts_.settle(node_.runtime.now());
   }
   for (const auto& then : std::exchange(waiting_, {})) then();
   return false;
@@ -172,7 +179,9 @@ void OwnLists::set_rates(const TopicPartition& tp, const ReplicaFigures* before,
     const int64_t gain = window.now()[i] - window.before()[i];
     return gain > 0 ? static_cast<double>(gain) / window.seconds() : 0;
   };
-  now.records_in_rate = rate(0), now.bytes_in_rate = rate(1), now.bytes_out_rate = rate(2);
+  now.records_in_rate = rate(0);
+  now.bytes_in_rate = rate(1);
+  now.bytes_out_rate = rate(2);
 }
 
 void OwnLists::read_part(int32_t id) {

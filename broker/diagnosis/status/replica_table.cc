@@ -31,12 +31,16 @@ void ReplicaTable::put(std::shared_ptr<const ReplicaFigures> replica) {
   unshared_.set(index);
   Bucket& bucket = *buckets_[index];
   if (const auto old = bucket.find(hash, replica->topic); old != bucket.slots.end()) {
-    --size_, bytes_ -= old->replica->size_bytes, bucket.notable -= old->notable;
+    --size_;
+    bytes_ -= old->replica->size_bytes;
+    bucket.notable -= old->notable;
     bucket.slots.erase(old);
   }
   if (replica->removed) return;
   const bool notable = replica->is_notable();
-  ++size_, bytes_ += replica->size_bytes, bucket.notable += notable;
+  ++size_;
+  bytes_ += replica->size_bytes;
+  bucket.notable += notable;
   bucket.slots.insert(std::ranges::lower_bound(bucket.slots, hash, {}, &Slot::hash),
                       {hash, notable, std::move(replica)});
 }

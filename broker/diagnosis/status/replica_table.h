@@ -43,7 +43,10 @@ class ReplicaTable {
   /// Adds or replaces the replica, or erases it if it is `removed`.
   void put(std::shared_ptr<const ReplicaFigures> replica);
   /// Another thread may read it while this table changes.
-  ReplicaTable snapshot() { return unshared_.reset(), ReplicaTable(*this); }
+  ReplicaTable snapshot() {
+    unshared_.reset();
+    return ReplicaTable(*this);
+  }
 
   const ReplicaFigures* find(std::string_view topic, PartitionId partition) const;
   size_t size() const { return size_; }

@@ -71,7 +71,10 @@ class SharedRuns {
 
  private:
   void begin() {
-    if (served_.empty() && !next_.empty()) served_.swap(next_), run_();
+    if (served_.empty() && !next_.empty()) {
+      served_.swap(next_);
+      run_();
+    }
   }
 
   const std::function<void()> run_;

@@ -85,7 +85,10 @@ struct AvroRows::Slot {
 
   /// As an element in the form of expr/collection.h.
   void append_json(std::string& json) const {
-    if (values.null[0]) return void(json += "null");
+    if (values.null[0]) {
+      json += "null";
+      return;
+    }
     if (column.type.kind != TypeKind::row) return append_json_value(json, values, 0, {});
     json += '{';
     for (const Slot& part : parts) {
@@ -338,7 +341,10 @@ bool AvroRows::take_collection(const Step& step, AvroInput& in, size_t row) {
   std::string json = map ? "{" : "[";
   const bool ok = in.take_elements(*step.type, [&](std::string_view key) {
     if (json.size() > 1) json += ',';
-    if (map) append_json_string(json, key), json += ':';
+    if (map) {
+      append_json_string(json, key);
+      json += ':';
+    }
     if (!take_all(step.parts.data(), 1, in, 0)) return false;
     step.slot->parts[0].append_json(json);
     return in.allows_text(json.size());
@@ -401,7 +407,10 @@ bool AvroRows::store_time(const AvroType& type, const AvroInput::Scalar& value, 
   if (type.kind == AvroType::Kind::string) {
     const bool of_day = out.type.kind == TypeKind::time;  // such as Debezium's ZonedTime
     const auto nanos = schema::parse_time_nanos((of_day ? "1970-01-01T" : "") + std::string(value.bytes));
-    if (!nanos) return out.null[row] = 1, value.bytes.ends_with("infinity");  // of PostgreSQL
+    if (!nanos) {  // of PostgreSQL
+      out.null[row] = 1;
+      return value.bytes.ends_with("infinity");
+    }
     time = load_fine_time(decimal_bytes(*nanos));
     if (of_day) time.millis = time_of_day(time.millis);
   } else if (type.scale > 3) {
@@ -411,7 +420,10 @@ bool AvroRows::store_time(const AvroType& type, const AvroInput::Scalar& value, 
   const bool valid = out.type.kind == TypeKind::time ? time.millis >= 0 && time.millis < kDayMillis
                                                      : is_valid_time(time.millis);
   constexpr int64_t kInfinity = 9'223'372'036'825'200'000;  // as Debezium writes that of PostgreSQL, in any unit
-  if (checks_times_ && !valid) return out.null[row] = 1, value.whole >= kInfinity || value.whole <= -kInfinity;
+  if (checks_times_ && !valid) {
+    out.null[row] = 1;
+    return value.whole >= kInfinity || value.whole <= -kInfinity;
+  }
   if (out.type.is_fine_timestamp())
     out.strings[row] = store_decimal(nanos_of(checks_times_ ? truncate(time, out.type.precision) : time), arena_);
   else

@@ -83,7 +83,8 @@ TableColumn avro_row(const std::vector<RecordField>& fields) {
   TableColumn row{.type = kRow, .not_null = true};
   for (const RecordField& field : fields) {
     TableColumn& column = row.fields.emplace_back(*field.column);
-    column.name = field.name, column.number = field.number;
+    column.name = field.name;
+    column.number = field.number;
   }
   return row;
 }
@@ -120,9 +121,16 @@ const AvroType* DerivedAvro::derive(const TableColumn& column, const std::string
   using enum AvroType::Logical;
   const Type sql = column.type;
   AvroType& type = add(avro_kind_of(sql));
-  if (sql.is_decimal()) type.logical = decimal, type.precision = sql.precision, type.scale = sql.scale;
+  if (sql.is_decimal()) {
+    type.logical = decimal;
+    type.precision = sql.precision;
+    type.scale = sql.scale;
+  }
   if (sql == kDate) type.logical = date;
-  if (sql.kind == TypeKind::time) type.logical = time, type.scale = 3;
+  if (sql.kind == TypeKind::time) {
+    type.logical = time;
+    type.scale = 3;
+  }
   if (sql.is_any_timestamp()) {
     type.logical = sql.is_instant() || (legacy_timestamps_ && sql.is_timestamp()) ? instant : local_timestamp;
     type.scale = sql.is_timestamp() ? 3 : sql.precision > 6 ? 9 : 6;

@@ -48,7 +48,10 @@ std::optional<std::string> connect_decimal(std::string_view base64, int64_t scal
     }
   };
   for (const char byte : bytes) multiply_and_add(256, static_cast<uint8_t>(negative ? ~byte : byte));
-  if (negative) multiply_and_add(1, 1), digits += '-';
+  if (negative) {
+    multiply_and_add(1, 1);
+    digits += '-';
+  }
   std::ranges::reverse(digits);
   return scale == 0 ? digits : digits + "E" + std::to_string(-scale);
 }

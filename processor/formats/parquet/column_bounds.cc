@@ -22,7 +22,10 @@ bool raise_bound(std::string& bound, bool is_text) {
     std::string end = pop_bound_end(bound, is_text);
     if (end == "\xFF") continue;
     end.back() = static_cast<char>(static_cast<uint8_t>(end.back()) + 1);
-    if (!is_text || utf8_length(end) == end.size()) return bound += end, true;
+    if (!is_text || utf8_length(end) == end.size()) {
+      bound += end;
+      return true;
+    }
   }
   return false;
 }
@@ -40,11 +43,18 @@ void ColumnBounds::widen(const PlainValues& values, Key key) {
   auto min_key = key(min), max_key = key(max);
   values.each([&](std::string_view value) {
     const auto value_key = key(value);
-    if (value_key < min_key) min = value, min_key = value_key;
-    if (max_key < value_key) max = value, max_key = value_key;
+    if (value_key < min_key) {
+      min = value;
+      min_key = value_key;
+    }
+    if (max_key < value_key) {
+      max = value;
+      max_key = value_key;
+    }
   });
   const size_t kept = leaf_.width ? leaf_.width : bytes_max_ + 1;
-  min_ = min.substr(0, kept), max_ = max.substr(0, kept);
+  min_ = min.substr(0, kept);
+  max_ = max.substr(0, kept);
   has_values_ = true;
 }
 
@@ -86,7 +96,10 @@ ThriftStruct ColumnBounds::statistics(size_t nulls) const {
   // To Spark and DuckDB, NaN is the greatest number. Bounds must not contain it, so they would hide it from `x > 1`.
   if (!has_values_ || has_nan_) return out;
   std::string min = min_, max = max_;
-  if (leaf_.is_float()) sign_zero_bound(min, '\x80'), sign_zero_bound(max, 0);
+  if (leaf_.is_float()) {
+    sign_zero_bound(min, '\x80');
+    sign_zero_bound(max, 0);
+  }
   if (leaf_.width == 0 && min.size() > bytes_max_) pop_bound_end(min, leaf_.is_text);
   if (leaf_.width == 0 && max.size() > bytes_max_) {
     pop_bound_end(max, leaf_.is_text);

@@ -18,7 +18,9 @@ void append_bit_packed(std::string& out, std::span<const T> values, size_t bits)
   for (const uint64_t value : values) {
     store_le(to, word |= value << filled);
     filled += bits;
-    to += filled / 8, word >>= filled / 8 * 8, filled %= 8;
+    to += filled / 8;
+    word >>= filled / 8 * 8;
+    filled %= 8;
   }
   out.resize(start + size);
 }

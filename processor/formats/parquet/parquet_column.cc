@@ -81,7 +81,9 @@ void ParquetColumn::end_page(bool is_last) {
     page_rows_max_ = 16 * options_.page_rows;
     return;
   }
-  uses_dictionary_ = is_numbered, numbered_pages_ += is_numbered, page_rows_max_ = options_.page_rows;
+  uses_dictionary_ = is_numbered;
+  numbered_pages_ += is_numbered;
+  page_rows_max_ = options_.page_rows;
   std::string body;
   append_levels(body, repetitions_, leaf_.repetition_max);
   append_levels(body, definitions_, leaf_.definition_max);

@@ -39,7 +39,8 @@ class ParquetColumn {
     if (repetition == 0 &&
         (page_rows_ >= page_rows_max_ || values_.bytes().size() + repetitions_.size() >= options_.page_bytes))
       end_page(false);
-    page_rows_ += repetition == 0, ++page_entries_;
+    page_rows_ += repetition == 0;
+    ++page_entries_;
     if (leaf_.repetition_max > 0) repetitions_.push_back(repetition);
   }
   void end_page(bool is_last);

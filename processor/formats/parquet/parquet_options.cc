@@ -31,8 +31,12 @@ struct ParquetOptionReader {
     const std::string* given = find(name);
     if (!given) return {};
     std::vector<const char*> words;
-    for (const auto& [word, value] : choices)
-      if (equals_ignore_case(*given, words.emplace_back(word))) return out = value, Status();
+    for (const auto& [word, value] : choices) {
+      if (equals_ignore_case(*given, words.emplace_back(word))) {
+        out = value;
+        return Status();
+      }
+    }
     return parquet_refusal(fmt::format("'{}' takes '{}', not '{}'", known.back(), fmt::join(words, "', '"), *given));
   }
 

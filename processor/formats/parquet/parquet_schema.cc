@@ -169,8 +169,10 @@ class ParquetSchemaBuilder {
       spark = add_fields(column.fields, place, node.parts);
     } else {
       const Form form = form_of(column.type);
-      place.physical = form.physical, place.width = form.width;
-      place.is_text = column.type.is_text(), place.unit = unit_of(column.type);
+      place.physical = form.physical;
+      place.width = form.width;
+      place.is_text = column.type.is_text();
+      place.unit = unit_of(column.type);
       add_element(place, occurs, 0, form.annotation, column.type);
       out_.leaves.push_back(std::move(place));
       spark = json_text(form.spark);

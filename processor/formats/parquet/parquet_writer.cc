@@ -53,7 +53,10 @@ Status ParquetWriter::add(std::string_view row, std::string& out) {
 }
 
 void ParquetWriter::begin_file(std::string& out) {
-  if (written_bytes_ == 0) out += kParquetMagic, written_bytes_ = kParquetMagic.size();
+  if (written_bytes_ == 0) {
+    out += kParquetMagic;
+    written_bytes_ = kParquetMagic.size();
+  }
 }
 
 void ParquetWriter::end_row_group(std::string& out) {

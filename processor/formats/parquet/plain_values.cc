@@ -33,7 +33,8 @@ void PlainValues::grow(size_t more) {
   const size_t capacity = std::max({size_ + more, capacity_ + capacity_ / 2, size_t{56}});
   auto larger = std::make_unique_for_overwrite<uint8_t[]>(capacity);
   std::copy_n(data_.get(), size_, larger.get());
-  data_ = std::move(larger), capacity_ = capacity;
+  data_ = std::move(larger);
+  capacity_ = capacity;
 }
 
 void ValueDictionary::grow() {
@@ -68,11 +69,17 @@ std::vector<uint32_t> ValueDictionary::number(const PlainValues& values, size_t 
       const std::string_view known = values_.at(positions_[slots_[i].number]);
       if (known.size() == value.size() && equal_bytes(known.data(), value.data(), value.size())) break;
     }
-    if (slots_[i].number != kFree) return void(*next++ = slots_[i].number);
+    if (slots_[i].number != kFree) {
+      *next++ = slots_[i].number;
+      return;
+    }
     slots_[i] = {key, *next++ = static_cast<uint32_t>(size())};
     positions_.push_back(static_cast<uint32_t>(values_.bytes().size()));
     values_.add(value);
-    if (2 * size() > mask) grow(), mask = slots_.size() - 1;
+    if (2 * size() > mask) {
+      grow();
+      mask = slots_.size() - 1;
+    }
   });
   return out;
 }

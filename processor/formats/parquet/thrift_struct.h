@@ -36,7 +36,10 @@ class ThriftStruct {
   }
   ThriftStruct& item(std::string_view value) { return varint(value.size()).raw(value); }
   ThriftStruct& item(uint64_t value) { return varint(value * 2); }
-  ThriftStruct& raw(std::string_view bytes) { return fields_ += bytes, *this; }
+  ThriftStruct& raw(std::string_view bytes) {
+    fields_ += bytes;
+    return *this;
+  }
 
   std::string bytes() const { return fields_ + '\0'; }
 
@@ -46,9 +49,13 @@ class ThriftStruct {
     return tag(static_cast<size_t>(id - std::exchange(last_id_, id)), kind);
   }
   ThriftStruct& tag(size_t high, Kind kind) {
-    return fields_ += static_cast<char>(high << 4 | static_cast<size_t>(kind)), *this;
+    fields_ += static_cast<char>(high << 4 | static_cast<size_t>(kind));
+    return *this;
   }
-  ThriftStruct& varint(uint64_t value) { return append_uleb128(fields_, value), *this; }
+  ThriftStruct& varint(uint64_t value) {
+    append_uleb128(fields_, value);
+    return *this;
+  }
 
   std::string fields_;
   int last_id_ = 0;

@@ -108,7 +108,8 @@ struct FieldBinder {
                                 type_name(type), field.full_name(), schema::protobuf::label_text(field),
                                 schema::protobuf::type_text(field)));
     };
-    out.field = &field, out.message = field.message_type();
+    out.field = &field;
+    out.message = field.message_type();
     out.parts.clear();
     if (field.is_map() != (type.kind == TypeKind::map) || (!renamed && repeated != type.is_collection()))
       return wrong();

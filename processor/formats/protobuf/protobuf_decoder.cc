@@ -52,7 +52,10 @@ class ProtobufDecoder final : public RecordDecoder {
     bool any = false;
     for (const RecordField& f : fields) {
       const auto n = static_cast<size_t>(f.number);
-      if (needed_[n]) storage_[n].reset(f.column->type), columns_[n] = &storage_[n];
+      if (needed_[n]) {
+        storage_[n].reset(f.column->type);
+        columns_[n] = &storage_[n];
+      }
       if (make_columns(fields_of_row(*f.column))) needed_[n] = 1;
       any = any || needed_[n];
     }
@@ -104,12 +107,16 @@ class ProtobufDecoder final : public RecordDecoder {
       if (const std::optional<Values> values = values_of(b, part); !values) {
         set_null(part, row);
       } else if (part.type.kind == TypeKind::row) {
-        if (columns_[part.number]) out.null[row] = 0, out.ints[row] = 0;
+        if (columns_[part.number]) {
+          out.null[row] = 0;
+          out.ints[row] = 0;
+        }
         if (!read_row(part, *values, row)) return false;
       } else if (part.type.is_collection()) {
         json_.clear();
         if (!append_element(part, *values)) return false;
-        out.null[row] = 0, out.strings[row] = arena_.copy(json_);
+        out.null[row] = 0;
+        out.strings[row] = arena_.copy(json_);
       } else if (!read_value(part, *values, out, row)) {
         return false;
       }
@@ -135,8 +142,13 @@ class ProtobufDecoder final : public RecordDecoder {
     const size_t start = json_.size();
     const auto add = [&](std::string_view key, Binding& part, std::optional<Values> found) {
       if (json_.size() > start) json_ += ',';
-      if (!array) append_json_string(json_, key), json_ += ':';
-      return found ? append_element(part, *found) : (json_ += "null", true);
+      if (!array) {
+        append_json_string(json_, key);
+        json_ += ':';
+      }
+      if (found) return append_element(part, *found);
+      json_ += "null";
+      return true;
     };
     if (array) {
       for (const Value& v : values)
@@ -185,8 +197,14 @@ class ProtobufDecoder final : public RecordDecoder {
     Value v = values.empty() ? schema::protobuf::default_of(*b.field) : values.back();
     const bool widened = by_subject_ && versions_.is_cut(v);
     if (widened) v.whole ^= v.cut_bits;
-    if (b.type.is_float()) return out.reals[row] = v.real(), true;
-    if (b.type.is_boolean()) return out.ints[row] = v.whole != 0, true;
+    if (b.type.is_float()) {
+      out.reals[row] = v.real();
+      return true;
+    }
+    if (b.type.is_boolean()) {
+      out.ints[row] = v.whole != 0;
+      return true;
+    }
     if (b.type.is_integer()) {
       out.ints[row] = wrap_to(b.type.kind, v.whole);
       return out.ints[row] == v.whole || (!widened && b.type == kInt && b.field->cpp_type() == Field::CPPTYPE_UINT32) ||

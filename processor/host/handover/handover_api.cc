@@ -198,7 +198,10 @@ void HandoverApi::abort(const Call& call) {
 /// Calls `then` when the attempt has that state, or cannot get it.
 void HandoverApi::ask_leader(const Call& call, const char* state, const Then& then) {
   JobHandover wanted{call.asked.attempt, state, call.job.name};
-  if (wanted.is_committed()) wanted.flink_url = call.asked.flink_url, wanted.flink_job = call.asked.flink_job;
+  if (wanted.is_committed()) {
+    wanted.flink_url = call.asked.flink_url;
+    wanted.flink_job = call.asked.flink_job;
+  }
   const auto decided = [this, wanted, id = call.job.id] { return !parts_.table.handover(id).leads_to(wanted); };
   // A table that is being replayed again says nothing, so the verdict is taken from one that has caught up.
   const Then conclude = [call, decided, then] { decided() ? then() : call.refuse(handover_not_yet(call.job)); };

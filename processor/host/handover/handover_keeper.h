@@ -20,7 +20,10 @@ class HandoverKeeper {
   Status on_request(const std::string& job_id, ConstBytes value);
   /// Called every second.
   void tick();
-  void on_resigned() { pending_.clear(), renewed_.clear(); }
+  void on_resigned() {
+    pending_.clear();
+    renewed_.clear();
+  }
   /// The newest decision, which the table may not have yet.
   const JobHandover& latest(const std::string& job_id) const;
 

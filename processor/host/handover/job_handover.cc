@@ -70,8 +70,14 @@ Status JobHandover::require_free() const {
 
 JobStatus handed_over_status(const JobDefinition& job, const JobStatus& last, const JobHandover& handover) {
   JobStatus s{.id = job.id, .state = "handed_over"};
-  s.name = job.name, s.attempt = job.attempt, s.since_ms = handover.time_ms;
-  if (last.id == job.id) s.rows_in = last.rows_in, s.rows_out = last.rows_out, s.outputs = last.outputs;
+  s.name = job.name;
+  s.attempt = job.attempt;
+  s.since_ms = handover.time_ms;
+  if (last.id == job.id) {
+    s.rows_in = last.rows_in;
+    s.rows_out = last.rows_out;
+    s.outputs = last.outputs;
+  }
   return s;
 }
 

@@ -36,7 +36,9 @@ JobMover::Task* JobMover::due_task(const std::string& job_id, const JobPlacement
   JobStore* store = homes_.find(home);
   if (!store) return nullptr;
   Task& task = tasks_[{home, job_id}];
-  task.job_id = job_id, task.placement = placement, task.store = store;
+  task.job_id = job_id;
+  task.placement = placement;
+  task.store = store;
   return task.due <= shared_.node.runtime.now() ? &task : nullptr;
 }
 

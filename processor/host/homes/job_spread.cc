@@ -27,7 +27,10 @@ std::optional<HomeId> JobSpread::emptiest(std::optional<BrokerId> node) const {
   for (const auto& [home, leader] : leaders_) {
     if (home == kMainHome || leader != node.value_or(leader)) continue;
     const std::pair load(jobs_at(by_node_, leader), jobs_at(by_home_, home));
-    if (load < least) best = home, least = load;
+    if (load < least) {
+      best = home;
+      least = load;
+    }
   }
   return best;
 }

@@ -52,7 +52,10 @@ Status JobStore::replay(std::string_view kind, const std::string& name, const wi
     checkpoints_.apply_savepoint(name, std::nullopt);
   } else if (kind == "writer" && (!log_.leads() || record.header_count > 0)) {
     // Once jobs run here, this node itself has written these records. Those of a restore have a header.
-    if (!value) return writers_.erase(name), Status();
+    if (!value) {
+      writers_.erase(name);
+      return Status();
+    }
     const auto writer = parse_writer(as_string(*value));
     if (!writer) return Error(ErrorCode::malformed, "writer", "PRODUCER/EPOCH is expected");
     writers_[name] = *writer;

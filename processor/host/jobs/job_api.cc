@@ -455,7 +455,9 @@ void JobApi::take_savepoint(const Request& request, const Respond& respond) {
       return respond(service::error_reply(allowed.error()));
   if (old != table_.savepoints().end() && !old->second.checkpoint.empty() && node_.weir_version() >= kLevel0_2) {
     asked = old->second;
-    asked.next_job = job->name, asked.next_job_id = job->id, asked.error.clear();
+    asked.next_job = job->name;
+    asked.next_job_id = job->id;
+    asked.error.clear();
   }
   write(record_of(name, asked, node_.weir_version()), respond, [=, this] { wait(decided, kVerdictTimeout, answer); });
 }

@@ -127,7 +127,10 @@ Status JobTable::apply_status(const std::string& name, const std::optional<Const
 }
 
 Status JobTable::apply_savepoint(const std::string& name, const wire::RecordView& record) {
-  if (!record.value) return savepoints_.erase(name), Status();
+  if (!record.value) {
+    savepoints_.erase(name);
+    return Status();
+  }
   TRY_ASSIGN(JobSavepoint savepoint, JobSavepoint::parse(as_string(*record.value)));
   savepoint.offset = record.offset;
   savepoints_[name] = std::move(savepoint);
@@ -135,7 +138,11 @@ Status JobTable::apply_savepoint(const std::string& name, const wire::RecordView
 }
 
 Status JobTable::apply_placement(const std::string& job_id, const std::optional<ConstBytes>& value) {
-  if (!value) return placements_.erase(job_id), moves_.erase(job_id), Status();
+  if (!value) {
+    placements_.erase(job_id);
+    moves_.erase(job_id);
+    return Status();
+  }
   TRY_ASSIGN(const auto next, JsonFields::parse<JobPlacement>(as_string(*value), JsonFields::Check::types));
   if (std::min(next.home, next.holder()) < kMainHome || next.from == next.home || !std::in_range<uint32_t>(next.number))
     return Error(ErrorCode::malformed, "placement", "it is not one");
@@ -156,7 +163,10 @@ Status JobTable::apply_move(const std::string& job_id, ConstBytes value) {
 Status JobTable::apply_handover(const std::string& job_id, const std::optional<ConstBytes>& value) {
   TRY_ASSIGN(const JobHandover next, value ? JobHandover::parse(as_string(*value)) : JobHandover());
   tagged_.erase(std::string(handover(job_id).tag()));
-  if (!value) return handovers_.erase(job_id), Status();
+  if (!value) {
+    handovers_.erase(job_id);
+    return Status();
+  }
   tagged_[std::string(next.tag())] = job_id;
   handovers_[job_id] = next;
   return {};

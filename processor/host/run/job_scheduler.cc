@@ -55,7 +55,11 @@ void JobScheduler::reconcile() {
     if (!placement || !parts_.homes.find(placement->holder())) continue;
     const auto [at, is_new] = slots_.try_emplace(name);
     Slot& slot = at->second;
-    if (is_new) slot.id = d.id, slot.attempt = d.attempt, slot.home = placement->holder();
+    if (is_new) {
+      slot.id = d.id;
+      slot.attempt = d.attempt;
+      slot.home = placement->holder();
+    }
     if (is_new && slot.home != kMainHome) statuses_.claim(name);
     const JobHandover& handover = parts_.table.handover(d.id);
     if (slot.hold && (!handover.is_held() || handover.attempt != slot.hold->attempt)) {
@@ -251,7 +255,11 @@ JobStatus JobScheduler::without_runner(const JobDefinition& job, const char* sta
   const JobStatus& last = parts_.table.status(job.name);
   JobStatus s = last.id == job.id ? last : JobStatus();
   if (!job.owns(s) || s.state != state) s.since_ms = loop_.wall_now();
-  s.id = job.id, s.name = job.name, s.attempt = job.attempt, s.state = state, s.node = parts_.node.node_id();
+  s.id = job.id;
+  s.name = job.name;
+  s.attempt = job.attempt;
+  s.state = state;
+  s.node = parts_.node.node_id();
   s.error.reset();
   s.wait.reset();
   s.broken.reset();

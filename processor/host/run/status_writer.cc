@@ -40,7 +40,10 @@ void StatusWriter::flush() {
   size_t bytes = kStatusBatchBytes;
   for (auto& [name, entry] : entries_) {
     if (!std::exchange(entry.due, false) || table_.status(name).id.empty()) continue;
-    if (bytes >= kStatusBatchBytes) batches.emplace_back(), bytes = 0;
+    if (bytes >= kStatusBatchBytes) {
+      batches.emplace_back();
+      bytes = 0;
+    }
     entry.sent = as_string(*batches.back().emplace_back(record_of(table_.status(name))).value);
     entry.ticks_apart = 0;
     bytes += entry.sent.size();

@@ -47,7 +47,10 @@ service::Reply script_mistake(const Error& error, const ClusterTables& tables, s
   describe(error);
   if (obstacles.empty()) obstacles.push_back(error);
   w.key("obstacles").begin_array();
-  for (const Error& e : obstacles) w.begin_object(), describe(e);
+  for (const Error& e : obstacles) {
+    w.begin_object();
+    describe(e);
+  }
   w.end_array();
   if (tables.writes && !tables.problem.empty() && !tables.tables.empty())
     w.field("declarations", tables.declarations()).field("sql", tables.script().text);

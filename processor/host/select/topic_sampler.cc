@@ -65,7 +65,10 @@ Status declare_from_sample(const std::vector<SampledBatches>& sample, ClusterTab
     service::each_record(batches.buffers, batches.from, [&](const wire::RecordView& r) {
       if (++count > kSampledRecords || bytes > kSampledBytes) return;
       bytes += r.value ? r.value->size() : 0;
-      if (r.value) values.add(as_string(*r.value)), keys.add(r.key ? as_string(*r.key) : "");
+      if (r.value) {
+        values.add(as_string(*r.value));
+        keys.add(r.key ? as_string(*r.key) : "");
+      }
       records.add(r.value ? std::optional(as_string(*r.value)) : std::nullopt, r.timestamp);
     });
   }

@@ -215,7 +215,10 @@ AlertViewer AlertDriver::viewer_for(const auth::Rights& rights) const {
 
 void AlertDriver::take(std::vector<AlertRecord> records) {
   for (AlertRecord& r : records) {
-    (void)contain("alerts", [&] { return incidents_.replay(r), Status(); });
+    (void)contain("alerts", [&] {
+      incidents_.replay(r);
+      return Status();
+    });
     if (r.key.starts_with(kRefusedKind)) {
       const auto waiting = waiting_.find(std::string(kRequestKind) + r.key.substr(kRefusedKind.size()));
       if (waiting != waiting_.end() && r.value && r.value->size() > 4)

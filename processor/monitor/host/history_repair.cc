@@ -127,7 +127,8 @@ void HistoryRepair::continue_copy(const std::function<IncomingSeries::Next(Incom
     if (!next) return fail(next.error());
     if (next->has_value())
       return ask_sender(HistoryRoutes::part_request(**next), [this](const std::string& response) {
-        return continue_copy([response](IncomingSeries& copy) { return copy.take(response); }), Status();
+        continue_copy([response](IncomingSeries& copy) { return copy.take(response); });
+        return Status();
       });
     WEIR_INFO("metrics: their history is copied from node {}", sender_);
     failures_ = 0;

@@ -119,7 +119,10 @@ void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Rec
       batch.end_offset() <= records.shown_from && meaning.rows->skip_if_too_old(store, batch))
     return;
   auto opened = wire::RecordIterator::open(batch, kDecompressedMax);
-  if (!opened) return (void)store.count_malformed();
+  if (!opened) {
+    store.count_malformed();
+    return;
+  }
   while (const auto record = opened->next()) {
     if (!record->value) continue;
     const std::string_view json = as_string(*record->value);

@@ -89,7 +89,10 @@ std::string SeriesOffer::encode() const {
   out.u64(id);
   out.string(note);
   out.count(files.size());
-  for (const File& file : files) out.string(file.name), out.u64(file.bytes);
+  for (const File& file : files) {
+    out.string(file.name);
+    out.u64(file.bytes);
+  }
   return std::string(as_string(out.sealed()));
 }
 

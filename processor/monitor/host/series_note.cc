@@ -73,8 +73,12 @@ void SeriesNote::note_deleted(const service::ReadPartition& target, Offset end, 
   if (std::max<Offset>(from, 0) >= end) return;
   Gap* last = nullptr;
   size_t count = 0;
-  for (Gap& gap : gaps)
-    if (gap.target == target) last = &gap, ++count;
+  for (Gap& gap : gaps) {
+    if (gap.target == target) {
+      last = &gap;
+      ++count;
+    }
+  }
   if (last && (last->end >= from || count >= kGapsMax)) {
     if (end > last->end) *last = {target, last->from, end, now};
   } else {

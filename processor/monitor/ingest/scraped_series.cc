@@ -59,7 +59,10 @@ void ScrapedPage::read(const ScrapeTarget& target, const Result<HttpReply>& repl
   const ScrapeJob& job = *target.job;
   Buffer storage;
   const Result<std::string_view> text = page_text(job, reply, storage);
-  if (!text) return void(error = text.error().detail);
+  if (!text) {
+    error = text.error().detail;
+    return;
+  }
   const PageFormat format = reply->content_type.starts_with("application/openmetrics-text") ? PageFormat::open_metrics
                             : reply->content_type.starts_with("text/plain")                 ? PageFormat::prometheus
                                                                                             : job.fallback;

@@ -92,7 +92,10 @@ class SeriesSelection {
       return true;
     } else {
       for (auto value = values.lower_bound(next_value_); value != values.end(); ++value) {
-        if (clock.is_over()) return next_value_ = value->first, false;
+        if (clock.is_over()) {
+          next_value_ = value->first;
+          return false;
+        }
         if (test(value->first) != fits_without) others_.unite(value->second.series);
       }
       next_value_.clear();
@@ -226,7 +229,10 @@ Status SeriesReader::each(const std::vector<LabelMatcher>& matchers, const Sampl
       TRY(unpack(piece, times, samples_max, series.samples));
       if (piece.more) continue;
       series.labels = std::move(next++->labels);
-      if (!twins.empty()) unite_samples(twins, series.samples), series.samples = std::exchange(twins, {});
+      if (!twins.empty()) {
+        unite_samples(twins, series.samples);
+        series.samples = std::exchange(twins, {});
+      }
       if (next != found.series.end() && next->labels == series.labels) twins.swap(series.samples);
       if (!series.samples.empty()) TRY(take(series));
       series.samples.clear();

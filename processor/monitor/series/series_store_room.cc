@@ -85,8 +85,10 @@ SeriesRoom SeriesStore::room() const {
   for (const auto& [name, live] : metrics_) {
     all = {all.series + live.series, all.bytes + live.bytes};
     const SeriesRoom::Part own = part(live, 2);
-    if (own.used * out.fullest_metric.limit > out.fullest_metric.used * own.limit)
-      out.fullest_metric = own, out.metric = name;
+    if (own.used * out.fullest_metric.limit > out.fullest_metric.used * own.limit) {
+      out.fullest_metric = own;
+      out.metric = name;
+    }
   }
   out.all = part(all, 1);
   return out;

@@ -124,10 +124,13 @@ class CassandraTarget final : public Target {
         if (attempt >= kListAttemptsMax)
           return Error(ErrorCode::invalid_producer_epoch, kSystem,
                        "a row with a list was sent so often that it needs new timestamps");
-        if (Result<Request> request = statements_.request(write->row, write->deletes, write->timestamp_us + attempt))
-          requests.push_back(std::move(*request)), sent.push_back(write);
-        else
-          write->outcome = request.error(), write->completed = now();
+        if (Result<Request> request = statements_.request(write->row, write->deletes, write->timestamp_us + attempt)) {
+          requests.push_back(std::move(*request));
+          sent.push_back(write);
+        } else {
+          write->outcome = request.error();
+          write->completed = now();
+        }
       }
       TRY(node_->run(requests, [&](const Response& response) { return complete(*sent[response.stream], response); }));
     }

@@ -80,7 +80,10 @@ class ResponseReader {
     if (flags & kCompressed) ok_ = false;
     if (flags & kTraced) take(16);
     for (int n = flags & kWarnings ? number<uint16_t>() : 0; n > 0 && ok_; --n) short_bytes();
-    for (int n = flags & kPayload ? number<uint16_t>() : 0; n > 0 && ok_; --n) short_bytes(), bytes();
+    for (int n = flags & kPayload ? number<uint16_t>() : 0; n > 0 && ok_; --n) {
+      short_bytes();
+      bytes();
+    }
   }
 
   void read_result(Response& out) {
@@ -90,7 +93,10 @@ class ResponseReader {
     if (kind == kPrepared) out.prepared.id = short_bytes();
     const auto flags = number<uint32_t>(), columns = number<uint32_t>();
     if (kind == kPrepared) take(size_t{2} * number<uint32_t>());  // which variables are the partition key
-    if (flags & kOneTable) short_bytes(), short_bytes();
+    if (flags & kOneTable) {
+      short_bytes();
+      short_bytes();
+    }
     for (uint32_t c = 0; c < columns && admit_part(); ++c) {
       for (int names = flags & kOneTable ? 1 : 3; names > 0; --names) short_bytes();
       CqlType type = read_type(0);
@@ -109,7 +115,10 @@ class ResponseReader {
     CqlType out{static_cast<CqlKind>(number<uint16_t>())};
     if (out.kind == custom) RE2::FullMatch(std::string(short_bytes()), kFloatVector, &out.floats);
     if (out.floats > 0) out.parts.push_back({float_});
-    if (out.kind == udt) short_bytes(), short_bytes();
+    if (out.kind == udt) {
+      short_bytes();
+      short_bytes();
+    }
     int parts = out.kind == map ? 2 : out.kind == list || out.kind == set ? 1 : 0;
     if (out.kind == udt || out.kind == tuple) parts = number<uint16_t>();
     for (; parts > 0 && admit_part(); --parts) {

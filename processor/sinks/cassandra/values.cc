@@ -30,7 +30,10 @@ struct DecimalNumber {
   /// Without zeros at its end, but with at least this scale.
   DecimalNumber reduced(int32_t scale_min = INT32_MIN) const {
     DecimalNumber out = unscaled == 0 ? DecimalNumber() : *this;
-    while (out.scale > scale_min && out.unscaled != 0 && out.unscaled % 10 == 0) out.unscaled /= 10, --out.scale;
+    while (out.scale > scale_min && out.unscaled != 0 && out.unscaled % 10 == 0) {
+      out.unscaled /= 10;
+      --out.scale;
+    }
     return out;
   }
   bool operator==(const DecimalNumber&) const = default;
@@ -43,8 +46,12 @@ DecimalNumber digits_of(Real real) {
   const std::string_view text(buffer, std::to_chars(buffer, std::end(buffer), real, std::chars_format::scientific).ptr);
   const size_t exponent = text.find('e');
   DecimalNumber out{0, static_cast<int32_t>(-1 - *parse_int(text.substr(exponent + 1)))};
-  for (const char c : text.substr(0, exponent))
-    if (is_digit(c)) out.unscaled = out.unscaled * 10 + (real < 0 ? '0' - c : c - '0'), ++out.scale;
+  for (const char c : text.substr(0, exponent)) {
+    if (is_digit(c)) {
+      out.unscaled = out.unscaled * 10 + (real < 0 ? '0' - c : c - '0');
+      ++out.scale;
+    }
+  }
   return out;
 }
 
@@ -75,14 +82,16 @@ Status put_real(std::string& out, const TypedValue& value) {
                                        : v.type.is_integer() && static_cast<Int128>(real) == v.ints[0];
   if (!equal && (std::isinf(real) || digits_of(real).reduced() != number_of(v).reduced()))
     return unfit("a number would be rounded; CAST it in the script");
-  return put_number(out, std::bit_cast<Bits>(real)), Status();
+  put_number(out, std::bit_cast<Bits>(real));
+  return Status();
 }
 
 Status put_decimal_number(std::string& out, const Vector& v) {
   if (v.type.is_float() && !std::isfinite(v.reals[0])) return unfit("a number is not finite");
   const DecimalNumber number = number_of(v);
   put_number(out, number.scale);
-  return out += unscaled_bytes(number.unscaled), Status();
+  out += unscaled_bytes(number.unscaled);
+  return Status();
 }
 
 Status put_instant(std::string& out, const Vector& v, const TimeZone* zone) {
@@ -92,7 +101,8 @@ Status put_instant(std::string& out, const Vector& v, const TimeZone* zone) {
                  (v.type.is_instant() ? "TIMESTAMP_LTZ(3))" : "TIMESTAMP(3))"));
   if (v.type.is_timestamp()) time.millis = truncate_millis(time.millis, v.type.precision);
   if (zone && v.type.is_any_timestamp() && !v.type.is_instant()) time.millis = zone->to_utc(time.millis);
-  return put_number(out, time.millis), Status();
+  put_number(out, time.millis);
+  return Status();
 }
 
 Status put_uuid(std::string& out, const Vector& v, bool of_time) {
@@ -107,7 +117,8 @@ Status put_uuid(std::string& out, const Vector& v, bool of_time) {
   }
   if (bytes.size() != 16) return unfit("a value is not a UUID");
   if (of_time && (bytes[6] & 0xF0) != 0x10) return unfit("a UUID does not have version 1");
-  return out += bytes, Status();
+  out += bytes;
+  return Status();
 }
 
 Status put_address(std::string& out, const std::string& text) {
@@ -115,14 +126,19 @@ Status put_address(std::string& out, const std::string& text) {
   const bool v6 = text.find(':') != std::string::npos;
   if (text.find('\0') != std::string::npos || ::inet_pton(v6 ? AF_INET6 : AF_INET, text.c_str(), bytes) != 1)
     return unfit("a value is not an IP address");
-  return out.append(bytes, v6 ? 16 : 4), Status();
+  out.append(bytes, v6 ? 16 : 4);
+  return Status();
 }
 
 Status put_as_text(std::string& out, const TypedValue& value, bool ascii) {
-  if (value.type().is_decimal()) return append_json_value(out, value.vector, 0, {.plain_decimals = true}), Status();
+  if (value.type().is_decimal()) {
+    append_json_value(out, value.vector, 0, {.plain_decimals = true});
+    return Status();
+  }
   const std::string text = value.text();
   if (ascii && std::ranges::any_of(text, [](char c) { return (c & 0x80) != 0; })) return unfit("a text is not ASCII");
-  return out += text, Status();
+  out += text;
+  return Status();
 }
 
 /// An element of a collection, which holds it as JSON.
@@ -169,17 +185,20 @@ Status put_collection(std::string& out, std::string_view json, const TableColumn
     std::string key, bytes;
     if (is_map) TRY(put_map_key(key, in.key(), to.parts[0], arena));
     TRY(put_value(is_set ? key : bytes, value, element, to.parts.back(), zone));
-    if (key.empty())
-      all.append(bytes, is_vector ? kLengthBytes : 0), ++count;
-    else if (sorted.emplace(order_of(key.substr(kLengthBytes), to.parts[0].kind), key + bytes).second)
+    if (key.empty()) {
+      all.append(bytes, is_vector ? kLengthBytes : 0);
       ++count;
-    else if (is_map)
+    } else if (sorted.emplace(order_of(key.substr(kLengthBytes), to.parts[0].kind), key + bytes).second) {
+      ++count;
+    } else if (is_map) {
       return unfit("a map has a key twice");
+    }
   }
   for (const auto& [order, bytes] : sorted) all += bytes;
   if (is_vector && count != to.floats) return unfit("an ARRAY does not have the size of the vector");
   if (!is_vector) put_number(out, count);
-  return out += all, Status();
+  out += all;
+  return Status();
 }
 
 /// Where a field of a ROW goes: by name in a user-defined type, and by position in a tuple.
@@ -217,9 +236,11 @@ Status put_contents(std::string& out, const TypedValue& value, const TableColumn
     case text:
       return put_as_text(out, value, to.kind == ascii);
     case blob:
-      return out += v.strings[0], Status();
+      out += v.strings[0];
+      return Status();
     case boolean:
-      return put_number<uint8_t>(out, v.ints[0] != 0), Status();
+      put_number<uint8_t>(out, v.ints[0] != 0);
+      return Status();
     case tinyint:
       return put_integer(out, v, 1);
     case smallint:
@@ -240,9 +261,11 @@ Status put_contents(std::string& out, const TypedValue& value, const TableColumn
       return put_instant(out, v, zone);
     case date:
       if (!std::in_range<int32_t>(v.ints[0])) return unfit("a date is out of range");
-      return put_number(out, static_cast<uint32_t>(v.ints[0] - INT32_MIN)), Status();
+      put_number(out, static_cast<uint32_t>(v.ints[0] - INT32_MIN));
+      return Status();
     case time:
-      return put_number(out, v.ints[0] * kNanosPerMilli), Status();
+      put_number(out, v.ints[0] * kNanosPerMilli);
+      return Status();
     case uuid:
     case timeuuid:
       return put_uuid(out, v, to.kind == timeuuid);

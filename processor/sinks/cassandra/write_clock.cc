@@ -80,8 +80,10 @@ Result<int64_t> WriteClock::reserve(Connection& node, size_t count) {
 
 Request WriteClock::note() const {
   std::string values = output_;
-  for (const int64_t number : {epoch_, last_us_})
-    put_number<int32_t>(values, sizeof number), put_number(values, number);
+  for (const int64_t number : {epoch_, last_us_}) {
+    put_number<int32_t>(values, sizeof number);
+    put_number(values, number);
+  }
   return note_.execute(consistency_, values, last_us_);
 }
 

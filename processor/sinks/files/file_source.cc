@@ -17,7 +17,10 @@ std::string listing_of(const FileRows& rows, const EarliestTimes& earliest) {
   StateWriter out;
   out.count(rows.files.size());
   for (const ListedFile& file : rows.files) {
-    out.string(file.path), out.u64(file.bytes), out.i64(file.modified), out.i64(file.end);
+    out.string(file.path);
+    out.u64(file.bytes);
+    out.i64(file.modified);
+    out.i64(file.end);
     out.count(file.hashes.size());
     for (const uint64_t hash : file.hashes) out.u64(hash);
   }
@@ -87,7 +90,10 @@ FileBatches::FileBatches(const Table& table, const TableCopy& survey, const File
   StateReader in(as_bytes(survey.listing));
   rows_.files.resize(in.count(26));
   for (ListedFile& file : rows_.files) {
-    file.path = in.string(), file.bytes = in.u64(), file.modified = in.i64(), file.end = in.i64();
+    file.path = in.string();
+    file.bytes = in.u64();
+    file.modified = in.i64();
+    file.end = in.i64();
     file.hashes.resize(in.count(8));
     for (uint64_t& hash : file.hashes) hash = in.u64();
   }

@@ -31,13 +31,15 @@ Result<std::string> FileText::next_block() {
 Result<std::string> FileText::inflated() {
   std::string out(kInflatedPieceBytes, '\0');
   z_stream& z = *gzip_;
-  z.next_out = reinterpret_cast<Bytef*>(out.data()), z.avail_out = static_cast<uInt>(out.size());
+  z.next_out = reinterpret_cast<Bytef*>(out.data());
+  z.avail_out = static_cast<uInt>(out.size());
   while (z.avail_out > 0) {
     if (z.avail_in == 0) {
       if (z.next_in) {
         TRY_ASSIGN(compressed_, next_block());
       }
-      z.next_in = reinterpret_cast<Bytef*>(compressed_.data()), z.avail_in = static_cast<uInt>(compressed_.size());
+      z.next_in = reinterpret_cast<Bytef*>(compressed_.data());
+      z.avail_in = static_cast<uInt>(compressed_.size());
     }
     if (z.avail_in == 0 && !in_member_) break;
     const int outcome = inflate(&z, Z_NO_FLUSH);

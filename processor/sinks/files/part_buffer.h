@@ -25,7 +25,10 @@ class PartBuffer {
     for (std::string_view rows = run_; !rows.empty();) TRY(parquet_->add(unpack_row(rows), bytes_));
     what == End::run ? run_.clear() : std::string().swap(run_);
     if (what == End::row_group) parquet_->end_row_group(bytes_);
-    if (what == End::file) parquet_->finish(bytes_), parquet_.reset();
+    if (what == End::file) {
+      parquet_->finish(bytes_);
+      parquet_.reset();
+    }
     parquet_memory_ = parquet_ ? parquet_->memory_bytes() : 0;
     parquet_bytes_ = parquet_ ? parquet_->file_bytes() : 0;
     return {};

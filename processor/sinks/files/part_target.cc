@@ -75,9 +75,14 @@ class PartTarget final : public Target {
     TRY_ASSIGN(PartNote note, writer_->prepare(barrier, clock_()));
     const auto is_closed = [](const PartDraft& draft) { return draft.state != PartDraft::State::open; };
     std::ranges::copy_if(note.drafts, std::back_inserter(ready_), is_closed);
-    for (const PartDraft& draft : ready_) ++figures_.open, figures_.pending_rows += draft.rows;
+    for (const PartDraft& draft : ready_) {
+      ++figures_.open;
+      figures_.pending_rows += draft.rows;
+    }
     if (!ready_.empty()) last_file_ = ready_.back().name;
-    note.folder = setup_.folder, note.machine = name_of_this_machine(), note.last_file = last_file_;
+    note.folder = setup_.folder;
+    note.machine = name_of_this_machine();
+    note.last_file = last_file_;
     has_noted_ |= !note.drafts.empty();
     closes_ = barrier.closes;
     PreparedOutput out{.note = {note.encode(), !note.drafts.empty()}, .due_ms = writer_->due_ms()};
@@ -98,7 +103,8 @@ class PartTarget final : public Target {
     committed_.clear();
     figures_.open = figures_.pending_rows = 0;
     for (PartDraft& draft : std::exchange(ready_, {})) {
-      ++figures_.published, figures_.published_bytes += draft.bytes;
+      ++figures_.published;
+      figures_.published_bytes += draft.bytes;
       if (draft.durable_bytes > 0) left_.push_back(std::move(draft));
     }
     batches_.discard(std::exchange(left_, {}));
@@ -109,7 +115,10 @@ class PartTarget final : public Target {
     FileFigures out = figures_;
     if (writer_) writer_->add_to(out);
     if (!earlier_) return out;
-    for (const PartDraft& draft : earlier_->drafts) ++out.open, out.pending_rows += draft.rows;
+    for (const PartDraft& draft : earlier_->drafts) {
+      ++out.open;
+      out.pending_rows += draft.rows;
+    }
     return out;
   }
 

@@ -47,7 +47,8 @@ Status PartWriter::open(std::string_view path, Partition& partition, WallMillis 
 }
 
 void PartWriter::adopt(PartDraft draft, WallMillis now) {
-  ++files_, rows_ += draft.rows;
+  ++files_;
+  rows_ += draft.rows;
   Partition& partition = find(draft.partition(), now);
   std::unique_ptr<File>& place = draft.state == PartDraft::State::open ? partition.file : closed_.emplace_back();
   place = std::make_unique<File>(File{PartBuffer(nullptr), std::move(draft), now});
@@ -95,7 +96,8 @@ Status PartWriter::add(std::string_view pack, WallMillis now) {
     const bool was_full = file.buffer.bytes().size() >= kDraftWriteBytes;
     file.buffer.add(row.substr(start.size()));
     file.written_ms = now;
-    ++file.draft.rows, ++rows_;
+    ++file.draft.rows;
+    ++rows_;
     if (file.buffer.run_bytes() >= run_bytes_max || is_large()) {
       TRY(file.buffer.end(PartBuffer::End::run));
       if (is_large()) TRY(close(*partition));
@@ -123,8 +125,10 @@ Status PartWriter::seal_closed() {
     drafts.push_back(&file->draft);
   }
   TRY(batches_.sync(std::move(drafts)));
-  for (const auto& file : std::exchange(closed_, {}))
-    memory_ -= file->memory, sealed_.push_back(std::move(file->draft));
+  for (const auto& file : std::exchange(closed_, {})) {
+    memory_ -= file->memory;
+    sealed_.push_back(std::move(file->draft));
+  }
   return {};
 }
 
@@ -183,8 +187,14 @@ Result<PartNote> PartWriter::prepare(const SinkBarrier& barrier, WallMillis now)
   TRY(batches_.sync(kept));
   note.committed = std::exchange(committed_, {});
   note.drafts = std::exchange(sealed_, {});
-  for (const PartDraft& draft : note.drafts) --files_, rows_ -= draft.rows;
-  for (PartDraft* draft : kept) draft->noted = true, note.drafts.push_back(*draft);
+  for (const PartDraft& draft : note.drafts) {
+    --files_;
+    rows_ -= draft.rows;
+  }
+  for (PartDraft* draft : kept) {
+    draft->noted = true;
+    note.drafts.push_back(*draft);
+  }
   return note;
 }
 

@@ -36,7 +36,8 @@ TextRecords::RecordEnd TextRecords::csv_end(std::string_view text, bool is_all) 
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
     if (c == csv.quote && (quoted || may_open)) {
-      quoted = !quoted, may_open = true;
+      quoted = !quoted;
+      may_open = true;
     } else if (quoted) {
       if (c == csv.escape)
         ++i;
@@ -45,7 +46,8 @@ TextRecords::RecordEnd TextRecords::csv_end(std::string_view text, bool is_all) 
     } else if (inner_break != kNoRecordEnd && c != csv.delimiter && c != ' ' && !breaks_line(c)) {
       return {inner_break, i};  // what has closed the quote was meant to open another one
     } else if (c == csv.escape) {
-      ++i, may_open = false;
+      ++i;
+      may_open = false;
     } else if (breaks_line(c)) {
       return checked_by_columns(text.substr(0, i), fields);
     } else {
@@ -100,14 +102,16 @@ void TextRecords::skip_separators() {
   // A CR stays until it is known whether an LF follows.
   while (at_ + (ended_ ? 0 : 1) < text_.size()) {
     const char c = text_[at_];
-    if (std::string_view(text_).substr(at_).starts_with(kUtf8Mark))
+    if (std::string_view(text_).substr(at_).starts_with(kUtf8Mark)) {
       at_ += kUtf8Mark.size();
-    else if (!csv_ && c == (in_array_ ? ']' : '['))
-      ++at_, in_array_ = !in_array_;
-    else if (!csv_ && (c == ' ' || c == '\t' || c == ',' || breaks_line(c)))
+    } else if (!csv_ && c == (in_array_ ? ']' : '[')) {
       ++at_;
-    else
+      in_array_ = !in_array_;
+    } else if (!csv_ && (c == ' ' || c == '\t' || c == ',' || breaks_line(c))) {
+      ++at_;
+    } else {
       return;
+    }
   }
 }
 

@@ -33,7 +33,10 @@ TEST_F(LeewayTest, APauseCountsOnlyForTheWaitsThatItInterrupts) {
 }
 
 TEST_F(LeewayTest, RepeatedHoldUpsStretchTheLimitsForAWhile) {
-  for (int i = 0; i < 12; ++i) run(400ms), hold_up(600ms);
+  for (int i = 0; i < 12; ++i) {
+    run(400ms);
+    hold_up(600ms);
+  }
   EXPECT_EQ(leeway.stretch(1s), 4s);
   EXPECT_EQ(leeway.stretch(10s), 30s);
   EXPECT_EQ(leeway.starved_for(), 10s);

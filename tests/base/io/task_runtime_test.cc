@@ -10,10 +10,16 @@ namespace {
 TEST(TaskRuntime, KeepsTheOrderOfATurn) {
   const auto runtime = make_task_runtime();
   std::string order;
-  Timer timer([&] { order += "timer", runtime->stop(); });
+  Timer timer([&] {
+    order += "timer";
+    runtime->stop();
+  });
   std::thread thread([&] { runtime->run(); });
   runtime->post([&] {
-    runtime->post([&] { order += "posted ", runtime->arm_in(timer, 2ms); });
+    runtime->post([&] {
+      order += "posted ";
+      runtime->arm_in(timer, 2ms);
+    });
     runtime->defer([&] { order += "deferred "; });
   });
   thread.join();

@@ -43,7 +43,8 @@ TEST(RegistryClient, RemembersErrorsOnlyIfAskedTo) {
     int asked = 0;
     RegistryClient client(
         [&](const RegistryRequest&) {
-          return ++asked, RegistryReply{503, ""};
+          ++asked;
+          return RegistryReply{503, ""};
         },
         std::chrono::hours(hours));
     for (int i = 0; i < 2; ++i) EXPECT_FALSE(client.by_id(1).ok());

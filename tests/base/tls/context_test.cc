@@ -32,7 +32,10 @@ class ContextTest : public ::testing::Test {
       for (const Buffer& bytes : other.take_output()) arrived += as_string(bytes);
       end.input = Buffer::copy_of(as_bytes(arrived));
       uint8_t byte = 0;
-      if (!end.failure) end.established() ? void(end.decrypt({&byte, 1})) : end.shake_hands();
+      if (!end.failure && end.established())
+        (void)end.decrypt({&byte, 1});
+      else if (!end.failure)
+        end.shake_hands();
     }
     if (ends[0].failure || ends[1].failure)
       return "client: " + (ends[0].failure ? ends[0].failure->detail : "") +

@@ -19,7 +19,10 @@ using ::testing::HasSubstr;
 class RenewalTest : public ::testing::Test {
  protected:
   using Edit = std::function<void(X509*)>;
-  ~RenewalTest() override { ::unlink(key_file.c_str()), ::unlink(certificate_file.c_str()); }
+  ~RenewalTest() override {
+    ::unlink(key_file.c_str());
+    ::unlink(certificate_file.c_str());
+  }
 
   void save(const TestCa& by, const std::string& name, const std::string& host = "n1",
             const Edit& edit = nullptr) const {

@@ -19,13 +19,19 @@ struct Talker {
     send.then = [this](int32_t result) {
       pieces.clear();
       sending = false;
-      result < 0 ? void(send_end = result) : send_more();
+      if (result < 0)
+        send_end = result;
+      else
+        send_more();
     };
     recv.then = [this](int32_t result) {
       receiving = false;
       if (result > 0) heard.append(into.data(), static_cast<size_t>(result));
       into = std::vector<char>();
-      result <= 0 ? void(recv_end = result) : receive_more();
+      if (result <= 0)
+        recv_end = result;
+      else
+        receive_more();
     };
   }
   size_t some(size_t most) { return std::min<size_t>(most, 1 + random.below(uint64_t{8} << random.below(19))); }
@@ -82,14 +88,19 @@ class TlsStreamTest : public io::OnEveryBackend, public io::Acceptor {
       t->says.resize(t->random.below(3 << 20));
       for (size_t i = 0; i < t->says.size(); i += 7) t->says[i] = static_cast<char>(i * 31 / 7 + seed + (i >> 12));
     }
-    a->expects = b->says.size(), b->expects = a->says.size();
-    for (Talker* t : {&*a, &*b}) t->send_more(), t->receive_more();
+    a->expects = b->says.size();
+    b->expects = a->says.size();
+    for (Talker* t : {&*a, &*b}) {
+      t->send_more();
+      t->receive_more();
+    }
   }
   void close_both() {
     a->stream.close();
     if (b) b->stream.close();
     ASSERT_TRUE(run_until([&] { return a->at_rest() && (!b || b->at_rest()); }));
-    a.reset(), b.reset();
+    a.reset();
+    b.reset();
     bool waited = false;  // for the streams' last operations
     io::Timer timer([&] { waited = true; });
     rt().arm_in(timer, 2ms);

@@ -23,8 +23,12 @@ struct FrameTalker {
       stream += frame;
     }
     unsent = Buffer::copy_of(as_bytes(stream));
-    sent.then = [this](int32_t result) { ended(result) ? void() : send_more(); };
-    received.then = [this](int32_t result) { ended(result) ? void() : take_later(); };
+    sent.then = [this](int32_t result) {
+      if (!ended(result)) send_more();
+    };
+    received.then = [this](int32_t result) {
+      if (!ended(result)) take_later();
+    };
     send_more();
     take_later();
   }

@@ -33,7 +33,10 @@ class SecuredPeers : public ::testing::Test {
       options.machine_config[i]["listeners"] = fmt::format(
           "PLAINTEXT://n{0}:9092,SECURE://n{0}:9094,CONTROLLER://n{0}:9093,QUORUM://n{0}:910{0}", i + 1);
   }
-  ~SecuredPeers() override { cluster.reset(), diag::set_sink(nullptr); }
+  ~SecuredPeers() override {
+    cluster.reset();
+    diag::set_sink(nullptr);
+  }
 
   static std::string jaas_with(const char* password) {
     return fmt::format(
@@ -83,7 +86,8 @@ TEST_F(SecuredPeers, LoginsAreRepeatedWithoutAFailover) {
 }
 
 TEST_F(SecuredPeers, BrokersAndSeparateControllersReachEachOther) {
-  options.nodes = 2, options.controllers = 1;
+  options.nodes = 2;
+  options.controllers = 1;
   options.config["controller.quorum.voters"] = "3@n3:9103";
   options.config["controller.listener.names"] = "QUORUM";
   for (int i = 0; i < 2; ++i)

@@ -77,7 +77,10 @@ TEST_F(MeteredRoutes, AStreamIsSlowedDown) {
   bool waiting = false;
   for (const MonoTime end = w.world.now() + 100s; w.world.now() < end; w.world.run_for(100ms)) {
     if (std::exchange(waiting, true)) continue;
-    stream->next([&](const std::string& piece, service::BodyStream::State) { bytes += piece.size(), waiting = false; });
+    stream->next([&](const std::string& piece, service::BodyStream::State) {
+      bytes += piece.size();
+      waiting = false;
+    });
   }
   EXPECT_GT(bytes, 80'000U);
   EXPECT_LT(bytes, 150'000U);

@@ -8,7 +8,10 @@ namespace {
 constexpr MonoTime kNow{1'000'000'000};
 
 Duration gap_after(GroupPace& pace, MonoTime now, bool overlapped) {
-  for (int i = 0; i < 100; ++i) pace.began(now), pace.ended(now, overlapped);
+  for (int i = 0; i < 100; ++i) {
+    pace.began(now);
+    pace.ended(now, overlapped);
+  }
   return pace.due(100) - now;
 }
 

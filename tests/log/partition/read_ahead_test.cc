@@ -68,7 +68,8 @@ TEST_F(ReadAhead, RecordsThatWereTruncatedAreNotServed) {
 TEST_F(ReadAhead, ItsMemoryIsLimitedAndComesBackWhenAReaderStaysAway) {
   read(0);
   EXPECT_FALSE(is_ready(read(10).next_offset));
-  s_.set->tick(), s_.set->tick();
+  s_.set->tick();
+  s_.set->tick();
   EXPECT_TRUE(is_ready(read(14).next_offset));
 }
 

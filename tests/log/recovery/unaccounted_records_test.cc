@@ -79,7 +79,10 @@ class DamageAndCrash : public ::testing::Test {
   /// As a copy of a running node that takes the state files first.
   void start_from_old_state() {
     const std::vector<uint8_t> old[] = {file(slot(0)).data(), file(slot(1)).data()};
-    for (int i = 0; i < 4; ++i) append(3, kThrough), append(1, 50);
+    for (int i = 0; i < 4; ++i) {
+      append(3, kThrough);
+      append(1, 50);
+    }
     kill();
     for (int i = 0; i < 2; ++i) {
       file(slot(i)).truncate(0);

@@ -31,7 +31,10 @@ class WriteThrough : public ::testing::TestWithParam<bool> {
   /// The bytes that `count` large batches add to the journal.
   uint64_t journaled_for(int count) {
     const uint64_t before = s_.set->journal_bytes_written();
-    for (int i = 0; i < count; ++i) append(kLarge), s_.run();
+    for (int i = 0; i < count; ++i) {
+      append(kLarge);
+      s_.run();
+    }
     EXPECT_EQ(s_.log().durable_offset(), s_.log().log_end_offset());
     return s_.set->journal_bytes_written() - before;
   }
@@ -179,7 +182,8 @@ TEST_P(WriteThrough, WithoutWaitingForTheDiskAHeldBatchStillDoesNotCount) {
   journaled_for(1);
   append(50);
   EXPECT_EQ(s_.log().durable_offset(), 3);
-  append(kLarge), append(50);
+  append(kLarge);
+  append(50);
   EXPECT_EQ(s_.log().durable_offset(), 3);
   s_.run();
   EXPECT_EQ(s_.log().durable_offset(), 5);

@@ -58,7 +58,8 @@ TEST_F(FileRemoval, ALargeFileShrinksInStepsButNotOneThatSomebodyStillHas) {
   EXPECT_EQ(files::file_size(stays), kFileBytes);
   EXPECT_EQ(files::file_size(dir_ + "/backup"), kFileBytes);
   EXPECT_EQ(size_of(reader), kFileBytes);
-  ::close(reader), ::close(watcher);
+  ::close(reader);
+  ::close(watcher);
 }
 
 }  // namespace

@@ -20,7 +20,11 @@ class ManyLogs : public ::testing::Test {
     log.set_high_watermark(log.log_end_offset());
   }
   void tick_for(int seconds) {
-    for (int i = 0; i < seconds; ++i) s_.set->tick(), s_.run(1s), s_.set->check_invariants();
+    for (int i = 0; i < seconds; ++i) {
+      s_.set->tick();
+      s_.run(1s);
+      s_.set->check_invariants();
+    }
   }
   size_t open_files() { return static_cast<sim::SimDisk&>(s_.runtime->disk()).open_files(); }
 

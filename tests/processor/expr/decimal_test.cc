@@ -39,7 +39,10 @@ TEST(Decimal, SmallOperandsGiveWhatWideOnesGive) {
     const int zeros = kDecimalDigitsMax - left.precision;
     for (const char op : {'+', '-', '*', '/'}) {
       Type to = decimal_result(op, left, right);
-      if (random.chance(1, 2)) to.scale /= 2, to.precision = std::max(to.scale + 1, to.precision / 2);
+      if (random.chance(1, 2)) {
+        to.scale /= 2;
+        to.precision = std::max(to.scale + 1, to.precision / 2);
+      }
       ASSERT_EQ(decimal_text(decimal_compute(op, a, left.scale, b, right.scale, to), to),
                 decimal_text(decimal_compute(op, with_zeros(a, zeros), left.scale + zeros, b, right.scale, to), to))
           << decimal_text(a, left) << op << decimal_text(b, right);

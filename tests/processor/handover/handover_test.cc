@@ -100,7 +100,8 @@ struct Reading {
   std::unique_ptr<JobCore> fresh(bool keeps_trail = true) const {
     JobCoreOptions options;
     options.journaled = keeps_trail;
-    options.workers = 2, options.shared_bytes_min = 300;  // larger batches reach the trail as groups
+    options.workers = 2;
+    options.shared_bytes_min = 300;  // larger batches reach the trail as groups
     return std::make_unique<JobCore>(job, options);
   }
 
@@ -289,7 +290,8 @@ TEST_F(HandoverCut, OtherStateNeedsAllRecordsSinceTheStartOfTheFirstJob) {
 TEST_F(HandoverCut, WindowsOutliveWhatTheTrailCannotExplain) {
   Reading job(with_tables(kTumble, ", 'scan.startup.mode' = 'latest-offset'"), log_, written_, 5);
   job.read_all(10);
-  job.restart("", false), job.restart();
+  job.restart("", false);
+  job.restart();
   EXPECT_THAT(why(job.boundary()), HasSubstr("older release"));
   job.read_all(20);
   EXPECT_EQ(why(job.boundary()), "");

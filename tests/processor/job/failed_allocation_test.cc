@@ -27,7 +27,11 @@ namespace {
 
 void expect_in_own_process(const std::function<void()>& test) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
-  EXPECT_EXIT((test(), std::_Exit(::testing::Test::HasFailure())), ::testing::ExitedWithCode(0), "");
+  const auto run_and_exit = [&] {
+    test();
+    std::_Exit(::testing::Test::HasFailure());
+  };
+  EXPECT_EXIT(run_and_exit(), ::testing::ExitedWithCode(0), "");
 }
 
 #ifndef WEIR_SANITIZED

@@ -74,8 +74,10 @@ TEST(InputTopics, APatternFollowsTopicsThatComeAndGo) {
   w.inputs.erase("t2");
   w.wait();
   ASSERT_EQ(w.runner->info().inputs[0].partitions.size(), 1u);
-  w.inputs["t2"] = {{"3"}}, ++w.ids["t2"];
-  w.inputs["t1"] = {{"4"}}, ++w.ids["t1"];
+  w.inputs["t2"] = {{"3"}};
+  ++w.ids["t2"];
+  w.inputs["t1"] = {{"4"}};
+  ++w.ids["t1"];
   w.restart();
   w.wait();
   EXPECT_EQ(w.text(), "t1,0,2 t1,0,4 t2,0,1 t2,0,3");

@@ -152,7 +152,10 @@ TEST(Lookups, CacheAndRetry) {
   const auto asked = [](const std::string& option, const std::vector<int64_t>& keys) {
     Selected query("SELECT n FROM t" + kLookUp + "ON id = v",
                    ",'lookup.cache'='PARTIAL','lookup.partial-cache." + option);
-    for (const int64_t key : keys) query.add({key}), query.now += 1000;
+    for (const int64_t key : keys) {
+      query.add({key});
+      query.now += 1000;
+    }
     return query.asked.size();
   };
   EXPECT_EQ(asked("max-rows'='2'", {0, 1, 0, 2, 0, 1}), 4U);
@@ -218,8 +221,12 @@ std::multiset<std::string> final_rows(World& w, const std::string& topic) {
   std::multiset<std::string> rows;
   std::map<std::string, std::string> last;
   for (const auto& partition : w.outputs[topic])
-    for (const World::Written& row : partition)
-      row.key ? void(last[*row.key] = row.value) : void(rows.insert(row.value));
+    for (const World::Written& row : partition) {
+      if (row.key)
+        last[*row.key] = row.value;
+      else
+        rows.insert(row.value);
+    }
   for (const auto& [key, value] : last)
     if (!value.empty()) rows.insert(value);
   return rows;
@@ -252,7 +259,8 @@ TEST(Journal, NoRowIsLostOrDoubled) {
     for (uint64_t seed = 0; seed < seed_count(8); ++seed) {
       SCOPED_TRACE(c.query + ", seed " + std::to_string(seed));
       World w;
-      w.random = SplitMix64(seed), w.compiled = compiled;
+      w.random = SplitMix64(seed);
+      w.compiled = compiled;
       run_with_crashes(w);
       const auto rows = final_rows(w, "out");
       int64_t sum = 0;

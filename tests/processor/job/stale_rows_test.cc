@@ -32,8 +32,12 @@ std::shared_ptr<const CompiledJob> upserts(const std::string& query, const char*
 Rows table_of(const World& w) {
   Rows rows;
   for (const auto& partition : w.outputs.begin()->second)
-    for (const World::Written& row : partition)
-      row.value.empty() ? void(rows.erase(*row.key)) : void(rows[*row.key] = row.value);
+    for (const World::Written& row : partition) {
+      if (row.value.empty())
+        rows.erase(*row.key);
+      else
+        rows[*row.key] = row.value;
+    }
   return rows;
 }
 
@@ -47,8 +51,12 @@ Rows without_failures(const World& w) {
     EXPECT_TRUE(core.add_records(i++, 0, records));
   }
   Rows rows;
-  for (const OutputRow& row : core.take_output())
-    row.deletes ? void(rows.erase(*row.key)) : void(rows[*row.key] = row.value);
+  for (const OutputRow& row : core.take_output()) {
+    if (row.deletes)
+      rows.erase(*row.key);
+    else
+      rows[*row.key] = row.value;
+  }
   return rows;
 }
 
@@ -122,13 +130,18 @@ void fail_again(World& w) {
 
 void check_with_failures(World& w) {
   std::map<int64_t, std::string> present;
-  w.inputs["in"].resize(2), w.inputs["changes"].resize(2);
+  w.inputs["in"].resize(2);
+  w.inputs["changes"].resize(2);
   w.start();
   for (int64_t ts = 0; ts < 100;) {
     const uint64_t records = 2 + w.random.below(12), written = w.random.below(records);
     for (uint64_t r = 0; r < records; ++r) {
-      if (r == written)
-        w.random.chance(1, 2) ? w.host->sink.lose_from_now_on(w.random.below(2)) : void(w.parts_until_crash = 0);
+      if (r == written) {
+        if (w.random.chance(1, 2))
+          w.host->sink.lose_from_now_on(w.random.below(2));
+        else
+          w.parts_until_crash = 0;
+      }
       add_records(w, ts++, present);
       w.wake();
       if (w.random.chance(1, 6)) w.runtime.advance(10s);

@@ -85,7 +85,8 @@ TEST(DistinctSet, MergesEveryKindWithEveryOther) {
   for (uint64_t kinds = 0; kinds < 16; ++kinds) {
     SCOPED_TRACE(kinds);
     CheckedSet into, from;
-    fill(into, kinds / 4, 1), fill(from, kinds % 4, 2);
+    fill(into, kinds / 4, 1);
+    fill(from, kinds % 4, 2);
     into.merge(from);
     into.check();
     EXPECT_EQ(into.is_bitmap(), (kinds / 4 == 3 && kinds % 4 != 1) || (kinds % 4 == 3 && kinds / 4 != 1));

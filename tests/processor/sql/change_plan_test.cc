@@ -196,7 +196,11 @@ TEST(ChangePlan, AggregatesTakeBackOldRowsButNoUnseenOnes) {
       ChangingJob job(kShortTtl + changing_table("a", from, key) + changing_table("o", kUpserts) +
                       changing_table("p", kUpserts) +
                       "INSERT INTO o SELECT 0, SUM(v) FROM a; INSERT INTO p SELECT * FROM a");
-      job.insert({1, 1}), job.insert({2, 10}), job.wait(6000), job.insert({3, 100}), job.wait(6000);
+      job.insert({1, 1});
+      job.insert({2, 10});
+      job.wait(6000);
+      job.insert({3, 100});
+      job.wait(6000);
       EXPECT_EQ(job.update({1, 1}, {1, 2}), (ChangeTexts{"+0,112", "+1,2"})) << from << key;
       EXPECT_EQ(job.erase({2, 10}), (ChangeTexts{"+0,102", "-2"}));
       EXPECT_EQ(job.erase({4, 50}), ChangeTexts{"-4"});
@@ -208,7 +212,8 @@ TEST(ChangePlan, RowsThatOutliveTheTtlAreNamedAndCanBeMadeToExpire) {
   const std::string script = kShortTtl + changing_script(kDebezium, kUpserts, "SELECT v, MAX(k) FROM a GROUP BY v");
   EXPECT_TRUE(compile(script)->warnings.at(0).starts_with("The job keeps the rows of `a`"));
   ChangingJob job("SET 'table.exec.source.cdc-events-duplicate' = 'true';" + script);
-  job.insert({1, 1}), job.wait(10'000);
+  job.insert({1, 1});
+  job.wait(10'000);
   EXPECT_EQ(job.state_bytes(), 0);
 }
 
@@ -252,7 +257,8 @@ TEST(ChangePlan, TheEventsOfAPrimaryKeyStayInOnePartitionAndInOrder) {
         "SELECT * FROM a WHERE v < 5 UNION ALL SELECT * FROM a WHERE v >= 5"}) {
     for (const char* to : {kDebezium, kCanal}) {
       ChangingJob job(changing_script(kUpserts, to, query));
-      job.insert({1, 9}), job.insert({2, 8});
+      job.insert({1, 9});
+      job.insert({2, 8});
       EXPECT_EQ(job.update({1, 9}, {1, 3}), (ChangeTexts{"-1,9", "+1,3"})) << query;
       EXPECT_EQ(job.erase({1}), ChangeTexts{"-1,3"});
       EXPECT_EQ(job.partitions[1].size(), 1U) << query;

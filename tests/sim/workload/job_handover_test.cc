@@ -13,7 +13,9 @@ class JobHandoverTest : public JobClusterTest {
     ASSERT_TRUE(world_.run_until([&] { return cluster_.local(0).weir_version() >= kLevel0_3; }, 30s));
     ASSERT_TRUE(command("drop"));
     ASSERT_EQ(submit({copying(), "j"}).status, 201);
-    keeper_ = leader(kJobsTopic), host_ = (keeper_ + 1) % 3, third_ = (keeper_ + 2) % 3;
+    keeper_ = leader(kJobsTopic);
+    host_ = (keeper_ + 1) % 3;
+    third_ = (keeper_ + 2) % 3;
     ASSERT_TRUE(command("move", fmt::format(R"({{"node":{}}})", host_ + 1)));
     feed();
   }

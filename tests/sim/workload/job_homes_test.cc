@@ -111,7 +111,10 @@ TEST_F(JobHomesTest, JournalMovesWithAJobThatCannotTakeACheckpoint) {
                     "j"})
                 .status,
             201);
-  for (int i = 0; i < 3; ++i) put_keys(), world_.run_for(2s);
+  for (int i = 0; i < 3; ++i) {
+    put_keys();
+    world_.run_for(2s);
+  }
   const Offset written = led("out").high_watermark();
   ASSERT_GT(written, kKeys);
   {

@@ -116,15 +116,26 @@ bool SecurityLoad::agrees(Values values, std::string& why) const {
 }
 
 bool SecurityLoad::settled(std::string& why) {
-  if (!ended_) return why = "no change of an ACL, user or quota is acknowledged", false;
+  if (!ended_) {
+    why = "no change of an ACL, user or quota is acknowledged";
+    return false;
+  }
   replication::ImagePtr first;
   for (int i = 0; i < cluster_.size(); ++i) {
-    if (!cluster_.up(i)) return why = fmt::format("node {} is down", i + 1), false;
+    if (!cluster_.up(i)) {
+      why = fmt::format("node {} is down", i + 1);
+      return false;
+    }
     const replication::ImagePtr image = cluster_.node(i)->services().quorum.image();
-    if (!agrees(values_in(*image), why)) return why = fmt::format("on node {}, {}", i + 1, why), false;
+    if (!agrees(values_in(*image), why)) {
+      why = fmt::format("on node {}, {}", i + 1, why);
+      return false;
+    }
     if (!first) first = image;
-    if (*image->acls != *first->acls || *image->users != *first->users || *image->quotas != *first->quotas)
-      return why = fmt::format("nodes 1 and {} differ in their ACLs, users or quotas", i + 1), false;
+    if (*image->acls != *first->acls || *image->users != *first->users || *image->quotas != *first->quotas) {
+      why = fmt::format("nodes 1 and {} differ in their ACLs, users or quotas", i + 1);
+      return false;
+    }
   }
   return true;
 }

@@ -10,7 +10,12 @@ namespace weir::sim::table {
 namespace {
 
 void apply_changes(const Changes& changes, Rows& rows) {
-  for (const auto& [key, value] : changes) value ? void(rows[key] = *value) : void(rows.erase(key));
+  for (const auto& [key, value] : changes) {
+    if (value)
+      rows[key] = *value;
+    else
+      rows.erase(key);
+  }
 }
 
 std::string first_difference(const Rows& rows, const Rows& expected) {

@@ -88,7 +88,10 @@ class Comparison {
   }
 
   void take(const Lines& line) {
-    if (line.at(0) == "table") table_ = line, records_.clear();
+    if (line.at(0) == "table") {
+      table_ = line;
+      records_.clear();
+    }
     if (line[0] == "record") records_.push_back(line.at(1));
     if (line[0] != "select") return;
     if (line.size() == 2) return report(line[1] + " has no results of Flink; run tests/sql/edges/record");
@@ -118,7 +121,10 @@ class Comparison {
   }
 
  private:
-  void report(const std::string& what) { ++wrong_, std::cout << what << '\n'; }
+  void report(const std::string& what) {
+    ++wrong_;
+    std::cout << what << '\n';
+  }
 
   void differs(const std::string& expression, const std::string& record, const std::string& flink,
                const std::string& weir) {

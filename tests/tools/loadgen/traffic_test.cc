@@ -63,7 +63,8 @@ TEST(Traffic, NoServiceIsSlowUnlessItWasAskedToFail) {
   Traffic traffic({});
   for (Request r = traffic.next(); r.at_s < 600; r = traffic.next()) {
     auto& [sum, count] = windows[{r.service, static_cast<int>(r.at_s / 5)}];
-    sum += static_cast<double>(r.duration_ms), ++count;
+    sum += static_cast<double>(r.duration_ms);
+    ++count;
   }
   const auto mean = [](const auto& window) { return window.first / window.second; };
   for (const auto& [key, window] : windows) EXPECT_LT(mean(window), 2 * mean(windows.at({key.first, 0}))) << key.first;

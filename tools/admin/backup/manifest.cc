@@ -92,7 +92,10 @@ std::string encode_manifest(const Manifest& manifest) {
   out.string(manifest.catalog);
   for (const auto* blobs : {&manifest.own_state, &manifest.packs}) {
     out.count(blobs->size());
-    for (const Blob& blob : *blobs) out.string(blob.sha256), out.count(blob.bytes);
+    for (const Blob& blob : *blobs) {
+      out.string(blob.sha256);
+      out.count(blob.bytes);
+    }
   }
   out.count(manifest.partitions.size());
   for (const auto& [tp, saved] : manifest.partitions) {

@@ -25,7 +25,10 @@ inline std::string own_piece(const OwnEntries& entries) {
   for (const OwnEntry& entry : entries) {
     for (const std::string* text : {&entry.kind, &entry.key, &entry.value}) out.string(*text);
     out.count(entry.fields.size());
-    for (const auto& [name, value] : entry.fields) out.string(name), out.string(value);
+    for (const auto& [name, value] : entry.fields) {
+      out.string(name);
+      out.string(value);
+    }
   }
   return std::string(as_string(out.bytes()));
 }

@@ -99,8 +99,10 @@ Result<bool> Recorder::take(const TopicPartition& tp, const Fetched& fetched) {
   auto batch = batches.next();
   if (!batch && batches.status()) return true;
   if (batch && !reading.confirmed) {
-    if (fingerprint_of(*batch) != saved.last_batch || (reading.inherited && compacted > saved.compacted))
-      return restart(tp), true;
+    if (fingerprint_of(*batch) != saved.last_batch || (reading.inherited && compacted > saved.compacted)) {
+      restart(tp);
+      return true;
+    }
     reading.confirmed = true;
     reading.inherited = false;
     batch = batches.next();

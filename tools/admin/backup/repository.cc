@@ -171,7 +171,10 @@ Status Repository::write_index(std::vector<int64_t> numbers) {
 }
 
 Status Repository::advance(const char* step, int64_t done, int64_t total, int64_t new_bytes) {
-  if (step_ != step) step_ = step, step_bytes_ = 0;
+  if (step_ != step) {
+    step_ = step;
+    step_bytes_ = 0;
+  }
   step_bytes_ += new_bytes;
   // The transfer has taken time, too; but an idle spell earns no more than half a second.
   due_ms_ = std::max<double>(due_ms_, mono_clock_ms() - 500) + 1000.0 * new_bytes / watcher_.bytes_per_second;

@@ -17,7 +17,10 @@ namespace weir::manage {
 
 std::string format_time(int64_t wall_ms) {
   int64_t seconds = wall_ms / 1000, ms = wall_ms % 1000;
-  if (ms < 0) ms += 1000, --seconds;
+  if (ms < 0) {
+    ms += 1000;
+    --seconds;
+  }
   auto t = static_cast<time_t>(seconds);
   tm parts{};
   if (!::gmtime_r(&t, &parts)) return std::to_string(wall_ms);
@@ -51,7 +54,10 @@ std::string size_text(int64_t bytes) {
   double v = static_cast<double>(bytes);
   const char* units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
   size_t u = 0;
-  while (v >= 1024 && u + 1 < std::size(units)) v /= 1024, ++u;
+  while (v >= 1024 && u + 1 < std::size(units)) {
+    v /= 1024;
+    ++u;
+  }
   return u == 0 ? fmt::format("{} B", bytes) : fmt::format("{:.1f} {}", v, units[u]);
 }
 

@@ -105,7 +105,10 @@ Result<schema::SchemaPtr> RecordDecoder::schema_with(schema::SchemaId id, Misses
       return failed("the schema was not looked up, because many others were unknown", ErrorCode::not_found);
   }
   auto found = registry_.by_id(id);
-  if (found) return remember_id(found_, id), found;
+  if (found) {
+    remember_id(found_, id);
+    return found;
+  }
   found_.erase(id);
   const ErrorCode code = found.code();
   if (code == ErrorCode::not_found)

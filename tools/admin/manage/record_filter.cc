@@ -46,7 +46,10 @@ bool take_path_step(std::string_view& rest, std::vector<PathStep>& path) {
     if (end == std::string_view::npos) return false;
     name = rest.substr(1, end - 1);
     rest.remove_prefix(end + 1);
-    if (is_in_quotes(name)) return path.emplace_back(name.substr(1, name.size() - 2)), true;
+    if (is_in_quotes(name)) {
+      path.emplace_back(name.substr(1, name.size() - 2));
+      return true;
+    }
     if (name != "*" && name.find_first_not_of("0123456789") != std::string_view::npos) return false;
   } else {
     if (rest.starts_with('.')) rest.remove_prefix(1);
@@ -159,7 +162,10 @@ bool path_meets(std::string_view token, std::string_view& json, std::span<const 
                 const FieldCondition& condition) {
   if (path.empty() && !token.empty() && value_meets(token, condition)) return true;
   const bool object = token == "{";
-  if (path.empty() || (!object && token != "[")) return skip_json_value(token, json), false;
+  if (path.empty() || (!object && token != "[")) {
+    skip_json_value(token, json);
+    return false;
+  }
   for (size_t index = 0;; ++index) {
     token = take_json_token(json);
     if (token == "}" || token == "]" || (object && take_json_token(json) != ":")) return false;

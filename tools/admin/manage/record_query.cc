@@ -25,7 +25,11 @@ bool take_integer(std::string_view& text, T& number) {
   return error == std::errc();
 }
 
-bool take_sign(std::string_view& text, char sign) { return text.starts_with(sign) && (text.remove_prefix(1), true); }
+bool take_sign(std::string_view& text, char sign) {
+  if (!text.starts_with(sign)) return false;
+  text.remove_prefix(1);
+  return true;
+}
 
 }  // namespace
 

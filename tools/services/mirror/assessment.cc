@@ -36,7 +36,8 @@ struct LagSum {
   }
   void put(CopyStatus& out) const {
     if (!any || !complete) return;
-    out.lag = lag, out.behind_ms = behind_ms;
+    out.lag = lag;
+    out.behind_ms = behind_ms;
     out.progress = lag == 0 ? 1 : 1 - static_cast<double>(lag) / static_cast<double>(records);
   }
 };
@@ -117,7 +118,9 @@ void add_rounds(const MirrorFacts& f, MirrorStatus& out) {
                                              why.empty() ? "the source or this cluster responds too slowly" : why)});
   if (!a.synced) return;
   out.sync_age_ms = a.sync_age_ms;
-  out.groups = a.synced->groups, out.acls = a.synced->acls, out.quotas = a.synced->quotas,
+  out.groups = a.synced->groups;
+  out.acls = a.synced->acls;
+  out.quotas = a.synced->quotas;
   out.schemas = a.synced->schemas;
   std::set<std::string> stopped;  // their copiers have said why
   for (const Remark& r : out.problems)
@@ -137,7 +140,11 @@ bool follows_source(const State& state) {
 MirrorStatus Assessment::look(const MirrorFacts& facts) {
   const Definition& d = facts.state->definition;
   MirrorStatus out;
-  out.name = d.name, out.from = d.from, out.pattern = d.topics, out.registry = d.registry, out.rate = d.rate;
+  out.name = d.name;
+  out.from = d.from;
+  out.pattern = d.topics;
+  out.registry = d.registry;
+  out.rate = d.rate;
   if (const auto owner = service::owner_of_field(d.owner)) out.owner = owner->who.principal;
   out.tasks = facts.activity.tasks;
   if (!facts.authorized && follows_source(*facts.state))
@@ -171,7 +178,8 @@ void Assessment::add_topics(const MirrorFacts& facts, MirrorStatus& out) {
     for (PartitionId p = 0; topic.phase == Phase::copying && !topic.gone && p < std::max(partitions, 1); ++p) {
       const auto found = facts.reports.find({name, p});
       const PartitionReport* report = found == facts.reports.end() ? nullptr : &found->second;
-      sum.add(report), all.add(report);
+      sum.add(report);
+      all.add(report);
       if (report && !report->trouble.empty() && (!worst || (report->halted && !worst->halted))) worst = report;
     }
     if (worst)
@@ -183,7 +191,8 @@ void Assessment::add_topics(const MirrorFacts& facts, MirrorStatus& out) {
       remark(out.problems, standstill(out.name, topic.phase));
     sum.put(out.topics.emplace_back(CopyStatus{name, phase_name(topic.phase), partitions}));
     earliest = std::min(earliest, topic.phase);
-    out.partitions += partitions, ++out.topic_count;
+    out.partitions += partitions;
+    ++out.topic_count;
   }
   all.put(out);
   out.phase = phase_name(earliest);
@@ -191,14 +200,19 @@ void Assessment::add_topics(const MirrorFacts& facts, MirrorStatus& out) {
 
 void Assessment::add_trend(const MirrorFacts& facts, MirrorStatus& out) {
   Sample now{facts.now_ms, static_cast<int64_t>(facts.reports.size()), out.lag.value_or(0)};
-  for (const auto& [tp, report] : facts.reports) now.copied += report.copied, now.bytes += report.bytes;
+  for (const auto& [tp, report] : facts.reports) {
+    now.copied += report.copied;
+    now.bytes += report.bytes;
+  }
   if (!pace_ || now.partitions == 0 || now.partitions != pace_->partitions || now.bytes < pace_->bytes) {
-    pace_ = now, bytes_rate_.reset();
+    pace_ = now;
+    bytes_rate_.reset();
     copied_per_ms_ = gained_per_ms_ = 0;
   } else if (const int64_t ms = now.at_ms - pace_->at_ms; ms >= (bytes_rate_ > 0 ? 10'000 : 1500)) {
     copied_per_ms_ = static_cast<double>(std::max<int64_t>(0, now.copied - pace_->copied)) / static_cast<double>(ms);
     gained_per_ms_ = out.lag ? static_cast<double>(pace_->lag - now.lag) / static_cast<double>(ms) : 0;
-    bytes_rate_ = static_cast<double>(now.bytes - pace_->bytes) * 1000 / static_cast<double>(ms), pace_ = now;
+    bytes_rate_ = static_cast<double>(now.bytes - pace_->bytes) * 1000 / static_cast<double>(ms);
+    pace_ = now;
   }
   out.bytes_rate = bytes_rate_;
   if (!out.lag) return;
@@ -207,9 +221,11 @@ void Assessment::add_trend(const MirrorFacts& facts, MirrorStatus& out) {
   else if (gained_per_ms_ > 0)
     out.left_ms = static_cast<int64_t>(std::min(static_cast<double>(now.lag) / gained_per_ms_, 1e15));
   if (!trend_ || now.lag == 0 || trend_->lag == 0 || now.partitions != trend_->partitions) {
-    trend_ = now, behind_ = false;
+    trend_ = now;
+    behind_ = false;
   } else if (now.at_ms - trend_->at_ms >= kTrendMs) {
-    behind_ = now.lag >= trend_->lag && now.copied - trend_->copied < trend_->lag, trend_ = now;
+    behind_ = now.lag >= trend_->lag && now.copied - trend_->copied < trend_->lag;
+    trend_ = now;
   }
   if (behind_)
     remark(out.problems, {"mirror_behind",

@@ -54,8 +54,12 @@ void word_trouble(const broker::CopyProgress& p, PartitionReport& out) {
 
 PartitionReport partition_report(const broker::CopyProgress& p, const Uuid& topic_id) {
   PartitionReport out;
-  out.mirror = p.mirror, out.topic = p.tp.topic, out.topic_id = topic_id.to_string(), out.partition = p.tp.partition;
-  out.copied = p.copied, out.source_start = std::max<Offset>(p.source_start, 0);
+  out.mirror = p.mirror;
+  out.topic = p.tp.topic;
+  out.topic_id = topic_id.to_string();
+  out.partition = p.tp.partition;
+  out.copied = p.copied;
+  out.source_start = std::max<Offset>(p.source_start, 0);
   if (p.following && p.source_end != kNoOffset) out.source_end = p.source_end;
   out.behind_ms = std::chrono::duration_cast<std::chrono::milliseconds>(p.behind).count();
   out.bytes = static_cast<int64_t>(p.bytes);

@@ -29,7 +29,8 @@ Result<TaskSummary> perform(Work& work, const std::string& action, const TaskOpt
 }
 
 void fail_task(TaskView& view, const Error& error) {
-  view.error_code = static_cast<int32_t>(error.code), view.error = source_failure(error);
+  view.error_code = static_cast<int32_t>(error.code);
+  view.error = source_failure(error);
 }
 
 }  // namespace
@@ -99,7 +100,8 @@ Activity Desk::activity(const std::string& mirror) const {
   for (const Submitted& task : tasks_)
     if (task.mirror == mirror && task.work) out.tasks.push_back(task.action);
   if (const auto found = rounds_.find(mirror); found != rounds_.end()) {
-    out.synced = found->second.synced, out.sync_error = found->second.error;
+    out.synced = found->second.synced;
+    out.sync_error = found->second.error;
     out.sync_age_ms = std::chrono::duration_cast<std::chrono::milliseconds>(node_.runtime.now() -
                                                                             found->second.synced_at)
                           .count();
@@ -166,7 +168,10 @@ void Desk::begin(Submitted& task) {
     WEIR_INFO("mirror {}: {} {}", task.mirror, task.action,
               result && summary->problems.empty() ? "is done" : "has not succeeded");
     task.work.reset();
-    result ? void(task.view.summary = std::move(*summary)) : fail_task(task.view, result.error());
+    if (result)
+      task.view.summary = std::move(*summary);
+    else
+      fail_task(task.view, result.error());
     if (task.action == "start") {
       Rounds& rounds = rounds_of(task.mirror);
       rounds.work.reset();  // it acts for the former owner
@@ -181,7 +186,10 @@ void Desk::begin_round(const Definition& definition, Rounds& rounds) {
   rounds.due = node_.runtime.now() + kRoundPause;
   if (!rounds.work) {
     const auto work = make_work(definition.name, rights_of_owner(node_, definition), kRoundRetryMs);
-    if (!work) return void(rounds.error = source_failure(work.error()));
+    if (!work) {
+      rounds.error = source_failure(work.error());
+      return;
+    }
     rounds.work = *work;
   }
   rounds.running = true;
@@ -197,10 +205,12 @@ void Desk::begin_round(const Definition& definition, Rounds& rounds) {
   rounds.work->run(body, [this, &rounds](const Status& result) {
     rounds.running = false;
     rounds.due = node_.runtime.now() + kRoundPause;
-    if (rounds.work->stopped())
-      rounds.work.reset(), rounds.memory->report.reset();
-    else if (!result)
+    if (rounds.work->stopped()) {
+      rounds.work.reset();
+      rounds.memory->report.reset();
+    } else if (!result) {
       rounds.error = source_failure(result.error());
+    }
     take_report(rounds);
     dispatch();
   });

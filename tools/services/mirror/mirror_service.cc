@@ -69,7 +69,9 @@ void MirrorService::stop(std::function<void()> done) {
   if (!lifetime_.ended()) {
     lifetime_.end();
     if (desk_) ending_ = desk_->cancel_all();
-    watch_.reset(), desk_.reset(), feed_.reset();
+    watch_.reset();
+    desk_.reset();
+    feed_.reset();
     store_.stop();
     node_.runtime.disarm(feed_timer_);
     routes_.stop();
@@ -79,7 +81,10 @@ void MirrorService::stop(std::function<void()> done) {
 
 void MirrorService::on_changed() {
   node_.runtime.arm_in(feed_timer_, Duration(0));
-  if (!store_.leads()) return watch_.reset(), desk_.reset();
+  if (!store_.leads()) {
+    watch_.reset();
+    return desk_.reset();
+  }
   if (!desk_) {
     const AskNodes ask = std::bind_front(&MirrorService::ask_nodes, this);
     watch_.emplace(node_, host_, store_, desk_.emplace(node_, host_, store_, ask), ask);
@@ -158,7 +163,10 @@ Error MirrorService::leave_to_leader(const service::Request& request, bool creat
 }
 
 Status MirrorService::show(const service::Request& request, const service::Respond& respond) {
-  if (request.names.empty() && !node_.topic(kMirrorsTopic)) return respond(document_reply(MirrorList())), Status();
+  if (request.names.empty() && !node_.topic(kMirrorsTopic)) {
+    respond(document_reply(MirrorList()));
+    return Status();
+  }
   if (!watch_) return leave_to_leader(request);
   watch_->status(request.names.empty() ? "" : request.names[0], request.rights, respond);
   return {};

@@ -53,7 +53,8 @@ std::map<TopicPartition, PartitionReport> reports_on(const State& state, const s
     const auto found = out.find({incident.topic, incident.partition});
     if (found == out.end() || found->second.topic_id != incident.topic_id) continue;
     PartitionReport& p = found->second;
-    p.halted = true, p.general = false;
+    p.halted = true;
+    p.general = false;
     p.trouble = fmt::format(
         "The source has truncated {}, and its records differ from the copy's at offset {} or earlier. {}",
         incident.partition_name(), incident.from, kCopyAfresh);

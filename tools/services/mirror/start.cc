@@ -116,7 +116,10 @@ Result<std::string> await_copiers(Work& work, int64_t timeout_ms) {
       }
     }
     if (reached == total) return std::string();
-    if (reached > most) most = reached, moved_ms = mono_clock_ms();
+    if (reached > most) {
+      most = reached;
+      moved_ms = mono_clock_ms();
+    }
     if (mono_clock_ms() - moved_ms >= (worst.halted || worst.refused ? kRefusedMs : timeout_ms))
       return worst.trouble.empty()
                  ? fmt::format("{} of {} partitions are not being copied; see `weir health`.", total - reached, total)
@@ -177,9 +180,10 @@ Result<TaskSummary> start_mirror(Work& work, const Order& order, const std::stri
                     "delete the topics here.",
                     manage::count_text(left, "topic"), definition.name));
   const auto is_back = [](const auto& topic) { return topic.second.phase == Phase::returned; };
-  if (!work.state().topics.empty() && std::ranges::all_of(work.state().topics, is_back))
-    return out.problems.emplace_back("All topics of this mirror have gone back to the source, so it copies nothing."),
-           out;
+  if (!work.state().topics.empty() && std::ranges::all_of(work.state().topics, is_back)) {
+    out.problems.emplace_back("All topics of this mirror have gone back to the source, so it copies nothing.");
+    return out;
+  }
   out.groups = synced->groups;
   if (out.problems.empty())
     out.lines = {fmt::format("Mirror {} copies {} from {}.", definition.name,

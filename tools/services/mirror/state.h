@@ -93,7 +93,12 @@ struct Change {
 
   void apply_to(State& state) const {
     const auto merge = [](const auto& changes, auto& into) {
-      for (const auto& [key, value] : changes) value ? void(into[key] = *value) : void(into.erase(key));
+      for (const auto& [key, value] : changes) {
+        if (value)
+          into[key] = *value;
+        else
+          into.erase(key);
+      }
     };
     merge(topics, state.topics);
     merge(notes, state.notes);

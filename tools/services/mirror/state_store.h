@@ -35,11 +35,21 @@ class StateStore final : private service::StateLog::Follower {
 
  private:
   Status apply(std::string_view key, std::optional<ConstBytes> value);
-  void on_reset() override { stored_ = {}, snapshot_ = {}, untold_ = true; }
+  void on_reset() override {
+    stored_ = {};
+    snapshot_ = {};
+    untold_ = true;
+  }
   Status replay(const wire::RecordView& record, bool again) override;
   void on_replayed() override;
-  void on_lead() override { leads_ = true, changed_(); }
-  void on_resigned() override { leads_ = false, changed_(); }
+  void on_lead() override {
+    leads_ = true;
+    changed_();
+  }
+  void on_resigned() override {
+    leads_ = false;
+    changed_();
+  }
   void write_state(Done done) override;
 
   io::Runtime& loop_;

@@ -56,7 +56,9 @@ void Work::progress(std::string step, int64_t done, int64_t total) {
 
 void Work::show_progress(TaskView& view) {
   const std::lock_guard lock(mutex_);
-  view.step = progress_.step, view.done = progress_.done, view.total = progress_.total;
+  view.step = progress_.step;
+  view.done = progress_.done;
+  view.total = progress_.total;
 }
 
 Status Work::on_loop(const std::function<void(const StateStore::Done&)>& step) {
@@ -128,7 +130,10 @@ Status Work::refresh() {
 std::map<TopicPartition, CopyReport> Work::reports() {
   const auto of_nodes = std::make_shared<std::vector<std::string>>();
   const Status asked = on_loop([this, of_nodes](const auto& done) {
-    leader_.ask_nodes([of_nodes, done](std::vector<std::string> all) { *of_nodes = std::move(all), done({}); });
+    leader_.ask_nodes([of_nodes, done](std::vector<std::string> all) {
+      *of_nodes = std::move(all);
+      done({});
+    });
   });
   if (!asked) return {};
   const auto all = reports_on(state_, *of_nodes);

@@ -43,7 +43,10 @@ struct ClientListTest : testing::Test {
     return clients_view(*node().clients, rights, node().runtime.now(), 0);
   }
   void for_seconds(int seconds, const std::function<void()>& step) {
-    for (int i = 0; i <= seconds; i += 2) step(), w.world.run_for(2s);
+    for (int i = 0; i <= seconds; i += 2) {
+      step();
+      w.world.run_for(2s);
+    }
   }
 
   NodeWorld w{{{"auto.create.topics.enable", "false"}, {"socket.request.max.bytes", "2000000"}}};
@@ -51,7 +54,10 @@ struct ClientListTest : testing::Test {
 
 TEST_F(ClientListTest, RefusedWritesNameTheClientAndTheRemedy) {
   w.create("t", 1, {{"max.message.bytes", "200"}});
-  for_seconds(10, [&] { w.produce("t", 100), w.produce("t"); });
+  for_seconds(10, [&] {
+    w.produce("t", 100);
+    w.produce("t");
+  });
   EXPECT_THAT(problems(),
               testing::MatchesRegex("writes_refused t: Client client at .* gets MESSAGE_TOO_LARGE for Produce.*"
                                     "raise .* > weir config describe topic t --all\n"));
@@ -118,10 +124,17 @@ TEST_F(ClientListTest, AbortsLastUntilACommitAndNameTheTransactionalId) {
     EXPECT_THAT(problems(), testing::MatchesRegex("writes_refused t: Every transaction .* id is pay.*"));
     EXPECT_THAT(finding(false).detail, testing::Not(HasSubstr("pay")));
     w.world.run_for(15s);
-    begin(), end(true);
+    begin();
+    end(true);
     w.world.run_for(1s);
     EXPECT_EQ(problems(), "");
-    for_seconds(40, [&] { begin(), end(false), w.world.run_for(1s), begin(), end(true); });
+    for_seconds(40, [&] {
+      begin();
+      end(false);
+      w.world.run_for(1s);
+      begin();
+      end(true);
+    });
     EXPECT_EQ(problems(), "");
   }
   --add.v3_and_below_producer_epoch;

@@ -48,7 +48,10 @@ struct Reader {
     o.copied = copied;
     o.fetches_known = fetches_known;
     o.retention_ms = retention_ms;
-    if (fetches || prefetches) o.fetched = prefetches ? end : position, o.fetched_from = 1000;
+    if (fetches || prefetches) {
+      o.fetched = prefetches ? end : position;
+      o.fetched_from = 1000;
+    }
     judged = told;
     if (commits) {
       const int64_t waited_s = ends.end() - std::ranges::upper_bound(ends, committed);
@@ -70,7 +73,10 @@ struct Reader {
     for (const int64_t last = second + seconds; second < last;) {
       ends.push_back(end += produced);
       position = std::min(end, position + consumed);
-      if (++second % commit_every_s == 0 && committed != position) committed = position, committed_s = second;
+      if (++second % commit_every_s == 0 && committed != position) {
+        committed = position;
+        committed_s = second;
+      }
       if (second % 2 != 0) continue;
       look();
       const auto& b = judged.backlog;

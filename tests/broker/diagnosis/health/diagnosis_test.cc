@@ -50,13 +50,22 @@ Facts fine() {
 service::JobView& job(Facts& f) { return f.jobs.jobs[0]; }
 service::PartitionView& first(Facts& f) { return f.cluster.partitions[0]; }
 service::NodeView& node(Facts& f, size_t id) { return f.cluster.nodes[id - 1]; }
-void lose_leader(Facts& f, int64_t for_ms) { f.cluster.quorum.leader.reset(), f.cluster.quorum.leaderless_ms = for_ms; }
+void lose_leader(Facts& f, int64_t for_ms) {
+  f.cluster.quorum.leader.reset();
+  f.cluster.quorum.leaderless_ms = for_ms;
+}
 void add_observer(Facts& f, std::optional<WallMillis> voter_ms, WallMillis observer_ms) {
   f.cluster.quorum.voters[1].last_caught_up_ms = voter_ms;
   f.cluster.quorum.voters.push_back({.id = 2, .last_caught_up_ms = observer_ms, .observer = true});
 }
-void damage(Facts& f) { node(f, 1).damaged_replicas = 1, first(f).replica_states[0].damaged = true; }
-void start_move(Facts& f) { first(f).replicas = {1, 2, 3, 4}, first(f).move = {{1, 2, 3}, {1, 2, 4}, 0.054, 900}; }
+void damage(Facts& f) {
+  node(f, 1).damaged_replicas = 1;
+  first(f).replica_states[0].damaged = true;
+}
+void start_move(Facts& f) {
+  first(f).replicas = {1, 2, 3, 4};
+  first(f).move = {{1, 2, 3}, {1, 2, 4}, 0.054, 900};
+}
 void hold(Facts& f, int64_t for_ms, const std::optional<std::string>& id) {
   first(f).last_stable = f.groups.groups[0].offsets[0].last_stable = f.groups.groups[0]
                                                                          .offsets[0]
@@ -64,11 +73,14 @@ void hold(Facts& f, int64_t for_ms, const std::optional<std::string>& id) {
   first(f).transactions = {{7, 40, kNow - for_ms, id}};
 }
 void drop_late(Facts& f, int64_t rows, int64_t ago_ms) {
-  job(f).trends.late_since_ms = kNow - ago_ms - 5000, job(f).trends.late_last_ms = kNow - ago_ms;
+  job(f).trends.late_since_ms = kNow - ago_ms - 5000;
+  job(f).trends.late_last_ms = kNow - ago_ms;
   job(f).trends.late_rows = job(f).trends.late_of_rows = rows;
 }
 void lag(Facts& f, int64_t for_ms) {
-  job(f).lag = 70, job(f).lag_ms = 90'000, job(f).trends.lagging_since_ms = kNow - for_ms;
+  job(f).lag = 70;
+  job(f).lag_ms = 90'000;
+  job(f).trends.lagging_since_ms = kNow - for_ms;
 }
 using service::WaitKind;
 /// The text is that of a sink, whatever the kind.
@@ -122,7 +134,10 @@ TEST(Diagnosis, OfNodesAndTheQuorum) {
       {"a disk fills up", [](Facts& f) { node(f, 1).disk_free_bytes = 8; }, {"warning disk_full 1"}},
       {"a disk is full", [](Facts& f) { node(f, 1).disk_free_bytes = 1; }, {"critical disk_full 1"}},
       {"cannot write",
-       [](Facts& f) { node(f, 1).disk_free_bytes = 0, node(f, 1).storage_problem = "disk full"; },
+       [](Facts& f) {
+         node(f, 1).disk_free_bytes = 0;
+         node(f, 1).storage_problem = "disk full";
+       },
        {"critical node_cannot_write 1"}},
       {"safe mode", [](Facts& f) { node(f, 2).safe_mode = true; }, {"warning node_safe_mode 2"}},
       {"a voter's disk was replaced",
@@ -132,11 +147,17 @@ TEST(Diagnosis, OfNodesAndTheQuorum) {
       {"its old disk is back", [](Facts& f) { add_observer(f, kNow, kNow - 9000); }, {}},
       {"cannot vote", [](Facts& f) { f.cluster.quorum.voters[1].problem = "why"; }, {"warning voter_cannot_vote 2"}},
       {"because it is down",
-       [](Facts& f) { f.cluster.quorum.voters[1].problem = "why", node(f, 2).alive = false; },
+       [](Facts& f) {
+         f.cluster.quorum.voters[1].problem = "why";
+         node(f, 2).alive = false;
+       },
        {"warning node_down 2"}},
       {"damage", damage, {"warning replicas_damaged 1"}},
       {"damage, alone",
-       [](Facts& f) { damage(f), first(f).isr = first(f).replicas = {1}; },
+       [](Facts& f) {
+         damage(f);
+         first(f).isr = first(f).replicas = {1};
+       },
        {"critical replicas_damaged_alone 1"}},
   });
 }
@@ -154,7 +175,10 @@ TEST(Diagnosis, IsNotOkWhenFactsAreMissing) {
        [](Facts& f) { f.cluster.quorum.weir_version = node(f, 2).weir_version = 2; },
        {"info node_not_upgraded 2"}},
       {"a node went back",
-       [](Facts& f) { f.cluster.quorum.weir_version = 3, node(f, 2).weir_version = 2; },
+       [](Facts& f) {
+         f.cluster.quorum.weir_version = 3;
+         node(f, 2).weir_version = 2;
+       },
        {"warning node_too_old 2"}},
       {"an older release", [](Facts& f) { node(f, 2).outdated = true; }, {"warning node_outdated 2"}},
   });
@@ -170,7 +194,10 @@ TEST(Diagnosis, OfPartitions) {
   expect_all({
       {"leaderless", [](Facts& f) { first(f).leader.reset(); }, {"critical partitions_leaderless partitions"}},
       {"no majority is worse",
-       [](Facts& f) { first(f).leader.reset(), lose_leader(f, 4000); },
+       [](Facts& f) {
+         first(f).leader.reset();
+         lose_leader(f, 4000);
+       },
        {"critical quorum_lost quorum", "critical partitions_leaderless partitions"}},
       {"below min ISR", [](Facts& f) { first(f).isr = {1}; }, {"critical partitions_under_min_isr partitions"}},
       {"under-replicated",
@@ -181,7 +208,8 @@ TEST(Diagnosis, OfPartitions) {
       {"a move", start_move, {"info partitions_moving partitions"}},
       {"a move that lacks an old replica",
        [](Facts& f) {
-         start_move(f), first(f).isr = {1, 2};
+         start_move(f);
+         first(f).isr = {1, 2};
        },
        {"warning partitions_under_replicated partitions", "info partitions_moving partitions"}},
       {"a short transaction", [](Facts& f) { hold(f, 5000, "tx"); }, {}},
@@ -189,7 +217,10 @@ TEST(Diagnosis, OfPartitions) {
       {"one that hangs", [](Facts& f) { hold(f, 90'000, "tx"); }, {"critical transaction_open tx"}},
       {"one without a coordinator", [](Facts& f) { hold(f, 8000, std::nullopt); }, {"warning transaction_orphaned 7"}},
       {"one of a mirror's source",
-       [](Facts& f) { hold(f, 8000, std::nullopt), f.cluster.topics[0].copy = "mirror:m"; },
+       [](Facts& f) {
+         hold(f, 8000, std::nullopt);
+         f.cluster.topics[0].copy = "mirror:m";
+       },
        {}},
   });
 }
@@ -206,9 +237,20 @@ TEST(Diagnosis, OfJobs) {
          f.cluster.topics[0].retention_ms = 60'000;
        },
        {"warning job_paused j"}},
-      {"finished", [](Facts& f) { job(f).state = "finished", job(f).trends.input_ms = 1; }, {}},
+      {"finished",
+       [](Facts& f) {
+         job(f).state = "finished";
+         job(f).trends.input_ms = 1;
+       },
+       {}},
       {"quiet", [](Facts& f) { job(f).trends.input_ms = kNow - 60'000; }, {"info job_quiet j"}},
-      {"is held", [](Facts& f) { job(f).state = "paused", job(f).held = true, job(f).since_ms = kNow - 9000; }, {}},
+      {"is held",
+       [](Facts& f) {
+         job(f).state = "paused";
+         job(f).held = true;
+         job(f).since_ms = kNow - 9000;
+       },
+       {}},
       {"has just gone to Flink",
        [](Facts& f) {
          job(f).handover = {"http://f", "1", "flink", kNow - 9000};
@@ -221,18 +263,38 @@ TEST(Diagnosis, OfJobs) {
        {"warning job_silent_in_flink j"}},
       {"lags", [](Facts& f) { lag(f, 40'000); }, {"warning job_behind j"}},
       {"has an old record to read for a moment", [](Facts& f) { lag(f, 1000); }, {}},
-      {"catches up", [](Facts& f) { lag(f, 90'000), job(f).state = "backfilling"; }, {}},
+      {"catches up",
+       [](Facts& f) {
+         lag(f, 90'000);
+         job(f).state = "backfilling";
+       },
+       {}},
       {"is stuck on the way",
-       [](Facts& f) { lag(f, 90'000), job(f).state = "backfilling", job(f).trends.input_ms = kNow - 60'000; },
+       [](Facts& f) {
+         lag(f, 90'000);
+         job(f).state = "backfilling";
+         job(f).trends.input_ms = kNow - 60'000;
+       },
        {"warning job_behind j"}},
-      {"has just started", [](Facts& f) { job(f).state = "starting", job(f).since_ms = kNow - 2000; }, {}},
+      {"has just started",
+       [](Facts& f) {
+         job(f).state = "starting";
+         job(f).since_ms = kNow - 2000;
+       },
+       {}},
       {"does not get ready",
-       [](Facts& f) { job(f).state = "starting", job(f).since_ms = kNow - 40'000; },
+       [](Facts& f) {
+         job(f).state = "starting";
+         job(f).since_ms = kNow - 40'000;
+       },
        {"warning job_starting j"}},
       {"waits a moment", [](Facts& f) { wait_for(f, WaitKind::topic, 1000); }, {}},
       {"waits", [](Facts& f) { wait_for(f, WaitKind::topic, 6000); }, {"warning job_waiting j"}},
       {"waits for any record",
-       [](Facts& f) { wait_for(f, WaitKind::first_record, 6000), job(f).rows_in = 0; },
+       [](Facts& f) {
+         wait_for(f, WaitKind::first_record, 6000);
+         job(f).rows_in = 0;
+       },
        {"info job_waiting j"}},
       {"joins a topic that never had a record",
        [](Facts& f) {
@@ -356,7 +418,9 @@ TEST(Diagnosis, OfATransactionSaysWhomItBlocksAndHowToEndIt) {
 
 TEST(Diagnosis, OfAFailedJobOffersItsWayForward) {
   Facts f = fine();
-  job(f).name = "-a b", job(f).state = "failed", job(f).error = std::string(5000, 'x');
+  job(f).name = "-a b";
+  job(f).state = "failed";
+  job(f).error = std::string(5000, 'x');
   job(f).remedy = service::JobRemedy::skip;
   job(f).inputs[1].broken_at = 7;
   const ProblemView p = diagnose(f).problems.at(0);
@@ -407,18 +471,26 @@ TEST(Diagnosis, HasEachKindInTheManualAndInChinese) {
 
 TEST(Diagnosis, OfClocksPositionsAndSkew) {
   static const auto set_clocks = [](Facts& f, int64_t second, int64_t third) {
-    node(f, 1).clock_ahead_ms = 0, node(f, 2).clock_ahead_ms = second, node(f, 3).clock_ahead_ms = third;
+    node(f, 1).clock_ahead_ms = 0;
+    node(f, 2).clock_ahead_ms = second;
+    node(f, 3).clock_ahead_ms = third;
   };
   expect_all({
       {"a little", [](Facts& f) { set_clocks(f, -900, 900); }, {}},
       {"another node", [](Facts& f) { set_clocks(f, 0, 600'000); }, {"warning clock_skew 3"}},
       {"this node", [](Facts& f) { set_clocks(f, 600'000, 600'000); }, {"warning clock_skew 1"}},
       {"beyond the end",
-       [](Facts& f) { f.groups.groups[0].backlog = {"ahead"}, f.groups.groups[0].offsets[1].committed = 900; },
+       [](Facts& f) {
+         f.groups.groups[0].backlog = {"ahead"};
+         f.groups.groups[0].offsets[1].committed = 900;
+       },
        {"warning group_ahead g"}},
       {"one key",
        [](Facts& f) {
-         for (auto& p : f.cluster.partitions) p.log_end = p.partition == 1 ? 50'000 : 9, p.records_in_rate = 1;
+         for (auto& p : f.cluster.partitions) {
+           p.log_end = p.partition == 1 ? 50'000 : 9;
+           p.records_in_rate = 1;
+         }
        },
        {"info topic_skewed t"}},
       {"the loss of a dropped job",
@@ -453,7 +525,8 @@ TEST(Incidents, TwoDeadNodesAreOneWhateverTheMinimumOfReplicas) {
     f.cluster.topics[0].min_insync_replicas = min_isr;
     node(f, 2).silent_ms = node(f, 3).silent_ms = 9000;
     f.cluster.quorum.voters[1].problem = f.cluster.quorum.voters[2].problem = "down";
-    lose_leader(f, 9000), lag(f, 60'000);
+    lose_leader(f, 9000);
+    lag(f, 60'000);
     f.groups.groups[0].backlog = {"behind"};
     f.findings.found = {{.kind = "writes_refused", .of_outage = true}};
     EXPECT_EQ(incidents(f), Texts{"no_writes: node_silent node_silent +8"});
@@ -462,7 +535,9 @@ TEST(Incidents, TwoDeadNodesAreOneWhateverTheMinimumOfReplicas) {
 
 TEST(Incidents, AnOutageHidesNothingThatItDoesNotExplain) {
   Facts f = fine();
-  node(f, 3).alive = false, first(f).isr = {1, 2}, job(f).state = "failed";
+  node(f, 3).alive = false;
+  first(f).isr = {1, 2};
+  job(f).state = "failed";
   f.groups.groups[0].backlog = {"behind"};
   f.findings.found = {{"writes_refused", "t"}};
   EXPECT_EQ(incidents(f), (Texts{"job_stands: job_failed +0", "less_safe: node_down +1",
@@ -504,11 +579,13 @@ TEST(Incidents, AQuotaIsTheCauseOnceItsGroupFallsBehind) {
 
 TEST(Incidents, ATransactionOrAWrongTimeIsOne) {
   Facts f = fine();
-  hold(f, 30'000, "tx"), lag(f, 60'000);
+  hold(f, 30'000, "tx");
+  lag(f, 60'000);
   f.groups.groups[0].backlog = {"behind"};
   EXPECT_EQ(incidents(f), Texts{"readers_wait: transaction_open +2"});
   f = fine();
-  drop_late(f, 70, 0), job(f).watermark_ms = job(f).inputs[1].watermark_ms = kNow + 86'400'000;
+  drop_late(f, 70, 0);
+  job(f).watermark_ms = job(f).inputs[1].watermark_ms = kNow + 86'400'000;
   job(f).inputs[1].latest_first = 17;
   EXPECT_EQ(incidents(f), Texts{"results_partial: job_watermark_ahead +1"});
   EXPECT_EQ(diagnose(f).problems.at(1).next, "weir consume -p 1 -o 17 --to 18 t");

@@ -38,7 +38,10 @@ struct LossWorld {
     for (const service::Finding& f : findings.found) out += fmt::format("{} {} {};", f.kind, f.subject, f.count);
     return out;
   }
-  std::string after(Duration time, int machine = 0) { return w.world.run_for(time), shown(machine); }
+  std::string after(Duration time, int machine = 0) {
+    w.world.run_for(time);
+    return shown(machine);
+  }
   int acknowledge(const char* kind, const char* subject, int machine = 0) {
     int status = 0;
     const std::string body = fmt::format(R"({{"kind":"{}","subject":"{}"}})", kind, subject);
@@ -137,7 +140,10 @@ TEST(LossLedger, EachLossOfTheOnlyReplicaCountsOnce) {
 TEST(LossLedger, AMissingSegmentOfTheOnlyReplicaIsALoss) {
   LossWorld l(1);
   l.w.create("t", 1, {{"segment.ms", "1000"}});
-  for (int i = 0; i < 3; ++i) l.w.produce("t", 10), l.w.world.run_for(3s);
+  for (int i = 0; i < 3; ++i) {
+    l.w.produce("t", 10);
+    l.w.world.run_for(3s);
+  }
   l.restart_without("/data/t-0/00000000000000000010.log");
   EXPECT_EQ(l.after(5s), "records_lost t 10;");
 }
@@ -232,7 +238,10 @@ TEST(LossLedger, ACoordinatorThatCannotLoadIsNamed) {
   ASSERT_EQ(l.w.configure(replication::ConfigType::topic, kOffsetsTopic,
                           {{"segment.ms", "1000"}, {"min.compaction.lag.ms", "3600000"}}),
             0);
-  for (int i = 0; i < 3; ++i) groups.commit("g", {"t", 0}, i), l.w.world.run_for(3s);
+  for (int i = 0; i < 3; ++i) {
+    groups.commit("g", {"t", 0}, i);
+    l.w.world.run_for(3s);
+  }
   l.stop(0);
   ASSERT_TRUE(l.w.cluster.machine(0).fs().rot("/data/__consumer_offsets-0/00000000000000000000.log", 70, 1).ok());
   l.w.restart();

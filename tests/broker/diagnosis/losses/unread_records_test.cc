@@ -13,7 +13,10 @@ struct Unread : testing::Test {
     group.at.lag_ms = 1;
     commit(10);
   }
-  void commit(Offset offset) { group.at.committed = offset, group.committed_ms = group.time_ms; }
+  void commit(Offset offset) {
+    group.at.committed = offset;
+    group.committed_ms = group.time_ms;
+  }
   /// What is found after some seconds, when the log starts at `start`.
   std::string after(int64_t seconds, Offset start) {
     group.time_ms += seconds * 1000;

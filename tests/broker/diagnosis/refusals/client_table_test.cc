@@ -43,7 +43,12 @@ struct ClientTableTest : testing::Test {
 };
 
 TEST_F(ClientTableTest, RejectedRecordsLastDespiteSuccessesAndEndSoon) {
-  EXPECT_EQ(repeat(1, [&] { refuse(too_large), succeed(); }), 10);
+  EXPECT_EQ(repeat(1,
+                   [&] {
+                     refuse(too_large);
+                     succeed();
+                   }),
+            10);
   pass(8);
   EXPECT_FALSE(lasts());
 }
@@ -59,7 +64,10 @@ TEST_F(ClientTableTest, SlowRetriesLastAlsoBetweenTheirAttempts) {
 
 TEST_F(ClientTableTest, BurstsDoNotLastOrDelayWhatDoes) {
   for (const int pause : {40, 60}) {
-    for (int i = 0; i < 4; ++i) refuse(too_large), pass(1);
+    for (int i = 0; i < 4; ++i) {
+      refuse(too_large);
+      pass(1);
+    }
     EXPECT_FALSE(lasts());
     pass(pause);
   }
@@ -67,8 +75,18 @@ TEST_F(ClientTableTest, BurstsDoNotLastOrDelayWhatDoes) {
 }
 
 TEST_F(ClientTableTest, OnlyTheRefusedClientsSuccessEndsARetriedError) {
-  EXPECT_EQ(repeat(1, [&] { refuse(too_few), succeed(); }), -1);
-  EXPECT_EQ(repeat(1, [&] { refuse(too_few), succeed("with acks=1"); }), 20);
+  EXPECT_EQ(repeat(1,
+                   [&] {
+                     refuse(too_few);
+                     succeed();
+                   }),
+            -1);
+  EXPECT_EQ(repeat(1,
+                   [&] {
+                     refuse(too_few);
+                     succeed("with acks=1");
+                   }),
+            20);
   table.on_cluster_change({"other"});
   EXPECT_TRUE(lasts());
   table.on_cluster_change({"t"});
@@ -93,7 +111,8 @@ TEST_F(ClientTableTest, RandomIdsAndGroupsAreOneRefusal) {
 }
 
 TEST_F(ClientTableTest, AStrayRequestIsNotBlamed) {
-  refuse(too_large), refuse(too_large, "stray");
+  refuse(too_large);
+  refuse(too_large, "stray");
   repeat(1, [&] { refuse(too_large); });
   EXPECT_FALSE(table.runs().begin()->second->ids_vary());
   EXPECT_FALSE(table.client("stray", {"User:alice", "h"}, now)->has_lasting_error(now));
@@ -101,8 +120,12 @@ TEST_F(ClientTableTest, AStrayRequestIsNotBlamed) {
 
 TEST_F(ClientTableTest, AProblemKeepsItsStartWhenTheRequestChanges) {
   const MonoTime start = now;
-  for (const auto api : {wire::ApiKey::Heartbeat, wire::ApiKey::JoinGroup})
-    for (int i = 0; i < 20; ++i) refuse(of(api, ErrorCode::group_authorization_failed, "")), pass(1);
+  for (const auto api : {wire::ApiKey::Heartbeat, wire::ApiKey::JoinGroup}) {
+    for (int i = 0; i < 20; ++i) {
+      refuse(of(api, ErrorCode::group_authorization_failed, ""));
+      pass(1);
+    }
+  }
   for (const auto& [key, run] : table.runs()) EXPECT_EQ(run->began.ns, start.ns);
 }
 
@@ -112,7 +135,12 @@ TEST_F(ClientTableTest, AFloodIsBoundedAndHidesNothing) {
     ClientRefusal other = too_large;
     for (int i = 0; i < 1500; ++i) refuse(other, other.topic = std::to_string(++number), user);
   };
-  EXPECT_EQ(repeat(10, [&] { refuse(too_large), flood("bob"); }), 30);
+  EXPECT_EQ(repeat(10,
+                   [&] {
+                     refuse(too_large);
+                     flood("bob");
+                   }),
+            30);
   flood("alice");
   EXPECT_TRUE(table.client("app", {"User:alice", "h"}, now)->has_lasting_error(now));
   EXPECT_LE(std::max(table.clients().size(), table.runs().size()), ClientTable::kKeptMax * 5 / 4);

@@ -16,7 +16,8 @@ size_t catch_up(ListMirror& mirror, const ChangeLog& log) {
     NodeState page;
     log.add_changes({wire::WeirNodeViewRequest::kChanges, mirror.log_id, mirror.seen}, page);
     EXPECT_LE(page.partitions.size(), ChangeLog::kPageEntries);
-    entries += page.partitions.size() + page.parts.size(), more = page.more;
+    entries += page.partitions.size() + page.parts.size();
+    more = page.more;
     mirror.take(page);
   }
   return entries;
@@ -29,9 +30,13 @@ TEST(ChangeLog, AReaderGetsOnlyWhatHasChangedAndSnapshotsStay) {
   log.put(NodeState::Part{3, {{"g"}}});
   EXPECT_EQ(catch_up(mirror, log), 2501U);
   const auto before = mirror.lists.snapshot();
-  log.put(replica_at(0, 1)), log.put(NodeState::Part{3, {{"g"}}});
+  log.put(replica_at(0, 1));
+  log.put(NodeState::Part{3, {{"g"}}});
   EXPECT_EQ(catch_up(mirror, log), 0U);
-  log.put(replica_at(1, 5)), log.put(replica_at(1, 9)), log.put(replica_at(2, 0, true)), log.put(NodeState::Part{3});
+  log.put(replica_at(1, 5));
+  log.put(replica_at(1, 9));
+  log.put(replica_at(2, 0, true));
+  log.put(NodeState::Part{3});
   EXPECT_EQ(catch_up(mirror, log), 3U);
   EXPECT_EQ(mirror.lists.replicas.find("t", 2), nullptr);
   EXPECT_EQ(mirror.lists.replicas.bytes(), 2498 + 9);
@@ -43,9 +48,13 @@ TEST(ChangeLog, AReaderGetsOnlyWhatHasChangedAndSnapshotsStay) {
 TEST(ChangeLog, AReaderStartsOverWhenRemovalsAreForgotten) {
   ChangeLog log(7);
   ListMirror mirror;
-  log.put(replica_at(0, 1)), log.put(replica_at(1, 1));
+  log.put(replica_at(0, 1));
+  log.put(replica_at(1, 1));
   catch_up(mirror, log);
-  for (size_t i = 0; i <= ChangeLog::kRemovalsKept; ++i) log.put(replica_at(1, 1)), log.put(replica_at(1, 0, true));
+  for (size_t i = 0; i <= ChangeLog::kRemovalsKept; ++i) {
+    log.put(replica_at(1, 1));
+    log.put(replica_at(1, 0, true));
+  }
   EXPECT_EQ(catch_up(mirror, log), 1U);
   EXPECT_EQ(mirror.lists.replicas.size(), 1U);
 }
@@ -53,7 +62,9 @@ TEST(ChangeLog, AReaderStartsOverWhenRemovalsAreForgotten) {
 TEST(ChangeLog, OlderNodesSendAndGetWholeLists) {
   ChangeLog log(7);
   ListMirror mirror;
-  log.put(replica_at(0, 1)), log.put(replica_at(1, 1)), log.put(NodeState::Part{3, {{"g"}}, {}, {{"kind"}}});
+  log.put(replica_at(0, 1));
+  log.put(replica_at(1, 1));
+  log.put(NodeState::Part{3, {{"g"}}, {}, {{"kind"}}});
   for (const size_t replicas : {2U, 1U}) {
     NodeState whole{.backlogs = {{"g", "behind"}}};
     log.add_all(whole);

@@ -13,8 +13,10 @@ TEST(IncidentEvents, TellWhatLastsGetsWorseAndEnds) {
   IncidentEvents events;
   const auto told = [&](const service::DiagnosisView& diagnosis, WallMillis now) {
     std::string out;
-    for (const service::EventView& event : events.missing(diagnosis, now))
-      out += sentence_of(event), events.replay(event, now);
+    for (const service::EventView& event : events.missing(diagnosis, now)) {
+      out += sentence_of(event);
+      events.replay(event, now);
+    }
     return out;
   };
   const auto mild = diagnosis_with("node_down", service::Severity::warning, 1000);
@@ -58,7 +60,12 @@ TEST(IncidentEvents, AreToldOnceWhenAnotherNodeTakesOver) {
     });
     w.world.run_for(std::chrono::seconds(10));
   };
-  show(0, true), show(1, true), show(2, false), show(2, false), show(0, false), show(0, false);
+  show(0, true);
+  show(1, true);
+  show(2, false);
+  show(2, false);
+  show(0, false);
+  show(0, false);
   EXPECT_EQ(HistoryWorld::count(w.get(1, "/v1/history"), R"("state":"began")"), 1U);
   EXPECT_EQ(HistoryWorld::count(w.get(1, "/v1/history"), R"("state":"ended")"), 1U);
 }

@@ -80,7 +80,8 @@ TEST(NodeStatus, ASlowLinkAndACutOneAreNamed) {
 TEST(NodeStatus, GroupsFollowCommitsAndDeletions) {
   StatusWorld s(1);
   GroupClient groups(s.w);
-  s.w.create("t", 700), s.w.produce("t", 30);
+  s.w.create("t", 700);
+  s.w.produce("t", 30);
   s.w.world.run_for(3s);
   for (const Offset commit : {10, 25}) {
     ASSERT_EQ(groups.commit("g", {"t", 0}, commit), 0);

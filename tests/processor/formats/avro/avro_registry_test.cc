@@ -16,15 +16,24 @@ namespace {
 class AvroRegistry : public testing::Test {
  protected:
   struct Source : SchemaSource {
-    Result<schema::SchemaPtr> by_id(schema::SchemaId id) override { return ++calls, all.at(static_cast<size_t>(id)); }
+    Result<schema::SchemaPtr> by_id(schema::SchemaId id) override {
+      ++calls;
+      return all.at(static_cast<size_t>(id));
+    }
     std::vector<schema::Registry::Entry> versions(bool) override { return {}; }
     Result<schema::SchemaId> id_of(schema::Kind, const std::string&) override { return ErrorCode::not_found; }
     std::vector<schema::SchemaPtr> all;
     int calls = 0;
   };
 
-  static std::string json(std::string text) { return std::ranges::replace(text, '\'', '"'), text; }
-  static std::string plain(std::string text) { return std::ranges::replace(text, '"', '\''), text; }
+  static std::string json(std::string text) {
+    std::ranges::replace(text, '\'', '"');
+    return text;
+  }
+  static std::string plain(std::string text) {
+    std::ranges::replace(text, '"', '\'');
+    return text;
+  }
   static schema::SchemaPtr parsed(const std::string& text) { return *schema::parse_avro(json(text), {}); }
   /// Each field is a name, a blank, and what follows "type":.
   static std::string record(std::initializer_list<std::string> fields, const std::string& name = "R") {
@@ -58,10 +67,12 @@ class AvroRegistry : public testing::Test {
       if (outcome != RecordDecoder::Outcome::decoded) return decoder_->failure();
       if (decoder_->takes_back()) out += "- ";
       for (const Vector* v : decoder_->columns()) {
-        if (v->null[0])
+        if (v->null[0]) {
           out += "null ";
-        else if (v->type != kRow)
-          append_json_value(out, *v, 0, {}), out += ' ';
+        } else if (v->type != kRow) {
+          append_json_value(out, *v, 0, {});
+          out += ' ';
+        }
       }
       if (!decoder_->has_more()) return plain(out.substr(0, out.size() - 1));
       out += "+ ";

@@ -26,7 +26,10 @@ TEST_F(JobLossesTest, ATrickleIsANoteAndOneInTenAWarning) {
     ASSERT_EQ(second(200), "1 late");
   }
   std::string last;
-  for (int i = 0; i < 30; ++i) info.stats.rows_late += 20, last = second(200);
+  for (int i = 0; i < 30; ++i) {
+    info.stats.rows_late += 20;
+    last = second(200);
+  }
   EXPECT_EQ(last, "20 late!");
 }
 
@@ -34,7 +37,8 @@ TEST_F(JobLossesTest, TombstonesAndRecordsInASideTopicAreNotLost) {
   info.keeps_late = true;
   info.stats.rows_skipped = info.stats.rows_late = 50;
   EXPECT_EQ(second(50), "");
-  info.stats.rows_skipped += 20, info.stats.rows_dropped = 17;
+  info.stats.rows_skipped += 20;
+  info.stats.rows_dropped = 17;
   EXPECT_EQ(second(0), "17 unreadable!");
 }
 
@@ -47,7 +51,8 @@ TEST_F(JobLossesTest, AReplayOrASavepointLosesNothingAgain) {
   losses.begin_run({});
   info.stats.rows_late = 500;
   EXPECT_EQ(second(1000), "");
-  info.outputs[0].refused = 5, info.records_gone = 2;
+  info.outputs[0].refused = 5;
+  info.records_gone = 2;
   EXPECT_EQ(second(1000), "2 deleted!1 refused!");
 }
 

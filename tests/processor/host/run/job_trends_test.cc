@@ -18,7 +18,9 @@ struct ReportingJob {
 
   const service::JobTrendsView& report(int64_t rows, int64_t late, int64_t watermark_moves_ms) {
     const JobStatus before = status;
-    *status.rows_in += rows, *status.inputs[0].position += rows, *status.late += late;
+    *status.rows_in += rows;
+    *status.inputs[0].position += rows;
+    *status.late += late;
     *status.watermark_ms += watermark_moves_ms;
     return status.trends = job_trends(before, status, now += 1000);
   }
@@ -45,7 +47,8 @@ TEST(JobTrends, SkippedRecordsCountWhileHardlyAnyIsRead) {
   ReportingJob job;
   const auto skip = [&](int64_t read, int64_t skipped) {
     const JobStatus before = job.status;
-    *job.status.rows_in += read, job.status.skipped = before.skipped.value_or(0) + skipped;
+    *job.status.rows_in += read;
+    job.status.skipped = before.skipped.value_or(0) + skipped;
     return (job.status.trends = job_trends(before, job.status, job.now += 1000)).skipped_rows;
   };
   EXPECT_EQ(skip(50, 50), 0);
@@ -75,7 +78,8 @@ TEST(JobStatus, CountsWhatWaitsBehindATransactionOrForAJobThatStands) {
     Ends ends;
     ends.held_at = held_at;
     JobStatus status = ReportingJob().status;
-    status.state = state, status.inputs[0].end_offset = end_offset;
+    status.state = state;
+    status.inputs[0].end_offset = end_offset;
     status.count_waiting(ends);
     return status.lag();
   };

@@ -31,7 +31,10 @@ struct IncidentAlertsTest : testing::Test {
     if (!kind.empty()) diagnosis = {{{.kind = kind}}, {{.id = kind, .causes = {0}}}};
     for (; seconds > 0; seconds -= 5) {
       incidents.look(alerts_of_incidents(diagnosis), now += 5000);
-      if (commits) commit(leader.receive(incidents.reports(leader, now), now)), commit(leader.tick(now));
+      if (commits) {
+        commit(leader.receive(incidents.reports(leader, now), now));
+        commit(leader.tick(now));
+      }
       for (const Notification& n : incidents.send_directly(now)) incidents.finished(deliver(n, " directly"), now);
     }
     return std::exchange(told, {});

@@ -121,7 +121,10 @@ TEST_F(HistoryRepairTest, WhatNoNodeHasIsALoss) {
 }
 
 TEST_F(HistoryRepairTest, FilesThatCannotBeOpenedAreLoadedWhenTheyCan) {
-  for (const int i : {1, 2, 0}) w.cluster.kill(i), w.world.run_for(5s);
+  for (const int i : {1, 2, 0}) {
+    w.cluster.kill(i);
+    w.world.run_for(5s);
+  }
   auto holder = SeriesArchive::open(top + "0", {}).value();
   for (const int i : {1, 2}) SeriesArchive::remove(top + std::to_string(i));
   for (const int i : {0, 1, 2}) start(i);

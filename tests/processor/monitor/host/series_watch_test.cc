@@ -57,7 +57,10 @@ TEST_F(SeriesWatchTest, AHistoryThatStaysShortIsOneLoss) {
 
 TEST_F(SeriesWatchTest, NotesSilenceAndTellsTheRoomOfTheFullestMetric) {
   std::vector<service::Usage> usage;
-  for (int i = 0; i < 8; ++i) losses_after({record(0, i % 2)}), watch->add_usage(usage);
+  for (int i = 0; i < 8; ++i) {
+    losses_after({record(0, i % 2)});
+    watch->add_usage(usage);
+  }
   ASSERT_FALSE(usage.empty());
   EXPECT_THAT(std::pair(usage.back().used, usage.back().limit), testing::Pair(2, 3));
   service::Findings findings;

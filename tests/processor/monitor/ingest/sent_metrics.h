@@ -15,20 +15,38 @@ namespace weir::processor {
 /// A protobuf message, field by field.
 class Proto {
  public:
-  Proto& number(uint32_t field, uint64_t value) { return writer().add_uint64(field, value), *this; }
-  Proto& zigzag(uint32_t field, int64_t value) { return writer().add_sint64(field, value), *this; }
-  Proto& fixed(uint32_t field, uint64_t value) { return writer().add_fixed64(field, value), *this; }
-  Proto& real(uint32_t field, double value) { return writer().add_double(field, value), *this; }
-  Proto& bytes(uint32_t field, const std::string& value) { return writer().add_bytes(field, value), *this; }
+  Proto& number(uint32_t field, uint64_t value) {
+    writer().add_uint64(field, value);
+    return *this;
+  }
+  Proto& zigzag(uint32_t field, int64_t value) {
+    writer().add_sint64(field, value);
+    return *this;
+  }
+  Proto& fixed(uint32_t field, uint64_t value) {
+    writer().add_fixed64(field, value);
+    return *this;
+  }
+  Proto& real(uint32_t field, double value) {
+    writer().add_double(field, value);
+    return *this;
+  }
+  Proto& bytes(uint32_t field, const std::string& value) {
+    writer().add_bytes(field, value);
+    return *this;
+  }
   Proto& message(uint32_t field, const Proto& value) { return bytes(field, value.text_); }
   Proto& numbers(uint32_t field, const std::vector<uint64_t>& all) {
-    return writer().add_packed_uint64(field, all.begin(), all.end()), *this;
+    writer().add_packed_uint64(field, all.begin(), all.end());
+    return *this;
   }
   Proto& fixeds(uint32_t field, const std::vector<uint64_t>& all) {
-    return writer().add_packed_fixed64(field, all.begin(), all.end()), *this;
+    writer().add_packed_fixed64(field, all.begin(), all.end());
+    return *this;
   }
   Proto& reals(uint32_t field, const std::vector<double>& all) {
-    return writer().add_packed_double(field, all.begin(), all.end()), *this;
+    writer().add_packed_double(field, all.begin(), all.end());
+    return *this;
   }
   const std::string& text() const { return text_; }
 

@@ -11,9 +11,12 @@ class NodeSeries : public ::testing::Test {
   enum Source : uint8_t { own = 1, others };
   NodeSeries() {
     store.advance(kBeginMs);
-    store.name_source(own, "own"), store.name_source(others, "others");
+    store.name_source(own, "own");
+    store.name_source(others, "others");
     begin_round(0, -100);
-    add(own, "leads", 0), add(others, "statsd", 0), add(others, "pushed", -7);
+    add(own, "leads", 0);
+    add(others, "statsd", 0);
+    add(others, "pushed", -7);
   }
 
   void add(Source source, const char* name, int64_t ms, double value = 1) {

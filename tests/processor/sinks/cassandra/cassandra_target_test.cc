@@ -77,7 +77,8 @@ TEST_F(CassandraTargets, FenceTheDeposedHostAndOutrankItsClock) {
   const auto deposed = started();
   EXPECT_EQ(write(*deposed, {row("a", "9")}), ErrorCode::none);
   data()->now_ms -= 60'000;
-  started(2), started(3);
+  started(2);
+  started(3);
   EXPECT_EQ(write(*started(4), {row("a", "1")}), ErrorCode::none);
   data()->now_ms += 120'000;
   EXPECT_EQ(write(*deposed, {row("a", "8")}), ErrorCode::invalid_producer_epoch);

@@ -16,7 +16,8 @@ namespace weir::processor::cassandra {
 template <class T>
 std::string wire(T number) {
   std::string out;
-  return put_number(out, number), out;
+  put_number(out, number);
+  return out;
 }
 inline std::string short_text(const std::string& text) { return wire<uint16_t>(text.size()) + text; }
 inline std::string response_frame(Opcode opcode, const std::string& body, uint8_t flags = 0) {

@@ -64,16 +64,24 @@ struct FakeS3 {
     }
     if (const std::string id = query_value(query, "uploadId"); !id.empty()) {
       if (!uploads.contains(id)) return tag("Error", tag("Code", "NoSuchUpload"));
-      if (request.method == "PUT")
-        return uploads[id].parts[std::stoi(query_value(query, "partNumber"))] = *request.body, "";
+      if (request.method == "PUT") {
+        uploads[id].parts[std::stoi(query_value(query, "partNumber"))] = *request.body;
+        return "";
+      }
       const auto upload = uploads.extract(id);
       if (request.method == "DELETE") return "";
       objects[name].clear();
       for (const auto& [number, bytes] : upload.mapped().parts) objects[name] += bytes;
       return tag("CompleteMultipartUploadResult", "");
     }
-    if (request.method == "PUT") return objects[name] = *request.body, "";
-    if (request.method == "DELETE") return objects.erase(name), "";
+    if (request.method == "PUT") {
+      objects[name] = *request.body;
+      return "";
+    }
+    if (request.method == "DELETE") {
+      objects.erase(name);
+      return "";
+    }
     if (!objects.contains(name)) return tag("Error", tag("Code", "NoSuchKey"));
     for (const auto& [header, value] : request.headers)
       if (header == "range") return objects[name].substr(0, 1);

@@ -49,7 +49,8 @@ class FilesToRead : public testing::Test {
     return out;
   }
   std::string rows_of(const std::string& bytes, const std::string& options = "") const {
-    return save("f", bytes), select("f", options);
+    save("f", bytes);
+    return select("f", options);
   }
   static std::string gzipped(std::string text) {
     std::string out(text.size() + 100, '\0');
@@ -58,7 +59,8 @@ class FilesToRead : public testing::Test {
                .next_out = reinterpret_cast<Bytef*>(out.data()),
                .avail_out = static_cast<uInt>(out.size())};
     deflateInit2(&z, 1, Z_DEFLATED, MAX_WBITS + 16, 8, Z_DEFAULT_STRATEGY);
-    deflate(&z, Z_FINISH), deflateEnd(&z);
+    deflate(&z, Z_FINISH);
+    deflateEnd(&z);
     return out.substr(0, z.total_out);
   }
   /// Without threads.
@@ -171,7 +173,9 @@ TEST_F(FilesToRead, FoldersGivePartitionsAndHideDrafts) {
   columns =
       "(d STRING, n INT, h INT, f STRING NOT NULL METADATA FROM 'file.name', `file.size` INT METADATA) PARTITIONED BY "
       "(d, h)";
-  save("d=a%2Fb/h=10/p", "2"), save("d=a%2Fb/h=9/q", "1\n"), save("d=c/h=__HIVE_DEFAULT_PARTITION__/p", "3");
+  save("d=a%2Fb/h=10/p", "2");
+  save("d=a%2Fb/h=9/q", "1\n");
+  save("d=c/h=__HIVE_DEFAULT_PARTITION__/p", "3");
   for (const char* hidden : {"_SUCCESS", "_temporary/p", "d=c/.p.crc", "lost+found/p"}) save(hidden, "x");
   const std::string last = R"({"d":"c","n":3,"h":null,"f":"p","file.size":1})";
   EXPECT_EQ(select(""),
@@ -194,7 +198,10 @@ TEST_F(FilesToRead, APartitionIsNeverHidden) {
 }
 
 TEST_F(FilesToRead, ATableFindsItsOwnLinesInASharedFolder) {
-  save("t.jsonl", two_rows), save("t.jsonl.written", "x"), save("u.jsonl", "{}"), save("u.jsonl.written", "x");
+  save("t.jsonl", two_rows);
+  save("t.jsonl.written", "x");
+  save("u.jsonl", "{}");
+  save("u.jsonl.written", "x");
   EXPECT_EQ(select("", json), two_rows);
 }
 
@@ -266,7 +273,8 @@ TEST_F(FilesToRead, NoRowIsLateLostOrDoubledWhateverTheHosts) {
   };
   run_host();
   save("in/00", "0,new\n");
-  run_host(), run_host();
+  run_host();
+  run_host();
   EXPECT_EQ(w.rows().size(), 2U) << "windows close before the end";
   std::filesystem::rename(dir + "/in/3", dir + "/kept");
   save("in/3", std::string(std::filesystem::file_size(dir + "/kept"), '\n'));
@@ -286,7 +294,10 @@ TEST_F(FilesToRead, ALookupTableHasALimit) {
     std::string out;
     const Status found = make_file_lookup(*looked_up_tables(job)[0], access, bytes_max, {})
                              ->look_up({"n"}, std::vector<std::string>{R"({"n":1})"},
-                                       [&](size_t, std::string_view row) { return out += row, Status(); });
+                                       [&](size_t, std::string_view row) {
+                                         out += row;
+                                         return Status();
+                                       });
     return found ? out : found.error().detail;
   };
   EXPECT_EQ(matches(1000), "1,a01,c");

@@ -27,7 +27,8 @@ class PartTargets : public testing::TestWithParam<bool> {
   Host make(const std::function<bool()>& fails = [] { return false; }) {
     Table table;
     table.columns.resize(2);
-    table.columns[0].name = "p", table.columns[0].type = kString;
+    table.columns[0].name = "p";
+    table.columns[0].type = kString;
     table.partition_columns = {"p"};
     table.outside = std::make_shared<const OutsideTable>(OutsideTable{"filesystem", options_});
     return make_part_target_on(GetParam() ? s3_.store(fails) : make_folder_store(dir_ + "/t", {}), table, job_,
@@ -103,7 +104,11 @@ class PartTargets : public testing::TestWithParam<bool> {
         return {};
       }));
       for (const SinkNote& note : {prepared.note, prepared.once_published.value_or(prepared.note)}) {
-        TRY(step([&] { return note_ = note.bytes, stored_rows_ = std::min(next + 1, kRows), Status(); }));
+        TRY(step([&] {
+          note_ = note.bytes;
+          stored_rows_ = std::min(next + 1, kRows);
+          return Status();
+        }));
         TRY(step([&] { return host->publish(); }));
       }
     }
@@ -115,7 +120,9 @@ class PartTargets : public testing::TestWithParam<bool> {
     EXPECT_EQ(visible(), all);
     EXPECT_EQ(files("_SUCCESS").size(), 2U);
     EXPECT_EQ(files(".weir-").size() + s3_.uploads.size(), 0U);
-    s3_ = {}, note_.clear(), stored_rows_ = 0;
+    s3_ = {};
+    note_.clear();
+    stored_rows_ = 0;
     std::filesystem::remove_all(dir_ + "/t");
   }
   void commit_after(const std::string& delay) {
@@ -180,7 +187,8 @@ TEST_P(PartTargets, AreNotHarmedByAHostThatWakesUp) {
   const Host host = start();
   write(host, 1);
   EXPECT_TRUE(old->publish().ok());
-  write(old, 1), write(old, 2, "b");
+  write(old, 1);
+  write(old, 2, "b");
   EXPECT_TRUE(old->prepare({.closes = true}).ok());
   checkpoint(host);
   old.reset();
@@ -216,7 +224,8 @@ TEST_P(PartTargets, RollByAgeAndSilence) {
   options_["sink.rolling-policy.rollover-interval"] = "10 s";
   options_["sink.rolling-policy.inactivity-interval"] = "6 s";
   const Host host = start();
-  write(host, 0), write(host, 1, "b");
+  write(host, 0);
+  write(host, 1, "b");
   now_ += 5000;
   write(host, 2);
   EXPECT_EQ(checkpoint(host), now_ + 1000);
@@ -246,7 +255,8 @@ TEST_P(PartTargets, CommitByTheWatermarkAndAgainAfterLateRows) {
   options_["sink.partition-commit.trigger"] = "partition-time";
   options_["partition.time-extractor.timestamp-pattern"] = "1970-01-01 $p:00";
   Host host = start();
-  write(host, 0, "00%3A01"), write(host, 1, "never");
+  write(host, 0, "00%3A01");
+  write(host, 1, "never");
   checkpoint(host, {.watermark = 120'000, .closes = true});
   EXPECT_TRUE(files("_SUCCESS").empty());
   EXPECT_TRUE(host->warning().starts_with("partition p=never/"));
@@ -287,7 +297,8 @@ TEST_P(PartTargets, PublishTheDraftsOfASavepointOnceAndLeaveThemToTheirJob) {
   const std::string savepoint = note_;
   checkpoint(start("other/0"));
   EXPECT_EQ(visible(), Rows{0});
-  note_ = savepoint, job_.cluster_id = "restored";
+  note_ = savepoint;
+  job_.cluster_id = "restored";
   checkpoint(start());
   EXPECT_EQ(visible(), Rows{0});
   EXPECT_EQ(files(".weir-").size(), 1U);
@@ -296,7 +307,8 @@ TEST_P(PartTargets, PublishTheDraftsOfASavepointOnceAndLeaveThemToTheirJob) {
 TEST_P(PartTargets, WaitAfterARestoreForTheFilesThatWereUnpublishedAtTheBackup) {
   for (const bool closed : {false, true}) {
     const Host host = start();
-    write(host, 0), write(host, 1, "b");
+    write(host, 0);
+    write(host, 1, "b");
     const std::string backup = host->prepare({.closes = closed}).value().note.bytes;
     checkpoint(host, {.closes = true});
     note_ = backup;

@@ -19,7 +19,8 @@ CutRecords cut_records(const Format& format, std::string_view text, size_t piece
       format,
       [&](std::string& out) {
         const std::string_view next = text.substr(0, piece);
-        out += next, text.remove_prefix(next.size());
+        out += next;
+        text.remove_prefix(next.size());
         return !next.empty();
       },
       columns, rules);
@@ -98,7 +99,10 @@ TEST(TextRecords, DoNotDependOnThePieces) {
 
 TEST(TextRecords, ALineHasALimit) {
   const Format format = JsonFormat{};
-  TextRecords endless(format, [](std::string& out) { return out.append(TextRecords::kBytesMax + 1, 'x'), true; });
+  TextRecords endless(format, [](std::string& out) {
+    out.append(TextRecords::kBytesMax + 1, 'x');
+    return true;
+  });
   EXPECT_EQ(endless.next().code(), ErrorCode::message_too_large);
 }
 

@@ -7,7 +7,8 @@ namespace {
 
 Result<Panel> new_panel(const PanelChange& change, const std::string& id = "a", int64_t created_ms = 1) {
   Panel fresh;
-  fresh.id = id, fresh.created_ms = created_ms;
+  fresh.id = id;
+  fresh.created_ms = created_ms;
   return changed_panel(fresh, change);
 }
 

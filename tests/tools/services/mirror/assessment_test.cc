@@ -11,13 +11,18 @@ namespace {
 /// A mirror of one partition.
 struct MirrorAssessment : testing::Test {
   MirrorAssessment() {
-    report.mirror = "m", report.topic = "t", report.topic_id = Uuid().to_string();
-    report.copied = 250, report.source_end = 1000;
+    report.mirror = "m";
+    report.topic = "t";
+    report.topic_id = Uuid().to_string();
+    report.copied = 250;
+    report.source_end = 1000;
   }
   /// The kinds of its problems after so long. The rates are per second.
   std::string after(int seconds, int written = 0, int copied = 1) {
     for (int i = 0; i < seconds; ++i) {
-      facts.now_ms += 1000, *report.source_end += written, report.copied += copied;
+      facts.now_ms += 1000;
+      *report.source_end += written;
+      report.copied += copied;
       facts.reports = reports_on(*state, {JsonWriter().value(NodeReport{{report}}).take(), "garbage"});
       status = assessment.look(facts);
     }
@@ -67,7 +72,10 @@ TEST_F(MirrorAssessment, ADivergenceLastsUntilTheCopyIsReplaced) {
 }
 
 TEST_F(MirrorAssessment, ALossCountsOnceAndEndsWithItsAcknowledgement) {
-  happens("deleted", 0, 10), happens("deleted", 0, 10), happens("deleted", 0, 12), happens("deleted", 20, 23);
+  happens("deleted", 0, 10);
+  happens("deleted", 0, 10);
+  happens("deleted", 0, 12);
+  happens("deleted", 20, 23);
   EXPECT_EQ(loss_of("m", incidents_of(*state, "deleted").at(0)).count, 15);
   facts.open_losses = {"t"};
   EXPECT_EQ(after(1), "records_uncopied");
@@ -109,7 +117,8 @@ TEST_F(MirrorAssessment, ATopicThatTheSourceHasDeletedIsOnlyANote) {
 TEST_F(MirrorAssessment, TheSourceMayGoAwayAfterTheCutover) {
   facts.activity = {.sync_age_ms = 20'000, .sync_error = "gone"};
   EXPECT_EQ(after(1), "mirror_incomplete");
-  state->topics["t"].phase = Phase::cutting, facts.activity.tasks = {"cutover"};
+  state->topics["t"].phase = Phase::cutting;
+  facts.activity.tasks = {"cutover"};
   EXPECT_EQ(after(20), "");
   facts.activity.tasks = {};
   EXPECT_EQ(after(20), "copy_abandoned");

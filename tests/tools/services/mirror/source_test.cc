@@ -71,7 +71,8 @@ TEST(MirrorSource, RemembersBrokersThatAreDown) {
   EXPECT_TRUE(learn_brokers(definition, metadata));
   metadata.brokers.pop_back();
   EXPECT_FALSE(learn_brokers(definition, metadata));
-  metadata.cluster_id = "other", metadata.brokers[0].host = "c";
+  metadata.cluster_id = "other";
+  metadata.brokers[0].host = "c";
   EXPECT_FALSE(learn_brokers(definition, metadata));
   EXPECT_EQ(bootstrap_of(definition)->size(), 2U);
 }
