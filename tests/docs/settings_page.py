@@ -1,9 +1,9 @@
 """Checks that docs/settings-reference.md matches base/config/keys.def. With --write, regenerates the page."""
-import argparse
 import re
 import sys
 from dataclasses import dataclass
 
+from generated import check_or_write
 from markdown import ROOT
 
 PAGE = ROOT / "docs/settings-reference.md"
@@ -76,16 +76,5 @@ def page() -> str:
             + section("Client metrics", "Set these with `kafka-configs --entity-type client-metrics`.", kinds["CLIENT_METRICS"]))
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--write", action="store_true", help="regenerate the page")
-    if parser.parse_args().write:
-        PAGE.write_text(page(), encoding="utf-8")
-    if PAGE.read_text(encoding="utf-8") != page():
-        print("docs/settings-reference.md is out of date; run: python3 tests/docs/settings_page.py --write")
-        return 1
-    return 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(check_or_write(PAGE, page()))

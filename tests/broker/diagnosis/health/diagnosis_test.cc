@@ -459,7 +459,7 @@ TEST(Diagnosis, HasEachKindInTheManualAndInChinese) {
     std::ifstream file(std::string(WEIR_SOURCE_DIR) + path);
     return std::string(std::istreambuf_iterator<char>(file), {});
   };
-  const std::string manual = text_of("/docs/health.md"), chinese = text_of("/web/ui/src/strings/health.ts");
+  const std::string manual = text_of("/docs/problems.md"), chinese = text_of("/web/ui/src/strings/health.ts");
   for (const ProblemKind& kind : problem_kinds()) {
     EXPECT_NE(manual.find("`" + std::string(kind.name) + "`"), std::string::npos) << kind.name;
     EXPECT_NE(chinese.find("  " + std::string(kind.name) + ":"), std::string::npos) << kind.name;
