@@ -9,7 +9,7 @@ namespace weir::log {
 template <class Item>
 class ChangeOrder {
  public:
-  /// A member of its item. It may outlive the order.
+  /// An item's position in the order. The item holds it as a member, so it may outlive the order.
   class Place {
    public:
     explicit Place(Item* item) : item_(item) {}

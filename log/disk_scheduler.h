@@ -44,7 +44,7 @@ class DiskScheduler {
   void small_append() { small_at_ = runtime_.now(); }
   /// A small write of the journal has ended.
   void journal_wrote(Duration latency);
-  /// Of such a write, when nothing is in its way.
+  /// Returns how long a small write of the journal takes when nothing is in its way.
   Duration usual_latency() const { return usual_latency_; }
   /// When the oldest write-through in flight began, if there is one.
   std::optional<MonoTime> oldest_through() const;
@@ -77,7 +77,7 @@ class DiskScheduler {
   Lifetime lifetime_;
   Foreground through_, reads_;
   std::deque<Request> waiting_;
-  std::map<uint64_t, MonoTime> through_began_;  // of the steps in flight, by number
+  std::map<uint64_t, MonoTime> through_began_;  // Says when each step in flight began, by its number.
   uint64_t steps_ = 0;
   uint64_t background_bytes_ = 0;  // in flight
   uint64_t behind_bytes_ = 0;      // waiting

@@ -16,7 +16,7 @@ struct Losses {
   std::set<TopicPartition> lost;      // logs that lack acknowledged records
   std::set<TopicPartition> doubtful;  // logs that may lack their last ones
   bool all_doubtful = false;
-  std::vector<Uuid> former_ids;  // of the directory: since it had any of these, only the logs in `lost` lost records
+  std::vector<Uuid> former_ids;  // Since the directory had any of these ids, only the logs in `lost` have lost records.
 
   /// `directory`: the directory's present id.
   std::vector<uint8_t> encode(const Uuid& directory) const;

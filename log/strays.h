@@ -46,7 +46,7 @@ class StrayDir {
   const char* what_;
   std::string path_;
   std::vector<uint8_t> batches_;  // not written yet
-  std::string batches_name_;      // of their file, in which offsets ascend
+  std::string batches_name_;      // Names the file for these batches, in which offsets ascend.
   FilePos batches_at_ = 0;
   Offset batches_end_ = INT64_MAX;
   uint32_t batch_files_ = 0;

@@ -10,7 +10,7 @@
 namespace weir::auth {
 
 struct LoginModule {
-  std::string name;  // of its Java class
+  std::string name;  // This is the name of the module's Java class.
   config::Values options;
   bool operator==(const LoginModule&) const = default;
 };

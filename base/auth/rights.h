@@ -28,7 +28,7 @@ struct Identity {
 struct Refusal {
   enum class Kind : uint8_t { denied, login };
   Kind kind = Kind::denied;
-  Identity who;      // of a login: who the client claimed to be
+  Identity who;      // For a login, this is the user that the client claimed to be.
   std::string what;  // "Read on Topic orders", "SCRAM-SHA-256: wrong password"
   bool operator==(const Refusal&) const = default;
 };

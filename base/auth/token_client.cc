@@ -69,7 +69,7 @@ class TokenLogin final : public SaslClient, public std::enable_shared_from_this<
 
  private:
   using Clock = std::chrono::steady_clock;
-  static constexpr double kRenewedAt = 0.8;  // of a token's lifetime
+  static constexpr double kRenewedAt = 0.8;  // A token is renewed after this share of its lifetime.
 
   /// While the last token is valid, no login waits for the issuer: a node's requests would wait with it.
   Result<std::string> token() {

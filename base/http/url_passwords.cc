@@ -14,7 +14,8 @@ namespace weir {
 namespace {
 
 constexpr size_t kLongSecretBytes = 8;
-constexpr size_t kPasswordFormsMax = 256;  // of one address; each costs hide_secrets() a pass over its text
+// Each form of an address's password costs hide_secrets() a pass over its text.
+constexpr size_t kPasswordFormsMax = 256;
 
 /// The first group of each is a password. A job's checkpoint knows a database by the hash of its masked URL, so a URL
 /// that works must stay masked as it is (plan_database_inputs()).

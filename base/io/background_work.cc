@@ -132,7 +132,7 @@ class BackgroundWork::Pool {
   std::condition_variable wake_;
   std::deque<std::shared_ptr<Lane>> lanes_;  // that have work which may begin
   size_t threads_ = 0, idle_ = 0;
-  size_t woken_ = 0;  // of the idle ones
+  size_t woken_ = 0;  // This many of the idle threads have been woken.
 };
 
 BackgroundWork::BackgroundWork(Runtime& runtime, Mode mode) : runtime_(runtime), lane_(std::make_shared<Lane>()) {

@@ -44,7 +44,7 @@ class BackgroundWork {
   Runtime& runtime_;
   std::shared_ptr<Lane> lane_;
   std::deque<Call> calls_;
-  uint64_t first_number_ = 0;  // of `calls_`
+  uint64_t first_number_ = 0;  // This is the number of the first entry in `calls_`.
   MonoTime simulated_until_{0};
 };
 

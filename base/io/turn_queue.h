@@ -17,7 +17,7 @@ class TurnQueue {
 
   struct Member {
     Duration used = -kCreditMax;
-    MonoTime since;  // of its turn
+    MonoTime since;  // Its turn began at this time.
   };
 
   explicit TurnQueue(size_t at_once) : at_once_(at_once) { running_.reserve(at_once); }

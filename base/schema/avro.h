@@ -11,7 +11,7 @@
 /// Avro schemas (Avro 1.12, "Specification"). Where that leaves room, Java's library decides.
 namespace weir::schema {
 
-inline constexpr int kAvroDigitsMax = 1000;  // of a decimal
+inline constexpr int kAvroDigitsMax = 1000;  // A decimal has at most this many digits.
 
 /// A node of a schema. Named types are shared, and may contain themselves.
 struct AvroType {
@@ -53,15 +53,15 @@ struct AvroType {
 
   Kind kind = Kind::null;
   Logical logical = Logical::none;
-  int precision = 0, scale = 0;        // of a decimal; `scale` also counts the digits of a second in times
-  size_t size = 0;                     // of a fixed
+  int precision = 0, scale = 0;        // Both describe a decimal; for a time, `scale` counts the digits of a second.
+  size_t size = 0;                     // A fixed has this many bytes.
   std::string name{};                  // the full name; of a type without one: "int", "array"
   std::vector<std::string> aliases{};  // full names
   std::vector<Field> fields{};
   std::vector<std::string> symbols{};
   std::vector<const AvroType*> branches{};
-  const AvroType* element = nullptr;                       // of an array or a map
-  std::map<std::string, size_t, std::less<>> positions{};  // of the fields, symbols or branches, by name
+  const AvroType* element = nullptr;                       // Only arrays and maps have one.
+  std::map<std::string, size_t, std::less<>> positions{};  // Finds a field, symbol or branch by its name.
   const JsonTree* declaration = nullptr;
 
   bool is_named() const { return kind >= Kind::record && kind <= Kind::fixed; }

@@ -97,7 +97,7 @@ struct AvroToJson {
 
   std::string& out;
   AvroInput& in;
-  std::string path{};  // of the field that failed
+  std::string path{};  // Leads to the field that failed.
 };
 
 }  // namespace

@@ -34,7 +34,7 @@ class Document {
   const char* const id_keyword_;
   std::map<std::string, Referent> by_address_;
   std::map<std::pair<const JsonTree*, std::string>, const JsonTree*> anchors_;  // only looked up, like the next
-  std::map<const JsonTree*, const std::string*> bases_;                         // of references
+  std::map<const JsonTree*, const std::string*> bases_;                         // Holds each reference's base address.
 };
 
 }  // namespace weir::schema::json_schema

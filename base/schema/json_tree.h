@@ -14,7 +14,7 @@ struct JsonTree {
 
   Kind kind = Kind::null;
   std::string text{};               // a string without its escapes; the token of a number or a boolean
-  std::string name{};               // of a member of an object
+  std::string name{};               // Only a member of an object has a name.
   std::vector<JsonTree> items{};    // elements, or members; a repeated name has its first place and its last value
   std::vector<uint32_t> by_name{};  // the indexes of the members in the order of their names
 

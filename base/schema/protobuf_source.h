@@ -30,7 +30,7 @@ class SourceCheck {
   Status visit_options(pb::Message& owner, const Field& list);
 
   int64_t files_ = 0, bytes_ = 0, messages_ = 0, fields_ = 0, ranges_ = 0, option_messages_ = 0;
-  bool uses_meta_ = false, defines_options_ = false;  // of the current file
+  bool uses_meta_ = false, defines_options_ = false;  // Both describe the current file.
 };
 
 }  // namespace weir::schema::protobuf

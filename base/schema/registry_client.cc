@@ -120,7 +120,7 @@ class RegistryClient::Cache {
     Result<SchemaPtr> schema;
     size_t bytes;
     uint64_t used;
-    MonoTime until;  // of an error
+    MonoTime until;  // A cached error expires at this time.
   };
   void drop(SchemaId id) {
     if (const auto dropped = kept_.extract(id)) bytes_ -= dropped.mapped().bytes;

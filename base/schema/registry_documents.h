@@ -9,7 +9,7 @@
 namespace weir::schema {
 
 inline constexpr const char* kRegistryContentType = "application/vnd.schemaregistry.v1+json";
-/// Of all the schemas that one refers to, directly or not.
+/// These limit all the schemas that one schema refers to, directly or not.
 inline constexpr size_t kReferencedMax = 1000, kReferencedBytesMax = 16 << 20;
 
 inline const char* schema_type_of(Kind kind) {

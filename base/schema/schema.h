@@ -13,7 +13,7 @@ namespace weir::schema {
 enum class Kind : uint8_t { avro, protobuf, json };
 
 inline constexpr size_t kSchemaBytesMax = 400 << 10;
-inline constexpr int kDepthMax = 100;  // of schemas and of values
+inline constexpr int kDepthMax = 100;  // Schemas and values are nested at most this deep.
 
 /// A parsed schema. It is immutable, so any thread may use it. A payload is what follows the id in a record; that of
 /// Protobuf begins with the indexes of its message.

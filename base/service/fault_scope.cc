@@ -29,7 +29,7 @@ struct ThreadWork {
   ~ThreadWork();
   std::mutex mutex;
   FaultScope* scope = nullptr;
-  uint64_t pieces = 0;  // of work that were begun or ended
+  uint64_t pieces = 0;  // Grows whenever a piece of work begins or ends.
   std::atomic<int> signal{0};
   const pid_t thread = ::gettid();
   clockid_t cpu_clock{};

@@ -54,7 +54,7 @@ struct StoredParts {
 
 struct PartitionsOptions {
   bool from_any_replica = false;                       // reads from this node's replica even if another node leads
-  Duration poll_wait = std::chrono::milliseconds(50);  // of a request to another node, until there are records
+  Duration poll_wait = std::chrono::milliseconds(50);  // A request to another node waits this long for records.
 };
 
 /// Reads from and appends to any partition of the cluster, and follows leader changes. Lives on the event loop. Each

@@ -19,9 +19,9 @@ struct Request {
   std::string query{};
   std::string body{};
   std::string content_type{}, content_encoding{};
-  std::string principal{};           // who sent it, for the log
+  std::string principal{};           // Names the sender in the log.
   std::vector<std::string> names{};  // what the capitals in the route's path stand for, decoded
-  std::string address{};             // of the sender's host, for the audit log
+  std::string address{};             // Names the sender's host in the audit log.
   auth::Rights rights{};             // the sender's
   bool charged = false;              // to the sender's quotas, where the request first arrived
   std::string action{};              // the Reply::action that the sender was allowed; the request is then audited

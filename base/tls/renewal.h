@@ -14,7 +14,7 @@ struct Pairing {
   std::string listener;
   std::string host{};       // that the server's certificate must name; empty: it is unknown
   bool names_user = false;  // the client's certificate is its login
-  std::string failure{};    // of the last handshake between the contexts in use
+  std::string failure{};    // Says why the last handshake between the contexts in use failed.
 
   /// See try_handshake(). An error names the listener.
   Result<std::string> meet(const Context& as_client, const Context& as_server) const;

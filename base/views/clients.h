@@ -6,7 +6,7 @@
 
 #include "base/util/types.h"
 
-/// Who uses the cluster: the document of GET /v1/clients. Rates are per second.
+/// The document of GET /v1/clients lists the cluster's clients. Rates are per second.
 namespace weir::service {
 
 struct ClientTopicView {

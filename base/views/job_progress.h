@@ -29,7 +29,7 @@ struct JobLoad {
   int64_t read = 0, lag = 0;           // the records that it has read, and those that wait at the end
   std::string output;                  // the table for which most rows wait
   int64_t written = 0, unwritten = 0;  // the rows that this table has taken, and the fewest that have waited lately
-  int64_t growth = 0;                  // of all waiting records and rows
+  int64_t growth = 0;                  // The waiting records and rows together have grown by this many.
 
   template <class V>
   void fields(V& v) const {

@@ -107,7 +107,7 @@ struct ProblemView {
 /// The problems that have one cause. Each problem above `info` belongs to exactly one incident.
 struct IncidentView {
   std::string id;                         // the same for as long as the incident lasts
-  Severity severity = Severity::warning;  // of its worst problem
+  Severity severity = Severity::warning;  // An incident is as severe as its worst problem.
   std::optional<WallMillis> since_ms;
   std::string effect;    // what users notice: a row of broker/diagnosis/health/effects.def
   std::string headline;  // the same as a sentence
@@ -140,7 +140,7 @@ struct DiagnosisView {
 
 /// Something wrong that only one node's service can see.
 struct Finding {
-  std::string kind;  // of a problem
+  std::string kind;  // Names the kind of problem that it becomes.
   std::string subject{};
   std::string detail{};
   Severity severity = Severity::warning;

@@ -9,7 +9,7 @@
 namespace weir::broker {
 namespace {
 
-constexpr size_t kCodecCost = 512;  // of a byte that is decompressed or compressed, relative to a plain one
+constexpr size_t kCodecCost = 512;  // Compressing or decompressing a byte costs this many plain ones.
 
 size_t record_bytes(const wire::ProduceRequest& body) {
   size_t bytes = 0;

@@ -26,7 +26,8 @@ class RequestWork {
  private:
   io::Runtime& runtime_;
   std::unordered_map<const Connection*, std::unique_ptr<io::BackgroundWork>> lanes_;  // never iterated
-  std::unordered_set<const Connection*> closed_;                                      // of those
+  /// These have a lane, but were closed.
+  std::unordered_set<const Connection*> closed_;
 };
 
 }  // namespace weir::broker

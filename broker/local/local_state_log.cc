@@ -36,7 +36,7 @@ class LocalStateLog::Term final : public CoordinatorRuntime {
 
   uint64_t shrink_at;  // size of the log
   bool shrinking = false;
-  std::optional<Offset> state_at;     // of the copy that the follower has written
+  std::optional<Offset> state_at;     // The follower has written a copy of its state at this offset.
   MonoTime cut_at = MonoTime::max();  // when the records before it are deleted
 
  private:

@@ -42,7 +42,7 @@ class LocalStateLog final : public service::StateLog {
     Done done;
     MonoTime until;
     BrokerId asked = kNoBroker;   // the leader whose response is due
-    std::optional<Offset> end{};  // of the log, once a leader has told it
+    std::optional<Offset> end{};  // The log's end is known once a leader has reported it.
   };
   void pursue(const std::shared_ptr<CatchUp>& wait);
   void pursue_all();

@@ -49,7 +49,7 @@ class ListenerSecurity {
     std::shared_ptr<tls::Context> context;
     std::string listener;  // in upper case
     tls::Context::Side side;
-    std::string failure{};  // of its last reload
+    std::string failure{};  // Says why its last reload failed.
   };
   std::vector<service::Finding> expiry_findings() const;
   std::optional<service::Finding> unfit_finding() const;
@@ -60,7 +60,7 @@ class ListenerSecurity {
   const ListenPlan& plan_;
   const auth::Authority* authority_ = nullptr;
   std::vector<Watched> watched_;
-  std::vector<tls::Pairing> pairings_;  // of `watched_`
+  std::vector<tls::Pairing> pairings_;  // These pair the contexts in `watched_`.
   std::string logged_unfit_;
   std::vector<std::string> peer_failures_;
   std::optional<service::Finding> exposure_;

@@ -17,7 +17,7 @@ struct ProducerEntry {
   ProducerId id = kNoProducerId;
   ProducerEpoch epoch = -1;
   int32_t coordinator_epoch = -1;
-  WallMillis last_timestamp = -1;  // of its last append, by the node's clock
+  WallMillis last_timestamp = -1;  // The producer last appended at this time, by the node's clock.
   Offset changed_at = kNoOffset;   // snapshots up to this offset lack that time; not stored
   std::optional<Offset> txn_first_offset;
   std::vector<Batch> batches;  // oldest first

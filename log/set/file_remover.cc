@@ -3,7 +3,7 @@
 namespace weir::log {
 namespace {
 
-constexpr uint64_t kHeldBytesMin = 1 << 20;  // of a file
+constexpr uint64_t kHeldBytesMin = 1 << 20;  // Only a file of this size or more is freed gradually.
 constexpr size_t kHeldMax = 64;              // each takes a file descriptor
 constexpr Duration kLeftoversFor = 60s;
 constexpr Duration kRetryAfter = 20ms;

@@ -33,7 +33,7 @@ class FileRemover {
     FileRemover* remover = nullptr;
     std::string dir;
     DiskScheduler::Turn turn;
-    bool all = true;  // of its files
+    bool all = true;  // It is false if some of the directory's files remain.
   };
   void next_directory();
   void remove_files(DiskScheduler::Turn turn);

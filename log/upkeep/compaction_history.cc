@@ -25,13 +25,13 @@ bool CompactionHistory::limit_times(WallMillis limit, WallMillis now) {
 }
 
 void CompactionHistory::add(Pass pass, int64_t delete_retention_ms) {
-  constexpr int64_t kIntervals = 7;  // of the retention; each keeps two passes at most
+  constexpr int64_t kIntervals = 7;  // The retention is divided into these, and each keeps two passes at most.
   if (!passes.empty()) pass.at = std::max(pass.at, passes.back().at);
   while (!passes.empty() && passes.back().end >= pass.end) passes.pop_back();
   while (passes.size() > 1 && pass.at - passes[passes.size() - 2].at <= delete_retention_ms / kIntervals)
     passes.pop_back();
   passes.push_back(pass);
-  // Of the passes that are old enough, the newest says it all.
+  // Among the passes that are old enough, only the newest is needed.
   while (passes.size() > 1 && pass.at - passes[1].at >= delete_retention_ms) passes.erase(passes.begin());
 }
 

@@ -10,7 +10,7 @@
 namespace weir::log {
 namespace {
 
-constexpr size_t kGrowthMax = 2;        // of a batch, relative to its old size or to max.message.bytes
+constexpr size_t kGrowthMax = 2;        // A batch may grow to this multiple of its old size or of max.message.bytes.
 constexpr size_t kRecordsAtOnce = 400;  // then an event loop that waits for this processor goes first
 
 /// Stops when `visit` returns false.

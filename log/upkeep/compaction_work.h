@@ -21,7 +21,8 @@ struct CompactionWork {
   void rewrite(const BufferChain& batches, Offset purgeable, Offset records_end);
 
   const LogConfig config;
-  Status status;  // of the last call; limit_reached if a batch has grown too much for the new segment
+  /// The last call ended with this; limit_reached means that a batch has grown too much for the new segment.
+  Status status;
   KeyOffsets last;
   Offset known_to = kNoOffset;  // not known yet: still reading keys
   AbortedBatches aborted;

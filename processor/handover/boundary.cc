@@ -83,7 +83,7 @@ Result<HandoverBoundary::Input> boundary_of_input(const CompiledJob& job, size_t
       return handover_refusal(why,
                               may_pass ? "try again when the windows that are open now have closed" : kExportInstead);
     };
-    if (p >= first.size() && start == held) continue;  // of an earlier topic
+    if (p >= first.size() && start == held) continue;  // The partition belonged to an earlier topic with this name.
     if (start == PartitionTrail::kUnknown) return refusal("a job of an older release does not remember where it began");
     if (start < 0 || p >= first.size())
       return refusal("the job's state also comes from records that are gone, or from an earlier script");

@@ -61,12 +61,13 @@ Result<HandoverBoundary> find_boundary(const CompiledJob& job, const HandoverPla
 struct FlinkOptions {
   std::string job_name{};
   std::string bootstrap{};     // the nodes, as Flink reaches them
-  std::string client_id{};     // of its producers; the ids of its other clients begin with it and a `-`
+  std::string client_id{};     // Flink's producers have this id; the ids of its other clients begin with it and a `-`.
   std::string group{};         // to which it commits its offsets; empty: that of the script, if any
-  std::string registry_url{};  // of the cluster's schema registry; empty: port 8081 of the first node
-  std::map<std::string, std::string> properties{};  // of its Kafka clients, without `properties.`
-  std::map<std::string, std::string> settings{};    // these replace those of the script
-  int parallelism = 1;                              // unless either sets 'parallelism.default'
+  std::string registry_url{};  // Locates the cluster's schema registry; empty means port 8081 of the first node.
+  /// Configures Flink's Kafka clients; the keys lack the prefix `properties.`.
+  std::map<std::string, std::string> properties{};
+  std::map<std::string, std::string> settings{};  // these replace those of the script
+  int parallelism = 1;                            // unless either sets 'parallelism.default'
 };
 
 /// Single statements without a semicolon. They hold no secret but those of FlinkOptions.

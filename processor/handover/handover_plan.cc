@@ -17,7 +17,7 @@ namespace {
 /// What the rows of a node have passed.
 struct PassedSteps {
   const char* state = nullptr;       // the first one whose state is not that of windows
-  std::set<const TimeZone*> clocks;  // of the windows that have closed
+  std::set<const TimeZone*> clocks;  // The windows that have closed use these zones.
   bool assigned = false;             // a window function, and no step has waited for its windows
   bool unrepeatable = false;         // the clock or random numbers may decide which rows there are
 };

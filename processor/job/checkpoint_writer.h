@@ -60,7 +60,7 @@ class CheckpointWriter {
   std::optional<Snapshot> snapshot_;
   bool writing_ = false, closes_next_ = false;
   MonoTime part_began_;
-  PartList stored_parts_;  // of the last durable checkpoint
+  PartList stored_parts_;  // The last durable checkpoint has these parts.
   uint64_t next_part_;
   std::vector<std::function<void(Status)>> savepoints_, next_savepoints_;  // wait for this snapshot; for the next
   WallMillis last_ms_ = 0;

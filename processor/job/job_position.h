@@ -28,7 +28,7 @@ struct JobPosition {
     Offset next_offset = 0;
     PartitionTrail trail{};
   };
-  /// Of a step that holds rows until their window closes, on the clock of its windows.
+  /// Says how far a step is that holds rows until their window closes. The times are on the clock of its windows.
   struct Windows {
     int64_t fired = INT64_MIN;           // those that end at or before fired + 1 have closed
     int64_t oldest_session = INT64_MAX;  // the earliest start of an open one

@@ -22,11 +22,11 @@ class JobStart {
   struct Stored {
     Buffer bytes;
     std::string job_id;                   // that wrote it
-    std::optional<CompiledJob> writer{};  // of a savepoint
+    std::optional<CompiledJob> writer{};  // For a savepoint, this is the job that wrote it.
     PartList list{};
-    std::vector<Buffer> parts{};  // of the state, as far as they were read
+    std::vector<Buffer> parts{};  // Holds the parts of the state that have been read so far.
     size_t files = 0;             // that were restored
-    size_t file_parts = 0;        // of the next one
+    size_t file_parts = 0;        // This many parts of the next file have been restored.
   };
 
   void read_checkpoint();

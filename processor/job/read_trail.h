@@ -33,7 +33,8 @@ class ReadTrail {
     size_t thinned = 0;  // marks that were left the last time
   };
   struct Input {
-    std::optional<int64_t> delay_ms;  // of the watermark behind the latest event time; none: it gets no marks
+    /// The watermark trails the latest event time by this; without it, the input gets no marks.
+    std::optional<int64_t> delay_ms;
     std::vector<Partition> partitions{};
   };
 

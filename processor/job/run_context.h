@@ -89,7 +89,7 @@ class RunContext {
   std::unique_ptr<JobCore> core;
   Forks forks;
   int64_t unacknowledged_rows = 0;
-  size_t unwritten_parts = 0;  // of the journal
+  size_t unwritten_parts = 0;  // This many parts of the journal are not written yet.
   int64_t records_gone = 0;    // see JobInfo
   bool unsaved = false;        // something has happened since the last snapshot
   bool at_barrier = false;     // changes are being made durable: nothing enters the core

@@ -22,8 +22,8 @@ struct StateMeaning {
   size_t node = 0;
   // Without these, the stored bytes cannot be used at all.
   Meaning definition = 0;  // its kind and parameters, and the types of its expressions
-  Meaning zone = 0;        // of its windows
-  Meaning kept_types = 0;  // of the columns of the rows that it holds
+  Meaning zone = 0;        // Its windows use this time zone.
+  Meaning kept_types = 0;  // Covers the column types of the rows that it holds.
   // What the state was made from, since the step with state before it.
   Meaning formats = 0, watermarks = 0, rows = 0, values = 0;
   std::vector<Meaning> places{};  // what each key, aggregate and held column stands for
@@ -41,7 +41,7 @@ struct JobMeaning {
   std::vector<StateMeaning> states;
   std::vector<OutputMeaning> outputs;
   Meaning settings = 0;  // those that hold for all states
-  std::string order;     // of the parts of a checkpoint, a letter for each
+  std::string order;     // Has a letter for each part of a checkpoint, in their order.
 };
 
 JobMeaning meaning_of(const CompiledJob& job, MeaningDictionary& dictionary);

@@ -14,7 +14,7 @@ struct SoughtWindow {
   WallMillis start_ms = 0, end_ms = 0;
   /// Values of key columns of the table, as its JSON has them; "NULL" for null. Without any, every key matches.
   std::map<std::string, std::string> key{};
-  size_t limit = 100;  // of each list of records
+  size_t limit = 100;  // Each list has at most this many records.
 };
 
 /// Finds the input records of a window by evaluating the job's own expressions once more. A record is late if the

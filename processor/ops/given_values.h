@@ -39,7 +39,7 @@ class GivenValues {
   };
   /// What the batch has done so far to the rows that are equal to one.
   struct Pending {
-    size_t taken_back = 0;  // of the kept ones
+    size_t taken_back = 0;  // This many of the kept rows were taken back.
     std::vector<uint16_t> added;
   };
   bool find_old(size_t row, Pending& pending);

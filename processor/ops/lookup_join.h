@@ -35,7 +35,7 @@ class LookupJoin final : public CopyRows {
   GivenValues given_;
   std::vector<std::string> keys_;  // by row; empty if a part is NULL
   std::vector<Vector> match_;      // the needed values of one match, at the index of its row
-  const size_t width_;             // of the rows that it gives
+  const size_t width_;             // The rows that it gives have this many columns.
 };
 
 }  // namespace weir::processor

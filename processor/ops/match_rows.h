@@ -46,10 +46,10 @@ class MatchRows : public Operator {
   Partitions partitions_;
   std::set<std::pair<int64_t, std::string_view>> deadlines_;  // PatternMatcher::due() and the key
   BatchBuilder out_;
-  Arena texts_;  // of out_
+  Arena texts_;  // Holds the texts of `out_`.
   EventTimeProgress progress_;
 
-  // Of the current batch.
+  // These belong to the current batch.
   const Vector* times_ = nullptr;
   std::vector<const Vector*> columns_;
   // While visit() runs.

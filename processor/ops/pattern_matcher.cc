@@ -14,7 +14,7 @@ namespace {
 
 using MatchRun = PatternMatcher::Run;
 
-// Of several matches that begin with the same row, Flink gives the one that its binary heap has on top. The standard
+// If several matches begin with the same row, Flink gives the one that its binary heap has on top. The standard
 // library leaves the order of equal elements open, so the heap is spelled out to give the same rows.
 void add_run(std::vector<MatchRun>& heap, MatchRun run) {
   heap.push_back(std::move(run));
@@ -277,7 +277,7 @@ void PatternMatcher::compute(size_t term, const View& view, EvalContext& context
 }
 
 void PatternMatcher::aggregate(size_t term, const View& view, int64_t first, int64_t rows, EvalContext& context) {
-  constexpr int64_t kCachedBytesMax = 64 << 20;  // of lists and sets, which the budget does not count
+  constexpr int64_t kCachedBytesMax = 64 << 20;  // Limits the cached lists and sets, which the budget does not count.
   Aggregate& a = aggregates_[term];
   const auto finish = [&](const uint64_t* state) {
     a.kernel->finish(0, state, terms_[term], 0);

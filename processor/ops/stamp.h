@@ -28,10 +28,10 @@ class Stamp final : public Operator {
   };
   const std::function<WallMillis()> clock_;
   const bool numbered_;
-  Value value_;  // of new rows
+  Value value_;  // New rows get this value.
   uint64_t own_number_ = 0;
   uint64_t& next_number_;             // that of the tape, if there is one
-  std::optional<size_t> failed_row_;  // of the last prepare()
+  std::optional<size_t> failed_row_;  // The last prepare() failed at this row.
   std::vector<size_t> gaps_;          // a number is skipped before each of these rows
   GivenValues given_;
   std::array<Vector, kStampColumns> columns_;

@@ -28,7 +28,7 @@ inline Error too_many_matches(int64_t bytes_max) {
 /// What the lookups of a job have done on this host.
 struct LookupStats {
   int64_t keys = 0, cache_hits = 0, misses = 0, wait_ms = 0;
-  int64_t broken_records = 0;  // of files
+  int64_t broken_records = 0;  // Counts the records in files that could not be read.
 };
 
 }  // namespace weir::processor

@@ -35,7 +35,7 @@ class UndoNotes {
   JournalTape& tape_;
   GroupTable keys_{1};                              // that have a note; the word is 1 once this host has written it
   std::vector<std::optional<std::string>> loaded_;  // the values of the first keys
-  size_t key_bytes_ = 0;                            // of those that this host has noted
+  size_t key_bytes_ = 0;                            // Counts the keys that this host has noted.
   StateWriter new_;
 };
 

@@ -16,9 +16,9 @@ struct GeneratedField {
   Type type;
   Kind kind = Kind::random;
   int64_t min = 0, max = 0;                  // inclusive: of integers and of a sequence
-  double low = 0, high = 1;                  // of FLOAT and DOUBLE
+  double low = 0, high = 1;                  // These bound FLOAT and DOUBLE.
   std::string min_decimal{}, max_decimal{};  // see decimal_bytes()
-  int64_t length = 0;                        // of texts, BYTES and collections
+  int64_t length = 0;                        // Applies to texts, BYTES and collections.
   bool length_varies = false;
   int64_t past_ms = 0;  // how much earlier than its row a TIMESTAMP may be
   double null_rate = 0;

@@ -20,7 +20,7 @@ class DatabaseConnection {
   struct Settings {
     std::string url, user, password;
     FileAccess access;
-    std::chrono::milliseconds timeout;  // of a statement
+    std::chrono::milliseconds timeout;  // A statement may take this long.
     bool reads = false;                 // the rows of a table, for a user
     bool utf8 = true;                   // false: text is taken to be in the database's encoding
   };

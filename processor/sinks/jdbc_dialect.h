@@ -89,7 +89,7 @@ class JdbcDialect {
 };
 
 using MadeDialect = Result<std::unique_ptr<JdbcDialect>>;
-/// By the table's 'url'.
+/// Chooses the dialect by the table's 'url' option.
 MadeDialect make_jdbc_dialect(const TargetSetup& setup, bool reads);
 MadeDialect make_postgres_dialect(const TargetSetup& setup, DatabaseConnection::Settings settings);
 MadeDialect make_mysql_dialect(const TargetSetup& setup, DatabaseConnection::Settings settings);

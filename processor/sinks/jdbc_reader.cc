@@ -69,7 +69,7 @@ class JdbcReader final : public DatabaseReader {
   using Cell = DatabaseConnection::Cell;
   struct Field {
     std::string label;  // with its colon
-    Vector value;       // of the column's type, or that of an ARRAY's elements
+    Vector value;       // Has the column's type, or that of an ARRAY's elements.
     JdbcDialect::Clock clock;
     bool is_hex = false;
   };

@@ -57,7 +57,8 @@ class JdbcTarget final : public Target {
     return done;
   }
 
-  /// Of two hosts, the newer one wins, whichever comes first. The lock also waits for a commit whose answer was lost.
+  /// If two hosts claim it, the newer one wins, whichever comes first. The lock also waits for a commit whose answer
+  /// was lost.
   Status claim(bool updating) {
     TRY(server_.run(fmt::format("INSERT INTO {} VALUES ({}, {}, '{{}}') {}", kOutputsTable, output_, epoch_,
                                 dialect_->unless_known())));
@@ -87,7 +88,7 @@ class JdbcTarget final : public Target {
   }
 
   Status write_rows(std::span<const OutputRow> rows) {
-    // Of several rows with one key, only the last one counts; a statement may not change a row twice.
+    // If several rows have one key, only the last one counts; a statement may not change a row twice.
     std::map<std::string_view, const OutputRow*> latest;
     for (const OutputRow& r : rows)
       if (r.key) latest[*r.key] = &r;

@@ -227,7 +227,7 @@ class PostgresDialect final : public JdbcDialect {
   const bool reads_;
   const PostgresValues values_;
   PostgresConnection server_;
-  std::map<std::string, Type> types_;         // of the script's columns
+  std::map<std::string, Type> types_;         // Holds the types of the script's columns.
   std::map<std::string, std::string> casts_;  // by the same names; see PostgresValues::cast_from()
   bool is_query_ = false;
   std::string warning_;

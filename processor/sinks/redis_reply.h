@@ -20,7 +20,7 @@ struct RedisReply {
 /// count a reply claims.
 class RedisReplyReader {
  public:
-  static constexpr size_t kBytesMax = 16 << 20, kValuesMax = 1'000'000;  // of one reply
+  static constexpr size_t kBytesMax = 16 << 20, kValuesMax = 1'000'000;  // These limit one reply.
   static constexpr int kDepthMax = 8;
 
   /// Appends at least one byte, or fails.
@@ -39,7 +39,7 @@ class RedisReplyReader {
 
   const Read read_;
   std::string received_;
-  size_t start_ = 0, at_ = 0;  // of the current reply, and of its next byte
+  size_t start_ = 0, at_ = 0;  // The current reply begins at `start_`, and its next byte is at `at_`.
   size_t values_left_ = 0;
 };
 

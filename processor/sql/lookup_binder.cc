@@ -16,7 +16,7 @@ namespace {
 
 constexpr int64_t kLookupRetriesMax = 1000, kLookupDelayMsMax = 3'600'000;
 
-/// Of the hint LOOKUP, only the retries can change the rows.
+/// Applies the retries of the hint LOOKUP. Its other options cannot change the rows.
 Status apply_lookup_hint(const std::vector<ast::Option>& hint, LookupNode& step) {
   const std::vector<std::string> names{"table",   "async",           "output-mode",    "capacity",    "timeout",
                                        "shuffle", "retry-predicate", "retry-strategy", "fixed-delay", "max-attempts"};

@@ -127,9 +127,9 @@ class MatchScope : public Scope {
 
   MatchNode& node_;
   RelationScope columns_;
-  std::vector<Type> types_;                // of the terms
+  std::vector<Type> types_;                // Each term has one.
   std::optional<MatchNode::Term> within_;  // the call whose argument is being bound
-  std::optional<int> step_;                // of the columns in it so far
+  std::optional<int> step_;                // The columns in that argument so far belong to this step.
 };
 
 /// Refuses the patterns that Flink does, so that a script gives the same rows on both.

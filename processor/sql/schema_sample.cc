@@ -18,7 +18,7 @@ namespace weir::processor {
 namespace {
 
 constexpr size_t kSampledIdsMax = 64;       // the most frequent ones are looked up
-constexpr size_t kSampledMessagesMax = 32;  // of one schema
+constexpr size_t kSampledMessagesMax = 32;  // The limit is for each schema.
 
 bool has_plain_names(const TableColumn& column) {
   const auto is_plain = [](const TableColumn& field) { return !field.name.empty() && has_plain_names(field); };

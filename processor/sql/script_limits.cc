@@ -17,7 +17,7 @@ Status check_script(std::string_view script) {
   if (const Status text = check_utf8(script); !text) return sql_error({}, text.error().detail);
   TRY_ASSIGN(const std::vector<Token> tokens, tokenize(script));
   int parts = 0;
-  std::vector<size_t> commas = {0};  // of the statement, and of each open parenthesis
+  std::vector<size_t> commas = {0};  // Has a count for the statement, and one for each open parenthesis.
   for (const Token& t : tokens) {
     if (t.is("(")) commas.push_back(0);
     if (t.is(")") && commas.size() > 1) commas.pop_back();

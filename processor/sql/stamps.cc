@@ -53,7 +53,7 @@ void add_with_stamps(PlanNode node, std::vector<PlanNode>& plan) {
   const bool passes_columns = calc ? calc->columns.empty() : !node.as<WindowAggregateNode>() && !node.as<MatchNode>();
   const std::vector<Type> types = node.types;
   CalcNode as_before;
-  size_t end = 0;  // of the columns of the inputs so far
+  size_t end = 0;  // The inputs so far have this many columns.
   for (size_t port = 0; port < node.inputs.size(); ++port) {
     const std::vector<Type>& given = plan[static_cast<size_t>(node.inputs[port])].types;
     end += given.size();

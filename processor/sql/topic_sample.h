@@ -13,7 +13,7 @@ namespace weir::processor {
 /// that is not blank gives a row of that table, and none of its values is changed.
 class TopicSample {
  public:
-  static constexpr size_t kFieldsMax = 200;  // of one object
+  static constexpr size_t kFieldsMax = 200;  // The limit is for each object.
   static constexpr size_t kAllFieldsMax = 2000;
   static constexpr int kDepthMax = 8;
 

@@ -15,7 +15,7 @@ bool ends_before(const LogComparison::Extent& a, const LogComparison::Extent& b)
   return by_epoch ? a.last_epoch < b.last_epoch : a.end_offset < b.end_offset;
 }
 
-/// Of two logs with the same end, the one that has missed a deletion of records loses.
+/// If two logs have the same end, the one that has missed a deletion of records loses.
 bool is_worse_log(const LogComparison::Extent& a, const LogComparison::Extent& b) {
   return ends_before(a, b) || (!ends_before(b, a) && a.start_offset < b.start_offset);
 }

@@ -27,7 +27,7 @@ class LogComparison {
 
   /// Takes the broker's reports in place of its earlier ones, and returns the changes that follow from them.
   MetadataRecords on_heartbeat(const ControllerContext& c, const wire::BrokerHeartbeatRequest& r, MonoTime now);
-  /// Of the replicas that may lead, the one with the longest log; kNoBroker unless all of them have reported.
+  /// Returns the replica with the longest log among those that may lead, or kNoBroker unless all of them have reported.
   BrokerId longest(const MetadataImage& image, const TopicImage& topic, PartitionId partition) const;
 
  private:
@@ -35,7 +35,7 @@ class LogComparison {
     BrokerId broker;
     BrokerEpoch broker_epoch;
     Extent extent;
-    MonoTime since;  // of the first report at this partition epoch
+    MonoTime since;  // The first report at this partition epoch came then.
   };
   using Reports = std::map<std::pair<Uuid, PartitionId>, Report>;
 

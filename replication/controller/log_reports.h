@@ -33,7 +33,7 @@ class LogReports {
   BrokerId self_;
   Offset nothing_at_ = kNoOffset;         // the offset of an image that asks for no extents
   std::set<TopicPartition> returned_;     // not settled yet
-  LeaderEpoch told_in_ = kNoLeaderEpoch;  // of the quorum
+  LeaderEpoch told_in_ = kNoLeaderEpoch;  // This is an epoch of the quorum, not of a partition.
 };
 
 }  // namespace weir::replication

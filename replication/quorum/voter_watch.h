@@ -43,7 +43,7 @@ class VoterWatch {
 
  private:
   struct Watched {
-    Uuid incarnation;                   // of the process that counts as this voter; zero: unknown
+    Uuid incarnation;                   // Identifies the process that counts as this voter; zero means unknown.
     std::optional<Uuid> last_process;   // stays while the voter is down
     std::optional<VoterProblem> found;  // in the last round
     std::optional<VoterProblem> lasting;

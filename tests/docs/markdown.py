@@ -10,7 +10,7 @@ ROOT = Path(__file__).resolve().parents[2]
 
 @dataclass
 class Block:
-    line: int  # of its first line, from 1
+    line: int  # Its first line has this number, counted from 1.
     language: str  # empty for an indented block
     marker: str  # the HTML comment before it
     lines: list[str]

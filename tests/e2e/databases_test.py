@@ -17,7 +17,7 @@ from jobs_test import read_all
 from outside_rules_test import Job, arrives
 from outside_systems import MariaDb, Postgres
 
-os.environ["MYSQL_PWD"] = "s3cret"  # of the node; no table may get it
+os.environ["MYSQL_PWD"] = "s3cret"  # The node inherits it; no table may get it.
 
 
 def options(table, parameters="", url=None):

@@ -13,7 +13,7 @@ import sys
 
 from harness import CACHE, Cluster, main, say
 
-sys.path[1:1] = map(str, pathlib.Path(CACHE).glob("venv-kafka-python/lib/*/site-packages"))  # of tools/setup
+sys.path[1:1] = map(str, pathlib.Path(CACHE).glob("venv-kafka-python/lib/*/site-packages"))  # tools/setup makes this environment.
 from evolution.avro_history import AvroHistory
 from evolution.json_history import JsonHistory
 from evolution.protobuf_history import ProtobufHistory

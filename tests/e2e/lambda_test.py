@@ -8,7 +8,7 @@ from real_cassandra import Cassandra
 
 
 def counts(first, end):
-    """Of the requests with these numbers, as `views` in examples/cluster.sh writes them."""
+    """Counts the requests with these numbers, as `views` in examples/cluster.sh writes them."""
     return collections.Counter((*time.strftime("%F %R", time.gmtime(1_700_000_000 + i // 10)).split(), f"/{i * i % 7}") for i in range(first, end))
 
 

@@ -47,7 +47,7 @@ class Kubelet:
     def __init__(self, api, engine, namespace):
         self.api, self.engine, self.namespace = api, engine, namespace
         self.path = f"/api/v1/namespaces/{namespace}"
-        self.addresses = {}  # of the running pods
+        self.addresses = {}  # Only running pods have one.
         self.ready = set()
         self.held = set()  # pods that are not started, as if their machine were down
         self.stops = []  # each stopped pod, with the others that were ready then

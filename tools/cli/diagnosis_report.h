@@ -11,7 +11,7 @@ namespace weir::cli {
 /// The document of GET /v1/health, as far as commands read it.
 struct Diagnosis {
   struct Values {
-    std::string address;  // of a node that is down
+    std::string address;  // A node that is down had this address.
     int64_t copying = 0;  // moving partitions that only seem under-replicated
     template <class V>
     void fields(V& v) const {

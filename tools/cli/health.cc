@@ -23,7 +23,7 @@ namespace {
 struct HealthArgs {
   ClusterOptions cluster;
   std::string wait = "0";
-  std::string kind, subject;  // of a loss
+  std::string kind, subject;  // These name a loss.
 };
 
 std::optional<int64_t> health_wait_ms(const std::string& text) { return parse_duration(text, DurationStyle::command); }

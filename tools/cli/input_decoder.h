@@ -20,7 +20,7 @@ class InputDecoder {
 
   TextDecoder text_;
   std::optional<bool> utf16_;
-  std::string rest_;  // of the input, after the last line that was taken
+  std::string rest_;  // Holds the input after the last line that was taken.
   bool split_at_cr_ = false, saw_lf_ = false;
 };
 

@@ -49,7 +49,7 @@ class ProduceInput {
   InputOptions options_;
   const Take take_;
   bool begun_ = false, separated_ = false, wraps_export_ = false;
-  std::string row_;         // of CSV, while a quote is open
+  std::string row_;         // Collects a row of CSV while a quote is open.
   int64_t row_number_ = 0;  // the line where it began
 };
 

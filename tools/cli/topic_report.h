@@ -13,7 +13,7 @@ struct PartitionCondition {
   bool leaderless = false;
   bool refuses_writes = false;  // with acks=all
   bool under_replicated = false;
-  std::vector<BrokerId> adding{}, removing{};  // of a move
+  std::vector<BrokerId> adding{}, removing{};  // A move adds and removes these replicas.
 
   bool moves() const { return !adding.empty() || !removing.empty(); }
 };

@@ -26,7 +26,7 @@ class FaultWatch {
   bool in_fault() const { return in_fault_; }
   /// When the last sign of a fault was seen.
   int64_t troubled_ms() const { return troubled_ms_; }
-  /// Of the current or last fault: the nodes that were missing, what was seen, and the leaders before it.
+  /// These describe the current or last fault: the nodes that were missing, what was seen, and the leaders before it.
   std::vector<BrokerId> victims() const { return {victims_.begin(), victims_.end()}; }
   std::string fault() const;
   const std::vector<BrokerId>& leaders_before() const { return leaders_; }

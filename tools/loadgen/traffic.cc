@@ -12,9 +12,9 @@ namespace {
 
 struct Service {
   std::string_view name;
-  double share;                               // of all requests
-  double median_ms;                           // of the lognormal latency
-  double sigma;                               // of its logarithm
+  double share;                               // The service gets this share of all requests.
+  double median_ms;                           // Its latency is lognormal, with this median.
+  double sigma;                               // The latency's logarithm has this deviation.
   double error_ratio;                         // when it is healthy
   std::array<std::string_view, 3> endpoints;  // one that is named twice is called twice as often
 };

@@ -17,7 +17,7 @@ class ServiceManager {
  public:
   struct Standing {
     bool serves = false;
-    bool has_leader = false;  // of the quorum
+    bool has_leader = false;  // Says whether the quorum has one.
     bool is_only_voter = false;
   };
   static constexpr int kLooksForLeader = 4;

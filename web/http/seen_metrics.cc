@@ -12,7 +12,8 @@ namespace {
 
 using SampleLabels = std::map<std::string_view, std::string>;
 
-/// Of `name{a="1",b="2"} 3`. Nothing if a value has a backslash, which may be an escape for a byte of the real name.
+/// Returns the labels of a line such as `name{a="1",b="2"} 3`, or nothing if a value has a backslash, which may be an
+/// escape for a byte of the real name.
 std::optional<SampleLabels> labels_of_sample(std::string_view line) {
   SampleLabels out;
   for (size_t at = line.find('{'); at < line.size() && line[at] != '}'; ++at) {
@@ -36,7 +37,7 @@ bool is_sample_seen(std::string_view line, service::Sight& sight, const service:
   const auto has = [&](std::string_view name) { return labels->contains(name); };
   SampleLabels& of = *labels;
   if (metric == name_of(metrics::Metric::build_info)) return true;
-  if (has("subject")) {  // of a problem or a loss
+  if (has("subject")) {  // The series describes a problem or a loss.
     return std::ranges::any_of(diagnosis.problems, [&](const service::ProblemView& p) {
       return p.kind == of["kind"] && p.subject == of["subject"];
     });

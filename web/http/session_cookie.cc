@@ -34,7 +34,7 @@ SessionCookie::SessionCookie(const AccessRequest& request)
       path_(request.forwarded.prefix.empty() ? "/" : request.forwarded.prefix),
       secure_(request.tls || (request.origin ? request.origin->starts_with("https://") : request.forwarded.https)) {
   const std::string start = name_ + "=";
-  // Of several with this name, browsers send the one with the longest path first.
+  // If several cookies have this name, browsers send the one with the longest path first.
   for (std::string_view rest = request.cookie; !rest.empty() && session_.digest.empty();) {
     rest.remove_prefix(std::min(rest.size(), rest.find_first_not_of("; ")));
     const std::string_view pair = rest.substr(0, rest.find(';'));

@@ -19,7 +19,7 @@ struct Object {
 /// An object that nobody sees until it is completed.
 struct Upload {
   std::string name, id;
-  std::vector<std::string> etags{};  // of its parts
+  std::vector<std::string> etags{};  // Each uploaded part has one.
 };
 
 struct ListLimits {

@@ -11,7 +11,7 @@ namespace weir::s3 {
 
 struct Place {
   std::string bucket, prefix;  // a prefix ends in a slash
-  HttpUrl url;                 // of the bucket, ending in a slash
+  HttpUrl url;                 // The bucket's address ends in a slash.
   std::string region, ca_file;
   KeyOrigin keys;
 };

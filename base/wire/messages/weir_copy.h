@@ -50,10 +50,10 @@ struct WeirCopyTopicsRequest {
   int8_t action = kBegin;
   std::string mark;
   std::vector<Topic> topics;
-  int64_t source_producer_id = -1;  // of a release: the highest one
-  int32_t source_epoch = -1;        // of a release: the highest leader epoch
+  int64_t source_producer_id = -1;  // A release names the source's highest producer id.
+  int32_t source_epoch = -1;        // A release names the source's highest leader epoch.
   bool only_wait = false;           // the node changes nothing, and responds when its own metadata shows the change
-  std::string replaces;             // of kMark: the mark that the topics must have now
+  std::string replaces;             // For kMark, the topics must have this mark now.
   bool operator==(const WeirCopyTopicsRequest&) const = default;
   template <class V>
   void fields(V& v) {
@@ -88,7 +88,7 @@ struct WeirCopyTopicsResponse {
 
   int16_t error_code = 0;
   std::string error_message;
-  std::vector<Topic> topics;  // of kBegin, in the order of the request
+  std::vector<Topic> topics;  // Only kBegin lists topics, in the order of the request.
   bool operator==(const WeirCopyTopicsResponse&) const = default;
   template <class V>
   void fields(V& v) {
@@ -155,7 +155,8 @@ struct WeirCopyRecordsResponse {
     int64_t log_end = -1;
     /// After a release: the first offset that was not copied, or the log start if that is higher.
     int64_t era_start = -1;
-    int64_t highest_producer_id = -1;  // of those that have not expired; only if the request asks for the state
+    /// Counts only producers that have not expired, and is set only if the request asks for the state.
+    int64_t highest_producer_id = -1;
     bool operator==(const Partition&) const = default;
     template <class V>
     void fields(V& v) {

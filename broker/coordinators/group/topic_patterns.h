@@ -36,7 +36,7 @@ class TopicPatterns {
  private:
   struct Entry {
     std::optional<std::vector<std::string>> topics;
-    uint64_t names_version = 0;  // of the names that were searched
+    uint64_t names_version = 0;  // The search saw this version of the names.
     MonoTime used_at;
     std::vector<Done> waiting;  // not empty during a search
   };
@@ -47,7 +47,7 @@ class TopicPatterns {
   NameSearch search_;
   DelayedTasks tasks_;
   std::map<std::string, Entry> entries_;
-  NameSearch::Names names_;  // of all topics in the image at `names_offset_`
+  NameSearch::Names names_;  // Holds the names of all topics in the image at `names_offset_`.
   Offset names_offset_ = kNoOffset;
   uint64_t names_version_ = 0, version_ = 0;
 };

@@ -26,7 +26,7 @@ struct Turnover {
   /// once, and a group that shrinks replaces none, so either counts as one round.
   int32_t rounds = 0;
   Departure departure;
-  int32_t poll_interval_ms = 0;     // of the latest member to join
+  int32_t poll_interval_ms = 0;     // The member that joined last has set this.
   std::vector<int32_t> committers;  // the keys of the clients that commit while the group has no members
 
   /// Call it after each step of the group, with its members by id.

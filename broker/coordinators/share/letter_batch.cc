@@ -25,7 +25,7 @@ class LetterPacker {
   }
 
  private:
-  /// Of a batch with several letters, whatever the topic allows.
+  /// A batch with several letters has at most this size, whatever the topic allows.
   static constexpr size_t kBytesMax = size_t{1} << 20;
   /// An offset within a batch, and with it the record's length, can take this many bytes more than the first one.
   static constexpr size_t kDeltaBytes = 5;

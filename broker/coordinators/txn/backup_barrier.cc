@@ -12,7 +12,7 @@ namespace {
 
 constexpr Duration kHoldPoll = std::chrono::milliseconds(2);
 
-/// Of the freeze, and of the waits for markers and for a node.
+/// Limits how long the freeze lasts, and each wait for markers or for a node.
 Duration step_limit(const BackupBarrier::Request& request) { return std::chrono::milliseconds(request.lease_ms) / 4; }
 
 int64_t hash_of_leaders(const replication::MetadataImage& image) {

@@ -40,8 +40,9 @@ class GroupJudge {
   bool reads_regularly() const;
 
   std::map<TopicPartition, ReadProgress> partitions_;
-  std::map<std::string, PartitionId> last_partitions_;  // of its topics, when it was first seen on them
-  std::set<std::string> deserted_;                      // topics whose reader has failed while other members stayed
+  /// Holds each topic's last partition at the time when the group was first seen on it.
+  std::map<std::string, PartitionId> last_partitions_;
+  std::set<std::string> deserted_;  // topics whose reader has failed while other members stayed
   size_t members_ = 0;
   WallMillis joined_ms_ = 0;  // when it was last seen with more members than before
   std::optional<service::BacklogView> backlog_;

@@ -8,7 +8,7 @@ struct Facts {
   service::ClusterView cluster;  // its time is the present; it may lack the partitions of quiet, healthy topics
   service::GroupsView groups;
   service::JobsView jobs;
-  service::Findings findings;  // of all nodes
+  service::Findings findings;  // Every node contributes its own.
   bool starting = false;       // this node has not joined its cluster yet
   std::vector<service::MuteView> mutes{};
 };

@@ -14,7 +14,7 @@ using service::Severity;
 
 /// How a problem joins an incident. The incident's cause is the problem whose bond comes first here.
 enum class Bond : uint8_t {
-  fault,    // of a node: a cause of the outage, of which there is only one
+  fault,    // A node has a fault. It is a cause of the outage, and there is only one outage.
   outage,   // a part of the outage
   root,     // explains the other problems of its job or group, and those of the readers that it blocks
   kind,     // joins the other problems of its kind
@@ -33,7 +33,7 @@ struct ProblemKind {
   /// Those with a noun, and {n}, {of}, {rows}, {late} and {records}, get thousands separators.
   std::string_view text;
   bool from_service = false;
-  std::string_view page{};  // of a finding that is about no topic, group or job
+  std::string_view page{};  // A finding that is about no topic, group or job links to this page.
   bool is_loss = false;
 };
 /// Among problems of one severity, this is their order: causes come before their effects.

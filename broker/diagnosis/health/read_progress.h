@@ -54,7 +54,7 @@ class ReadProgress {
   bool assigned_ = false, fetches_ahead_ = false, fetches_known_ = true;
   WallMillis stands_since_, moved_ms_ = 0;
   std::optional<int64_t> pause_ms_;  // none: it has not been seen to move
-  int64_t longest_stand_ms_ = 0;     // of late, outages included
+  int64_t longest_stand_ms_ = 0;     // This is the longest recent standstill, outages included.
   WallMillis paused_at_ = 0, committed_ms_ = 0;
   int64_t commit_gap_ms_ = kCheckpointDueMs;  // between its last two commits
 

@@ -43,7 +43,7 @@ struct LossAccount {
   };
 
   std::string kind, subject;
-  std::string detail{}, topic{}, group{}, job{};  // of the latest of its worst losses
+  std::string detail{}, topic{}, group{}, job{};  // These come from the latest of its worst losses.
   WallMillis detail_ms = 0, acknowledged_ms = 0;
   WallMillis job_created_ms = 0;  // tells the job from a later one with its name
   std::vector<Source> sources{};  // sorted by name

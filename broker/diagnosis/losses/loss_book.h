@@ -11,7 +11,7 @@ namespace weir::broker {
 /// The accounts that one node knows, and which of them the log lacks. Pure.
 class LossBook {
  public:
-  /// Of each kind, so that one kind cannot keep out another. Further subjects share the account kOthers.
+  /// The limit is for each kind, so that one kind cannot keep out another. Further subjects share the account kOthers.
   static constexpr size_t kSubjectsMax = 200;
   static constexpr const char* kOthers = "(others)";
 

@@ -22,7 +22,7 @@ class AbandonedCopies final : public service::Service, private replication::Meta
  private:
   struct Mark {
     std::string topic;  // one that has it
-    uint64_t ends = 0;  // of a restore: the sum over its partitions
+    uint64_t ends = 0;  // For a restore, this is the sum of its partitions' ends.
     MonoTime active{};
   };
   void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta& delta) override;

@@ -19,7 +19,8 @@ struct AuditedAction {
   BrokerId node = kNoBroker;  // that served it
   std::string who, address;
   std::string method, path, input;
-  std::optional<int32_t> status;     // of the response; none while it runs, or if the node ended before it responded
+  /// The response's status is absent while the action runs, or if the node ended before it responded.
+  std::optional<int32_t> status;
   std::optional<std::string> error;  // only the code: a message may quote the input
 
   template <class V>

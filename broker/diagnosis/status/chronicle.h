@@ -104,7 +104,7 @@ class Chronicle {
 
   std::deque<Pending> pending_;
   std::deque<Known> known_;
-  std::unordered_set<size_t> hashes_;  // of known_
+  std::unordered_set<size_t> hashes_;  // Holds the hash of each entry in `known_`.
   Offset first_ = 0, next_ = 0;
   uint64_t version_ = 1;
 

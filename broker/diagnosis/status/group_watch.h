@@ -24,7 +24,7 @@ class GroupWatch {
   bool coordinates_any() const;
   /// Precondition: the states were just gathered.
   void look(Done done) { looks_.join(std::move(done)); }
-  /// Of the groups that this node coordinates.
+  /// Adds the verdicts on the groups that this node coordinates.
   void add_verdicts(NodeState& state) const;
   /// A group's backlog is what its coordinator says; for this node's, that is the latest verdict. Only within ViewWork.
   void set_own_backlogs(service::GroupsView& view) const;
@@ -32,7 +32,7 @@ class GroupWatch {
  private:
   struct Verdicts {
     std::shared_ptr<const service::GroupsView> view;
-    std::vector<NodeState::Backlog> backlogs;  // of all groups, because this node may take any of them over
+    std::vector<NodeState::Backlog> backlogs;  // Covers all groups, because this node may take any of them over.
     bool urgent = false;
   };
   void begin();

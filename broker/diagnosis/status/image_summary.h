@@ -14,7 +14,7 @@ namespace weir::broker {
 struct ImageSummary {
   struct Load {
     int32_t replicas = 0, leaders = 0;
-    int64_t under_replicated = 0, moving = 0;  // of those that it leads
+    int64_t under_replicated = 0, moving = 0;  // These count the partitions that the node leads.
   };
   std::vector<service::TopicView> topics;
   size_t partitions = 0;

@@ -47,7 +47,7 @@ void add_replicas(Exposition& out, const ListFacts& facts, const MetricChoice& w
         add_replica(out, *r, topic->partitions[p], facts.self, wanted);
 }
 
-/// Of a metric that is not `complete`, a zero is written only once for each group and topic. Sums and maxima stay
+/// Unless a metric is `complete`, a zero is written only once for each group and topic. Sums and maxima stay
 /// right.
 void add_groups(Exposition& out, const ListFacts& facts, const MetricChoice& complete) {
   if (!facts.groups) return;

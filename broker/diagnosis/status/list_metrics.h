@@ -60,7 +60,7 @@ class OwnSeries {
   std::map<TopicPartition, MonoTime> active_;   // with their last traffic
   std::map<TopicPartition, MonoTime> waiting_;  // for kBusyAfter, with their first
   std::map<Metric, MonoTime> used_;
-  // Of the last round.
+  // The last round has left these.
   std::shared_ptr<const NodeLists> before_ = std::make_shared<const NodeLists>();
   std::optional<std::set<TopicPartition>> chosen_;  // none: all
 };

@@ -13,7 +13,8 @@ constexpr Duration kGatherTimeout = std::chrono::milliseconds(400);
 constexpr Duration kFirstGatherTimeout = std::chrono::milliseconds(1500);  // no earlier state can replace a late one
 constexpr Duration kStateKept = std::chrono::seconds(3), kStateFresh = std::chrono::milliseconds(250);
 constexpr int64_t kHeldMs = 2000;
-constexpr Duration kStateKeptWhileArriving = std::chrono::seconds(15);  // of a node that is sending many changes
+// A node's state is kept this long while that node sends many changes.
+constexpr Duration kStateKeptWhileArriving = std::chrono::seconds(15);
 
 }  // namespace
 

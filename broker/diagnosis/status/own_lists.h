@@ -56,7 +56,8 @@ class OwnLists {
   std::vector<TopicPartition> due_;
   std::vector<int32_t> due_parts_;
   std::vector<std::function<void()>> waiting_;
-  std::unordered_map<TopicPartition, Traffic> traffic_;  // of the replicas that have some; never iterated
+  /// Lists only replicas that have traffic, and is never iterated.
+  std::unordered_map<TopicPartition, Traffic> traffic_;
   std::map<int32_t, PartVersion> part_versions_;
   uint64_t seen_ = 0, rounds_ = 0;
   size_t swept_ = 0;

@@ -12,7 +12,7 @@ namespace weir::broker {
 struct TimeRange {
   WallMillis from_ms = 0, to_ms = INT64_MAX;
   size_t limit = 1000;
-  auth::Rights rights{};  // of the user who asks
+  auth::Rights rights{};  // The user who asks has these.
 };
 
 /// A GET route that brings the chronicle up to date, and then has `write` add the fields of the response. It needs

@@ -19,7 +19,7 @@ struct ReplicaFigures : NodeState::PartitionState {
   int64_t bytes_out = 0;       // to consumers
   Offset held_at = kNoOffset;  // the last stable offset, if it is below the high watermark; also on a follower
   WallMillis held_since_ms = 0;
-  int64_t usual_hold_ms = 0;  // of the last transactions that were committed
+  int64_t usual_hold_ms = 0;  // The last committed transactions usually held the offset back this long.
   Offset compacted_to = kNoOffset;
   int64_t dirty_bytes = 0;
   int64_t change = 0;  // its number in the ChangeLog
@@ -50,7 +50,7 @@ class ReplicaTable {
 
   const ReplicaFigures* find(std::string_view topic, PartitionId partition) const;
   size_t size() const { return size_; }
-  int64_t bytes() const { return bytes_; }  // of their logs
+  int64_t bytes() const { return bytes_; }  // Sums the sizes of the replicas' logs.
   void each_in(size_t bucket, const Visit& visit) const;
   void each_notable(const Visit& visit) const;
   /// Those that were put after the snapshot `earlier`.

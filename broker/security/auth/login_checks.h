@@ -19,7 +19,7 @@ namespace weir::broker {
 struct LoginVerdict {
   /// none, sasl_authentication_failed, or why it cannot be told yet: broker_not_available, limit_reached.
   ErrorCode code = ErrorCode::none;
-  std::string user{};    // who logged in, or who the client claimed to be
+  std::string user{};    // This user logged in, or the client claimed to be this user.
   std::string reason{};  // for the operator; that of a token is for the client, too
   bool stored = false;   // the user is one of the metadata
   std::optional<WallMillis> expires_ms{};

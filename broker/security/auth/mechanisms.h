@@ -10,7 +10,7 @@
 /// text for the client; malformed with a reason for the operator, where Kafka tells the client nothing specific.
 namespace weir::broker {
 
-/// Of any message but a token.
+/// Limits every message of a login except a token.
 inline constexpr size_t kLoginMessageBytesMax = 8 << 10;
 
 /// RFC 4616.

@@ -47,7 +47,7 @@ class NodeAuthority final : public auth::Authority {
   mutable std::mutex mutex_;
   std::shared_ptr<const auth::AclTable> acls_;
   std::vector<auth::Refusal> minute_;
-  size_t taken_ = 0;  // of `minute_`
+  size_t taken_ = 0;  // This many entries of `minute_` have been taken.
   uint64_t left_out_ = 0;
   MonoTime minute_ends_{0};
 };

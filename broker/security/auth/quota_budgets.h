@@ -22,7 +22,7 @@ struct QuotaClient {
 struct Standing {
   Duration delay{0};                                      // the throttle time; 0 within the quota
   double room = std::numeric_limits<double>::infinity();  // what it may still use
-  Duration wait{0};  // of a client with a delay: after so long without use, it is within the quota
+  Duration wait{0};  // A client with a delay is within the quota after so long without use.
 };
 
 /// Clients choose their ids, so the budgets that default quotas give rise to are limited.

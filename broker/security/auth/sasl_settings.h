@@ -22,7 +22,7 @@ struct Realm {
   std::optional<auth::Scram> scram{};
   int64_t session_ms_max = 0;  // 0: no limit
   bool for_clients = true;     // the listener is not a controller's
-  /// Of PLAIN's users in the JAAS options; for SCRAM, of the node's own login.
+  /// Holds the passwords of PLAIN's users in the JAAS options; for SCRAM, that of the node's own login.
   config::Values passwords{};
   ClaimRules claims{};
   KeysLocation keys{};  // without a URL, tokens are unsigned

@@ -62,7 +62,7 @@ struct CopyProgress {
   Duration behind{0};  // since the copy last had all records, or since this node leads it; 0 if it has them now
   uint64_t bytes = 0;  // copied since this node leads it
   CopyTrouble trouble = CopyTrouble::none;
-  std::string detail{};  // of the trouble: a clause without topic names or secrets
+  std::string detail{};  // Describes the trouble in a clause without topic names or secrets.
 };
 
 /// Something that the logs will not show later. The same one may be found again, also by another node.
@@ -77,7 +77,7 @@ struct CopyIncident {
   };
   std::string mirror;
   TopicPartition tp;
-  Uuid topic_id;  // of the copy
+  Uuid topic_id;  // This is the copy's id, not the source's.
   Kind kind = Kind::deleted;
   Offset from = 0, end = 0;
 };

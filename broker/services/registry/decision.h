@@ -98,7 +98,7 @@ class Decision {
   const SchemaRights rights_;
   const size_t table_bytes_max_;
   const bool deleted_too_ = flag("deleted"), deleted_only_ = flag("deletedOnly"), details_ = flag("details");
-  std::string subject_;  // of the path; empty if it has none
+  std::string subject_;  // The request's path names it; it is empty otherwise.
   int code_ = 0;
   SchemaTable::Records records_;
 };

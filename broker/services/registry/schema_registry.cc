@@ -39,7 +39,7 @@ struct SchemaRegistry::Call {
   std::optional<Offset> end{};  // to wait for; none: the leader has not told it
   bool tried_without_leader = false;
   BrokerId sent_to = kNoBroker;
-  std::optional<service::Reply> result{};  // of a deletion that this node has yet to replay
+  std::optional<service::Reply> result{};  // The reply to a deletion waits here until this node has replayed it.
 
   size_t bytes() const { return kCallBytes + request->body.size(); }
   /// False if the request's kind does not allow that, or it was tried before.

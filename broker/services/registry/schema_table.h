@@ -38,7 +38,7 @@ class SchemaTable {
     std::string titled_topic{};
   };
   using Versions = std::map<int32_t, Version>;
-  /// Of a subject, or of the registry under the empty name.
+  /// Each subject has these settings, and the registry has them under the empty name.
   struct Settings {
     std::optional<std::string> level, mode;
     std::optional<bool> normalize;

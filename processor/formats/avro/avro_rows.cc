@@ -407,7 +407,7 @@ bool AvroRows::store_time(const AvroType& type, const AvroInput::Scalar& value, 
   if (type.kind == AvroType::Kind::string) {
     const bool of_day = out.type.kind == TypeKind::time;  // such as Debezium's ZonedTime
     const auto nanos = schema::parse_time_nanos((of_day ? "1970-01-01T" : "") + std::string(value.bytes));
-    if (!nanos) {  // of PostgreSQL
+    if (!nanos) {  // PostgreSQL may give "infinity" or "-infinity", which become NULL.
       out.null[row] = 1;
       return value.bytes.ends_with("infinity");
     }

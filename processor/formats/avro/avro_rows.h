@@ -37,14 +37,14 @@ class AvroRows {
       misfit
     };
     Op op = Op::skip;
-    int null_branch = -1;  // of a union of null and `type`
+    int null_branch = -1;  // In a union of null and `type`, this branch is the null.
     Vector* out = nullptr;
     const schema::AvroType* type = nullptr;
     Slot* slot = nullptr;  // null if the table lacks the field
     std::vector<Step> parts{};
-    const schema::AvroType::Field* other_case = nullptr;  // of `missing`: the field that was probably meant
+    const schema::AvroType::Field* other_case = nullptr;  // For `missing`, this field was probably meant.
     const schema::AvroType* declared = nullptr;           // what the option `schema` has for `type`
-    std::string default_bytes{};                          // of `default_value`
+    std::string default_bytes{};                          // Holds the bytes of `default_value`.
   };
   static constexpr size_t kStepsMax = 100'000;
 

@@ -23,7 +23,7 @@ struct CsvLine {
     misfit     // a header by which the rows after it would fill the wrong columns
   };
   Kind kind = Kind::row;
-  std::string problem{};  // of the last two kinds, with the next step
+  std::string problem{};  // For the last two kinds, this says what is wrong and names the next step.
 };
 
 /// Tells headers from rows.

@@ -196,7 +196,7 @@ std::string ChangeDecoder::read_canal(const Members& event) {
   if (databases_ && !RE2::FullMatch(json_value_of(event["database"]).text, *databases_)) return {};
   if (tables_ && !RE2::FullMatch(json_value_of(event["table"]).text, *tables_)) return {};
   const std::string type = json_value_of(event["type"]).text;
-  if (type == "CREATE") return {};  // of a table
+  if (type == "CREATE") return {};  // The event creates a table, and has no rows.
   if (type != "INSERT" && type != "UPDATE" && type != "DELETE")
     return "the change event's `type` is not INSERT, UPDATE, DELETE or CREATE: " +
            std::string(event["type"].substr(0, 60));

@@ -72,13 +72,13 @@ class ChangeDecoder final : public RecordDecoder {
   const std::vector<std::string> key_;
   const bool finds_old_rows_;
   TableColumn row_{.type = kRow};
-  std::vector<KnownSchema> schemas_;  // of recent events
+  std::vector<KnownSchema> schemas_;  // Recent events had these schemas.
   std::unique_ptr<re2::RE2> databases_, tables_;
   JsonDecoder rows_;
   JsonValues values_;
   std::vector<std::unique_ptr<EventColumn>> metadata_;
   std::vector<const Vector*> columns_;
-  std::vector<Change> changes_;  // of the present event
+  std::vector<Change> changes_;  // The current event makes these changes.
   size_t next_ = 0;
   bool lacks_old_row_ = false;
   std::string failure_;

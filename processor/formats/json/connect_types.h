@@ -37,7 +37,7 @@ class ConnectTypes {
   Form form_ = Form::same;
   Type type_;
   char separator_ = ' ';
-  int64_t scale_ = 0;                     // of a decimal; of a count, the nanoseconds of its unit
+  int64_t scale_ = 0;                     // Holds a decimal's scale, or the nanoseconds in the unit of a count.
   std::vector<ConnectTypes> parts_;       // the element, or the fields that are rewritten
   std::map<std::string, size_t> fields_;  // their places in `parts_`
 };

@@ -25,7 +25,7 @@ struct ParquetOptions {
   size_t group_bytes = 128 << 20, group_rows = 1 << 20;
   size_t page_bytes = 1 << 20, page_rows = 20'000;
   size_t dictionary_bytes = 1 << 20;
-  size_t bound_bytes = 64;  // of a minimum or maximum in the statistics
+  size_t bound_bytes = 64;  // A minimum or maximum in the statistics is at most this long.
 };
 
 /// Reads the options that begin with `parquet.`, and checks that a file can hold the fields. Errors: invalid_argument,

@@ -13,7 +13,7 @@ struct ParquetLeaf {
   enum class Physical : uint8_t { boolean, int32, int64, int96, float32, float64, bytes, fixed };
 
   Physical physical = Physical::bytes;
-  size_t width = 0;  // of a value, in bytes; 0 if its length precedes it
+  size_t width = 0;  // A value has this many bytes; 0 means that its length precedes it.
   bool is_text = false;
   ParquetOptions::Timestamps unit{};
   uint8_t definition_max = 0, repetition_max = 0;

@@ -52,7 +52,7 @@ class ParquetWriter {
   std::string groups_;                  // for the footer
   size_t group_count_ = 0, group_rows_ = 0, file_rows_ = 0;
   size_t written_bytes_ = 0;
-  size_t unmeasured_bytes_ = 0;  // of the rows since the size of the row group was checked
+  size_t unmeasured_bytes_ = 0;  // The rows since the last check of the row group's size have this many bytes.
 };
 
 }  // namespace weir::processor

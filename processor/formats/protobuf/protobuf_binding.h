@@ -24,7 +24,7 @@ struct Binding {
   size_t number = 0;                 // among the values of a row
   size_t position = 0;               // among the fields of its ROW
   const Field* field = nullptr;      // null: the message lacks it
-  const Message* message = nullptr;  // of the field or the record
+  const Message* message = nullptr;  // This is the type of the field or of the whole record.
   Meaning meaning = Meaning::none;   // none: the message is a ROW, or JSON in a STRING
   std::vector<Binding> parts{};      // fields; the one element; or the value of a wrapper
   std::vector<const Field*> required{};

@@ -275,7 +275,7 @@ class ProtobufDecoder final : public RecordDecoder {
   Arena arena_;
   Vector element_;
   std::string json_, failure_;
-  // Of the current record.
+  // These belong to the current record.
   size_t arena_start_ = 0;
   bool by_subject_ = false;
   bool awaits_version_ = false;  // a change in the registry would make it readable, so dropping it could not be

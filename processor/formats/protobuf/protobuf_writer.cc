@@ -200,7 +200,7 @@ class ProtobufWriter final : public MessageWriter {
   const schema::SchemaPtr schema_;
   Binding record_;
   const std::string null_literal_, prefix_;
-  const bool first_for_unknown_;           // of an enum, as in Flink
+  const bool first_for_unknown_;           // An unknown name becomes the enum's first value, as in Flink.
   const SchemaSource::Versions versions_;  // for enums, if records do not name their schema
   bool may_refuse_ = false;
 };

@@ -8,7 +8,7 @@
 namespace weir::processor::host {
 
 struct HandoverRequest {
-  std::string attempt{};                 // of the plan; for all other steps
+  std::string attempt{};                 // The plan names the attempt, and all other steps repeat it.
   std::string flink_url{}, flink_job{};  // for commit
   /// See FlinkOptions. Without `bootstrap`, a reply has no statements.
   std::string bootstrap{}, registry_url{};

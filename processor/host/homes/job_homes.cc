@@ -84,7 +84,7 @@ class JobHomes::Home final : private service::StateLog::Follower {
   JobHomes& all_;
   io::Runtime& loop_;
   int rounds_left_ = kCatchUpRounds;
-  Offset end_ = INT64_MAX;  // of `__weir_jobs`, in this round
+  Offset end_ = INT64_MAX;  // This round catches up to this end of `__weir_jobs`.
   MonoTime ask_at_;
   io::Timer timer_{[this] { look(); }};
   Lifetime round_;

@@ -25,7 +25,7 @@ class JobMover {
     std::string job_id;
     JobPlacement placement;
     JobStore* store = nullptr;
-    MonoTime due{};                 // of the next attempt; max() while one is under way
+    MonoTime due{};                 // The next attempt is due then; it is max() while one is under way.
     std::optional<JobMove> result;  // it is repeated until the move has ended
     Lifetime lifetime;
   };

@@ -38,7 +38,7 @@ struct JobPlacement {
 struct JobMove {
   static constexpr int32_t kWanted = 0, kLeft = 1, kArrived = 2;
 
-  int64_t number = 0;  // of the placement
+  int64_t number = 0;  // This is the number of the placement that the move belongs to.
   int32_t stage = kWanted;
   // kWanted:
   HomeId home = kMainHome;

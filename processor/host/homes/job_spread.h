@@ -10,7 +10,7 @@ namespace weir::processor::host {
 /// Counts the jobs of homes and nodes, and decides where the next one goes. Pure.
 class JobSpread {
  public:
-  using Leaders = std::map<HomeId, BrokerId>;  // of the homes that can run jobs
+  using Leaders = std::map<HomeId, BrokerId>;  // Lists the homes that can run jobs.
   explicit JobSpread(Leaders leaders) : leaders_(std::move(leaders)) {}
 
   void add(HomeId home, int64_t jobs = 1);

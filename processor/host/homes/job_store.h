@@ -90,15 +90,16 @@ class JobStore final : public CheckpointLog {
   std::map<std::string, std::function<void(Status)>> settling_;  // by the name in the key "mark/NAME"
   std::set<std::string> forgetting_;                             // job ids whose deletion is in flight
   size_t state_bytes_ = 0;                                       // that the last write_state() wrote, without parts
-  size_t churn_bytes_ = 0;                                       // of the statuses and checkpoints since then
-  size_t journal_bytes_ = 0;                                     // of the journals since then
-  std::optional<std::vector<std::function<void()>>> held_;       // writes of parts that wait for shrink_journals()
-  std::map<std::string, WriterId> writers_;                      // by job id; the newest one handed out
+  /// Counts the statuses and checkpoints that were written since then.
+  size_t churn_bytes_ = 0;
+  size_t journal_bytes_ = 0;                                // Counts the journals that were written since then.
+  std::optional<std::vector<std::function<void()>>> held_;  // writes of parts that wait for shrink_journals()
+  std::map<std::string, WriterId> writers_;                 // by job id; the newest one handed out
   ExemptJobs exempt_;
   bool lists_exempt_ = false;
   Offset exempt_log_start_ = 0;     // when the list was last checked
   MonoTime shrunk_{INT64_MIN / 2};  // when the log was last shrunk
-  Lifetime term_;                   // of this node as the leader
+  Lifetime term_;                   // Ends when this node stops leading.
 };
 
 }  // namespace weir::processor::host

@@ -64,7 +64,7 @@ struct JobDetails {
   int64_t revision = 0, state_bytes_max = 0;
   std::optional<JobStatus> status;  // none: no node has reported on this attempt yet
   std::optional<ShownScript> script;
-  std::optional<JobFlow> flow;       // of a job that is running or starting
+  std::optional<JobFlow> flow;       // Only a job that is running or starting has one.
   std::optional<std::string> owner;  // "User:alice"; none: the cluster
   std::optional<HomeDetails> home{};
   std::optional<service::JobHandoverView> handover{};
@@ -80,7 +80,7 @@ struct JobDetails {
 struct SavepointDetails {
   std::string name, job;
   std::optional<WallMillis> taken_ms;
-  std::optional<std::string> error;  // of the last request; an earlier state stays
+  std::optional<std::string> error;  // Says why the last request failed; an earlier state stays.
   std::optional<ShownScript> script;
   bool pending = false;  // a job has yet to take it
   template <class V>

@@ -41,7 +41,7 @@ class JobScripts {
   void forget_error(const std::string& name);
   /// Null until the job's script has been compiled.
   const Result<ScriptPtr>* find(const std::string& name) const;
-  /// Who may see the job depends on this.
+  /// The scope decides which users may see the job.
   service::JobScope scope(const JobDefinition& job) const;
   bool all_compiled() const {
     return std::ranges::all_of(entries_, [](const auto& named) { return named.second.result.has_value(); });

@@ -100,7 +100,7 @@ class JobTable {
   std::map<std::string, std::string, std::less<>> tagged_;
   ExemptJobs exempt_;
   KeptLogins logins_;
-  std::set<std::string> ended_ids_;              // of jobs that were dropped or replaced
+  std::set<std::string> ended_ids_;              // These jobs were dropped or replaced.
   std::map<std::string, std::string> outdated_;  // names whose last record does not count, with the id in that record
   std::vector<JobDefinition> ended_;
   uint64_t scripts_ = 0;

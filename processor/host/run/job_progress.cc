@@ -30,7 +30,7 @@ void extend_stretch(service::JobStretch& stretch, WallMillis now) {
 }
 
 struct SlowestInput {
-  int64_t event_ms = INT64_MAX;  // of its fastest partition
+  int64_t event_ms = INT64_MAX;  // The input's fastest partition has reached this event time.
   std::string topic{};           // empty: none has an event time
 };
 

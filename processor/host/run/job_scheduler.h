@@ -65,7 +65,7 @@ class JobScheduler {
 
  private:
   struct Hold {
-    std::string attempt;  // of the handover
+    std::string attempt;  // Names the attempt to hand the job over.
     MonoTime gives_up_at;
     std::optional<processor::JobPosition> position{};
   };
@@ -104,7 +104,7 @@ class JobScheduler {
   io::Runtime& loop_;
   const std::string state_dir_;
   const size_t scan_bytes_min_;
-  JobScanClient leaders_;  // of the input partitions
+  JobScanClient leaders_;  // Talks to the leaders of the input partitions.
   bool state_dir_cleared_ = false, draining_ = false;
   std::map<std::string, Slot> slots_;                       // by the job's name
   StatusWriter statuses_{loop_, parts_.log, parts_.table};  // for all homes but kMainHome

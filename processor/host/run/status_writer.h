@@ -17,7 +17,7 @@ class StatusWriter {
 
   /// From now on, the table has this node's own status of the job.
   void claim(const std::string& name) { entries_.try_emplace(name); }
-  /// From now on, it has the one in the log.
+  /// Ends claim(): from now on, the table has the job's status from the log.
   void release(const std::string& name);
   /// The table has a new status of a job that is claimed.
   void send(const std::string& name);

@@ -21,7 +21,7 @@ struct OthersJob {
 /// user counts only if nothing else has the name (docs/owners.md).
 class JobTables {
  public:
-  /// Of the `trusted` scripts, the first that declares a name counts. `topics` must outlive this.
+  /// If several `trusted` scripts declare a name, the first one counts. `topics` must outlive this.
   JobTables(const std::vector<std::string>& trusted, const std::vector<OthersJob>& others,
             const std::set<std::string>& topics);
 

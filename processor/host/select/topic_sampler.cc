@@ -7,7 +7,7 @@ namespace weir::processor::host {
 namespace {
 
 constexpr size_t kSampledPartitionsMax = 16;
-// Of one read.
+// These limit one read.
 constexpr Offset kSampledRecords = 500;
 constexpr size_t kSampledBytes = 256 << 10;
 

@@ -13,7 +13,7 @@ struct HttpFields {
   enum class Variables : uint8_t { refused, allowed };
   HttpConfig config;
   std::string password_file;
-  std::string scheme = "Bearer", credentials, credentials_file;  // of the header Authorization
+  std::string scheme = "Bearer", credentials, credentials_file;  // These make the header Authorization.
   std::string password_env, credentials_env;
 };
 

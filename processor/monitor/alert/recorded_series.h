@@ -64,9 +64,9 @@ class RecordedSeries {
   struct Entry {
     std::vector<Owner> owners;    // none: it has ended
     std::vector<Sample> recent;   // by time
-    int64_t last_ms = INT64_MIN;  // of any sample, also of another node
+    int64_t last_ms = INT64_MIN;  // This is the time of the latest sample, which may be another node's.
     uint64_t update = 0;          // the last one that had it
-    std::string sources;          // of its labels and of `recent`
+    std::string sources;          // Its labels and `recent` were computed from these.
   };
   using Metric = std::map<Labels, Entry>;
 

@@ -17,7 +17,7 @@ namespace weir::processor::alert {
 
 /// What rules need to know about their node.
 struct RuleOptions {
-  int64_t interval_ms = 500;  // of groups without one
+  int64_t interval_ms = 500;  // Applies to groups that set no interval.
   int64_t retention_ms = 86'400'000;
   /// The age of the oldest sample that an expression reads, and of the newest one that one of its selectors reads.
   struct Reach {
@@ -49,12 +49,12 @@ struct ActiveRule {
   std::string problem{};                     // what its health shows; empty: nothing is wrong
   bool evaluated = false;                    // its health is known
   int64_t evaluated_ms = 0;                  // known only to the leader
-  std::string error{};                       // of its last evaluation. Its alerts stay as they were.
+  std::string error{};                       // Says why its last evaluation failed. Its alerts stay as they were.
   std::string warning{};                     // it is evaluated, but cannot work as it is written
   bool has_health = false;                   // there is such a record
   bool off = false;                          // it has crashed a node
   std::optional<auth::Identity> acts_for{};  // the owner of its file
-  std::string sources{};                     // of all that it has read since its file was applied
+  std::string sources{};                     // Covers all that the rule has read since its file was applied.
 
   // Known only to the leader.
   RecordedSeries::Owner owner = 0;
@@ -74,7 +74,7 @@ struct ActiveGroup {
   std::vector<SeriesPattern> series_of(const Rule& rule) const;
 
   // For RuleSchedule.
-  int64_t time_ms = 0;  // of the evaluation that is under way or next
+  int64_t time_ms = 0;  // The evaluation that is under way, or else the next one, has this time.
   size_t next_rule = 0;
   bool held = false;  // it is not evaluated for now
   int64_t begun_ms = 0, rest_until_ms = 0, used_ms = 0;

@@ -49,7 +49,7 @@ class AlertDriver {
     processor::alert::ApiReply reply;
     Done done;
     MonoTime until;
-    std::set<std::string> former_rules;  // of the file that it applies
+    std::set<std::string> former_rules;  // The file that it applies had these rules before.
   };
   using Marks = std::function<AlertHost::Records(const std::string& why)>;
 
@@ -91,7 +91,7 @@ class AlertDriver {
   AlertHost& host_;
   service::Node& node_;
   Monitor& monitor_;
-  io::Runtime& runtime_;  // of the monitor thread
+  io::Runtime& runtime_;  // This runtime is the monitor thread's.
   const MonoTime started_;
   const WallMillis started_ms_;
   processor::alert::RuleOptions options_;

@@ -158,7 +158,7 @@ class QueryThreads::Query {
   const std::string user_;
   QueryClock::time_point next_check_ = start_ + std::chrono::milliseconds(100);
   bool running_ = false, large_ = false;
-  /// Of the series at the first visit. Belongs to the monitor thread.
+  /// Holds how often the series had been reset at the first visit. Belongs to the monitor thread.
   const std::shared_ptr<std::optional<uint64_t>> resets_ = std::make_shared<std::optional<uint64_t>>();
 };
 

@@ -25,7 +25,7 @@ struct SeriesOffer {
   /// What the receiver asks for.
   struct Part {
     uint64_t offer = 0, file = 0, position = 0;
-    uint64_t hash = 0;  // of the bytes that it has there from an earlier attempt
+    uint64_t hash = 0;  // Covers the bytes that the receiver has there from an earlier attempt.
   };
   uint64_t id = 0;
   std::string note{};

@@ -13,7 +13,7 @@ struct SeriesNote {
   /// How far a partition has been read.
   struct Progress {
     service::ReadPartition target;
-    uint64_t meaning = 0;  // of its records; if it changes, they have to be read again
+    uint64_t meaning = 0;  // Stands for how its records are interpreted; if it changes, they have to be read again.
     Offset next = 0;
   };
   /// Records that were deleted before they were read.
@@ -35,7 +35,7 @@ struct SeriesNote {
 
   std::map<service::ReadPartition, Progress> progress;
   std::vector<Gap> gaps;
-  std::vector<std::string> topics;  // of metrics
+  std::vector<std::string> topics;  // These topics hold metrics.
   int64_t retention_ms = 0;
   uint64_t disk_bytes_max = 0, disk_bytes = 0;
   WallMillis oldest_ms = 0, cut_before_ms = 0;  // see SeriesStore

@@ -23,7 +23,7 @@ std::string right_missing_for(std::string_view source, const auth::Rights& right
                                                                               : "Read on Topic " + std::string(source);
 }
 
-/// Of a series in the nodes' own topic that has no kSourcesLabel.
+/// Returns the source of a series in the nodes' own topic that has no kSourcesLabel.
 const char* source_of_own_series(const Labels& labels) {
   if (!is_named_like_node_series(labels)) return alert::kAnySource;  // a rule's
   const auto has = [&](const char* label) { return !label_value(labels, label).empty(); };

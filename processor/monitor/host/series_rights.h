@@ -23,7 +23,7 @@ class SeriesRights {
   bool admits(std::string_view topic, const Labels& labels);
   /// The same for a series whose sources are known.
   bool admits_derived(std::string_view sources, const Labels& labels);
-  /// Of all that were admitted.
+  /// Returns the sources of all series that were admitted.
   std::string sources() const;
 
   bool sees(std::string_view sources, const Labels& labels);

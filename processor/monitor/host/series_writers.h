@@ -12,7 +12,7 @@ namespace weir::processor::monitor {
 /// Series that queries leave out, or tell apart by kWriterLabel, because another writer has their name or labels.
 struct ContestedSeries {
   size_t count = 0;
-  std::string metric{};  // of one of them
+  std::string metric{};  // One of them has this metric.
 };
 
 /// Decides whose series count for a reader when several topics have a metric of the same name (docs/owners.md, Names).

@@ -10,7 +10,7 @@ namespace weir::processor {
 
 /// The outcome of one scrape.
 struct ScrapedPage {
-  static constexpr size_t kBytesMax = 256 << 20;  // of its records
+  static constexpr size_t kBytesMax = 256 << 20;  // A page's records have at most this size together.
   struct Line {
     MetricRecord record;
     bool has_time = false;

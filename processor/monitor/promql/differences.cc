@@ -256,10 +256,10 @@ class DifferenceSearch {
   const SeriesSource* const source_;
   const int64_t time_ms_;
   std::vector<Difference> found_;
-  std::vector<std::string> metrics_;  // of the selectors so far
+  std::vector<std::string> metrics_;  // The selectors so far have named these.
   std::set<std::string> made_;        // labels that the query adds
   size_t lookups_ = 0;
-  bool has_alternative_ = false, needs_buckets_ = false;  // of the part that is being visited
+  bool has_alternative_ = false, needs_buckets_ = false;  // Both describe the part that is being visited.
 };
 
 }  // namespace

@@ -120,7 +120,8 @@ class SeriesSelection {
   const int64_t start_ms_, end_ms_;
   std::optional<uint64_t> created_;  // at the first turn
   size_t next_test_ = 0, next_id_ = 0;
-  std::string next_value_;                    // of the present test; empty: it has not begun
+  // The current test resumes at this value; it is empty before the test begins.
+  std::string next_value_;
   SeriesSet fitting_, others_;                // the second: those that the present test sets apart
   std::vector<const ValueTest*> per_series_;  // their labels have more values than there are series left
   std::optional<std::vector<SeriesId>> ids_;
@@ -150,7 +151,7 @@ struct SampleCopying {
   uint64_t created = 0;
   std::vector<SeriesId> ids{};
   size_t next = 0;
-  int64_t from_ms = INT64_MIN;                // of the next series
+  int64_t from_ms = INT64_MIN;                // The next series is copied from this time on.
   std::vector<SeriesStore::Packed> pieces{};  // at least one for each series
   int64_t incomplete_before_ms = 0;
 };
@@ -219,7 +220,7 @@ Status SeriesReader::each(const std::vector<LabelMatcher>& matchers, const Sampl
   const auto copying = std::make_shared<SampleCopying>(SampleCopying{times, found.created});
   for (const SelectedSeries& copy : found.series) copying->ids.push_back(copy.id);
   Series series;
-  std::vector<Sample> twins;  // of earlier series with the same labels
+  std::vector<Sample> twins;  // These come from earlier series with the same labels.
   auto next = found.series.begin();
   do {
     TRY(options_.visit([copying, length = options_.turn_length](const SeriesStore& store) {

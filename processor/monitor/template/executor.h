@@ -9,7 +9,7 @@
 
 namespace weir::processor::tmpl {
 
-inline constexpr int kCallDepthMax = 400;  // of actions, parentheses and templates within each other
+inline constexpr int kCallDepthMax = 400;  // Actions, parentheses and templates are nested at most this deep.
 inline constexpr int kValueDepthMax = 32;
 
 /// One expansion of a template.

@@ -11,7 +11,7 @@
 namespace weir::processor::tmpl {
 namespace {
 
-constexpr size_t kAttributeBytesMax = 100;  // of a name; what follows does not matter
+constexpr size_t kAttributeBytesMax = 100;  // Only this much of an attribute's name matters.
 constexpr const char* kUnsafe = "ZgotmplZ";
 constexpr std::string_view kHtmlSpace = " \t\n\f\r";
 

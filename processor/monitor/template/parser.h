@@ -12,7 +12,7 @@ inline constexpr size_t kVariablesMax = 1000;
 
 /// What sets the templates of Prometheus and of Alertmanager apart.
 struct Dialect {
-  /// Of two with the same name, the first counts.
+  /// If two functions have the same name, the first one counts.
   std::vector<const Function*> functions;
   /// Declared outside of any `define`, in the slots from 1.
   std::vector<std::string_view> variables;

@@ -28,7 +28,7 @@ struct Term {
   std::string text;
   std::vector<std::string> fields;
   std::vector<Term> parts;
-  std::vector<size_t> slots;  // of variables, among those of the template; 0 is `$`
+  std::vector<size_t> slots;  // Each variable has a slot among those of the template; 0 is `$`.
   Value constant;
   const Function* function = nullptr;
 };

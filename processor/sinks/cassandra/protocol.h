@@ -58,7 +58,7 @@ enum class CqlKind : uint16_t {
 struct CqlType {
   CqlKind kind = CqlKind::custom;
   std::vector<CqlType> parts{};            // a list's element; a map's key and value; fields
-  std::vector<std::string> field_names{};  // of a user-defined type
+  std::vector<std::string> field_names{};  // Only a user-defined type has them.
   size_t floats = 0;                       // the size of a vector<float, N>, which is `custom`
 };
 

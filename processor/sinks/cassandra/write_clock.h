@@ -36,7 +36,7 @@ class WriteClock {
   std::string output_;  // as a value
   int64_t epoch_ = 0;
   int64_t last_us_ = 0;
-  int64_t tried_us_ = 0;  // of the last claim
+  int64_t tried_us_ = 0;  // The last claim tried this timestamp.
   std::string table_, process_, warning_;
   Prepared clock_, newest_, note_;
 };

@@ -16,7 +16,7 @@ struct ListedFile {
   WallMillis modified = 0;
   std::string etag{};
   // Known once it has been read.
-  std::vector<uint64_t> hashes{};  // of its blocks
+  std::vector<uint64_t> hashes{};  // Each block of the file has one.
   Offset end = -1;                 // how many records it has, together with the files before it
 
   /// Without the scheme and the bucket, as Flink gives it.

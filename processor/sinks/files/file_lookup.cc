@@ -33,7 +33,7 @@ class FileLookup final : public DatabaseReader {
 
  private:
   using RowsByKey = std::unordered_map<std::string, std::vector<std::string>>;
-  static constexpr size_t kOverheadBytes = 160;  // of a row
+  static constexpr size_t kOverheadBytes = 160;  // Each row costs this much besides its bytes.
 
   Result<RowsByKey> load(const std::vector<std::string>& columns) {
     table_.primary_key = columns;

@@ -6,7 +6,7 @@
 /// notes what a later one needs to give the same records, with a watermark for which none of them is late.
 namespace weir::processor {
 
-/// The first reading. Blocks. The copy has a `listing` instead of batches.
+/// Reads the files for the first time, and blocks while it does. The result has a `listing` instead of batches.
 Result<TableCopy> survey_files(const InputPlan& input, const TimeZone* zone, const FileAccess& access,
                                const std::stop_token& stop);
 
@@ -18,7 +18,7 @@ struct EarliestTimes {
   void add(Offset record, int64_t time);
 };
 
-/// A later reading. The timestamp of a record is the watermark after it.
+/// Reads the files again, after survey_files(). The timestamp of a record is the watermark after it.
 class FileBatches {
  public:
   FileBatches(const Table& table, const TableCopy& survey, const FileAccess& access, const std::stop_token& stop);
@@ -29,7 +29,7 @@ class FileBatches {
  private:
   FileRows rows_;
   const Offset end_;
-  EarliestTimes earliest_;  // of each run and all after it
+  EarliestTimes earliest_;  // Holds the earliest time in each run and all runs after it.
   Offset next_ = kNoOffset;
 };
 

@@ -29,7 +29,7 @@ class FileText {
   uint64_t position_ = 0;
   std::optional<z_stream> gzip_;
   std::string compressed_;
-  bool in_member_ = false;  // of gzip, which may have several
+  bool in_member_ = false;  // A gzip file may have several members.
   std::optional<TextDecoder> utf16_;
 };
 

@@ -35,7 +35,7 @@ struct PartDraft {
 
 /// What a checkpoint keeps of an output with part files; state/format.md has its bytes.
 struct PartNote {
-  std::string folder{}, machine{};  // of the host's drafts
+  std::string folder{}, machine{};  // These say where the host keeps its drafts.
   std::string last_file{};
   std::vector<PartDraft> drafts{};
   std::map<std::string, WallMillis> waiting{};  // partitions without their success file, and since when

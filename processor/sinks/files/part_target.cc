@@ -239,7 +239,7 @@ class PartTarget final : public Target {
   const std::unique_ptr<PartStore> store_;
   PartWriter::Setup setup_;
   const std::string path_;
-  const size_t levels_;  // of partitions
+  const size_t levels_;  // Partitions are this many folders deep.
   const TargetJob job_;
   const std::function<WallMillis()> clock_;
   PartBatches batches_{*store_};
@@ -247,7 +247,7 @@ class PartTarget final : public Target {
   std::string tag_, last_file_;
   std::optional<PartWriter> writer_;
   std::optional<PartNote> earlier_;  // until it is recovered
-  std::optional<PartDraft> copy_;    // of its last draft
+  std::optional<PartDraft> copy_;    // This is a copy of the earlier note's last draft.
   std::vector<PartDraft> left_;      // to be removed
   // What the last barrier has left for publish():
   std::vector<PartDraft> ready_;
@@ -255,7 +255,7 @@ class PartTarget final : public Target {
   bool closes_ = false;
   bool has_noted_ = false;  // a checkpoint may name drafts of this host
   FileFigures figures_;
-  std::string warning_;  // of the recovery
+  std::string warning_;  // The recovery has left this warning.
   int64_t missing_rows_ = 0;
 };
 

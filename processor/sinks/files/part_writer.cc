@@ -82,7 +82,7 @@ void PartWriter::measure(File& file) {
 
 Status PartWriter::add(std::string_view pack, WallMillis now) {
   const size_t run_bytes_max = kRunBytesPerColumn * setup_.columns;
-  std::string_view start;  // of the last row: its path and the NUL
+  std::string_view start;  // The last row began with this: its path and the NUL.
   for (Partition* partition = nullptr; !pack.empty();) {
     const std::string_view row = unpack_row(pack);
     if (!partition || !partition->file || !row.starts_with(start)) {

@@ -16,7 +16,8 @@ class PartWriter {
     std::shared_ptr<const ParquetSchema> schema;  // null: the rows are lines
     std::string extension;
     size_t columns = 0;
-    std::string folder{}, name_start{};  // of this host's drafts and files
+    /// The paths of this host's drafts begin with `folder`, and the names of its files with `name_start`.
+    std::string folder{}, name_start{};
   };
   PartWriter(Setup setup, PartStore& store, PartBatches& batches)
       : setup_(std::move(setup)), store_(store), batches_(batches) {}

@@ -17,7 +17,7 @@ CONSUMER_JOIN = {"MemberId": "a", "RebalanceTimeoutMs": 300000, "TopicPartitions
 @dataclasses.dataclass
 class Case:
     api: str
-    needs: list  # of (operation, resource type, name)
+    needs: list  # Each item is (operation, resource type, name).
     request: dict
     label: str = ""
     versions: range = EVERY_VERSION

@@ -16,7 +16,7 @@ namespace {
 class FlippedBit : public ::testing::TestWithParam<uint64_t> {
  protected:
   static constexpr size_t kBatches = 20;
-  static constexpr int kRecords = 3;  // of each batch
+  static constexpr int kRecords = 3;  // Each batch has this many.
 
   void SetUp() override {
     diag::set_level(diag::Level::off);

@@ -235,7 +235,7 @@ std::multiset<std::string> final_rows(World& w, const std::string& topic) {
 TEST(Journal, NoRowIsLostOrDoubled) {
   struct Case {
     std::string query;
-    int64_t sum;  // of b; 0: any
+    int64_t sum;  // Column b adds up to this; 0 accepts any sum.
     bool upsert = false;
   };
   const std::string counts = "(SELECT *, PROCTIME() pt FROM (SELECT k, COUNT(*) c FROM t GROUP BY k)) t";

@@ -34,7 +34,7 @@ class EventLoad {
 
  private:
   class Writer;
-  std::map<BrokerId, broker::EventClient*> clients_;  // of the processes that run
+  std::map<BrokerId, broker::EventClient*> clients_;  // Each running process has one.
   std::multimap<Offset, std::string> acknowledged_;
   int ids_ = 0;
   bool finishing_ = false;

@@ -20,7 +20,7 @@ class MirrorLoad {
   /// What a replica holds from some offset on.
   struct Contents {
     std::vector<std::vector<uint8_t>> batches;  // with records, and without their leader epochs
-    std::map<Offset, std::string> committed;    // of a compacted topic: only the latest value of each key
+    std::map<Offset, std::string> committed;    // For a compacted topic, this has only the latest value of each key.
   };
 
   void keep_checking();

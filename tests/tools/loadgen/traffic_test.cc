@@ -59,7 +59,8 @@ TEST(Traffic, TheAnnouncedFailureFiresOnceAndEnds) {
 }
 
 TEST(Traffic, NoServiceIsSlowUnlessItWasAskedToFail) {
-  std::map<std::pair<std::string_view, int>, std::pair<double, double>> windows;  // of 5 s: sum and count
+  // Holds the sum and the count for each 5 s.
+  std::map<std::pair<std::string_view, int>, std::pair<double, double>> windows;
   Traffic traffic({});
   for (Request r = traffic.next(); r.at_s < 600; r = traffic.next()) {
     auto& [sum, count] = windows[{r.service, static_cast<int>(r.at_s / 5)}];

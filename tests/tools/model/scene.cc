@@ -20,7 +20,7 @@ struct Scene::Process {
 /// All runs of a command so far.
 struct Scene::Runs {
   bool disturbed = false;
-  Status exit;  // of the last one
+  Status exit;  // The last run ended with this.
 };
 
 Status false_alarm(const Command& command) {

@@ -67,7 +67,7 @@ class Scene {
   SplitMix64 random;
   Site source, weir;
   bool source_may_crash = false;
-  int crashes = 0;  // of nodes, so far
+  int crashes = 0;  // Nodes have crashed this often so far.
   std::vector<Application> applications;
   backup::MemoryStore store;
 

@@ -20,7 +20,7 @@ struct BackupPoint {
   WallMillis time_ms = 0;           // by the cluster's clock
   ProducerId next_producer_id = 0;  // above all that the cluster has given out
   copy::Catalog catalog{};
-  std::map<TopicPartition, Range> partitions{};  // of the catalog's topics
+  std::map<TopicPartition, Range> partitions{};  // Covers the catalog's topics.
   OwnState own{};
   copy::Notes notes{};              // for the user
   std::set<std::string> deleted{};  // topics that were left out, because they were deleted after the point

@@ -278,7 +278,7 @@ class OwnLogsRestore {
   copy::Notes& notes_;
   client::Producer producer_{client_, {}};
   OwnLogs present_;
-  processor::OffsetsById ends_;                 // of the restored partitions
+  processor::OffsetsById ends_;                 // The restored partitions end here.
   std::set<std::string> with_parts_;            // job ids
   std::map<std::string, std::string> waiting_;  // the ids of the jobs that are yet to start, by name
 };

@@ -34,7 +34,7 @@ struct PruneFacts {
     std::vector<std::string> internal_topic_ids{};  // release 0.3.0 did not store them
     std::map<Uuid, uint64_t> topics{};              // the sum of the end offsets of each
     bool has_records = false;                       // apart from the cluster's own metrics
-    std::set<std::string> names{};                  // of subjects, jobs, users and rules, each with its kind
+    std::set<std::string> names{};                  // Names the subjects, jobs, users and rules, each with its kind.
   };
   std::vector<Backup> backups{};  // by rising number
   WallMillis now_ms = 0, store_now_ms = 0;

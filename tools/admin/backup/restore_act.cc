@@ -203,7 +203,7 @@ class RestoreAct {
   const RestoreOptions& options_;
   std::string mark_;
   AlteredTopics altered_;
-  copy::Notes notes_;  // of the present step
+  copy::Notes notes_;  // The current step has made these.
   int64_t missing_ = 0;
 };
 

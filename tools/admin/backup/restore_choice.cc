@@ -106,7 +106,7 @@ uint64_t sum_of_end_offsets(const Manifest& manifest, const std::set<std::string
 /// backups have outgrown the lost ones, the new beginning counts as intended.
 Status doubt_new_history(Repository& repository, const Manifest& chosen, std::vector<std::string>& warnings) {
   const std::vector<std::string> ids = internal_topic_ids_in(chosen);
-  bool is_first = true;  // of its history
+  bool is_first = true;  // No earlier backup has the same history.
   for (auto at = repository.numbers().rbegin(); at != repository.numbers().rend(); ++at) {
     if (*at >= chosen.number) continue;
     const auto earlier = repository.manifest(*at);

@@ -32,7 +32,7 @@ struct ExtentTimes {
 /// What reading the chosen objects has shown. Topics have their new names.
 struct BackupContents {
   std::vector<std::string> damage{};  // "data/….weir is missing"
-  std::set<size_t> lost_pieces{};     // of Weir's own state
+  std::set<size_t> lost_pieces{};     // These pieces of Weir's own state are lost.
   Salvage salvage{};
   std::optional<Until> until{};
   std::map<TopicPartition, std::map<Offset, ExtentTimes>> times{};  // by the extent's base offset

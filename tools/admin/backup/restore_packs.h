@@ -20,7 +20,7 @@ struct PackPieces {
     std::vector<OffsetRange> lost;
   };
   std::vector<Piece> pieces{};
-  Status damage{};  // of the pack, even if no piece has lost anything
+  Status damage{};  // The pack may be damaged even if no piece has lost anything.
 };
 
 /// Reads each pack once that has batches above the partitions' starts and above `from`, which may be empty.

@@ -142,7 +142,7 @@ class RestoredRights {
   const RestoreOptions& options_;
   RestorePlan& plan_;
   copy::Access saved_;
-  std::map<std::string, std::string> old_names_;             // of the renamed topics, by their new ones
+  std::map<std::string, std::string> old_names_;             // Maps a renamed topic's new name to its old one.
   std::map<std::string, std::vector<std::string>> exposed_;  // topics, by cause
   copy::Notes notes_;
 };

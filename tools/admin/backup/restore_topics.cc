@@ -163,7 +163,7 @@ class RestoredTopics {
   const RestoreFacts& facts_;
   const RestoreOptions& options_;
   RestorePlan& plan_;
-  std::map<std::string, std::string> old_names_;  // of the chosen topics, by their new ones
+  std::map<std::string, std::string> old_names_;  // Maps a chosen topic's new name to its old one.
   std::vector<std::string> taken_;                // sorted
   bool keeps_an_original_ = false;
 };

@@ -42,7 +42,7 @@ struct AccessPlan {
   std::map<auth::QuotaEntity, std::map<std::string, std::optional<double>>> quotas{};  // no value: remove it
   AccessLedger during{}, after{};            // what is stored before the first change, and after the last
   int64_t equal_acls = 0, equal_quotas = 0;  // afterwards
-  bool has_authorizer = false;               // of the destination
+  bool has_authorizer = false;               // Says whether the destination has one.
   Exposure exposure{{}, {}};                 // afterwards
 };
 
@@ -58,7 +58,7 @@ Status apply_plan(client::Client& client, AccessPlan plan, Notes& notes, const S
 /// Mirrors store these hashes, so they must not change.
 int64_t access_hash(const auth::Acl& acl);
 int64_t access_hash(const auth::QuotaEntity& entity, const std::string& key, std::optional<double> value = {});
-/// "of user=alice", as the name in a note.
+/// Returns the name that a note has for this quota, such as "of user=alice".
 std::string quota_note_name(const auth::QuotaEntity& entity);
 
 }  // namespace weir::copy

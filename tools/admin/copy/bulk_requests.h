@@ -29,7 +29,7 @@ auto chunks_of(const List& all, size_t size = 200) {
 struct DescribedSettings {
   manage::SettingValues own{}, inherited{};
 };
-/// Of topics or groups.
+/// Reads the settings of many topics or groups.
 Result<Failures> describe_many(client::Client& client, manage::Resource type, Names names,
                                const std::function<void(const std::string&, DescribedSettings)>& take);
 Result<Failures> alter_many(client::Client& client, manage::Resource type,

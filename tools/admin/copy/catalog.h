@@ -104,7 +104,7 @@ struct Position {
 struct Group {
   std::string type{};                            // "classic", "consumer", "share" or "streams"; empty if unknown
   bool active = false;                           // it has members; not in the JSON form
-  std::map<TopicPartition, Position> offsets{};  // of a share group: its start offsets
+  std::map<TopicPartition, Position> offsets{};  // For a share group, these are its start offsets.
   manage::SettingValues settings{};
   bool operator==(const Group&) const = default;
 };
@@ -146,8 +146,9 @@ struct Subject {
   std::map<int32_t, Version> versions{};
   std::string compatibility{};  // empty: it has no level of its own
   bool normalize = false;
-  std::string mode{};            // empty: it has none of its own, or the registry has READWRITE
-  schema::SchemaId last_id = 0;  // of the registry: the highest that was given out or reserved; 0 if unknown
+  std::string mode{};  // empty: it has none of its own, or the registry has READWRITE
+  /// Only the registry has this: the highest id that was given out or reserved, or 0 if unknown.
+  schema::SchemaId last_id = 0;
 
   bool has_settings() const { return !compatibility.empty() || normalize || !mode.empty(); }
 };

@@ -27,7 +27,7 @@ struct ResetRequest {
   std::optional<int64_t> offset, shift;
   std::vector<OffsetMove> offsets;  // those of a preview
   std::vector<std::string> topics;  // "orders" or "orders:0,2"; empty: the partitions that have a commit
-  std::vector<int32_t> partitions;  // of those, only these
+  std::vector<int32_t> partitions;  // Narrows the choice to these partitions.
 
   int targets() const;
   template <class V>

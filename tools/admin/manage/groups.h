@@ -19,7 +19,7 @@ struct GroupMember {
 
 struct GroupPartition {
   TopicPartition tp;
-  std::optional<Offset> committed{};  // of a share group: its start offset
+  std::optional<Offset> committed{};  // For a share group, this is its start offset.
   std::optional<Offset> end{};
   std::optional<int64_t> lag{};          // nullopt without a commit
   std::optional<int64_t> uncommitted{};  // only without a commit: all records, any of which may be unread
@@ -32,7 +32,7 @@ struct GroupPartition {
 };
 
 struct LagTotal {
-  std::optional<int64_t> records;  // of the partitions that have a commit
+  std::optional<int64_t> records;  // Counts only the partitions that have a commit.
   int32_t without_commit = 0;      // partitions
   int64_t uncommitted = 0;         // their records
   bool incomplete = false;         // some offsets are unknown

@@ -61,7 +61,7 @@ class OrderedScan {
   struct Lane {
     ScanRange unread;
     std::deque<Hit> hits{};
-    std::optional<WallMillis> edge{};  // of the last record that was read
+    std::optional<WallMillis> edge{};  // The last record that was read has this time.
     Offset awaited = -1;               // a hit that was put back, and is due when the lane is
     int64_t span = 64;                 // backwards: how many offsets one fetch is thought to cover
   };

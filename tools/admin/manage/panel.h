@@ -10,8 +10,9 @@ struct Panel {
   std::string id, title, language, query;
   std::string range;  // a duration, or "all" for a SELECT; empty: that of the wall
   int64_t created_ms = 0;
-  std::string user{};    // against whose share it counts; stored, but not shown
-  std::string author{};  // of the query, as service::owner_field(); likewise. Empty: `user`
+  std::string user{};  // against whose share it counts; stored, but not shown
+  /// The query's author, as service::owner_field() writes it, is stored but not shown. Empty means `user`.
+  std::string author{};
 
   template <class V>
   void fields(V& v) const {

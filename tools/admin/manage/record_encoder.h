@@ -10,7 +10,7 @@ namespace weir::manage {
 struct Encoding {
   Form form = Form::raw;  // automatic: by the topic's schema if it has one, and otherwise raw
   std::string subject{};  // SUBJECT or SUBJECT@VERSION; empty: the topic's
-  std::string message{};  // of Protobuf; empty: the first
+  std::string message{};  // Names a Protobuf message; empty means the first one.
 };
 
 /// Turns JSON into records with a registry's prefix, and text into numbers and UUIDs. Null stays null.
@@ -19,7 +19,7 @@ class RecordEncoder {
   /// Fetches the schemas. Errors: invalid_argument, and the registry's.
   static Result<RecordEncoder> open(schema::RegistryClient& registry, const std::string& topic, const Encoding& key,
                                     const Encoding& value);
-  /// Of a copy that was decoded, it takes the decoded text. Errors: invalid_argument.
+  /// If the record is a copy that was decoded, this encodes the decoded text. Errors: invalid_argument.
   Status encode(IncomingRecord& incoming) const;
 
  private:

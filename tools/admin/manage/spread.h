@@ -12,7 +12,7 @@ struct Demand {
   size_t count = 0;             // how many others it needs
   std::vector<size_t> open{};   // the nodes to choose from: at least `count`, and no fixed ones
   std::vector<size_t> held{};   // at most `count` of those, which it has now
-  int price = 1;                // of each node that it does not have now
+  int price = 1;                // Each node that it does not have now costs this much.
 };
 
 /// Chooses `count` nodes for each demand. Of all choices, the result is the best by these goals, in this order: a

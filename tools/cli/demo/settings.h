@@ -6,7 +6,7 @@ namespace weir::cli::demo {
 
 /// What the WEIR_DEMO_* variables say.
 struct DemoSettings {
-  int kafka_port = kLocalKafkaPort, http_port = kLocalHttpPort;  // of node 1
+  int kafka_port = kLocalKafkaPort, http_port = kLocalHttpPort;  // Node 1 has these ports.
   double rate = 500;                                             // events per second
   int receiver_port() const { return http_port + 9; }
 };

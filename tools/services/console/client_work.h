@@ -17,7 +17,8 @@ namespace weir::console {
 /// nothing.
 class ClientWork final : public service::Service {
  public:
-  /// Of each kind, at a time. Streams are counted apart, so that searches cannot keep actions out.
+  /// This many requests of each kind run at a time. Streams are counted apart, so that searches cannot keep actions
+  /// out.
   static constexpr size_t kRequestsMax = 16;
   using Handler = std::function<Result<service::Reply>(client::Client&, const service::Request&)>;
   /// Calls Output::begin() unless it fails, and returns soon after Output::cancelled() is set.

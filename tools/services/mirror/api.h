@@ -45,7 +45,7 @@ struct Remark {
   }
 };
 
-/// Of a topic or a mirror. The figures are unknown unless every partition that is being copied has them.
+/// Describes a topic or a mirror. The figures are unknown unless every partition that is being copied has them.
 struct CopyStatus {
   std::string name{}, phase{};
   int64_t partitions = 0;

@@ -14,7 +14,7 @@ struct Activity {
   std::vector<std::string> tasks{};
   std::shared_ptr<const SyncReport> synced{};  // by the last round that worked
   int64_t sync_age_ms = 0;                     // since that round, or since this node leads
-  std::string sync_error{};                    // of a later round
+  std::string sync_error{};                    // Says why a later round failed.
 };
 
 struct MirrorFacts {

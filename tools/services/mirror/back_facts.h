@@ -27,9 +27,10 @@ struct BackFacts {
     bool deleted_there = false, recreated_here = false;  // since the cutover
     bool resumed = false;                                // an interrupted run has left it read-only
     WallMillis cut_ms = 0;                               // for a new topic, the mirror's first cutover
-    std::optional<Error> refusal{};                      // of the source, to create the topic or its new partitions
-    std::set<auth::Operation> denied{};                  // to the mirror's user at the source
-    std::optional<std::string> exposure{};               // see copy::Exposure
+    /// The source has refused to create the topic or its new partitions.
+    std::optional<Error> refusal{};
+    std::set<auth::Operation> denied{};     // to the mirror's user at the source
+    std::optional<std::string> exposure{};  // see copy::Exposure
     std::vector<Partition> partitions{};
   };
   /// One whose offsets have to be set at the source.

@@ -16,7 +16,7 @@ struct ReturnProgress {
   struct Batch {
     Offset end = 0;  // here
     int32_t records = 0;
-    int64_t last_crc = 0;  // of the last record's key and value
+    int64_t last_crc = 0;  // Covers the last record's key and value.
     bool operator==(const Batch&) const = default;
     void fields(auto& v) const { v.field("end", end).field("records", records).field("last_crc", last_crc); }
   };

@@ -24,7 +24,7 @@ namespace weir::mirror {
 namespace {
 
 struct DiskUse {
-  std::map<TopicPartition, int64_t> bytes;  // of the largest replica
+  std::map<TopicPartition, int64_t> bytes;  // The largest replica counts.
   std::optional<int64_t> free_bytes;
 };
 

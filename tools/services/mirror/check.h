@@ -6,9 +6,9 @@ namespace weir::mirror {
 
 struct CheckedTopic {
   std::string name;
-  int32_t partitions = 0, replication_factor = 0;  // of the copy
+  int32_t partitions = 0, replication_factor = 0;  // The copy will have these.
   int64_t offsets = 0;                             // includes markers and gaps
-  std::optional<int64_t> bytes{};                  // of one replica of each partition
+  std::optional<int64_t> bytes{};                  // Counts one replica of each partition.
   void fields(auto& v) const {
     v.field("name", name).field("partitions", partitions).field("replication_factor", replication_factor);
     v.field("offsets", offsets).field("bytes", bytes);

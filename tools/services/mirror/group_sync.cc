@@ -80,7 +80,7 @@ Result<copy::Groups> GroupSync::read_source(Task& task, const Scope& scope, copy
       copy::Groups source,
       copy::read_groups(task.source(), {topics_of(scope), scope.is_last, &*applied_, !scope.has_all_topics}, notes));
   narrow_to(scope, source);
-  // Of a part of the topics, only the groups that read them are moved.
+  // If only some of the topics move, so do only the groups that read them.
   std::erase_if(source, [&](const auto& entry) {
     return (scope.is_last || !scope.has_all_topics) && entry.second.offsets.empty() && !applied_->contains(entry.first);
   });

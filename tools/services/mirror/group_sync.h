@@ -8,7 +8,7 @@ namespace weir::mirror {
 class GroupSync {
  public:
   struct Scope {
-    std::map<std::string, int32_t> partitions{};  // of the copies whose offsets follow
+    std::map<std::string, int32_t> partitions{};  // Counts the partitions of the copies whose offsets follow.
     bool has_all_topics = true;                   // the mirror has no pattern
     bool is_last = false;                         // the round before a cutover
   };

@@ -72,7 +72,7 @@ class LogCursor {
   const wire::RecordBatchView& batch() const { return *batch_; }
   const wire::RecordView& record() const { return record_; }
   Fate fate() const { return fate_; }
-  /// Of the record, or the end of the range.
+  /// Returns the current record's offset, or the end of the range.
   Offset offset() const { return done() ? end_ : record_.offset; }
   /// The log's start at the last fetch.
   Offset log_start() const { return chunk_.start; }

@@ -41,7 +41,7 @@ struct Incident {
   std::string topic{}, topic_id{};  // the id is the copy's
   PartitionId partition = 0;
   Offset from = 0, end = 0;
-  int64_t count = 0;  // of all offsets so far
+  int64_t count = 0;  // Counts all offsets so far.
 
   std::string key() const;
   std::string partition_name() const { return TopicPartition{topic, partition}.to_string(); }

@@ -10,7 +10,7 @@ namespace weir::mirror {
 struct MovingTopics {
   std::string mirror{};
   std::set<std::string> names{};
-  GroupClaims claims{};                // of any topic
+  GroupClaims claims{};                // These concern any topic, not only those that move.
   std::vector<std::string> revoked{};  // changes of ACLs that have taken a right away lately
 };
 
@@ -30,7 +30,7 @@ void review_cutover(const CutoverFacts& facts, copy::Review& review);
 
 struct ForcedCutoverFacts {
   MovingTopics moving{};
-  manage::Offsets ends{};  // of the copies
+  manage::Offsets ends{};  // The copies end here.
   std::map<TopicPartition, CopyReport> reports{};
   std::set<std::string> absent{};   // topics without a copy
   std::set<std::string> doubted{};  // topics that may have missed tombstones

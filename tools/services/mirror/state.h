@@ -13,7 +13,7 @@
 namespace weir::mirror {
 
 inline constexpr size_t kMirrorsMax = 16;
-inline constexpr size_t kMirrorTopicsMax = 20'000, kMirrorNotesMax = 100'000;  // of one mirror
+inline constexpr size_t kMirrorTopicsMax = 20'000, kMirrorNotesMax = 100'000;  // These limit one mirror.
 inline constexpr size_t kStateRecordBytesMax = 4 << 20;
 
 /// Texts by their keys, as a JSON object.

@@ -21,7 +21,7 @@ class StateStore final : private service::StateLog::Follower {
 
   /// Null if there is no such mirror.
   const State* find(const std::string& name) const;
-  /// Of all mirrors, for other threads. It copies those that have changed.
+  /// Returns the state of all mirrors, for other threads. It copies the mirrors that have changed.
   const Snapshot& snapshot();
   std::optional<WallMillis> backup_ms() const { return stored_.backup_ms; }
 

@@ -8,9 +8,9 @@ namespace weir::mirror {
 
 /// What decides whether the source takes a partition's records. It covers those that are or may be committed.
 struct RecordSurvey {
-  Offset end = 0;  // of the offsets that were read
+  Offset end = 0;  // The offsets below this one have been read.
   int64_t records = 0, bytes = 0;
-  WallMillis oldest = INT64_MAX, newest = INT64_MIN;  // of the records that have a timestamp
+  WallMillis oldest = INT64_MAX, newest = INT64_MIN;  // Only records with a timestamp count.
   int64_t oversized_bytes = 0;  // the largest batch of one record that exceeds the limit; 0 if none does
   bool keyless = false;         // a record has no key
   bool undecided = false;       // a transaction is open

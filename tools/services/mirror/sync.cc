@@ -27,7 +27,7 @@ struct SyncMemory {
   };
   std::array<Part, 4> parts{};
   SyncReport counts{};
-  std::map<std::string, int32_t> partitions{};  // of the copies
+  std::map<std::string, int32_t> partitions{};  // Counts the partitions of each copy.
   GroupSync groups{};
   copy::Schemas schemas{};  // as last applied
   copy::Notes schema_notes{};

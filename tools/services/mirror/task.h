@@ -77,7 +77,7 @@ struct TaskOptions {
   bool allow_public = false;  // start, back: also copy topics that lose their protection by it
   bool yes = false;           // stop: also without a cutover, if the copy is complete
   bool dry_run = false;       // cutover, back, stop: only tell the plan and its objections
-  std::vector<std::string> accept{};  // of kAcceptKinds
+  std::vector<std::string> accept{};  // Each is one of kAcceptKinds.
 
   bool operator==(const TaskOptions&) const = default;
   template <class V>
@@ -113,7 +113,7 @@ struct TaskSummary {
 /// Something that a sync round has left out.
 struct Skipped {
   std::string why;               // a sentence that names it, with the next step
-  std::string topic{}, group{};  // who may not describe these does not see it
+  std::string topic{}, group{};  // Only users who may describe these see it.
   bool harmless = false;         // a note, such as a setting without effect here; otherwise the mirror is in trouble
   bool blocks = false;           // a move would go wrong
   bool of_rights = false;        // it is about ACLs or quotas, so `start` shows it even if it is harmless

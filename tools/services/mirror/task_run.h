@@ -75,7 +75,7 @@ class TaskRun {
   /// behind or ahead is a problem(). With `confirmed`, so is one whose copier does not follow the source's leader:
   /// equal ends do not show that the source has replaced no records.
   Status await_copy(const manage::Offsets& ends, bool confirmed);
-  /// Of records that the source deleted before these copies had them.
+  /// Warns of records that the source deleted before these copies had them.
   void warn_of_losses(const copy::Topics& copies);
   /// The ends of the logs here, once their leaders know the mark and have committed what they took before.
   Result<manage::Offsets> ends_under(const std::string& mark, const copy::Topics& marked);
@@ -104,7 +104,7 @@ struct ResidentsNote {
 };
 inline constexpr const char* kResidentsKey = "cutover";
 inline std::string cut_key(const std::string& topic) { return "cutover/" + topic; }
-/// Of a ReturnProgress.
+/// Returns the key of the note that holds a partition's ReturnProgress.
 std::string return_key(const TopicPartition& tp);
 /// For these three types. A missing note has the defaults.
 template <class Note>

@@ -1,7 +1,7 @@
 #pragma once
 #include "tools/services/mirror/task_run.h"
 
-/// Who writes to a cluster, as far as it tells (KIP-664), and which topics belong together.
+/// Finds the producers that write to a cluster, as far as it tells (KIP-664), and the topics that belong together.
 namespace weir::mirror {
 
 struct Writer {

@@ -1,4 +1,4 @@
-// Who uses the page, and what they may do. The node enforces it; the page only leaves out what would be refused.
+// Holds the page's user and their rights. The node enforces the rights; the page only leaves out what would be refused.
 import { computed, signal } from '@preact/signals';
 import { prefix } from './prefix';
 

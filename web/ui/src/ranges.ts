@@ -2,7 +2,7 @@
 const unitMs = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000, y: 31_536_000_000, ms: 1 };
 export const wallRanges = ['5m', '15m', '1h', '6h', '24h', '7d', 'all'];
 
-/** Of "15m", "1h30m" or "all"; 0 for anything else. */
+/** Parses "15m", "1h30m" or "all", and returns 0 for anything else. */
 export function rangeMs(text: string): number {
   const longest = 10 * unitMs.y;
   if (!/^(\d+(ms|[smhdwy]))+$/.test(text)) return text === 'all' ? longest : 0;

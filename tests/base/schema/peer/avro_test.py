@@ -73,7 +73,7 @@ def compare_values():
     sys.path.append(str(HERE.parents[2] / "e2e"))
     import harness
 
-    sys.path += map(str, pathlib.Path(harness.CACHE).glob("venv-kafka-python/lib/*/site-packages"))  # of tools/setup
+    sys.path += map(str, pathlib.Path(harness.CACHE).glob("venv-kafka-python/lib/*/site-packages"))  # tools/setup makes this environment.
     import fastavro
 
     cases = []

@@ -20,7 +20,7 @@ struct Reader {
   bool fetches = false, prefetches = false;  // its fetches are known; they are always at the end
   std::optional<int64_t> record_age_ms{};    // instead of the time for which the record has waited
   Offset end = 1000, position = 1000, committed = 1000;
-  std::optional<Offset> added_end{};  // of a second partition, which nobody reads
+  std::optional<Offset> added_end{};  // A second partition, which nobody reads, ends here.
   bool copied = false, fetches_known = true;
   int64_t retention_ms = -1;
   int64_t second = 0, committed_s = 0;

@@ -18,7 +18,7 @@ namespace {
 /// Three nodes, of which the first two or all have the topic "t". The seed decides that, too.
 class IntactCopies : public ::testing::TestWithParam<uint64_t> {
  protected:
-  static constexpr int kBatches = 12, kRecords = 4;  // of each batch
+  static constexpr int kBatches = 12, kRecords = 4;  // Each batch has kRecords records.
 
   void create(int replicas) {
     replicas_ = replicas;

@@ -89,7 +89,7 @@ TEST(Jwt, OnlyKeysForSignaturesCountAndAnUnknownOneIsToldApart) {
 
 TEST(Jwt, ClaimsAreChecked) {
   ClaimRules rules{.issuer = "i", .audiences = {"a", "b"}, .skew_ms = 30'000};
-  const auto refusal = [&](const std::string& claims) {  // of two members with one name, the first counts
+  const auto refusal = [&](const std::string& claims) {  // If two members have one name, the first counts.
     const auto bearer = check_claims("{" + claims + R"("iss":"i","aud":"a","sub":"alice","exp":2000})", rules,
                                      1'000'000);
     return bearer ? "" : bearer.error().detail;

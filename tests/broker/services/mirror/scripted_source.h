@@ -25,7 +25,7 @@ class ScriptedSource final : io::Acceptor {
     LeaderEpoch epoch = 0;
     ErrorCode error = ErrorCode::none;
     bool end_known = true;
-    Offset epoch_end = kNoOffset;  // of all earlier epochs
+    Offset epoch_end = kNoOffset;  // All earlier epochs end here.
 
     void add(Buffer batch) {
       wire::set_leader_epoch(batch.mutable_bytes(), epoch);

@@ -1,4 +1,4 @@
-// Who may read a database.
+// These tests check which users may read a database.
 #include "tests/processor/monitor/host/owner_world.h"
 
 namespace weir::processor::monitor {

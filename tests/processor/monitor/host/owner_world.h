@@ -135,7 +135,7 @@ class OwnerWorld {
     return std::move(*result);
   }
 
-  Monitor* monitor = nullptr;  // of the node that started last
+  Monitor* monitor = nullptr;  // Belongs to the node that started last.
   std::vector<alert::Notification> sent;
   sim::SimWorld world;
   sim::SimCluster cluster;

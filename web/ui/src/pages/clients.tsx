@@ -1,4 +1,4 @@
-// Who writes and reads what, with which library, at what rate and with which errors.
+// Lists the clients: what each writes and reads, with which library, at what rate and with which errors.
 import type { ComponentChildren } from 'preact';
 import { byteRate, int, moment, rate, unknown } from '../fmt';
 import { limited } from '../login';

@@ -151,7 +151,7 @@ export function WindowDialog({ point, onClose }: { point: Point; onClose: () => 
   const [chosen, choose] = useState<number>();
   const windows = value?.rows.filter((r) => same(r.key, key)) ?? [];
   const count = windows.reduce((sum, r) => sum + r.windows, 0);
-  // Of several windows, the one that stands out is the one that somebody looks for.
+  // Among several windows, the user is most likely looking for the one that stands out.
   const highest = [...windows].sort((a, b) => Number(b.mean[metric]) - Number(a.mean[metric]))[0];
   const end = chosen ?? highest?.end_ms ?? to;
   return (
