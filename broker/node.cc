@@ -120,6 +120,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
 
   /// The replicas have already applied the image: they were added first.
   void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta& delta) override {
+    record_level();
     if (ready_) authority_->set_acls(image->acls);
     throttles_.set_quotas(image->quotas);
     for (const auto& [id, broker] : image->brokers)
@@ -136,6 +137,11 @@ class NodeImpl final : public Node, public replication::MetadataListener {
  private:
   Status open_listeners(std::vector<replication::ListenerImage>& advertised);
   Status secure();
+  void record_level();
+  WeirVersion level_max() const {
+    const int32_t held = options_.config.weir_version_max;
+    return held > 0 ? static_cast<WeirVersion>(held) : kNewestLevel;
+  }
   replication::QuorumNodeOptions quorum_options(std::vector<replication::ListenerImage> advertised) const;
 
   /// Only addresses that cannot lead anywhere else count.
@@ -249,6 +255,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     const auto cannot_write = [](const auto& broker) { return broker.second->read_only && !broker.second->fenced; };
     if (std::ranges::any_of(services_->image().brokers, cannot_write)) logs_->hurry_retention();
     logs_->tick();
+    record_level();
     look_at_storage();
     groups_.tick();
     transactions_.tick();
@@ -282,6 +289,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   Offset metadata_at_tick_ = 0;
   bool go_on_planned_ = false, closing_ = false;
   ConnectionLimits limits_;
+  bool warned_of_level_ = false;
   log::RecoveryReport recovery_;
   std::unique_ptr<log::LogSet> logs_;
   PeerClient peers_{runtime_};
@@ -313,6 +321,19 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   io::Timer storage_timer_;
   io::Timer tick_;
 };
+
+/// Keeps the level in meta.properties up to date. It blocks, but only once for each level.
+void NodeImpl::record_level() {
+  const WeirVersion level = replication::finalized_level(*quorum_->image());
+  if (!options_.meta || level <= options_.meta->level) return;
+  MetaProperties raised = *options_.meta;
+  raised.level = level;
+  if (const Status written = write_meta_properties(runtime_.disk(), options_.log_dir, raised))
+    options_.meta = raised;
+  else if (!std::exchange(warned_of_level_, true))
+    WEIR_WARN("meta.properties does not show weir.version {} yet, and this node keeps trying: {}", level,
+              written.error().message());
+}
 
 /// Binds the listeners; `advertised` gets what the broker registers, with the actual ports.
 Status NodeImpl::open_listeners(std::vector<replication::ListenerImage>& advertised) {
@@ -421,12 +442,15 @@ replication::QuorumNodeOptions NodeImpl::quorum_options(std::vector<replication:
   o.controller.auto_leader_rebalance = c.auto_leader_rebalance_enable;
   o.controller.delete_topics = c.delete_topic_enable;
   o.controller.delete_state_topics = c.weir_delete_state_topics_enable;
+  o.controller.level_max = level_max();
   o.controller.configs = config_rules(c);
   return o;
 }
 
 Status NodeImpl::open() {
   const config::BrokerConfig& c = options_.config;
+  // Recovery changes the directory, so this comes first.
+  if (options_.meta) TRY(replication::check_level(options_.log_dir, options_.meta->level, level_max()));
   TRY_ASSIGN(plan_, plan_listeners(c));
   TRY_ASSIGN(Authorizer authorizer, Authorizer::from(c, login_facts(c, plan_)));
   authority_ = std::make_unique<NodeAuthority>(std::move(authorizer));

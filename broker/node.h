@@ -1,11 +1,13 @@
 #pragma once
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/config/config.h"
 #include "broker/context/services.h"
+#include "broker/setup/log_dir.h"
 #include "broker/setup/storage_watch.h"
 #include "log/log_set.h"
 
@@ -17,6 +19,7 @@ struct NodeOptions {
   std::string log_dir;  // empty: memory only
   Uuid directory_id;
   std::vector<replication::Voter> voters;  // the initial ones; empty: this node alone, unless they are dynamic
+  std::optional<MetaProperties> meta;      // of `log_dir`; if it is set, the node keeps its level up to date
   /// The voters can be changed (KIP-853). Without initial ones, the node joins through its bootstrap servers.
   bool dynamic_voters = false;
   int32_t quorum_fetch_bytes = 0;  // how much of the quorum's log a follower fetches at a time;

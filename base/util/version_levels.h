@@ -15,8 +15,14 @@ inline constexpr WeirVersion kLevel0_1 = 1;
 inline constexpr WeirVersion kLevel0_2 = 2;
 /// Release 0.3.0: owner and dialect are fields of the stored records; SQL dialect 3; the schema registry.
 inline constexpr WeirVersion kLevel0_3 = 3;
+/// Release 0.4.0: a mirror's pattern may leave topics out. Older releases refuse the log directory from this level on.
+inline constexpr WeirVersion kLevel0_4 = 4;
 
 /// The highest level that this program understands. It works at every lower one, too.
-inline constexpr WeirVersion kNewestLevel = kLevel0_3;
+inline constexpr WeirVersion kNewestLevel = kLevel0_4;
+
+/// The next step for a user whose request needs a higher level than the cluster has.
+inline constexpr const char* kLevelAdvice =
+    "upgrade all nodes, and remove weir.version.max if it holds the level; `weir health` names the nodes";
 
 }  // namespace weir

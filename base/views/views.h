@@ -65,9 +65,10 @@ struct NodeView {
   std::optional<int32_t> sole_damaged;         // of these, without another replica in sync to copy from
   bool safe_mode = false;
   bool outdated = false;                  // its release does not report all that the diagnosis needs
-  std::optional<int32_t> weir_version;    // the highest level that its release understands
+  std::optional<int32_t> weir_version;    // the highest level that it accepts
   std::optional<int64_t> clock_ahead_ms;  // of the clock of the node that made this view; negative: behind
   // Only for the diagnosis.
+  bool holds_level = false;  // weir.version.max keeps its level below that of its release
   std::vector<LatencyView> latencies{};
   std::vector<BrokerId> unreachable{};  // the brokers to which it cannot connect
 

@@ -1,5 +1,6 @@
 #include "broker/api/handlers.h"
 #include "broker/coordinators/txn/txn_coordinator.h"
+#include "broker/security/auth/node_authority.h"
 #include "replication/metadata/security_records.h"
 
 namespace weir::broker {
@@ -8,7 +9,7 @@ namespace {
 /// Lists leave out what a user may not describe, so the command could not tell that its backup is incomplete.
 Status may_back_up(const ApiRequest& request) {
   if (request.node.quorum.cluster_version().level() < kLevel0_3)
-    return Error(ErrorCode::unsupported_version, "backup", "backups need level 3 of weir.version; finish the upgrade");
+    return Error(ErrorCode::unsupported_version, "backup", std::string("backups need weir.version 3: ") + kLevelAdvice);
   const auth::Rights rights = request.rights();
   if (withholds_logins(request) && !request.image().users->empty()) {
     return auth::Rights(request.node.authority, request.connection->session.identity)

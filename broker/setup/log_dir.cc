@@ -1,8 +1,11 @@
 #include "broker/setup/log_dir.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include <fmt/format.h>
+
+#include "replication/metadata/weir_version.h"
 
 namespace weir::broker {
 namespace {
@@ -15,6 +18,8 @@ std::optional<int64_t> to_number(std::string_view s) {
   if (s.empty() || error != std::errc() || end != s.data() + s.size()) return std::nullopt;
   return v;
 }
+
+const char* format_at(WeirVersion level) { return level >= kLevel0_4 ? "2" : "1"; }
 
 Error bad(std::string detail) { return {ErrorCode::invalid_argument, "config", std::move(detail)}; }
 
@@ -30,13 +35,27 @@ Result<MetaProperties> read_meta_properties(io::Disk& disk, const std::string& d
   meta.cluster_id = values["cluster.id"];
   auto id = to_number(values["node.id"]);
   auto directory = Uuid::parse(values["directory.id"]);
-  if (values["version"] != "1" || meta.cluster_id.empty() || !id) {
+  const auto level = to_number(values.try_emplace(kWeirVersionFeature, "0").first->second);
+  meta.level = static_cast<WeirVersion>(std::clamp<int64_t>(level.value_or(0), 0, INT16_MAX));
+  TRY(replication::check_level(dir, meta.level));
+  const bool is_known_format = values["version"] == "1" || values["version"] == format_at(meta.level);
+  if (!is_known_format || !level || meta.cluster_id.empty() || !id) {
     return Error(ErrorCode::malformed, "log directory",
                  fmt::format("{} is not a meta.properties file of version 1", path));
   }
   meta.node_id = static_cast<BrokerId>(*id);
   if (directory) meta.directory_id = *directory;
   return meta;
+}
+
+Status write_meta_properties(io::Disk& disk, const std::string& dir, const MetaProperties& meta) {
+  std::string text = fmt::format("#\nversion={}\ncluster.id={}\nnode.id={}\ndirectory.id={}\n", format_at(meta.level),
+                                 meta.cluster_id, meta.node_id, meta.directory_id.to_string());
+  if (meta.level > 0)
+    text += fmt::format(
+        "# A release that does not know this level must not open the directory; see docs/upgrade.md.\n{}={}\n",
+        kWeirVersionFeature, meta.level);
+  return disk.write_file_atomic(path_of(dir, "meta.properties"), as_bytes(text));
 }
 
 Status format_log_dir(io::Disk& disk, const std::string& dir, const MetaProperties& meta, const InitialVoters& voters) {
@@ -54,9 +73,7 @@ Status format_log_dir(io::Disk& disk, const std::string& dir, const MetaProperti
       lines += fmt::format("{}@{}:{}\n", v.id, v.endpoint.to_string(), v.directory_id.to_string());
     TRY(disk.write_file_atomic(path_of(dir, "weir.voters"), as_bytes(lines)));
   }
-  std::string text = fmt::format("#\nversion=1\ncluster.id={}\nnode.id={}\ndirectory.id={}\n", meta.cluster_id,
-                                 meta.node_id, meta.directory_id.to_string());
-  return disk.write_file_atomic(path_of(dir, "meta.properties"), as_bytes(text));
+  return write_meta_properties(disk, dir, meta);
 }
 
 Result<InitialVoters> read_voters(io::Disk& disk, const std::string& dir) {

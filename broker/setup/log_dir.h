@@ -6,6 +6,7 @@
 #include "base/config/config.h"
 #include "base/io/disk.h"
 #include "base/util/uuid.h"
+#include "base/util/version_levels.h"
 #include "replication/quorum/voter_set.h"
 
 namespace weir::broker {
@@ -15,19 +16,23 @@ inline const std::string& log_dir_of(const config::BrokerConfig& config) {
   return config.log_dirs.empty() ? config.log_dir : config.log_dirs[0];
 }
 
-/// `meta.properties` of a log directory, in Kafka's format (version=1).
+/// `meta.properties` of a log directory, in Kafka's format (version=1). From kLevel0_4 on, it has version=2, which all
+/// older releases refuse before they change anything.
 struct MetaProperties {
   std::string cluster_id;
   BrokerId node_id = kNoBroker;
   Uuid directory_id;
+  WeirVersion level = 0;  // the highest that the node has seen in its cluster; 0 if it has recorded none
 };
 
 /// The voters given to `weir format`: by --initial-controllers or --standalone, an empty list by
 /// --no-initial-controllers, otherwise nothing. Stored in `weir.voters`, one "ID@HOST:PORT:DIRECTORY" per line.
 using InitialVoters = std::optional<std::vector<replication::Voter>>;
 
-/// Errors: not_found if the directory is not formatted; malformed, with the path, if the file is not valid.
+/// Errors: not_found if the directory is not formatted; malformed, with the path, if the file is not valid;
+/// unsupported_version if this release does not know the directory's level.
 Result<MetaProperties> read_meta_properties(io::Disk& disk, const std::string& dir);
+Status write_meta_properties(io::Disk& disk, const std::string& dir, const MetaProperties& meta);
 /// Creates the directory if it is missing. Errors: already_exists if it is already formatted; `detail` says for which
 /// node and cluster.
 Status format_log_dir(io::Disk& disk, const std::string& dir, const MetaProperties& meta, const InitialVoters& voters);

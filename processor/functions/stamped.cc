@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/util/rng.h"
+#include "base/util/version_levels.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
 #include "processor/sql/type_binder.h"
@@ -177,7 +178,7 @@ bool is_clock_keyword(std::string_view name) {
 
 Status require_journal(Dialect dialect, Position at, const std::string& what) {
   if (dialect >= Dialect::v0_3) return {};
-  return sql_error(at, what + " needs level 3 of the cluster; finish the upgrade of all nodes");
+  return sql_error(at, what + " needs level 3 of the cluster: " + kLevelAdvice);
 }
 
 }  // namespace weir::processor

@@ -55,7 +55,8 @@ void Controller::activate(const MetadataImage& committed, BrokerId former, bool 
   WEIR_INFO("controller: active from offset {}, {} brokers, {} topics", committed.offset, committed.brokers.size(),
             committed.topics.size());
   if (committed.features.empty()) {
-    if (Status s = term_->runtime.apply(bootstrap_records()); !s) WEIR_ERROR("controller: {}", s.error().message());
+    if (Status s = term_->runtime.apply(bootstrap_records(options_.level_max)); !s)
+      WEIR_ERROR("controller: {}", s.error().message());
   }
   if (after_loss) {
     WEIR_WARN("controller: metadata may have been lost, so leader epochs and producer ids skip ahead");
@@ -245,12 +246,13 @@ void Controller::clear_elrs() {
 }
 
 void Controller::raise_version() {
-  if (!active() || finalized_level(term_->state.image()) >= kNewestLevel) return;
+  if (!active() || finalized_level(term_->state.image()) >= options_.level_max) return;
   runtime_.arm_in(version_timer_, kVersionCheckInterval);
   const auto level = ClusterVersion(term_->state.image(), hooks_.voters()).next();
-  if (!level) return;
+  if (!level || *level > options_.level_max) return;  // this node's registration may be older than its hold
   MetadataRecords records{wire::FeatureLevelRecord{kWeirVersionFeature, *level}};
-  if (*level >= kLevel0_3 && share_version(term_->state.image()) == 1)
+  const bool reaches_0_3 = finalized_level(term_->state.image()) < kLevel0_3 && *level >= kLevel0_3;
+  if (reaches_0_3 && share_version(term_->state.image()) == 1)
     records.emplace_back(wire::FeatureLevelRecord{kShareFeature, kDeadLetterVersion});
   change(records, fmt::format("weir.version is {}, the highest level that all nodes understand", *level));
 }
@@ -262,9 +264,8 @@ bool Controller::check_version(const wire::BrokerRegistrationRequest& r) {
   if (too_old_.size() == kTooOldMax) too_old_.clear();
   if (too_old_.insert(r.incarnation_id).second)
     WEIR_WARN(
-        "controller: broker {} is refused: the cluster is at weir.version {}, but its release understands only up to "
-        "{}. Upgrade that node",
-        r.broker_id, level, highest);
+        "controller: broker {} is refused: the cluster is at weir.version {}, but that node accepts only up to {}. {}",
+        r.broker_id, level, highest, holds_level(r.incarnation_id) ? "Remove its weir.version.max" : "Upgrade it");
   return false;
 }
 

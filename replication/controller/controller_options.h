@@ -6,6 +6,7 @@
 
 #include "base/util/result.h"
 #include "base/util/types.h"
+#include "base/util/version_levels.h"
 #include "replication/metadata/image.h"
 
 namespace weir::replication {
@@ -43,6 +44,7 @@ struct ControllerOptions {
   bool auto_leader_rebalance = true;                          // auto.leader.rebalance.enable
   bool delete_topics = true;                                  // delete.topic.enable
   bool delete_state_topics = false;                           // weir.delete.state.topics.enable
+  WeirVersion level_max = kNewestLevel;                       // weir.version.max
   ConfigRules configs;
 };
 

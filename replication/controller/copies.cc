@@ -33,9 +33,8 @@ ProducerId wanted_floor(const CopyRequest& r) {
 
 PartError check_copy_request(const ControllerContext& c, const CopyRequest& r) {
   if (finalized_level(c.image) < kLevel0_3)
-    return {
-        ErrorCode::unsupported_version,
-        "Mirrors and restores need weir.version 3. Upgrade all nodes of the cluster, and start those that are down."};
+    return {ErrorCode::unsupported_version,
+            std::string("Mirrors and restores need weir.version 3: ") + kLevelAdvice + "."};
   const bool known = is_inbound_copy(r.mark) || r.mark.starts_with(kBackMark);
   if (!known || r.mark.size() > kMarkBytesMax ||
       std::ranges::any_of(r.mark, [](char ch) { return ch <= ' ' || ch > '~'; }))

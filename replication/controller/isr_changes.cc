@@ -201,7 +201,7 @@ std::vector<FeatureRange> supported_features() {
           {kWeirVersionFeature, kLevel0_1, kNewestLevel}};
 }
 
-MetadataRecords bootstrap_records() {
+MetadataRecords bootstrap_records(WeirVersion level_max) {
   MetadataRecords out;
   auto add = [&](const char* name, int16_t level) {
     wire::FeatureLevelRecord r;
@@ -212,10 +212,10 @@ MetadataRecords bootstrap_records() {
   add("metadata.version", kMetadataVersion);
   add(kElrFeature, 1);
   add("group.version", 1);
-  add(kShareFeature, kDeadLetterVersion);
+  add(kShareFeature, level_max >= kLevel0_3 ? kDeadLetterVersion : 1);
   add("streams.version", 1);
   add("transaction.version", 2);
-  add(kWeirVersionFeature, kNewestLevel);
+  add(kWeirVersionFeature, level_max);
   return out;
 }
 
@@ -234,11 +234,12 @@ std::string refusal_of(const MetadataImage& image, const wire::UpdateFeaturesReq
   const int16_t level = update.max_version_level;
   if (known == features.end()) return "The controller does not support the feature.";
   if (update.feature == kWeirVersionFeature && level != now)
-    return "The controller raises it once all nodes are upgraded, and it is never lowered.";
+    return "The controller raises it once all nodes are upgraded and no weir.version.max holds it. It is never "
+           "lowered.";
   if (level < known->min || level > known->max)
     return "Local controller only supports versions " + std::to_string(known->min) + "-" + std::to_string(known->max);
   if (update.feature == kShareFeature && level >= kDeadLetterVersion && finalized_level(image) < kLevel0_3)
-    return "It needs weir.version 3. Upgrade all nodes first.";
+    return std::string("It needs weir.version 3: ") + kLevelAdvice + ".";
   if (level < now && (type == kUpgrade || update.feature == "metadata.version"))
     return "Can't downgrade the version of this feature.";
   if (level > now && version >= 1 && type != kUpgrade) return "Can't downgrade to a newer version.";

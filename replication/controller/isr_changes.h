@@ -1,6 +1,7 @@
 #pragma once
 #include <set>
 
+#include "base/util/version_levels.h"
 #include "base/wire/messages/allocate_producer_ids.h"
 #include "base/wire/messages/alter_partition.h"
 #include "base/wire/messages/assign_replicas_to_dirs.h"
@@ -31,6 +32,6 @@ struct FeatureRange {
 };
 std::vector<FeatureRange> supported_features();
 /// The first records of a cluster: the finalized feature levels.
-MetadataRecords bootstrap_records();
+MetadataRecords bootstrap_records(WeirVersion level_max = kNewestLevel);
 
 }  // namespace weir::replication

@@ -41,15 +41,9 @@ wire::UpdateFeaturesResponse kraft_version_refusal(int16_t level, const Error& w
   return r;
 }
 
-Error level_too_high(WeirVersion level) {
-  return {ErrorCode::unsupported_version, "node",
-          fmt::format("the cluster is at weir.version {}, but this program understands only up to {}. Start the node "
-                      "with the newer release",
-                      level, kNewestLevel)};
-}
-
 QuorumNodeOptions with_incarnation(QuorumNodeOptions options, Random& random, const log::LogSet& logs) {
-  if (options.incarnation_id.is_zero()) options.incarnation_id = draw_incarnation(random, logs.starts());
+  if (options.incarnation_id.is_zero())
+    options.incarnation_id = draw_incarnation(random, logs.starts(), options.controller.level_max);
   return options;
 }
 
@@ -386,6 +380,11 @@ class Node final : public QuorumNode, private QuorumListener {
     publisher_.replay(records);
     applied_ = end_offset;
     applied_epoch_ = epoch;
+    if (const Status known = check_own_level(); !known) driver_.end_node(known.error());
+  }
+  /// Metadata of a level that this node does not accept must not reach its replicas, its controller or a snapshot.
+  Status check_own_level() const {
+    return check_level("the cluster", finalized_level(publisher_.replayed()), options_.controller.level_max);
   }
 
   void on_snapshot() override {
@@ -411,9 +410,7 @@ class Node final : public QuorumNode, private QuorumListener {
   }
 
   void on_caught_up(Offset offset) override {
-    if (const WeirVersion level = finalized_level(publisher_.replayed()); level > kNewestLevel) {
-      return runtime_.defer(lifetime_.guard([this, level] { driver_.end_node(level_too_high(level)); }));
-    }
+    if (!check_own_level()) return;
     publish();
     if (controller_.active())
       controller_.committed(offset);
@@ -455,6 +452,7 @@ class Node final : public QuorumNode, private QuorumListener {
   }
 
   void publish() {
+    if (!check_own_level()) return;
     publisher_.publish(applied_);
     controller_.on_image(*image());
     for (const auto& [id, b] : image()->brokers) {

@@ -105,8 +105,9 @@ PartError settle_letter_topic(const ControllerContext& c, const ConfigMap& befor
   if (const PartError e = check_topic_name(topic); e.code != ErrorCode::none)
     return {ErrorCode::invalid_config, key + ": " + e.message};
   if (share_version(c.image) >= kDeadLetterVersion) return {};
-  return {ErrorCode::invalid_config,
-          key + " needs share.version 2. Upgrade all nodes; if the feature stays lower, raise it with kafka-features."};
+  return {ErrorCode::invalid_config, key +
+                                         " needs share.version 2. Upgrade all nodes, and remove weir.version.max if it "
+                                         "holds the level. If the feature stays lower, raise it with kafka-features."};
 }
 
 /// Shared by both requests: `edit` makes the new overrides of each resource.

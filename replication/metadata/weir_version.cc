@@ -1,6 +1,9 @@
 #include "replication/metadata/weir_version.h"
 
 #include <algorithm>
+#include <string>
+
+#include <fmt/format.h>
 
 #include "base/util/bytes.h"
 #include "base/util/check.h"
@@ -10,6 +13,8 @@ namespace {
 
 /// Byte 6 of an id whose byte 7 is a level. It makes a UUID of version 8; the ids of earlier releases have version 4.
 constexpr uint8_t kStatesLevel = 0x80;
+/// The UUID's variant in byte 8 of an id whose level is held. All other ids have the variant 0b10.
+constexpr uint8_t kHeldVariant = 0xc0;
 
 }  // namespace
 
@@ -18,12 +23,28 @@ Uuid with_level(Uuid incarnation, WeirVersion level) {
   store_be<uint32_t>(incarnation.bytes.data(), kIncarnationMark);
   incarnation.bytes[6] = kStatesLevel;
   incarnation.bytes[7] = static_cast<uint8_t>(level);
+  if (level < kNewestLevel) incarnation.bytes[8] |= kHeldVariant;
   return incarnation;
 }
 
 WeirVersion level_of_process(const Uuid& incarnation) {
   if (load_be<uint32_t>(incarnation.bytes.data()) != kIncarnationMark) return kLevel0_1;
   return incarnation.bytes[6] == kStatesLevel ? WeirVersion{incarnation.bytes[7]} : kLevel0_2;
+}
+
+bool holds_level(const Uuid& incarnation) {
+  return level_of_process(incarnation) >= kLevel0_2 && (incarnation.bytes[8] & kHeldVariant) == kHeldVariant;
+}
+
+Status check_level(std::string_view subject, WeirVersion level, WeirVersion level_max) {
+  if (level <= level_max) return {};
+  const std::string why = level > kNewestLevel
+                              ? fmt::format("this release understands only up to {}. Use the newer release",
+                                            kNewestLevel)
+                              : fmt::format("weir.version.max is {}, and a level is never lowered. Remove that setting",
+                                            level_max);
+  return Error::complete(ErrorCode::unsupported_version, "node",
+                         fmt::format("{} is at weir.version {}, but {}", subject, level, why));
 }
 
 WeirVersion finalized_level(const MetadataImage& image) { return image.level_of(kWeirVersionFeature); }
@@ -37,10 +58,13 @@ bool is_too_old(const MetadataImage& image, const VoterProcesses& voters, Broker
 
 ClusterVersion::ClusterVersion(const MetadataImage& image, const VoterProcesses& voters)
     : finalized(finalized_level(image)) {
-  for (const auto& [id, process] : voters)
-    nodes[id] = process ? std::optional(level_of_process(*process)) : std::nullopt;
+  VoterProcesses processes = voters;
   for (const auto& [id, broker] : image.brokers)
-    if (!is_too_old(image, voters, id)) nodes[id] = level_of_process(broker->incarnation_id);
+    if (!is_too_old(image, voters, id)) processes[id] = broker->incarnation_id;
+  for (const auto& [id, process] : processes) {
+    nodes[id] = process ? std::optional(level_of_process(*process)) : std::nullopt;
+    if (process && holds_level(*process)) holders.insert(id);
+  }
 }
 
 WeirVersion ClusterVersion::level() const {

@@ -1,7 +1,10 @@
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
+#include <string_view>
 
+#include "base/util/result.h"
 #include "base/util/version_levels.h"
 #include "replication/metadata/image.h"
 
@@ -11,10 +14,17 @@ namespace weir::replication {
 /// The first four bytes of every incarnation id since release 0.2.0.
 inline constexpr uint32_t kIncarnationMark = 0x57656972;
 
-/// A process states its highest level in its incarnation id. A broker also registers its range as a feature, but the
-/// snapshots of releases up to 0.2.0 drop that, and a node that is only a controller does not register.
+/// A process states the highest level that it accepts in its incarnation id. A broker also registers its range as a
+/// feature, but the snapshots of releases up to 0.2.0 drop that, and a node that is only a controller does not
+/// register.
 Uuid with_level(Uuid incarnation, WeirVersion level);
 WeirVersion level_of_process(const Uuid& incarnation);
+/// Whether the process understands a higher level than it states, because weir.version.max holds it back.
+bool holds_level(const Uuid& incarnation);
+
+/// Refuses a level above `level_max`, which is kNewestLevel or else weir.version.max. `subject` names what is at that
+/// level. Errors: unsupported_version.
+Status check_level(std::string_view subject, WeirVersion level, WeirVersion level_max = kNewestLevel);
 
 /// The process that last responded at each voter's address; none if none has. Releases before 0.2.0 give a zero id.
 using VoterProcesses = std::map<BrokerId, std::optional<Uuid>>;
@@ -30,6 +40,7 @@ struct ClusterVersion {
   WeirVersion finalized;
   /// The highest level of each registered broker, running or not, and of each voter; none if it is unknown.
   std::map<BrokerId, std::optional<WeirVersion>> nodes;
+  std::set<BrokerId> holders;  // the nodes whose level is that of their weir.version.max
 
   /// The level at which the cluster works. It exceeds `finalized` only up to kLevel0_2, which a cluster has
   /// without a record, because the controllers of release 0.2.0 write none.

@@ -17,10 +17,10 @@ uint32_t starts_in(const Uuid& id) {
 
 }  // namespace
 
-Uuid draw_incarnation(Random& random, uint32_t starts) {
+Uuid draw_incarnation(Random& random, uint32_t starts, WeirVersion level_max) {
   Uuid id = Uuid::from_random(random.next(), random.next());
   store_be<uint32_t>(&id.bytes[12], starts);
-  return with_level(id, kNewestLevel);
+  return with_level(id, level_max);
 }
 
 bool has_older_directory(const Uuid& later, const Uuid& earlier) {

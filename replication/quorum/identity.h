@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/util/rng.h"
+#include "base/util/version_levels.h"
 #include "base/wire/messages/api_versions.h"
 #include "replication/transport.h"
 
@@ -17,8 +18,8 @@ using NodeIdentity = wire::ApiVersionsResponse::NodeIdentity;
 void ask_identity(Transport& transport, BrokerId to, Lane lane, Duration timeout,
                   std::function<void(Result<NodeIdentity>)> done);
 
-/// A new incarnation id, which includes LogSet::starts() and this program's level of weir.version.
-Uuid draw_incarnation(Random& random, uint32_t starts);
+/// A new incarnation id, which includes LogSet::starts() and the highest level that the node accepts.
+Uuid draw_incarnation(Random& random, uint32_t starts, WeirVersion level_max = kNewestLevel);
 /// Whether the process `later` has a log directory from before the process `earlier` started. Releases 0.1.0 and
 /// 0.1.1 do not count their starts.
 bool has_older_directory(const Uuid& later, const Uuid& earlier);

@@ -133,6 +133,13 @@ class Node:
             found[name] = sorted(json.dumps(json.loads(value)) for value in last.values() if value is not None)
         return found
 
+    def level(self) -> int:
+        return int(json.loads(self.weir("info", "--json"))["weir_version"])
+
+    def problems(self) -> dict[str, str]:
+        """The severity of each kind."""
+        return {problem["kind"]: problem["severity"] for problem in self.http("/v1/health").get("problems", [])}
+
     def jobs(self) -> dict[str, Any]:
         return {job["name"]: job for job in json.loads(self.weir("job", "ls", "--json"))}
 
@@ -158,13 +165,14 @@ class Node:
 
 
 @contextmanager
-def running(binary: Path, data: Path) -> Iterator[Node]:
+def running(binary: Path, data: Path, level_max: int | None = None) -> Iterator[Node]:
     """Starts a node on `data`, which is formatted if it is new, and stops it cleanly. An error prints its log."""
     kafka = free_base()
     controller, http = kafka + 1, kafka + 2
     settings = {
         **SETTINGS,
         **({} if is_first_release(binary) else LATER_SETTINGS),
+        **({"weir.version.max": level_max} if level_max else {}),
         "log.dirs": data,
         "listeners": f"PLAINTEXT://127.0.0.1:{kafka},CONTROLLER://127.0.0.1:{controller}",
         "controller.quorum.voters": f"1@127.0.0.1:{controller}",

@@ -2,6 +2,7 @@
 
 import json
 import os
+import subprocess
 import tarfile
 import tempfile
 import unittest
@@ -11,9 +12,10 @@ from node import eventually, running
 
 HERE = Path(__file__).resolve().parent
 WEIR = Path(os.environ.get("WEIR_BIN", HERE.parents[1] / "build/release/weir"))
+NEWEST_LEVEL = 4
 
 
-class Upgrade(unittest.TestCase):
+class Checks(unittest.TestCase):
     maxDiff = 4000
 
     def assert_eventually(self, look, wanted):
@@ -44,13 +46,15 @@ class Upgrade(unittest.TestCase):
         series = expected["series"]
         self.assert_eventually(lambda: node.samples(series["query"], series["at"]), series["result"])
 
+
+class Upgrade(Checks):
     def check(self, fixture, directory):
         with tempfile.TemporaryDirectory() as folder, tarfile.open(fixture) as archive:
             archive.extractall(folder)
             expected = json.loads(Path(folder, "expected.json").read_text())
             has_series = Path(folder, directory, "series").exists()
             with running(WEIR, Path(folder, directory)) as node:
-                self.assertEqual(3, json.loads(node.weir("info", "--json"))["weir_version"])
+                self.assert_eventually(node.level, NEWEST_LEVEL)
                 if fixture.name != "0.1.0.tar.xz":  # 0.1.0 had no share groups, so they are off
                     node.weir("config", "set", "group", "workers", "errors.deadletterqueue.topic.name=dlq.workers")  # needs share.version 2
                 self.check_topics(node, expected)
@@ -67,6 +71,24 @@ class Upgrade(unittest.TestCase):
             for directory in ("stopped", "killed"):
                 with self.subTest(fixture=fixture.name, directory=directory):
                     self.check(fixture, directory)
+
+    def test_a_held_level_shows_and_rises_only_without_the_setting(self):
+        with tempfile.TemporaryDirectory() as folder, tarfile.open(HERE / "fixtures/0.2.0.tar.xz") as archive:
+            archive.extractall(folder)
+            data = Path(folder, "stopped")
+            with running(WEIR, data, level_max=2) as node:
+                self.assert_eventually(lambda: node.problems().get("level_held"), "info")
+                self.assertEqual(2, node.level())
+                with self.assertRaisesRegex(RuntimeError, "weir.version.max"):
+                    node.weir("backup", "create", f"{folder}/backup")
+            with running(WEIR, data) as node:
+                self.assert_eventually(node.level, NEWEST_LEVEL)
+            before = {path: path.stat().st_mtime_ns for path in data.rglob("*")}
+            command = [WEIR, "server", data.with_suffix(".properties"), "--set", "weir.version.max=3"]
+            refused = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+            self.assertEqual(1, refused.returncode)
+            self.assertIn(f"is at weir.version {NEWEST_LEVEL}, but weir.version.max is 3", refused.stderr)
+            self.assertEqual(before, {path: path.stat().st_mtime_ns for path in data.rglob("*")})
 
 
 if __name__ == "__main__":

@@ -28,10 +28,11 @@ Result<processor::Dialect> dialect_for(client::Client& client, const std::string
   if (plan.dialect <= dialect) return plan.dialect;
   const auto older = processor::compile_stored(script, dialect);
   if (!older || (older->released && !older->warnings.empty()))
-    return failed(
-        "a node runs an older release, which cannot run this script as it is written; upgrade all nodes first",
-        ErrorCode::unsupported_version);
-  fmt::print(stderr, "weir: a node runs an older release, so the job keeps the types and rules of that release\n");
+    return failed(std::string("at the cluster's level, this script cannot run as it is written: ") + kLevelAdvice,
+                  ErrorCode::unsupported_version);
+  fmt::print(stderr,
+             "weir: an older node or weir.version.max holds the cluster's level, so the job keeps the types and rules "
+             "of an older release\n");
   return dialect;
 }
 

@@ -156,8 +156,8 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
                                node.log_dir, own_user_text()));
     }
     (void)cluster::make_private_log_dir(node.log_dir);  // formatting reports a failure
-    TRY(broker::format_log_dir(runtime.disk(), node.log_dir, {node.cluster_id, c.node_id, node.directory_id}, {}));
-    return {};
+    node.meta = {node.cluster_id, c.node_id, node.directory_id};
+    return broker::format_log_dir(runtime.disk(), node.log_dir, *node.meta, {});
   }
   if (!meta) return meta.error();
   if (meta->node_id != c.node_id) {
@@ -170,6 +170,7 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
                  fmt::format("{0} belongs to cluster {1}, not to {2}; set CLUSTER_ID={1} or use another volume",
                              node.log_dir, meta->cluster_id, options.cluster_id));
   }
+  node.meta = *meta;
   node.cluster_id = meta->cluster_id;
   node.directory_id = meta->directory_id;
   TRY_ASSIGN(node.readmit_voter, runtime.disk().exists(broker::admission_file(node.log_dir)));

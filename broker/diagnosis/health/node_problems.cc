@@ -144,6 +144,8 @@ void add_node_problems(const Facts& f, ProblemList& out) {
     if (node.safe_mode) add_of_node(out, "node_safe_mode", node.id, "weir job ls");
     if (node.weir_version && node.weir_version < f.cluster.quorum.weir_version)
       add_of_node(out, "node_too_old", node.id, "weir info");
+    else if (node.holds_level)
+      add_of_node(out, "level_held", node.id, "weir info", {{{"level", node.weir_version.value_or(0)}}});
     else if (node.outdated)
       add_of_node(out, "node_outdated", node.id, "weir info");
     else if (node.weir_version.value_or(kNewestLevel) < kNewestLevel)

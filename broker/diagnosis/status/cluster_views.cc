@@ -141,6 +141,7 @@ service::ClusterView ClusterViews::outline(const ClusterSnapshot& cluster) const
   for (auto& [id, n] : states_.known_nodes()) {
     n.controller = cluster.image->controller == id;
     n.weir_version = version.nodes[id];
+    n.holds_level = version.holders.contains(id);
     n.outdated = n.alive && n.weir_version == kLevel0_1;
     v.nodes.push_back(std::move(n));
   }

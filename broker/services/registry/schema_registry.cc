@@ -232,7 +232,8 @@ void SchemaRegistry::carry_out(const CallPtr& call, PendingReply pending, Offset
   if (node_.weir_version() < kLevel0_3) {
     // A new cluster reaches its level within moments.
     if (node_.runtime.now() + kReadWait < call->until) return retry(call);
-    return finish(call, service::registry_refusal(501, "The schema registry needs weir.version 3: upgrade all nodes"));
+    return finish(call, service::registry_refusal(
+                            501, fmt::format("The schema registry needs weir.version 3: {}", kLevelAdvice)));
   }
   if (log_.leads() && decided_at == log_.log_end_offset()) return write(call, pending);
   if (forward(call)) return;

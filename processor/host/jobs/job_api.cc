@@ -190,37 +190,39 @@ void JobApi::submit(const Request& request, const Respond& respond) {
 
 void JobApi::compile(const JobDefinition& submitted, std::optional<Dialect> wanted, const auth::Rights& rights,
                      bool waits, const Respond& finish) {
-  scripts_.check(submitted.sql, [this, job = submitted, wanted, rights, waits,
-                                 finish](const Result<ScriptPtr>& script) mutable {
-    const Dialect dialect = marked_dialect(job.sql);
-    const bool held_back = dialect < std::min(wanted.value_or(kNewestDialect), kNewestDialect);
-    constexpr const char* kHeldBack = " (a node has an older release, whose rules hold until all nodes are upgraded)";
-    if (!script) {
-      const Error& why = script.error();
-      const std::string text = processor::hide_url_passwords(why.detail.empty() ? why.message() : why.detail);
-      return finish(job_refusal(ErrorCode::invalid_argument, text + (held_back ? kHeldBack : "")));
-    }
-    const CompiledJob& plan = *(*script)->job;
-    if (held_back && plan.released && !plan.warnings.empty())
-      return finish(job_refusal(ErrorCode::invalid_argument, plan.warnings[0] + kHeldBack));
-    // Callers that were written for release 0.2.0 expect its savepoints to fit.
-    if (const auto from = table_.savepoints().find(savepoint_of(plan));
-        !wanted && dialect > Dialect::v0_2 && from != table_.savepoints().end() &&
-        marked_dialect(from->second.sql) == Dialect::v0_2) {
-      job.sql = script_to_store(script_as_written(job.sql), Dialect::v0_2);
-      return compile(job, Dialect::v0_2, rights, waits, finish);
-    }
-    const auto whole = with_passwords(job, plan, rights);
-    if (!whole) return finish(service::error_reply(whole.error()));
-    if (*whole != script_as_written(job.sql)) {
-      job.sql = marked_script(*whole, dialect);
-      return compile(job, wanted, rights, waits, finish);
-    }
-    if (const Status admitted = admit(job, **script, rights); !admitted)
-      return finish(service::error_reply(admitted.error()));
-    catch_up(finish,
-             [=, this, savepoint = savepoint_of(*(*script)->job)] { store(job, savepoint, rights, waits, finish); });
-  });
+  scripts_.check(
+      submitted.sql, [this, job = submitted, wanted, rights, waits, finish](const Result<ScriptPtr>& script) mutable {
+        const Dialect dialect = marked_dialect(job.sql);
+        const bool held_back = dialect < std::min(wanted.value_or(kNewestDialect), kNewestDialect);
+        constexpr const char*
+            kHeldBack = " (an older node or weir.version.max holds the cluster to the rules of an older release)";
+        if (!script) {
+          const Error& why = script.error();
+          const std::string text = processor::hide_url_passwords(why.detail.empty() ? why.message() : why.detail);
+          return finish(job_refusal(ErrorCode::invalid_argument, text + (held_back ? kHeldBack : "")));
+        }
+        const CompiledJob& plan = *(*script)->job;
+        if (held_back && plan.released && !plan.warnings.empty())
+          return finish(job_refusal(ErrorCode::invalid_argument, plan.warnings[0] + kHeldBack));
+        // Callers that were written for release 0.2.0 expect its savepoints to fit.
+        if (const auto from = table_.savepoints().find(savepoint_of(plan));
+            !wanted && dialect > Dialect::v0_2 && from != table_.savepoints().end() &&
+            marked_dialect(from->second.sql) == Dialect::v0_2) {
+          job.sql = script_to_store(script_as_written(job.sql), Dialect::v0_2);
+          return compile(job, Dialect::v0_2, rights, waits, finish);
+        }
+        const auto whole = with_passwords(job, plan, rights);
+        if (!whole) return finish(service::error_reply(whole.error()));
+        if (*whole != script_as_written(job.sql)) {
+          job.sql = marked_script(*whole, dialect);
+          return compile(job, wanted, rights, waits, finish);
+        }
+        if (const Status admitted = admit(job, **script, rights); !admitted)
+          return finish(service::error_reply(admitted.error()));
+        catch_up(finish, [=, this, savepoint = savepoint_of(*(*script)->job)] {
+          store(job, savepoint, rights, waits, finish);
+        });
+      });
 }
 
 /// The script of a new job, with the passwords of an earlier job in place of `***`.
@@ -352,7 +354,8 @@ void JobApi::move(const Request& request, const Respond& respond) {
   const auto job = find_free(request);
   if (!job) return respond(service::error_reply(job.error()));
   if (node_.weir_version() < kLevel0_3)
-    return respond(job_refusal(ErrorCode::invalid_argument, "jobs can be moved once all nodes are upgraded"));
+    return respond(
+        job_refusal(ErrorCode::invalid_argument, std::string("moving a job needs weir.version 3: ") + kLevelAdvice));
   if (!node_.topic(kJobStateTopic)) {
     if (node_.brokers().up < 2)
       return respond(job_refusal(ErrorCode::invalid_argument, "there is no other node to move the job to"));

@@ -181,11 +181,9 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
     const auto parsed = NotifyConfig::parse(*whole);
     if (!parsed) return fail(parsed.error());
     if (const std::string kind = kind_beyond(call.level, **parsed); !kind.empty())
-      return fail(409, "unsupported_version",
-                  "`" + kind + "_configs` needs 0.3.0 on all nodes; apply the file again when they are upgraded");
+      return fail(409, "unsupported_version", "`" + kind + "_configs` needs weir.version 3: " + kLevelAdvice);
     if ((*parsed)->has_incidents && call.level < kLevel0_3)
-      return fail(409, "unsupported_version",
-                  "`incident_receiver` needs 0.3.0 on all nodes; apply the file again when they are upgraded");
+      return fail(409, "unsupported_version", std::string("`incident_receiver` needs weir.version 3: ") + kLevelAdvice);
     if ((*parsed)->has_incidents && !call.rights.unlimited())
       return fail(
           Error(ErrorCode::cluster_authorization_failed, "notifications",

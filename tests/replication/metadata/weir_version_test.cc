@@ -10,7 +10,7 @@ namespace {
 /// An incarnation id as the release of that level draws it.
 Uuid process_of_level(WeirVersion level, uint64_t seed = 1) {
   SplitMix64 random(seed);
-  if (level == kNewestLevel) return draw_incarnation(random, 0);
+  if (level >= kLevel0_3) return draw_incarnation(random, 0, level);
   Uuid id = Uuid::from_random(random.next(), 0);
   if (level == kLevel0_2) store_be<uint32_t>(id.bytes.data(), kIncarnationMark);
   return id;
@@ -36,6 +36,32 @@ TEST(WeirVersion, EveryIncarnationTellsItsLevel) {
   EXPECT_EQ(level_of_process({}), kLevel0_1);
 }
 
+TEST(WeirVersion, OnlyAHeldProcessPassesForOne) {
+  SplitMix64 random(1);
+  for (uint64_t seed = 0; seed < 1000; ++seed) {
+    ASSERT_TRUE(holds_level(draw_incarnation(random, 0, kLevel0_2)));
+    for (const WeirVersion level : {kLevel0_1, kLevel0_2, kNewestLevel})
+      ASSERT_FALSE(holds_level(process_of_level(level, seed))) << seed;
+  }
+}
+
+TEST(WeirVersion, ANodeThatMeetsAHigherLevelEndsWithoutUsingItsMetadata) {
+  SimCluster c(3);
+  c.start_all();
+  ASSERT_TRUE(c.until([&] { return c.settled(); }));
+  c.kill(3);
+  std::string why;
+  c.tweak = [&](QuorumNodeOptions& o) {
+    o.controller.level_max = kLevel0_3;
+    o.on_foreign_metadata = [&](const Error& error) { why = error.detail; };
+  };
+  c.start(3);
+  ASSERT_TRUE(c.until([&] { return !why.empty(); }));
+  EXPECT_TRUE(why.starts_with("the cluster is at weir.version 4, but weir.version.max is 3")) << why;
+  c.world().run_for(std::chrono::seconds(2));
+  EXPECT_TRUE(c[3].node->image()->brokers.empty());
+}
+
 TEST(WeirVersion, TheOldestNodeDecidesEvenIfItIsDown) {
   EXPECT_EQ(version_with(0, {3, 1, 2}).level(), 1);
   EXPECT_EQ(version_with(0, {3, 1, 2}).oldest_node(), 2);
@@ -44,7 +70,7 @@ TEST(WeirVersion, TheOldestNodeDecidesEvenIfItIsDown) {
   EXPECT_EQ(version_with(2, {3, 3, 3}).next(), 3);
 }
 
-TEST(WeirVersion, OnlyTheLevelOfSecurityNeedsNoRecord) {
+TEST(WeirVersion, OnlyTheLevelOfRelease02NeedsNoRecord) {
   EXPECT_EQ(version_with(0, {3, 2}).level(), 2);
   EXPECT_EQ(version_with(1, {3, 2}).level(), 2);
   EXPECT_EQ(version_with(0, {3, 3}).level(), 2);

@@ -24,6 +24,7 @@ class TopicPattern {
   /// Never true for a cluster's internal topics.
   bool matches(const std::string& topic) const;
   bool is_all() const { return parts_.empty() && left_out_.empty(); }
+  bool leaves_out() const { return !left_out_.empty(); }
   /// Whether one of its parts is this very name.
   bool names(const std::string& topic) const;
   /// The parts that match none of these topics. A command reports them: they are likely to be typing errors.

@@ -105,7 +105,8 @@ class MoveCheck {
       return {};
     }
     TRY_ASSIGN(const WeirVersion level, client::cluster_level(*local_));
-    if (level < kLevel0_3) note(blocks, "cluster", "", "mirrors need cluster level 3 here; upgrade all nodes first");
+    if (level < kLevel0_3)
+      note(blocks, "cluster", "", std::string("mirrors need weir.version 3 here: ") + kLevelAdvice);
     return {};
   }
 

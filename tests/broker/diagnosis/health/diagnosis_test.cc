@@ -174,6 +174,12 @@ TEST(Diagnosis, IsNotOkWhenFactsAreMissing) {
       {"an upgrade is under way",
        [](Facts& f) { f.cluster.quorum.weir_version = node(f, 2).weir_version = 2; },
        {"info node_not_upgraded 2"}},
+      {"the level is held",
+       [](Facts& f) {
+         f.cluster.quorum.weir_version = node(f, 2).weir_version = 3;
+         node(f, 2).holds_level = true;
+       },
+       {"info level_held 2"}},
       {"a node went back",
        [](Facts& f) {
          f.cluster.quorum.weir_version = 3;
