@@ -23,6 +23,8 @@ class Service {
   virtual void start() {}
   /// Called before the node stops, also if start() was not. Calls `done` once, now or later.
   virtual void stop(std::function<void()> done) = 0;
+  /// CHECKs the service's state. Only the simulator calls it, between turns.
+  virtual void check_invariants() const {}
 
   /// What the service adds to /metrics, the dashboard and the diagnosis.
   virtual void add_metrics(metrics::Exposition&) {}

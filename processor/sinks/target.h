@@ -62,6 +62,8 @@ class Target {
   virtual std::optional<FileFigures> file_figures() const { return std::nullopt; }
   /// What people should know although rows are written. It is logged, and shown with the job while it is not empty.
   virtual std::string warning() const { return {}; }
+  /// CHECKs the target's state. Only tests call it, between the other calls.
+  virtual void check_invariants() const {}
 
   /// Whether the system would meet any rows with `refusal`, the error of the last write. It may ask the system.
   virtual bool refuses_all(const Error& /*refusal*/) { return false; }

@@ -30,6 +30,7 @@ class NodeWorld {
  public:
   /// As `target`: the controller listener of the first node.
   static constexpr BrokerId kFirstController = 1000;
+  static constexpr uint64_t kEventsPerCheck = 64;
   using MakeServices = decltype(sim::ClusterOptions::services);
 
   explicit NodeWorld(Settings config = {}, int nodes = 1, int controllers = 0, const MakeServices& services = {})
@@ -37,6 +38,9 @@ class NodeWorld {
         cluster(world, options(std::move(config), nodes, controllers, services)),
         machine_(world.add_node("client")) {
     diag::set_level(diag::Level::off);
+    world.after_each_event([this] {
+      if (world.events() % kEventsPerCheck == 0) cluster.check_services();
+    });
     peers_ = std::make_unique<PeerClient>(machine_.start_shard());
     for (int i = 0; i < nodes; ++i) peers_->set_endpoint(i + 1, {sim::SimCluster::host(i), sim::SimCluster::kPort});
     peers_->set_endpoint(kFirstController, {sim::SimCluster::host(0), sim::SimCluster::kControllerPort});

@@ -72,6 +72,7 @@ void Checkers::check() {
   for (int i = 0; i < cluster_.size(); ++i) {
     if (cluster_.up(i) && cluster_.machine(i).running()) check_node(i);
   }
+  cluster_.check_services();
 }
 
 void Checkers::check_node(int i) {

@@ -122,6 +122,7 @@ Status SimCluster::open(Member& m, int i, SimRuntime& runtime, bool safe_mode) {
     meta = fresh;
   }
   if (!meta) return meta.error();
+  if (options_.records_level) options.meta = *meta;
   options.cluster_id = meta->cluster_id;
   options.directory_id = meta->directory_id;
   TRY_ASSIGN(m.node, broker::Node::open(runtime, std::move(options)));
@@ -156,6 +157,13 @@ bool SimCluster::start(int i, bool safe_mode) {
     return false;
   }
   return true;
+}
+
+void SimCluster::check_services() {
+  for (const Member& m : members_) {
+    if (!m.node || !m.machine->running()) continue;
+    for (const auto& service : m.services) service->check_invariants();
+  }
 }
 
 void SimCluster::start_all() {

@@ -30,6 +30,7 @@ struct ClusterOptions {
   uint64_t large_batch_bytes = 0;    // see broker::NodeOptions
   uint64_t journal_bytes = 1 << 20;  // small, so that the ring wraps often
   int controllers = 0;               // separate ones, on the machines after `nodes`, which are then only brokers
+  bool records_level = false;        // nodes keep weir.version in meta.properties
   bool jobs = false;                 // nodes run SQL jobs, on their shard's runtime
   /// Make further services of each broker, which start and stop with it.
   std::vector<std::function<std::unique_ptr<service::Service>(broker::LocalNode& node)>> services{};
@@ -71,6 +72,10 @@ class SimCluster {
   void stop(int i);
   /// Destroys processes that have stopped, and those whose machine lost power by itself (power_off_at_disk_change).
   void reap();
+  /// Calls check_invariants() of the further services on all running nodes.
+  void check_services();
+  /// Overrides a setting of machine i from its next start on.
+  void configure(int i, const std::string& key, const std::string& value) { options_.machine_config[i][key] = value; }
   /// The error of the last failed start.
   const std::string& start_error() const { return start_error_; }
 

@@ -53,6 +53,21 @@ EXITS = (
 # The labels of metrics. `error` is the name of a code, `subject` that of a problem, and `waiting_for` is JobWait::summary().
 LABELS = {"api", "backend", "error", "group", "job", "kind", "mirror", "outcome", "partition", "phase", "quota", "receiver", "replica", "resource",
           "severity", "state", "subject", "topic", "version", "voter", "waiting_for"}
+# The newer state machines that guard records or rights: (the file with check_invariants(), a file that calls it, on what).
+INVARIANTS = (
+    ("broker/services/mirror/partition_copy.cc", "broker/services/mirror/copier.cc", "copy->"),
+    ("broker/services/mirror/source_fetcher.cc", "broker/services/mirror/copier.cc", "fetcher."),
+    ("broker/services/mirror/copier.cc", "tests/sim/workload/mirror_cluster.cc", "copier_->"),
+    ("broker/services/registry/schema_table.cc", "broker/services/registry/schema_registry.h", "table_->"),
+    ("broker/diagnosis/losses/loss_account.cc", "broker/diagnosis/losses/loss_book.cc", "account."),
+    ("broker/diagnosis/losses/loss_book.cc", "broker/diagnosis/losses/loss_ledger.h", "book_."),
+    ("processor/sinks/files/part_writer.cc", "processor/sinks/files/part_target.cc", "writer_->"),
+    ("processor/sinks/files/part_target.cc", "tests/processor/sinks/files/part_target_test.cc", "host->"),
+    ("tools/admin/copy/access_plan.cc", "tools/admin/copy/catalog_access.cc", "plan."),
+    ("tools/services/mirror/state_store.cc", "tools/services/mirror/mirror_service.cc", "store_."),
+    ("tools/services/mirror/desk.cc", "tools/services/mirror/mirror_service.cc", "desk_->"),
+    ("tools/services/mirror/mirror_service.cc", "tests/sim/sim_cluster.cc", "service->"),
+)
 # Names that are a symptom: nobody can say what does not belong there.
 NO_NAMES = re.compile(r"(^|/)(utils?|helpers?|common|misc|manager2)(\.|/|_)")
 SKIP = {"node_modules", "build", "__pycache__", ".git", ".cache", "dist"}
@@ -113,6 +128,19 @@ def metric_labels():
             yield path, number, "a label holds a name or a fixed word, never an error's text; if this one does so, add it to LABELS"
 
 
+def invariants():
+    """Each listed check exists and is called, and each check in the same folders is listed."""
+    defined = {path for path in walk((".cc",)) if any(os.path.dirname(path) == os.path.dirname(row[0]) for row in INVARIANTS)
+               and any("check_invariants() const" in line for line in lines(path))}
+    for path, caller, receiver in INVARIANTS:
+        if path not in defined:
+            yield path, 1, "a state machine that guards records or rights has check_invariants()"
+        if not any(f"{receiver}check_invariants();" in line.split("//")[0] for line in lines(caller)):
+            yield caller, 1, f"call check_invariants() of {path}"
+    for path in sorted(defined - {row[0] for row in INVARIANTS}):
+        yield path, 1, "name the caller of this check_invariants() in INVARIANTS of tests/tidy/rules.py"
+
+
 def long_lines():
     """One note per file; a long line is no broken promise."""
     for path in walk((".h", ".cc")):
@@ -154,7 +182,7 @@ def readmes():
 
 def main():
     found = 0
-    hard = [*text_rules(), *branches_on_wording(), *metric_labels()]
+    hard = [*text_rules(), *branches_on_wording(), *metric_labels(), *invariants()]
     soft = [*test_names(), *readmes(), *long_lines()]  # printed only, until every folder is written
     for path, number, rule in hard:
         print(f"{path}:{number}: {rule}")

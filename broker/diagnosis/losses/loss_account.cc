@@ -1,13 +1,21 @@
 #include "broker/diagnosis/losses/loss_account.h"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
+
+#include "base/util/check.h"
 
 namespace weir::broker {
 namespace {
 
 constexpr size_t kSharedSources = 61;
 constexpr int64_t kLossFigureMax = int64_t{1} << 53;  // the sum over an account's sources cannot overflow
+
+bool keeps_limits(const LossAccount::Source& s) {
+  return s.acknowledged_total >= 0 && s.acknowledged_total <= s.total && s.total <= kLossFigureMax && s.severity >= 0 &&
+         s.severity <= static_cast<int32_t>(service::Severity::critical);
+}
 
 }  // namespace
 
@@ -64,6 +72,7 @@ bool LossAccount::add(const service::Loss& loss, WallMillis now) {
 }
 
 void LossAccount::merge(const LossAccount& other) {
+  CHECK(kind == other.kind && subject == other.subject, "only copies of one account merge", kind, other.kind);
   const auto text = [](auto& a) { return std::tie(a.detail_ms, a.detail, a.topic, a.group, a.job); };
   if (text(*this) < text(other)) text(*this) = text(other);
   acknowledged_ms = std::max(acknowledged_ms, other.acknowledged_ms);
@@ -104,12 +113,16 @@ std::optional<service::Finding> LossAccount::finding(WallMillis now) const {
 }
 
 bool LossAccount::is_valid() const {
-  const auto sound = [](const Source& s) {
-    return s.acknowledged_total >= 0 && s.acknowledged_total <= s.total && s.total <= kLossFigureMax &&
-           s.severity >= 0 && s.severity <= static_cast<int32_t>(service::Severity::critical);
-  };
   return !kind.empty() && detail_ms <= kLossFigureMax && sources.size() <= kSourcesMax &&
-         std::ranges::all_of(sources, sound);
+         std::ranges::all_of(sources, keeps_limits);
+}
+
+void LossAccount::check_invariants() const {
+  CHECK(sources.size() <= kSourcesMax, "other nodes can read the account", kind, sources.size());
+  CHECK(std::ranges::adjacent_find(sources, std::greater_equal(), &Source::name) == sources.end(),
+        "the sources are sorted, and none counts twice", kind, subject);
+  for (const Source& source : sources)
+    CHECK(keeps_limits(source), "no more is acknowledged than was lost", kind, source.acknowledged_total, source.total);
 }
 
 }  // namespace weir::broker

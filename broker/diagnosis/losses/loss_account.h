@@ -58,6 +58,7 @@ struct LossAccount {
   std::optional<service::Finding> finding(WallMillis now) const;
   /// Whether an account that was read keeps the limits.
   bool is_valid() const;
+  void check_invariants() const;
   bool holds_mute() const { return kind == kMuteKind && !detail.empty(); }
 
   bool operator==(const LossAccount&) const = default;

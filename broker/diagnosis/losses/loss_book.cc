@@ -4,6 +4,7 @@
 
 #include "base/text/printable.h"
 #include "base/text/utf8.h"
+#include "base/util/check.h"
 
 namespace weir::broker {
 namespace {
@@ -80,6 +81,14 @@ std::vector<service::Finding> LossBook::findings(WallMillis now, const LossTopic
 const LossAccount* LossBook::find(const Key& key) const {
   const auto found = entries.find(key);
   return found == entries.end() ? nullptr : &found->second.account;
+}
+
+void LossBook::check_invariants() const {
+  CHECK(entries.size() <= kLossAccountsMax, "the book keeps its limit", entries.size());
+  for (const auto& [key, entry] : entries) {
+    CHECK(key == Key(entry.account.kind, entry.account.subject), "an account lies under its own name", key.first);
+    entry.account.check_invariants();
+  }
 }
 
 }  // namespace weir::broker

@@ -27,6 +27,7 @@ class LossBook {
   void merge(const LossAccount& account, bool logged, WallMillis now);
   const LossAccount* find(const Key& key) const;
   std::vector<service::Finding> findings(WallMillis now, const LossTopicName& topic_name = nullptr) const;
+  void check_invariants() const;
 
   std::map<Key, Entry> entries;
 

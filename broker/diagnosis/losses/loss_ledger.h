@@ -25,6 +25,7 @@ class LossLedger final : public service::Service {
   void stop(std::function<void()> done) override;
   void add_findings(service::Findings& findings) override;
   void add_metrics(metrics::Exposition& out) override;
+  void check_invariants() const override { book_.check_invariants(); }
   /// Call it every few seconds on a node that coordinates groups, with the times of their lag.
   void look_at(const std::shared_ptr<const service::GroupsView>& groups);
 

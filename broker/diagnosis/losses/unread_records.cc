@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/util/check.h"
+
 namespace weir::broker {
 namespace {
 
@@ -19,6 +21,7 @@ constexpr int64_t kRemovalJudgedMs = 60'000;
 
 void UnreadRecords::look(Look next) {
   const service::GroupOffsetView& at = next.at;
+  CHECK(at.committed && at.log_start && at.log_end, "a look has a commit and both ends of the log", next.group);
   if (const int64_t gap_ms = last_ ? next.committed_ms - last_->committed_ms : 0; gap_ms > 0)
     patience_ms_ = gap_ms <= kCommitGapMsMax ? gap_ms * 3 / 2 : 0;
   if (!last_ || last_->at.committed != at.committed) {
@@ -45,6 +48,7 @@ void UnreadRecords::look(Look next) {
 }
 
 void UnreadRecords::judge(const RemovedOffsets& removed, WallMillis acknowledged_ms, std::vector<service::Loss>& out) {
+  CHECK(last_.has_value(), "a look comes before the verdict");
   const WallMillis now = last_->time_ms;
   // A reader that rarely commits has not lost what it has fetched. Without any commits, the fetch may be another's.
   const bool has_fetched = last_->at.fetched >= last_->at.log_start && now - last_->committed_ms <= kCommitGapMsMax;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text/printable.h"
+#include "base/util/check.h"
 #include "base/util/copy_mark.h"
 #include "base/wire/messages/metadata.h"
 #include "broker/services/mirror/source_fetcher.h"
@@ -77,6 +78,14 @@ class MirrorCopies {
       progress.trouble = CopyTrouble::unreachable;
       progress.detail = printable(line.endpoint().to_string()) + " does not respond";
     }
+  }
+
+  void check_invariants() const {
+    for (const auto& [tp, copy] : copies_) {
+      CHECK(source_.topics.contains(tp.topic), "only the topics of the mirror are copied", tp.topic);
+      copy->check_invariants();
+    }
+    for (const auto& [node, fetcher] : fetchers_) fetcher.check_invariants();
   }
 
  private:
@@ -201,6 +210,10 @@ class NodeCopier final : public Copier {
     std::vector<CopyProgress> all;
     for (const auto& [name, mirror] : mirrors_) mirror.add_progress(all);
     return all;
+  }
+
+  void check_invariants() const override {
+    for (const auto& [name, mirror] : mirrors_) mirror.check_invariants();
   }
 
  private:

@@ -98,6 +98,7 @@ class Copier {
   virtual void set_sources(std::map<std::string, CopySource> sources) = 0;
   /// One entry for each partition that this node copies.
   virtual std::vector<CopyProgress> progress() const = 0;
+  virtual void check_invariants() const = 0;
 };
 
 }  // namespace weir::broker

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/check.h"
 #include "base/util/diag.h"
 #include "base/util/flatten.h"
 #include "base/wire/record_batch.h"
@@ -90,6 +91,20 @@ CopyProgress PartitionCopy::progress() const {
   return out;
 }
 
+void PartitionCopy::check_invariants() const {
+  const bool placed = leader_ != kNoBroker;
+  CHECK(placed == (need_ != Need::leader && need_ != Need::help), "a copy works only with a leader", tp_.topic);
+  CHECK(placed || (!following_ && !comparison_), "what one leader has proven ends with it", tp_.topic);
+  CHECK(trouble_ != CopyTrouble::diverged || need_ == Need::help, "a copy that differs has stopped", tp_.topic);
+  CHECK(!settling_ || need_ == Need::nothing, "a copy asks for nothing before its log is committed", tp_.topic);
+  if (need_ == Need::records) {
+    CHECK(following_ && !comparison_, "a copy fetches records only after its comparison", tp_.topic);
+    CHECK(next_ >= own_end_, "a copy fetches no record twice", next_, own_end_);
+  }
+  if (need_ == Need::probe && comparison_)
+    CHECK(next_ < own_end_, "a comparison stays within the copy", next_, own_end_);
+}
+
 // --- starting over
 
 void PartitionCopy::enter(Need need) {
@@ -128,6 +143,7 @@ void PartitionCopy::fail(int16_t error_code) {
 void PartitionCopy::recovered() { trouble_ = CopyTrouble::none; }
 
 void PartitionCopy::place(BrokerId leader, LeaderEpoch epoch, std::function<void()> changed) {
+  CHECK(need_ != Need::help, "a copy that has stopped never resumes", tp_.topic);
   leave(Need::leader);
   leader_ = leader;
   leader_epoch_ = epoch;
@@ -192,6 +208,7 @@ OrphanedTxns PartitionCopy::open_transactions() const {
 }
 
 void PartitionCopy::on_bounds(Offset start, Offset end) {
+  CHECK(start >= 0 && start <= end, "the fetcher passes on only possible bounds", start, end);
   // Under a low rate, the next records may be far off.
   if (trouble_ == CopyTrouble::unreachable && !failed_after_bounds_) recovered();
   source_start_ = start;
@@ -276,6 +293,7 @@ void PartitionCopy::follow() {
 }
 
 void PartitionCopy::on_fetched(const wire::FetchResponse::PartitionData& data, MonoTime asked_at, bool barren) {
+  CHECK(need_ == Need::records || need_ == Need::probe, "the fetcher drops responses of earlier turns", tp_.topic);
   const Offset epoch_end = data.error_code != 0 ? kNoOffset : data.diverging_epoch.end_offset;
   if (epoch_end >= 0 && epoch_end < next_) return diverge(epoch_end);
   // A replica may not know an epoch whose records were deleted or compacted. The contents have to decide then.
@@ -327,6 +345,7 @@ void PartitionCopy::skip_to(Offset end) {
 }
 
 void PartitionCopy::take(const FetchedBatches& batches) {
+  CHECK(following_ && !comparison_, "records are appended only if the source continues the copy", tp_.topic);
   if (batches.base < own_end_) return diverge(batches.base);
   const log::LogConfig& config = log().config();
   // Tombstones and markers stay for delete.retention.ms, so a copy that is less far behind misses none.

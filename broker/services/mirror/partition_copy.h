@@ -54,6 +54,7 @@ class PartitionCopy {
   BrokerId leader() const { return leader_; }
   bool wants_leader() const { return need_ == Need::leader && env_.runtime.now() >= retry_at_; }
   CopyProgress progress() const;
+  void check_invariants() const;
 
   /// Starts over at this leader. `changed` is called with each new turn, up to the one that leaves the leader.
   void place(BrokerId leader, LeaderEpoch epoch, std::function<void()> changed);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/util/check.h"
+
 namespace weir::broker {
 namespace {
 
@@ -213,6 +215,18 @@ void SourceFetcher::take_records(const wire::FetchResponse& response, Need need)
       if (seat->copy->turn() != seat->asked_in_turn) seat->served = ++served_;
     }
   }
+}
+
+void SourceFetcher::check_invariants() const {
+  int32_t in_session = 0;
+  for (const auto& [tp, seat] : seats_) {
+    in_session += seat.in_session ? 1 : 0;
+    const bool needs_more = seat.copy->leader() == node_ && seat.copy->need() != Need::records;
+    CHECK(!needs_more || unsettled_.contains(tp), "no copy waits for a request that nobody will send", tp.topic);
+  }
+  CHECK(in_session == in_session_, "the session's partitions are counted", in_session, in_session_);
+  for (const auto& [tp, seat] : unsettled_)
+    CHECK(seats_.contains(tp) && &seats_.at(tp) == seat, "an unsettled copy has a seat", tp.topic);
 }
 
 }  // namespace weir::broker

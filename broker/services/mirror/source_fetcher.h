@@ -24,6 +24,7 @@ class SourceFetcher {
   /// Whether it has failed, or has no partitions left.
   bool finished() const { return line_.broken() || seats_.empty(); }
   const SourceLine& line() const { return line_; }
+  void check_invariants() const;
 
  private:
   using Need = PartitionCopy::Need;

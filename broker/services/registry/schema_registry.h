@@ -23,6 +23,7 @@ class SchemaRegistry final : public service::Service, private service::StateLog:
   void stop(std::function<void()> done) override;
   void add_metrics(metrics::Exposition& out) override;
   void add_usage(std::vector<service::Usage>& out) override;
+  void check_invariants() const override { table_->check_invariants(); }
 
  private:
   struct Call;

@@ -7,6 +7,7 @@
 #include "base/service/registry_form.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
+#include "base/util/check.h"
 
 namespace weir::broker::registry {
 namespace {
@@ -57,6 +58,9 @@ void SchemaTable::put_last_id(Records& out, SchemaId reserved) const {
 
 void SchemaTable::put_version(Records& out, const VersionDocument& version, const std::string& user,
                               SchemaId reserved) const {
+  CHECK(!find(version.id) || ids_of(version).contains(version.id), "an id never gets a second schema", version.id);
+  const Version* known = find(VersionName{version.subject, version.version});
+  CHECK(!known || known->id == version.id, "a version never gets a second id", version.id);
   put_last_id(out, std::max(version.id, reserved));
   JsonWriter w;
   version.fields(w.begin_object().field("user", user));
@@ -187,6 +191,30 @@ size_t SchemaTable::bytes_of(const std::string& subject, const VersionDocument& 
   size_t bytes = kEntryBytes + 2 * subject.size() + content.schema.size();
   for (const schema::Reference& to : content.references) bytes += kEntryBytes / 2 + to.name.size() + to.subject.size();
   return bytes;
+}
+
+void SchemaTable::check_invariants() const {
+  size_t bytes = 0, versions = 0, uses = 0;
+  for (const auto& [subject, settings] : settings_) bytes += bytes_of(subject);
+  for (const auto& [subject, of_subject] : subjects_) {
+    CHECK(!of_subject.empty(), "no subject is without versions", subject);
+    versions += of_subject.size();
+  }
+  for (const auto& [id, stored] : schemas_) {
+    CHECK(id <= last_id_, "no id in use can be given out again", id, last_id_);
+    CHECK(!stored.uses.empty(), "an id exists only while a version has it", id);
+    CHECK(by_text_.contains({stored.content.schema, id}), "a schema is found by its text", id);
+    for (const VersionName& use : stored.uses) {
+      CHECK(find(use) && find(use)->id == id, "an id lists only its own versions", id, use.subject);
+      bytes += bytes_of(use.subject, stored.content);
+    }
+    uses += stored.uses.size();
+    for (const schema::Reference& to : stored.content.references)
+      CHECK(referrers_of({to.subject, to.version}).contains(id), "a reference protects its version", id, to.subject);
+  }
+  CHECK(uses == versions, "every version has a schema", uses, versions);
+  CHECK(by_text_.size() == schemas_.size(), "no text outlives its schema", by_text_.size(), schemas_.size());
+  CHECK(bytes == bytes_.total(), "the table's memory is counted", bytes, bytes_.total());
 }
 
 }  // namespace weir::broker::registry

@@ -80,6 +80,7 @@ class SchemaTable {
   /// An estimate of the memory, by user.
   const Shares& bytes() const { return bytes_; }
   static size_t bytes_of(const std::string& subject, const VersionDocument& content = {});
+  void check_invariants() const;
 
  private:
   Status add_version(const VersionName& name, std::string_view json, WallMillis timestamp);

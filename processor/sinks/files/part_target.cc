@@ -9,6 +9,7 @@
 #include <xxhash.h>
 
 #include "base/objects/s3/bucket.h"
+#include "base/util/check.h"
 #include "base/util/contain.h"
 #include "base/util/rng.h"
 #include "processor/sinks/files/part_writer.h"
@@ -66,12 +67,14 @@ class PartTarget final : public Target {
   size_t rows_max() const override { return 1; }
   /// Whatever may have to be repeated comes before the first row.
   Status write(std::span<const OutputRow> packs) override {
+    CHECK(writer_ && !earlier_, "rows follow those of the recovered drafts", path_);
     TRY(writer_->relieve(std::clamp(kNodePartMemory / part_targets, kPartMemoryMin, kPartMemoryMax), clock_()));
     for (const OutputRow& pack : packs) TRY(writer_->add(pack.value, clock_()));
     return {};
   }
 
   Result<PreparedOutput> prepare(const SinkBarrier& barrier) override {
+    CHECK(writer_ && !earlier_, "a note never replaces one whose drafts are not recovered", path_);
     TRY_ASSIGN(PartNote note, writer_->prepare(barrier, clock_()));
     const auto is_closed = [](const PartDraft& draft) { return draft.state != PartDraft::State::open; };
     std::ranges::copy_if(note.drafts, std::back_inserter(ready_), is_closed);
@@ -125,6 +128,13 @@ class PartTarget final : public Target {
   std::string warning() const override {
     const std::string untimed = writer_ ? writer_->warning() : "";
     return warning_ + (warning_.empty() || untimed.empty() ? "" : " ") + untimed;
+  }
+
+  void check_invariants() const override {
+    CHECK(!copy_ || earlier_, "only a recovery copies a draft", path_);
+    for (const PartDraft& draft : ready_)
+      CHECK(draft.state >= PartDraft::State::sealed, "only closed and durable drafts are published", draft.name);
+    if (writer_) writer_->check_invariants();
   }
 
  private:

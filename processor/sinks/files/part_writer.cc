@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/check.h"
 #include "base/util/time_marks.h"
 
 namespace weir::processor {
@@ -229,6 +230,27 @@ std::string PartWriter::warning() const {
          " names no time, so it gets no success file before the job ends. Check its rows, "
          "'partition.time-extractor.timestamp-pattern' and 'partition.time-extractor.timestamp-formatter', such as "
          "'yyyyMMdd'.";
+}
+
+void PartWriter::check_invariants() const {
+  std::vector<const File*> files;
+  for (const auto& [path, partition] : partitions_) {
+    if (!partition.file) continue;
+    CHECK(partition.file->draft.state == PartDraft::State::open, "only open drafts take rows", path);
+    files.push_back(partition.file.get());
+  }
+  for (const auto& file : closed_) files.push_back(file.get());
+  for (const File* file : full_) CHECK(std::ranges::count(files, file) == 1, "a full file still exists");
+  int64_t rows = 0;
+  size_t memory = 0;
+  for (const File* file : files) {
+    rows += file->draft.rows;
+    memory += file->memory;
+  }
+  for (const PartDraft& draft : sealed_) rows += draft.rows;
+  CHECK(std::ssize(files) + std::ssize(sealed_) == files_, "only a note takes a draft away", files_);
+  CHECK(rows == rows_, "every row is in one draft", rows, rows_);
+  CHECK(memory == memory_, "the drafts' memory is counted", memory, memory_);
 }
 
 }  // namespace weir::processor

@@ -40,6 +40,7 @@ class PartWriter {
 
   void add_to(FileFigures& figures) const;
   std::string warning() const;
+  void check_invariants() const;
 
  private:
   struct File {

@@ -20,6 +20,9 @@ class CopierService final : public service::Service {
     copier_.reset();
     done();
   }
+  void check_invariants() const override {
+    if (copier_) copier_->check_invariants();
+  }
 
  private:
   MirrorCluster& mirror_;

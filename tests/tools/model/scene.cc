@@ -33,7 +33,16 @@ Scene::Scene(Fibers& fibers, Transcript& transcript)
       weir(fibers.world(), "weir", random.chance(1, 5) ? 3 : 1),
       fibers_(fibers),
       transcript_(transcript),
-      terminal_(fibers.world().add_node("terminal")) {}
+      terminal_(fibers.world().add_node("terminal")) {
+  constexpr uint64_t kEventsPerCheck = 16;
+  fibers.world().after_each_event([this] {
+    if (fibers_.world().events() % kEventsPerCheck != 0) return;
+    source.check_services();
+    weir.check_services();
+  });
+}
+
+Scene::~Scene() { fibers_.world().after_each_event(nullptr); }
 
 void Scene::note(const std::string& what) {
   transcript_.text += fmt::format("{:9.3f}  {}\n", static_cast<double>(fibers_.world().now().ns) / 1e9, what);

@@ -41,6 +41,7 @@ Status false_alarm(const Command& command);
 class Scene {
  public:
   Scene(Fibers& fibers, Transcript& transcript);
+  ~Scene();
 
   /// Adds a line to the transcript.
   void note(const std::string& what);

@@ -21,6 +21,8 @@ class Site {
   client::Client& client() { return client_; }
   bool allows(const std::string& user, auth::Operation operation, const std::string& topic);
 
+  void check_services() { cluster_.check_services(); }
+
   /// Starts the nodes that are down, and waits until all serve.
   Status start();
   void kill(int node) { cluster_.kill(node); }

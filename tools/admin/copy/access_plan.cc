@@ -230,6 +230,11 @@ class AclPlanner {
     plan_.after.pending.erase(hash);
   }
 
+  /// Makes the destination have an ACL that does not come from the source, even if the plan was to remove it.
+  void ensure(const auth::Acl& acl) {
+    if (result_.acls->insert(acl).second && plan_.remove.erase(acl) == 0) plan_.add.insert(acl);
+  }
+
   void plan_unwanted(const auth::Acl& acl) {
     // Applications may rely on what release 0.3.0 has copied, or a mirror whose pattern was wider.
     if (source_.acls->contains(acl))
@@ -243,9 +248,7 @@ class AclPlanner {
       return note(Note::Level::differs, acl,
                   "the source has removed it, but it stays for what was cut over; `weir acl rm` removes it here");
     // These belong to the administrator here, so the ledger does not have them.
-    for (const std::string& topic : cut) {
-      if (result_.acls->insert(narrowed_to(acl, topic)).second) plan_.add.insert(narrowed_to(acl, topic));
-    }
+    for (const std::string& topic : cut) ensure(narrowed_to(acl, topic));
     plan_.remove.insert(acl);
     result_.acls->erase(acl);
   }
@@ -256,10 +259,8 @@ class AclPlanner {
     const TopicAcls before(present_.acls), after(result_.acls), at_source(source_.acls);
     const auto close = [&](const std::string& topic) {
       if (before.covering(topic).empty() || !after.covering(topic).empty()) return;
-      const auth::Acl placeholder{auth::ResourceType::topic, auth::Pattern::literal, topic, kPlaceholderUser, "*",
-                                  auth::Operation::all,      auth::Effect::deny};
-      plan_.add.insert(placeholder);
-      result_.acls->insert(placeholder);
+      ensure({auth::ResourceType::topic, auth::Pattern::literal, topic, kPlaceholderUser, "*", auth::Operation::all,
+              auth::Effect::deny});
     };
     for (const std::string& topic : rules_.topics)
       if (!source_.open_by_default.value_or(false) || !at_source.covering(topic).empty()) close(topic);
@@ -389,6 +390,19 @@ std::optional<std::string> obstacle_to(const auth::Acl& acl) {
     return "Weir has no such kind of ACL; replace it at the source";
   if (!acl.has_valid_host()) return "its host is not a valid range of addresses; correct it at the source";
   return std::nullopt;
+}
+
+void AccessPlan::check_invariants() const {
+  for (const auth::Acl& acl : remove) {
+    const int64_t hash = access_hash(acl);
+    CHECK(!add.contains(acl), "no ACL is both added and removed", acl.text());
+    CHECK(during.copied.contains(hash), "an administrator's ACL is never removed", acl.text());
+    CHECK(during.pending.contains(hash), "an interrupted removal cannot pass for an administrator's", acl.text());
+  }
+  for (const auto& [entity, changes] : quotas) {
+    for (const auto& [key, value] : changes)
+      CHECK(during.pending.contains(access_hash(entity, key)), "a quota is stored as pending before it changes", key);
+  }
 }
 
 AccessPlan plan_access(const Access& source, const Access& present, const AccessRules& rules, Notes& notes) {

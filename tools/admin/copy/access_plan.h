@@ -44,6 +44,9 @@ struct AccessPlan {
   int64_t equal_acls = 0, equal_quotas = 0;  // afterwards
   bool has_authorizer = false;               // Says whether the destination has one.
   Exposure exposure{{}, {}};                 // afterwards
+
+  /// apply_plan() calls it before its first change.
+  void check_invariants() const;
 };
 
 /// No I/O.

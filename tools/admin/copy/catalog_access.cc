@@ -121,6 +121,7 @@ Result<AccessPlan> plan_access(client::Client& client, const Access& source, con
 }
 
 Status apply_plan(client::Client& client, AccessPlan plan, Notes& notes, const SaveLedger& save) {
+  plan.check_invariants();
   if (save) TRY(save(plan.during));
   TRY(send_quotas(client, plan, notes));
   TRY(send_acls(client, plan));

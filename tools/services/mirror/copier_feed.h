@@ -15,6 +15,9 @@ class CopierFeed {
   /// Responds with a NodeReport.
   void report(const service::Respond& respond);
   void add_metrics(metrics::Exposition& out) const;
+  void check_invariants() const {
+    if (copier_) copier_->check_invariants();
+  }
 
  private:
   struct Credentials {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/service/owner.h"
+#include "base/util/check.h"
 #include "base/util/diag.h"
 #include "base/util/shares.h"
 #include "tools/services/mirror/actions.h"
@@ -153,6 +154,7 @@ Result<std::shared_ptr<Work>> Desk::make_work(const std::string& mirror, const a
 }
 
 void Desk::begin(Submitted& task) {
+  CHECK(task.action == "verify" || store_.settled(task.mirror), "a turn begins from committed state", task.mirror);
   const auto work = make_work(task.mirror, task.rights, kTaskRetryMs);
   if (!work) return fail_task(task.view, work.error());
   if (task.action == "start") rounds_of(task.mirror).memory = std::make_shared<Memory>();
@@ -222,6 +224,18 @@ void Desk::take_report(Rounds& rounds) {
   rounds.synced = std::make_shared<const SyncReport>(std::move(*report));
   rounds.synced_at = node_.runtime.now();
   rounds.error.clear();
+}
+
+void Desk::check_invariants() const {
+  std::set<std::string> busy;
+  for (const auto& [name, rounds] : rounds_)
+    if (rounds.running) busy.insert(name);
+  for (const Submitted& task : tasks_) {
+    if (!task.work) continue;
+    CHECK(!task.view.ended(), "a task that has ended has no thread", task.mirror, task.action);
+    const bool has_turn = task.action == "verify" || busy.insert(task.mirror).second;
+    CHECK(has_turn, "the tasks and rounds of one mirror take turns", task.mirror, task.action);
+  }
 }
 
 }  // namespace weir::mirror

@@ -27,6 +27,7 @@ class Desk {
   Result<TaskView> poll(const std::string& mirror, const std::string& id, const auth::Rights& rights,
                         bool cancel = false);
   Activity activity(const std::string& mirror) const;
+  void check_invariants() const;
 
  private:
   struct Memory;

@@ -155,8 +155,7 @@ Error MirrorService::leave_to_leader(const service::Request& request, bool creat
   if (!node_.topic(kMirrorsTopic)) {
     if (!creates_log) return no_such_mirror(request.names[0]);
     if (node_.weir_version() < kLevel0_3)
-      return Error(ErrorCode::unsupported, "mirror",
-                   "this needs the cluster's level 3: upgrade all nodes, and see `weir quorum`");
+      return Error(ErrorCode::unsupported, "mirror", std::string("mirrors need weir.version 3: ") + kLevelAdvice);
     node_.ensure_topic(kMirrorsTopic, [](ErrorCode) {});
   }
   return mirrors_unavailable();
@@ -211,6 +210,12 @@ Status MirrorService::note_backup(const service::Request& request, const service
   time_ms = std::min(std::max(time_ms, store_.backup_ms().value_or(0)), node_.runtime.wall_now());
   store_.write("", backup_record(time_ms), respond_when_stored(respond));
   return {};
+}
+
+void MirrorService::check_invariants() const {
+  store_.check_invariants();
+  if (feed_) feed_->check_invariants();
+  if (desk_) desk_->check_invariants();
 }
 
 }  // namespace weir::mirror

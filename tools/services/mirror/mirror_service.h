@@ -22,6 +22,7 @@ class MirrorService final : public service::Service {
   void add_metrics(metrics::Exposition& out) override;
   void add_findings(service::Findings& out) override;
   void add_losses(std::vector<service::Loss>& out) override;
+  void check_invariants() const override;
 
  private:
   /// Each responds, now or later, unless it returns an error.

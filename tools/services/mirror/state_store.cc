@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/service/owner.h"
+#include "base/util/check.h"
 #include "base/util/own_topics.h"
 
 namespace weir::mirror {
@@ -69,6 +70,15 @@ void StateStore::save(const std::string& name, const Change& change, const Done&
   if (!state) return done(leads_ ? no_such_mirror(name) : mirrors_unavailable());
   const auto records = records_of(*state, change);
   records ? write(name, *records, done) : done(records.error());
+}
+
+void StateStore::check_invariants() const {
+  for (const auto& [name, shown] : snapshot_) {
+    const State* state = find(name);
+    CHECK(state != nullptr, "no thread sees a mirror that was removed", name);
+    CHECK(shown->definition == state->definition && shown->topics == state->topics && shown->notes == state->notes,
+          "a thread starts from the present state", name);
+  }
 }
 
 Error no_such_mirror(const std::string& name) {

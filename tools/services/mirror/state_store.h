@@ -32,6 +32,7 @@ class StateStore final : private service::StateLog::Follower {
   void write(const std::string& name, const Records& records, const Done& done);
   /// Errors also: limit_reached, not_found.
   void save(const std::string& name, const Change& change, const Done& done);
+  void check_invariants() const;
 
  private:
   Status apply(std::string_view key, std::optional<ConstBytes> value);

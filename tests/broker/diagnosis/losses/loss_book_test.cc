@@ -46,6 +46,14 @@ TEST(LossAccount, AnAcknowledgementDoesNotCoverWhatAnotherNodeAddsMeanwhile) {
   EXPECT_EQ(merged.finding(3)->count, 2);
 }
 
+TEST(LossBookDeathTest, NoMoreIsAcknowledgedThanWasLost) {
+  LossBook book;
+  book.add({"k", "s", "a", 5, 5}, 1);
+  book.check_invariants();
+  book.entries.begin()->second.account.sources[0].acknowledged_total = 6;
+  EXPECT_DEATH(book.check_invariants(), "no more is acknowledged than was lost");
+}
+
 TEST(LossAccount, SourcesBeyondTheLimitRaiseItOnce) {
   LossAccount account{"k", "s"};
   for (int i = 0; i < 1000; ++i) account.add({"k", "s", std::to_string(i), 1, 1}, 1);

@@ -30,8 +30,10 @@ class Copying : public ::testing::Test {
     }));
   }
   bool soon(const std::function<bool()>& holds) {
-    for (int i = 0; i < 600; ++i, world.run_for(100ms))
+    for (int i = 0; i < 600; ++i, world.run_for(100ms)) {
+      mirror.cluster.check_services();
       if (holds()) return true;
+    }
     return false;
   }
   CopyProgress progress(PartitionId p = 0) { return mirror.progress({"t", p}).value_or(CopyProgress()); }

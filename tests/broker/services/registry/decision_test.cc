@@ -28,6 +28,7 @@ class RegistryDecision : public testing::Test {
           std::erase_if(compacted, [&](const auto& old) { return old.key == record.key; });
           if (record.value) compacted.push_back(record);
         }
+        if (!pending.records.empty() && table.schemas() < 100) table.check_invariants();
         respond(pending.reply);
       };
       routes.add({operation.method, operation.path,
@@ -85,6 +86,14 @@ TEST_F(RegistryDecision, EqualSchemasShareAnId) {
   EXPECT_EQ(get("/schemas/ids/1?fetchMaxId=true"), R"({"schema":"\"int\"","maxId":2})");
   EXPECT_EQ(get("/schemas/ids/2/versions"), R"([{"subject":"a","version":2}])");
   EXPECT_EQ(post("/subjects/a", "int"), get("/subjects/a/versions/1"));
+}
+
+TEST(SchemaTableDeathTest, AnIdNeverGetsASecondSchema) {
+  SchemaTable table;
+  SchemaTable::Records records;
+  table.put_version(records, {"a", 1, 1, "AVRO", {}, kMoney}, "");
+  for (const service::StateRecord& record : records) ASSERT_TRUE(table.replay(record).ok());
+  EXPECT_DEATH(table.put_version(records, {"b", 1, 1, "AVRO", {}, kPrices}, ""), "an id never gets a second schema");
 }
 
 TEST_F(RegistryDecision, ProtobufThatTheFormerReleaseStoredIsStillFound) {

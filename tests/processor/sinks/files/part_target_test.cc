@@ -54,6 +54,7 @@ class PartTargets : public testing::TestWithParam<bool> {
   }
   WallMillis checkpoint(const Host& host, const SinkBarrier& barrier = {}) {
     const PreparedOutput prepared = host->prepare(barrier).value();
+    host->check_invariants();
     EXPECT_TRUE(host->publish().ok());
     note_ = prepared.once_published.value_or(prepared.note).bytes;
     EXPECT_TRUE(host->publish().ok());
@@ -87,9 +88,11 @@ class PartTargets : public testing::TestWithParam<bool> {
   Status run_job(const Host& host, uint64_t seed, const std::function<bool()>& fails, bool retries = false) {
     const auto step = [&](const std::function<Status()>& call) -> Status {
       if (!retries && fails()) return ErrorCode::connection_failed;
-      Status s = call();
-      while (retries && s.code() == ErrorCode::connection_failed) s = call();
-      return s;
+      for (;;) {
+        Status s = call();
+        host->check_invariants();
+        if (!retries || s.code() != ErrorCode::connection_failed) return s;
+      }
     };
     SplitMix64 random(seed);
     TRY(step([&] { return take_over(host); }));

@@ -33,6 +33,7 @@ struct Follower {
   AccessPlan follow(const Access& source) {
     notes.clear();
     AccessPlan plan = plan_access(source, here, rules, notes);
+    plan.check_invariants();
     if (here.acls) here.acls->insert(plan.add.begin(), plan.add.end());
     for (const Acl& acl : plan.remove) here.acls->erase(acl);
     for (const auto& [entity, changes] : plan.quotas) {
@@ -54,6 +55,19 @@ TEST(AccessPlan, OnlyCopiedAclsAreRemoved) {
   EXPECT_TRUE(mirror.follow({.acls_hidden = true}).remove.empty()) << "unknown is not empty";
   mirror.follow(closed_with({}));
   EXPECT_EQ(mirror.here.acls, (Acls{rule("both"), rule("cut")}));
+}
+
+TEST(AccessPlan, ACopiedPlaceholderStaysWhileItKeepsTheCopyClosed) {
+  const Acl placeholder = rule("pay", kPlaceholderUser, Effect::deny);
+  Follower mirror{open_with({}), {.topics = {"pay"}}};
+  mirror.follow(closed_with({placeholder}));
+  mirror.follow(closed_with({}));
+  EXPECT_EQ(mirror.here.acls, Acls{placeholder});
+}
+
+TEST(AccessPlanDeathTest, NoPlanRemovesAnAdministratorsAcl) {
+  const AccessPlan plan{.remove = {rule("pay")}};
+  EXPECT_DEATH(plan.check_invariants(), "an administrator's ACL is never removed");
 }
 
 TEST(AccessPlan, ARevocationReachesACopyWhoseOriginalIsGone) {
