@@ -301,5 +301,6 @@ export const effectsZh: Record<string, string> = {
   metrics_partial: '部分指标缺失。',
   wrong_time: '时间戳、保留期和超时可能不准确。',
   exposed: '任何能访问集群的人都可以使用它。',
+  features_wait: '部分功能暂不可用。',
   unknown: '集群的一部分可能无法正常工作。',
 };
