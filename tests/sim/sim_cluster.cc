@@ -162,7 +162,7 @@ bool SimCluster::start(int i, bool safe_mode) {
 void SimCluster::check_services() {
   for (const Member& m : members_) {
     if (!m.node || !m.machine->running()) continue;
-    for (const auto& service : m.services) service->check_invariants();
+    for (const service::Service* service : services_of(m)) service->check_invariants();
   }
 }
 

@@ -72,7 +72,7 @@ class SimCluster {
   void stop(int i);
   /// Destroys processes that have stopped, and those whose machine lost power by itself (power_off_at_disk_change).
   void reap();
-  /// Calls check_invariants() of the further services on all running nodes.
+  /// Calls check_invariants() of the services on all running nodes.
   void check_services();
   /// Overrides a setting of machine i from its next start on.
   void configure(int i, const std::string& key, const std::string& value) { options_.machine_config[i][key] = value; }

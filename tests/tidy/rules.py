@@ -61,6 +61,7 @@ INVARIANTS = (
     ("broker/services/registry/schema_table.cc", "broker/services/registry/schema_registry.h", "table_->"),
     ("broker/diagnosis/losses/loss_account.cc", "broker/diagnosis/losses/loss_book.cc", "account."),
     ("broker/diagnosis/losses/loss_book.cc", "broker/diagnosis/losses/loss_ledger.h", "book_."),
+    ("processor/host/jobs/job_table.cc", "processor/host/jobs/job_host.h", "table_."),
     ("processor/sinks/files/part_writer.cc", "processor/sinks/files/part_target.cc", "writer_->"),
     ("processor/sinks/files/part_target.cc", "tests/processor/sinks/files/part_target_test.cc", "host->"),
     ("tools/admin/copy/access_plan.cc", "tools/admin/copy/catalog_access.cc", "plan."),

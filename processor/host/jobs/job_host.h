@@ -43,6 +43,7 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   /// Checkpoints the running jobs and ends them here; the next leader continues them.
   void stop(std::function<void()> done) override;
   void add_jobs(service::JobsView& out) override { out = view(); }
+  void check_invariants() const override { table_.check_invariants(); }
   void add_findings(service::Findings& out) override;
   void add_losses(std::vector<service::Loss>& out) override { scheduler_.add_losses(out); }
   void add_usage(std::vector<service::Usage>& out) override { scheduler_.add_usage(out); }

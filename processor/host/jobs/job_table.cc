@@ -2,6 +2,7 @@
 
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
+#include "base/util/check.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
 
@@ -227,6 +228,17 @@ const JobStatus& JobTable::status(const std::string& name) const {
   static const JobStatus none;
   const auto found = statuses_.find(name);
   return found == statuses_.end() ? none : found->second;
+}
+
+void JobTable::check_invariants() const {
+  for (const auto& [name, job] : jobs_) CHECK(job.definition.name == name, "a job lies under its own name", name);
+  for (const auto& [job_id, stages] : moves_) {
+    const auto placed = placements_.find(job_id);
+    for (const auto& [stage, move] : stages)
+      CHECK(placed == placements_.end() || move.fits(placed->second), "no move outlives its placement", job_id, stage);
+  }
+  for (const auto& [tag, job_id] : tagged_)
+    CHECK(handovers_.contains(job_id) && handover(job_id).tag() == tag, "a tag names a job's present attempt", job_id);
 }
 
 }  // namespace weir::processor::host

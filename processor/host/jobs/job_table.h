@@ -87,6 +87,7 @@ class JobTable {
   }
   /// Like status(), but it does not wait for the job's host to report a handover.
   JobStatus shown_status(const JobDefinition& job) const;
+  void check_invariants() const;
 
  private:
   void define(const std::string& name, std::optional<JobDefinition> definition);
