@@ -16,7 +16,7 @@ weir_library(weir_http WARM http DEPS weir_util ${WEIR_RE2} dl)
 find_library(WEIR_CRYPTO crypto REQUIRED)
 find_library(WEIR_SIMDJSON simdjson REQUIRED)
 weir_library(weir_auth WARM auth DEPS weir_config weir_http ${WEIR_CRYPTO} ${WEIR_SIMDJSON})
-weir_library(weir_s3 WARM objects/s3/xml COLD objects/s3 DEPS weir_auth)
+weir_library(weir_s3 WARM objects objects/s3/xml COLD objects/s3 DEPS weir_auth)
 find_library(WEIR_PROTOBUF protobuf REQUIRED)
 find_path(WEIR_PROTOC_INCLUDE google/protobuf/compiler/parser.h REQUIRED)  # the parser itself is in libprotobuf
 find_path(WEIR_NLOHMANN_INCLUDE nlohmann/json.hpp REQUIRED)

@@ -1,7 +1,7 @@
 weir_test(weir_util_tests DIRS base/util base/text DEPS weir_util)
 weir_test(weir_wire_tests DIRS base/wire DEPS weir_wire)
 weir_test(weir_config_tests DIRS base/config base/metrics DEPS weir_config weir_metrics)
-weir_test(weir_http_tests THREADS DIRS base/http base/objects/s3 DEPS weir_http weir_s3)
+weir_test(weir_http_tests THREADS DIRS base/http base/objects base/objects/s3 DEPS weir_http weir_s3)
 weir_test(weir_schema_tests DIRS base/schema DEPS weir_schema)
 add_subdirectory(sim)
 weir_test(weir_io_tests THREADS DIRS base/io base/service base/views SOURCES base/io/backend.cc DEPS weir_service weir_sim_io weir_io_backends weir_io)

@@ -32,6 +32,7 @@ MAY_USE = {
     "base/metrics": "",
     "base/http": "",
     "base/auth": "base/config base/http",
+    "base/objects": "base/objects/s3",
     "base/objects/s3": "base/auth base/http",
     "base/tls": "base/io base/config",
     "base/views": "base/auth",
@@ -91,8 +92,8 @@ MAY_USE = {
     "processor/ops": f"{SQL} processor/aggregates processor/formats processor/state",
     "processor/job": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/ops processor/sql processor/state",
     "processor/sinks/connectors": f"{SQL} processor/sql",  # part of the compiler, so it knows no target
-    "processor/sinks": f"{SERVICE} base/http {SQL} processor/sinks/connectors processor/sinks/files processor/sql processor/formats/*",
-    "processor/sinks/files": f"{SERVICE} base/objects/s3 {SQL} processor/formats/* processor/sinks",
+    "processor/sinks": f"{SERVICE} base/http base/objects {SQL} processor/sinks/connectors processor/sinks/files processor/sql processor/formats/*",
+    "processor/sinks/files": f"{SERVICE} base/objects {SQL} processor/formats/* processor/sinks",
     "processor/sinks/cassandra": f"{SERVICE} {SQL} processor/formats/* processor/sinks processor/sinks/connectors",
     "processor/handover": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/job processor/ops processor/sql",
     "processor/host": "",
@@ -122,7 +123,7 @@ MAY_USE = {
     "tools/services/console": f"{SERVICE} base/schema tools/admin/client tools/cluster tools/drill tools/admin/manage",
     "tools/admin/copy": f"{SERVICE} base/http base/schema tools/admin/client tools/admin/manage",
     # A backup replays the state logs with the code of the nodes.
-    "tools/admin/backup": f"{SERVICE} base/objects/s3 base/schema processor/host/* processor/state processor/monitor/alerting tools/admin/client tools/cluster tools/admin/copy tools/admin/manage",
+    "tools/admin/backup": f"{SERVICE} base/objects base/schema processor/host/* processor/state processor/monitor/alerting tools/admin/client tools/cluster tools/admin/copy tools/admin/manage",
     "tools/services/mirror": f"{SERVICE} base/http base/schema broker/services/mirror tools/admin/client tools/admin/copy tools/admin/manage",
     "tools/loadgen": f"{BASE} tools/admin/client tools/command",
     # Commands check scripts and rules without a node.

@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <re2/re2.h>
 
+#include "base/objects/store.h"
 #include "processor/sinks/path_walk.h"
 
 namespace weir::processor {
@@ -175,6 +177,18 @@ Status FileAccess::check_s3(const std::string& url) const {
   Error refused = outside_allowed(url, sink_dirs);
   refused.detail += ", or add it to that setting";
   return refused;
+}
+
+objects::Confinement FileAccess::confinement() const {
+  // The closed files are those at the time of the first read.
+  auto open_to_read = [access = *this, closed = std::optional<Closed>()](const std::string& path,
+                                                                         OpenFile& out) mutable {
+    if (!closed) closed = access.closed_files();
+    return access.open_source(path, *closed, out);
+  };
+  return {.real_folder = [access = *this](const std::string& path) { return access.part_folder(path); },
+          .check_written = [access = *this](const std::string& path) { return access.check_written(path); },
+          .open_to_read = open_to_read};
 }
 
 }  // namespace weir::processor

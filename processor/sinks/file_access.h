@@ -4,8 +4,12 @@
 #include <vector>
 
 #include "base/text/private_files.h"
+#include "base/util/open_file.h"
 #include "base/util/result.h"
-#include "processor/sinks/open_file.h"
+
+namespace weir::objects {
+struct Confinement;
+}
 
 namespace weir::processor {
 
@@ -39,6 +43,8 @@ struct FileAccess {
   Status open_source(const std::string& path, const Closed& closed, OpenFile& out) const;
   /// Errors: invalid_config if jobs may not use s3://BUCKET/PREFIX.
   Status check_s3(const std::string& url) const;
+  /// These rules, for the store of a table's folder.
+  objects::Confinement confinement() const;
 };
 
 }  // namespace weir::processor

@@ -11,8 +11,8 @@
 
 #include <fmt/format.h>
 
+#include "base/util/open_file.h"
 #include "processor/expr/text.h"
-#include "processor/sinks/open_file.h"
 #include "processor/sinks/target.h"
 
 namespace weir::processor {

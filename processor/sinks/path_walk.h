@@ -2,7 +2,7 @@
 #include <filesystem>
 #include <string>
 
-#include "processor/sinks/open_file.h"
+#include "base/util/open_file.h"
 
 namespace weir::processor {
 

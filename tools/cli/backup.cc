@@ -41,7 +41,7 @@ using BackupAction = Status (*)(const BackupArgs&, backup::Repository&, BackupOu
 
 Status run_on_repository(const BackupArgs& args, BackupAction action) {
   TRY_ASSIGN(const int64_t rate, moves::parse_throttle(args.throttle));
-  TRY_ASSIGN(const auto store, backup::open_store(args.location));
+  TRY_ASSIGN(const auto store, objects::open_store(args.location));
   Progress progress;
   std::vector<std::string> warnings;
   const auto warn = [&](const std::string& text) {

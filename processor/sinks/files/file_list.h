@@ -1,10 +1,10 @@
 #pragma once
-#include <optional>
+#include <memory>
 #include <stop_token>
 #include <string>
 #include <vector>
 
-#include "base/objects/s3/bucket.h"
+#include "base/objects/store.h"
 #include "processor/plan/table.h"
 #include "processor/sinks/file_access.h"
 
@@ -40,16 +40,14 @@ class TableFiles {
 
  private:
   class Choice;
-  Status open_bucket(const std::string& url);
-  Status list_objects(const std::string& url, Choice& out);
-  Status list_path(const std::string& path, int depth, Choice& out);
-  Status open_file(const std::string& path, OpenFile& out);
+  /// Opens the store that has `path`: the whole file system, or the whole bucket.
+  Status open_store_of(const std::string& path);
 
   const Table& table_;
   const FileAccess access_;
   const std::stop_token stop_;
-  std::optional<s3::Bucket> bucket_;
-  std::optional<FileAccess::Closed> closed_;  // as of the first file that is opened
+  std::unique_ptr<objects::Store> store_;
+  std::string store_root_;
   uint32_t checks_ = 0;
 };
 

@@ -2,7 +2,7 @@
 #include <functional>
 #include <stop_token>
 
-#include "processor/sinks/files/part_store.h"
+#include "processor/sinks/files/part_note.h"
 
 namespace weir::processor {
 
@@ -10,7 +10,7 @@ namespace weir::processor {
 /// with the drafts that are left.
 class PartBatches {
  public:
-  explicit PartBatches(PartStore& store) : store_(store) {}
+  explicit PartBatches(objects::DraftStore& store) : store_(store) {}
   void stop_with(std::stop_token stop) { stop_ = std::move(stop); }
 
   /// Makes the drafts durable. Closed ones become sealed.
@@ -25,7 +25,7 @@ class PartBatches {
  private:
   Status for_each(size_t count, const std::function<Status(size_t worker, size_t index)>& work) const;
 
-  PartStore& store_;
+  objects::DraftStore& store_;
   std::stop_token stop_;
 };
 

@@ -4,31 +4,20 @@
 #include <string>
 #include <vector>
 
+#include "base/objects/store.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
 
 namespace weir::processor {
 
+/// The names of one output's folders of drafts, and of its part files, begin with these and the output's tag.
+inline constexpr const char *kDraftFolderStart = ".weir-", *kPartFileStart = "part-";
+
 /// A part file that readers cannot see yet. Its paths are relative to the table's 'path'.
-struct PartDraft {
-  enum class State : uint8_t {
-    open,
-    closed,      // no bytes follow
-    sealed,      // closed and durable
-    publishing,  // an attempt may have succeeded
-    published,
-    missing  // neither the draft nor the published file exists
-  };
-  std::string path;  // hidden
-  std::string name;  // once it is published
-  State state = State::open;
-  int64_t bytes = 0, rows = 0;
+struct PartDraft : objects::Draft {
   WallMillis opened_ms = 0;
-  std::string upload_id{};  // in S3
-  std::vector<std::string> etags{};
-  // Notes do not keep these.
-  int64_t durable_bytes = 0;
-  bool noted = false;  // a checkpoint may name it
+  int64_t rows = 0;
+  bool noted = false;  // a checkpoint may name it; like `durable_bytes`, this is not kept in notes
 
   std::string partition() const { return name.substr(0, name.rfind('/') + 1); }
 };

@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 #include <xxhash.h>
 
-#include "base/objects/s3/bucket.h"
 #include "base/util/check.h"
 #include "base/util/contain.h"
 #include "base/util/rng.h"
@@ -36,7 +35,7 @@ std::string name_of_this_machine() {
 /// store that checkpoint, the list has nothing of a newer host, and no later host needs any of it.
 class PartTarget final : public Target {
  public:
-  PartTarget(std::unique_ptr<PartStore> store, PartWriter::Setup setup, const Table& table, TargetJob job,
+  PartTarget(std::unique_ptr<objects::DraftStore> store, PartWriter::Setup setup, const Table& table, TargetJob job,
              std::function<WallMillis()> clock)
       : store_(std::move(store)),
         setup_(std::move(setup)),
@@ -158,7 +157,9 @@ class PartTarget final : public Target {
     using enum PartDraft::State;
     const bool own = note.folder.starts_with(kDraftFolderStart + tag_);
     TRY(batches_.publish(note.drafts));
-    TRY_ASSIGN(left_, store_->open(tag_, setup_.folder));
+    TRY_ASSIGN(const auto found, store_->open(setup_.folder, kDraftFolderStart + tag_, kPartFileStart + tag_));
+    left_.clear();
+    for (const objects::Draft& draft : found) left_.push_back({draft});
     std::erase_if(note.drafts, [](const PartDraft& draft) { return draft.state == published; });
     for (size_t left = note.drafts.size(); left > 0; --left, copy_.reset()) {
       const PartDraft& draft = note.drafts.back();
@@ -246,7 +247,7 @@ class PartTarget final : public Target {
         rows, path_, note.folder, note.machine, fmt::join(files, ", "));
   }
 
-  const std::unique_ptr<PartStore> store_;
+  const std::unique_ptr<objects::DraftStore> store_;
   PartWriter::Setup setup_;
   const std::string path_;
   const size_t levels_;  // Partitions are this many folders deep.
@@ -271,7 +272,7 @@ class PartTarget final : public Target {
 
 }  // namespace
 
-MadeTarget make_part_target_on(std::unique_ptr<PartStore> store, const Table& table, const TargetJob& job,
+MadeTarget make_part_target_on(std::unique_ptr<objects::DraftStore> store, const Table& table, const TargetJob& job,
                                std::function<WallMillis()> clock) {
   const std::string& format = table.outside->option("format");
   const std::vector<RecordField> fields = table.file_fields();
@@ -288,14 +289,12 @@ MadeTarget make_part_target_on(std::unique_ptr<PartStore> store, const Table& ta
 MadeTarget make_part_target(const Table& table, const FileAccess& access, const TargetJob& job) {
   TRY(target_setup(table, access, job));
   const std::string &path = table.outside->option("path"), url = s3_url(path);
-  if (url.empty()) return make_part_target_on(make_folder_store(local_path(path), access), table, job);
+  if (url.empty())
+    return make_part_target_on(objects::make_folder_store(local_path(path), access.confinement()), table, job);
   TRY(access.check_s3(url));
-  std::vector<s3::Bucket> buckets;
-  while (buckets.size() < kS3Workers) {
-    TRY_ASSIGN(s3::Bucket bucket, s3::Bucket::open(url));
-    buckets.push_back(std::move(bucket));
-  }
-  return make_part_target_on(make_s3_store(std::move(buckets), job.spool_dir), table, job);
+  TRY_ASSIGN(auto store,
+             objects::open_store(url, {.retries = false, .workers = kS3Workers, .spool_dir = job.spool_dir}));
+  return make_part_target_on(std::move(store), table, job);
 }
 
 }  // namespace weir::processor

@@ -30,9 +30,9 @@ PartWriter::Partition& PartWriter::find(std::string_view path, WallMillis now) {
 
 PartDraft PartWriter::new_draft(std::string_view partition, WallMillis opened_ms) {
   const int64_t number = drafts_++;
-  return {.path = fmt::format("{}.{}", setup_.folder, number),
-          .name = fmt::format("{}{}{:06}{}", partition, setup_.name_start, number, setup_.extension),
-          .opened_ms = opened_ms};
+  return {{.path = fmt::format("{}.{}", setup_.folder, number),
+           .name = fmt::format("{}{}{:06}{}", partition, setup_.name_start, number, setup_.extension)},
+          opened_ms};
 }
 
 Status PartWriter::open(std::string_view path, Partition& partition, WallMillis now) {

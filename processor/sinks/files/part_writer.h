@@ -19,7 +19,7 @@ class PartWriter {
     /// The paths of this host's drafts begin with `folder`, and the names of its files with `name_start`.
     std::string folder{}, name_start{};
   };
-  PartWriter(Setup setup, PartStore& store, PartBatches& batches)
+  PartWriter(Setup setup, objects::DraftStore& store, PartBatches& batches)
       : setup_(std::move(setup)), store_(store), batches_(batches) {}
 
   /// Takes a pack of rows (formats/part_row.h) into memory. Its errors are final.
@@ -70,7 +70,7 @@ class PartWriter {
   Status shrink(size_t memory_max);
 
   const Setup setup_;
-  PartStore& store_;
+  objects::DraftStore& store_;
   PartBatches& batches_;
   std::unordered_map<std::string, Partition, Hash, std::equal_to<>> partitions_;
   std::vector<File*> full_;                    // their bytes are worth a write

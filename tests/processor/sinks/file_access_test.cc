@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "processor/sinks/files/part_store.h"
+#include "base/objects/store.h"
 #include "processor/sinks/target.h"
 
 namespace weir::processor {
@@ -131,12 +131,13 @@ TEST_F(FilesOfANode, SinksLeaveSettingsAndSecretsAlone) {
   std::ofstream(dir + "/outer/t.jsonl") << "line\n";
   settings.add(dir + "/outer/t.jsonl");
   EXPECT_EQ(start("/outer"), ErrorCode::invalid_config);
-  EXPECT_EQ(make_folder_store(dir + "/outer", access)->touch(0, "t.jsonl").code(), ErrorCode::invalid_config);
+  EXPECT_EQ(objects::make_folder_store(dir + "/outer", access.confinement())->touch(0, "t.jsonl").code(),
+            ErrorCode::invalid_config);
   EXPECT_EQ(start("/out/deep"), ErrorCode::none);
 
   settings.add_pattern(dir + "/outer/*.yml");
-  const auto parts = make_folder_store(dir + "/outer", access);
-  PartDraft draft{".draft", "part-0.yml"};
+  const auto parts = objects::make_folder_store(dir + "/outer", access.confinement());
+  objects::Draft draft{".draft", "part-0.yml"};
   ASSERT_TRUE(parts->append(draft, "scrape_configs: []").ok());
   EXPECT_EQ(parts->publish(0, draft).code(), ErrorCode::invalid_config);
   draft.name = "part-0.csv";

@@ -29,7 +29,7 @@ void note_damage(Repository& repository, const std::vector<Blob>& blobs) {
 Result<KnownDamage> KnownDamage::read(Repository& repository) {
   KnownDamage known;
   TRY_ASSIGN(const auto listed, repository.store().list(std::string(kDamageFolder)));
-  for (const StoredObject& note : listed) {
+  for (const objects::Object& note : listed) {
     const std::string name = blob_of_note(note.name);
     if (kind_of_object(name) != ObjectKind::blob) continue;
     known.notes.insert(note.name);

@@ -45,7 +45,7 @@ bool process_has_ended(const std::string& space, pid_t pid) {
 
 }  // namespace
 
-RepositoryLock::RepositoryLock(Store& store)
+RepositoryLock::RepositoryLock(objects::Store& store)
     : store_(store),
       name_(fmt::format("locks/{:016x}.weir", system_random_seed())),
       text_(fmt::format("{} {} {}\n", ::getpid(), process_space(), first_line_of("/proc/sys/kernel/hostname"))) {}
@@ -63,12 +63,12 @@ Status RepositoryLock::try_once() {
   TRY(store_.put(name_, text_));
   written_ms_ = wall_clock_ms();
   TRY_ASSIGN(const auto locks, store_.list("locks/"));
-  const auto own = std::ranges::find(locks, name_, &StoredObject::name);
+  const auto own = std::ranges::find(locks, name_, &objects::Object::name);
   if (own == locks.end())
     return manage::failed("the target does not list " + name_ + ", which was just written; use another store");
   taken_ms_ = own->modified;
   bool may_remove = true;
-  for (const StoredObject& lock : locks) {
+  for (const objects::Object& lock : locks) {
     if (lock.name == name_ || kind_of_object(lock.name) != ObjectKind::lock) continue;
     auto text = store_.get(lock.name, kLockBytesMax);
     if (text.code() == ErrorCode::malformed) text = std::string();  // it expires like any other

@@ -2,7 +2,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/admin/backup/store.h"
+#include "base/objects/store.h"
 
 namespace weir::backup {
 
@@ -11,7 +11,7 @@ class RepositoryLock {
  public:
   static constexpr int64_t kExpiryMs = 300'000;
 
-  explicit RepositoryLock(Store& store);
+  explicit RepositoryLock(objects::Store& store);
   RepositoryLock(const RepositoryLock&) = delete;
   RepositoryLock& operator=(const RepositoryLock&) = delete;
   ~RepositoryLock();
@@ -27,7 +27,7 @@ class RepositoryLock {
   Status try_once();
   Status release(const std::string& name);
 
-  Store& store_;
+  objects::Store& store_;
   const std::string name_, text_;
   WallMillis written_ms_ = 0;  // 0: not held
   std::optional<WallMillis> taken_ms_;

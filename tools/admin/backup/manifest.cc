@@ -8,7 +8,6 @@
 
 #include "base/util/codec.h"
 #include "base/wire/record_batch.h"
-#include "tools/admin/backup/store.h"
 
 namespace weir::backup {
 namespace {

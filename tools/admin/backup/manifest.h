@@ -12,6 +12,8 @@
 /// The bytes of a backup (format.md). No I/O.
 namespace weir::backup {
 
+inline constexpr size_t kObjectBytesMax = size_t{1} << 30;
+
 /// An object that is named after its content.
 struct Blob {
   std::string sha256{};  // 32 bytes

@@ -17,7 +17,7 @@ namespace {
 constexpr size_t kUncheckedBytesMax = 8 << 20;
 
 /// Checks the CRC at its end, with one piece in memory at a time. Errors: malformed, and those of reading.
-Status check_in_pieces(Store& store, const StoredObject& object) {
+Status check_in_pieces(objects::Store& store, const objects::Object& object) {
   const auto read = [&](uint64_t from, size_t bytes) -> Result<std::string> {
     auto range = store.get_range(object, from, bytes);
     if (!is_damage(range.code())) return range;
@@ -35,7 +35,7 @@ Status check_in_pieces(Store& store, const StoredObject& object) {
   return crc == load_le<uint32_t>(as_bytes(stored).data()) ? Status() : ErrorCode::malformed;
 }
 
-Result<std::string> manifest_bytes(Store& store, const std::string& name) {
+Result<std::string> manifest_bytes(objects::Store& store, const std::string& name) {
   auto small = store.get(name, kUncheckedBytesMax);
   if (small.code() != ErrorCode::malformed) return small;
   TRY_ASSIGN(const auto listed, store.list(name));
@@ -111,7 +111,7 @@ Status Repository::scan() {
   objects_.clear();
   for (const std::string folder : {"backups/", "data/"}) {
     TRY_ASSIGN(const auto listed, store_.list(folder));
-    for (const StoredObject& object : listed) {
+    for (const objects::Object& object : listed) {
       const ObjectKind kind = kind_of_object(object.name);
       if (kind != ObjectKind::foreign) objects_[object.name] = object;
       if (kind == ObjectKind::manifest) numbers.insert(std::stoll(object.name.substr(folder.size())));

@@ -46,7 +46,8 @@ struct BackupSummary {
 /// missing, malformed if it is damaged, unsupported if a later release wrote it, and those of the store.
 class Repository {
  public:
-  explicit Repository(Store& store, Watcher watcher = {}) : store_(store), watcher_(std::move(watcher)), lock_(store) {}
+  explicit Repository(objects::Store& store, Watcher watcher = {})
+      : store_(store), watcher_(std::move(watcher)), lock_(store) {}
 
   /// Reads the index and lists the objects. Call it first, or again after taking the lock.
   Status scan();
@@ -58,7 +59,7 @@ class Repository {
   /// Without the index, a backup may be missing from numbers().
   const Status& index_status() const { return index_status_; }
   /// Without foreign objects.
-  const std::map<std::string, StoredObject>& objects() const { return objects_; }
+  const std::map<std::string, objects::Object>& objects() const { return objects_; }
 
   /// 0 stands for what an interrupted backup has left.
   Result<Manifest> manifest(int64_t number);
@@ -72,16 +73,16 @@ class Repository {
   Status advance(const char* step, int64_t done, int64_t total, int64_t new_bytes);
   int64_t written_bytes() const { return written_bytes_; }
   const Watcher& watcher() const { return watcher_; }
-  Store& store() { return store_; }
+  objects::Store& store() { return store_; }
   RepositoryLock& lock() { return lock_; }
 
  private:
-  Store& store_;
+  objects::Store& store_;
   const Watcher watcher_;
   RepositoryLock lock_;
   std::vector<int64_t> numbers_;
   Status index_status_;
-  std::map<std::string, StoredObject> objects_;
+  std::map<std::string, objects::Object> objects_;
   std::string step_;
   int64_t step_bytes_ = 0, written_bytes_ = 0;
   double due_ms_ = 0;

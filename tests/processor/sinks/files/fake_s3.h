@@ -3,9 +3,8 @@
 #include <map>
 #include <string>
 
-#include "base/objects/s3/bucket.h"
+#include "base/objects/store.h"
 #include "base/text/url_text.h"
-#include "processor/sinks/files/part_store.h"
 
 namespace weir::processor {
 
@@ -20,7 +19,7 @@ struct FakeS3 {
   int begun = 0;
 
   /// `fails` is asked before and after each request.
-  std::unique_ptr<PartStore> store(const std::function<bool()>& fails) {
+  std::unique_ptr<objects::DraftStore> store(const std::function<bool()>& fails) {
     s3::Place place;
     place.url.target = "/";
     const auto send = [this, fails](const HttpRequest& request) -> Result<HttpReply> {
@@ -32,7 +31,7 @@ struct FakeS3 {
       if (fails()) return ErrorCode::connection_failed;
       return reply;
     };
-    return make_s3_store({s3::Bucket(place, send)}, "");
+    return objects::make_s3_store({s3::Bucket(place, send)}, {.retries = false});
   }
 
  private:

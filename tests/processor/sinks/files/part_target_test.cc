@@ -31,8 +31,9 @@ class PartTargets : public testing::TestWithParam<bool> {
     table.columns[0].type = kString;
     table.partition_columns = {"p"};
     table.outside = std::make_shared<const OutsideTable>(OutsideTable{"filesystem", options_});
-    return make_part_target_on(GetParam() ? s3_.store(fails) : make_folder_store(dir_ + "/t", {}), table, job_,
-                               [this] { return now_; })
+    return make_part_target_on(
+               GetParam() ? s3_.store(fails) : objects::make_folder_store(dir_ + "/t", FileAccess().confinement()),
+               table, job_, [this] { return now_; })
         .value();
   }
   Status take_over(const Host& host, const std::string& output = "job/0") const {
@@ -355,12 +356,14 @@ TEST_P(PartTargets, FollowNoLinkAndNoticeARemovedDraft) {
   checkpoint(host);
   remove(".weir-");
   EXPECT_EQ(host->prepare({.closes = true}).code(), ErrorCode::invalid_producer_epoch);
-  EXPECT_EQ(make_folder_store(dir_ + "/t/../u", {"", {dir_ + "/t"}})->open("", "x/").code(), ErrorCode::invalid_config);
+  const FileAccess access{"", {dir_ + "/t"}};
+  EXPECT_EQ(objects::make_folder_store(dir_ + "/t/../u", access.confinement())->open("x/", "", "").code(),
+            ErrorCode::invalid_config);
   EXPECT_FALSE(std::filesystem::exists(dir_ + "/u"));
 }
 
 TEST(PartNotes, RefuseEveryShorterText) {
-  const std::string bytes = PartNote{"f", "m", "l", {{.path = "p", .name = "n", .etags = {"e"}}}, {{"w", 1}}, {"c"}}
+  const std::string bytes = PartNote{"f", "m", "l", {{{.path = "p", .name = "n", .etags = {"e"}}}}, {{"w", 1}}, {"c"}}
                                 .encode();
   EXPECT_EQ(PartNote::decode(bytes).value().encode(), bytes);
   for (size_t size = 1; size < bytes.size(); ++size) EXPECT_FALSE(PartNote::decode(bytes.substr(0, size)).ok());

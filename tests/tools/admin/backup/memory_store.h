@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <map>
 
-#include "tools/admin/backup/store.h"
+#include "base/objects/store.h"
 
 namespace weir::backup {
 
-struct MemoryStore final : Store {
+struct MemoryStore final : objects::Store {
   std::map<std::string, std::string> objects;
   std::map<std::string, WallMillis> modified;
   WallMillis now = 0;
@@ -25,15 +25,14 @@ struct MemoryStore final : Store {
     if (objects[name].size() > bytes_max) return ErrorCode::malformed;
     return get_range({name}, 0, objects[name].size());
   }
-  Result<std::string> get_range(const StoredObject& object, uint64_t from, size_t bytes) override {
+  Result<std::string> get_range(const objects::Object& object, uint64_t from, size_t bytes) override {
     largest_read = std::max(largest_read, bytes);
     return objects.at(object.name).substr(from, bytes);
   }
-  Result<std::vector<StoredObject>> list(const std::string& folder) override {
-    std::vector<StoredObject> found;
+  Status walk(const std::string& start, const objects::Walk& walk) override {
     for (const auto& [name, bytes] : objects)
-      if (name.starts_with(folder)) found.push_back({name, bytes.size(), modified[name]});
-    return found;
+      if (name.starts_with(start)) TRY(walk.found({name, bytes.size(), modified[name]}));
+    return {};
   }
   Status remove(const std::string& name) override {
     if (denies_removal || changes_left-- <= 0) return ErrorCode::io_error;

@@ -14,9 +14,9 @@ struct StoredBackup : testing::Test {
   SplitMix64 random{1};
 
   StoredBackup() {
-    const auto files = open_store(WEIR_SOURCE_DIR "/tests/tools/admin/backup/stored").value();
+    const auto files = objects::open_store(WEIR_SOURCE_DIR "/tests/tools/admin/backup/stored").value();
     const auto listed = files->list("").value();
-    for (const StoredObject& file : listed) store.objects[file.name] = files->get(file.name, file.bytes).value();
+    for (const objects::Object& file : listed) store.objects[file.name] = files->get(file.name, file.bytes).value();
   }
   std::string problems() {
     Repository repository(store);

@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
-#include "processor/sinks/open_file.h"
+#include "base/util/open_file.h"
 
-namespace weir::processor {
+namespace weir::objects {
 
 /// Keeps any number of growing texts in one file without a name, which therefore ends with the process.
 class Spool {
@@ -29,4 +29,4 @@ class Spool {
   int64_t end_ = 0;
 };
 
-}  // namespace weir::processor
+}  // namespace weir::objects

@@ -1,16 +1,18 @@
-#include "tools/admin/backup/store.h"
+#include "base/objects/store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <deque>
 #include <filesystem>
+#include <fstream>
 #include <map>
 
 #include "base/text/time_text.h"
 
-namespace weir::backup {
+namespace weir::objects {
 namespace {
 
 using ::testing::ElementsAre;
@@ -20,11 +22,11 @@ std::vector<std::string> listed_names(Store& store, const std::string& folder) {
   const auto objects = store.list(folder);
   if (!objects) return {objects.error().detail};
   std::vector<std::string> names;
-  for (const StoredObject& object : *objects) names.push_back(object.name);
+  for (const Object& object : *objects) names.push_back(object.name);
   return names;
 }
 
-TEST(DirectoryStore, KeepsPrivateObjects) {
+TEST(FolderStore, KeepsPrivateObjects) {
   const std::string root = ::testing::TempDir() + "store-" + std::to_string(::getpid());
   const auto store = std::move(*open_store(root + "/new/"));
   EXPECT_THAT(listed_names(*store, ""), ElementsAre());
@@ -33,7 +35,7 @@ TEST(DirectoryStore, KeepsPrivateObjects) {
   EXPECT_EQ(*store->get("d/1", 3), "d/1");
   EXPECT_EQ(store->get("d/1", 2).error().code, ErrorCode::malformed);
   EXPECT_EQ(*store->get_range(store->list("d/1")->at(0), 1, 2), "/1");
-  EXPECT_EQ(store->get_range({"d/1"}, 1, 3).error().code, ErrorCode::io_error);
+  EXPECT_EQ(store->get_range({"d/1"}, 1, 3).error().code, ErrorCode::not_found);
   EXPECT_EQ(store->get("d", 3).error().code, ErrorCode::io_error);
   EXPECT_THAT(listed_names(*store, "d/"), ElementsAre("d/1", "d/2"));
   EXPECT_EQ(std::filesystem::status(root + "/new/a").permissions(), std::filesystem::perms{0600});
@@ -42,7 +44,56 @@ TEST(DirectoryStore, KeepsPrivateObjects) {
   std::filesystem::remove_all(root);
 }
 
-TEST(DirectoryStore, IsNotWhatAMistypedUrlGets) {
+/// `store/link` leads to the folder `outside`, which has the file `a`.
+struct LinkedFolder : ::testing::Test {
+  LinkedFolder() {
+    for (const char* folder : {"/store", "/outside"}) std::filesystem::create_directories(root + folder);
+    std::filesystem::create_directory_symlink(root + "/outside", root + "/store/link");
+    std::ofstream(root + "/outside/a") << "old";
+  }
+  void TearDown() override { std::filesystem::remove_all(root); }
+
+  const std::string root = ::testing::TempDir() + "linked-store-" + std::to_string(::getpid());
+};
+
+TEST_F(LinkedFolder, ACommandFollowsOnlyTheLinksThatItNames) {
+  const auto store = std::move(*open_store(root + "//outside/../store"));
+  ASSERT_TRUE(store->put("link/new/b", "b"));
+  EXPECT_THAT(listed_names(*store, "link/"), ElementsAre("link/a", "link/new/b"));
+  EXPECT_THAT(listed_names(*store, ""), ElementsAre());
+  EXPECT_EQ(std::filesystem::status(root + "/outside/new").permissions(), std::filesystem::perms{0700});
+  EXPECT_THAT(store->put("link/a/b", "").error().detail, HasSubstr("link/a cannot be written: Not a directory"));
+}
+
+TEST_F(LinkedFolder, AConfinedStoreStaysInItsFolder) {
+  const Confinement confinement{
+      .real_folder = [](const std::string& path) { return Result<std::string>(path); },
+      .check_written = [](const std::string&) { return Status(); },
+      .open_to_read = [](const std::string&, OpenFile&) { return Status(ErrorCode::invalid_config); }};
+  const auto store = make_folder_store(root + "/store", confinement);
+  ASSERT_TRUE(store->put("own/a", "new"));
+  for (const std::string name : {"link/a", "../outside/a", "own/../../outside/a"}) {
+    EXPECT_EQ(store->put(name, "new").code(), ErrorCode::invalid_config) << name;
+    EXPECT_EQ(store->remove(name).code(), ErrorCode::invalid_config) << name;
+    EXPECT_EQ(store->append({.path = name}, "new").code(), ErrorCode::invalid_config) << name;
+    EXPECT_EQ(store->publish(0, {"own/a", name}).code(), ErrorCode::invalid_config) << name;
+    EXPECT_EQ(store->discard(0, {.path = name}).code(), ErrorCode::invalid_config) << name;
+  }
+  EXPECT_EQ(store->get("own/a", 3).code(), ErrorCode::invalid_config);
+  EXPECT_EQ(store->list("").code(), ErrorCode::invalid_config);
+  EXPECT_EQ(*make_folder_store(root, std::nullopt)->get("outside/a", 3), "old");
+}
+
+TEST_F(LinkedFolder, ARangeIsOfTheListedFileOrFails) {
+  const auto store = make_folder_store(root, std::nullopt);
+  const Object listed = store->list("outside/a")->at(0);
+  const auto written = std::filesystem::last_write_time(root + "/outside/a");
+  std::filesystem::last_write_time(root + "/outside/a", written + std::chrono::hours(1));
+  EXPECT_EQ(store->get_range(listed, 0, 1).code(), ErrorCode::not_found);
+  EXPECT_EQ(*store->get_range({listed.name}, 0, 1), "o");
+}
+
+TEST(FolderStore, IsNotWhatAMistypedUrlGets) {
   for (const char* target : {"", "gs://b/p", "s3:/b", "s3:b", "S3://b"}) EXPECT_FALSE(open_store(target)) << target;
 }
 
@@ -64,7 +115,7 @@ class S3 : public ::testing::Test {
               return reply;
             }};
   }
-  std::unique_ptr<Store> store() { return s3_store(bucket()); }
+  std::unique_ptr<Store> store() { return make_s3_store({bucket()}, {}); }
   static HttpReply error(unsigned status, const std::string& code) {
     return {status, "<Error><Code>" + code + "</Code></Error>"};
   }
@@ -107,6 +158,14 @@ TEST_F(S3, ListsAllPagesOrFails) {
   EXPECT_EQ(asked.back(), "GET /?continuation-token=t%2B%3D&list-type=2&prefix=x%3D1%2F");
   replies = {page("x=1/a", more), page("other"), {200, ""}, {200, "<ListBucketResult>"}};
   while (!replies.empty()) EXPECT_FALSE(store()->list("")) << replies.size();
+}
+
+TEST_F(S3, ANameIsThatOfAFolderOrOfOneObject) {
+  replies = {page("x=1/a/b")};
+  EXPECT_THAT(listed_names(*store(), "a"), ElementsAre("a/b"));
+  replies = {{200, "<ListBucketResult/>"}, page("x=1/a"), {200, "<ListBucketResult/>"}, page("x=1/ab")};
+  EXPECT_THAT(listed_names(*store(), "a"), ElementsAre("a"));
+  EXPECT_THAT(listed_names(*store(), "a"), ElementsAre());
 }
 
 TEST_F(S3, RepeatsOnlyWhatMayPass) {
@@ -156,4 +215,4 @@ TEST_F(S3, ReadsARangeOfTheListedObjectOrFails) {
 }
 
 }  // namespace
-}  // namespace weir::backup
+}  // namespace weir::objects

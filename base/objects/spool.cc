@@ -1,4 +1,4 @@
-#include "processor/sinks/files/spool.h"
+#include "base/objects/spool.h"
 
 #include <fcntl.h>
 
@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <utility>
 
-namespace weir::processor {
+namespace weir::objects {
 
 constexpr int64_t kSpoolBlockBytes = 1 << 20;  // the unused end of a block is a hole in the file
 
@@ -61,4 +61,4 @@ void Spool::remove(const std::string& name) {
   blocks_.erase(name);
 }
 
-}  // namespace weir::processor
+}  // namespace weir::objects

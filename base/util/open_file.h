@@ -9,7 +9,7 @@
 
 #include "base/util/result.h"
 
-namespace weir::processor {
+namespace weir {
 
 /// The error in errno. Only a missing permission is final.
 inline Error system_error(const std::string& what) {
@@ -52,8 +52,19 @@ class OpenFile {
     return true;
   }
 
+  /// Fills `bytes`, and shortens them at the end of the file. False after an error; errno says why.
+  bool read_at(int64_t position, std::string& bytes) const {
+    for (size_t done = 0; done < bytes.size();) {
+      const ssize_t n = ::pread(descriptor_, &bytes[done], bytes.size() - done, position + static_cast<int64_t>(done));
+      if (n < 0 && errno != EINTR) return false;
+      if (n == 0) bytes.resize(done);
+      if (n > 0) done += static_cast<size_t>(n);
+    }
+    return true;
+  }
+
  private:
   int descriptor_ = -1;
 };
 
-}  // namespace weir::processor
+}  // namespace weir
