@@ -122,8 +122,7 @@ MAY_USE = {
     "tools/drill": f"{BASE} tools/admin/client tools/cluster tools/admin/manage",
     "tools/services/console": f"{SERVICE} base/schema tools/admin/client tools/cluster tools/drill tools/admin/manage",
     "tools/admin/copy": f"{SERVICE} base/http base/schema tools/admin/client tools/admin/manage",
-    # A backup replays the state logs with the code of the nodes.
-    "tools/admin/backup": f"{SERVICE} base/objects base/schema processor/host/* processor/state processor/monitor/alerting tools/admin/client tools/cluster tools/admin/copy tools/admin/manage",
+    "tools/admin/backup": f"{SERVICE} base/objects base/schema tools/admin/client tools/admin/copy tools/admin/manage",
     "tools/services/mirror": f"{SERVICE} base/http base/schema broker/services/mirror tools/admin/client tools/admin/copy tools/admin/manage",
     "tools/loadgen": f"{BASE} tools/admin/client tools/command",
     # Commands check scripts and rules without a node.

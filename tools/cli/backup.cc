@@ -15,6 +15,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/progress.h"
+#include "tools/cli/saved_states.h"
 #include "tools/cli/table.h"
 
 /// `weir backup` and `weir restore`.
@@ -61,7 +62,7 @@ Status run_on_repository(const BackupArgs& args, BackupAction action) {
 
 Status run_backup_create(const BackupArgs& args, backup::Repository& repository, BackupOutput& out) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  TRY_ASSIGN(const backup::BackupSummary made, backup::create_backup(client, repository, args.full));
+  TRY_ASSIGN(const backup::BackupSummary made, backup::create_backup(client, repository, saved_states, args.full));
   made.fields(out.json);
   out.json.field("written_bytes", repository.written_bytes());
   out.text = fmt::format("Created backup {} as of {} UTC: {}, {} ({} written).\n", made.number,
@@ -233,7 +234,7 @@ Result<backup::RestoreOptions> restore_options(const BackupArgs& args) {
 Status run_restore(const BackupArgs& args, backup::Repository& repository, BackupOutput& out) {
   TRY_ASSIGN(const backup::RestoreOptions options, restore_options(args));
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  TRY_ASSIGN(const backup::Restored restored, backup::restore_backup(client, repository, options));
+  TRY_ASSIGN(const backup::Restored restored, backup::restore_backup(client, repository, saved_states, options));
   const copy::Review& review = restored.review;
   out.json.field("backup", restored.number).field("time_ms", restored.time_ms).field("until_ms", options.until);
   out.json.field("topics", restored.topics).field("groups", restored.groups).field("bytes", restored.bytes);

@@ -1,5 +1,7 @@
 #include "processor/monitor/alerting/stored_alerts.h"
 
+#include "base/util/own_topics.h"
+
 namespace weir::processor::monitor {
 namespace {
 
@@ -7,7 +9,42 @@ constexpr const char* kOwnerHeader = "weir.owner";
 
 bool holds_a_file(std::string_view key) { return key.starts_with("rules/") || key == "notifications"; }
 
+class SavedAlerts final : public service::SavedRecords {
+ public:
+  SavedAlerts() : SavedRecords(kAlertsTopic) {}
+
+  /// Alerts and notifications are not saved: they follow from the new cluster's metrics.
+  Status replay(const TopicPartition& log, const wire::RecordView& record) override {
+    const std::string_view key = as_string(*record.key);
+    const bool is_saved = holds_a_file(key) || key.starts_with("silence/") || key.starts_with("failed/") ||
+                          key.starts_with("disabled/");
+    return is_saved ? SavedRecords::replay(log, record) : Status();
+  }
+
+  Status restore(const service::SavedEntry& entry, service::StateRestore& cluster) override {
+    has_entries_ = true;
+    if (!has(entry.key) && marks_a_present_file(entry.key)) return {};
+    return SavedRecords::restore(entry, cluster);
+  }
+
+  Status finish_restore(service::StateRestore& cluster) override {
+    return has_entries_ ? cluster.write(kAlertsTopic, {{kRestoredKey, std::nullopt}}) : Status();
+  }
+
+ private:
+  /// The mark of a crash must not switch off what the cluster has under the same name.
+  bool marks_a_present_file(const std::string& key) const {
+    const std::string marked = key.substr(key.find('/') + 1), file = marked.substr(0, marked.find('/'));
+    if (key.starts_with("failed/")) return has("rules/" + file) || has(file);
+    return key.starts_with("disabled/") && has("notifications");
+  }
+
+  bool has_entries_ = false;
+};
+
 }  // namespace
+
+std::unique_ptr<service::SavedState> make_saved_alerts() { return std::make_unique<SavedAlerts>(); }
 
 service::StateRecord state_record(const alert::AlertRecord& record, WeirVersion level) {
   if (!record.value) return {record.key, std::nullopt};

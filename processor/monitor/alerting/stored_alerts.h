@@ -1,4 +1,7 @@
 #pragma once
+#include <memory>
+
+#include "base/service/saved_state.h"
 #include "processor/monitor/alert/alert.h"
 
 /// The records of alerts as their topic holds them. The value of a file's record is its text, which the commands of
@@ -11,5 +14,8 @@ inline constexpr const char* kRestoredKey = "restored";
 service::StateRecord state_record(const alert::AlertRecord& record, WeirVersion level);
 /// Precondition: the record has a key.
 alert::AlertRecord alert_record_of(const wire::RecordView& stored);
+
+/// Rules, receivers, silences and the marks of crashes, for a backup or a restore.
+std::unique_ptr<service::SavedState> make_saved_alerts();
 
 }  // namespace weir::processor::monitor

@@ -15,6 +15,7 @@
 #include "tools/admin/backup/prune.h"
 #include "tools/admin/backup/restore.h"
 #include "tools/admin/manage/errors.h"
+#include "tools/cli/saved_states.h"
 
 namespace weir::model {
 namespace {
@@ -49,7 +50,7 @@ class BackupHistory {
   }
 
   /// The limit stretches a few records to the time that a large topic takes.
-  backup::Repository open_target() {
+  backup::Repository open_repository() {
     backup::Watcher watcher;
     watcher.warn = [this](const std::string& text) { scene_.note("warning: " + text); };
     if (scene_.random.chance(1, 2)) watcher.bytes_per_second = 1000;
@@ -60,8 +61,9 @@ class BackupHistory {
   Command create_command(int64_t& number) {
     const bool full = scene_.random.chance(1, 6);
     return {"backup create", full ? "--full" : "", [this, full, &number](client::Client& client) -> Status {
-              backup::Repository repository = open_target();
-              TRY_ASSIGN(const backup::BackupSummary made, backup::create_backup(client, repository, full));
+              backup::Repository repository = open_repository();
+              TRY_ASSIGN(const backup::BackupSummary made,
+                         backup::create_backup(client, repository, cli::saved_states, full));
               number = made.number;
               return {};
             }};
@@ -69,7 +71,7 @@ class BackupHistory {
 
   Command prune_command(int keep) {
     return {"backup prune", fmt::format("--keep {}", keep), [this, keep](client::Client&) -> Status {
-              backup::Repository repository = open_target();
+              backup::Repository repository = open_repository();
               TRY_ASSIGN(const backup::Pruned pruned, backup::prune_backups(repository, {.keep = keep}));
               const int64_t newest = saved_.rbegin()->first;
               // The newest stays in the model, so that its restore fails if it is gone.
@@ -84,8 +86,8 @@ class BackupHistory {
     return {.name = "restore",
             .options = typed,
             .run = [this, options](client::Client& client) -> Status {
-              backup::Repository repository = open_target();
-              TRY(backup::restore_backup(client, repository, options));
+              backup::Repository repository = open_repository();
+              TRY(backup::restore_backup(client, repository, cli::saved_states, options));
               return {};
             },
             .if_done = ErrorCode::topic_already_exists};

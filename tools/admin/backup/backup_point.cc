@@ -168,9 +168,9 @@ Result<std::vector<wire::UserScramCredentialRecord>> read_credentials(client::Cl
   return std::move(response.users);
 }
 
-Result<BackupPoint> take_point(client::Client& client) {
+Result<BackupPoint> take_point(client::Client& client, service::MakeSavedStates services) {
   TRY_ASSIGN(const auto credentials, read_credentials(client));
-  const auto logs = std::make_shared<OwnLogs>();
+  const auto logs = std::make_shared<OwnLogs>(services());
   TRY(logs->catch_up(client));  // little is then left to read after the point, when a log may shrink at any time
   TRY_ASSIGN(BackupPoint point, take_point_patiently(client, *logs));
   // A schema is registered before its records are written, so a later list lacks none.
@@ -181,12 +181,12 @@ Result<BackupPoint> take_point(client::Client& client) {
 
   TRY_ASSIGN(const auto settings,
              client.retry([&] { return manage::describe_settings(client, manage::Resource::broker, ""); }));
-  OwnEntries entries;
+  service::SavedEntries entries;
   for (const manage::Setting& setting : settings)
     if (setting.is_own && setting.value) entries.push_back({"setting", setting.name, *setting.value});
   for (const auto& credential : credentials)
     entries.push_back({"user", credential.name, std::string(as_string(wire::encode_versioned(credential, 0)))});
-  processor::OffsetsById unstable;
+  service::OffsetsById unstable;
   for (const auto& [tp, range] : point.partitions)
     if (range.last_stable < range.end)
       unstable[{point.catalog.topics.at(tp.topic).id, tp.partition}] = range.last_stable;

@@ -33,7 +33,7 @@ struct BackupPoint {
 Result<std::set<Uuid>> topics_of_any_node(client::Client& client);
 
 /// Tries again while leaders change. Fails if anything would be missing, as for want of a right.
-Result<BackupPoint> take_point(client::Client& client);
+Result<BackupPoint> take_point(client::Client& client, service::MakeSavedStates services);
 /// Their stored keys. Fails unless the cluster has backups, and the user may see all of it.
 Result<std::vector<wire::UserScramCredentialRecord>> read_credentials(client::Client& client);
 

@@ -65,11 +65,11 @@ class BackupRun {
         damage_(std::move(damage)),
         recorder_(repository, std::move(base), Recorder::kPackBytes, damage_) {}
 
-  Status read() {
+  Status read(service::MakeSavedStates services) {
     client::Patience pauses(INT32_MAX);
-    for (int cuts = 0; cuts < kPointsMax; ++cuts, pauses.pause()) {
+    for (int points = 0; points < kPointsMax; ++points, pauses.pause()) {
       TRY(repository_.advance("Taking a cut", 0, 0, 0));
-      TRY_ASSIGN(point_, take_point(client_));
+      TRY_ASSIGN(point_, take_point(client_, services));
       leave_out_restores(point_);
       TRY(recorder_.aim_at(point_));
       setbacks_.clear();
@@ -272,7 +272,8 @@ class BackupRun {
 
 }  // namespace
 
-Result<BackupSummary> create_backup(client::Client& client, Repository& repository, bool full) {
+Result<BackupSummary> create_backup(client::Client& client, Repository& repository, service::MakeSavedStates services,
+                                    bool full) {
   TRY_ASSIGN(const auto metadata, client.metadata(std::vector<std::string>()));
   const std::string cluster_id = metadata.cluster_id.value_or("");
   TRY(repository.lock().take(client.options().retry_ms));
@@ -284,7 +285,7 @@ Result<BackupSummary> create_backup(client::Client& client, Repository& reposito
   TRY_ASSIGN(Manifest base, full ? Manifest() : base_of_increment(repository, cluster_id));
   TRY_ASSIGN(KnownDamage damage, full ? KnownDamage() : KnownDamage::read(repository));
   BackupRun run(client, repository, cluster_id, std::move(base), std::move(damage));
-  TRY(run.read());
+  TRY(run.read(services));
   TRY_ASSIGN(BackupSummary summary, run.finish(full));
   const auto told = client::call_route(
       client, kMirrorsTopic,

@@ -1,28 +1,16 @@
 #pragma once
-#include <map>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "base/service/saved_state.h"
 #include "base/util/codec.h"
 
 namespace weir::backup {
 
-/// One thing of Weir's own state in a backup (format.md).
-struct OwnEntry {
-  std::string kind, key, value;
-  std::map<std::string, std::string> fields{};
-  bool operator==(const OwnEntry&) const = default;
-
-  /// Empty if there is none.
-  std::string field(const std::string& name) const { return fields.contains(name) ? fields.at(name) : ""; }
-};
-using OwnEntries = std::vector<OwnEntry>;
-
-inline std::string own_piece(const OwnEntries& entries) {
+inline std::string own_piece(const service::SavedEntries& entries) {
   StateWriter out;
   out.count(entries.size());
-  for (const OwnEntry& entry : entries) {
+  for (const service::SavedEntry& entry : entries) {
     for (const std::string* text : {&entry.kind, &entry.key, &entry.value}) out.string(*text);
     out.count(entry.fields.size());
     for (const auto& [name, value] : entry.fields) {
@@ -34,11 +22,11 @@ inline std::string own_piece(const OwnEntries& entries) {
 }
 
 /// Errors: malformed.
-inline Result<OwnEntries> parse_own_piece(std::string_view piece) {
+inline Result<service::SavedEntries> parse_own_piece(std::string_view piece) {
   StateReader in(as_bytes(piece));
-  OwnEntries entries;
+  service::SavedEntries entries;
   for (uint64_t left = in.count(4); left > 0 && in.ok(); --left) {
-    OwnEntry& entry = entries.emplace_back();
+    service::SavedEntry& entry = entries.emplace_back();
     for (std::string* text : {&entry.kind, &entry.key, &entry.value}) *text = in.string();
     for (uint64_t fields = in.count(2); fields > 0; --fields) {
       std::string& value = entry.fields[std::string(in.string())];

@@ -1,17 +1,16 @@
 #include "tools/admin/backup/own_state.h"
 
 #include <algorithm>
-#include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "base/text/printable.h"
+#include "base/util/check.h"
 #include "base/util/clock.h"
-#include "base/util/rng.h"
 #include "base/wire/messages/alter_user_scram_credentials.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/init_producer_id.h"
-#include "processor/monitor/alerting/stored_alerts.h"
 #include "tools/admin/backup/backup_point.h"
 #include "tools/admin/backup/own_logs.h"
 #include "tools/admin/client/producer.h"
@@ -20,31 +19,26 @@
 namespace weir::backup {
 namespace {
 
-namespace host = processor::host;
 using NoteLevel = copy::Note::Level;
 using Credential = wire::UserScramCredentialRecord;
 
-constexpr const char* kNameTaken = "the cluster has another one of this name, which stays";
-constexpr const char* kAheadOfTopics =
-    "left out, because its state is ahead of the restored records. Start its script as a new job, or restore an older "
-    "backup whole";
-constexpr const char* kTopicHasNewId =
-    "left out, because one of its topics was deleted in this cluster, and so has a new id. Restore into a new cluster";
-
-Result<OwnEntries> entries_of(const OwnPieces& pieces, size_t index) {
-  if (index >= pieces.count) return OwnEntries();
+Result<service::SavedEntries> entries_of(const OwnPieces& pieces, size_t index) {
+  if (index >= pieces.count) return service::SavedEntries();
   TRY_ASSIGN(const std::string piece, pieces.get(index));
-  TRY_ASSIGN(OwnEntries entries, parse_own_piece(piece));
-  const std::set<std::string_view> kinds{"setting", "user",       "job",        "savepoint",
-                                         "part",    kAlertsTopic, kPanelsTopic, kTargetsTopic};
-  for (const OwnEntry& entry : entries)
-    if (!kinds.contains(entry.kind))
+  return parse_own_piece(piece);
+}
+
+Status check_entry_kinds(const service::SavedEntries& entries, const service::SavedStates& states) {
+  for (const service::SavedEntry& entry : entries) {
+    const auto owns = [&](const auto& state) { return state->owns(entry.kind); };
+    if (entry.kind != "setting" && entry.kind != "user" && std::ranges::none_of(states, owns))
       return manage::failed("this release cannot restore a `" + printable(entry.kind) + "`; use a newer one");
-  return entries;
+  }
+  return {};
 }
 
 /// Why a setting of the backup would harm this cluster; null if it would not.
-const char* harm_of_setting(const OwnEntry& setting, bool has_topics, size_t nodes) {
+const char* harm_of_setting(const service::SavedEntry& setting, bool has_topics, size_t nodes) {
   for (const char* prefix : {"listener", "ssl.", "sasl.", "max.connections.per.ip"})
     if (setting.key.starts_with(prefix)) return "it depends on the machines";
   if (has_topics && setting.key.starts_with("log.")) return "it would change the topics that the cluster has";
@@ -64,10 +58,10 @@ Status add_credential(client::Client& client, const Credential& c) {
 }
 
 /// A user with another password gets no further mechanism either: the old password would open the new account.
-Result<std::vector<Credential>> credentials_to_add(client::Client& client, const OwnEntries& entries, bool is_origin,
-                                                   copy::Notes& notes) {
+Result<std::vector<Credential>> credentials_to_add(client::Client& client, const service::SavedEntries& entries,
+                                                   bool is_origin, copy::Notes& notes) {
   std::map<std::string, std::vector<Credential>> wanted;
-  for (const OwnEntry& entry : entries) {
+  for (const service::SavedEntry& entry : entries) {
     if (entry.kind != "user") continue;
     TRY_ASSIGN(const auto credential, wire::decode_versioned<Credential>(Buffer::copy_of(as_bytes(entry.value))));
     wanted[credential.name].push_back(credential);
@@ -87,14 +81,15 @@ Result<std::vector<Credential>> credentials_to_add(client::Client& client, const
     }
     lacking.insert(lacking.end(), credentials.begin(), credentials.end());
   }
+  CHECK(!is_origin || lacking.empty(), "a password that was removed here does not come back");
   return lacking;
 }
 
-Result<manage::SettingsEdit> settings_to_add(client::Client& client, const OwnEntries& entries,
+Result<manage::SettingsEdit> settings_to_add(client::Client& client, const service::SavedEntries& entries,
                                              const std::vector<manage::Setting>& present, copy::Notes& notes) {
   TRY_ASSIGN(const copy::Topics topics, copy::list_topics(client));
   manage::SettingsEdit edit;
-  for (const OwnEntry& entry : entries) {
+  for (const service::SavedEntry& entry : entries) {
     if (entry.kind != "setting") continue;
     const auto known = std::ranges::find(present, entry.key, &manage::Setting::name);
     const bool is_set = known != present.end() && known->is_own;
@@ -112,137 +107,52 @@ Result<std::vector<manage::Setting>> read_broker_defaults(client::Client& client
   return client.retry([&] { return manage::describe_settings(client, manage::Resource::broker, ""); });
 }
 
-/// Adds to the state logs what they lack. Jobs and savepoints get `__weir_jobs` as their home.
-class OwnLogsRestore {
+/// Lets each service add to its state logs what they lack.
+class OwnLogsRestore final : service::StateRestore {
  public:
-  OwnLogsRestore(client::Client& client, const OwnRestoreFacts& facts, copy::Notes& notes)
-      : client_(client), altered_(facts.altered), notes_(notes) {
+  OwnLogsRestore(client::Client& client, service::SavedStates states, const OwnPieces& pieces,
+                 const OwnRestoreFacts& facts, copy::Notes& notes)
+      : client_(client), present_(std::move(states)), pieces_(pieces), altered_(facts.altered), notes_(notes) {
     for (const auto& [tp, saved] : facts.manifest.partitions) ends_[{saved.topic_id, tp.partition}] = saved.end;
   }
 
-  Status run(const OwnEntries& first, const OwnPieces& pieces) {
-    TRY(present_.catch_up(client_));
-    for (const OwnEntry& entry : first) {
-      if (entry.kind == "job") TRY(add_job(entry));
-      if (entry.kind == "savepoint") TRY(add_savepoint(entry));
-      if (is_own_topic(entry.kind)) TRY(add_record(entry));
+  Status run(const service::SavedEntries& first) {
+    const service::SavedStates& states = present_.states();
+    TRY(catch_up());
+    for (const service::SavedEntry& entry : first) {
+      for (const auto& state : states)
+        if (state->owns(entry.kind)) TRY(state->restore(entry, *this));
     }
-    if (std::ranges::count(first, kAlertsTopic, &OwnEntry::kind) > 0)
-      TRY(write(kAlertsTopic, {{processor::monitor::kRestoredKey}}));
-    for (size_t piece = 1; piece < pieces.count && !with_parts_.empty(); ++piece) {
-      TRY_ASSIGN(OwnEntries parts, entries_of(pieces, piece));
-      std::vector<client::OutRecord> records;
-      for (OwnEntry& part : parts)
-        if (with_parts_.contains(part.field("job"))) records.push_back({part.key, std::move(part.value)});
-      if (!records.empty()) TRY(write(kJobsTopic, std::move(records)));
-    }
-    TRY(present_.catch_up(client_));
-    for (const auto& [name, id] : waiting_) {
-      if (const auto* job = present_.jobs().find(name); job && job->definition.id == id) {
-        TRY(write(kJobsTopic, {placed(id, {.number = 1})}));
-      } else {
-        notes_.push_back({NoteLevel::missing, "job", name, "it was dropped in this cluster; restore into a new one"});
-      }
-    }
+    for (size_t left = states.size(); left > 0; --left) TRY(states[left - 1]->finish_restore(*this));
     return {};
   }
 
  private:
-  static client::OutRecord placed(const std::string& job_id, const host::JobPlacement& placement) {
-    const service::StateRecord record = host::record_of(job_id, std::optional(placement));
-    return {record.key, std::string(as_string(*record.value))};
-  }
+  const service::AlteredTopics& altered() const override { return altered_; }
+  const service::OffsetsById& ends() const override { return ends_; }
+  Status catch_up() override { return present_.catch_up(client_); }
 
-  bool uses(std::string_view checkpoint, Altered how) const {
-    return std::ranges::any_of(
-        altered_, [&](const auto& topic) { return topic.second == how && uses_topic(checkpoint, topic.first); });
-  }
-
-  Status leave_out(const OwnEntry& entry, const char* why, NoteLevel level = NoteLevel::differs) {
-    notes_.push_back({level, entry.kind, entry.key, why});
+  Status read_parts(const std::function<Status(service::SavedEntries)>& take) override {
+    for (size_t piece = 1; piece < pieces_.count; ++piece) {
+      TRY_ASSIGN(service::SavedEntries parts, entries_of(pieces_, piece));
+      TRY(check_entry_kinds(parts, present_.states()));
+      TRY(take(std::move(parts)));
+    }
     return {};
   }
 
-  /// The original may have committed a transaction that the restore aborts, so the fork lies before that.
-  Result<std::string> forked_checkpoint(const OwnEntry& job) const {
-    const std::string checkpoint = job.field("checkpoint"), stable = job.field("stable");
-    StateReader in(as_bytes(stable));
-    processor::Fork fork{fmt::format("{:012x}", system_random_seed() >> 16), processor::load_offsets(in)};
-    for (const auto& [partition, end] : used_by(checkpoint, ends_)) {
-      Offset& fork_end = fork.ends.try_emplace(partition, end).first->second;
-      fork_end = std::min(fork_end, end);
-    }
-    return processor::with_fork(checkpoint, std::move(fork));
+  void leave_out(const std::string& kind, const std::string& name, const char* why, bool is_missing) override {
+    notes_.push_back({is_missing ? NoteLevel::missing : NoteLevel::differs, kind, name, why});
   }
 
-  /// A job without a checkpoint begins anew, so it must not number its rows under the original's id.
-  static std::string new_job_id(const host::JobDefinition& job, const host::JobTable::Job* known) {
-    const bool is_restored = known && known->definition.created_ms == job.created_ms &&
-                             known->definition.sql == job.sql;
-    return is_restored ? known->definition.id
-                       : Uuid::from_random(system_random_seed(), system_random_seed()).to_string();
-  }
-
-  Status add_job(const OwnEntry& entry) {
-    TRY_ASSIGN(auto job, host::JobDefinition::parse(entry.value));
-    const host::JobTable::Job* known = present_.jobs().find(entry.key);
-    const std::string checkpoint = entry.field("checkpoint");
-    if (checkpoint.empty()) job.id = new_job_id(job, known);
-    job.skip_lost_drafts = false;  // nobody has given up the rows that the restore may lack
-    if (known && known->definition.id != job.id) return leave_out(entry, kNameTaken, NoteLevel::missing);
-    if (known && present_.jobs().placement(known->definition) != kBeingRestored) return {};
-    if (uses(checkpoint, Altered::by_choice)) return leave_out(entry, kAheadOfTopics);
-    if (uses(checkpoint, Altered::new_id)) return leave_out(entry, kTopicHasNewId, NoteLevel::missing);
-    waiting_[entry.key] = job.id;
-    with_parts_.insert(job.id);
-    std::vector<client::OutRecord> records{placed(job.id, kBeingRestored),
-                                           {"job/" + entry.key, job.to_json(kLevel0_3)}};
-    if (entry.fields.contains("handover") && present_.jobs().handover(job.id).attempt.empty())
-      records.push_back({"handover/" + job.id, entry.field("handover")});
-    if (entry.fields.contains("status")) {
-      TRY_ASSIGN(auto status, host::JobStatus::parse(entry.field("status")));
-      status.id = job.id;
-      records.push_back({"status/" + entry.key, status.to_json()});
-    }
-    if (!checkpoint.empty()) {
-      // The old id may be taken here. That there was an earlier writer tells outside systems to expect repeated rows.
-      TRY_ASSIGN(const ProducerId writer, client_.retry([this] { return new_producer_id(); }));
-      records.push_back({"writer/" + job.id, std::to_string(writer) + "/0"});
-      TRY_ASSIGN(std::string forked, forked_checkpoint(entry));
-      records.push_back({"checkpoint/" + job.id, std::move(forked)});
-    }
-    return write(kJobsTopic, std::move(records));
-  }
-
-  Status add_savepoint(const OwnEntry& entry) {
-    TRY_ASSIGN(const auto savepoint, host::JobSavepoint::parse(entry.value));
-    const auto& known = present_.jobs().savepoints();
-    if (known.contains(entry.key) && known.at(entry.key).checkpoint != savepoint.checkpoint)
-      return leave_out(entry, kNameTaken);
-    if (uses(savepoint.checkpoint, Altered::by_choice)) return leave_out(entry, kAheadOfTopics);
-    if (uses(savepoint.checkpoint, Altered::new_id)) return leave_out(entry, kTopicHasNewId, NoteLevel::missing);
-    with_parts_.insert(savepoint.job_id);
-    return known.contains(entry.key) ? Status() : write(kJobsTopic, {{"savepoint/" + entry.key, entry.value}});
-  }
-
-  Status add_record(const OwnEntry& entry) {
-    if (const OwnEntry* known = present_.find(entry.kind, entry.key))
-      return known->value == entry.value ? Status() : leave_out(entry, kNameTaken);
-    // The mark of a crash must not switch off what the cluster has under the same name.
-    const std::string marked = entry.key.substr(entry.key.find('/') + 1), file = marked.substr(0, marked.find('/'));
-    if (entry.key.starts_with("failed/") &&
-        (present_.find(entry.kind, "rules/" + file) || present_.find(entry.kind, file)))
-      return {};
-    if (entry.key.starts_with("disabled/") && present_.find(entry.kind, "notifications")) return {};
-    return write(entry.kind, {{entry.key, entry.value, 0, {entry.fields.begin(), entry.fields.end()}}});
-  }
-
-  Result<ProducerId> new_producer_id() {
-    using Init = wire::InitProducerIdRequest;
-    TRY_ASSIGN(const auto given,
-               (client_.call_any<Init, wire::InitProducerIdResponse>({.transactional_id = std::nullopt}, 4)));
-    TRY(client::answered(given.error_code, "producer id"));
-    return given.producer_id;
+  Result<ProducerId> new_producer_id() override {
+    return client_.retry([this]() -> Result<ProducerId> {
+      using Init = wire::InitProducerIdRequest;
+      TRY_ASSIGN(const auto given,
+                 (client_.call_any<Init, wire::InitProducerIdResponse>({.transactional_id = std::nullopt}, 4)));
+      TRY(client::answered(given.error_code, "producer id"));
+      return given.producer_id;
+    });
   }
 
   /// The controller adds replicas if further nodes come.
@@ -262,31 +172,34 @@ class OwnLogsRestore {
     return Error(ErrorCode::leader_not_available, "restore", name);  // until the metadata has it
   }
 
-  /// As one batch. Leaders ignore some records unless they have a header.
-  Status write(const std::string& topic, std::vector<client::OutRecord> records) {
+  Status write(const std::string& topic, const std::vector<service::StateRecord>& records) override {
+    CHECK(is_own_topic(topic), "a service restores only state logs", topic);
     TRY(client_.retry([&] { return ensure_topic(topic); }));
-    for (client::OutRecord& record : records) {
-      record.timestamp = wall_clock_ms();
-      record.headers.emplace_back("restored", "");
+    std::vector<client::OutRecord> batch;
+    for (const auto& [key, value, headers] : records) {
+      batch.push_back({key, std::nullopt, wall_clock_ms(), {headers.begin(), headers.end()}});
+      if (value) batch.back().value = as_string(*value);
+      batch.back().headers.emplace_back("restored", "");  // leaders ignore some records unless they have a header
     }
-    TRY(producer_.send({topic, 0}, records));
+    TRY(producer_.send({topic, 0}, batch));
     return {};
   }
 
   client::Client& client_;
-  const AlteredTopics& altered_;
+  OwnLogs present_;
+  const OwnPieces& pieces_;
+  const service::AlteredTopics& altered_;
   copy::Notes& notes_;
   client::Producer producer_{client_, {}};
-  OwnLogs present_;
-  processor::OffsetsById ends_;                 // The restored partitions end here.
-  std::set<std::string> with_parts_;            // job ids
-  std::map<std::string, std::string> waiting_;  // the ids of the jobs that are yet to start, by name
+  service::OffsetsById ends_;
 };
 
 }  // namespace
 
-Status foresee_own_restore(client::Client& client, const OwnPieces& pieces, bool is_origin, copy::Notes& notes) {
-  TRY_ASSIGN(const OwnEntries entries, entries_of(pieces, 0));
+Status foresee_own_restore(client::Client& client, service::MakeSavedStates services, const OwnPieces& pieces,
+                           bool is_origin, copy::Notes& notes) {
+  TRY_ASSIGN(const service::SavedEntries entries, entries_of(pieces, 0));
+  TRY(check_entry_kinds(entries, services()));
   TRY(credentials_to_add(client, entries, is_origin, notes));
   TRY_ASSIGN(const auto present, read_broker_defaults(client));
   TRY(settings_to_add(client, entries, present, notes));
@@ -295,7 +208,7 @@ Status foresee_own_restore(client::Client& client, const OwnPieces& pieces, bool
 
 Status begin_own_restore(client::Client& client, const OwnPieces& pieces, copy::Notes& notes) {
   constexpr manage::Resource kBrokers = manage::Resource::broker;
-  TRY_ASSIGN(const OwnEntries entries, entries_of(pieces, 0));
+  TRY_ASSIGN(const service::SavedEntries entries, entries_of(pieces, 0));
   TRY_ASSIGN(const auto present, read_broker_defaults(client));
   TRY_ASSIGN(const manage::SettingsEdit edit, settings_to_add(client, entries, present, notes));
   if (edit.set.empty()) return {};
@@ -303,12 +216,12 @@ Status begin_own_restore(client::Client& client, const OwnPieces& pieces, copy::
       [&] { return manage::alter_settings(client, kBrokers, "", edit, manage::diff_settings(present, edit)); });
 }
 
-Status restore_own_state(client::Client& client, const OwnPieces& pieces, const OwnRestoreFacts& facts,
-                         copy::Notes& notes) {
-  TRY_ASSIGN(const OwnEntries entries, entries_of(pieces, 0));
+Status restore_own_state(client::Client& client, service::MakeSavedStates services, const OwnPieces& pieces,
+                         const OwnRestoreFacts& facts, copy::Notes& notes) {
+  TRY_ASSIGN(const service::SavedEntries entries, entries_of(pieces, 0));
   TRY_ASSIGN(const auto credentials, credentials_to_add(client, entries, facts.is_origin, notes));
   for (const Credential& credential : credentials) TRY(add_credential(client, credential));
-  return OwnLogsRestore(client, facts, notes).run(entries, pieces);
+  return OwnLogsRestore(client, services(), pieces, facts, notes).run(entries);
 }
 
 }  // namespace weir::backup

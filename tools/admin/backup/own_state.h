@@ -1,14 +1,14 @@
 #pragma once
 #include <functional>
-#include <map>
 #include <string>
 #include <string_view>
 
+#include "base/service/saved_state.h"
 #include "tools/admin/backup/manifest.h"
 #include "tools/admin/copy/catalog.h"
 
-/// What only Weir has: users' keys, the cluster's dynamic settings, jobs, savepoints, rules, receivers, silences,
-/// panels and paused targets. A backup holds it as a list of pieces (format.md).
+/// What only Weir has: users' keys, the cluster's dynamic settings, and the state of its services. A backup holds it as
+/// a list of pieces (format.md).
 namespace weir::backup {
 
 /// As take_point() has read it.
@@ -23,25 +23,22 @@ struct OwnPieces {
   std::function<Result<std::string>(size_t index)> get{};
 };
 
-/// The topics that are not as the checkpoints know them, by their ids in the backup.
-enum class Altered : uint8_t { by_choice, new_id };
-using AlteredTopics = std::map<Uuid, Altered>;
-
 /// How the cluster stands to the backup.
 struct OwnRestoreFacts {
-  const AlteredTopics& altered;
+  const service::AlteredTopics& altered;
   bool is_origin = false;    // it has made the backup, so a user whom it lacks was removed
   const Manifest& manifest;  // with the partitions that are restored
 };
 
 /// Changes nothing. Checks the first piece and the user's rights, and notes the settings and users that are left out.
-Status foresee_own_restore(client::Client& client, const OwnPieces& pieces, bool is_origin, copy::Notes& notes);
+Status foresee_own_restore(client::Client& client, service::MakeSavedStates services, const OwnPieces& pieces,
+                           bool is_origin, copy::Notes& notes);
 /// The first change of a whole restore: adds the cluster's settings.
 Status begin_own_restore(client::Client& client, const OwnPieces& pieces, copy::Notes& notes);
 /// Follows the ACLs, the schemas and the release of the topics. What the cluster has under the same
 /// name stays, with a note. Jobs and savepoints that use a topic of `altered` are left out, with a note. Both calls can
 /// be repeated.
-Status restore_own_state(client::Client& client, const OwnPieces& pieces, const OwnRestoreFacts& facts,
-                         copy::Notes& notes);
+Status restore_own_state(client::Client& client, service::MakeSavedStates services, const OwnPieces& pieces,
+                         const OwnRestoreFacts& facts, copy::Notes& notes);
 
 }  // namespace weir::backup

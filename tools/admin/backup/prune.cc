@@ -47,7 +47,7 @@ Status add_own_names(Repository& repository, PruneFacts::Backup& backup) {
   const auto piece = repository.get(manifest.own_state[0]);
   const auto entries = piece ? parse_own_piece(*piece) : piece.error();
   if (!entries) return is_damage(entries.code()) ? Status() : entries.error();
-  for (const OwnEntry& entry : *entries)
+  for (const service::SavedEntry& entry : *entries)
     if (entry.kind == "job" || entry.kind == "user" || entry.key.starts_with("rules/"))
       backup.names.insert(entry.kind + "/" + entry.key);
   return {};

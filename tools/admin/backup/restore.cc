@@ -10,16 +10,16 @@ namespace weir::backup {
 namespace {
 
 /// Changes nothing. The records are read only if nothing else is in the way, because that may take hours.
-Result<RestorePlan> gather_and_plan(client::Client& client, Repository& repository, const RestoreOptions& options,
-                                    RestoreFacts& facts) {
-  TRY_ASSIGN(facts, gather_restore(client, repository, options));
+Result<RestorePlan> gather_and_plan(client::Client& client, Repository& repository, service::MakeSavedStates services,
+                                    const RestoreOptions& options, RestoreFacts& facts) {
+  TRY_ASSIGN(facts, gather_restore(client, repository, services, options));
   RestorePlan first = plan_restore(facts, options);
   if (!first.review.allows() && !options.dry_run) return first;
   TRY_ASSIGN(facts.contents, gather_contents(repository, first, options));
   if (options.is_whole()) {
     copy::Notes notes;
-    TRY(foresee_own_restore(client, own_pieces_of(repository, first.manifest, *facts.contents), first.is_origin,
-                            notes));
+    TRY(foresee_own_restore(client, services, own_pieces_of(repository, first.manifest, *facts.contents),
+                            first.is_origin, notes));
     for (std::string& line : lines_of_notes(notes)) facts.warnings.push_back(std::move(line));
   }
   return plan_restore(facts, options);
@@ -39,16 +39,17 @@ Error restore_refusal(const copy::Review& review) {
 
 }  // namespace
 
-Result<Restored> restore_backup(client::Client& client, Repository& repository, const RestoreOptions& options) {
+Result<Restored> restore_backup(client::Client& client, Repository& repository, service::MakeSavedStates services,
+                                const RestoreOptions& options) {
   TRY(repository.scan_existing());
   if (options.number) TRY(repository.check_number(*options.number));
   RestoreFacts facts;
-  const auto plan = gather_and_plan(client, repository, options, facts);
+  const auto plan = gather_and_plan(client, repository, services, options, facts);
   if (!plan) return restore_failure(plan.error(), "Nothing was changed.");
   if (!plan->review.allows() && !options.dry_run) return restore_refusal(plan->review);
   for (const std::string& warning : plan->review.warnings) repository.watcher().warn(warning);
   if (!options.dry_run) {
-    const auto missing = carry_out_restore(client, repository, *plan, *facts.contents, options);
+    const auto missing = carry_out_restore(client, repository, services, *plan, *facts.contents, options);
     if (!missing)
       return restore_failure(missing.error(),
                              "The restore is not complete. Once the cause is mended, the same command continues it.");

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/service/saved_state.h"
 #include "tools/admin/backup/repository.h"
 #include "tools/admin/backup/salvage.h"
 #include "tools/admin/copy/review.h"
@@ -58,6 +59,7 @@ struct Restored {
 };
 /// Gathers, plans, and acts unless there is an objection. That is an error, except in a dry run, whose review has it.
 /// After an error, the same call continues.
-Result<Restored> restore_backup(client::Client& client, Repository& repository, const RestoreOptions& options);
+Result<Restored> restore_backup(client::Client& client, Repository& repository, service::MakeSavedStates services,
+                                const RestoreOptions& options);
 
 }  // namespace weir::backup

@@ -29,7 +29,7 @@ class RestoreAct {
         mark_(plan.mark),
         altered_(plan.altered) {}
 
-  Result<int64_t> run() {
+  Result<int64_t> run(service::MakeSavedStates services) {
     CHECK(plan_.review.allows() && !options_.dry_run, "a restore acts only on a plan without objections");
     CHECK(options_.salvage || contents_.damage.empty(), "known damage needs --salvage");
     const OwnPieces pieces = own_pieces_of(repository_, plan_.manifest, contents_);
@@ -44,7 +44,7 @@ class RestoreAct {
     if (options_.is_whole()) {
       TRY(repository_.advance("Restoring users, jobs and rules", 0, 0, 0));
       const Manifest shared = history_shared_with_original();
-      TRY(report(restore_own_state(client_, pieces, {altered_, plan_.is_origin, shared}, notes_)));
+      TRY(report(restore_own_state(client_, services, pieces, {altered_, plan_.is_origin, shared}, notes_)));
     }
     return missing_;
   }
@@ -116,7 +116,7 @@ class RestoreAct {
     for (size_t i = 0; i < topics.size(); ++i) {
       const copy::NewCopy& topic = topics[i];
       if (!ids[i]) return ids[i].error();
-      if (!topic.id.is_zero() && *ids[i] != topic.id) altered_.emplace(topic.id, Altered::new_id);
+      if (!topic.id.is_zero() && *ids[i] != topic.id) altered_.emplace(topic.id, service::Altered::new_id);
       if (plan_.reached.contains({topic.name, 0}) && !same_lineage(*ids[i], topic.id))
         return manage::failed(fmt::format(
             "with nodes of this release, jobs would read {} from its beginning. Drop these jobs, or upgrade the "
@@ -202,16 +202,17 @@ class RestoreAct {
   const BackupContents& contents_;
   const RestoreOptions& options_;
   std::string mark_;
-  AlteredTopics altered_;
+  service::AlteredTopics altered_;
   copy::Notes notes_;  // The current step has made these.
   int64_t missing_ = 0;
 };
 
 }  // namespace
 
-Result<int64_t> carry_out_restore(client::Client& client, Repository& repository, const RestorePlan& plan,
-                                  const BackupContents& contents, const RestoreOptions& options) {
-  return RestoreAct(client, repository, plan, contents, options).run();
+Result<int64_t> carry_out_restore(client::Client& client, Repository& repository, service::MakeSavedStates services,
+                                  const RestorePlan& plan, const BackupContents& contents,
+                                  const RestoreOptions& options) {
+  return RestoreAct(client, repository, plan, contents, options).run(services);
 }
 
 Status finish_restore(client::Client& client, Repository& repository, int64_t missing, const RestoreOptions& options) {

@@ -5,24 +5,12 @@
 #include <string>
 #include <vector>
 
+#include "base/service/saved_state.h"
 #include "tools/admin/backup/restore_packs.h"
 #include "tools/admin/backup/until.h"
 #include "tools/admin/copy/copies.h"
 
 namespace weir::backup {
-
-/// A job of the cluster that is being filled.
-struct PresentJob {
-  std::string name{}, id{}, sql{};
-  std::string checkpoint{};  // empty if it has none, or will never read again
-  /// By its status: the offsets that it may have reached.
-  PartitionOffsets reached{};
-};
-
-/// A job or a savepoint of the backup.
-struct SavedJob {
-  std::string kind{}, name{}, id{}, checkpoint{};
-};
 
 /// The maximum timestamps of an extent's first batch, and of all its batches.
 struct ExtentTimes {
@@ -46,7 +34,7 @@ struct RestoreFacts {
   // The backup.
   Manifest manifest{};
   copy::Catalog catalog{};
-  std::vector<SavedJob> saved_jobs{};  // only for a whole restore
+  std::vector<service::JobFacts> saved_jobs{};  // only for a whole restore
   /// The highest numbers that the old cluster is known to have given out. Later backups count, too.
   copy::SourceNumbers highest{};
   schema::SchemaId highest_schema_id = 0;
@@ -61,7 +49,7 @@ struct RestoreFacts {
   copy::Access access{};
   copy::Schemas schemas{};
   copy::Groups groups{};
-  std::vector<PresentJob> jobs{};
+  std::vector<service::JobFacts> jobs{};
   bool hides_jobs = false;  // from this user
 
   /// Unset for a first plan, which says what is to be read.

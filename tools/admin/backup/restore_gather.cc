@@ -63,24 +63,11 @@ Status gather_identity(client::Client& client, RestoreFacts& facts) {
 }
 
 /// Empty if the first piece is damaged, which gather_contents() reports.
-Result<OwnEntries> first_own_entries(Repository& repository, const Manifest& manifest) {
-  if (manifest.own_state.empty()) return OwnEntries();
+Result<service::SavedEntries> first_own_entries(Repository& repository, const Manifest& manifest) {
+  if (manifest.own_state.empty()) return service::SavedEntries();
   const auto piece = repository.get(manifest.own_state[0]);
-  if (is_damage(piece.code())) return OwnEntries();
+  if (is_damage(piece.code())) return service::SavedEntries();
   return piece ? parse_own_piece(*piece) : piece.error();
-}
-
-Status take_saved_jobs(const OwnEntries& entries, RestoreFacts& facts) {
-  for (const OwnEntry& entry : entries) {
-    if (entry.kind == "job") {
-      TRY_ASSIGN(const auto job, processor::host::JobDefinition::parse(entry.value));
-      facts.saved_jobs.push_back({entry.kind, entry.key, job.id, entry.field("checkpoint")});
-    } else if (entry.kind == "savepoint") {
-      TRY_ASSIGN(const auto savepoint, processor::host::JobSavepoint::parse(entry.value));
-      facts.saved_jobs.push_back({entry.kind, entry.key, savepoint.job_id, savepoint.checkpoint});
-    }
-  }
-  return {};
 }
 
 Status gather_topic_settings(client::Client& client, const RestoreOptions& options, RestoreFacts& facts) {
@@ -97,45 +84,33 @@ Status gather_topic_settings(client::Client& client, const RestoreOptions& optio
 }
 
 /// With the defaults that a whole restore gives to a cluster without topics.
-Status gather_destination(client::Client& client, const OwnEntries& entries, RestoreFacts& facts) {
+Status gather_destination(client::Client& client, const service::SavedEntries& entries, RestoreFacts& facts) {
   TRY_ASSIGN(facts.destination, copy::read_destination(client));
   if (entries.empty() || !facts.topics.empty()) return {};
   TRY_ASSIGN(manage::SettingValues settings, copy::read_node_settings(client));
-  for (const OwnEntry& entry : entries)
+  for (const service::SavedEntry& entry : entries)
     if (entry.kind == "setting" && entry.key.starts_with("log.")) settings[entry.key] = entry.value;
   facts.destination.defaults = copy::destination_with(settings).defaults;
   return {};
 }
 
-/// Whether the status of a job may be from before the deletion of a topic, and so behind what the job has read.
-bool has_yet_to_miss_topic(const processor::host::JobStatus& status, const RestoreFacts& facts) {
-  return status.state == "running" && !status.wait && std::ranges::any_of(status.inputs, [&](const auto& input) {
-           return facts.catalog.topics.contains(input.topic) && !facts.topics.contains(input.topic);
-         });
-}
-
-Status gather_jobs(client::Client& client, RestoreFacts& facts) {
+Status gather_jobs(client::Client& client, OwnLogs& logs, RestoreFacts& facts) {
   TRY_ASSIGN(const bool are_hidden, hides_any_topic(client, {kJobsTopic, kJobStateTopic}));
-  OwnLogs logs;
-  const auto is_behind = [&](const auto& job) { return has_yet_to_miss_topic(logs.jobs().status(job.first), facts); };
+  // A status from before the deletion of a topic may be behind what the job has read.
+  const auto is_behind = [&](const service::JobFacts& job) {
+    return std::ranges::any_of(job.reading, [&](const std::string& topic) {
+      return facts.catalog.topics.contains(topic) && !facts.topics.contains(topic);
+    });
+  };
   client::Patience patience(std::max(kStatusPatienceMs, client.options().time_for(0)), 200, client.options().stop);
   do {
+    facts.jobs.clear();
     const Status read = logs.catch_up(client);
     facts.hides_jobs = are_hidden || auth::is_denial(read.code());
     if (facts.hides_jobs) return {};
     if (!read) return read.error();
-  } while (std::ranges::any_of(logs.jobs().jobs(), is_behind) && patience.pause());
-  for (const auto& [name, job] : logs.jobs().jobs()) {
-    const processor::host::JobStatus status = logs.jobs().shown_status(job.definition);
-    PresentJob& present = facts.jobs.emplace_back(PresentJob{name, job.definition.id, job.definition.sql});
-    if (job.definition.has_ended(status) && status.state != "failed") continue;
-    present.checkpoint = logs.checkpoint(job.definition);
-    if (status.id != job.definition.id) continue;
-    for (const auto& input : status.inputs) {
-      Offset& reached = present.reached[{input.topic, input.partition}];
-      reached = std::max(reached, input.position.value_or(0) + input.lag.value_or(0));
-    }
-  }
+    for (const auto& state : logs.states()) state->add_present_jobs(facts.jobs);
+  } while (std::ranges::any_of(facts.jobs, is_behind) && patience.pause());
   return {};
 }
 
@@ -160,7 +135,8 @@ bool needs_records(Repository& repository, const RestorePlan& plan, const Restor
 
 }  // namespace
 
-Result<RestoreFacts> gather_restore(client::Client& client, Repository& repository, const RestoreOptions& options) {
+Result<RestoreFacts> gather_restore(client::Client& client, Repository& repository, service::MakeSavedStates services,
+                                    const RestoreOptions& options) {
   RestoreFacts facts{.now_ms = wall_clock_ms()};
   TRY_ASSIGN(facts.topics, copy::list_topics(client));
   TRY_ASSIGN(facts.manifest, choose_backup(repository, options, facts.topics, facts.warnings));
@@ -171,9 +147,11 @@ Result<RestoreFacts> gather_restore(client::Client& client, Repository& reposito
     if (const auto newest = repository.manifest(repository.numbers().back())) stay_above(*newest, facts);
   }
   facts.highest_schema_id = above_earlier_restores(facts.highest_schema_id, facts.now_ms - facts.manifest.time_ms);
-  TRY_ASSIGN(const OwnEntries entries,
-             options.is_whole() ? first_own_entries(repository, facts.manifest) : OwnEntries());
-  TRY(take_saved_jobs(entries, facts));
+  TRY_ASSIGN(const service::SavedEntries entries,
+             options.is_whole() ? first_own_entries(repository, facts.manifest) : service::SavedEntries());
+  OwnLogs logs(services());
+  for (const service::SavedEntry& entry : entries)
+    for (const auto& state : logs.states()) TRY(state->add_saved_job(entry, facts.saved_jobs));
 
   copy::Notes unused;  // the plan finds out what it lacks
   TRY(gather_identity(client, facts));
@@ -183,7 +161,7 @@ Result<RestoreFacts> gather_restore(client::Client& client, Repository& reposito
   TRY_ASSIGN(facts.schemas,
              copy::read_schemas(schema::RegistryClient(client::registry_transport(client.options())), unused));
   TRY_ASSIGN(facts.groups, copy::read_groups(client, {}, unused));
-  TRY(gather_jobs(client, facts));
+  TRY(gather_jobs(client, logs, facts));
   return facts;
 }
 

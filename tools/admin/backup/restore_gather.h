@@ -5,7 +5,8 @@
 namespace weir::backup {
 
 /// All but the contents.
-Result<RestoreFacts> gather_restore(client::Client& client, Repository& repository, const RestoreOptions& options);
+Result<RestoreFacts> gather_restore(client::Client& client, Repository& repository, service::MakeSavedStates services,
+                                    const RestoreOptions& options);
 /// Reads and checks the objects that a first plan has chosen. With --single-pass, and when a restore is continued, the
 /// records are read only if the plan depends on them.
 Result<BackupContents> gather_contents(Repository& repository, const RestorePlan& plan, const RestoreOptions& options);

@@ -1,47 +1,24 @@
-// The part of a restore's plan that is about jobs. A checkpoint has the ids of its job's topics in plain, and those of
-// a list or pattern after their names (processor/state/format.md).
-#include <re2/re2.h>
-
+// The part of a restore's plan that is about jobs.
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "base/util/topic_lineage.h"
-#include "tools/admin/backup/own_logs.h"
 #include "tools/admin/backup/restore_plan.h"
 #include "tools/admin/manage/quantities.h"
 
 namespace weir::backup {
 namespace {
 
-enum class TopicUse : uint8_t { none, by_itself, among_several };
-
-TopicUse use_of_lineage(std::string_view checkpoint, const std::string& name, const Uuid& id) {
-  const size_t own_bytes = id.bytes.size() - lineage_bytes(id).size();
-  TopicUse use = TopicUse::none;
-  for (size_t at = own_bytes; (at = checkpoint.find(lineage_bytes(id), at)) != std::string_view::npos; ++at) {
-    if (checkpoint.substr(0, at - own_bytes).ends_with(name)) return TopicUse::among_several;
-    use = TopicUse::by_itself;
-  }
-  return use;
-}
-
-bool has_pattern_for(std::string_view sql, const std::string& topic) {
-  static const RE2 option(R"('topic-pattern'\s*=\s*'([^']*)')");
-  re2::StringPiece rest(sql.data(), sql.size());
-  for (std::string pattern; RE2::FindAndConsume(&rest, option, &pattern);)
-    if (RE2::FullMatch(topic, RE2(pattern, RE2::Quiet))) return true;
-  return false;
-}
+using TopicUse = service::JobFacts::Use;
 
 /// A job continues at its offsets if it reads the topic by itself, and has not read another of that name since.
-void plan_present_job(const PresentJob& job, const RestoreOptions& options, RestorePlan& plan) {
+void plan_present_job(const service::JobFacts& job, const RestoreOptions& options, RestorePlan& plan) {
   std::vector<std::string> repeated;
   int64_t ahead = 0;
   for (const auto& [name, topic] : plan.catalog.topics) {
     const auto rename = std::ranges::find(options.renames, name, &Renames::value_type::second);
     const Uuid& id = plan.manifest.partitions.at({name, 0}).topic_id;
-    const TopicUse use = use_of_lineage(job.checkpoint, rename == options.renames.end() ? name : rename->first, id);
+    const TopicUse use = job.use_of(rename == options.renames.end() ? name : rename->first, id);
     const bool has_read_name = job.reached.contains({name, 0});
     if (!topic.id.is_zero() && use == TopicUse::by_itself && has_read_name) {
       for (PartitionId p = 0; p < topic.partitions && job.reached.contains({name, p}); ++p) {
@@ -60,7 +37,7 @@ void plan_present_job(const PresentJob& job, const RestoreOptions& options, Rest
           copy::accept_option(kMissingRecords));
     }
     // Under a new name, only a job that has read the original would repeat records.
-    const bool repeats = topic.id.is_zero() ? use != TopicUse::none && (has_read_name || has_pattern_for(job.sql, name))
+    const bool repeats = topic.id.is_zero() ? use != TopicUse::none && (has_read_name || job.has_pattern_for(name))
                                             : has_read_name || use == TopicUse::among_several;
     if (repeats && !plan.begun.contains(name)) repeated.push_back(name);
   }
@@ -81,14 +58,14 @@ void plan_saved_jobs(const RestoreFacts& facts, const RestoreOptions& options, R
   std::set<Uuid> restored;
   for (const auto& [tp, saved] : plan.manifest.partitions) restored.insert(saved.topic_id);
   std::vector<std::string> changed, skipped, taken;
-  for (const SavedJob& job : facts.saved_jobs) {
-    const auto here = std::ranges::find(facts.jobs, job.name, &PresentJob::name);
+  for (const service::JobFacts& job : facts.saved_jobs) {
+    const auto here = std::ranges::find(facts.jobs, job.name, &service::JobFacts::name);
     const bool exists = job.kind == "job" && here != facts.jobs.end();
     // A job without a checkpoint gets a new id when it is restored.
-    if (exists && (here->id == job.id || (plan.finishing && job.checkpoint.empty()))) continue;
+    if (exists && (here->id == job.id || (plan.finishing && !job.has_checkpoint))) continue;
     std::vector<std::string>* list = exists ? &taken : nullptr;
     for (const auto& [id, how] : plan.altered) {
-      if (exists || how != Altered::by_choice || !uses_topic(job.checkpoint, id)) continue;
+      if (exists || how != service::Altered::by_choice || job.use_of("", id) == TopicUse::none) continue;
       const bool is_changed = restored.contains(id) && (options.until || !options.renames.empty());
       if (list != &changed) list = is_changed ? &changed : &skipped;
     }
@@ -117,8 +94,8 @@ void plan_restored_jobs(const RestoreFacts& facts, const RestoreOptions& options
   if (facts.hides_jobs)
     plan.review.warnings.emplace_back(
         "you may not read the cluster's jobs. A job that reads these topics may repeat records, or skip new ones");
-  for (const PresentJob& job : facts.jobs)
-    if (!plan.finishing && !job.checkpoint.empty()) plan_present_job(job, options, plan);
+  for (const service::JobFacts& job : facts.jobs)
+    if (!plan.finishing && job.has_checkpoint) plan_present_job(job, options, plan);
   plan_saved_jobs(facts, options, plan);
 }
 

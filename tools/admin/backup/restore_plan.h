@@ -33,7 +33,7 @@ struct RestorePlan {
   bool lacks_rights = false;  // some cannot be applied yet
   copy::SourceNumbers highest{};
   std::optional<schema::SchemaId> highest_schema_id{};  // unset: the registry knows which ids it has given out
-  AlteredTopics altered{};
+  service::AlteredTopics altered{};
   /// How far the jobs that continue have read. No new record gets a lower offset.
   PartitionOffsets reached{};
   /// The kinds and names of the jobs and savepoints that the review says are left out.

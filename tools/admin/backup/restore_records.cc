@@ -44,7 +44,7 @@ void apply_until(const Until& until, const RestoreOptions& options, RestorePlan&
   for (auto& entry : plan.manifest.partitions) {
     const TopicPartition& tp = entry.first;
     SavedPartition& saved = entry.second;
-    if (until.alters(tp)) plan.altered[saved.topic_id] = Altered::by_choice;
+    if (until.alters(tp)) plan.altered[saved.topic_id] = service::Altered::by_choice;
     const Offset first = saved.extents.empty() ? saved.end : std::max(saved.start, saved.extents.front().base);
     const Offset whole_end = std::exchange(saved.end, std::max(saved.start, until.end(tp, saved.end)));
     std::erase_if(saved.extents, [&](const Extent& extent) { return extent.base >= saved.end; });

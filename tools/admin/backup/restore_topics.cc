@@ -57,7 +57,7 @@ class RestoredTopics {
       plan_.catalog.topics[name] = topic;
       if (name == old_name) continue;
       plan_.catalog.topics[name].id = {};
-      plan_.altered[topic.id] = Altered::by_choice;
+      plan_.altered[topic.id] = service::Altered::by_choice;
     }
   }
 
@@ -104,8 +104,9 @@ class RestoredTopics {
       keeps_an_original_ |= is_taken && here->second.id == topic.id;
       const bool left_out = exists ? is_taken : plan_.finishing;
       if (!topic.id.is_zero() && (left_out || (exists && here->second.id != topic.id)))
-        plan_.altered[topic.id] = left_out || (options_.skip_existing && here->second.mark.empty()) ? Altered::by_choice
-                                                                                                    : Altered::new_id;
+        plan_.altered[topic.id] = left_out || (options_.skip_existing && here->second.mark.empty())
+                                      ? service::Altered::by_choice
+                                      : service::Altered::new_id;
       return left_out;
     });
   }

@@ -6,6 +6,7 @@
 
 #include "base/util/topic_lineage.h"
 #include "base/wire/record_batch.h"
+#include "processor/host/jobs/saved_jobs.h"
 #include "tests/tools/admin/backup/memory_store.h"
 #include "tools/admin/backup/restore_choice.h"
 
@@ -57,6 +58,11 @@ struct PlannedRestore : testing::Test {
   }
   static std::string checkpoint_with(const Uuid& id, const std::string& before = "\4\1") {
     return before + std::string(as_string(id.bytes));
+  }
+  static service::JobFacts job_with(const std::string& checkpoint) {
+    service::JobFacts job{"job", "sums", "id"};
+    processor::host::add_topic_uses(job, "", checkpoint);
+    return job;
   }
   static auth::Acl reads(const char* user, const char* name, auth::Pattern pattern = auth::Pattern::literal,
                          auth::Effect effect = auth::Effect::allow) {
@@ -204,7 +210,7 @@ TEST_F(PlannedRestore, RefusesATimeBeforeAllRecordsOfWhatWasMeant) {
 }
 
 TEST_F(PlannedRestore, RefusesToLeaveOutJobsUnasked) {
-  facts.saved_jobs = {{"job", "sums", "id", checkpoint_with(orders_id)}};
+  facts.saved_jobs = {job_with(checkpoint_with(orders_id))};
   EXPECT_EQ(objections(), Options());
   options.renames = {{"orders", "new"}};
   EXPECT_EQ(objections(), Options{"--accept missing-jobs"});
@@ -217,22 +223,22 @@ TEST_F(PlannedRestore, RefusesToLeaveOutJobsUnasked) {
   facts.topics["orders"] = {};
   EXPECT_EQ(objections(), Options());
   EXPECT_TRUE(plan.left_out.contains({"job", "sums"}));
-  facts.jobs = {{"sums", "another id"}};
+  facts.jobs = {{"job", "sums", "another id"}};
   EXPECT_EQ(objections(), Options{"--accept missing-jobs"});
 }
 
 TEST_F(PlannedRestore, AJobContinuesOrIsObjectedTo) {
   choose("orders");
-  facts.jobs = {{"sums", "id", "", checkpoint_with(next_in_lineage(orders_id)), {{{"orders", 0}, 150}}}};
-  PresentJob& job = facts.jobs[0];
+  service::JobFacts& job = facts.jobs.emplace_back(job_with(checkpoint_with(next_in_lineage(orders_id))));
+  job.reached = {{{"orders", 0}, 150}};
   EXPECT_EQ(objections(), Options());
   EXPECT_EQ(plan.reached, job.reached);
-  job.checkpoint = checkpoint_with(Uuid::from_random(5, 6));  // a producer had created the topic again
+  // A producer had created the topic again.
+  processor::host::add_topic_uses(job, "", checkpoint_with(Uuid::from_random(5, 6)));
   EXPECT_EQ(objections(), Options{"--accept repeated-records"});
   job.reached.clear();
   EXPECT_EQ(objections(), Options()) << "it does not read the topic";
-  job.checkpoint = checkpoint_with(orders_id, "\6orders");
-  job.sql = "'topic-pattern' = 'orders.*'";
+  processor::host::add_topic_uses(job, "'topic-pattern' = 'orders.*'", checkpoint_with(orders_id, "\6orders"));
   EXPECT_EQ(objections(), Options{"--accept repeated-records"});
   options.renames = {{"orders", "orders-old"}};
   EXPECT_EQ(objections(), Options{"--accept repeated-records"});
