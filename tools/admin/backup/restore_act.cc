@@ -75,12 +75,14 @@ class RestoreAct {
   Status restore_rights() {
     TRY(repository_.advance("Restoring ACLs and quotas", 0, 0, 0));
     const Status applied = copy::apply_plan(client_, plan_.access, notes_);
+    has_applied_rights_ = applied.ok();
     if (notes_.empty() && !plan_.lacks_rights && plan_.begun.empty())
       mark_ += options_.is_whole() ? kAfterAllRights : kAfterOwnRights;
     return report(applied);
   }
 
   Status restore_schemas() {
+    CHECK(has_applied_rights_, "ACLs precede the schemas that they guard");
     const schema::RegistryClient registry(client::registry_transport(client_.options()));
     if (plan_.highest_schema_id)
       TRY(report(
@@ -106,11 +108,13 @@ class RestoreAct {
   }
 
   Status open_topics() {
+    CHECK(has_all_records_ || plan_.finishing, "a topic is opened only when it has all its records");
     if (options_.is_whole() && !plan_.finishing) TRY(begin({{.name = kFinishingTopic, .id = {}}}));
     return copy::release_copies(client_, mark_, plan_.topic_names(), plan_.highest);
   }
 
   Status begin(const std::vector<copy::NewCopy>& topics) {
+    CHECK(has_applied_rights_, "ACLs precede the topics that they guard");
     TRY(repository_.advance("Creating topics", 0, 0, 0));
     TRY_ASSIGN(const auto ids, copy::begin_copies(client_, mark_, topics));
     for (size_t i = 0; i < topics.size(); ++i) {
@@ -193,6 +197,7 @@ class RestoreAct {
       step.start = saved.start;
     }
     TRY(copy::write_copies(client_, mark_, std::move(steps)));
+    has_all_records_ = true;
     return {};
   }
 
@@ -205,6 +210,7 @@ class RestoreAct {
   service::AlteredTopics altered_;
   copy::Notes notes_;  // The current step has made these.
   int64_t missing_ = 0;
+  bool has_applied_rights_ = false, has_all_records_ = false;
 };
 
 }  // namespace

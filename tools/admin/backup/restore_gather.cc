@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/json_fields.h"
+#include "base/util/check.h"
 #include "base/util/clock.h"
 #include "base/util/own_topics.h"
 #include "tools/admin/backup/own_logs.h"
@@ -147,6 +148,8 @@ Result<RestoreFacts> gather_restore(client::Client& client, Repository& reposito
     if (const auto newest = repository.manifest(repository.numbers().back())) stay_above(*newest, facts);
   }
   facts.highest_schema_id = above_earlier_restores(facts.highest_schema_id, facts.now_ms - facts.manifest.time_ms);
+  CHECK(facts.highest.producer_id >= facts.manifest.next_producer_id, "no producer id is given out twice");
+  CHECK(facts.highest_schema_id >= copy::highest_schema_id(facts.catalog.schemas), "no schema id is given out twice");
   TRY_ASSIGN(const service::SavedEntries entries,
              options.is_whole() ? first_own_entries(repository, facts.manifest) : service::SavedEntries());
   OwnLogs logs(services());
@@ -166,6 +169,7 @@ Result<RestoreFacts> gather_restore(client::Client& client, Repository& reposito
 }
 
 Result<BackupContents> gather_contents(Repository& repository, const RestorePlan& plan, const RestoreOptions& options) {
+  CHECK(options.is_whole() || plan.manifest.own_state.empty(), "a restore of some topics adds no users or jobs");
   BackupContents contents;
   for (size_t i = 0; i < plan.manifest.own_state.size(); ++i) {
     const auto piece = repository.get(plan.manifest.own_state[i]);

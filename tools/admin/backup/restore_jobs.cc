@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/check.h"
 #include "tools/admin/backup/restore_plan.h"
 #include "tools/admin/manage/quantities.h"
 
@@ -55,6 +56,7 @@ void plan_present_job(const service::JobFacts& job, const RestoreOptions& option
 }
 
 void plan_saved_jobs(const RestoreFacts& facts, const RestoreOptions& options, RestorePlan& plan) {
+  CHECK(options.is_whole() || facts.saved_jobs.empty(), "a restore of some topics brings no jobs");
   std::set<Uuid> restored;
   for (const auto& [tp, saved] : plan.manifest.partitions) restored.insert(saved.topic_id);
   std::vector<std::string> changed, skipped, taken;

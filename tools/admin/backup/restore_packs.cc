@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <deque>
 
+#include "base/util/check.h"
+
 namespace weir::backup {
 namespace {
 
@@ -42,6 +44,7 @@ Status read_packs(Repository& repository, const Manifest& manifest, const char* 
         }
         wanted.damage = fault_of_object(manifest.packs[i].name(), batches.code());
       }
+      CHECK(!wanted.damage.ok(), "batches are dropped only from a pack that is reported as damaged");
       WholeBatches whole = whole_batches_of(pack, *extent, first);
       wanted.pieces.push_back(
           {*tp, *extent, as_bytes(salvaged.emplace_back(std::move(whole.batches))), std::move(whole.lost)});

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/util/check.h"
 #include "tools/admin/backup/restore_plan.h"
 #include "tools/admin/manage/quantities.h"
 
@@ -22,8 +23,12 @@ std::string gap_text(const Gap& gap) {
 
 void judge_damage(const BackupContents& contents, RestorePlan& plan) {
   constexpr size_t kGapsShown = 100;
-  if (contents.damage.empty()) return;
   const std::vector<Gap> gaps = contents.salvage.gaps();
+  if (contents.damage.empty()) {
+    CHECK(gaps.empty(), "records are lost only through damage that is reported");
+    CHECK(contents.lost_pieces.empty(), "state is lost only through damage that is reported");
+    return;
+  }
   std::string text = some_names(contents.damage) + ".";
   if (contents.lost_pieces.contains(0))
     text += " Users, the brokers' settings, jobs, savepoints, rules and panels are lost.";
@@ -48,6 +53,7 @@ void apply_until(const Until& until, const RestoreOptions& options, RestorePlan&
     const Offset first = saved.extents.empty() ? saved.end : std::max(saved.start, saved.extents.front().base);
     const Offset whole_end = std::exchange(saved.end, std::max(saved.start, until.end(tp, saved.end)));
     std::erase_if(saved.extents, [&](const Extent& extent) { return extent.base >= saved.end; });
+    CHECK(saved.end <= whole_end, "--until adds no offsets", tp.to_string());
     kept += std::max<Offset>(0, saved.end - first);
     if (first < whole_end) (first < saved.end ? filled : emptied).insert(tp.topic);
     if (saved.compacted > saved.end) compacted.insert(tp.topic);
@@ -127,6 +133,7 @@ class RetentionRules {
       loss.settings.insert(expired ? "retention.ms" : "retention.bytes");
       loss.deleted += segment.records;
     }
+    CHECK(loss.deleted <= loss.records, "retention deletes only restored records", loss.deleted, loss.records);
   }
 
  private:
@@ -212,6 +219,7 @@ void judge_retention(const RestoreFacts& facts, const RestoreOptions& options, R
 }  // namespace
 
 void plan_restored_records(const RestoreFacts& facts, const RestoreOptions& options, RestorePlan& plan) {
+  CHECK(!facts.contents || !options.until || facts.contents->until, "--until is never ignored");
   if (facts.contents) judge_damage(*facts.contents, plan);
   if (facts.contents && facts.contents->until) apply_until(*facts.contents->until, options, plan);
   if (!plan.finishing) judge_retention(facts, options, plan);

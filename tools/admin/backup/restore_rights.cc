@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/service/registry_form.h"
+#include "base/util/check.h"
 #include "tools/admin/backup/restore_plan.h"
 #include "tools/admin/manage/quantities.h"
 
@@ -46,6 +47,7 @@ class RestoredRights {
       if (const auto cause = plan_.access.exposure.of(topic)) exposed_[*cause].push_back(topic);
     for (const auto& [name, old_name] : old_names_) plan_renamed(old_name, name);
     judge();
+    CHECK(exposed_.empty() || options_.allow_public || !plan_.review.allows(), "only --allow-public exposes a topic");
   }
 
  private:
@@ -89,6 +91,7 @@ class RestoredRights {
 
   /// The new name gets the rights and the denials of the old one. The cluster that made the backup has newer ones.
   void plan_renamed(const std::string& old_name, const std::string& name) {
+    CHECK(plan_.catalog.topics.contains(name), "only a restored topic gets the rights of another", name);
     const copy::Access& holder = plan_.is_origin ? facts_.access : saved_;
     const copy::TopicAcls of_holder(holder.acls), of_backup(saved_.acls);
     const std::vector<const auth::Acl*> before = of_holder.covering(old_name);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/check.h"
 #include "base/util/crc32c.h"
 #include "base/util/topic_lineage.h"
 #include "tools/admin/backup/restore_plan.h"
@@ -155,6 +156,8 @@ class RestoredTopics {
     plan_.manifest = facts_.manifest;
     plan_.manifest.partitions.clear();
     for (const auto& [name, topic] : plan_.catalog.topics) {
+      CHECK(!std::ranges::binary_search(taken_, name), "a topic whose name is taken is left out", name);
+      CHECK(old_names_.at(name) == name || topic.id.is_zero(), "no job takes a renamed topic for the original", name);
       for (PartitionId p = 0; p < topic.partitions; ++p)
         plan_.manifest.partitions[{name, p}] = facts_.manifest.partitions.at({old_names_.at(name), p});
     }
