@@ -370,7 +370,7 @@ Status check_counts(const RecordBatchView& batch, const BatchChecks& checks) {
   return {};
 }
 
-Status summary_of_records(CheckedBatch& out, const BatchChecks& checks) {
+Status check_records(CheckedBatch& out, const BatchChecks& checks) {
   const RecordBatchView& batch = out.header;
   Result<RecordIterator> it = RecordIterator::open(batch, checks.decompressed_max);
   if (it.code() == ErrorCode::limit_reached) return Error(ErrorCode::message_too_large, "decompressed records");
@@ -400,7 +400,7 @@ Result<CheckedBatch> validate_batch(ConstBytes bytes, const BatchChecks& checks)
   }
   TRY(check_counts(*batch, checks));
   CheckedBatch out{.header = *batch};
-  if (checks.records) TRY(summary_of_records(out, checks));
+  if (checks.records) TRY(check_records(out, checks));
   return out;
 }
 
