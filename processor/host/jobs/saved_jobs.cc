@@ -17,6 +17,7 @@
 #include "base/text/printable.h"
 #include "base/util/check.h"
 #include "base/util/open_file.h"
+#include "base/util/own_topics.h"
 #include "base/util/rng.h"
 #include "base/util/topic_lineage.h"
 #include "processor/host/homes/job_checkpoints.h"
