@@ -6,6 +6,7 @@
 
 #include "base/auth/scram.h"
 #include "base/util/copy_mark.h"
+#include "base/util/own_topics.h"
 #include "tools/admin/backup/own_logs.h"
 #include "tools/admin/client/registry_transport.h"
 #include "tools/admin/manage/errors.h"
