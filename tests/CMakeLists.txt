@@ -1,5 +1,6 @@
 weir_test(weir_util_tests DIRS base/util base/text DEPS weir_util)
 weir_test(weir_wire_tests DIRS base/wire DEPS weir_wire)
+add_test(NAME wire.tables COMMAND ${WEIR_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/base/wire/tables_test.py)
 weir_test(weir_config_tests DIRS base/config base/metrics DEPS weir_config weir_metrics)
 weir_test(weir_http_tests THREADS DIRS base/http base/objects base/objects/s3 DEPS weir_http weir_s3)
 weir_test(weir_schema_tests DIRS base/schema DEPS weir_schema)

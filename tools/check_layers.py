@@ -26,7 +26,6 @@ MAY_USE = {
     "base/io/posix": "base/io",
     "base/io/backends": "base/io/*",  # the probe that chooses between the two
     "base/wire": "",
-    "base/wire/messages": "base/wire base/wire/records",  # a backup gets users as their records
     "base/wire/records": "base/wire",
     "base/config": "",
     "base/metrics": "",

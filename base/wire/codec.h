@@ -10,6 +10,7 @@
 #include "base/util/result.h"
 #include "base/util/uuid.h"
 #include "base/util/varint.h"
+#include "base/wire/field.h"
 
 namespace weir::wire {
 
@@ -127,23 +128,43 @@ class Writer {
   size_t next_block_;
 };
 
-/// Decodes message `M` (a struct of messages/ or records/) at `version`. Bytes after it are ignored, as in Kafka.
-/// `memory_max` is a further limit on the memory for its arrays. Errors: unsupported_version if M has no such version;
-/// truncated, malformed.
+/// The one codec behind the templates below (layout.cc). `message` points to a message that has this layout.
+Status decode_message(Reader& in, const Layout& layout, void* message, int16_t version);
+void encode_message(Writer& out, const Layout& layout, const void* message, int16_t version);
+std::string message_text(const Layout& layout, const void* message, int16_t version);
+
 template <class M>
-Result<M> decode(const Buffer& body, int16_t version, size_t memory_max = SIZE_MAX);
+Result<M> decode_from(Reader in, int16_t version, size_t memory_max) {
+  in.limit_memory(memory_max);
+  M message;
+  TRY(decode_message(in, M::kLayout, &message, version));
+  return message;
+}
+
+/// Decodes message `M` (one of those in tables/) at `version`. Bytes after it are ignored, as in Kafka. `memory_max` is
+/// a further limit on the memory for its arrays. Errors: unsupported_version if M has no such version; truncated,
+/// malformed.
 template <class M>
-Result<M> decode(ConstBytes body, int16_t version);
-/// The same as part of something longer; errors are in the reader's status.
+Result<M> decode(const Buffer& body, int16_t version, size_t memory_max = SIZE_MAX) {
+  return decode_from<M>(Reader(body), version, memory_max);
+}
 template <class M>
-void decode_into(Reader& in, M& message, int16_t version);
+Result<M> decode(ConstBytes body, int16_t version) {
+  return decode_from<M>(Reader(body), version, SIZE_MAX);
+}
+
 /// Fields that `version` does not have are left out; a null that it does not allow is written as empty. Precondition: M
 /// has the version.
 template <class M>
-void encode(Writer& out, const M& message, int16_t version);
+void encode(Writer& out, const M& message, int16_t version) {
+  encode_message(out, M::kLayout, &message, version);
+}
+
 /// For people: {"Name":value,…} with the fields that `version` has.
 template <class M>
-std::string to_text(const M& message, int16_t version);
+std::string to_text(const M& message, int16_t version) {
+  return message_text(M::kLayout, &message, version);
+}
 
 template <class M>
 Buffer encode_flat(const M& message, int16_t version) {

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <cstring>
+#include <string>
+#include <vector>
 
 #include "base/text/json_text.h"
+#include "base/wire/codec.h"
 
 namespace weir::wire {
 namespace {
@@ -39,8 +42,8 @@ bool equal_values(const FieldType& type, const char* a, const char* b) {
     }
     case Kind::structure: {
       const auto same = [&](const Layout::Field& f) { return equal_values(*f.type, a + f.offset, b + f.offset); };
-      const Layout& layout = type.layout();
-      return std::ranges::all_of(layout.untagged(), same) && std::ranges::all_of(layout.tagged(), same);
+      const Layout& layout = *type.layout;
+      return std::ranges::all_of(layout.untagged, same) && std::ranges::all_of(layout.tagged, same);
     }
     default:
       return std::memcmp(a, b, type.size) == 0;
@@ -53,7 +56,7 @@ struct Encoder {
   bool flexible;
 
   void structure(const Layout& layout, const char* object) {
-    for (const Layout::Field& f : layout.untagged()) {
+    for (const Layout::Field& f : layout.untagged) {
       if (f.facet.present(version)) write(f, object);
     }
     if (flexible) tagged_fields(layout, object);
@@ -61,13 +64,14 @@ struct Encoder {
 
   /// KIP-482: a tagged field is left out while it has its default.
   void tagged_fields(const Layout& layout, const char* object) {
+    const char* defaults = layout.tagged.empty() ? nullptr : layout.defaults();
     const auto is_sent = [&](const Layout::Field& f) {
-      return f.facet.present(version) && !equal_values(*f.type, object + f.offset, layout.defaults() + f.offset);
+      return f.facet.present(version) && !equal_values(*f.type, object + f.offset, defaults + f.offset);
     };
-    const auto count = std::ranges::count_if(layout.tagged(), is_sent);
+    const auto count = std::ranges::count_if(layout.tagged, is_sent);
     out.uvarint(static_cast<uint32_t>(count));
     if (count == 0) return;
-    for (const Layout::Field& f : layout.tagged()) {
+    for (const Layout::Field& f : layout.tagged) {
       if (!is_sent(f)) continue;
       Writer content(128);
       Encoder{content, version, flexible}.write(f, object);
@@ -112,7 +116,7 @@ struct Encoder {
       case Kind::optional:
         return write_optional(*type.element, type.elements(v).data, may_be_null);
       case Kind::structure:
-        return structure(type.layout(), v);
+        return structure(*type.layout, v);
       default:
         write_number(type.kind, v);
     }
@@ -121,7 +125,7 @@ struct Encoder {
   void write_array(const FieldType& element, FieldType::Elements all) {
     out.array_length(all.count, flexible);
     if (all.count == 0) return;
-    const Layout* layout = element.kind == Kind::structure ? &element.layout() : nullptr;
+    const Layout* layout = element.layout;
     for (const char* v = all.data; v != all.data + all.count * element.size; v += element.size) {
       if (layout)
         structure(*layout, v);
@@ -134,7 +138,7 @@ struct Encoder {
   void write_optional(const FieldType& type, const char* v, bool may_be_null) {
     if (type.kind == Kind::structure) {
       if (may_be_null) out.fixed<int8_t>(v ? 1 : -1);
-      if (v || !may_be_null) structure(type.layout(), v ? v : type.layout().defaults());
+      if (v || !may_be_null) structure(*type.layout, v ? v : type.layout->defaults());
     } else if (v) {
       write(type, v, false);
     } else if (type.kind == Kind::string) {
@@ -151,7 +155,7 @@ struct Decoder {
   bool flexible;
 
   void structure(const Layout& layout, char* object) {
-    for (const Layout::Field& f : layout.untagged()) {
+    for (const Layout::Field& f : layout.untagged) {
       if (f.facet.present(version)) read(f, object);
     }
     if (!flexible) return;
@@ -161,7 +165,7 @@ struct Decoder {
       if (size > in.left()) in.fail(ErrorCode::truncated, "tagged field");
       if (!in.ok()) break;
       const uint8_t* end = in.push_limit(size);
-      for (const Layout::Field& f : layout.tagged()) {
+      for (const Layout::Field& f : layout.tagged) {
         if (f.facet.tag == tag && f.facet.present(version)) read(f, object);
       }
       in.pop_limit(end);
@@ -202,7 +206,7 @@ struct Decoder {
       case Kind::optional:
         return read_optional(type, v, may_be_null);
       case Kind::structure:
-        return structure(type.layout(), v);
+        return structure(*type.layout, v);
       default:
         read_number(type.kind, v);
     }
@@ -213,7 +217,7 @@ struct Decoder {
     if (element.kind == Kind::structure) {
       const bool null = may_be_null && in.fixed<int8_t>() < 0;
       auto* value = static_cast<char*>(type.assign(v, null ? 0 : 1));
-      if (!null) structure(element.layout(), value);
+      if (!null) structure(*element.layout, value);
       return;
     }
     const int32_t n = length(element.kind, may_be_null);
@@ -244,7 +248,7 @@ struct Decoder {
   }
 
   void read_elements(const FieldType& element, char* v, size_t count) {
-    const Layout* layout = element.kind == Kind::structure ? &element.layout() : nullptr;
+    const Layout* layout = element.layout;
     for (; count > 0 && in.ok(); --count, v += element.size) {
       if (layout)
         structure(*layout, v);
@@ -260,7 +264,7 @@ struct Printer {
 
   void structure(const Layout& layout, const char* object) {
     out += '{';
-    for (const auto* fields : {&layout.untagged(), &layout.tagged()}) {
+    for (const auto* fields : {&layout.untagged, &layout.tagged}) {
       for (const Layout::Field& f : *fields) {
         if (!f.facet.present(version)) continue;
         out.append("\"").append(f.name).append("\":");
@@ -272,7 +276,7 @@ struct Printer {
   }
 
   void print(const FieldType& type, const char* v) {
-    if (type.kind == Kind::structure) return structure(type.layout(), v);
+    if (type.kind == Kind::structure) return structure(*type.layout, v);
     if (!type.element) return void(out += text_of(type.kind, v));
     const FieldType::Elements all = type.elements(v);
     if (type.kind == Kind::optional) return all.count > 0 ? print(*type.element, all.data) : void(out += "null");
@@ -317,41 +321,21 @@ struct Printer {
   }
 };
 
-std::optional<Layout::Role> role_of_field(std::string_view name, const FieldType& type) {
-  using Role = Layout::Role;
-  if (type.kind == Kind::int16 && name.ends_with("ErrorCode")) return Role::error;
-  if (type.kind == Kind::uuid && name == "TopicId") return Role::topic_id;
-  if ((type.kind == Kind::optional ? type.element->kind : type.kind) == Kind::string) {
-    // In Kafka's responses, a plain Name beside or around an error code is always a topic's.
-    if (name == "Name" || name == "Topic" || name == "TopicName") return Role::topic;
-    if (name == "GroupId") return Role::group;
-    if (name.ends_with("ErrorMessage")) return Role::message;
-  }
-  const FieldType* inner = &type;
-  while (inner->element) inner = inner->element;
-  if (inner->kind != Kind::structure) return std::nullopt;
-  const auto& roles = inner->layout().roles();
-  return !roles.empty() && roles.back().role >= Role::error ? std::optional(Role::nested_errors) : std::nullopt;
-}
-
 }  // namespace
 
-void Layout::add(const char* name, const FieldType& type, const void* value, TaggedFacet facet) {
-  const auto offset = static_cast<size_t>(static_cast<const char*>(value) - defaults_);
-  (facet.tag < 0 ? untagged_ : tagged_).push_back({name, &type, offset, facet});
-  if (const auto role = role_of_field(name, type))
-    roles_.insert(std::ranges::upper_bound(roles_, *role, {}, &FieldRole::role), {*role, {name, &type, offset, facet}});
+Status decode_message(Reader& in, const Layout& layout, void* message, int16_t version) {
+  if (version < layout.min_version || version > layout.max_version)
+    return Error(ErrorCode::unsupported_version, "message version");
+  Decoder{in, version, version >= layout.flexible_since}.structure(layout, static_cast<char*>(message));
+  return in.status();
 }
 
-void decode_fields(Reader& in, const Layout& layout, void* message, int16_t version, bool flexible) {
-  Decoder{in, version, flexible}.structure(layout, static_cast<char*>(message));
+void encode_message(Writer& out, const Layout& layout, const void* message, int16_t version) {
+  CHECK(version >= layout.min_version && version <= layout.max_version, "message has no such version", version);
+  Encoder{out, version, version >= layout.flexible_since}.structure(layout, static_cast<const char*>(message));
 }
 
-void encode_fields(Writer& out, const Layout& layout, const void* message, int16_t version, bool flexible) {
-  Encoder{out, version, flexible}.structure(layout, static_cast<const char*>(message));
-}
-
-std::string print_fields(const Layout& layout, const void* message, int16_t version) {
+std::string message_text(const Layout& layout, const void* message, int16_t version) {
   Printer printer{"", version};
   printer.structure(layout, static_cast<const char*>(message));
   return std::move(printer.out);

@@ -1,5 +1,7 @@
 #include "base/wire/response_errors.h"
 
+#include <string>
+
 #include "base/wire/layout.h"
 
 namespace weir::wire {
@@ -17,7 +19,7 @@ struct ErrorFinder {
 
   void structure(const Layout& layout, const char* object, ResponseError found) const {
     found.message = {};
-    for (const auto& [role, field] : layout.roles()) {
+    for (const auto& [role, field] : layout.roles) {
       // The operator is told the reason even if the client's version has no room for it.
       if (role != Role::message && !field.facet.present(version)) continue;
       const char* value = object + field.offset;
@@ -45,7 +47,7 @@ struct ErrorFinder {
   }
 
   void descend(const FieldType& type, const char* value, const ResponseError& around) const {
-    if (!type.element) return structure(type.layout(), value, around);
+    if (!type.element) return structure(*type.layout, value, around);
     const FieldType::Elements all = type.elements(value);
     for (size_t i = 0; i < all.count; ++i) descend(*type.element, all.data + i * type.element->size, around);
   }

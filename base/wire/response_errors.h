@@ -5,13 +5,9 @@
 
 #include "base/util/error.h"
 #include "base/util/uuid.h"
+#include "base/wire/field.h"
 
 namespace weir::wire {
-
-class Layout;
-
-template <class M>
-const Layout& layout_of();
 
 /// An error code of a response, which may be `none`, with the names in the structures around it.
 struct ResponseError {

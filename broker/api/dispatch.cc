@@ -11,10 +11,10 @@
 #include "base/text/printable.h"
 #include "base/util/diag.h"
 #include "base/wire/apis.h"
+#include "base/wire/repeated_bytes.h"
 #include "broker/api/guard.h"
 #include "broker/api/listing.h"
 #include "broker/api/metering.h"
-#include "broker/api/repeated_bytes.h"
 #include "broker/api/tally.h"
 #include "broker/diagnosis/refusals/client_table.h"
 #include "broker/net/peer_route.h"
@@ -41,7 +41,7 @@ void refuse_malformed(ReplyTicket& ticket, const ApiRequest& request, const Erro
 template <class Request>
 Result<Request> decode_request(const Buffer& body, int16_t version) {
   auto message = wire::decode<Request>(body, version, kDecodedMax);
-  if (message && repeated_bytes(*message) > kRepeatedMax)
+  if (message && wire::repeated_bytes(*message) > kRepeatedMax)
     return Error(ErrorCode::limit_reached, "request", "its names are too long for so many entries");
   return message;
 }

@@ -33,7 +33,7 @@ class Tally {
     if constexpr (requires { settles(connection, response); }) {
       if (settles(connection, response)) return;
     }
-    add_outcomes(connection, wire::layout_of<Response>(), &response);
+    add_outcomes(connection, Response::kLayout, &response);
   }
 
  private:

@@ -1,4 +1,4 @@
-#include "tests/base/wire/all_messages.h"
+#include "base/wire/all_messages.h"
 #include "tests/fuzz/round_trip.h"
 
 namespace weir::wire {

@@ -1,5 +1,5 @@
+#include "base/wire/all_messages.h"
 #include "base/wire/frame.h"
-#include "tests/base/wire/all_messages.h"
 #include "tests/fuzz/round_trip.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

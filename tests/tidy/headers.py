@@ -11,6 +11,7 @@ import subprocess
 import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+GENERATED = os.path.join(ROOT, "build/generated")
 FOLDERS = ("base", "log", "replication", "broker", "processor", "web", "tools", "tests")
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.M)
 
@@ -32,8 +33,9 @@ def proven_by_build(path):
 
 def text_of(path, cache={}):
     if path not in cache:
+        folder = ROOT if os.path.exists(os.path.join(ROOT, path)) else GENERATED
         try:
-            with open(os.path.join(ROOT, path), "rb") as f:
+            with open(os.path.join(folder, path), "rb") as f:
                 cache[path] = f.read()
         except OSError:
             cache[path] = b""
@@ -66,7 +68,8 @@ def main():
     stamps = os.path.join(os.environ.get("WEIR_CACHE", os.path.join(os.environ.get("XDG_CACHE_HOME", os.path.expanduser("~/.cache")), "weir")),
                           "headers")
     os.makedirs(stamps, exist_ok=True)
-    flags = ["-std=c++20", "-fsyntax-only", "-I" + ROOT, "-Wall", "-Wextra", "-Wno-missing-field-initializers", "-DFMT_HEADER_ONLY=0",
+    subprocess.run([sys.executable, "-B", os.path.join(ROOT, "base/wire/tables/generate.py"), GENERATED], check=True)
+    flags = ["-std=c++20", "-fsyntax-only", "-I" + ROOT, "-I" + GENERATED, "-Wall", "-Wextra", "-Wno-missing-field-initializers", "-DFMT_HEADER_ONLY=0",
              "-DWEIR_SOURCE_DIR=\"\"", "-DWEIR_BINARY_DIR=\"\"", "-x", "c++"]
 
     def stamp_of(path):

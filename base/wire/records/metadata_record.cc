@@ -3,41 +3,13 @@
 #include <string>
 
 #include "base/wire/codec.h"
+#include "base/wire/layout.h"
 
 namespace weir::wire {
 
 namespace {
 
 constexpr uint32_t kFrameVersion = 1;
-
-template <class M>
-constexpr std::string_view kName = "";
-#define WEIR_NAME(M) \
-  template <>        \
-  constexpr std::string_view kName<M> = #M;
-WEIR_NAME(RegisterBrokerRecord)
-WEIR_NAME(UnregisterBrokerRecord)
-WEIR_NAME(TopicRecord)
-WEIR_NAME(PartitionRecord)
-WEIR_NAME(ConfigRecord)
-WEIR_NAME(PartitionChangeRecord)
-WEIR_NAME(FenceBrokerRecord)
-WEIR_NAME(UnfenceBrokerRecord)
-WEIR_NAME(RemoveTopicRecord)
-WEIR_NAME(UserScramCredentialRecord)
-WEIR_NAME(FeatureLevelRecord)
-WEIR_NAME(ClientQuotaRecord)
-WEIR_NAME(ProducerIdsRecord)
-WEIR_NAME(BrokerRegistrationChangeRecord)
-WEIR_NAME(AccessControlEntryRecord)
-WEIR_NAME(RemoveAccessControlEntryRecord)
-WEIR_NAME(NoOpRecord)
-WEIR_NAME(RemoveUserScramCredentialRecord)
-WEIR_NAME(BeginTransactionRecord)
-WEIR_NAME(EndTransactionRecord)
-WEIR_NAME(AbortTransactionRecord)
-WEIR_NAME(RegisterControllerRecord)
-#undef WEIR_NAME
 
 template <class M>
 Buffer encode_framed(const M& record, int16_t version) {
@@ -93,12 +65,11 @@ Result<MetadataRecord> decode_metadata_record(ConstBytes value) {
 }
 
 std::string_view metadata_record_name(const MetadataRecord& record) {
-  return std::visit([](const auto& r) { return kName<std::decay_t<decltype(r)>>; }, record);
+  return std::visit([](const auto& r) { return r.kLayout.name; }, record);
 }
 
 std::string metadata_record_text(const MetadataRecord& record) {
-  return std::visit(
-      [](const auto& r) { return std::string(kName<std::decay_t<decltype(r)>>) + to_text(r, r.kMaxVersion); }, record);
+  return std::visit([](const auto& r) { return r.kLayout.name + to_text(r, r.kMaxVersion); }, record);
 }
 
 }  // namespace weir::wire

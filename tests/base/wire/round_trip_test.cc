@@ -6,51 +6,61 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <memory>
 #include <set>
 
 #include "base/util/flatten.h"
+#include "base/wire/all_messages.h"
 #include "base/wire/frame.h"
 #include "base/wire/record_batch.h"
-#include "tests/base/wire/all_messages.h"
 #include "tests/base/wire/random_message.h"
 
 namespace weir::wire {
 namespace {
 
-/// The codecs of one message behind plain functions, so that the tests are compiled once and not for each message.
+/// The codec of one message without its type, so that the tests are compiled once and not for each message.
 struct Codec {
-  std::string name;
-  int16_t min, max;
-  Buffer (*random)(uint32_t seed, int16_t version);
+  using Message = std::unique_ptr<void, void (*)(void*)>;
+
+  const Layout& layout;
+  void* (*create)();
+  void (*destroy)(void*);
+  std::string name = layout.name;
+  int16_t min = layout.min_version, max = layout.max_version;
+
+  Buffer encoded(const Message& message, int16_t version) const {
+    Writer out;
+    encode_message(out, layout, message.get(), version);
+    return out.finish_flat();
+  }
+
+  Buffer random(uint32_t seed, int16_t version) const {
+    const Message message(create(), destroy);
+    RandomFiller(seed, version).fill(layout, message.get());
+    return encoded(message, version);
+  }
+
   /// What is decoded of the bytes, encoded again; `text` tells people what it was.
-  Result<Buffer> (*again)(const Buffer& bytes, int16_t version, std::string* text);
+  Result<Buffer> again(const Buffer& bytes, int16_t version, std::string* text) const {
+    const Message message(create(), destroy);
+    Reader in(bytes);
+    TRY(decode_message(in, layout, message.get(), version));
+    if (text != nullptr) *text = message_text(layout, message.get(), version);
+    return encoded(message, version);
+  }
 };
 
 template <class M>
-Buffer random_bytes(uint32_t seed, int16_t version) {
-  return encode_flat(random_message<M>(seed, version), version);
-}
-
-template <class M>
-Result<Buffer> recode(const Buffer& bytes, int16_t version, std::string* text) {
-  Result<M> m = decode<M>(bytes, version);
-  if (!m.ok()) return m.error();
-  if (text != nullptr) *text = to_text(*m, version);
-  return encode_flat(*m, version);
-}
-
-template <class M>
-Codec codec_of(const char* name) {
-  return {name, M::kMinVersion, M::kMaxVersion, random_bytes<M>, recode<M>};
+Codec codec_of() {
+  return {M::kLayout, []() -> void* { return new M; }, [](void* message) { delete static_cast<M*>(message); }};
 }
 
 const std::vector<Codec>& codecs() {
   static const std::vector<Codec> all = {
-#define API(key, Name, snake, min, max, flexible_since, flags) \
-  codec_of<Name##Request>(#Name "Request"), codec_of<Name##Response>(#Name "Response"),
+#define API(key, Name, snake, min, max, flexible_since, flags) codec_of<Name##Request>(), codec_of<Name##Response>(),
 #include "base/wire/apis.def"
 #undef API
-#define DATA(Name) codec_of<Name>(#Name),
+#define DATA(Name) codec_of<Name>(),
       WEIR_WIRE_DATA_MESSAGES(DATA)
 #undef DATA
   };
@@ -62,6 +72,17 @@ const Codec* find_codec(const std::string& name) {
     if (c.name == name) return &c;
   }
   return nullptr;
+}
+
+TEST(Apis, AdvertiseOnlyVersionsThatTheirMessagesHave) {
+  for (const ApiRow& api : all_apis()) {
+    const Codec& request = *find_codec(std::string(api.name) + "Request");
+    const Codec& response = *find_codec(std::string(api.name) + "Response");
+    EXPECT_LE(api.max, request.max) << api.name;
+    EXPECT_EQ(api.min, api.key == ProduceRequest::kApiKey ? 0 : request.min) << api.name;
+    EXPECT_EQ(response.min, request.min) << api.name;
+    EXPECT_EQ(response.max, request.max) << api.name;
+  }
 }
 
 TEST(RoundTrip, EveryMessageComesBackAtEveryVersion) {

@@ -1,8 +1,8 @@
 // APIs of records and offsets, and what holds for every handler.
 #include "broker/api/handlers.h"
 
+#include "base/wire/repeated_bytes.h"
 #include "broker/api/dispatch.h"
-#include "broker/api/repeated_bytes.h"
 #include "tests/broker/node_world.h"
 
 namespace weir::broker {

@@ -1,14 +1,20 @@
-"""Encodes and decodes any Kafka message as a dict, from the facts of Kafka's schemas in tests/base/wire."""
+"""Encodes and decodes any Kafka message as a dict, from the tables in base/wire/tables."""
 import functools
 import os
 import struct
+import sys
 
 from harness import HERE
 from wire import R, W
 
+sys.path.append(os.path.join(HERE, "../../base/wire/tables"))
+from message_tables import NONE, read_tables  # noqa: E402
+
 NUMBERS = {"bool": "?", "int8": "b", "int16": "h", "uint16": "H", "int32": "i", "int64": "q", "float64": "d"}
 NO_ID = bytes(16)
 LATEST_UNSTABLE = {"InitProducerIdRequest"}
+LIMITS = {"INT32_MIN": -2**31, "INT32_MAX": 2**31 - 1, "INT64_MAX": 2**63 - 1}
+FIRST_OWN_TAG = 10_000  # Kafka does not know the fields from this tag on.
 
 
 def covers(versions, version):
@@ -18,22 +24,24 @@ def covers(versions, version):
     return int(low) <= version <= int(high or low)
 
 
+def span(versions):
+    return "-" if versions == NONE else f"{versions[0]}-{versions[1]}"
+
+
+def fields_of(table):
+    return [{"name": f.name, "type": "[]" * f.is_array + ("struct" if f.struct else f.type), "versions": span(f.versions),
+             "nullableVersions": span(f.nullable), "taggedVersions": span(NONE if f.tag is None else f.versions), "tag": f.tag,
+             "default": "null" if f.is_optional and not f.default else LIMITS.get(f.default, f.default or ""),
+             "fields": fields_of(f.struct) if f.struct else []}
+            for f in table.untagged() + table.tagged() if (f.tag or 0) < FIRST_OWN_TAG]
+
+
 @functools.cache
 def all_schemas():
-    """In the shape of Kafka's JSON files, by the path of each message and field."""
-    found = {}
-    with open(os.path.join(HERE, "../base/wire/schema_facts.tsv")) as facts:
-        rows = [line.rstrip("\n").split("\t") for line in facts if not line.startswith("#")]
-    for message, path, name, kind, versions, nullable, tagged, tag, default in rows:
-        if kind == "message":
-            found[message] = {"name": message, "validVersions": versions, "flexibleVersions": nullable + "+" * nullable.isdigit(), "fields": [],
-                              "apiKey": int(tag) if tag.isdigit() else None, "latestVersionUnstable": message in LATEST_UNSTABLE}
-            continue
-        parent = f"{message}.{path}".rstrip(".")
-        found[f"{parent}.{name}"] = field = {"name": name, "type": kind, "versions": versions, "nullableVersions": nullable, "taggedVersions": tagged,
-                                             "tag": tag, "default": default, "fields": []}
-        found[parent]["fields"].append(field)
-    return found
+    """In the shape of Kafka's JSON files, by the name of each message."""
+    return {s.name: {"name": s.name, "validVersions": span(s.message.versions), "flexibleVersions": f"{s.message.flexible_since}+", "fields": fields_of(s),
+                     "apiKey": s.message.key, "latestVersionUnstable": s.name in LATEST_UNSTABLE}
+            for header in read_tables() for s in header.structs if s.message}
 
 
 def schema(name):
