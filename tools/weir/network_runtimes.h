@@ -1,6 +1,6 @@
 #pragma once
 #include "base/config/config.h"
-#include "base/io/running_runtimes.h"
+#include "base/io/runtime_threads.h"
 
 namespace weir::main {
 

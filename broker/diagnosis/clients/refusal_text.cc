@@ -196,15 +196,15 @@ std::vector<service::Finding> refusal_findings(const ClientTable& table, bool ma
   std::vector<const RefusalRun*> lasting;
   std::set<std::string> probing_hosts;
   for (const auto& [key, run] : table.runs()) {
-    if (run->recurrence.lasts(now)) lasting.push_back(run.get());
-    if (run->latest.error == "NOT_KAFKA" && run->recurrence.is_open(now)) probing_hosts.insert(run->who.host);
+    if (run->times.lasts(now)) lasting.push_back(run.get());
+    if (run->latest.error == "NOT_KAFKA" && run->times.is_open(now)) probing_hosts.insert(run->who.host);
   }
   const auto is_note = [&](const RefusalRun& run) {
     return now >= run.severe_until || is_of_scanner(run, probing_hosts);
   };
   // The first run of a problem speaks for it.
   std::ranges::stable_sort(lasting, {}, [&](const RefusalRun* run) {
-    return std::tuple(is_note(*run), run->who.host.empty(), run->latest.nature, run->recurrence.since());
+    return std::tuple(is_note(*run), run->who.host.empty(), run->latest.nature, run->times.since());
   });
   std::vector<service::Finding> out;
   std::map<std::string_view, std::map<std::string, size_t>> places;

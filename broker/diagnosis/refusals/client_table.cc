@@ -88,8 +88,8 @@ void KnownClient::add_group(std::string_view group) {
 
 bool KnownClient::Refused::lasts(MonoTime now) const {
   const auto of = run.lock();
-  return of && (count > 1 || of->ids_vary()) && of->recurrence.lasts(now) && last >= of->recurrence.since() &&
-         now - last <= Recurrence::kPauseMax;
+  return of && (count > 1 || of->ids_vary()) && of->times.lasts(now) && last >= of->times.since() &&
+         now - last <= RunTimes::kPauseMax;
 }
 
 bool KnownClient::has_lasting_error(MonoTime now) const {
@@ -101,8 +101,8 @@ void KnownClient::on_success(std::string_view api, const std::function<bool(cons
   awaits_success = false;
   for (Refused& error : errors) {
     const auto run = error.awaits_success ? error.run.lock() : nullptr;
-    if (run && run->latest.api == api && succeeded(run->latest)) run->recurrence.end();
-    error.awaits_success = run && run->recurrence.is_open(now);
+    if (run && run->latest.api == api && succeeded(run->latest)) run->times.end();
+    error.awaits_success = run && run->times.is_open(now);
     awaits_success = awaits_success || error.awaits_success;
   }
 }
@@ -146,32 +146,32 @@ std::shared_ptr<RefusalRun> ClientTable::extend_run(const auth::Identity& who, c
   std::shared_ptr<RefusalRun>& run = runs_[run_key(who, refusal)];
   // Not make_shared: the clients' weak pointers would keep its memory.
   if (!run) run.reset(new RefusalRun{.who = who});
-  const bool continues = run->recurrence.is_open(now);
+  const bool continues = run->times.is_open(now);
   if (continues) refusal.topic = run->latest.topic;  // those of transactions vary
   run->id_changes = continues ? run->id_changes + (run->client_id == client_id ? 0 : 1) : 0;
   run->groups_vary = continues && (run->groups_vary || run->latest.group != refusal.group);
   run->count = (continues ? run->count : 0) + count;
   run->client_id = client_id;
   run->last = now;
-  if (refusal.severity > service::Severity::info) run->severe_until = now + Recurrence::kPauseMax;
+  if (refusal.severity > service::Severity::info) run->severe_until = now + RunTimes::kPauseMax;
   run->latest = std::move(refusal);
   recur(*run, now);
   return run;
 }
 
 void ClientTable::recur(RefusalRun& run, MonoTime now) {
-  const bool lasted = run.recurrence.lasts(now);
-  run.recurrence.add(now, run.latest.patience);
-  if (!run.recurrence.lasts(now)) return;
+  const bool lasted = run.times.lasts(now);
+  run.times.add(now, run.latest.patience);
+  if (!run.times.lasts(now)) return;
   run.lasted_at = now;
   if (lasted) return;
   // A client that gives up one request and fails with the next still has the same problem.
   const auto concern = [](const RefusalRun& r) {
     return std::tie(r.latest.kind, r.latest.topic, r.latest.group, r.latest.listener, r.who);
   };
-  run.began = run.recurrence.since();
+  run.began = run.times.since();
   for (const auto& [key, other] : runs_) {
-    if (other->lasted_at >= run.recurrence.since() - Recurrence::kQuietMin && other->recurrence.is_open(now) &&
+    if (other->lasted_at >= run.times.since() - RunTimes::kQuietMin && other->times.is_open(now) &&
         concern(*other) == concern(run))
       run.began = std::min(run.began, other->began);
   }
@@ -180,7 +180,7 @@ void ClientTable::recur(RefusalRun& run, MonoTime now) {
 void ClientTable::end_run(const auth::Identity& who, const ClientRefusal& refusal) {
   const auto found = runs_.find(run_key(who, refusal));
   if (found != runs_.end() && found->second->latest.nature != ClientRefusal::Nature::rejected)
-    found->second->recurrence.end();
+    found->second->times.end();
 }
 
 void ClientTable::on_login(const auth::Identity& who, const std::string& listener) {
@@ -199,7 +199,7 @@ void ClientTable::on_cluster_change(const std::vector<std::string>& topics) {
   for (const auto& [key, run] : runs_) {
     const ClientRefusal& r = run->latest;
     if ((r.is_retried() && changed.contains(r.topic)) || (r.nature == ClientRefusal::Nature::outage && concerns_all))
-      run->recurrence.end();
+      run->times.end();
   }
 }
 
@@ -236,7 +236,7 @@ void ClientTable::trim_runs(MonoTime now) {
   std::vector<Evictable> all;
   all.reserve(runs_.size());
   for (const auto& [key, run] : runs_) {
-    const Recurrence& r = run->recurrence;
+    const RunTimes& r = run->times;
     all.push_back({share_holder(run->who, run->latest.kind != ClientRefusal::Kind::logins),
                    {r.lasts(now), r.is_open(now) ? r.repeats() : 0, run->last},
                    run.get()});

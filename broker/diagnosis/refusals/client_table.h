@@ -14,8 +14,8 @@
 #include "base/util/uuid.h"
 #include "broker/diagnosis/refusals/churn.h"
 #include "broker/diagnosis/refusals/recent_rate.h"
-#include "broker/diagnosis/refusals/recurrence.h"
 #include "broker/diagnosis/refusals/refusal.h"
+#include "broker/diagnosis/refusals/run_times.h"
 
 namespace weir::broker {
 
@@ -29,7 +29,7 @@ struct RefusalRun {
   int64_t count = 0;
   MonoTime last;
   MonoTime severe_until{INT64_MIN};  // a warning until then: its refusals may differ in severity
-  Recurrence recurrence;
+  RunTimes times;
   MonoTime began;  // while it lasts: when it began, or the run that it continues
   MonoTime lasted_at{INT64_MIN};
 

@@ -13,7 +13,7 @@
 #include <fmt/format.h>
 
 #include "base/io/backends/make_runtime.h"
-#include "base/io/running_runtimes.h"
+#include "base/io/runtime_threads.h"
 #include "base/io/thread_runtime.h"
 #include "base/util/clock.h"
 #include "base/util/diag.h"

@@ -25,7 +25,7 @@ struct ClientTableTest : testing::Test {
     for (int i = 0; i < seconds; ++i) table.tick(now = now + 1s);
   }
   bool lasts() const {
-    return std::ranges::any_of(table.runs(), [&](const auto& run) { return run.second->recurrence.lasts(now); });
+    return std::ranges::any_of(table.runs(), [&](const auto& run) { return run.second->times.lasts(now); });
   }
   /// The seconds until something lasts; -1 for never.
   int repeat(int pause, const std::function<void()>& step) {

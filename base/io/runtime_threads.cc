@@ -1,4 +1,4 @@
-#include "base/io/running_runtimes.h"
+#include "base/io/runtime_threads.h"
 
 #include <pthread.h>
 

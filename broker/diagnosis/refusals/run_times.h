@@ -6,10 +6,10 @@
 
 namespace weir::broker {
 
-/// Decides whether something that happens again and again lasts. It does once it has gone on for `patience`, and for
-/// more than 2.5 times its longest pause: so slow retries last, and two or three bursts do not. It ends after twice
-/// that pause.
-class Recurrence {
+/// The times of the refusals in one run, which decide whether the run lasts. It does once it has continued for
+/// `patience`, and for more than 2.5 times its longest pause: so slow retries last, and two or three bursts do not. It
+/// ends after twice that pause.
+class RunTimes {
  public:
   static constexpr Duration kPauseMax = 70s;  // many senders try once a minute
   static constexpr Duration kQuietMin = 8s;
