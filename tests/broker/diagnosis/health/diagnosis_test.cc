@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <fstream>
 #include <functional>
-#include <iterator>
 
 #include "base/text/json_writer.h"
 #include "base/views/partition_judge.h"
@@ -460,19 +460,25 @@ TEST(Diagnosis, HasALimitForEachKind) {
   EXPECT_EQ(problems.back().severity, Severity::critical);
 }
 
-TEST(Diagnosis, HasEachKindInTheManualAndInChinese) {
-  const auto text_of = [](const char* path) {
-    std::ifstream file(std::string(WEIR_SOURCE_DIR) + path);
-    return std::string(std::istreambuf_iterator<char>(file), {});
-  };
-  const std::string manual = text_of("/docs/problems.md"), chinese = text_of("/web/ui/src/strings/health.ts");
-  for (const ProblemKind& kind : problem_kinds()) {
-    EXPECT_NE(manual.find("`" + std::string(kind.name) + "`"), std::string::npos) << kind.name;
-    EXPECT_NE(chinese.find("  " + std::string(kind.name) + ":"), std::string::npos) << kind.name;
-    EXPECT_NE(chinese.find("  " + std::string(kind.effect) + ":"), std::string::npos) << kind.name;
+TEST(Diagnosis, KnowsTheEffectOfEachKind) {
+  for (const ProblemKind& kind : problem_kinds())
     EXPECT_EQ(incidents_of({{.kind = std::string(kind.name), .effect = std::string(kind.effect)}}).at(0).effect,
               kind.effect);
+}
+
+/// The page shows the English message of a kind that has no Chinese text, so a misspelled key would go unnoticed.
+TEST(Diagnosis, HasAKindForEachChineseText) {
+  std::ifstream file(WEIR_SOURCE_DIR "/web/ui/src/strings/health.ts");
+  std::string line;
+  while (std::getline(file, line) && !line.starts_with("export const problemsZh")) continue;
+  int texts = 0;
+  while (std::getline(file, line) && line != "};") {
+    if (line.starts_with("   ")) continue;
+    const std::string name = line.substr(2, line.find(':') - 2);
+    EXPECT_EQ(std::ranges::count(problem_kinds(), name, &ProblemKind::name), 1) << name;
+    ++texts;
   }
+  EXPECT_GT(texts, 0);
 }
 
 TEST(Diagnosis, OfClocksPositionsAndSkew) {

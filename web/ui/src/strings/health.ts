@@ -146,7 +146,7 @@ export const groupStatesZh: Record<string, string> = {
   NotReady: '未就绪',
 };
 
-/** By the kinds of broker/diagnosis/health/kinds.def, which has the English. */
+/** The keys are kinds of broker/diagnosis/health/kinds.def. A kind that is missing here is shown in English. */
 export const problemsZh: Record<string, string> = {
   quorum_lost: '元数据仲裁失去多数：主题和领导者无法变更。',
   node_starting: '节点 {node} 尚未加入集群，因此不了解集群状态。请查看其日志。',
@@ -276,7 +276,7 @@ export const problemsZh: Record<string, string> = {
   more: '另有 {n} 个 {of} 类问题。',
 };
 
-/** By the rows of broker/diagnosis/health/effects.def. */
+/** The keys are rows of broker/diagnosis/health/effects.def. A row that is missing here is shown in English. */
 export const effectsZh: Record<string, string> = {
   no_writes: '所有 acks=all 写入都无法成功。',
   records_gone: '已确认的记录丢失。',
