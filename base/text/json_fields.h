@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -114,6 +115,13 @@ class JsonFields {
     for (const auto member : members)
       if (std::string_view text; !member.value.get(text)) set_label(to, member.key, text);
     return true;
+  }
+  /// An enum is read by the parse_name() beside it.
+  template <class T>
+  requires std::is_enum_v<T>
+  bool read(Element from, T& to) {
+    std::string_view name;
+    return !from.get(name) && parse_name(name, to);
   }
   template <class T>
   bool read(Element from, T& to) {

@@ -28,12 +28,13 @@ class JsonWriter {
   JsonWriter& value(int64_t number);
   JsonWriter& value(int32_t number) { return value(static_cast<int64_t>(number)); }
   JsonWriter& value(uint64_t number);
-  /// An enum whose values are letters.
+  /// An enum is written as its letter if its values are letters, and otherwise as its name_of().
   template <class T>
-  requires std::is_enum_v<T> && std::is_same_v < std::underlying_type_t<T>,
-  char > JsonWriter& value(T letter) {
-    const char c = static_cast<char>(letter);
-    return value(std::string_view(&c, 1));
+  requires std::is_enum_v<T> JsonWriter& value(T named) {
+    if constexpr (std::is_same_v<std::underlying_type_t<T>, char>)
+      return value(std::string(1, static_cast<char>(named)));
+    else
+      return value(name_of(named));
   }
   JsonWriter& null() { return raw("null"); }
   /// Writes a value that already is JSON.

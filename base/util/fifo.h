@@ -13,11 +13,16 @@ class Fifo {
   bool empty() const { return size() == 0; }
   size_t size() const { return items_.size() - popped_; }
   T& operator[](size_t i) { return items_[popped_ + i]; }
+  const T& operator[](size_t i) const { return items_[popped_ + i]; }
   T& front() { return items_[popped_]; }
+  T& back() { return items_.back(); }
   auto begin() { return items_.begin() + static_cast<ptrdiff_t>(popped_); }
   auto end() { return items_.end(); }
+  auto begin() const { return items_.begin() + static_cast<ptrdiff_t>(popped_); }
+  auto end() const { return items_.end(); }
 
   void push_back(T item) { items_.push_back(std::move(item)); }
+  void pop_back() { items_.pop_back(); }
   void pop_front() {
     items_[popped_++] = T();
     if (popped_ < size()) return;

@@ -16,12 +16,6 @@ bool has_outgrown(const ProblemView& problem, const MuteView& mute) {
 
 }  // namespace
 
-std::optional<Severity> severity_named(std::string_view name) {
-  for (const Severity severity : {Severity::info, Severity::warning, Severity::critical})
-    if (severity_name(severity) == name) return severity;
-  return std::nullopt;
-}
-
 std::optional<int64_t> extent_of(const ProblemView& problem) {
   const std::string& kind = problem.kind;
   if (kind.ends_with("_refused") || kind == "client_throttled" || kind == "flink_job_left_over") return std::nullopt;

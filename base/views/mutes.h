@@ -7,8 +7,6 @@
 /// What a mute does to a problem. The nodes and the commands, which find some problems themselves, share these rules.
 namespace weir::service {
 
-std::optional<Severity> severity_named(std::string_view name);
-
 /// How much the problem covers or has lost. None if its value `n` counts attempts, which add up while nothing changes.
 std::optional<int64_t> extent_of(const ProblemView& problem);
 

@@ -17,6 +17,9 @@ namespace weir::service {
 /// `info` is no illness.
 enum class Severity : uint8_t { info, warning, critical };
 std::string_view severity_name(Severity severity);
+/// With these two, a severity can be a field for JsonWriter and JsonFields. An unknown name leaves `out` as it is.
+inline std::string_view name_of(Severity severity) { return severity_name(severity); }
+bool parse_name(std::string_view name, Severity& out);
 inline std::string_view status_name(Severity worst) { return worst == Severity::info ? "ok" : severity_name(worst); }
 
 /// A JSON object of numbers and texts.
@@ -71,7 +74,7 @@ struct MuteView {
 
   template <class V>
   void fields(V& v) const {
-    v.field("kind", kind).field("subject", subject).field("severity", severity_name(severity));
+    v.field("kind", kind).field("subject", subject).field("severity", severity);
     v.field("since_ms", since_ms).field("until_ms", until_ms).field("user", user);
   }
 };

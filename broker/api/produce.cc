@@ -34,11 +34,6 @@ struct Target {
   std::optional<RefusedBatches::Batch> batch;
 };
 
-const replication::PartitionImage* partition_of(const replication::TopicImage* topic, PartitionId index) {
-  const bool exists = topic && index >= 0 && std::cmp_less(index, topic->partitions.size());
-  return exists ? &topic->partitions[static_cast<size_t>(index)] : nullptr;
-}
-
 /// KIP-951: a NOT_LEADER_OR_FOLLOWER error names the new leader.
 void name_leader(Pending& p, Response::PartitionProduceResponse& out, const replication::PartitionImage* image) {
   if (p.request.version() < 10 || !image || image->leader == kNoBroker) return;
@@ -122,8 +117,9 @@ void append(const std::shared_ptr<Pending>& p, const Target& target, replication
                         out.base_offset = -1;
                         if (outcome.error().where[0] || !outcome.error().detail.empty())
                           out.error_message = outcome.error().message();
-                        if (outcome.code() == ErrorCode::not_leader_or_follower)
-                          name_leader(*p, out, partition_of(p->request.image().topic(topic_id), out.index));
+                        const auto* topic_now = p->request.image().topic(topic_id);
+                        if (topic_now && outcome.code() == ErrorCode::not_leader_or_follower)
+                          name_leader(*p, out, topic_now->partition(out.index));
                       }
                       finish(p);
                     });
@@ -188,7 +184,7 @@ void produce_one(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& 
   if (body.acks < -1 || body.acks > 1) return fail(ErrorCode::invalid_required_acks);
   if (is_closed_topic(known->name))
     return fail(ErrorCode::invalid_topic_exception, "clients may not write to internal topics");
-  const auto* image = partition_of(known, data.index);
+  const auto* image = known->partition(data.index);
   if (!image) return fail(ErrorCode::unknown_topic_or_partition);
   replication::Partition* partition = node.replicas.find(known->id, data.index);
   if (!partition || !partition->leads()) {

@@ -12,17 +12,16 @@ namespace weir::broker {
 // close() follows it, and on the way back because the owner waits for its completion.
 template <class Task>
 void FrameSocket::on_thread(Task task) {
-  thread_ ? thread_->to_thread.add(std::move(task)) : task();
+  options_.thread ? options_.thread->to_thread.add(std::move(task)) : task();
 }
 
 template <class Task>
 void FrameSocket::on_loop(Task task) {
-  thread_ ? thread_->to_loop.add(std::move(task)) : task();
+  options_.thread ? options_.thread->to_loop.add(std::move(task)) : task();
 }
 
 FrameSocket::FrameSocket(io::Runtime& loop, Options options)
     : loop_(loop),
-      thread_(options.thread),
       frame_bytes_min_(options.frames.frame_bytes_min),
       frame_bytes_max_(options.frames.frame_bytes_max),
       reader_(options.frames),
@@ -36,9 +35,10 @@ FrameSocket::FrameSocket(io::Runtime& loop, Options options)
 
 std::shared_ptr<FrameSocket> FrameSocket::open(io::Runtime& loop, io::SocketId socket, Options options) {
   std::shared_ptr<FrameSocket> self(new FrameSocket(loop, std::move(options)));
-  if (self->thread_) {
-    self->on_thread(
-        [self, loose = loop.net().detach(socket)] { self->open_stream(self->thread_->runtime.net().attach(loose)); });
+  if (self->options_.thread) {
+    self->on_thread([self, loose = loop.net().detach(socket)] {
+      self->open_stream(self->options_.thread->runtime.net().attach(loose));
+    });
   } else {
     self->open_stream(socket);
   }
@@ -46,7 +46,7 @@ std::shared_ptr<FrameSocket> FrameSocket::open(io::Runtime& loop, io::SocketId s
 }
 
 void FrameSocket::open_stream(io::SocketId socket) {
-  io::Runtime& runtime = thread_ ? thread_->runtime : loop_;
+  io::Runtime& runtime = options_.thread ? options_.thread->runtime : loop_;
   if (!options_.tls) {
     stream_ = io::plain_stream(runtime.net(), socket);
     return;
@@ -95,7 +95,8 @@ void FrameSocket::close() {
   on_handshake_ = nullptr;
   on_thread([self = shared_from_this()] {
     // A send of an earlier turn of the loop may have arrived in this same turn. It gets to the kernel first.
-    if (self->thread_ && self->send_.in_stream) return self->thread_->runtime.post([self] { self->close_stream(); });
+    if (self->options_.thread && self->send_.in_stream)
+      return self->options_.thread->runtime.post([self] { self->close_stream(); });
     self->close_stream();
   });
 }
@@ -128,7 +129,8 @@ void FrameSocket::split_frames(size_t received) {
     auto frame = reader_.next();
     if (!frame) bad_length_ = frame.error();
     if (!frame || !*frame) return;
-    if (thread_ && options_.check_crcs && (*frame)->size() >= thread_->checked_bytes_min) options_.check_crcs(**frame);
+    if (options_.thread && options_.check_crcs && (*frame)->size() >= options_.thread->checked_bytes_min)
+      options_.check_crcs(**frame);
     frames_.push_back(std::move(**frame));
   } while (reader_.has_whole_frame());
 }

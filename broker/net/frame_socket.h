@@ -78,7 +78,6 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   void drop_closed_stream();
 
   io::Runtime& loop_;
-  NetworkThread* const thread_;
 
   // The loop's.
   bool closed_ = false;

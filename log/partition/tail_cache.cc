@@ -21,10 +21,8 @@ void TailEntries::push(TailEntry entry) {
 void TailEntries::pop_front() {
   CHECK(!empty(), "nothing to drop");
   bytes_ -= front().bytes.size();
-  entries_[popped_++] = {};
-  if (popped_ < size()) return;
-  entries_.erase(entries_.begin(), entries_.begin() + static_cast<ptrdiff_t>(std::exchange(popped_, 0)));
-  if (empty()) entries_.shrink_to_fit();
+  entries_.pop_front();
+  if (empty()) entries_.clear();  // A quiet log keeps no memory.
 }
 
 size_t TailEntries::drop_below(Offset start) {
@@ -35,7 +33,7 @@ size_t TailEntries::drop_below(Offset start) {
 
 uint32_t& TailEntries::readers_at(Offset offset) {
   const size_t i = find(offset);
-  return i == size() ? readers_at_end_ : entries_[popped_ + i].readers;
+  return i == size() ? readers_at_end_ : entries_[i].readers;
 }
 
 void TailEntries::move_reader(Offset from, Offset next) {
@@ -70,9 +68,8 @@ size_t TailEntries::truncate_to(Offset end) {
 }
 
 size_t TailEntries::find(Offset offset) const {
-  const auto first = entries_.begin() + static_cast<ptrdiff_t>(popped_);
-  auto it = std::partition_point(first, entries_.end(), [&](const TailEntry& e) { return e.end_offset <= offset; });
-  return static_cast<size_t>(it - first);
+  auto it = std::ranges::partition_point(entries_, [&](const TailEntry& e) { return e.end_offset <= offset; });
+  return static_cast<size_t>(it - entries_.begin());
 }
 
 uint64_t TailEntries::short_bytes() const {
@@ -85,7 +82,7 @@ void TailEntries::check_invariants() const {
   uint64_t bytes = 0;
   for (const TailEntry& e : entries_) bytes += e.bytes.size();
   CHECK(bytes == bytes_, "the tail's account is wrong", bytes, bytes_);
-  for (size_t i = popped_ + 1; i < entries_.size(); ++i) {
+  for (size_t i = 1; i < entries_.size(); ++i) {
     CHECK(entries_[i - 1].end_offset <= entries_[i].base_offset, "tail entries overlap", i);
     CHECK(entries_[i - 1].id < entries_[i].id, "tail entry ids do not grow", i);
   }

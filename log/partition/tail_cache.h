@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/util/buffer.h"
+#include "base/util/fifo.h"
 #include "base/util/types.h"
 
 namespace weir::log {
@@ -37,14 +38,14 @@ class TailEntries {
   void move_reader(Offset from, Offset next);
 
   bool empty() const { return size() == 0; }
-  size_t size() const { return entries_.size() - popped_; }
+  size_t size() const { return entries_.size(); }
   uint64_t bytes() const { return bytes_; }
   /// What has been pushed since the last move_reader().
   uint64_t bytes_since_read() const { return bytes_since_read_; }
   /// bytes(), if those are few and keep no much larger buffer alive; otherwise 0.
   uint64_t short_bytes() const;
-  const TailEntry& front() const { return entries_[popped_]; }
-  const TailEntry& operator[](size_t i) const { return entries_[popped_ + i]; }
+  const TailEntry& front() const { return entries_[0]; }
+  const TailEntry& operator[](size_t i) const { return entries_[i]; }
   /// Everything from this offset on is in memory; INT64_MAX when empty, as only the owner knows the log end.
   Offset start() const { return empty() ? INT64_MAX : front().base_offset; }
   /// Index of the entry that holds `offset` or is the first above it; size() if none.
@@ -54,8 +55,7 @@ class TailEntries {
  private:
   uint32_t& readers_at(Offset offset);
 
-  std::vector<TailEntry> entries_;  // a deque would take 650 bytes of each quiet log
-  size_t popped_ = 0;               // at their front
+  Fifo<TailEntry> entries_;  // a deque would take 650 bytes of each quiet log
   uint64_t bytes_ = 0, bytes_since_read_ = 0;
   uint32_t readers_at_end_ = 0;  // they wait for the next entry
 };

@@ -115,8 +115,7 @@ const TopicImage* MetadataImage::topic(const Uuid& id) const {
 
 const PartitionImage* MetadataImage::partition(const TopicPartition& tp) const {
   const TopicImage* t = topic(tp.topic);
-  if (!t || tp.partition < 0 || static_cast<size_t>(tp.partition) >= t->partitions.size()) return nullptr;
-  return &t->partitions[static_cast<size_t>(tp.partition)];
+  return t ? t->partition(tp.partition) : nullptr;
 }
 
 const BrokerImage* MetadataImage::broker(BrokerId id) const {

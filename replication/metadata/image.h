@@ -51,6 +51,12 @@ struct TopicImage {
   Uuid id;
   std::vector<PartitionImage> partitions;  // index = partition
   bool operator==(const TopicImage&) const = default;
+
+  /// Returns null if the topic has no such partition.
+  const PartitionImage* partition(PartitionId index) const {
+    return index >= 0 && static_cast<size_t>(index) < partitions.size() ? &partitions[static_cast<size_t>(index)]
+                                                                        : nullptr;
+  }
 };
 
 struct ListenerImage {

@@ -39,7 +39,7 @@ class TypeScript {
       return "boolean";
     else if constexpr (std::is_arithmetic_v<T>)
       return "number";
-    else if constexpr (std::is_convertible_v<T, std::string_view>)
+    else if constexpr (std::is_convertible_v<T, std::string_view> || std::is_same_v<T, service::Severity>)
       return "string";
     else
       return names_.at(typeid(T));

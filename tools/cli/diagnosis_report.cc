@@ -83,7 +83,7 @@ class ReportEntry {
     if (line.empty() || !said_.insert(line).second) return;
     text_ += fmt::format("          {:<8}{}\n", std::exchange(label_, label) == label ? "" : label, printable(line));
   }
-  void add_mute(const Diagnosis::Mute& mute) {
+  void add_mute(const service::MuteView& mute) {
     add("Muted:",
         fmt::format("at {}{}, {}", utc_text(mute.since_ms), mute.user ? " by " + *mute.user : "", until_text(mute)));
     add("Unmute:", mute_command("unmute", mute.kind, mute.subject));
@@ -174,7 +174,7 @@ std::string problems_text(const Diagnosis& diagnosis) {
       out += incident_text(incident, causes, take(incident.consequences));
   for (const Diagnosis::Problem& p : diagnosis.problems)
     if (!folded.contains(&p)) out += incident_text({p.severity, "", p.since_ms, {}, {}}, {&p}, {});
-  for (const Diagnosis::Mute& mute : diagnosis.mutes) {
+  for (const service::MuteView& mute : diagnosis.mutes) {
     const auto is_named = [&](const Diagnosis::Problem& p) { return p.kind == mute.kind && p.subject == mute.subject; };
     if (std::ranges::any_of(diagnosis.problems, is_named)) continue;
     ReportEntry entry("muted", fmt::format("There is no problem {} of {} now.", mute.kind, mute.subject));
@@ -184,7 +184,7 @@ std::string problems_text(const Diagnosis& diagnosis) {
   return out;
 }
 
-std::string until_text(const Diagnosis::Mute& mute) {
+std::string until_text(const service::MuteView& mute) {
   return "until " + (mute.until_ms ? utc_text(*mute.until_ms) : "somebody unmutes it");
 }
 

@@ -18,23 +18,12 @@ struct Diagnosis {
       v.field("address", address).field("copying", copying);
     }
   };
-  struct Mute {
-    std::string kind, subject, severity;
-    int64_t since_ms = 0;
-    std::optional<int64_t> until_ms;
-    std::optional<std::string> user;
-    template <class V>
-    void fields(V& v) const {
-      v.field("kind", kind).field("subject", subject).field("severity", severity).field("since_ms", since_ms);
-      v.field("until_ms", until_ms).field("user", user);
-    }
-  };
   struct Problem {
     std::string kind, severity, subject, message, next;
     int64_t since_ms = 0;
     std::vector<service::BlockedView> blocks;
     Values values;
-    std::optional<Mute> muted;
+    std::optional<service::MuteView> muted;
     std::string link{};
     template <class V>
     void fields(V& v) const {
@@ -58,7 +47,7 @@ struct Diagnosis {
   std::string status;
   std::vector<Problem> problems;
   std::vector<Incident> incidents;  // none from older nodes
-  std::vector<Mute> mutes;
+  std::vector<service::MuteView> mutes;
   std::string json;  // the whole document, on one line
 
   template <class V>
@@ -83,6 +72,6 @@ Diagnosis own_diagnosis(std::string kind, std::string subject, std::string messa
 /// problem is absent. Safe for a terminal.
 std::string problems_text(const Diagnosis& diagnosis);
 /// "until 2026-01-31 12:00:00 UTC"
-std::string until_text(const Diagnosis::Mute& mute);
+std::string until_text(const service::MuteView& mute);
 
 }  // namespace weir::cli

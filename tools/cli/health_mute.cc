@@ -67,12 +67,12 @@ void tell_limits_of_mute(const MuteArgs& args, const Diagnosis& diagnosis) {
 Status mute_problem(const MuteArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(const std::string json, call_mute_route(client, "/v1/health/mute", args));
-  TRY_ASSIGN(const auto mute, JsonFields::parse<Diagnosis::Mute>(json));
+  TRY_ASSIGN(const auto mute, JsonFields::parse<service::MuteView>(json));
   if (args.cluster.json)
     fmt::print("{}", json);
   else
     fmt::print("Muted {} of {} {}. It comes back if it {}.\n", printable(mute.kind), printable(mute.subject),
-               until_text(mute), mute.severity == "info" ? "becomes more than a note" : "gets worse");
+               until_text(mute), mute.severity == service::Severity::info ? "becomes more than a note" : "gets worse");
   if (const Result<Diagnosis> diagnosis = diagnose_from_here(client)) tell_limits_of_mute(args, *diagnosis);
   return {};
 }

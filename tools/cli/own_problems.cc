@@ -3,7 +3,6 @@
 #include <simdjson.h>
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 #include <string>
 
@@ -15,7 +14,11 @@ namespace {
 
 using service::Severity;
 
-Severity rank_of(const std::string& severity) { return service::severity_named(severity).value_or(Severity::critical); }
+Severity rank_of(const std::string& name) {
+  Severity severity = Severity::critical;  // An unknown name counts as the worst.
+  parse_name(name, severity);
+  return severity;
+}
 
 /// A problem as JSON, with its index among the node's problems followed by the command's own.
 struct ListedProblem {
@@ -51,16 +54,12 @@ Result<Diagnosis> with_own_problems(const Diagnosis& diagnosis, std::vector<serv
   for (const simdjson::dom::element p : listed)
     problems.push_back({rank_of(diagnosis.problems[problems.size()].severity), next_index(), simdjson::minify(p)});
 
-  std::vector<service::MuteView> mutes;
-  std::ranges::transform(diagnosis.mutes, std::back_inserter(mutes), [](const Diagnosis::Mute& m) {
-    return service::MuteView{m.kind, m.subject, rank_of(m.severity), m.since_ms, m.until_ms, m.user};
-  });
   Diagnosis::Incident incident{.headline = headline, .since_ms = own[0].since_ms.value_or(0)};
   incident.id = own[0].kind;
   incident.effect = own[0].effect;
   Severity worst = Severity::info;
   for (service::ProblemView& p : own) {
-    service::apply_mutes(p, mutes);
+    service::apply_mutes(p, diagnosis.mutes);
     worst = std::max(worst, p.severity);
     if (p.severity > Severity::info) incident.causes.push_back(next_index());
     problems.push_back({p.severity, next_index(), JsonWriter().value(p).take()});

@@ -257,12 +257,10 @@ std::vector<wire::WeirNodeViewResponse::GroupState> GroupCoordinator::view(const
     auto& view = out.back();
     add_members(*group, *node_, view);
     const Turnover& turnover = group->turnover;
-    const Turnover::Departure& gone = turnover.departure;
     view.rebalances = turnover.rebalances;
     view.rounds = turnover.rounds;
     view.committers = turnover.committers;
-    if (gone.at > 0)
-      view.departures.push_back({gone.at, gone.timed_out, gone.others_stayed, gone.reason, gone.poll_interval_ms});
+    if (turnover.departure.time_ms > 0) view.departures.push_back(turnover.departure);
     const auto* offsets = led.offsets().of(id);
     if (!offsets) continue;
     for (const auto& [tp, value] : *offsets) {

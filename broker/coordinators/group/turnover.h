@@ -8,24 +8,20 @@
 #include <vector>
 
 #include "base/util/types.h"
+#include "base/wire/messages/weir_node_view.h"
 
 namespace weir::broker {
 
 /// What a coordinator has seen of the comings and goings in one group, for the diagnosis. It is not stored. Pure.
 struct Turnover {
   static constexpr size_t kCommittersMax = 256;
-  struct Departure {
-    WallMillis at = 0;  // 0: none is known
-    bool timed_out = false, others_stayed = false;
-    std::string reason{};
-    int32_t poll_interval_ms = 0;  // max.poll.interval.ms, if all members had stayed for that long
-  };
 
   int32_t rebalances = 0;
   /// How often a member has gone that had joined after the last such time. A rolling restart replaces each member only
   /// once, and a group that shrinks replaces none, so either counts as one round.
   int32_t rounds = 0;
-  Departure departure;
+  /// Its time is 0 if none is known. It has a poll interval only if all members had stayed for that long.
+  wire::WeirNodeViewResponse::GroupState::Departure departure;
   int32_t poll_interval_ms = 0;     // The member that joined last has set this.
   std::vector<int32_t> committers;  // the keys of the clients that commit while the group has no members
 
@@ -55,7 +51,7 @@ struct Turnover {
   /// Notes a commit while the group has no members: by a consumer that assigns its partitions itself, or by a tool.
   void add_committer(std::string_view client_id, int32_t key, WallMillis now) {
     if (client_id == "weir" || client_id == "weir-dashboard" || client_id.starts_with("adminclient-")) {
-      departure = {.at = now, .reason = "its offsets were set by a command"};
+      departure = {.time_ms = now, .reason = "its offsets were set by a command"};
       return;
     }
     departure = {};

@@ -8,19 +8,17 @@
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/util/time_marks.h"
-#include "base/views/mutes.h"
 
 namespace weir::broker {
 namespace {
 
 struct StoredMute {
   service::MuteView mute;
-  std::string severity;
 
   template <class V>
   void fields(V& v) const {
-    v.field("kind", mute.kind).field("subject", mute.subject).field("severity", severity).field("n", mute.n);
-    v.field("since_ms", mute.since_ms).field("until_ms", mute.until_ms).field("user", mute.user);
+    mute.fields(v);
+    v.field("n", mute.n);
   }
 };
 
@@ -34,7 +32,7 @@ LossAccount account_of_mute(const LossBook& book, const service::MuteView& mute,
   const LossBook::Key key = key_of_mute(mute.kind, mute.subject);
   const LossAccount* before = book.find(key);
   LossAccount out{key.first, key.second};
-  out.detail = JsonWriter().value(StoredMute{mute, std::string(service::severity_name(mute.severity))}).take();
+  out.detail = JsonWriter().value(StoredMute{mute}).take();
   out.detail_ms = std::max(now, before ? before->detail_ms + 1 : 0);
   return out;
 }
@@ -47,9 +45,6 @@ std::optional<service::MuteView> mute_in(const LossAccount& account) {
   if (!account.holds_mute()) return std::nullopt;
   auto stored = JsonFields::parse<StoredMute>(account.detail, JsonFields::Check::types);
   if (!stored || key_of_mute(stored->mute.kind, stored->mute.subject).second != account.subject) return std::nullopt;
-  const auto severity = service::severity_named(stored->severity);
-  if (!severity) return std::nullopt;
-  stored->mute.severity = *severity;
   return stored->mute;
 }
 

@@ -31,10 +31,10 @@ TEST(Turnover, ACommandIsNoReader) {
   Turnover turnover;
   turnover.add_committer("weir", 1, 1000);
   EXPECT_TRUE(turnover.committers.empty());
-  EXPECT_EQ(turnover.departure.at, 1000);
+  EXPECT_EQ(turnover.departure.time_ms, 1000);
   turnover.add_committer("flink-0", 2, 2000);
   EXPECT_EQ(turnover.committers.size(), 1U);
-  EXPECT_EQ(turnover.departure.at, 0);
+  EXPECT_EQ(turnover.departure.time_ms, 0);
 }
 
 }  // namespace
