@@ -87,10 +87,15 @@ struct Encoder {
 
   /// Most fields are numbers, and these take no call. Returns false for other kinds.
   [[gnu::always_inline]] bool write_number(Kind kind, const char* v) {
-    if (kind == Kind::int32) return out.fixed(value_at<int32_t>(v)), true;
-    if (kind == Kind::int64) return out.fixed(value_at<int64_t>(v)), true;
-    if (kind == Kind::int16 || kind == Kind::uint16) return out.fixed(value_at<int16_t>(v)), true;
-    return false;
+    if (kind == Kind::int32)
+      out.fixed(value_at<int32_t>(v));
+    else if (kind == Kind::int64)
+      out.fixed(value_at<int64_t>(v));
+    else if (kind == Kind::int16 || kind == Kind::uint16)
+      out.fixed(value_at<int16_t>(v));
+    else
+      return false;
+    return true;
   }
 
   void write(const FieldType& type, const char* v, bool may_be_null) {
@@ -177,10 +182,15 @@ struct Decoder {
   }
 
   [[gnu::always_inline]] bool read_number(Kind kind, char* v) {
-    if (kind == Kind::int32) return value_at<int32_t>(v) = in.fixed<int32_t>(), true;
-    if (kind == Kind::int64) return value_at<int64_t>(v) = in.fixed<int64_t>(), true;
-    if (kind == Kind::int16 || kind == Kind::uint16) return value_at<int16_t>(v) = in.fixed<int16_t>(), true;
-    return false;
+    if (kind == Kind::int32)
+      value_at<int32_t>(v) = in.fixed<int32_t>();
+    else if (kind == Kind::int64)
+      value_at<int64_t>(v) = in.fixed<int64_t>();
+    else if (kind == Kind::int16 || kind == Kind::uint16)
+      value_at<int16_t>(v) = in.fixed<int16_t>();
+    else
+      return false;
+    return true;
   }
 
   void read(const FieldType& type, char* v, bool may_be_null) {
@@ -277,9 +287,18 @@ struct Printer {
 
   void print(const FieldType& type, const char* v) {
     if (type.kind == Kind::structure) return structure(*type.layout, v);
-    if (!type.element) return void(out += text_of(type.kind, v));
+    if (!type.element) {
+      out += text_of(type.kind, v);
+      return;
+    }
     const FieldType::Elements all = type.elements(v);
-    if (type.kind == Kind::optional) return all.count > 0 ? print(*type.element, all.data) : void(out += "null");
+    if (type.kind == Kind::optional) {
+      if (all.count > 0)
+        print(*type.element, all.data);
+      else
+        out += "null";
+      return;
+    }
     out += '[';
     for (size_t i = 0; i < all.count; ++i) {
       print(*type.element, all.data + i * type.element->size);

@@ -53,9 +53,9 @@ class RepeatedBytes {
     inner_ += inner.total();
   }
 
-  uint64_t text_ = 0;      // of this struct's own strings
-  uint64_t elements_ = 0;  // of all arrays within it, at any depth
-  uint64_t inner_ = 0;     // the totals of the structs within it
+  uint64_t text_ = 0;      // Counts this struct's own strings.
+  uint64_t elements_ = 0;  // Counts the elements of all arrays within it, at any depth.
+  uint64_t inner_ = 0;     // Sums the totals of the structs within it.
 };
 
 }  // namespace
