@@ -11,7 +11,7 @@ HEAD = """# All kinds of problems
 
 <!-- Generated from broker/diagnosis/health/kinds.def by `python3 tests/docs/problems_page.py --write`. -->
 
-[health.md](health.md) explains how to read, mute and acknowledge problems.
+[health.md](health.md) explains how to read, mute and acknowledge problems, and [troubleshooting.md](troubleshooting.md) starts from symptoms.
 The table gives each kind's usual severity. A *note* is a problem with the severity `info`. A *loss* stays until it is [acknowledged](health.md#losses).
 
 ## Kinds
