@@ -8,4 +8,8 @@ weir_library(weir_broker HOT net diagnosis/refusals fetch api/dispatch api/fetch
 weir_library(weir_health WARM diagnosis/health DEPS weir_service)
 # What a node offers to services, and the services that belong to the broker.
 find_library(WEIR_SIMDJSON simdjson REQUIRED)
-weir_library(weir_local HOT local services/events services/mirror/copied_batches WARM services/mirror diagnosis/status diagnosis/losses diagnosis/mutes diagnosis/clients services/registry DEPS weir_schema weir_broker weir_health ${WEIR_SIMDJSON})
+weir_library(weir_local HOT local services/events services/mirror/copied_batches
+  WARM services/mirror services/registry/reads services/registry/schema_table diagnosis/status diagnosis/clients diagnosis/losses/unread_* diagnosis/losses/stalled_upkeep
+  COLD services/registry diagnosis/losses diagnosis/mutes diagnosis/clients/refusal_text
+       diagnosis/status/abandoned_copies diagnosis/status/action_summary diagnosis/status/incident_events diagnosis/status/range_route
+  DEPS weir_schema weir_broker weir_health ${WEIR_SIMDJSON})

@@ -10,8 +10,9 @@ find_package(Threads REQUIRED)
 find_program(WEIR_CCACHE ccache)
 if(WEIR_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Sources of two checkouts share results; the precompiled header needs the two sloppiness flags (ccache manual, "Precompiled headers").
-  # The tunable gives the compiler huge pages.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
+  # The tunables give the compiler huge pages, and let it reuse freed blocks without a search.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=60000:glibc.malloc.top_pad=67108864
+      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${WEIR_CCACHE})
 endif()
 set(WEIR_PCH_FLAGS $<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess> "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")  # so that ccache can cache them
@@ -160,6 +161,17 @@ endfunction()
 # For tools/sanitize: a line "asan NAME" or "tsan NAME" for each test binary that runs with that sanitizer.
 set(WEIR_SANITIZED_TESTS ${CMAKE_BINARY_DIR}/sanitized_tests.txt)
 file(WRITE ${WEIR_SANITIZED_TESTS} "")
+# For tests/of_folder.py: a line "FOLDER TARGET" for each target that the tests of a folder need.
+set(WEIR_TEST_TARGETS ${CMAKE_BINARY_DIR}/test_targets.txt)
+file(WRITE ${WEIR_TEST_TARGETS} "")
+
+# weir_tests_need(FOLDER TARGET…): `tools/test FOLDER` builds these targets. The folder is relative to the current one.
+function(weir_tests_need folder)
+  get_filename_component(path ${folder} ABSOLUTE)
+  foreach(target ${ARGN})
+    file(APPEND ${WEIR_TEST_TARGETS} "${path} ${target}\n")
+  endforeach()
+endfunction()
 
 # weir_test(NAME DIRS … DEPS …): one GoogleTest binary of every *_test.cc in the folders under tests/, registered case by case with ctest.
 # OPTIMIZE: for cases that would run for minutes without optimization. LONG: patterns of the cases that `tools/test` leaves to the next tier.
@@ -170,6 +182,9 @@ function(weir_test name)
   foreach(dir ${ARG_DIRS})
     file(GLOB found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/*_test.cc)
     list(APPEND sources ${found})
+    if(found)
+      weir_tests_need(${dir} ${name})
+    endif()
   endforeach()
   if(NOT WEIR_TESTS OR NOT sources)
     return()

@@ -16,6 +16,7 @@ find_library(WEIR_YAML yaml-cpp REQUIRED)
 weir_library(weir_monitor HOT monitor/ingest monitor/host monitor/results/result_series
   WARM monitor/template monitor/alert monitor/alerting/alert_desk monitor/alerting/alert_driver monitor/alerting/*_expressions monitor/alerting/missing_data
        monitor/notify/notifier monitor/notify/inhibition monitor/notify/silences monitor/notify/alert_shares
-  COLD monitor/alerting monitor/notify monitor/results monitor/host/monitoring monitor/host/series_watch monitor/host/history_* monitor/alert/rule_file monitor/alert/yaml_* monitor/alert/http_fields
+  COLD monitor/template/default_templates monitor/template/lexer monitor/template/parser
+       monitor/alerting monitor/notify monitor/results monitor/host/monitoring monitor/host/series_watch monitor/host/history_* monitor/alert/rule_file monitor/alert/yaml_* monitor/alert/http_fields
        monitor/ingest/scrape_config monitor/ingest/target_api monitor/ingest/target_files monitor/ingest/paused_targets
   DEPS weir_series weir_jobs weir_http ${WEIR_YAML})

@@ -31,8 +31,8 @@ void raise_min_isr(const ControllerContext& c, const TopicImage& topic, size_t m
         wire::ConfigRecord{static_cast<int8_t>(ConfigType::topic), topic.name, key, std::to_string(min_isr)});
 }
 
-void grow_topic(const ControllerContext& c, const TopicImage& topic, const std::vector<BrokerId>& active,
-                WantedReplicas wanted, TopicGrowth& out) {
+void add_replicas(const ControllerContext& c, const TopicImage& topic, const std::vector<BrokerId>& active,
+                  WantedReplicas wanted, TopicGrowth& out) {
   wire::AlterPartitionReassignmentsRequest request;
   request.allow_replication_factor_change = true;
   auto& moves = request.topics.emplace_back();
@@ -84,7 +84,7 @@ TopicGrowth grow_internal_topics(const ControllerContext& c, BrokerSessions& ses
   active = without(active, drained_brokers(c.image));
   TopicGrowth out;
   for (const auto& [name, replicas] : wanted)
-    if (const TopicImage* topic = c.image.topic(name)) grow_topic(c, *topic, active, replicas, out);
+    if (const TopicImage* topic = c.image.topic(name)) add_replicas(c, *topic, active, replicas, out);
   return out;
 }
 

@@ -19,7 +19,7 @@ constexpr size_t kTemplateFilesBytesMax = 256 << 10;
 Error bad_templates(std::string why) { return {ErrorCode::invalid_argument, "templates", std::move(why)}; }
 
 /// In alphabetical order. As in Alertmanager, it is no error if there is none.
-std::vector<std::string> files_matching(const std::string& pattern, const std::filesystem::path& folder) {
+std::vector<std::string> template_files_matching(const std::string& pattern, const std::filesystem::path& folder) {
   std::string literal_folder;
   for (const char c : folder.string())
     literal_folder += c == '*' || c == '?' || c == '[' || c == '\\' ? std::string{'\\', c} : std::string{c};
@@ -44,7 +44,7 @@ Result<std::string> with_template_files(std::string text, const std::string& pat
   w.begin_object().key("files").begin_array();
   size_t count = 0, bytes = 0;
   for (const std::string& pattern : YamlFields(*root, "the file", ignored).texts("templates")) {
-    for (const std::string& file : files_matching(pattern, std::filesystem::path(path).parent_path())) {
+    for (const std::string& file : template_files_matching(pattern, std::filesystem::path(path).parent_path())) {
       const Result<std::string> read = read_saved_text(file, kTemplateFilesBytesMax);
       if (!read) return bad_templates(read.error().detail);
       if ((bytes += read->size()) > kTemplateFilesBytesMax)

@@ -57,7 +57,7 @@ Result<Value> metric_text(double v) {
 
 Result<Value> binary_text(double v) { return Value::of_text(with_large_prefix(v, 1024, "kMGTPEZY", "i")); }
 
-Result<Value> seconds_text(double v) {
+Result<Value> humanize_duration(double v) {
   if (std::abs(v) < 1) return Value::of_text(with_small_prefix(v) + "s");
   const int64_t s = whole_part(std::abs(v));
   const int64_t days = s / 86400, hours = s / 3600 % 24, minutes = s / 60 % 60;
@@ -103,7 +103,7 @@ Result<Value> parsed_duration(Expansion&, Arguments a) {
 constexpr Function kNumberFunctions[] = {
     {"humanize", "a", of_a_number<metric_text>},
     {"humanize1024", "a", of_a_number<binary_text>},
-    {"humanizeDuration", "a", of_a_number<seconds_text>},
+    {"humanizeDuration", "a", of_a_number<humanize_duration>},
     {"humanizePercentage", "a", of_a_number<percentage_text, true>},
     {"humanizeTimestamp", "a", of_a_number<timestamp_text>},
     {"toTime", "a", of_a_number<time_at, true>},

@@ -54,7 +54,8 @@ Status add_own_names(Repository& repository, PruneFacts::Backup& backup) {
 }
 
 /// Reads the backups that a plan relies on, until it relies on none that was not read.
-Result<PrunePlan> gather_and_plan(Repository& repository, const PruneOptions& options, const KnownDamage& damage) {
+Result<PrunePlan> gather_and_plan_prune(Repository& repository, const PruneOptions& options,
+                                        const KnownDamage& damage) {
   PruneFacts facts{.now_ms = wall_clock_ms()};
   facts.store_now_ms = repository.lock().taken_ms().value_or(facts.now_ms);
   for (const int64_t number : repository.numbers()) {
@@ -137,7 +138,7 @@ Result<Pruned> prune_backups(Repository& repository, const PruneOptions& options
                           index.code());
   for (const int64_t number : options.numbers) TRY(repository.check_number(number));
   TRY_ASSIGN(const KnownDamage damage, KnownDamage::read(repository));
-  TRY_ASSIGN(const PrunePlan plan, gather_and_plan(repository, options, damage));
+  TRY_ASSIGN(const PrunePlan plan, gather_and_plan_prune(repository, options, damage));
   for (const std::string& warning : plan.review.warnings) repository.watcher().warn(warning);
   if (!plan.review.allows()) return Pruned{.kept = repository.numbers(), .review = plan.review};
 

@@ -29,7 +29,7 @@ void await_nodes(client::Client& client, CopyTopics request) {
     (void)client.call_node<CopyTopics, wire::WeirCopyTopicsResponse>(broker.node_id, request).ok();
 }
 
-Result<wire::WeirCopyTopicsResponse> ask_controller(client::Client& client, const CopyTopics& request) {
+Result<wire::WeirCopyTopicsResponse> request_copy_change(client::Client& client, const CopyTopics& request) {
   using Response = wire::WeirCopyTopicsResponse;
   TRY_ASSIGN(Response response, client.retry([&]() -> Result<Response> {
     TRY_ASSIGN(client::Connection* const node, client.any());
@@ -56,7 +56,7 @@ Result<std::vector<CopyState>> states_of_topics(client::Client& client, const st
 /// Makes the change, and waits until the leaders have it.
 Status change_marks(client::Client& client, CopyTopics request, const std::vector<std::string>& topics) {
   for (const std::string& topic : topics) request.topics.push_back({topic});
-  TRY(ask_controller(client, request));
+  TRY(request_copy_change(client, request));
   await_nodes(client, request);
   return client.retry([&]() -> Status {
     TRY_ASSIGN(const auto states, states_of_topics(client, topics));
@@ -170,7 +170,7 @@ Result<std::vector<Result<Uuid>>> begin_copies(client::Client& client, const std
       for (const auto& [name, value] : next->settings) request.topics.back().settings.push_back({name, value});
       partitions += next->partitions;
     }
-    TRY_ASSIGN(const auto response, ask_controller(client, request));
+    TRY_ASSIGN(const auto response, request_copy_change(client, request));
     if (response.topics.size() != request.topics.size()) return Error(ErrorCode::malformed, "copy");
     for (size_t i = 0; i < request.topics.size(); ++i) {
       const auto& result = response.topics[i];

@@ -58,7 +58,7 @@ Status await_move_settings(client::Client& client, int limit_ms, Holds holds) {
 
 /// Sends a request that can be repeated safely, until a controller has accepted it as a whole.
 template <class Response, class Request>
-Result<Response> ask_controller(client::Client& client, const Request& request, const char* what) {
+Result<Response> request_move(client::Client& client, const Request& request, const char* what) {
   return client.retry([&]() -> Result<Response> {
     TRY_ASSIGN(Response response, (client.call_any<Request, Response>(request)));
     if constexpr (requires { response.error_code; }) {
@@ -77,7 +77,7 @@ Status edit_default(client::Client& client, const char* key, Edit edit, int64_t 
   wire::IncrementalAlterConfigsRequest request;
   request.resources.push_back(
       {static_cast<int8_t>(Resource::broker), "", {{key, static_cast<int8_t>(edit), std::to_string(value)}}});
-  TRY(ask_controller<wire::IncrementalAlterConfigsResponse>(client, request, key));
+  TRY(request_move<wire::IncrementalAlterConfigsResponse>(client, request, key));
   return {};
 }
 
@@ -101,7 +101,7 @@ Result<std::set<TopicPartition>> reassign(client::Client& client, const Reassign
     if (request.topics.empty() || request.topics.back().name != id.topic) request.topics.push_back({id.topic, {}});
     request.topics.back().partitions.push_back({id.partition, replicas});
   }
-  TRY_ASSIGN(const auto response, ask_controller<wire::AlterPartitionReassignmentsResponse>(client, request, "moves"));
+  TRY_ASSIGN(const auto response, request_move<wire::AlterPartitionReassignmentsResponse>(client, request, "moves"));
   for (const auto& topic : response.responses) {
     for (const auto& p : topic.partitions) {
       const TopicPartition id{topic.name, p.partition_index};
@@ -119,7 +119,7 @@ Result<std::set<TopicPartition>> reassign(client::Client& client, const Reassign
 }
 
 Result<std::vector<Partition>> read_partitions(client::Client& client) {
-  TRY_ASSIGN(const auto moving, ask_controller<wire::ListPartitionReassignmentsResponse>(
+  TRY_ASSIGN(const auto moving, request_move<wire::ListPartitionReassignmentsResponse>(
                                     client, wire::ListPartitionReassignmentsRequest(), "moves"));
   TRY_ASSIGN(const auto metadata, client.metadata(std::nullopt));
   std::map<TopicPartition, Partition> all;
@@ -226,7 +226,7 @@ Result<Layout> read_layout(client::Client& client) {
   if (partitions.code() == ErrorCode::unsupported_version)
     return failed("the cluster runs a release that cannot move replicas; upgrade it first", ErrorCode::unsupported);
   TRY_ASSIGN(layout.partitions, std::move(partitions));
-  TRY_ASSIGN(const auto cluster, ask_controller<wire::DescribeClusterResponse>(
+  TRY_ASSIGN(const auto cluster, request_move<wire::DescribeClusterResponse>(
                                      client, wire::DescribeClusterRequest{.include_fenced_brokers = true}, "nodes"));
   std::map<BrokerId, Node> nodes;
   for (const auto& b : cluster.brokers)
@@ -321,7 +321,7 @@ Status unregister(client::Client& client, BrokerId node) {
                     node),
         ErrorCode::policy_violation);
   }
-  TRY(ask_controller<wire::UnregisterBrokerResponse>(client, wire::UnregisterBrokerRequest{node}, "node"));
+  TRY(request_move<wire::UnregisterBrokerResponse>(client, wire::UnregisterBrokerRequest{node}, "node"));
   return await_move_settings(client, kNodeAnswerMs, [&](const auto& now) { return !now.drained.contains(node); });
 }
 
