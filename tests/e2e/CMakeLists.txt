@@ -179,3 +179,4 @@ set_tests_properties(e2e.java e2e.streams e2e.exactly_once e2e.streams_protocol 
   e2e.connect_one_node e2e.mirror_three_nodes e2e.differential e2e.differential_acls e2e.debezium e2e.flink_avro e2e.flink_boundary e2e.flink_handover e2e.from_kafka PROPERTIES RESOURCE_LOCK jvm)
 set_tests_properties(e2e.power_cut e2e.full_disk e2e.jobs_bad_input PROPERTIES RESOURCE_LOCK loop_device)
 set_tests_properties(e2e.packages e2e.systemd e2e.image e2e.chart PROPERTIES RESOURCE_LOCK packaging)  # tools/package stages in the build directory
+weir_tests_need(. weir weir-lab loadgen)
