@@ -23,6 +23,15 @@ T& value_at(char* place) {
   return *reinterpret_cast<T*>(place);
 }
 
+bool equal_values(const FieldType& type, const char* a, const char* b);
+
+/// Compares one field of two structures. Most fields are numbers, and these take no call.
+[[gnu::always_inline]] inline bool equal_fields(const Layout::Field& f, const char* a, const char* b) {
+  if (f.type->kind == Kind::int32) return value_at<int32_t>(a + f.offset) == value_at<int32_t>(b + f.offset);
+  if (f.type->kind == Kind::int64) return value_at<int64_t>(a + f.offset) == value_at<int64_t>(b + f.offset);
+  return equal_values(*f.type, a + f.offset, b + f.offset);
+}
+
 bool equal_values(const FieldType& type, const char* a, const char* b) {
   switch (type.kind) {
     case Kind::string:
@@ -41,7 +50,7 @@ bool equal_values(const FieldType& type, const char* a, const char* b) {
       return true;
     }
     case Kind::structure: {
-      const auto same = [&](const Layout::Field& f) { return equal_values(*f.type, a + f.offset, b + f.offset); };
+      const auto same = [&](const Layout::Field& f) { return equal_fields(f, a, b); };
       const Layout& layout = *type.layout;
       return std::ranges::all_of(layout.untagged, same) && std::ranges::all_of(layout.tagged, same);
     }
@@ -64,9 +73,10 @@ struct Encoder {
 
   /// KIP-482: a tagged field is left out while it has its default.
   void tagged_fields(const Layout& layout, const char* object) {
-    const char* defaults = layout.tagged.empty() ? nullptr : layout.defaults();
+    if (layout.tagged.empty()) return out.uvarint(0);
+    const char* defaults = layout.defaults();
     const auto is_sent = [&](const Layout::Field& f) {
-      return f.facet.present(version) && !equal_values(*f.type, object + f.offset, defaults + f.offset);
+      return f.facet.present(version) && !equal_fields(f, object, defaults);
     };
     const auto count = std::ranges::count_if(layout.tagged, is_sent);
     out.uvarint(static_cast<uint32_t>(count));

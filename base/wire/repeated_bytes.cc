@@ -19,7 +19,14 @@ class RepeatedBytes {
   uint64_t total() const { return inner_ + text_ * elements_; }
 
  private:
-  void add(const FieldType& type, const char* value) {
+  /// This runs for each field of each partition, so only arrays and structures take a call.
+  [[gnu::always_inline]] void add(const FieldType& type, const char* value) {
+    if (type.kind < FieldType::Kind::string) return;  // numbers and ids
+    if (type.kind != FieldType::Kind::optional) return add_present(type, value);
+    if (const char* present = type.elements(value).data) add_present(*type.element, present);
+  }
+
+  [[gnu::always_inline]] void add_present(const FieldType& type, const char* value) {
     switch (type.kind) {
       case FieldType::Kind::string:
         text_ += reinterpret_cast<const std::string*>(value)->size();
@@ -27,14 +34,11 @@ class RepeatedBytes {
       case FieldType::Kind::records:
         elements_ += reinterpret_cast<const BufferChain*>(value)->size();
         break;
-      case FieldType::Kind::optional:
-        if (const char* present = type.elements(value).data) add(*type.element, present);
-        break;
       case FieldType::Kind::array:
         add_array(*type.element, type.elements(value));
         break;
       case FieldType::Kind::structure:
-        add_structure(*type.layout, value);
+        if (!type.layout->has_only_numbers) add_structure(*type.layout, value);
         break;
       default:
         break;
