@@ -22,7 +22,7 @@ struct ScramCredential {
   int32_t iterations = kScramIterationsMin;
   bool operator==(const ScramCredential&) const = default;
 };
-/// By the user's name. No user is without credentials.
+/// The key is the user's name. No user is without credentials.
 using UserTable = std::map<std::string, std::map<Scram, ScramCredential>>;
 
 std::string scram_hash(Scram mechanism, std::string_view bytes);

@@ -30,7 +30,7 @@ class Leeway {
   int factor() const { return factor_; }
   /// For how long hold-ups have kept lengthening the limits; zero if they have stopped.
   Duration starved_for() const;
-  /// By how much all hold-ups so far have delayed timers.
+  /// Returns by how much all hold-ups so far have delayed timers.
   Duration held_up() const { return held_up_; }
 
  private:

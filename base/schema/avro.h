@@ -31,7 +31,7 @@ struct AvroType {
     map,
     union_
   };
-  /// By `logicalType`, or by the `connect.name` of Kafka Connect and Debezium.
+  /// A schema declares this with `logicalType`, or with the `connect.name` of Kafka Connect and Debezium.
   enum class Logical : uint8_t {
     none,
     decimal,

@@ -54,7 +54,7 @@ class AvroComparison {
     return fatal_.empty();
   }
 
-  /// By kind and name alone.
+  /// Compares only the kinds and names of the types.
   bool matches(const AvroType& reader, const AvroType& writer) {
     auto is_text = [](const AvroType& t) { return t.kind == Kind::bytes || t.kind == Kind::string; };
     steps_ += 1 + reader.aliases.size() + (reader.name.size() + writer.name.size()) / 64;

@@ -89,7 +89,7 @@ class Linker : pb::DescriptorPool::ErrorCollector {
   bool building_ = false;
 };
 
-/// Whoever reads a descriptor counts all its messages, so those that take no index go to the end.
+/// A reader of a descriptor counts all its messages, so those that take no index go to the end.
 void put_implied_entries_last(const Message& linked, const DeclaredEntries& declared, pb::DescriptorProto& copy) {
   const std::vector<pb::DescriptorProto*> nested(copy.mutable_nested_type()->pointer_begin(),
                                                  copy.mutable_nested_type()->pointer_end());

@@ -39,7 +39,8 @@ std::vector<std::string> texts_to_store(const Schema& schema, const Arrival& arr
 
 /// Without its package.
 std::string local_name(const Message& message);
-/// By its full name, the end of that, or the name of its class in Java; the first for "". Errors: invalid_argument.
+/// Finds a message by its full name, the end of that, or the name of its class in Java. An empty name finds the first.
+/// Errors: invalid_argument.
 Result<const Message*> find_message(const File& file, std::string_view name);
 
 /// Messages that stand for one value. Their fields are sure to be the usual ones, in the usual order.

@@ -12,7 +12,7 @@ inline std::string shortened(std::string text, size_t bytes_max) {
   return text.substr(0, bytes_max) + "…";
 }
 
-/// With its full stop, if it has one.
+/// The result includes the full stop, if there is one.
 inline std::string first_sentence(const std::string& text) {
   const size_t end = text.find(". ");
   return end == std::string::npos ? text : text.substr(0, end + 1);

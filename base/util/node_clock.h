@@ -36,7 +36,7 @@ class NodeClock {
   // From any thread.
 
   WallMillis now() const;
-  /// By how much now() may be too late; 0 while the clock is trusted. See Runtime::sure_now().
+  /// Returns by how much now() may be too late; 0 while the clock is trusted. See Runtime::sure_now().
   int64_t doubt_ms() const { return doubt_ms_; }
   /// Whether now() has jumped, in either direction, within kDoubtMs.
   bool has_just_jumped() const { return jumped_; }

@@ -61,7 +61,7 @@ struct Layout {
   const char* name;
   /// In wire order.
   std::span<const Field> untagged;
-  /// By ascending tag.
+  /// These are sorted by tag.
   std::span<const Field> tagged;
   /// The fields that have a role, in the order of the roles.
   std::span<const FieldRole> roles;

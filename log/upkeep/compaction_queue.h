@@ -27,7 +27,7 @@ class CompactionQueue {
   void remove(uint64_t number);
   /// Precondition: a log waits.
   Waiting take_first();
-  /// By number.
+  /// Returns the waiting logs, keyed by their number.
   const std::map<uint64_t, Waiting>& all() const { return waiting_; }
 
  private:

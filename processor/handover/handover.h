@@ -46,7 +46,7 @@ struct HandoverBoundary {
     std::vector<Offset> start{}, held{};  // by partition: where Flink begins, and where the job has stopped
   };
   std::vector<Input> inputs{};
-  /// By output: windows that end up to this time of their clock are written. INT64_MIN: none.
+  /// Each output has written the windows that end up to this time of their clock. INT64_MIN means none.
   std::vector<int64_t> written_until_ms{};
   int64_t records_again = 0;  // offsets from `start` to `held`
   std::string summary{};      // a sentence

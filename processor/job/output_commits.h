@@ -20,7 +20,7 @@ class OutputCommits {
   void prepare(bool closes, bool last, const std::function<void()>& done);
   /// Tells the outputs that notes() are durable. `changed`: there are new ones to store.
   void publish(const std::function<void(bool changed)>& done);
-  /// By output.
+  /// The key is the number of the output.
   const std::map<size_t, SinkNote>& notes() const { return notes_; }
   /// Whether a barrier could publish something, even if no record was read since the last one.
   bool is_due() const;

@@ -11,10 +11,11 @@ void plan_journal(CompiledJob& job);
 /// Whether the job's rows depend on more than the logs, so that its checkpoints hold notes of a journal
 /// (job/format.md).
 bool has_journal(const CompiledJob& job);
-/// By node: the sinks that need undo notes (job/format.md), and the steps that have to give them the replaced rows.
+/// Marks, for each node, the sinks that need undo notes (job/format.md), and the steps that have to give them the
+/// replaced rows.
 std::vector<bool> undo_steps(const CompiledJob& job);
-/// By node and input: what a UNION ALL adds to the lanes of its rows; empty if nothing. Two ways from one partition
-/// take turns batch by batch, so only in lanes of their own is their order fixed.
+/// Returns, for each node and input, what a UNION ALL adds to the lanes of its rows; empty if nothing. Two ways from
+/// one partition take turns batch by batch, so only in lanes of their own is their order fixed.
 std::vector<std::vector<int64_t>> union_lane_shifts(const CompiledJob& job);
 /// Null unless the node is a stamp or a lookup.
 const ValueMemory* value_memory(const PlanNode& node);

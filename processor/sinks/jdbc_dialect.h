@@ -33,7 +33,7 @@ class JdbcDialect {
   Status describe();
   /// As statements name it.
   const std::string& table() const { return table_; }
-  /// By its name in the script. Errors: invalid_config.
+  /// Finds a column by its name in the script. Errors: invalid_config.
   Result<Column> find_column(const std::string& name) const;
   const Column& column(const std::string& name) const { return columns_.at(name); }
 

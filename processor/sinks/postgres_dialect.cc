@@ -105,7 +105,8 @@ class PostgresDialect final : public JdbcDialect {
     return found.cells.at(0).at(0);
   }
 
-  /// By its exact name, or else as Flink does, which puts no quotes around it. So it may be whatever can follow FROM.
+  /// Finds the table by its exact name, or else as Flink does, which puts no quotes around it. So it may be whatever
+  /// can follow FROM.
   Status find_table() override {
     const size_t dot = table_name_.find('.');
     const std::string exact = dot == std::string::npos

@@ -48,7 +48,7 @@ std::string libpq_parameter(const std::string& parameter) {
 
 Error bad_mysql_url(const std::string& why) { return {ErrorCode::invalid_argument, "MySQL", why}; }
 
-/// By their names in lower case. The drivers ignore names that they do not know, and plan/no_effect.cc lists those that
+/// The names are in lower case. The drivers ignore names that they do not know, and plan/no_effect.cc lists those that
 /// only tune them. https://dev.mysql.com/doc/connector-j/en/connector-j-reference-configuration-properties.html
 struct MysqlParameters {
   std::map<std::string, std::string> values;

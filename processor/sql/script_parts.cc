@@ -21,7 +21,7 @@ StatementText::Kind kind_of_statement(const Token& first) {
              : declaration;
 }
 
-/// By tokens, because a script does not parse before the names of its topics are quoted.
+/// Splits the script by its tokens, because a script does not parse before the names of its topics are quoted.
 std::vector<StatementText> statement_texts(std::string_view script, const std::vector<Token>& tokens) {
   std::vector<size_t> lines{0};
   for (size_t i = 0; i < script.size(); ++i)

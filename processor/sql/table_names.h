@@ -29,7 +29,7 @@ bool lacks_tables(std::string_view script);
 /// take the place of spaces where possible, so that errors keep their position.
 std::string quote_topics(const std::string& script, const std::set<std::string>& topics);
 
-/// With its catalog and database, which the parser drops: shop.orders.
+/// The result includes the catalog and database, which the parser drops: shop.orders.
 std::string name_as_written(std::string_view script, const ast::Name& name);
 
 /// SHOW TABLES, DESCRIBE t or SHOW CREATE TABLE t.

@@ -21,7 +21,7 @@ constexpr size_t kPasswordInputBytesMax = 64 << 10;
 
 termios g_terminal_with_echo;
 
-/// With its line break; empty at the end of the input.
+/// The result includes the line break, and is empty at the end of the input.
 std::string line_of_input() {
   std::string line;
   for (int c = 0; c != '\n' && line.size() < kPasswordInputBytesMax && (c = std::getchar()) != EOF;)

@@ -45,7 +45,7 @@ class Gate : public std::enable_shared_from_this<Gate> {
   bool takes_passwords() const { return options_.logins != nullptr && options_.logins->takes_passwords(); }
   bool takes_tokens() const { return options_.token || takes_web_tokens(); }
 
-  /// By the Authorization header if there is one, else by the cookie, else by the certificate.
+  /// Identifies the user by the Authorization header if there is one, else by the cookie, else by the certificate.
   void identify(const AccessRequest& request, Done done);
   void check_password(std::string user, std::string password, const std::string& address, Done done);
   /// weir.http.token, or a JSON Web Token.

@@ -66,7 +66,7 @@ struct KnownClient {
   std::vector<Refused> errors;  // the latest is last
   bool awaits_success = false;  // one of its errors does
 
-  /// By its name or, if that is empty, by its id.
+  /// Finds a topic by its name or, if that is empty, by its id.
   Topic* find_topic(std::string_view name, const Uuid& topic_id);
   /// Null if there is no room. A topic that was created again keeps its entry.
   Topic* add_topic(const std::string& name, const Uuid& topic_id);

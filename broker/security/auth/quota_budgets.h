@@ -48,7 +48,7 @@ class QuotaBudgets {
   size_t size() const { return size_; }
 
  private:
-  /// By a tag for the user, then by one for the client id; see quota_budgets.cc.
+  /// The outer key is a tag for the user, and the inner key is one for the client id; see quota_budgets.cc.
   template <class T>
   using ByTags = std::map<std::string, std::map<std::string, T>>;
   struct Level {

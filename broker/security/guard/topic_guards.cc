@@ -17,7 +17,7 @@ void narrow_topic_operations(const auth::Rights& rights, std::vector<Topic>& top
   }
 }
 
-/// Whoever names a dead-letter topic has the nodes write to it.
+/// A user who names a dead-letter topic makes the nodes write to it.
 template <class Resource>
 Status require_for_group_configs(const Access& access, const Resource& asked) {
   TRY(access.rights.require(access.operation, auth::ResourceType::group, asked.resource_name));

@@ -67,7 +67,7 @@ struct AvroRows::Slot {
     for (Slot& part : parts) part.set_null(row);
   }
 
-  /// Whoever declares a DECIMAL that is narrower than their schema's asks for rounding. The others do not.
+  /// A DECIMAL is rounded only if it is declared narrower than in its schema. This finds the others.
   void find_exact_decimals(const AvroType& declared) {
     stop_if_overdue();
     const Type sql = column.type;

@@ -76,7 +76,7 @@ class JobTable {
   /// The message of this stage about the job's next or present move; null if there is none.
   const JobMove* move(const std::string& job_id, int32_t stage) const;
 
-  /// By job id, also of jobs that were dropped.
+  /// The key is the job's id. Jobs that were dropped are included.
   const std::map<std::string, JobHandover>& handovers() const { return handovers_; }
   /// Empty if the job has had no attempt.
   const JobHandover& handover(const std::string& job_id) const;

@@ -43,7 +43,7 @@ class SeriesOffers {
   Result<SeriesOffer> make(BrokerId node, SeriesArchive& archive, WallMillis now);
   /// The response. Errors: not_found if the offer has ended or has no such part; io_error.
   Result<std::string> read(const SeriesOffer::Part& part) const;
-  /// Also those of an earlier process.
+  /// Ends all offers, including those that an earlier process has left.
   void end_all();
 
  private:

@@ -13,7 +13,7 @@ using Reader = protozero::pbf_reader;
 
 constexpr uint32_t varint(uint32_t field) { return protozero::tag_and_type(field, protozero::pbf_wire_type::varint); }
 constexpr uint32_t fixed(uint32_t field) { return protozero::tag_and_type(field, protozero::pbf_wire_type::fixed64); }
-/// Also messages and packed numbers.
+/// Messages and packed numbers have this wire type, too.
 constexpr uint32_t bytes(uint32_t field) {
   return protozero::tag_and_type(field, protozero::pbf_wire_type::length_delimited);
 }

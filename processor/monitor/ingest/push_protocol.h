@@ -11,7 +11,8 @@ namespace weir::processor::monitor {
 
 enum class PushFormat : uint8_t { records, otlp_json, otlp, remote_write, remote_write_2 };
 
-/// By path and Content-Type; OTLP's JSON at the path of records is only found by decode_push(). Nothing: unknown.
+/// Tells the format by path and Content-Type, or returns nothing. Only decode_push() recognizes OTLP's JSON at the path
+/// of records.
 std::optional<PushFormat> push_format(const service::Request& request);
 
 /// Decompresses and decodes a body, and corrects the format. Errors: malformed, message_too_large,

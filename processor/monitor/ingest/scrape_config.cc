@@ -16,7 +16,7 @@ namespace {
 
 constexpr int64_t kScrapeIntervalMinMs = 10;
 
-/// By their names in `scrape_protocols`.
+/// The first column has the names that are used in `scrape_protocols`.
 constexpr std::pair<std::string_view, std::string_view> kScrapeProtocols[] = {
     {"OpenMetricsText1.0.0", "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8"},
     {"OpenMetricsText0.0.1", "application/openmetrics-text;version=0.0.1"},

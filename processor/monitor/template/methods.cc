@@ -8,7 +8,7 @@
 namespace weir::processor::tmpl {
 namespace {
 
-/// By name, but `alertname` first.
+/// Sorts the pairs by name, but puts `alertname` first.
 Result<Value> sorted_pairs(Expansion& expansion, Arguments a) {
   const Value& map = a[0];
   TRY(expansion.spend(4 * map.items().size()));

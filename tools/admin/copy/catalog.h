@@ -152,7 +152,8 @@ struct Subject {
 
   bool has_settings() const { return !compatibility.empty() || normalize || !mode.empty(); }
 };
-/// By name. The empty name has the settings of the registry. A subject may have settings ahead of its first version.
+/// The key is the subject's name. The empty name has the settings of the registry. A subject may have settings ahead of
+/// its first version.
 using Schemas = std::map<std::string, Subject>;
 /// Empty for a cluster without a registry.
 Result<Schemas> read_schemas(const schema::RegistryClient& registry, Notes& notes);

@@ -16,7 +16,7 @@ std::string quota_text(const std::string& key, double value);
 
 Result<auth::QuotaTable> list_quotas(client::Client& client);
 
-/// By key; no value removes the quota.
+/// Maps a quota's key to its new value. An absent value removes the quota.
 using QuotaChanges = std::map<std::string, std::optional<double>>;
 /// Returns once they are in force on the nodes that respond.
 Status change_quotas(client::Client& client, const auth::QuotaEntity& entity, const QuotaChanges& changes);

@@ -34,7 +34,7 @@ struct TruncateRequest {
 struct Truncation {
   std::string topic;
   std::vector<DeletedRange> cuts;
-  /// By offsets, so this includes the markers of transactions and what compaction has removed.
+  /// Counts offsets, so this includes the markers of transactions and what compaction has removed.
   int64_t records() const;
   template <class V>
   void fields(V& v) const {

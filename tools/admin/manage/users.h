@@ -29,7 +29,7 @@ struct User {
 Status check_user_name(const std::string& name);
 Status check_password(const std::string& password);
 
-/// By name.
+/// The users are sorted by name.
 Result<std::vector<User>> list_users(client::Client& client);
 /// Sets it for both mechanisms, and adds the user if need be. Only salted hashes are sent.
 Status set_password(client::Client& client, const std::string& name, const std::string& password, int32_t iterations);

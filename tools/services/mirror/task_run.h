@@ -63,9 +63,9 @@ class TaskRun {
   }
   /// Refuses, with this advice, if the source does not respond until the timeout.
   Status reach_source(std::string_view advice);
-  /// For a source that may be gone.
+  /// Returns a client that gives up quickly, for a source that may be gone.
   client::Client impatient_source() const;
-  /// With their settings.
+  /// Reads the wanted topics of one side, with their settings.
   Result<copy::Topics> topics(client::Client& side, const copy::NameFilter& wanted);
   Result<copy::Groups> groups(client::Client& side, const copy::Topics& of, bool settled,
                               const copy::Groups* known = nullptr);
@@ -106,7 +106,7 @@ inline constexpr const char* kResidentsKey = "cutover";
 inline std::string cut_key(const std::string& topic) { return "cutover/" + topic; }
 /// Returns the key of the note that holds a partition's ReturnProgress.
 std::string return_key(const TopicPartition& tp);
-/// For these three types. A missing note has the defaults.
+/// Reads a CutNote, a ResidentsNote or a ReturnProgress. A missing note has the defaults.
 template <class Note>
 Result<Note> read_note(const State& state, const std::string& key);
 
