@@ -66,7 +66,7 @@ class Upgrade(Checks):
 
     def test_what_a_release_stored_is_whole_and_its_jobs_continue(self):
         fixtures = sorted(HERE.glob("fixtures/*.tar.xz"))
-        self.assertGreaterEqual(len(fixtures), 3)
+        self.assertGreaterEqual(len(fixtures), 4)
         for fixture in fixtures:
             for directory in ("stopped", "killed"):
                 with self.subTest(fixture=fixture.name, directory=directory):
