@@ -4,7 +4,7 @@ find_program(WEIR_CLANG clang++-16)
 if(WEIR_CLANG AND NOT CMAKE_CXX_COMPILER AND NOT CMAKE_TOOLCHAIN_FILE AND NOT DEFINED ENV{CXX})
   set(CMAKE_CXX_COMPILER ${WEIR_CLANG} CACHE FILEPATH "The C++ compiler")
 endif()
-project(weir VERSION 0.3.0 LANGUAGES CXX)
+project(weir VERSION 0.4.0 LANGUAGES CXX)
 
 option(WEIR_SANITIZE "Sanitizers to build with: address,undefined or thread" "")
 option(WEIR_TESTS "Build the tests and benchmarks, too" OFF)
