@@ -248,9 +248,26 @@ components:
         lag_ms: {type: [integer, 'null']}
         watermark_ms: {type: [integer, 'null']}
         waiting_for: {type: string, description: The text of `wait`.}
-        wait: {type: [object, 'null'], required: [kind, subject, text]}
+        wait:
+          type: [object, 'null']
+          required: [kind, subject, text]
+          description: |
+            What the job waits for. A node of 0.3.0 or earlier writes the kind `unknown`. The other kinds are:
+            - `topic`, `topics`, `topic_pattern`: an input topic to exist. The subject is the topic, list or pattern.
+            - `first_record`: the first record of a partition, which is the subject.
+            - `file_check`, `table_copy`, `input_table`: the check of input files, the copy of a database's table, or access to either.
+              The subject is the table.
+            - `lookup`, `lookup_retry`: the database or files of a lookup, or rows that the hint LOOKUP demands. The subject is the table.
+            - `registry`: a schema registry. The subject is the registry's subject.
+            - `sink`, `stalled_output`, `outputs`: a table that fails, a topic that takes no rows, or the takeover of all outputs.
+              The subject is that table or topic.
+            - `long_step`, `move`, `handover`: the job's own thread, the copy of its state, or Flink. The subject of `move` is the new home's partition.
+            - `owner_right`, `safe_mode`: a right of the owner, or the end of the node's safe mode. The subject is the owner or the node.
         warnings: {type: array, items: {type: string}, description: The texts of `warning_details`.}
-        warning_details: {type: array, items: {type: object, required: [kind, subject, text]}}
+        warning_details:
+          type: array
+          items: {type: object, required: [kind, subject, text]}
+          description: The kind is `job`, `sink` with its table as the subject, or `unknown` from a node of 0.3.0 or earlier.
         way_forward: {type: string}
         remedy: {type: string, enum: [none, retry, skip, skip_lost, more_memory, drop]}
         inputs:
@@ -279,7 +296,20 @@ components:
         status: {type: [object, 'null']}
         home: {type: [object, 'null'], description: 'The partition that has its state: `topic`, `partition`, its leader `node`, `pinned` and `moving`.'}
         handover: {type: [object, 'null'], description: 'Where the job went: `flink_url`, `flink_job`, `group` and `time_ms`.'}
-        flow: {type: [object, 'null'], description: 'Why the job gives rows or not: `kind`, `warns` and `message`.'}
+        flow:
+          type: [object, 'null']
+          description: |
+            Why the job gives rows or not: `kind`, `warns` and `message`. `warns` is true even for a muted warning.
+            The kind is that of the job's worst problem, or:
+            - `waiting`, `starting`: an input topic is missing, an output takes no rows, or the job has not begun to read.
+            - `blocked`: records wait, and the job does not get to read them, as behind an open transaction.
+            - `behind`: the job has had a backlog of old records for some seconds.
+            - `late`, `future_watermark`: many records come after their windows have closed, perhaps because one had a time in the future.
+            - `unreadable`, `refused`: nearly all records are skipped, or an outside system refuses rows.
+            - `idle_partition`: a partition without records holds the watermark back.
+            - `filtered`: records are read, and no row passes WHERE, HAVING, a join or a deduplication.
+            - `no_input`, `no_input_open_window`: no record has come for ten seconds.
+            - `window_open`, `flowing`: the job keeps up. `span_ms` is the time until its next rows, if its event time follows the clock.
         script: {}
     StoredSavepoint:
       type: object
