@@ -10,7 +10,7 @@ from pathlib import Path
 from host import SOURCE, copy, files_of, library, loaded_with, run, write
 from programs import Programs
 
-COMMANDS_OF = ("bash", "dash", "coreutils", "grep", "sed")
+COMMANDS_OF = ("bash", "dash", "coreutils", "grep", "sed", "tar")  # `kubectl cp` runs tar in the container
 USER_ID = 1000  # as in Apache Kafka's image
 # The group root may write here too, for platforms that run containers with an arbitrary user id.
 WRITABLE = ("home/weir", "var/lib/kafka", "var/lib/kafka/data", "mnt/sinks")
@@ -113,8 +113,9 @@ def make(programs: Programs, stage: Path, output: Path) -> Path:
         "rootfs": {"type": "layers", "diff_ids": [f"sha256:{hashlib.sha256(files).hexdigest()}"]}}).encode())
     manifest, _ = add_blob("manifest.v1+json", json.dumps({
         "schemaVersion": 2, "mediaType": MEDIA_TYPE + "manifest.v1+json", "config": config, "layers": [layer]}).encode())
-    # podman and containerd read the second name, umoci and skopeo the first.
-    names = {"org.opencontainers.image.ref.name": programs.version, "io.containerd.image.name": f"weir:{programs.version}"}
+    # podman and containerd read the second name, umoci and skopeo the first. containerd stores its name as it is, but the
+    # kubelet and Docker look up the full form of `weir`.
+    names = {"org.opencontainers.image.ref.name": programs.version, "io.containerd.image.name": f"docker.io/library/weir:{programs.version}"}
     manifest |= {"platform": platform, "annotations": names}
     write(layout / "index.json", json.dumps({"schemaVersion": 2, "manifests": [manifest]}))
     write(layout / "oci-layout", json.dumps({"imageLayoutVersion": "1.0.0"}))
