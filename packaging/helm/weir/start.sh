@@ -1,5 +1,6 @@
 #!/bin/bash
 # Adds the settings that differ between the pods, and runs the node. Arguments go to `weir server`.
+# This text becomes the container's command, in which the kubelet would expand a variable's name in parentheses.
 set -euo pipefail
 umask 007
 pod=/etc/weir/pod
@@ -19,9 +20,12 @@ password() {
 
 if [ -d /etc/weir/auth ]; then password node-password >$pod/node-password; fi
 
+printf %s "$CLIENT_PROPERTIES" >$pod/client.properties
+
+controllers=$(grep '^controller\.quorum\.voters=' <<<"$SERVER_PROPERTIES" | grep -o @ | wc -l)
 # Other voters could form a majority that lacks the metadata. This also holds where Helm cannot look at the volumes.
-[ -s $volume/controllers ] || echo "$CONTROLLERS" >$volume/controllers
-[ "$(<$volume/controllers)" = "$CONTROLLERS" ] || fail "this volume belongs to a cluster with controllers=$(<$volume/controllers); install the chart with that value"
+[ -s $volume/controllers ] || echo "$controllers" >$volume/controllers
+[ "$(<$volume/controllers)" = "$controllers" ] || fail "this volume belongs to a cluster with controllers=$(<$volume/controllers); install the chart with that value"
 
 id=${POD_NAME##*-}
 host=$POD_NAME.$NODES_DOMAIN
@@ -34,7 +38,7 @@ if [ -n "${EXTERNAL_ADDRESSES:-}" ]; then
   listeners+=,EXTERNAL://:9094
   advertised+=,EXTERNAL://${addresses[id]}
 fi
-if ((id < CONTROLLERS)); then
+if ((id < controllers)); then
   roles+=,controller
   listeners+=,CONTROLLER://:9093
   advertised+=,CONTROLLER://$host:9093
@@ -45,7 +49,8 @@ if [[ ${POD_IP:-} == *:* ]]; then interfaces='[::]'; fi
 if [ -e $pod/zone ]; then ZONE=$(<$pod/zone); fi
 [ -n "${ZONE:-}" ] || echo "weir: this node has no rack, because its pod has no zone. If the machines have zones, set rack.nodeLabel=topology.kubernetes.io/zone" >&2
 
-cat /etc/weir/chart/server.properties - >$pod/server.properties <<END
+cat >$pod/server.properties <<END
+$SERVER_PROPERTIES
 node.id=$id
 process.roles=$roles
 listeners=$listeners

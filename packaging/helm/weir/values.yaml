@@ -11,7 +11,9 @@ replicas: 3
 # The ids of the nodes that `weir node drain` has emptied. Only those can be removed by lowering `replicas`.
 drained: []
 
-# These three cannot change after the installation.
+# These cannot change after the installation.
+nameOverride: ""  # replaces the word `weir` that is added to the release's name
+fullnameOverride: ""  # replaces the whole name
 controllers: auto  # how many of the first pods are controllers: 1, 3 or 5; auto: 3, or 1 with fewer than three pods
 clusterId: ""  # from `weir uuid`; empty: derived from the namespace and the release's name
 storage:
@@ -64,6 +66,12 @@ minReadySeconds: 30  # lets the old address of a pod expire in DNS caches before
 startupSeconds: 3600  # how long a node may take to recover its logs
 terminationGracePeriodSeconds: 120
 clusterDomain: cluster.local
+
+serviceAccount:
+  create: false
+  name: ""  # empty: the name of the other objects, or the default account if none is created
+  annotations: {}
+  automount: false  # the node itself needs no token
 
 # Passed to the pods as they are.
 podSecurityContext:

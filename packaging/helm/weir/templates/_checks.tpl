@@ -22,6 +22,13 @@
 
 {{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name) -}}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
+{{- if and .Release.IsUpgrade (not $live) (not $claim) -}}
+  {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
+    {{- if deepEqual .spec.selector.matchLabels (include "weir.selector" $ | fromYaml) -}}
+      {{- fail (printf "the volumes belong to the name %s, and pods named %s would start empty; set nameOverride and fullnameOverride as before" .metadata.name $name) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
 {{- if $live }}{{ $claim = first $live.spec.volumeClaimTemplates }}{{ end -}}
 {{- range $key, $value := dict "controllers" $controllers "clusterId" (include "weir.clusterId" .) -}}
   {{- $was := dig "metadata" "annotations" (print "weir/" $key) $value $claim -}}

@@ -1,10 +1,17 @@
 {{/* A valid name for a service, with room for suffixes. Volumes are found by it, so it must never change. */}}
 {{- define "weir.name" -}}
+{{- $word := .Values.nameOverride | default "weir" -}}
 {{- $name := .Release.Name | replace "." "-" -}}
-{{- if regexMatch "^[0-9]" $name }}{{ $name = print "weir-" $name }}{{ end -}}
-{{- if not (contains "weir" $name) }}{{ $name = print $name "-weir" }}{{ end -}}
+{{- if regexMatch "^[0-9]" $name }}{{ $name = print $word "-" $name }}{{ end -}}
+{{- if not (contains $word $name) }}{{ $name = print $name "-" $word }}{{ end -}}
 {{- if gt (len $name) 48 }}{{ $name = print (trunc 39 $name) "-" (sha256sum .Release.Name | trunc 8) }}{{ end -}}
-{{- $name -}}
+{{- .Values.fullnameOverride | default $name -}}
+{{- end }}
+
+{{/* Empty if the pods use the namespace's default account. */}}
+{{- define "weir.serviceAccount" -}}
+{{- $account := .Values.serviceAccount | default dict -}}
+{{ if $account.name }}{{ $account.name }}{{ else if or $account.create .Values.rack.nodeLabel }}{{ include "weir.name" . }}{{ end }}
 {{- end }}
 
 {{- define "weir.domain" -}}

@@ -41,14 +41,14 @@ weir.http.advertised.url: {{ trimSuffix "/" . }}
 {{- end }}
 {{- end }}
 
+{{/* Turns a map into a properties file for a variable, in which the kubelet would expand $(NAME) and halve $$. */}}
 {{- define "weir.properties" -}}
 {{- range $key, $value := . -}}
-{{ $key }}={{ toString $value | replace "\\" "\\\\" | replace "\n" "\\n" | replace "\r" "\\r" }}
+{{ $key }}={{ toString $value | replace "\\" "\\\\" | replace "\n" "\\n" | replace "\r" "\\r" | replace "$" "$$" | replace "$${" "${" }}
 {{ end -}}
 {{- end }}
 
-{{/* The data of the ConfigMap whose change restarts the pods. */}}
-{{- define "weir.chartFiles" -}}
+{{- define "weir.serverProperties" -}}
 {{- $all := include "weir.fixedSettings" . | fromYaml -}}
 {{- $fixed := concat (keys $all) (splitList " " "node.id broker.id process.roles listeners advertised.listeners weir.http.listeners log.dir log.dirs metadata.log.dir broker.rack controller.quorum.bootstrap.servers") -}}
 {{- $_ := set $all "default.replication.factor" (min 3 .Values.replicas) -}}
@@ -68,7 +68,7 @@ weir.http.advertised.url: {{ trimSuffix "/" . }}
   {{- end -}}
   {{- if not (kindIs "invalid" $value) -}}
     {{- if and (regexMatch "[.](password|token|secret|key|jaas.config|user.info)$" $key) (not (contains "${" (toString $value))) -}}
-      {{- fail (printf "settings: %s would be readable in a ConfigMap; write ${env:NAME}, and take NAME from a secret in extraEnv" $key) -}}
+      {{- fail (printf "settings: %s would be readable in the pod's description; write ${env:NAME}, and take NAME from a secret in extraEnv" $key) -}}
     {{- end -}}
     {{- $_ = set $all $key $value -}}
   {{- end -}}
@@ -76,7 +76,5 @@ weir.http.advertised.url: {{ trimSuffix "/" . }}
 {{- if .Values.auth.secretName }}{{ $_ = set $all "super.users" (list "User:admin;User:weir-node" (get $all "super.users") | compact | join ";") }}{{ end -}}
 {{- $service := printf "%[1]s,%[1]s.%[2]s,%[1]s.%[2]s.svc,%[1]s.%[2]s.svc.%[3]s" (include "weir.name" .) .Release.Namespace .Values.clusterDomain -}}
 {{- $_ = set $all "weir.http.allowed.hosts" (list $service (get $all "weir.http.allowed.hosts") | compact | join ",") -}}
-{{- $client := include "weir.clientSettings" . | fromYaml -}}
-{{- $script := .Files.Get "start.sh" | replace "\r" "" -}}
-{{- dict "server.properties" (include "weir.properties" $all) "client.properties" (include "weir.properties" $client) "start.sh" $script | toYaml -}}
+{{- include "weir.properties" $all -}}
 {{- end }}

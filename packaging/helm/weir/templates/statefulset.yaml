@@ -18,7 +18,6 @@ spec:
     metadata:
       labels: {{ merge (dict) $selector (.Values.podLabels | default dict) | toJson }}
       annotations:
-        checksum/settings: {{ include "weir.chartFiles" . | sha256sum | quote }}
         weir/protocol: {{ include "weir.protocol" . }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
@@ -34,7 +33,10 @@ spec:
           {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" $selector) }}
           {{ .Values.spread.machines }}DuringSchedulingIgnoredDuringExecution:
             - {{ eq .Values.spread.machines "required" | ternary $term (dict "weight" 100 "podAffinityTerm" $term) | toJson }}
-      automountServiceAccountToken: false
+      {{- with include "weir.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      automountServiceAccountToken: {{ dig "serviceAccount" "automount" false .Values.AsMap }}
       # The variables for a service named kafka-… would be read as settings.
       enableServiceLinks: false
       securityContext: {{ toJson .Values.podSecurityContext }}
@@ -46,7 +48,6 @@ spec:
       volumes:
         - {name: tmp, emptyDir: {}}
         - {name: pod, emptyDir: {medium: Memory}}
-        - {name: chart, configMap: {name: {{ include "weir.name" . }}}}
         - {name: files, configMap: {name: {{ include "weir.name" . }}-files}}
         {{- range $name, $keys := dict "tls" (list "tls.crt" "tls.key" "ca.crt") "auth" (list "admin-password" "node-password") }}
         {{- with (get $.Values $name).secretName }}
@@ -70,7 +71,6 @@ spec:
             sources:
               - serviceAccountToken: {path: token}
               - configMap: {name: kube-root-ca.crt}
-      serviceAccountName: {{ include "weir.name" . }}
       # Only this container gets a token for the API server.
       initContainers:
         - name: zone
@@ -83,7 +83,13 @@ spec:
       {{- end }}
       containers:
         - name: weir
-          command: [bash, /etc/weir/chart/start.sh]
+          # The script and the settings are in the pod itself, so that an upgrade cannot reach the pods of an earlier revision.
+          command:
+            - bash
+            - -c
+            - |
+              {{- .Files.Get "start.sh" | replace "\r" "" | trim | nindent 14 }}
+            - start.sh
           {{- with .Values.extraArgs }}
           args: {{ toJson . }}
           {{- end }}
@@ -93,9 +99,10 @@ spec:
             - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: NODES_DOMAIN, value: {{ include "weir.domain" . }}}
             - {name: CLUSTER_ID, value: {{ include "weir.clusterId" . | quote }}}
-            - {name: CONTROLLERS, value: {{ include "weir.controllers" . | quote }}}
+            - {name: SERVER_PROPERTIES, value: {{ include "weir.serverProperties" . | toJson }}}
+            - {name: CLIENT_PROPERTIES, value: {{ include "weir.clientSettings" . | fromYaml | include "weir.properties" | toJson }}}
             - {name: HTTP_SCHEME, value: {{ $scheme }}}
-            - {name: WEIR_COMMAND_CONFIG, value: /etc/weir/chart/client.properties}
+            - {name: WEIR_COMMAND_CONFIG, value: /etc/weir/pod/client.properties}
             {{- with .Values.external.addresses }}
             - {name: EXTERNAL_ADDRESSES, value: {{ join " " . | quote }}}
             {{- end }}
@@ -120,6 +127,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
+            terminationGracePeriodSeconds: 10  # a stuck node cannot stop in order
           readinessProbe:
             httpGet: {path: "/readyz?rolling", port: http, scheme: {{ upper $scheme }}}
             periodSeconds: 2
@@ -127,7 +135,6 @@ spec:
           {{- include "weir.container" . | nindent 10 }}
             # With a subPath, the kubelet would not renew the files.
             - {name: tmp, mountPath: /tmp}
-            - {name: chart, mountPath: /etc/weir/chart, readOnly: true}
             - {name: files, mountPath: /etc/weir/files, readOnly: true}
             {{- range list "tls" "auth" }}
             {{- if (get $.Values .).secretName }}

@@ -1,10 +1,5 @@
 {{- if .Values.rack.nodeLabel }}
 {{- $role := print "weir:" .Release.Namespace ":" .Release.Name | quote }}
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  {{- include "weir.metadata" (list . "") | nindent 2 }}
----
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -18,5 +13,5 @@ metadata:
   name: {{ $role }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $role }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ include "weir.name" . }}, namespace: {{ quote .Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ include "weir.serviceAccount" . | quote }}, namespace: {{ quote .Release.Namespace }}}
 {{- end }}
