@@ -169,7 +169,7 @@ weir_e2e(lab e2e 120 ../tools/lab_test.py)
 weir_e2e(service e2e 240 ../tools/service_test.py)
 weir_e2e(liveness full 300 ../tools/liveness_test.py)
 weir_e2e(packages full 900 ../packaging/packages_test.py)
-weir_e2e(chart full 1200 ../packaging/chart_test.py)
+weir_e2e(chart full 2400 ../packaging/chart_test.py)
 weir_e2e(systemd full 900 ../packaging/systemd_test.py)
 weir_e2e(image full 900 ../packaging/image_test.py)
 

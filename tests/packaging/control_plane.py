@@ -1,4 +1,4 @@
-"""A real control plane of Kubernetes with three machines in three zones, and Helm. Call podman.isolate() first."""
+"""A real control plane of Kubernetes with Helm and kubectl. Call podman.isolate() first."""
 import json
 import ssl
 import subprocess
@@ -11,7 +11,7 @@ from harness import CACHE, port_open, run, wait_for
 from secured import Authority
 
 PROGRAMS = Path(CACHE) / "kubernetes/bin"
-ADDRESS, PORT = "10.200.0.1", 6443  # in the test's own network, where containers reach it too
+ADDRESS, PORT = "10.201.0.1", 443  # those of the service `kubernetes`, so that pods reach it without a proxy
 ZONE = "topology.kubernetes.io/zone"
 CONTROLLERS = "statefulset,disruption,endpointslice,garbagecollector,persistentvolume-binder,root-ca-cert-publisher,serviceaccount"
 
@@ -28,14 +28,19 @@ def request(url, context=None, body=None, headers=None, method=None, timeout=30)
         return 0, str(error)
 
 
+def is_ready(machine_or_pod):
+    return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in machine_or_pod["status"].get("conditions", []))
+
+
 class ControlPlane:
     def __init__(self, folder, stack):
         """Its processes end with the ExitStack."""
-        if not (PROGRAMS / "helm").exists():
+        if not (PROGRAMS / "kubelet").exists():
             podman.skip("Kubernetes and Helm not found; with micromamba, tools/test --all installs them")
         self.folder, self.stack = folder, stack
         config = folder / "kubeconfig"
-        self.environment = {"HOME": str(folder), "KUBECONFIG": str(config)}  # nothing leads to a cluster of the developer
+        # Nothing here leads to a cluster of the developer.
+        self.environment = {"HOME": str(folder), "KUBECONFIG": str(config), "PATH": f"{PROGRAMS}:/usr/sbin:/usr/bin"}
         run(["ip", "address", "add", f"{ADDRESS}/32", "dev", "lo"])
         authority = Authority(folder, "kubernetes")
         own = authority.issue("master", "/O=system:masters/CN=test", f"IP:{ADDRESS}")
@@ -51,21 +56,18 @@ class ControlPlane:
         self.start("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", f"--bind-address={ADDRESS}", f"--advertise-address={ADDRESS}",
                    f"--tls-cert-file={own.crt}", f"--tls-private-key-file={own.key}", f"--client-ca-file={authority.pem}", "--authorization-mode=RBAC",
                    f"--service-account-key-file={own.crt}", f"--service-account-signing-key-file={own.key}", f"--service-account-issuer=https://{ADDRESS}",
-                   "--service-cluster-ip-range=10.201.0.0/24", "--disable-admission-plugins=TaintNodesByCondition",
-                   "--feature-gates=PodTopologyLabelsAdmission=true")
+                   f"--secure-port={PORT}", "--service-cluster-ip-range=10.201.0.0/24", "--disable-admission-plugins=TaintNodesByCondition",
+                   "--feature-gates=PodTopologyLabelsAdmission=true", "--kubelet-preferred-address-types=InternalIP")
         wait_for("the API server", 240, lambda: self.send("GET", "/readyz")[0] == 200, every=0.5)
         common = (f"--kubeconfig={config}", "--leader-elect=false", "--secure-port=0")
         self.start("kube-controller-manager", *common, f"--controllers={CONTROLLERS}", f"--root-ca-file={authority.pem}", "--pvclaimbinder-sync-period=1s")
         self.start("kube-scheduler", *common)
-        for name in "abc":
-            self("POST", "/api/v1/nodes", {
-                "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name, ZONE: f"zone-{name}", "example.com/room": f"room-{name}"}},
-                "status": {"capacity": {"cpu": "8", "memory": "32Gi", "pods": "20"}}})
 
     def start(self, program, *arguments):
         with (self.folder / f"{program}.log").open("w") as log:
-            process = subprocess.Popen([PROGRAMS / program, *arguments], stdout=log, stderr=log, env=self.environment)
+            process = subprocess.Popen([program, *arguments], stdout=log, stderr=log, env=self.environment)
         self.stack.callback(self.stack.enter_context(process).kill)
+        return process
 
     def send(self, method, path, body=None):
         kind = "application/strategic-merge-patch+json" if method == "PATCH" else "application/json"
@@ -75,6 +77,9 @@ class ControlPlane:
         status, text = self.send(method, path, body)
         assert 200 <= status < 300, (method, path, status, text)
         return json.loads(text)
+
+    def kubectl(self, *arguments, **options):
+        return run([PROGRAMS / "kubectl", *arguments], env=self.environment, **options).stdout
 
     def helm(self, *arguments, values=None, refusal=None):
         """With `refusal`, Helm must fail with these words."""

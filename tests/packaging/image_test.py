@@ -117,6 +117,21 @@ class OneNode(Case):
             self.wait_for_word("first", f"{SINKS}/out/{name}*")
             self.assertTrue(list(folder.glob(f"{name}*")))
 
+    def test_warns_only_if_a_mount_misses_the_records(self):
+        mine = self.folder("mine")
+        for options in (f"-v{mine}:/var/lib/kafka", "-vnamed:/bitnami/kafka", "-vother:/data", f"--tmpfs={DATA}:mode=1777,notmpcopyup"):
+            self.start(options)
+            self.assertIn("records will be lost", engine("logs", "node"), options)
+        self.start(f"-vdata:{DATA}", KAFKA_LOG_DIRS="/tmp/logs")
+        self.assertIn("records will be lost", engine("logs", "node"))
+        for options in ((), (f"-v{self.folder('out')}:{SINKS}",), (f"-v{self.folder('kept')}:{DATA}", "-vother:/backups")):
+            self.start(*options)
+            self.assertNotRegex(engine("logs", "node"), "lost with this container|will be lost")
+
+    def test_a_folder_of_root_is_refused_with_the_remedy(self):
+        (path := engine.folder / "of-root").mkdir()
+        self.assertRegex(engine.once(options=[f"-v{path}:{DATA}"], check=False), "user weir .* belongs to user root .*chown -R 1000")
+
     def test_the_log_may_be_elsewhere(self):
         logs = self.folder("logs")
         self.start(f"-v{logs}:/logs", *READ_ONLY, KAFKA_LOG_DIRS="/logs")

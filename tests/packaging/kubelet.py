@@ -1,162 +1,108 @@
-"""Stands in for the kubelet, the DNS server and the provisioner of volumes of one namespace, and knows nothing of Weir.
+"""A real kubelet with containerd, as the machine `real` of a ControlPlane. Call podman.isolate() first.
 
-Each `step()` runs the scheduled pods in podman as the API server describes them, renews their files, and reports their probes."""
-import base64
-import os
-import shutil
-import ssl
-import tempfile
-import time
+It changes nothing on this machine: the kernel's settings and the cgroups are read-only in the test's namespaces, and the test's network has no route out."""
+import hashlib
+import io
+import json
+import tarfile
 from pathlib import Path
 
-import control_plane
-from harness import run
+from control_plane import ADDRESS, ZONE, is_ready
+from harness import run, wait_for
 
-UNVERIFIED = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # probes do not check certificates
-UNVERIFIED.check_hostname, UNVERIFIED.verify_mode = False, ssl.CERT_NONE
-HOSTS = Path("/run/hosts")
-PUBLIC_NAME = "external-dns.alpha.kubernetes.io/hostname"
-
-
-def take_over_names():
-    """From here on, the test and the containers resolve names only by HOSTS."""
-    HOSTS.write_text("127.0.0.1 localhost\n")
-    Path("/run/resolv.conf").write_text("nameserver 127.0.0.1\n")
-    for name in ("hosts", "resolv.conf"):
-        run(["mount", "--bind", f"/run/{name}", f"/etc/{name}"])
-
-
-def project(folder, files, mode):
-    """Replaces all files at once, by the same links as a kubelet."""
-    if files == {file.name: file.read_text() for file in folder.glob("..data/*")}:
-        return
-    old, new = (folder / "..data").resolve(), Path(tempfile.mkdtemp(prefix="..", dir=folder))
-    new.chmod(0o2755)
-    for name, text in files.items():
-        (new / name).write_text(text)
-        (new / name).chmod(mode)
-        if not (folder / name).is_symlink():
-            (folder / name).symlink_to(f"..data/{name}")
-    (folder / "..next").symlink_to(new.name)
-    (folder / "..next").replace(folder / "..data")
-    if old.name != "..data":
-        shutil.rmtree(old)
+NEEDED = ("containerd", "ctr", "runc", "catatonit", "dnsmasq", "/usr/lib/cni/bridge")
+LABELS = {ZONE: "zone-a", "example.com/room": "room-a"}
+SOCKET = "/run/containerd/containerd.sock"
+PAUSE = "localhost/pause:1"
+# The kubelet sets these unless it finds them so. It is shown files with the values instead.
+KERNEL_SETTINGS = {"vm/overcommit_memory": 1, "vm/panic_on_oom": 0, "kernel/panic": 10, "kernel/panic_on_oops": 1,
+                   "kernel/keys/root_maxkeys": 1_000_000, "kernel/keys/root_maxbytes": 25_000_000}
+CONTAINERD = f"""version = 2
+root = "{{folder}}/containerd"
+disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.monitor.v1.cgroups"]
+[plugins."io.containerd.grpc.v1.cri"]
+sandbox_image = "{PAUSE}"
+disable_cgroup = true
+disable_apparmor = true
+restrict_oom_score_adj = true
+cni = {{{{bin_dir = "/usr/lib/cni", conf_dir = "/run/networks"}}}}
+[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
+runtime_type = "io.containerd.runc.v2"
+options = {{{{BinaryName = "{{folder}}/runc"}}}}
+"""
+NETWORK = {"cniVersion": "0.4.0", "name": "pods", "plugins": [{
+    "type": "bridge", "bridge": "pods", "isDefaultGateway": True, "ipam": {"type": "host-local", "subnet": "10.202.0.0/24"}}]}
 
 
-class Kubelet:
-    def __init__(self, api, engine, namespace):
-        self.api, self.engine, self.namespace = api, engine, namespace
-        self.path = f"/api/v1/namespaces/{namespace}"
-        self.addresses = {}  # Only running pods have one.
-        self.ready = set()
-        self.held = set()  # pods that are not started, as if their machine were down
-        self.stops = []  # each stopped pod, with the others that were ready then
-        self.network = engine("network", "inspect", "test", "--format={{(index .Subnets 0).Gateway}}").strip().rpartition(".")[0]
-        self.last_host = 99
+def shield_machine():
+    for folder in "/var/lib", "/var/log":  # both programs have fixed paths there
+        run(["mount", "-t", "tmpfs", "empty", folder])
+    for part in "vm", "kernel", "fs":
+        run(["mount", "--bind", "-o", "ro", f"/proc/sys/{part}", f"/proc/sys/{part}"])
+    for name, value in KERNEL_SETTINGS.items():
+        file = Path("/run", name.replace("/", "."))
+        file.write_text(f"{value}\n")
+        run(["mount", "--bind", file, f"/proc/sys/{name}"])
+    for path in run(["findmnt", "--types=cgroup,cgroup2", "--list", "--noheadings", "--output=TARGET"]).stdout.split():
+        run(["mount", "-o", "remount,bind,ro", path])
 
-    def step(self):
-        for claim in self.api("GET", f"{self.path}/persistentvolumeclaims")["items"]:
-            if claim["status"]["phase"] == "Pending":
-                self.api.send("POST", "/api/v1/persistentvolumes", {"metadata": {"name": claim["metadata"]["uid"]}, "spec": {
-                    "claimRef": {"namespace": self.namespace, "name": claim["metadata"]["name"]},
-                    "capacity": claim["spec"]["resources"]["requests"], "accessModes": claim["spec"]["accessModes"], "hostPath": {"path": "/unused"}}})
-        for pod in self.api("GET", f"{self.path}/pods")["items"]:
-            name = pod["metadata"]["name"]
-            if "deletionTimestamp" in pod["metadata"]:
-                self.stop(name, pod)
-            elif "nodeName" in pod["spec"] and name not in self.held:
-                volumes = {volume["name"]: self.volume(pod, volume) for volume in pod["spec"]["volumes"]}
-                if name not in self.addresses:
-                    self.start(name, pod, volumes)
-                self.report(name, pod)
-        self.publish_names()
 
-    def files(self, pod, source):
-        if "configMap" in source:
-            return self.api("GET", f"{self.path}/configmaps/{source['configMap']['name']}").get("data", {})
-        if secret := source.get("secret"):
-            data = self.api("GET", f"{self.path}/secrets/{secret['secretName']}")["data"]
-            keys = {item["path"]: item["key"] for item in secret.get("items", [])} or {key: key for key in data}
-            return {path: base64.b64decode(data[key]).decode() for path, key in keys.items()}
-        if token := source.get("serviceAccountToken"):
-            return {token["path"]: self.api("POST", f"{self.path}/serviceaccounts/{pod['spec']['serviceAccountName']}/token", {"spec": {}})["status"]["token"]}
-        return {name: text for part in source["projected"]["sources"] for name, text in self.files(pod, part).items()}
+def tar_of(files):
+    buffer = io.BytesIO()
+    with tarfile.open(fileobj=buffer, mode="w") as archive:
+        for name, content in files.items():
+            entry = tarfile.TarInfo(name)
+            entry.size, entry.mode = len(content), 0o755
+            archive.addfile(entry, io.BytesIO(content))
+    return buffer.getvalue()
 
-    def volume(self, pod, volume):
-        [source] = (value for key, value in volume.items() if key != "name")
-        folder = self.engine.folder / self.namespace / source.get("claimName", f"{pod['metadata']['uid']}/{volume['name']}")
-        if not folder.exists():
-            folder.mkdir(parents=True)
-            os.chown(folder, 0, pod["spec"]["securityContext"]["fsGroup"])
-            folder.chmod(0o2775)
-            if "claimName" in source:
-                (folder / "lost+found").mkdir(0o700)
-        if "defaultMode" in source:
-            project(folder, self.files(pod, volume), source["defaultMode"])
-        return folder
 
-    def value(self, pod, variable):
-        if "valueFrom" not in variable:
-            return variable.get("value", "")
-        if secret := variable["valueFrom"].get("secretKeyRef"):
-            return self.files(pod, {"secret": {"secretName": secret["name"]}})[secret["key"]]
-        part, field = variable["valueFrom"]["fieldRef"]["fieldPath"].split(".", 1)
-        return pod[part]["labels"].get(field.split("'")[1], "") if field.startswith("labels[") else pod[part][field]
+def pause_image():
+    """The image of the process that holds a pod's namespaces, in the format of `docker save`."""
+    layer = tar_of({"pause": Path("/usr/bin/catatonit").read_bytes()})
+    config = {"os": "linux", "architecture": run(["dpkg", "--print-architecture"]).stdout.strip(), "config": {"Entrypoint": ["/pause", "-P"]},
+              "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}}
+    manifest = [{"Config": "config.json", "RepoTags": [PAUSE], "Layers": ["layer.tar"]}]
+    return tar_of({"layer.tar": layer, "config.json": json.dumps(config).encode(), "manifest.json": json.dumps(manifest).encode()})
 
-    def run_container(self, pod, container, volumes, *options):
-        user, rights = pod["spec"]["securityContext"], container["securityContext"]
-        self.engine("run", *options, "--pull=never", "--network=test", f"--ip={pod['status']['podIP']}", f"--hostname={pod['spec']['hostname']}",
-                    "--no-hosts", "--dns=none", f"--volume={HOSTS}:/etc/hosts:ro", "--image-volume=ignore", "--http-proxy=false",
-                    f"--user={user['runAsUser']}:{user['runAsGroup']}", f"--group-add={user['fsGroup']}", "--security-opt=no-new-privileges",
-                    f"--read-only={rights['readOnlyRootFilesystem']}", "--read-only-tmpfs=false", f"--cap-drop={','.join(rights['capabilities']['drop'])}",
-                    f"--env=KUBERNETES_SERVICE_HOST={control_plane.ADDRESS}", f"--env=KUBERNETES_SERVICE_PORT={control_plane.PORT}",
-                    *(f"--env={variable['name']}={self.value(pod, variable)}" for variable in container["env"]),
-                    *(f"--volume={volumes[m['name']] / m.get('subPath', '')}:{m['mountPath']}:{'ro' if m.get('readOnly') else 'rw'}"
-                      for m in container["volumeMounts"]),
-                    container["image"], *container["command"], *container.get("args", []))
 
-    def start(self, name, pod, volumes):
-        self.last_host += 1  # a new pod has a new address
-        pod["status"]["podIP"] = f"{self.network}.{self.last_host}"
-        for container in pod["spec"].get("initContainers", []):
-            self.run_container(pod, container, volumes, "--rm")
-        [container] = pod["spec"]["containers"]
-        self.run_container(pod, container, volumes, "--detach", "--replace", f"--name={name}")
-        self.addresses[name] = pod["status"]["podIP"]
+def ctr(*arguments, **options):
+    return run(["ctr", f"--address={SOCKET}", "--namespace=k8s.io", *arguments], **options)
 
-    def stop(self, name, pod):
-        if self.addresses.pop(name, None):
-            self.ready.discard(name)
-            self.stops.append((name, set(self.ready)))
-            self.engine("stop", f"--time={pod['spec']['terminationGracePeriodSeconds']}", name, timeout=300)
-            assert self.engine.inspect(name, ".State.ExitCode") == "0", self.engine("logs", name)
-        self.api("DELETE", f"{self.path}/pods/{name}", {"gracePeriodSeconds": 0})
 
-    def probe(self, name, container, kind):
-        get = container[kind]["httpGet"]
-        [port] = (port["containerPort"] for port in container["ports"] if port["name"] == get["port"])
-        url = f"{get['scheme'].lower()}://{self.addresses[name]}:{port}{get['path']}"
-        status, _ = control_plane.request(url, UNVERIFIED, timeout=container[kind]["timeoutSeconds"])
-        assert status or self.engine.inspect(name, ".State.Running") == "true", self.engine("logs", name)
-        return 200 <= status < 400
+def process_of(pod):
+    """The id of the first process in the pod's container."""
+    container = pod["status"]["containerStatuses"][0]["containerID"].removeprefix("containerd://")
+    [process] = (line.split()[1] for line in ctr("tasks", "list").stdout.splitlines() if line.startswith(container))
+    return int(process)
 
-    def report(self, name, pod):
-        ready = all(self.probe(name, pod["spec"]["containers"][0], kind) for kind in ("startupProbe", "livenessProbe", "readinessProbe"))
-        if ready != (name in self.ready) or pod["status"]["phase"] != "Running":
-            (self.ready.add if ready else self.ready.discard)(name)
-            condition = {"type": "Ready", "status": str(ready), "lastTransitionTime": time.strftime("%FT%TZ", time.gmtime())}
-            self.api("PATCH", f"{self.path}/pods/{name}/status", {"status": {"phase": "Running", "podIP": self.addresses[name], "conditions": [condition]}})
 
-    def publish_names(self):
-        """There is no proxy, so the names of a service lead straight to its ready endpoints."""
-        services = {service["metadata"]["name"]: service["metadata"] for service in self.api("GET", f"{self.path}/services")["items"]}
-        text = "127.0.0.1 localhost\n"
-        for endpoints in self.api("GET", f"/apis/discovery.k8s.io/v1/namespaces/{self.namespace}/endpointslices")["items"]:
-            service = endpoints["metadata"]["labels"]["kubernetes.io/service-name"]
-            public = services.get(service, {}).get("annotations", {}).get(PUBLIC_NAME, "")
-            for endpoint in endpoints["endpoints"] or []:
-                if endpoint["conditions"]["ready"]:
-                    host = f"{endpoint['hostname']}." if "hostname" in endpoint else ""
-                    text += f"{endpoint['addresses'][0]} {host}{service}.{self.namespace}.svc.cluster.local {public}\n"
-        with HOSTS.open("r+") as file:  # in place, because it is mounted
-            file.write(text.ljust(4000, "\n"))
+def start_kubelet(api, archive):
+    """Imports the archive as the manual says. `api` ends the processes."""
+    folder = api.folder
+    shield_machine()
+    # In this mode, runc does without the cgroups that it cannot create.
+    (folder / "runc").write_text('#!/bin/sh\nexec runc --rootless=true "$@"\n')
+    (folder / "runc").chmod(0o755)
+    (folder / "containerd.toml").write_text(CONTAINERD.format(folder=folder))
+    Path("/run/networks").mkdir()
+    Path("/run/networks/pods.conflist").write_text(json.dumps(NETWORK))
+    api.start("containerd", f"--config={folder}/containerd.toml")
+    wait_for("containerd", 120, lambda: ctr("version", check=False).returncode == 0, every=0.5)
+    (folder / "pause.tar").write_bytes(pause_image())
+    for image in folder / "pause.tar", archive:
+        ctr("images", "import", image, timeout=600)
+
+    (folder / "kubelet.json").write_text(json.dumps({
+        "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "containerRuntimeEndpoint": f"unix://{SOCKET}",
+        "authentication": {"anonymous": {"enabled": True}, "webhook": {"enabled": False}}, "authorization": {"mode": "AlwaysAllow"},
+        "cgroupsPerQOS": False, "enforceNodeAllocatable": [], "protectKernelDefaults": True, "failSwapOn": False, "failCgroupV1": False, "oomScoreAdj": 0,
+        "makeIPTablesUtilChains": False, "localStorageCapacityIsolation": False, "evictionHard": {"memory.available": "0%"}, "imageGCHighThresholdPercent": 100,
+        "clusterDNS": [ADDRESS], "clusterDomain": "cluster.local", "resolvConf": "", "syncFrequency": "5s", "volumePluginDir": "/run/volume-plugins"}))
+    api.start("kubelet", f"--config={folder}/kubelet.json", f"--kubeconfig={folder}/kubeconfig", "--hostname-override=real", f"--node-ip={ADDRESS}")
+
+    def has_joined():
+        status, text = api.send("GET", "/api/v1/nodes/real")
+        return status == 200 and is_ready(json.loads(text))
+    wait_for("the kubelet", 240, has_joined, every=0.5)
+    api("PATCH", "/api/v1/nodes/real", {"metadata": {"labels": LABELS}})

@@ -41,11 +41,11 @@ def skip(reason):
     sys.exit(77)
 
 
-def isolate():
-    """Starts this program again with its own network, mounts and processes, so that nothing of podman outlives it."""
+def isolate(programs=("podman", "runc", "iptables", "catatonit")):
+    """Starts this program again with its own network, mounts and processes, so that no container outlives it."""
     if "WEIR_ISOLATED" in os.environ:
         return
-    if missing := [name for name in ("podman", "runc", "iptables", "catatonit") if not shutil.which(name)]:
+    if missing := [name for name in programs if not shutil.which(name)]:
         skip(f"{', '.join(missing)} not found; tools/test --all installs what is needed")
     unshare = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
     if (tried := run([*unshare, "true"], check=False)).returncode:
@@ -53,6 +53,14 @@ def isolate():
     os.environ["WEIR_ISOLATED"] = "1"
     prepare = 'ip link set lo up && mount -t tmpfs run /run && exec catatonit -- "$@"'
     os.execvp("unshare", [*unshare, "sh", "-c", prepare, "sh", sys.executable, *sys.orig_argv[1:]])
+
+
+def packaged_image(folder):
+    """Returns the archive and its version."""
+    if not (archive := os.environ.get("WEIR_IMAGE")):
+        run([f"{ROOT}/tools/package", Path(WEIR).parent, folder / "package"], timeout=600)
+        [archive] = folder.glob("package/*.oci.tar")
+    return archive, Path(archive).name.removeprefix("weir-").rpartition("-")[0]
 
 
 class Engine:
@@ -90,11 +98,9 @@ class Engine:
             self("run", "--rm", "--network=test", *system, "--rootfs", root, "/usr/bin/true")
         except RuntimeError as error:
             skip(f"no container can start here: {error}")
-        if not (archive := os.environ.get("WEIR_IMAGE")):
-            run([f"{ROOT}/tools/package", Path(WEIR).parent, self.folder / "package"], timeout=600)
-            [archive] = self.folder.glob("package/*.oci.tar")
+        archive, version = packaged_image(self.folder)
         self("load", "--input", archive)
-        self.image = "weir:" + Path(archive).name.removeprefix("weir-").rpartition("-")[0]
+        self.image = f"weir:{version}"
 
     def start(self, name, variables, *options, command=()):
         """Starts a container in the background, in place of an earlier one of that name."""
