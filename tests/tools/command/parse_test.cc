@@ -6,9 +6,9 @@
 namespace weir::command {
 namespace {
 
-class CommandLine : public testing::Test {
+class ParsedCommand : public testing::Test {
  protected:
-  CommandLine() {
+  ParsedCommand() {
     Command* top = app.add_subcommand("top", "");
     top->on_run([] { return 10; });
     sub = top->add_subcommand("sub", "")->alias("other");
@@ -31,12 +31,12 @@ class CommandLine : public testing::Test {
   bool all = false;
 };
 
-TEST_F(CommandLine, RunsOnlyTheCommandThatIsNamedLast) {
+TEST_F(ParsedCommand, RunsOnlyTheCommandThatIsNamedLast) {
   EXPECT_EQ(run_words({"top"}), 10);
   EXPECT_EQ(run_words({"top", "other", "x"}), 11);
 }
 
-TEST_F(CommandLine, FillsTheTargets) {
+TEST_F(ParsedCommand, FillsTheTargets) {
   ASSERT_EQ(run_words({"top", "sub", "-n", "3", "-p", "1,2", "-p", "5", "x"}), 11);
   EXPECT_EQ(name, "x");
   EXPECT_THAT(list, testing::ElementsAre(1, 2, 5));
@@ -44,7 +44,7 @@ TEST_F(CommandLine, FillsTheTargets) {
   EXPECT_FALSE(sub->option("--all")->given());
 }
 
-TEST_F(CommandLine, AValueIsRewrittenBeforeItIsChecked) {
+TEST_F(ParsedCommand, AValueIsRewrittenBeforeItIsChecked) {
   sub->option("--count")->rewrite([](std::string& text) {
     text = std::to_string(text.size());
     return "";
@@ -54,13 +54,13 @@ TEST_F(CommandLine, AValueIsRewrittenBeforeItIsChecked) {
   EXPECT_EQ(run_words({"top", "sub", "x", "-n", "more than nine"}), 2);
 }
 
-TEST_F(CommandLine, AnOptionMayComeBeforeItsCommand) {
+TEST_F(ParsedCommand, AnOptionMayComeBeforeItsCommand) {
   ASSERT_EQ(run_words({"-n", "4", "top", "-p1,2", "sub", "x"}), 11);
   EXPECT_EQ(count, 4);
   EXPECT_THAT(list, testing::ElementsAre(1, 2));
 }
 
-TEST_F(CommandLine, ErrorsShowTheWordsAsTheyWereTyped) {
+TEST_F(ParsedCommand, ErrorsShowTheWordsAsTheyWereTyped) {
   const auto said = [&](const std::vector<const char*>& words) {
     testing::internal::CaptureStderr();
     EXPECT_EQ(run_words(words), 2);
@@ -75,7 +75,7 @@ TEST_F(CommandLine, ErrorsShowTheWordsAsTheyWereTyped) {
   EXPECT_THAT(said({"top", "sub", "x", "--token=secret"}), testing::Not(HasSubstr("secret")));
 }
 
-TEST_F(CommandLine, UsageErrorsRunNothing) {
+TEST_F(ParsedCommand, UsageErrorsRunNothing) {
   EXPECT_EQ(run_words({}), 2);
   EXPECT_EQ(run_words({"top", "sup"}), 2);
   EXPECT_EQ(run_words({"top", "sub"}), 2);
