@@ -81,6 +81,10 @@ class Upgrade(Checks):
                 self.assertEqual(2, node.level())
                 with self.assertRaisesRegex(RuntimeError, "weir.version.max"):
                     node.weir("backup", "create", f"{folder}/backup")
+            with running(WEIR, data, level_max=3) as node:
+                self.assert_eventually(node.level, 3)
+                with self.assertRaisesRegex(RuntimeError, "'!' in --topics needs weir.version 4"):
+                    node.weir("mirror", "cutover", "m", "--topics", "*,!orders")
             with running(WEIR, data) as node:
                 self.assert_eventually(node.level, NEWEST_LEVEL)
             before = {path: path.stat().st_mtime_ns for path in data.rglob("*")}

@@ -55,7 +55,8 @@ std::string owner_remedy(const std::string& dir, uid_t owner, Starter starter) {
   const uid_t self = ::geteuid();
   if (owner == self) return fmt::format("run `chmod -R u+rwX {}`", dir);
   if (starter != Starter::container) return fmt::format("run `chown -R {} {}` as root", self, dir);
-  return fmt::format("run `chown -R {}` on the volume's folder, or run the container as user {}", self, owner);
+  const std::string remedy = fmt::format("run `chown -R {}` on the volume's folder", self);
+  return owner == 0 ? remedy : fmt::format("{}, or run the container as user {}", remedy, owner);
 }
 
 /// Says what keeps this user from the directory, and what to do. The text is empty if nothing does.

@@ -6,6 +6,10 @@
 
 #include "base/util/result.h"
 
+namespace weir::client {
+class Client;
+}
+
 namespace weir::copy {
 
 inline constexpr const char* kTopicPatternHelp =
@@ -34,5 +38,9 @@ class TopicPattern {
   struct Part;
   std::vector<std::shared_ptr<const Part>> parts_, left_out_;
 };
+
+/// Refuses `!NAME` while a node of release 0.3.0 may lead the mirrors. It would take that for a name, and so copy or
+/// cut over the topic that was left out.
+Status check_pattern_known(client::Client& cluster, const TopicPattern& pattern);
 
 }  // namespace weir::copy

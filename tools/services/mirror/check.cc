@@ -107,6 +107,8 @@ class MoveCheck {
     TRY_ASSIGN(const WeirVersion level, client::cluster_level(*local_));
     if (level < kLevel0_3)
       note(blocks, "cluster", "", std::string("mirrors need weir.version 3 here: ") + kLevelAdvice);
+    else if (const Status known = copy::check_pattern_known(*local_, pattern_); !known)
+      note(blocks, "cluster", "", known.error().message());
     return {};
   }
 

@@ -4,7 +4,6 @@
 
 #include "base/util/own_topics.h"
 #include "base/wire/messages/weir_call.h"
-#include "tools/admin/client/versions.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"
 #include "tools/services/mirror/actions.h"
@@ -74,14 +73,6 @@ void report_skipped(const SyncReport& report, TaskSummary& out) {
   }
   if (rights > kRightsNamedMax)
     out.warnings.emplace_back("More ACLs or quotas are left out or narrowed; `weir mirror check --json` names all.");
-}
-
-/// Release 0.3.0 would take `!NAME` for a name, and copy the topic that was left out.
-Status check_pattern_known(Work& work, const copy::TopicPattern& pattern) {
-  if (!pattern.leaves_out()) return {};
-  TRY_ASSIGN(const WeirVersion level, client::cluster_level(work.local()));
-  if (level >= kLevel0_4) return {};
-  return manage::failed(fmt::format("'!' in --topics needs weir.version 4: {}", kLevelAdvice), ErrorCode::unsupported);
 }
 
 Status check_selection(Work& work, const copy::TopicPattern& pattern, bool allow_public, TaskSummary& out) {
@@ -164,7 +155,7 @@ Result<TaskSummary> start_mirror(Work& work, const Order& order, const std::stri
   }
   definition.owner = owner;
   TRY_ASSIGN(const auto pattern, copy::TopicPattern::parse(definition.topics));
-  TRY(check_pattern_known(work, pattern));
+  TRY(copy::check_pattern_known(work.local(), pattern));
   TaskSummary out;
   work.progress("reading the source", 0, 0);
   TRY(try_source(work, definition));
