@@ -4,6 +4,7 @@
 
 #include "base/util/diag.h"
 #include "base/util/rng.h"
+#include "broker/services/mirror/partition_copy.h"
 #include "log/txn_marker.h"
 #include "tests/broker/services/mirror/scripted_source.h"
 #include "tests/broker/services/mirror/test_batches.h"
@@ -70,6 +71,18 @@ class Copying : public ::testing::Test {
   ScriptedSource::Log& theirs = kafka.logs[0];
   sim::MirrorCluster mirror{world, {}};
 };
+
+TEST_F(Copying, ACopyAssertsTheOrderOfItsSteps) {
+  copy_some();
+  Services& node = mirror.cluster.node(ours().leader() - 1)->services();
+  CopyEnv env{node.runtime, node.replicas, nullptr};
+  PartitionCopy copy(env, "m", ours(), {});
+  EXPECT_DEATH(copy.on_fetched({}, {}, false), "the fetcher drops responses of earlier turns");
+  copy.place(kNoBroker, 0, nullptr);
+  EXPECT_DEATH(copy.check_invariants(), "a copy works only with a leader");
+  copy.halt(1);
+  EXPECT_DEATH(copy.place(1, 0, nullptr), "a copy that has stopped never resumes");
+}
 
 TEST_F(Copying, StartsWhereTheSourceDoesAndFollowsItsStart) {
   constexpr Offset kFar = 5'000'000'000;

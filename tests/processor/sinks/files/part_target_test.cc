@@ -224,6 +224,14 @@ TEST_P(PartTargets, LeaveTheDraftsOfOtherJobsInTheirFolderAlone) {
   EXPECT_EQ(first->warning(), "");
 }
 
+TEST_P(PartTargets, NeverPrepareANoteBeforeTheirRecovery) {
+  const Host first = start();
+  write(first, 1);
+  checkpoint(first);
+  const Host second = make();
+  EXPECT_DEATH((void)second->prepare({}), "a note never replaces one whose drafts are not recovered");
+}
+
 TEST_P(PartTargets, RollByAgeAndSilence) {
   options_["sink.rolling-policy.rollover-interval"] = "10 s";
   options_["sink.rolling-policy.inactivity-interval"] = "6 s";
