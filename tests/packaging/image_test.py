@@ -119,8 +119,8 @@ class OneNode(Case):
 
     def test_warns_only_if_a_mount_misses_the_records(self):
         mine = self.folder("mine")
-        for options in (f"-v{mine}:/var/lib/kafka", "-vnamed:/bitnami/kafka", "-vother:/data", f"--tmpfs={DATA}:mode=1777,notmpcopyup"):
-            self.start(options)
+        for options in (f"-v{mine}:/var/lib/kafka", "-vnamed:/bitnami/kafka", "-vother:/data", f"--tmpfs={DATA}"):
+            self.start(options, "--user=1000:0")  # a tmpfs belongs to root
             self.assertIn("records will be lost", engine("logs", "node"), options)
         self.start(f"-vdata:{DATA}", KAFKA_LOG_DIRS="/tmp/logs")
         self.assertIn("records will be lost", engine("logs", "node"))
