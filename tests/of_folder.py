@@ -38,8 +38,9 @@ def sources_of_cases(binary):
     return {f"{suite['name']}.{case['name']}": ROOT / "build/preset" / case["file"] for suite in suites for case in suite["testsuite"]}
 
 
-def numbers_of_tests(build_dir, folders, targets):
-    shown = json.loads(subprocess.run(["ctest", "--test-dir", build_dir, "--show-only=json-v1"], check=True, capture_output=True).stdout)
+def numbers_of_tests(ctest, folders, targets):
+    """ctest's option -I counts only the tests that its other options select."""
+    shown = json.loads(subprocess.run([*ctest, "--show-only=json-v1"], check=True, capture_output=True).stdout)
     graph, sources = shown["backtraceGraph"], {}
     for number, test in enumerate(shown["tests"], 1):
         binary, *arguments = test.get("command", [""])
@@ -67,10 +68,11 @@ def main():
     targets = sorted({target for folder, target in rows if is_inside(folder, folders)})
     if targets:
         build(preset, *targets)
-    numbers = ",".join(map(str, numbers_of_tests(build_dir, folders, targets)))
+    ctest = [*sys.argv[split + 1:], "--test-dir", build_dir]
+    numbers = ",".join(map(str, numbers_of_tests(ctest, folders, targets)))
     if not numbers:
-        sys.exit(f"test: {' '.join(names)} has no tests of its own; try the folder above it, or e2e")
-    return subprocess.run([*sys.argv[split + 1:], "--test-dir", build_dir, "-I", f"0,0,0,{numbers}"]).returncode
+        sys.exit(f"test: {' '.join(names)} has no tests in this tier; try the folder above it, or --interop")
+    return subprocess.run([*ctest, "-I", f"0,0,0,{numbers}"]).returncode
 
 
 if __name__ == "__main__":
