@@ -1,5 +1,5 @@
-#include "base/util/clock.h"
 #include "tools/admin/manage/settings.h"
+#include "base/util/clock.h"
 
 #include <gtest/gtest.h>
 
