@@ -29,7 +29,8 @@ void add_touches_of_option(const std::string& key, const std::string& value, Tou
   if (value.empty()) return;
   std::ranges::move(passwords_of_option(key, value), std::back_inserter(out.passwords));
   if (key.ends_with("-file") || key.ends_with(".location")) out.secrets.insert(shown_option_value(key, value));
-  if (key.ends_with("url") || key == "hosts" || key == "proxy.host") out.addresses.insert(shown_address(value));
+  if (key.ends_with("url") || key.ends_with("address") || key == "hosts" || key == "proxy.host")
+    out.addresses.insert(shown_address(value));
 }
 
 void add_touches_of_registry(const RegistryOptions* registry, Touches& out) {

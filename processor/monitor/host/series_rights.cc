@@ -94,7 +94,7 @@ bool SeriesRights::sees_problem(const Labels& labels) {
   if (kind.starts_with("job_") || kind.starts_with("sink_")) return sees_job(subject);
   if (kind.starts_with("group_") || kind.starts_with("dead_letters_") || kind == "records_unread")
     return sight_.sees_group(subject);
-  if (kind == "records_lost" || kind == "topic_skewed") return sight_.sees_topic(subject);
+  if (kind.starts_with("topic_") || kind == "records_lost") return sight_.sees_topic(subject);
   if (kind == "transaction_open")
     return rights().may(auth::Operation::describe, auth::ResourceType::transactional_id, subject);
   const auto begins = [&](const char* word) { return kind.starts_with(word); };

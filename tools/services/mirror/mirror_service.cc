@@ -5,6 +5,7 @@
 #include "base/metrics/exposition.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
+#include "base/util/check.h"
 #include "base/util/gather.h"
 #include "base/util/own_topics.h"
 
@@ -153,7 +154,10 @@ void MirrorService::add_routes(service::RouteTable& routes) {
 
 Error MirrorService::leave_to_leader(const service::Request& request, bool creates_log) {
   if (!node_.topic(kMirrorsTopic)) {
-    if (!creates_log) return no_such_mirror(request.names[0]);
+    if (!creates_log) {
+      CHECK(!request.names.empty(), "a route without a mirror's name responds by itself while there is no log");
+      return no_such_mirror(request.names[0]);
+    }
     if (node_.weir_version() < kLevel0_3)
       return Error(ErrorCode::unsupported, "mirror", std::string("mirrors need weir.version 3: ") + kLevelAdvice);
     node_.ensure_topic(kMirrorsTopic, [](ErrorCode) {});
