@@ -139,6 +139,11 @@ class Service(unittest.TestCase):
         shutil.chown(data / "meta.properties", 54321)
         read_only = f"mount --bind -o ro {data} {data}; export NOTIFY_SOCKET={top}/notify"
         self.assertIn(f"ReadWritePaths={data}", refusal(*server, before=read_only))
+        data.chmod(0o500)
+        self.assertIn(f"the mode of {data} forbids it; run `chmod", refusal(*server))
+        data.chmod(0o700)
+        as_root = run([WEIR, *server, "--set", "node.id=2"], check=False)  # the wrong id ends the node at once
+        self.assertIn(f"runs as root, but {data} belongs to user 54321", as_root.stdout)
         (data / ".lock").touch()
         shutil.chown(data / ".lock", 54322)
         self.assertRegex(refusal(*server, "--container"), ".lock belongs to user 54322; .* run the container as user 54322")

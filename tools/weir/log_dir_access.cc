@@ -12,6 +12,8 @@
 
 #include <fmt/format.h>
 
+#include "base/util/diag.h"
+
 namespace weir::main {
 namespace {
 
@@ -68,7 +70,9 @@ std::string obstacle_text(const std::string& dir, Starter starter) {
   const std::filesystem::path refused = exists ? first_refused(nearest) : nearest;
   const std::optional<uid_t> owner = owner_of_path(refused);
   if (!owner || (!exists && !is_refused(refused, W_OK | X_OK))) return "";
-  const std::string ownership = fmt::format("{} belongs to {}", refused.string(), user_text(*owner));
+  const std::string ownership = *owner == ::geteuid()
+                                    ? fmt::format("the mode of {} forbids it", refused.string())
+                                    : fmt::format("{} belongs to {}", refused.string(), user_text(*owner));
   if (!exists && is_refused(refused, X_OK)) {
     return ownership + " and is closed to this user; open it, or change log.dirs" +
            (starter == Starter::systemd ? ". The service sees no home directories" : "");
@@ -102,6 +106,13 @@ void note_if_formatted_by_root(const std::string& log_dir) {
   const std::string user = owner != 0 ? std::to_string(owner) : ::getpwnam("weir") ? "weir" : "USER";
   fmt::print(stderr, "weir: the new files belong to root. Unless the node runs as root, run `chown -R {} {}`\n", user,
              log_dir);
+}
+
+void warn_if_root_uses_foreign_dir(const std::string& log_dir) {
+  const uid_t owner = owner_of_path(log_dir).value_or(0);
+  if (::geteuid() != 0 || owner == 0) return;
+  WEIR_WARN("this node runs as root, but {} belongs to {}. Before that user starts it again, run `chown -R {} {}`",
+            log_dir, user_text(owner), owner, log_dir);
 }
 
 }  // namespace weir::main

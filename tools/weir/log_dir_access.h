@@ -18,4 +18,7 @@ Error explain_refused_log_dir(const Error& error, const std::string& log_dir, St
 /// Prints a note if root has formatted the directory, because a node usually runs as another user.
 void note_if_formatted_by_root(const std::string& log_dir);
 
+/// Logs a warning if root runs a node on another user's directory. That user could not start the node afterwards.
+void warn_if_root_uses_foreign_dir(const std::string& log_dir);
+
 }  // namespace weir::main

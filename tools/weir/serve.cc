@@ -147,11 +147,13 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
     return {};
   }
   node.log_dir = broker::log_dir_of(c);
+  warn_if_root_uses_foreign_dir(node.log_dir);
   auto meta = broker::read_meta_properties(runtime.disk(), node.log_dir);
   if (!meta && meta.code() == ErrorCode::not_found) {
     if (!options.auto_format) {
       return Error(ErrorCode::not_found, "log directory",
-                   fmt::format("{} is not formatted; run `weir format -c FILE -t CLUSTER_ID` as {} (`weir uuid` makes "
+                   fmt::format("{} is not formatted; if the node has run before, check that its disk is mounted. "
+                               "Otherwise run `weir format -c FILE -t CLUSTER_ID` as {} (`weir uuid` makes "
                                "the id of a new cluster), or start with --auto-format",
                                node.log_dir, own_user_text()));
     }
