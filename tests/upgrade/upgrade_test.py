@@ -85,6 +85,9 @@ class Upgrade(Checks):
                 self.assert_eventually(node.level, 3)
                 with self.assertRaisesRegex(RuntimeError, "'!' in --topics needs weir.version 4"):
                     node.weir("mirror", "cutover", "m", "--topics", "*,!orders")
+                node.weir("backup", "create", f"{folder}/backup")
+                plan = subprocess.run([WEIR, "restore", f"{folder}/backup", "--dry-run", "-b", node.address], capture_output=True, text=True, check=False)
+                self.assertIn("The cluster is at weir.version 3", plan.stderr)
             with running(WEIR, data) as node:
                 self.assert_eventually(node.level, NEWEST_LEVEL)
             before = {path: path.stat().st_mtime_ns for path in data.rglob("*")}

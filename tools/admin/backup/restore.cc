@@ -4,6 +4,7 @@
 
 #include "tools/admin/backup/restore_act.h"
 #include "tools/admin/backup/restore_gather.h"
+#include "tools/admin/client/versions.h"
 #include "tools/admin/manage/errors.h"
 
 namespace weir::backup {
@@ -13,6 +14,12 @@ namespace {
 Result<RestorePlan> gather_and_plan(client::Client& client, Repository& repository, service::MakeSavedStates services,
                                     const RestoreOptions& options, RestoreFacts& facts) {
   TRY_ASSIGN(facts, gather_restore(client, repository, services, options));
+  TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
+  if (level < kLevel0_4)
+    facts.warnings.push_back(
+        fmt::format("The cluster is at weir.version {}. Under a node older than 0.4.0, a new schema may get an id that "
+                    "producers have cached, and jobs may repeat or drop records. Upgrade all nodes first.",
+                    level));
   RestorePlan first = plan_restore(facts, options);
   if (!first.review.allows() && !options.dry_run) return first;
   TRY_ASSIGN(facts.contents, gather_contents(repository, first, options));
