@@ -227,7 +227,8 @@ export const problemsZh: Record<string, string> = {
   alerts_unknown: '没有节点报告告警规则的状态，告警可能被遗漏。',
   jobs_unknown: '节点 {node} 尚未读取到作业的最新状态。',
   node_too_old: '节点 {node} 运行的版本不支持集群的 weir.version，请升级该节点。',
-  level_held: '节点 {node} 将 weir.version 保持在 {level}，更高级别的功能暂不可用。要完成升级，请删除该节点的 weir.version.max 并重启。',
+  level_held:
+    '节点 {node} 将 weir.version 保持在 {level}，更高级别的功能暂不可用。要完成升级，请删除该节点的 weir.version.max 并重启。',
   node_not_upgraded: '节点 {node} 仍是旧版本。在升级或移除该节点之前，集群沿用旧版本的规则。',
   node_outdated: '节点 {node} 运行的是旧版本，不会报告未结束的事务、落后的消费组和告警。',
   electing: '元数据仲裁正在选举领导者。',
