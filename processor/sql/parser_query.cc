@@ -12,7 +12,9 @@ namespace weir::processor {
 using namespace ast;
 
 bool Parser::at_query(size_t ahead) const {
-  while (peek(ahead).is("(")) ++ahead;
+  constexpr size_t kLookAheadMax = 1000;  // Whatever follows so many parentheses is refused as nested too deeply.
+  while (ahead < kLookAheadMax && peek(ahead).is("(")) ++ahead;
+  if (ahead == kLookAheadMax) return true;
   return peek(ahead).is("SELECT") || peek(ahead).is("WITH");
 }
 
