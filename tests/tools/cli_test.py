@@ -268,6 +268,7 @@ def test_groups():
         weir.run("group", "seek", "g", "--to-offset", 7, "--yes")
         check(offsets(), [7, 0])
         check(weir.json("group", "describe", "g")["offsets"][0]["lag"], 23)
+        check(weir.run("group", "describe", "g").splitlines()[2].split()[2], "7")  # the place that release 0.3.0 gave it
         weir.run("group", "seek", "g", "--to-earliest", "--yes")
         check(offsets(), [0, 0])
         check([g["group"] for g in weir.json("group", "ls")], ["g"])

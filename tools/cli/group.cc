@@ -123,7 +123,6 @@ Status run_group_describe(const GroupArgs& args) {
   fmt::print("{}  {}, {}{}\n", printable(args.name), group.state, count_text(std::ssize(group.members), "member"),
              group.protocol.empty() ? "" : ", assigned by " + printable(group.protocol));
   if (!letter_topic.empty()) fmt::print("Dead-letter topic: {}\n", printable(letter_topic));
-  if (seen) print_group_progress(*seen);
   if (!group.members.empty()) {
     Table members({"MEMBER", "CLIENT", "HOST"});
     for (const GroupMember& m : group.members) members.add({m.member_id, m.client_id, m.host});
@@ -139,11 +138,11 @@ Status run_group_describe(const GroupArgs& args) {
                p.uncommitted > 0 ? fmt::format("up to {}", *p.uncommitted) : number_cell(p.lag),
                p.client_id.value_or("-"), number_cell(fetched[p.tp])});
   }
-  if (table.empty()) {
+  if (table.empty())
     fmt::print("The group has committed no offsets.\n");
-    return {};
-  }
-  fmt::print("{}\nTotal lag: {}\n", table.text(), group.lag().text());
+  else
+    fmt::print("{}\nTotal lag: {}\n", table.text(), group.lag().text());
+  if (seen) print_group_progress(*seen);  // Scripts count the lines above, so these come last.
   return {};
 }
 

@@ -125,7 +125,9 @@ Status run_info(const ClusterOptions& options) {
              problem_lines(unlisted_voters));
   if (!current) fmt::print("The node that reports this has lost the controller, so all of it may be out of date\n");
   if (!diagnosis) print_faults(storage, under, leaderless);
-  if (diagnosis && !diagnosis->problems.empty()) fmt::print("\n{}\n", problems_text(*diagnosis));
+  const std::string problems = diagnosis && !diagnosis->problems.empty() ? problems_text(*diagnosis) : "";
+  const bool has_only_notes = diagnosis && diagnosis->status == "ok";  // Notes must not move the table.
+  if (!problems.empty() && !has_only_notes) fmt::print("\n{}\n", problems);
   Table table({">NODE", "ADDRESS", "RACK", ">LEADERS", ">REPLICAS", "STORAGE"});
   for (const auto& b : metadata.brokers) {
     table.add({std::to_string(b.node_id), fmt::format("{}:{}", b.host, b.port), b.rack.value_or("-"),
@@ -138,6 +140,7 @@ Status run_info(const ClusterOptions& options) {
     table.add({node.subject, node.values.address, "-", "0", std::to_string(load[id].second), "down"});
   }
   table.print();
+  if (!problems.empty() && has_only_notes) fmt::print("\n{}", problems);
   return {};
 }
 

@@ -161,10 +161,11 @@ Status show(const JobArgs& args) {
   }
   const std::optional<Diagnosis::Problem> problem = worst_problem_of_job(client, job.name);
   const bool is_ill = problem && (problem->severity != "info" || problem->muted);
-  if (job.flow && !is_ill && !(problem && problem->message == job.flow->message)) line("Flow", job.flow->message);
+  const std::string problem_text = problem ? (problem->muted ? "Muted: " : "") + runnable(problem->message) : "";
+  if (job.flow) line("Flow", is_ill ? problem_text : job.flow->message);
+  const bool is_shown = problem && job.flow && (is_ill || problem->message == job.flow->message);
   // The lines about a failure follow below.
-  if (problem && problem->kind != "job_failed")
-    line(problem->muted ? "Muted problem" : is_ill ? "Problem" : "Note", runnable(problem->message));
+  if (problem && !is_shown && problem->kind != "job_failed") line(is_ill ? "Problem" : "Note", problem_text);
   if (is_ill && !problem->next.starts_with("weir job show ")) line("Next", runnable("`" + problem->next + "`"));
   line("Created", format_time(job.created_ms));
   if (job.handover) {
