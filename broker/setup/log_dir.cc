@@ -19,7 +19,8 @@ std::optional<int64_t> to_number(std::string_view s) {
   return v;
 }
 
-const char* format_at(WeirVersion level) { return level >= kLevel0_4 ? "2" : "1"; }
+/// Releases up to 0.3.0 compare this text with "1", so they refuse "01". Kafka's tools read a number, and accept it.
+const char* format_at(WeirVersion level) { return level >= kLevel0_4 ? "01" : "1"; }
 
 Error bad(std::string detail) { return {ErrorCode::invalid_argument, "config", std::move(detail)}; }
 

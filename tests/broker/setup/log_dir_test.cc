@@ -52,7 +52,7 @@ TEST_F(HeldLevel, RisesOnlyAfterTheLastHoldAndThenShutsOlderReleasesOut) {
 
   ASSERT_TRUE(restart(2, kNewestLevel));
   ASSERT_TRUE(all_reach(kNewestLevel));
-  EXPECT_THAT(meta_text(), HasSubstr("\nversion=2\n"));
+  EXPECT_THAT(meta_text(), HasSubstr("\nversion=01\n"));
 }
 
 TEST_F(HeldLevel, ALowerHoldIsRefusedBeforeTheDirectoryChanges) {
