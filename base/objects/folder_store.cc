@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/objects/store.h"
+#include "base/util/check.h"
 #include "base/util/rng.h"
 
 namespace weir::objects {
@@ -145,6 +146,7 @@ class FolderStore final : public DraftStore {
   Result<bool> shares(const std::string& folder) override { return exists(0, folder.substr(0, folder.find('/'))); }
 
   Status append(const Draft& draft, std::string_view bytes) override {
+    CHECK(draft.state < Draft::State::sealed, "a sealed draft does not grow", draft.path);
     Entry at;
     OpenFile file;
     TRY(open_draft(draft, at, file));
@@ -155,6 +157,7 @@ class FolderStore final : public DraftStore {
   }
 
   Result<std::string> read(const Draft& draft, int64_t position) override {
+    CHECK(position >= 0 && position < draft.bytes, "a read stays within the draft", draft.path, position);
     Entry at;
     OpenFile file;
     TRY(open_file(draft.path, O_RDONLY, at, file));
