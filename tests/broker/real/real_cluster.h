@@ -17,6 +17,7 @@
 #include "base/io/thread_runtime.h"
 #include "base/util/clock.h"
 #include "base/util/diag.h"
+#include "base/wire/frame.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/produce.h"
