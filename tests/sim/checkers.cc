@@ -64,9 +64,12 @@ uint64_t hash_of(const replication::MetadataImage& image) {
 void Checkers::check() {
   ++checks_;
   for (int i = 0; i < cluster_.size(); ++i) {
-    // A node that starts with a clock that is off by minutes cannot know. No larger error may erase anything.
+    // A node that starts with a clock that is off by minutes cannot know. No larger error may erase anything: the node
+    // goes on with the time that it had, which includes an error that was too small to be a step.
     const Duration error = cluster_.machine(i).wall_error();
-    latest_wall_ = std::max(latest_wall_, cluster_.machine(i).wall() - (error > 600s ? error / 1ms : 0));
+    if (std::chrono::abs(error) / 1ms < NodeClock::kStepMs) small_errors_[i] = error;
+    const Duration refused = error > 600s ? error - small_errors_[i] : 0s;
+    latest_wall_ = std::max(latest_wall_, cluster_.machine(i).wall() - refused / 1ms);
   }
   for (int i = 0; i < cluster_.size(); ++i) start_of(i);  // before watermarks from after a start are noted
   for (int i = 0; i < cluster_.size(); ++i) {

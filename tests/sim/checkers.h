@@ -53,7 +53,8 @@ class Checkers {
     Offset log_start = 0;
   };
   std::map<std::tuple<int, Uuid, PartitionId>, Seen> watermarks_;
-  WallMillis latest_wall_ = 0;  // that any node's clock has shown
+  WallMillis latest_wall_ = 0;            // that any node's clock has shown
+  std::map<int, Duration> small_errors_;  // the last error of each machine's clock that its node took as it was
   std::map<int, std::pair<uint64_t, Offset>> quorum_watermarks_;
   std::map<Offset, uint64_t> images_;
   std::map<int, const void*> last_image_;
