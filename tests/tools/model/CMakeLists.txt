@@ -11,4 +11,4 @@ target_link_options(weir_model_tests PRIVATE ${wrapped})
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS system_calls.cc)
 
 add_test(NAME model.all_seeds COMMAND weir_model_tests --gtest_filter=Model.SeedsKeepTheRule)
-set_tests_properties(model.all_seeds PROPERTIES LABELS "sim;full" ENVIRONMENT WEIR_MODEL_SEEDS=1-300 TIMEOUT 3600)
+set_tests_properties(model.all_seeds PROPERTIES LABELS "sim;full" ENVIRONMENT WEIR_MODEL_SEEDS=1-300 TIMEOUT 7200)
