@@ -69,8 +69,11 @@ std::string lane_key(const Notification& n) {
 /// The notifications for one channel of a receiver.
 struct ChannelSender::Lane {
   std::set<std::shared_ptr<Delivery>> deliveries;
-  std::deque<std::shared_ptr<Delivery>> waiting;  // for an attempt to end
+  std::deque<std::shared_ptr<Delivery>> waiting;  // for their turn
   size_t attempts = 0;
+  // One attempt builds its request at a time. An endless loop on many threads would starve the event loop, and the
+  // leadership would move before this node has disabled the receiver.
+  const Delivery* building = nullptr;
   int64_t paused_until = 0;  // as the receiver has asked, on the monotonic clock
   std::string why_paused;
 };
@@ -112,6 +115,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
     if (lane_.paused_until > mono_clock_ms()) return retry_at(lane_.paused_until, lane_.why_paused);
     if (lane_is_full()) return lane_.waiting.push_back(shared_from_this());
     ++lane_.attempts;
+    lane_.building = this;
     const Status started = contain("channel", [this] {
       worker_ = std::thread([this] { work(); });
       return Status();
@@ -125,7 +129,9 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
 
  private:
   bool blocks() const { return transport_ == Transport::smtp || transport_ == Transport::command; }
-  bool lane_is_full() const { return lane_.attempts >= (blocks() ? kBlockingAttemptsMax : kRequestsMax); }
+  bool lane_is_full() const {
+    return lane_.building || lane_.attempts >= (blocks() ? kBlockingAttemptsMax : kRequestsMax);
+  }
 
   /// From any thread. The caller's reference moves along, so that the delivery ends on the core's thread.
   template <class Step>
@@ -139,6 +145,10 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   void work() {
     const Status worked = subject_->attempt([this] {
       Result<ChannelRequest> request = build();
+      then(shared_from_this(), [](Delivery& d) {
+        d.lane_.building = nullptr;
+        d.proceed_with_waiting();
+      });
       if (request && !blocks())
         return then(shared_from_this(), [r = std::move(*request)](Delivery& d) mutable { d.transmit(std::move(r)); });
       Attempt attempt = !request ? Attempt{request.error().detail}
@@ -193,6 +203,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
     const std::shared_ptr<Delivery> self = shared_from_this();
     join();
     --lane_.attempts;
+    if (lane_.building == this) lane_.building = nullptr;
     std::string problem = presentable(attempt.problem);
     if (attempt.wait.count() > 0) {
       const int64_t seconds = std::min(attempt.wait, kRetryAfterMax).count();
@@ -201,6 +212,10 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
     }
     const int64_t pause_ms = std::exchange(pause_ms_, std::min(pause_ms_ * 3 / 2, kPauseMaxMs));
     attempt.temporary ? retry_at(std::max(mono_clock_ms() + pause_ms, lane_.paused_until), problem) : finish(problem);
+    proceed_with_waiting();
+  }
+
+  void proceed_with_waiting() {
     while (!lane_.waiting.empty() && !lane_is_full()) {
       const std::shared_ptr<Delivery> next = std::move(lane_.waiting.front());
       lane_.waiting.pop_front();

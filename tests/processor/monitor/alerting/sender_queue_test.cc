@@ -1,9 +1,11 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <atomic>
 #include <future>
 #include <latch>
 
+#include "base/service/fault_scope.h"
 #include "broker/local/local_node.h"
 #include "processor/monitor/notify/channel_sender.h"
 #include "tests/broker/node_world.h"
@@ -34,6 +36,45 @@ TEST(SenderQueue, DrainsAndDeliversEverything) {
     ASSERT_EQ(outcome.wait_for(std::chrono::minutes(1)), std::future_status::ready);
     EXPECT_EQ(outcome.get(), "");
   }
+}
+
+TEST(SenderQueue, AChannelThatHangsTakesOneThreadAndDelaysNoOther) {
+  static std::atomic<int> begun;
+  static std::atomic<bool> hangs;
+  begun = 0;
+  hangs = true;
+  service::g_inject_fault = [](const service::FaultScope& scope) {
+    if (scope.name() != "receiver hanging") return;
+    ++begun;
+    begun.notify_all();
+    hangs.wait(true);
+  };
+  std::unique_ptr<broker::LocalNode> local;
+  broker::NodeWorld nodes(broker::Settings{{"weir.alert.command", "/bin/cat"}});
+  local = std::make_unique<broker::LocalNode>(nodes.node().services());
+  ChannelSender sender(*local);
+  const auto send_to = [&sender](const std::string& receiver) {
+    alert::Notification n;
+    n.receiver = receiver;
+    n.id = "-";
+    n.settings.kind = "command";
+    n.give_up_ms = INT64_MAX;
+    const auto problem = std::make_shared<std::promise<std::string>>();
+    sender.send(n, [problem](const alert::Outcome& outcome) {
+      if (!outcome.retrying) problem->set_value(outcome.problem);
+    });
+    return problem->get_future();
+  };
+
+  std::array held{send_to("hanging"), send_to("hanging"), send_to("hanging")};
+  begun.wait(0);
+  EXPECT_EQ(send_to("other").get(), "");
+  EXPECT_EQ(begun, 1);
+
+  hangs = false;
+  hangs.notify_all();
+  for (std::future<std::string>& problem : held) EXPECT_EQ(problem.get(), "");
+  service::g_inject_fault = nullptr;
 }
 
 }  // namespace
