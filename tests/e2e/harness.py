@@ -332,13 +332,13 @@ class Cluster:
                 raise
 
     def start(self, *nodes):
-        """Starts nodes again on their data and waits until they listen."""
+        """Starts nodes again on their data and waits until they listen. A cluster's only node also serves by then."""
         if self.peer == "kafka":
             self.kafka.start(nodes)
         else:
+            no_wait = ["--no-wait"] if self.n > 1 else []  # one of several serves only when there is a quorum
             for i in nodes:
-                # Without waiting: of several that are started, the first serves only when there is a quorum.
-                run([WEIR, "cluster", "start", i, "--no-wait", "--dir", self.dir], timeout=60)
+                run([WEIR, "cluster", "start", i, *no_wait, "--dir", self.dir], timeout=90)
             self.wait_ready(nodes, 60)
         self.remember()
 
