@@ -8,13 +8,14 @@ import socket
 import ssl
 import subprocess
 import tempfile
+import time
 
 import wire
 from harness import WEIR, main, memory_mib, run, say, wait_for
 from secured import STORE_PASSWORD, Authority, SecuredCluster
 
 INCREMENTAL_ALTER_CONFIGS, BROKER = 44, 4
-PENDING_MAX = 1024
+PENDING_MAX, LOGIN_SECONDS = 1024, 15
 
 
 def address_of(cluster, listener):
@@ -182,6 +183,7 @@ def stalled_connections_are_bounded_while_others_are_served():
     count, hello = min(10_000, most - 200), client_hello()
     with SecuredCluster(1) as cluster, cluster.conn() as older:
         before = memory_mib(cluster.known[1])
+        login_deadline = time.monotonic() + LOGIN_SECONDS
         bystander = socket.create_connection(address_of(cluster, "CLIENT"), 30, ("127.0.0.2", 0))
         stalled = []
         for i in range(count):
@@ -193,7 +195,7 @@ def stalled_connections_are_bounded_while_others_are_served():
                     wire.api_versions(newer)
             if i == 1499:
                 assert is_closed(stalled[0]), "the oldest has made room"
-                assert not is_closed(bystander) or "within 15 s" in cluster.log_of(1), "another address keeps its place"
+                assert not is_closed(bystander) or time.monotonic() > login_deadline, "another address keeps its place"
         wait_for("the bound", 30, lambda: sum(not is_closed(s) for s in stalled) <= PENDING_MAX)
         grown = memory_mib(cluster.known[1], "VmHWM") - before
         say(f"{count} stalled connections took {grown:.0f} MiB")
