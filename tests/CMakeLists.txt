@@ -45,8 +45,10 @@ add_subdirectory(tidy)
 # repeats it.
 function(weir_seeds name label)
   add_test(NAME sim.${name} COMMAND ${ARGN})
-  # In tools/test --all, the longest ones get only the time that the end-to-end tests leave.
-  set_tests_properties(sim.${name} PROPERTIES LABELS "sim;${label}" TIMEOUT 7200)
+  set_tests_properties(sim.${name} PROPERTIES LABELS "sim;${label}" TIMEOUT 3600)
+  if(label STREQUAL full)  # tools/test --all gives these only the time that the end-to-end tests leave
+    set_tests_properties(sim.${name} PROPERTIES TIMEOUT 7200)
+  endif()
 endfunction()
 set(sim $<TARGET_FILE:weir-lab> sim --jobs 1 --quiet)
 set(new_seeds ${CMAKE_CURRENT_SOURCE_DIR}/sim/new_seeds $<TARGET_FILE:weir-lab>)
