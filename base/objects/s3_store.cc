@@ -6,6 +6,7 @@
 
 #include "base/objects/spool.h"
 #include "base/objects/store.h"
+#include "base/util/check.h"
 #include "base/util/clock.h"
 #include "base/util/diag.h"
 
@@ -104,10 +105,12 @@ class S3Store final : public DraftStore {
   }
 
   Status append(const Draft& draft, std::string_view bytes) override {
+    CHECK(draft.state < Draft::State::sealed, "a sealed draft does not grow", draft.path);
     return spool_.write(draft.path, draft.bytes, bytes);
   }
   void release(const Draft& draft) override { spool_.remove(draft.path); }
   Result<std::string> read(const Draft& draft, int64_t position) override {
+    CHECK(position >= 0 && position < draft.bytes, "a read stays within the draft", draft.path, position);
     return buckets_[0].get(piece(draft, position), kPartBytes);
   }
 
