@@ -209,10 +209,10 @@ void SchemaRegistry::decide(const CallPtr& call) {
   decide_until_ = node_.runtime.now() + kDecisionTimeMax;
   const auto pending = std::make_shared<PendingReply>();
   work_.run(
-      [pending, subject = deciding_, table = table_, request = call->request, &operation = call->operation,
+      [pending, scope = deciding_, table = table_, request = call->request, &operation = call->operation,
        limit = table_bytes_max()] {
-        const Status made = subject->attempt([&] { *pending = Decision(*table, *request, limit).make(operation); });
-        if (subject->overdue)
+        const Status made = scope->attempt([&] { *pending = Decision(*table, *request, limit).make(operation); });
+        if (scope->overdue)
           *pending = {service::registry_refusal(
               50002, "The request takes too long; simplify the schema, or delete old versions")};
         else if (!made)
