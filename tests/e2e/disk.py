@@ -1,5 +1,6 @@
 """A small disk of a test's own: an ext4 on a loop device. Needs root and loop devices; the test counts as skipped otherwise."""
 import contextlib
+import ctypes
 import fcntl
 import mmap
 import os
@@ -12,6 +13,15 @@ import tempfile
 from harness import run, say, wait_for
 
 SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2  # linux: EXT4_IOC_SHUTDOWN = _IOR('X', 125, __u32), EXT4_GOING_FLAGS_NOLOGFLUSH
+CLONE_NEWNS = 0x20000
+
+
+def keep_mounts_private():
+    """From now on, only this thread and what it starts see its mounts. Otherwise another test that creates a mount namespace would
+    get a copy of them, which keeps a file system and its page cache alive after it is unmounted here."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
+        raise OSError(ctypes.get_errno(), "cannot create a mount namespace")
+    run(["mount", "--make-rprivate", "/"])
 
 
 class Disk:
@@ -97,6 +107,7 @@ def disk_or_skip(mib, kind=Disk):
     disk = None
     try:
         try:
+            keep_mounts_private()
             disk = kind(folder, mib)
         except (RuntimeError, OSError, subprocess.SubprocessError) as e:
             skip(f"no loop device here: {str(e).splitlines()[-1]}")
