@@ -13,19 +13,28 @@
 namespace weir::processor::monitor {
 namespace {
 
-TEST(SenderQueue, DrainsAndDeliversEverything) {
+struct SenderQueue : testing::Test {
+  SenderQueue() { local = std::make_unique<broker::LocalNode>(nodes.node().services()); }
+
   std::unique_ptr<broker::LocalNode> local;
-  broker::NodeWorld nodes(broker::Settings{{"weir.alert.command", "/bin/cat"}});
-  local = std::make_unique<broker::LocalNode>(nodes.node().services());
-  std::array<std::promise<std::string>, 12> problems;  // four programs run at a time
-  std::latch all_sent(1);
-  ChannelSender sender(*local);
+  broker::NodeWorld nodes{broker::Settings{{"weir.alert.command", "/bin/cat"}}};
+};
+
+alert::Notification for_program(const std::string& receiver) {
   alert::Notification n;
+  n.receiver = receiver;
   n.id = "-";  // the program's argument
   n.settings.kind = "command";
   n.give_up_ms = INT64_MAX;
+  return n;
+}
+
+TEST_F(SenderQueue, DrainsAndDeliversEverything) {
+  std::array<std::promise<std::string>, 12> problems;  // four programs run at a time
+  std::latch all_sent(1);
+  ChannelSender sender(*local);
   for (std::promise<std::string>& problem : problems) {
-    sender.send(n, [&all_sent, &problem](const alert::Outcome& outcome) {
+    sender.send(for_program(""), [&all_sent, &problem](const alert::Outcome& outcome) {
       all_sent.wait();  // so that the queue fills, however quick the programs are
       if (!outcome.retrying) problem.set_value(outcome.problem);
     });
@@ -38,7 +47,7 @@ TEST(SenderQueue, DrainsAndDeliversEverything) {
   }
 }
 
-TEST(SenderQueue, AChannelThatHangsTakesOneThreadAndDelaysNoOther) {
+TEST_F(SenderQueue, AChannelThatHangsTakesOneThreadAndDelaysNoOther) {
   static std::atomic<int> begun;
   static std::atomic<bool> hangs;
   begun = 0;
@@ -49,18 +58,10 @@ TEST(SenderQueue, AChannelThatHangsTakesOneThreadAndDelaysNoOther) {
     begun.notify_all();
     hangs.wait(true);
   };
-  std::unique_ptr<broker::LocalNode> local;
-  broker::NodeWorld nodes(broker::Settings{{"weir.alert.command", "/bin/cat"}});
-  local = std::make_unique<broker::LocalNode>(nodes.node().services());
   ChannelSender sender(*local);
   const auto send_to = [&sender](const std::string& receiver) {
-    alert::Notification n;
-    n.receiver = receiver;
-    n.id = "-";
-    n.settings.kind = "command";
-    n.give_up_ms = INT64_MAX;
     const auto problem = std::make_shared<std::promise<std::string>>();
-    sender.send(n, [problem](const alert::Outcome& outcome) {
+    sender.send(for_program(receiver), [problem](const alert::Outcome& outcome) {
       if (!outcome.retrying) problem->set_value(outcome.problem);
     });
     return problem->get_future();
