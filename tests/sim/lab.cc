@@ -116,6 +116,7 @@ int run_seeds(const SimArgs& args) {
                           .events = args.events,
                           .security = args.security,
                           .mirror = args.mirror,
+                          .flow = args.flow,
                           .network_threads = args.network_threads};
   if (args.seed == "now") {
     first.seed = static_cast<uint64_t>(::time(nullptr)) * 1000;

@@ -83,6 +83,8 @@ config::BrokerConfig SimCluster::config_of(int i) const {
     config->weir_tail_cache_bytes = static_cast<int64_t>(options_.tail_cache_bytes);
     config->weir_tail_cache_unread_bytes = config->weir_tail_cache_bytes / 8;
   }
+  if (options_.answer_memory_bytes)
+    config->weir_answer_memory_bytes = static_cast<int64_t>(options_.answer_memory_bytes);
   return std::move(*config);
 }
 

@@ -25,6 +25,7 @@ struct ClusterOptions {
   /// Topic defaults that the configuration would reject as too small: limits that a short run reaches.
   std::map<std::string, std::string> small_limits;
   uint64_t tail_cache_bytes = 0;     // 0: the configured size
+  uint64_t answer_memory_bytes = 0;  // likewise
   int32_t quorum_fetch_bytes = 0;    // broker::NodeOptions
   bool crowded = false;              // nodes treat their few logs like very many
   uint64_t large_batch_bytes = 0;    // see broker::NodeOptions

@@ -109,7 +109,8 @@ void SimConnection::schedule_arrival(int side) {
   End& from = ends[side];
   const Segment& segment = from.under_way[from.arrivals_scheduled++];
   SimWorld& world = network.world();
-  MonoTime at = world.now() + network.latency(from.node, ends[1 - side].node) +
+  const Duration queued = network.link(from.node, ends[1 - side].node).carry(segment.bytes.size(), world.now());
+  MonoTime at = world.now() + network.latency(from.node, ends[1 - side].node) + queued +
                 Duration{static_cast<int64_t>(segment.bytes.size())};
   at = std::max(at, from.last_arrival);
   from.last_arrival = at;

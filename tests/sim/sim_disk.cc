@@ -54,7 +54,10 @@ void SimDisk::start(io::FileId id, Kind kind, FilePos pos, Bytes into, std::vect
   SimWorld& world = runtime_.world();
   const SimProfile& profile = world.profile();
   const size_t bytes = kind == Kind::read ? into.size() : total(slices);
-  if (kind == Kind::read) fs().bytes_read += bytes;
+  if (kind == Kind::read) {
+    ++fs().reads;
+    fs().bytes_read += bytes;
+  }
   Duration latency = world.latency(kind == Kind::read    ? profile.disk_read
                                    : kind == Kind::write ? profile.disk_write
                                                          : profile.disk_sync);
@@ -65,16 +68,18 @@ void SimDisk::start(io::FileId id, Kind kind, FilePos pos, Bytes into, std::vect
 
 void SimDisk::begin(Operation started, Duration latency) {
   const uint64_t ticket = next_operation_++;
+  const Duration queued = fs().device.carry(started.into.size() + total(started.slices), runtime_.world().now());
   operations_[ticket] = std::move(started);
-  runtime_.world().schedule_in(latency * fs().slow_factor, Trace::disk, runtime_.node().index(), [this, ticket] {
-    auto it = operations_.find(ticket);
-    if (it == operations_.end()) return;
-    Operation operation = std::move(it->second);
-    operations_.erase(it);
-    const int32_t result = carry_out(operation);
-    runtime_.world().trace(static_cast<uint64_t>(result));
-    runtime_.ready(*operation.completion, result);
-  });
+  runtime_.world().schedule_in(latency * fs().slow_factor + queued, Trace::disk, runtime_.node().index(),
+                               [this, ticket] {
+                                 auto it = operations_.find(ticket);
+                                 if (it == operations_.end()) return;
+                                 Operation operation = std::move(it->second);
+                                 operations_.erase(it);
+                                 const int32_t result = carry_out(operation);
+                                 runtime_.world().trace(static_cast<uint64_t>(result));
+                                 runtime_.ready(*operation.completion, result);
+                               });
 }
 
 int32_t SimDisk::write_slices(Operation& operation) {

@@ -7,6 +7,7 @@
 
 #include "base/io/disk.h"
 #include "base/util/rng.h"
+#include "tests/sim/bottleneck.h"
 
 namespace weir::sim {
 
@@ -75,7 +76,8 @@ class SimFs {
   /// A new, empty disk.
   void wipe();
 
-  uint64_t bytes_read = 0;  // requested by all reads
+  Bottleneck device;                   // carries all asynchronous operations
+  uint64_t reads = 0, bytes_read = 0;  // requested by all reads
 
   // --- for SimDisk; paths are normalized here
   Result<std::shared_ptr<SimFile>> open(const std::string& path, bool create);

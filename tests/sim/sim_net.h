@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/io/net.h"
+#include "tests/sim/bottleneck.h"
 #include "tests/sim/sim_world.h"
 
 namespace weir::sim {
@@ -32,6 +33,8 @@ class SimNetwork {
   bool is_cut(uint32_t from, uint32_t to) const { return cuts_.count({from, to}) > 0; }
   /// Adds `extra` to every latency from `from` to `to`; zero removes it.
   void delay(uint32_t from, uint32_t to, Duration extra);
+  /// One direction, which all connections between the two nodes share.
+  Bottleneck& link(uint32_t from, uint32_t to) { return links_[{from, to}]; }
   /// For new connections, `host` leads to `node`, as with a stale DNS entry. Null: it does not resolve.
   void point(const std::string& host, SimNode* node) { names_[host] = node; }
   /// Breaks one open connection, chosen by the seed; bytes in flight are lost. False if there is none.
@@ -56,6 +59,7 @@ class SimNetwork {
   SimWorld& world_;
   std::set<std::pair<uint32_t, uint32_t>> cuts_;
   std::map<std::pair<uint32_t, uint32_t>, Duration> delays_;
+  std::map<std::pair<uint32_t, uint32_t>, Bottleneck> links_;
   std::map<std::string, SimNode*> names_;
   std::map<std::pair<uint32_t, uint16_t>, std::pair<SimNet*, io::SocketId>> listeners_;
   std::vector<std::weak_ptr<SimConnection>> connections_;

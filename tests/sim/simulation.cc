@@ -12,9 +12,11 @@
 #include "base/util/own_topics.h"
 #include "broker/context/internal_topics.h"
 #include "tests/sim/checkers.h"
+#include "tests/sim/flow.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/sim_cluster.h"
+#include "tests/sim/sim_net.h"
 #include "tests/sim/sim_runtime.h"
 #include "tests/sim/workload/admin.h"
 #include "tests/sim/workload/alert_load.h"
@@ -42,6 +44,18 @@ void log_line(diag::Level, std::string_view line) {
                SimRuntime::running_node, static_cast<int>(line.size()), line.data());
 }
 
+/// While it exists, log lines have the world's time.
+struct TimedLog {
+  explicit TimedLog(SimWorld& world) {
+    g_world = &world;
+    diag::set_sink(log_line);
+  }
+  ~TimedLog() {
+    g_world = nullptr;
+    diag::set_sink(nullptr);
+  }
+};
+
 constexpr Duration kCheckEvery{20'000'000};
 constexpr Duration kConvergeMax{120'000'000'000};
 
@@ -56,16 +70,13 @@ class Simulation {
         ledger_(world_),
         checkers_(world_, cluster_, ledger_),
         nemesis_(world_, cluster_, faults) {
-    g_world = &world_;
-    diag::set_sink(log_line);
+    limit_hardware();
     ledger_.disks_rot = damages_files_;
     if (options.mirror) mirror_.emplace(cluster_, ledger_, cluster_options(), faults);
   }
 
   ~Simulation() {
     for (auto& c : clients_) c->shut();
-    g_world = nullptr;
-    diag::set_sink(nullptr);
   }
 
   SimulationReport run();
@@ -128,11 +139,21 @@ class Simulation {
     o.config["group.share.record.lock.duration.ms"] = o.config["group.share.min.record.lock.duration.ms"] = "4000";
     o.config["group.share.delivery.count.limit"] = "10";
     if (options_.compaction) draw_compaction(o);
+    if (SplitMix64 sizes(options_.seed); sizes.chance(1, 2)) draw_small_limits(sizes, 1000, o);
     if (options_.security) {
       o.config["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
       o.config["super.users"] = auth::kAnonymous;
     }
     return o;
+  }
+  /// For a third of the seeds. The rates leave room for the load, but not for a backlog at once.
+  void limit_hardware() {
+    if (SplitMix64 random(options_.seed * 3); !random.chance(1, 3)) return;
+    for (int i = 0; i < cluster_.size(); ++i) {
+      cluster_.machine(i).fs().device.rate = {25'000'000, 3000};
+      for (int peer = 0; peer < cluster_.size(); ++peer)
+        world_.network().link(cluster_.machine(i).index(), cluster_.machine(peer).index()).rate = {1'000'000};
+    }
   }
   /// For all compacted topics, those of the coordinators included.
   void draw_compaction(ClusterOptions& o) {
@@ -159,6 +180,7 @@ class Simulation {
   AlertReceiver receiver_;
   EventLoad events_;
   SimWorld world_;
+  TimedLog log_{world_};
   SimCluster cluster_;
   Ledger ledger_;
   Checkers checkers_;
@@ -350,13 +372,8 @@ SimulationReport Simulation::run() {
     if (!world_.failed() && ledger_.records_acknowledged() == 0)
       world_.fail("nothing was acknowledged in the whole run");
   }
-  SimulationReport report;
-  report.ok = !world_.failed();
+  SimulationReport report = report_of(world_);
   report.blocked = blocked;
-  report.failure = world_.failure();
-  report.trace_hash = world_.trace_hash();
-  report.events = world_.events();
-  report.virtual_seconds = static_cast<double>(world_.now().ns) / 1e9;
   report.acknowledged = ledger_.records_acknowledged();
   report.seen = ledger_.records_seen();
   report.commits = ledger_.commits();
@@ -375,6 +392,16 @@ SimulationReport Simulation::run() {
 }
 
 }  // namespace
+
+SimulationReport report_of(const SimWorld& world) {
+  SimulationReport report;
+  report.ok = !world.failed();
+  report.failure = world.failure();
+  report.trace_hash = world.trace_hash();
+  report.events = world.events();
+  report.virtual_seconds = static_cast<double>(world.now().ns) / 1e9;
+  return report;
+}
 
 std::string SimulationReport::summary() const {
   std::string f;
@@ -405,7 +432,15 @@ Result<SimulationReport> simulate(SimulationOptions options) {
     return Error(ErrorCode::invalid_argument, "controllers", "--voters needs nodes with both roles; leave one out");
   if (options.compaction && options.faults == "all") faults |= fault_bit("away");
   TRY(set_mutation(options.mutation));
-  return Simulation(options, faults).run();
+  if (!options.flow) return Simulation(options, faults).run();
+  SimulationOptions only_flow{.seed = options.seed, .mutation = options.mutation, .flow = true};
+  only_flow.network_threads = options.network_threads;
+  if (replay_command(options) != replay_command(only_flow))
+    return Error(ErrorCode::invalid_argument, "flow",
+                 "--flow has its own loads and no faults; leave their options out");
+  SimWorld world(options.seed);
+  const TimedLog log(world);
+  return simulate_flow(options, world);
 }
 
 std::string replay_command(const SimulationOptions& o) {
@@ -422,6 +457,7 @@ std::string replay_command(const SimulationOptions& o) {
   if (o.compaction) text += " --compaction";
   if (o.mirror) text += " --mirror";
   if (o.voters) text += " --voters";
+  if (o.flow) text += " --flow";
   if (o.network_threads >= 0) text += fmt::format(" --network-threads {}", o.network_threads);
   if (!o.mutation.empty()) text += " --mutate " + o.mutation;
   return text;

@@ -25,6 +25,7 @@ struct SimulationOptions {
   bool events = false;        // the nodes append events to an entity
   bool security = false;      // ACLs, users and quotas are changed
   bool mirror = false;        // a second cluster copies the topics; implies `compaction`
+  bool flow = false;          // one heavy load on limited disks and links, instead of all the above (flow.h)
   int network_threads = -1;   // of each node; -1: the seed decides
 };
 
@@ -41,6 +42,10 @@ struct SimulationReport {
   std::map<std::string, int> faults;
   std::string summary() const;  // one line
 };
+
+class SimWorld;
+/// The part of a report that the world knows.
+SimulationReport report_of(const SimWorld& world);
 
 /// Runs in this thread. A failed CHECK aborts the process, as it would a node's. Errors: invalid_argument.
 Result<SimulationReport> simulate(SimulationOptions options);

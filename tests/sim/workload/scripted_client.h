@@ -68,11 +68,12 @@ class ScriptedClient : public Client {
   Script pause(Duration about);
   /// Yields network_exception if no response came.
   template <class Request, class Response>
-  Script ask(BrokerId to, Lane lane, const Request& request, int16_t version, Response& response) {
+  Script ask(BrokerId to, Lane lane, const Request& request, int16_t version, Response& response,
+             Duration timeout = 7s) {
     if (to == kNoBroker) co_return Code::leader_not_available;
     Code code = Code::network_exception;
     Callback answered([&](std::coroutine_handle<> waiting) {
-      call<Response>(to, lane, request, version, 7s, [&, waiting](Result<Response> r) {
+      call<Response>(to, lane, request, version, timeout, [&, waiting](Result<Response> r) {
         if (r) response = std::move(*r), code = Code::none;
         after({}, waiting);
       });
