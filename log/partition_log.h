@@ -7,6 +7,7 @@
 
 #include "base/io/stored_batches.h"
 #include "base/util/buffer.h"
+#include "base/util/lifetime.h"
 #include "base/util/result.h"
 #include "base/util/topic_partition.h"
 #include "base/util/types.h"
@@ -61,10 +62,13 @@ struct ReadRequest {
   size_t max_bytes = 1 << 20;
   bool at_least_one = true;  // return the first batch whole, even if it is larger than max_bytes
   bool sequential = false;   // the reader will continue at next_offset, so what follows is kept in memory or read ahead
+  /// If it ends while the read waits for the disk, the read fails with `cancelled`.
+  std::optional<Lifetime::Watch> reader{};
 };
 struct ReadResult {
   BufferChain batches;     // whole batches, verbatim; the first may begin below `from`
   Offset next_offset = 0;  // first offset after the last batch; `from` when empty
+  bool from_disk = false;  // reading them again would take the disk again
 };
 
 using io::StoredBatches;
@@ -152,9 +156,14 @@ class PartitionLog {
   virtual void note_idle_producers(ConstBytes /*idle*/) {}
 
   // --- reading
-  /// Calls `done` once: synchronously if the tail cache holds the range, otherwise when the disk read has ended.
-  /// Errors: offset_out_of_range, corrupt_message, kafka_storage_error.
+  /// Calls `done` once: synchronously if the records are in memory, otherwise when the disk read has ended. Of a batch
+  /// that does not fit, only the header is read. Errors: offset_out_of_range, corrupt_message, kafka_storage_error.
   virtual void read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) = 0;
+  /// About the most that a sequential read at `from` can bring from the disk; 0 if the tail cache has the records.
+  virtual size_t stored_bytes(Offset /*from*/) const { return 0; }
+  /// A sequential reader has no use yet for what it has read at `from`: keeps it for a few seconds, for the next read
+  /// there. Call it only from within that read's `done`.
+  virtual void put_back(Offset /*from*/, ReadResult /*read*/) {}
   /// Tells where the batches from `from` on are in a file, about `max_bytes`, for readers on other threads. The first
   /// of them may end below `from`. None if they are in memory, too few, or in a direct file: then use read().
   virtual std::optional<StoredBatches> locate(const ReadRequest& /*request*/) { return std::nullopt; }

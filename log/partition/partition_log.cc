@@ -434,7 +434,7 @@ void PartitionLogImpl::seal_active(WallMillis now) {
 
 void PartitionLogImpl::tick(WallMillis now, Round round) {
   round_.tick = round.tick;
-  std::erase_if(aheads_, [](const auto& ahead) { return std::exchange(ahead->old, true); });
+  std::erase_if(aheads_, [](const auto& ahead) { return --ahead->ticks_left == 0; });
   if (retired_ || files_removed_) return;
   if (!configured_) return store_.close_idle_files();
   Segment& s = contents_.active();

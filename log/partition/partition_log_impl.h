@@ -46,6 +46,8 @@ class PartitionLogImpl final : public PartitionLog,
   }
   void note_idle_producers(ConstBytes idle) override;
   void read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) override;
+  size_t stored_bytes(Offset from) const override;
+  void put_back(Offset from, ReadResult read) override;
   std::optional<StoredBatches> locate(const ReadRequest& request) override;
   void offset_for_timestamp(WallMillis timestamp, Offset up_to,
                             std::function<void(Result<TimestampOffset>)> done) override;
@@ -199,17 +201,27 @@ class PartitionLogImpl final : public PartitionLog,
   struct DiskRead;
   struct SettingAside;
   struct TimestampSearch;
-  /// What a sequential reader is expected to ask for next.
+  /// What a sequential reader waits for, or is expected to ask for next.
   struct Ahead {
-    Ahead(std::shared_ptr<int64_t> all_left, const ReadRequest& expected, SegmentPtr in, uint64_t at_generation);
-    ~Ahead() { *left += static_cast<int64_t>(request.max_bytes); }
+    Ahead(std::shared_ptr<int64_t> all_left, size_t bytes, Offset at, SegmentPtr in, uint64_t at_generation);
+    ~Ahead() { *left += charged; }
     std::shared_ptr<int64_t> left;
-    ReadRequest request;
+    int64_t charged;
+    Offset from;
     SegmentPtr segment;
     uint64_t generation;
-    std::optional<Result<ReadResult>> result;
-    std::function<void(Ahead&)> reader;  // that waits for the result
-    bool old = false;                    // the next tick drops it
+    std::optional<ReadResult> result;
+    std::vector<std::pair<ReadRequest, ReadDone>> readers;  // that wait for the result
+    int ticks_left = 10;
+  };
+  using AheadPtr = std::shared_ptr<Ahead>;
+  /// Where a read of a segment's file begins.
+  struct ReadPlace {
+    FilePos pos = 0;
+    std::optional<Offset> previous_end;  // of the batch before it; unknown at an index entry
+    bool exact = false;                  // the batch there is the requested one
+    bool jumped = false;                 // only the unchecked headers of earlier batches have led here
+    size_t batch_bytes = 0;              // of the batch there; 0: unknown
   };
 
   // append (partition_log.cc)
@@ -252,11 +264,22 @@ class PartitionLogImpl final : public PartitionLog,
 
   // reading ahead (read_ahead.cc)
   void read_sequentially(const ReadRequest& request, ReadDone done);
-  void read_ahead(const ReadRequest& request);
+  void read_ahead(const ReadRequest& request, Offset from);
+  AheadPtr find_ahead(Offset from) const;
+  AheadPtr add_ahead(Offset from, size_t bytes);
+  /// Reads from the disk, and lets other readers of the same offset join. `done` is null if none waits yet.
+  void read_shared(ReadRequest request, ReadDone done);
+  /// Gives the reader its part of what has arrived, or reads again if that is of no use.
+  void serve(const Ahead& ahead, const ReadRequest& request, ReadDone done);
 
   // reading (segment_reader.cc)
   ReadResult read_tail(const ReadRequest& request) const;
-  void read_disk(const ReadRequest& request, ReadDone done, size_t bytes_wanted);
+  /// With `may_jump`, it steps over large batches by their headers, instead of reading and checking them.
+  void read_disk(const ReadRequest& request, ReadDone done, bool may_jump = true);
+  void read_at(const SegmentPtr& segment, const std::shared_ptr<OpenFile>& file, const ReadPlace& place,
+               const ReadRequest& request, ReadDone done, bool may_jump);
+  void headers_read(DiskRead& read);
+  void note_read_end(OpenFile& file, Offset offset, FilePos pos, size_t batch_bytes);
   void disk_read_done(DiskRead& read, int32_t result);
   void read_past_file(Segment& segment, Offset end, const ReadRequest& request, ReadDone done);
   void read_on(ReadRequest request, ReadResult empty, ReadDone done);
@@ -275,7 +298,7 @@ class PartitionLogImpl final : public PartitionLog,
   SegmentStore store_;
   SegmentFiles& files_ = store_.files();
 
-  std::vector<std::shared_ptr<Ahead>> aheads_;
+  std::vector<AheadPtr> aheads_;
   std::shared_ptr<SettingAside> setting_aside_;
   LogListener* listener_ = nullptr;
   Offset durable_ = 0;

@@ -2,6 +2,7 @@
 #include <iterator>
 
 #include "log/batch.h"
+#include "log/faults.h"
 #include "log/partition/partition_log_impl.h"
 #include "log/segment/record_search.h"
 #include "log/upkeep/segment_check.h"
@@ -11,6 +12,7 @@ namespace {
 
 constexpr size_t kReadBytesMin = 64 * 1024, kReadBytesMax = 4 << 20;
 constexpr size_t kReadEndsMax = 16;
+constexpr size_t kVainBytesMax = 8 * 1024;  // reading so much in vain is cheaper than another read
 constexpr size_t kSearchChunk = 512 * 1024;
 
 /// Looks for the largest timestamp in [cursor, end), then for its record.
@@ -70,11 +72,17 @@ struct PartitionLogImpl::DiskRead : io::Completion {
   size_t size = 0;
   size_t ahead = 0;  // bytes that are read after `size`, for the base offset of the next batch
   DiskScheduler::Turn turn = {};
+  bool only_headers = false;  // it finds out where the requested batch begins, and how large it is
+  bool jumped = false;        // see ReadPlace
 
   void start(size_t bytes) {
     size = bytes;
     ahead = std::min<uint64_t>(sizeof(Offset), segment->written - pos - size);
     log->host_.scheduler().ask(DiskScheduler::Kind::read, size, [this](DiskScheduler::Turn granted) {
+      if (request.reader && !*request.reader) {
+        const std::unique_ptr<DiskRead> self(this);
+        return done(Error(ErrorCode::cancelled, "read", "its reader has left"));
+      }
       turn = std::move(granted);
       submit(log->host_.runtime().disk());
     });
@@ -125,7 +133,7 @@ void PartitionLogImpl::read(const ReadRequest& request, std::function<void(Resul
     return done(std::move(empty));
   }
   if (request.from < contents_.tail.start())
-    return request.sequential ? read_sequentially(request, std::move(done)) : read_disk(request, std::move(done), 0);
+    return request.sequential ? read_sequentially(request, std::move(done)) : read_disk(request, std::move(done));
   ReadResult read = read_tail(request);
   if (request.sequential) contents_.tail.move_reader(request.from, read.next_offset);
   done(std::move(read));
@@ -166,7 +174,7 @@ ReadResult PartitionLogImpl::read_tail(const ReadRequest& request) const {
   return out;
 }
 
-void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, size_t bytes_wanted) {
+void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, bool may_jump) {
   size_t i = contents_.segment_of(request.from);
   Segment& s = *contents_.segments[i];
   auto fail = [&](const Error& error) { done(Error(ErrorCode::kafka_storage_error, "read", error.message())); };
@@ -176,32 +184,88 @@ void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, size
   if (*pos >= s.written) return read_past_file(s, s.base, request, std::move(done));
   // A sealed segment that is missing is damage, which the read finds. Without the newest one, the log has to stop.
   if (Status st = s.sealed ? files_.open(s) : files_.reopen(s); !st) return store_.check_files(), fail(st.error());
-  std::optional<Offset> previous_end = *pos == 0 ? std::optional(s.base) : std::nullopt;
+  ReadPlace place{*pos, *pos == 0 ? std::optional(s.base) : std::nullopt, request.from == s.base};
   for (const Stretch& damage : s.unreadable) {
-    if (damage.end > request.from || damage.end_pos <= *pos || damage.end_pos >= s.written) continue;
-    *pos = damage.end_pos;
-    previous_end = damage.end;
+    if (damage.end > request.from || damage.end_pos <= place.pos || damage.end_pos >= s.written) continue;
+    place = {damage.end_pos, damage.end};
   }
   for (const OpenFile::ReadEnd& end : s.file->read_ends) {
     if (end.offset == request.from && end.generation == journal_.generation() && end.pos < s.written)
-      *pos = end.pos, previous_end = end.offset;
+      place = {.pos = end.pos, .previous_end = end.offset, .exact = true, .batch_bytes = end.batch_bytes};
   }
-  size_t want = std::max(
-      {kReadBytesMin, std::min<size_t>(request.max_bytes, kReadBytesMax) + config_.index_interval_bytes, bytes_wanted});
-  // End the read at an index entry if possible: a batch that is cut off would be read twice.
-  if (const auto end = s.index.cut(*pos, *pos + want, INT64_MAX))
-    want = std::min<size_t>(std::max<size_t>(end->pos - *pos, bytes_wanted), std::max(want, kReadBytesMax));
+  read_at(contents_.segments[i], s.file, place, request, std::move(done),
+          may_jump && !s.damaged && !mutations().read_before_fit);
+}
+
+void PartitionLogImpl::read_at(const SegmentPtr& segment, const std::shared_ptr<OpenFile>& file, const ReadPlace& place,
+                               const ReadRequest& request, ReadDone done, bool may_jump) {
+  const Segment& s = *segment;
+  if (place.batch_bytes > request.max_bytes && !request.at_least_one) return done(ReadResult{{}, request.from});
+  // A read ends at an index entry if possible: a batch that is cut off would be read twice.
+  const uint64_t left = s.written - place.pos;
+  const auto up_to_entry = [&](size_t bytes) {
+    const auto end = bytes < left ? s.index.cut(place.pos, place.pos + bytes, INT64_MAX) : std::nullopt;
+    return end ? std::min(end->pos - place.pos, left) : left;
+  };
+  // All batches up to the next entry begin within the interval, so only the last of them can be large.
+  const size_t interval = std::min<size_t>(config_.index_interval_bytes, kReadBytesMax);
+  const size_t limit = std::min(request.max_bytes, kReadBytesMax) + (place.exact ? 0 : interval);
+  size_t size = up_to_entry(limit);
+  const bool may_not_fit = size > std::max(limit, interval + kVainBytesMax);
+  const bool may_skip_much = !place.exact && up_to_entry(0) > interval + kVainBytesMax;
+  const bool only_headers = may_jump && place.batch_bytes == 0 && (may_not_fit || may_skip_much);
+  if (only_headers)
+    size = BatchHeader::kSize + (place.exact ? 0 : interval);
+  else if (may_not_fit && place.batch_bytes > 0)
+    size = std::max(place.batch_bytes, std::min(limit, interval));
+  else
+    size = std::min(size, std::max(limit, kReadBytesMax));
   auto* read = new DiskRead{{&PartitionLogImpl::on_disk_read},
                             shared_from_this(),
-                            contents_.segments[i],
-                            s.file,
+                            segment,
+                            file,
                             request,
                             std::move(done),
-                            *pos,
+                            place.pos,
                             journal_.generation(),
-                            previous_end,
-                            s.index.last_offset_below(*pos + 1)};
-  read->start(std::min<uint64_t>(want, s.written - *pos));
+                            place.previous_end,
+                            s.index.last_offset_below(place.pos + 1)};
+  read->only_headers = only_headers;
+  read->jumped = place.jumped;
+  read->start(std::min<uint64_t>(size, left));
+}
+
+/// Nothing confirms these headers, so whatever is odd about them is left to a read that checks each batch.
+void PartitionLogImpl::headers_read(DiskRead& r) {
+  const ConstBytes bytes = r.bytes();
+  ReadPlace place{.pos = r.pos, .previous_end = r.previous_end, .exact = true, .jumped = r.jumped};
+  while (place.batch_bytes == 0 && place.pos - r.pos + BatchHeader::kSize <= bytes.size()) {
+    const BatchHeader b(bytes.data() + (place.pos - r.pos));
+    const bool follows = place.previous_end ? b.base_offset() == *place.previous_end
+                                            : check_indexed(b, r.indexed_offset).ok();
+    const bool is_inside = b.size() >= BatchHeader::kSize && b.size() <= r.segment->written - place.pos;
+    if (!follows || !is_inside || b.last_offset_delta() < 0 || b.base_offset() > r.request.from)
+      return read_disk(r.request, std::move(r.done), false);
+    if (b.end_offset() > r.request.from)
+      place.batch_bytes = b.size();
+    else
+      place = {.pos = place.pos + b.size(), .previous_end = b.end_offset(), .exact = true, .jumped = true};
+  }
+  const bool is_lost = place.batch_bytes == 0 && (place.pos == r.pos || place.pos >= r.segment->written);
+  if (is_lost || !files_.load_indexes(*r.segment)) return read_disk(r.request, std::move(r.done), false);
+  if (place.batch_bytes > 0 && place.previous_end == r.request.from)
+    note_read_end(*r.file, r.request.from, place.pos, place.batch_bytes);
+  read_at(r.segment, r.file, place, r.request, std::move(r.done), true);
+}
+
+void PartitionLogImpl::note_read_end(OpenFile& file, Offset offset, FilePos pos, size_t batch_bytes) {
+  std::vector<OpenFile::ReadEnd>& ends = file.read_ends;
+  const auto known = std::ranges::find(ends, offset, &OpenFile::ReadEnd::offset);
+  // A header that was read is no sign of a reader that keeps coming.
+  MonoTime at = batch_bytes == 0 ? host_.runtime().now() : MonoTime{INT64_MIN / 2};
+  if (known != ends.end()) at = std::max(at, known->at);
+  if (known != ends.end() || ends.size() == kReadEndsMax) ends.erase(known != ends.end() ? known : ends.begin());
+  ends.push_back({offset, pos, journal_.generation(), batch_bytes, at});
 }
 
 std::optional<StoredBatches> PartitionLogImpl::locate(const ReadRequest& request) {
@@ -270,9 +334,11 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
     return read(r.request, std::move(r.done));
   const bool cut_off = static_cast<size_t>(result) < r.lead + r.size;  // the file ends before its last batch
   r.ended(static_cast<size_t>(result));
+  if (r.only_headers) return headers_read(r);
   const ConstBytes bytes = r.bytes();
-  ReadResult out;
-  out.next_offset = r.request.from;
+  if (r.jumped && (bytes.size() < sizeof(Offset) || load_be<int64_t>(bytes.data()) != r.previous_end))
+    return read_disk(r.request, std::move(r.done), false);
+  ReadResult out{.next_offset = r.request.from, .from_disk = true};
   size_t at = 0, begin = 0, left = r.request.max_bytes;
   bool full = false, records = false;
   Result<BatchHeader> framed = ErrorCode::truncated;
@@ -305,15 +371,18 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
     at += b.size();
   }
   if (at > begin) {
-    std::vector<OpenFile::ReadEnd>& ends = r.file->read_ends;
-    if (ends.size() == kReadEndsMax) ends.erase(ends.begin());
-    ends.push_back({out.next_offset, r.pos + at, r.generation});
+    note_read_end(*r.file, out.next_offset, r.pos + at, 0);
     // A slice keeps the whole buffer in memory until its reader takes it, and readers are charged for what they get.
     const Buffer found = r.buffer.slice(begin, at - begin);
     out.batches.push_back(2 * found.size() < found.block_size() ? Buffer::copy_of(found) : found);
     return records ? r.done(std::move(out)) : read_on(r.request, std::move(out), std::move(r.done));
   }
-  if (full) return r.done(std::move(out));
+  // The reader will ask again, and perhaps with as little room.
+  const auto does_not_fit = [&](BatchHeader b) {
+    if (b.base_offset() == r.request.from) note_read_end(*r.file, r.request.from, r.pos + at, b.size());
+    r.done(std::move(out));
+  };
+  if (full) return does_not_fit(*framed);
   if (at < bytes.size() && framed.code() != ErrorCode::truncated) {
     if (doubt_index(*r.segment, r.request.from, r.pos + at)) return read(r.request, std::move(r.done));
     note_damage(*r.segment, r.pos + at, framed.error());
@@ -334,6 +403,9 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
       note_damage(*r.segment, next_pos, error);
       return fail_or_pass(error);
     }
+    if (need > r.request.max_bytes && !r.request.at_least_one && left_bytes >= BatchHeader::kSize &&
+        BatchHeader(bytes.data() + at).base_offset() == r.request.from && !mutations().read_before_fit)
+      return does_not_fit(BatchHeader(bytes.data() + at));
     auto* again = new DiskRead{{&PartitionLogImpl::on_disk_read},
                                shared_from_this(),
                                r.segment,

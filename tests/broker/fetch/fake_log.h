@@ -101,6 +101,7 @@ class FakeLog final : public log::PartitionLog {
   Offset purged_offset() const override { return s_.purged; }
   Status advance_log_start(Offset to) override;
   void read(const log::ReadRequest& request, std::function<void(Result<log::ReadResult>)> done) override;
+  size_t stored_bytes(Offset) const override { return reads_end_on != nullptr ? size_bytes() : 0; }
   /// If set, reads end later, as those from a disk do.
   io::Runtime* reads_end_on = nullptr;
   int reads = 0;

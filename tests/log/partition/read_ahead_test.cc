@@ -24,6 +24,8 @@ class ReadAhead : public ::testing::Test {
   ReadResult read(Offset from, size_t bytes = kChunk, Offset up_to = INT64_MAX) {
     return s_.read(s_.log(), {from, up_to, bytes, true, /*sequential=*/true}).value();
   }
+  /// A reader that comes a second time is expected to come again. Returns where it would continue.
+  Offset read_twice(Offset from) { return read(read(from).next_offset).next_offset; }
   uint64_t bytes_read() { return s_.world->node(0).fs().bytes_read; }
   /// Whether a read has its records although the disk takes an hour.
   bool is_ready(Offset from) {
@@ -39,7 +41,37 @@ class ReadAhead : public ::testing::Test {
   SimLogs s_{"/data"};
 };
 
-TEST_F(ReadAhead, TheNextRecordsAreReadyWhenTheReaderReturns) { EXPECT_TRUE(is_ready(read(0).next_offset)); }
+TEST_F(ReadAhead, TheNextRecordsAreReadyWhenTheReaderReturns) { EXPECT_TRUE(is_ready(read_twice(0))); }
+
+TEST_F(ReadAhead, NothingIsReadForAReaderThatSeldomReturns) {
+  const Offset next = read(0).next_offset;
+  s_.run(3s);
+  EXPECT_FALSE(is_ready(read(next).next_offset));
+}
+
+TEST_F(ReadAhead, WhatAReaderPutsBackOrLeavesIsNotReadAgain) {
+  const uint64_t before = bytes_read();
+  s_.log().read({0, INT64_MAX, kChunk, true, true}, [&](Result<ReadResult> r) { s_.log().put_back(0, std::move(*r)); });
+  s_.run(3s);
+  EXPECT_LT(s_.log().stored_bytes(0), kChunk);
+  EXPECT_EQ(read(0, 1).next_offset, 1);
+  EXPECT_EQ(read(1).next_offset, 2);
+  EXPECT_LT(bytes_read() - before, kChunk);
+}
+
+TEST_F(ReadAhead, ReadersOfOneOffsetShareARead) {
+  const uint64_t before = bytes_read();
+  Lifetime left;
+  std::vector<Offset> ends;
+  const auto note = [&](const Result<ReadResult>& r) { ends.push_back(r ? r->next_offset : kNoOffset); };
+  s_.log().read({0, INT64_MAX, kChunk, true, true, left.watch()}, note);
+  left.end();
+  s_.log().read({0, INT64_MAX, kChunk, true, true}, note);
+  s_.log().read({0, INT64_MAX, 1, true, true}, note);
+  s_.run();
+  EXPECT_EQ(ends, (std::vector<Offset>{kNoOffset, 2, 1}));
+  EXPECT_LT(bytes_read() - before, kChunk);
+}
 
 TEST_F(ReadAhead, NothingIsReadTwice) {
   s_.options.tail_cache_bytes = 64 << 20;
@@ -50,27 +82,27 @@ TEST_F(ReadAhead, NothingIsReadTwice) {
 }
 
 TEST_F(ReadAhead, AReaderGetsNoMoreThanItAsksFor) {
-  ASSERT_EQ(read(0).next_offset, 2);
-  EXPECT_EQ(read(2, 150'000).next_offset, 3);
-  ASSERT_EQ(read(10).next_offset, 12);
-  EXPECT_EQ(read(12, kChunk, 13).next_offset, 13);
+  ASSERT_EQ(read_twice(0), 4);
+  EXPECT_EQ(read(4, 150'000).next_offset, 5);
+  EXPECT_EQ(read(5, kChunk, 6).next_offset, 6);
+  ASSERT_EQ(read_twice(10), 14);
+  EXPECT_EQ(read(14, kChunk, 15).next_offset, 15);
 }
 
 TEST_F(ReadAhead, RecordsThatWereTruncatedAreNotServed) {
-  ASSERT_EQ(read(0).next_offset, 2);
+  ASSERT_EQ(read_twice(0), 4);
   s_.run();
-  ASSERT_TRUE(s_.log().truncate_to(2).ok());
-  append(18, 'b');
+  ASSERT_TRUE(s_.log().truncate_to(4).ok());
+  append(16, 'b');
   s_.run(1s);
-  EXPECT_EQ(read(2).batches.at(0).data()[1000], 'b');
+  EXPECT_EQ(read(4).batches.at(0).data()[1000], 'b');
 }
 
 TEST_F(ReadAhead, ItsMemoryIsLimitedAndComesBackWhenAReaderStaysAway) {
-  read(0);
-  EXPECT_FALSE(is_ready(read(10).next_offset));
-  s_.set->tick();
-  s_.set->tick();
-  EXPECT_TRUE(is_ready(read(14).next_offset));
+  read_twice(0);
+  EXPECT_FALSE(is_ready(read_twice(6)));
+  for (int i = 0; i < 10; ++i) s_.set->tick();
+  EXPECT_TRUE(is_ready(read_twice(13)));
 }
 
 }  // namespace

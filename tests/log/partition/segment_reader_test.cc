@@ -50,6 +50,44 @@ TEST(SegmentReader, ASequentialReaderOfLargeBatchesReadsEachOnce) {
   EXPECT_LT(s.world->node(0).fs().bytes_read - before, batch.size() * 13 / 2);
 }
 
+TEST(SegmentReader, OfABatchThatIsSkippedOrDoesNotFitOnlyTheHeaderIsRead) {
+  SimLogs s("/data");
+  s.options.direct_segments = true;
+  ASSERT_TRUE(s.open().ok());
+  const Buffer large = make_batch({.records = 200, .value_size = 1000});
+  s.make();
+  for (int i = 0; i < 6; ++i) {
+    ASSERT_TRUE(s.log().append_as_leader(Buffer::copy_of(large), 1).ok());
+    if (i == 2) {
+      ASSERT_TRUE(s.log().append_as_leader(make_batch({}), 1).ok());  // the large one behind it has no index entry
+    }
+  }
+  for (const Offset from : {0, 200, 250, 601, 801, 1001}) {
+    ASSERT_TRUE(s.close_and_reopen().ok());
+    const uint64_t& bytes_read = s.world->node(0).fs().bytes_read;
+    const uint64_t before = bytes_read;
+    EXPECT_TRUE(s.read(s.log(), {from, INT64_MAX, large.size() - 1, false}).value().batches.empty()) << from;
+    EXPECT_LT(bytes_read - before, large.size() / 8) << from;
+    EXPECT_EQ(chain_size(s.read(s.log(), {from, INT64_MAX, large.size(), false}).value().batches), large.size())
+        << from;
+    EXPECT_LT(bytes_read - before, large.size() * 5 / 4) << from;
+  }
+}
+
+TEST(SegmentReader, ASmallBatchThatDoesNotFitIsReadInVainOnlyOnce) {
+  SimLogs s("/data");
+  ASSERT_TRUE(s.open().ok());
+  const Buffer batch = make_batch({.records = 6, .value_size = 1000});
+  s.make();
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(s.log().append_as_leader(Buffer::copy_of(batch), 1).ok());
+  ASSERT_TRUE(s.close_and_reopen().ok());
+  const ReadRequest request{6, INT64_MAX, batch.size() / 2, false};
+  EXPECT_TRUE(s.read(s.log(), request).value().batches.empty());
+  const uint64_t before = s.world->node(0).fs().bytes_read;
+  EXPECT_TRUE(s.read(s.log(), request).value().batches.empty());
+  EXPECT_EQ(s.world->node(0).fs().bytes_read, before);
+}
+
 TEST(SegmentReader, TruncationInvalidatesCachedReadPositions) {
   SimLogs s("/data");
   s.options.tail_cache_bytes = 0;
