@@ -45,10 +45,17 @@ class Transport {
   /// Where a node listens for its peers. Set from the voters' config and from broker registrations.
   virtual void set_endpoint(BrokerId node, const io::Endpoint& endpoint) = 0;
   /// Sends the request frame made by `encode(correlation_id)` (wire::encode_request). `done` is called once, later,
-  /// with the response body after its header, or with connection_failed, request_timed_out or cancelled.
+  /// with the response body after its header, or with connection_failed, request_timed_out or cancelled. Only
+  /// silence counts towards `timeout`: it begins again while the request is being sent, and when bytes of any response
+  /// arrive on the lane.
   virtual void send(BrokerId to, Lane lane, int16_t api_key, int16_t version,
                     std::function<BufferChain(int32_t correlation_id)> encode, Duration timeout,
                     std::function<void(Result<Buffer>)> done) = 0;
+  /// How much of `wanted` to ask for, so that the response takes a moment at the rate that the lane has shown.
+  virtual int32_t request_bytes(BrokerId /*to*/, Lane /*lane*/, int32_t wanted) const { return wanted; }
+  /// Registers a callback that runs a few times a second while one long response is arriving on the lane. The peer
+  /// cannot see that its bytes are being read, so it needs another sign of life.
+  virtual void on_arriving(Lane /*lane*/, std::function<void(BrokerId)> /*heard*/) {}
   /// Registers a callback for broken connections: it runs as soon as an established connection to a node breaks,
   /// because its process died or the link did. A hint for failure detection.
   virtual void on_disconnect(std::function<void(BrokerId)> heard) = 0;

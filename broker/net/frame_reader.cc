@@ -6,9 +6,6 @@
 #include "base/util/huge_pages.h"
 
 namespace weir::broker {
-namespace {
-constexpr size_t kLowWaterMarkMax = 1 << 20;
-}  // namespace
 
 Bytes FrameReader::space() {
   CHECK(left_.empty(), "bytes received before were not looked at", left_.size());
@@ -19,7 +16,7 @@ Bytes FrameReader::space() {
     target_ = frame_;
     const size_t size = std::min(frame_.size() - have_, limits_.direct_bytes_max);
     // Bytes in the socket are not counted, so wait only if the whole frame is already counted.
-    if (frame_.on_huge_pages()) low_water_mark_ = std::min(size, kLowWaterMarkMax);
+    if (frame_.on_huge_pages()) low_water_mark_ = std::min(size, limits_.low_water_mark_max);
     return frame_.mutable_bytes().subspan(have_, size);
   }
   target_ = Buffer();

@@ -13,6 +13,7 @@ struct FrameLimits {
   size_t begin_bytes_max = SIZE_MAX;  // first buffer of a longer frame; doubled as the frame arrives
   size_t frame_bytes_min = 8;
   size_t frame_bytes_max = 100 << 20;
+  size_t low_water_mark_max = 1 << 20;
 };
 
 /// Splits a byte stream into Kafka's frames: four bytes of length, then the content. Owns the memory that a receive
@@ -36,6 +37,8 @@ class FrameReader {
   Result<std::optional<Buffer>> next();
   /// Whether next() would return a frame that has arrived in one piece, and is long enough for any request's header.
   bool has_whole_frame() const;
+  /// Whether all bytes that have arrived were returned as frames.
+  bool is_between_frames() const { return left_.empty() && !in_frame_ && length_have_ == 0; }
   /// Memory in use for a frame that is not complete yet.
   size_t unfinished_bytes() const { return frame_.on_huge_pages() ? frame_.size() : have_; }
   /// For the frames whose length has not arrived yet.

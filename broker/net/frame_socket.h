@@ -51,6 +51,8 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   /// As FrameReader::next(). Precondition for it and for reader(): no receive is in flight.
   Result<std::optional<Buffer>> next();
   const FrameReader& reader() const;
+  /// Whether next() has returned all that was received.
+  bool is_drained() const { return frames_.empty() && !bad_length_ && reader().is_between_frames(); }
   /// The sizes of the frames whose length has not arrived yet.
   void limit_frames(size_t least, size_t most);
   /// Why the last operation failed, if there is more to say than its errno.

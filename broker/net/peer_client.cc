@@ -15,6 +15,7 @@
 #include "broker/net/frame_crcs.h"
 #include "broker/net/frame_socket.h"
 #include "broker/net/peer_login.h"
+#include "broker/net/transfer_pace.h"
 #include "replication/call.h"
 
 namespace weir::broker {
@@ -23,7 +24,10 @@ constexpr FrameLimits kFrames{.chunk_bytes = 64 << 10,
                               .direct_bytes_max = 4 << 20,
                               .begin_bytes_max = 512u << 20,
                               .frame_bytes_min = 4,
-                              .frame_bytes_max = INT32_MAX};
+                              .frame_bytes_max = INT32_MAX,
+                              .low_water_mark_max = 32 << 10};  // bytes that wait in the socket look like silence
+constexpr size_t kPeerSendBytesMax = 256 << 10;                 // a send that ends shows that the peer still reads
+constexpr Duration kArrivingEvery{200'000'000};
 constexpr size_t kForeignFrameBytesMax = 256 << 20;  // from another cluster
 constexpr Duration kBackoffMin{5'000'000}, kBackoffMax{200'000'000};
 constexpr Duration kLoginBackoffMax = std::chrono::seconds(1), kPeerLoginTimeMax = std::chrono::seconds(10);
@@ -61,13 +65,14 @@ using replication::Lane;
 class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
  public:
   Channel(io::Runtime& runtime, const io::Leeway& leeway, io::Endpoint endpoint, std::shared_ptr<PeerRoute> route,
-          FrameSocket::Options socket_options, std::function<void()> disconnected)
+          FrameSocket::Options socket_options, std::function<void()> disconnected, std::function<void()> arriving)
       : runtime_(runtime),
         leeway_(leeway),
         endpoint_(std::move(endpoint)),
         route_(std::move(route)),
         socket_options_(std::move(socket_options)),
         disconnected_(std::move(disconnected)),
+        arriving_(std::move(arriving)),
         timer_([this] { on_timer(); }) {
     recv_.owner = send_.owner = this;
     recv_.done = [](io::Completion& c, int32_t r) noexcept { static_cast<Operation&>(c).owner->on_received(r); };
@@ -84,7 +89,7 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
       shut(ErrorCode::connection_failed);
     }
     if (open_ && runtime_.now() >= renew_at_) log_in();
-    Pending request = make_request(api_key, version, encode, runtime_.now() + timeout, std::move(done));
+    Pending request = make_request(api_key, version, encode, timeout, std::move(done));
     if (open_) {
       put_out(std::move(request));
     } else {
@@ -106,8 +111,10 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
     if (was_connected && disconnected_ && error.code != ErrorCode::cancelled) disconnected_();
   }
 
+  int32_t request_bytes(int32_t wanted) const { return pace_.request_bytes(wanted, runtime_.now()); }
+
   void abandon() {
-    disconnected_ = nullptr;
+    disconnected_ = arriving_ = nullptr;
     abandoned_ = true;
     shut(ErrorCode::cancelled);
   }
@@ -121,24 +128,28 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
   struct Pending {
     int32_t correlation;
     int16_t api_key, version;
-    MonoTime made_at, deadline;  // without leeway
+    MonoTime since;    // when it was made, or when a send took some of it or of what comes before it
+    Duration timeout;  // without leeway
     std::function<void(Result<Buffer>)> done;
-    BufferChain frame;  // until it is put out
-    bool of_login = false;
+    BufferChain frame;          // until it is put out
+    bool of_login = false;      // it has no timeout of its own
+    uint64_t sent_at_byte = 0;  // where it ends in the bytes that were put out
   };
 
   Pending make_request(int16_t api_key, int16_t version, const std::function<BufferChain(int32_t)>& encode,
-                       MonoTime deadline, std::function<void(Result<Buffer>)> done) {
+                       Duration timeout, std::function<void(Result<Buffer>)> done) {
     const int32_t correlation = next_correlation_;
     next_correlation_ = (next_correlation_ + 1) & 0x7fffffff;
-    return {correlation, api_key, version, runtime_.now(), deadline, std::move(done), encode(correlation)};
+    return {correlation, api_key, version, runtime_.now(), timeout, std::move(done), encode(correlation)};
   }
 
   MonoTime late_at(const Pending& p) const {
-    return p.of_login ? p.deadline : leeway_.deadline(p.made_at, p.deadline - p.made_at);
+    return p.of_login ? MonoTime::max() : leeway_.deadline(std::max(p.since, heard_at_), p.timeout);
   }
 
   void put_out(Pending request) {
+    put_out_bytes_ += chain_size(request.frame);
+    request.sent_at_byte = put_out_bytes_;
     for (Buffer& b : std::exchange(request.frame, {})) unsent_.push_back(std::move(b));
     pending_.push_back(std::move(request));
     flush_soon();
@@ -152,6 +163,8 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
     if (stream_) std::exchange(stream_, nullptr)->close();
     ++generation_;
     unsent_.clear();
+    put_out_bytes_ = sent_bytes_ = 0;
+    frame_began_.reset();
     login_.reset();
     open_ = established_ = answered_ = false;
     login_deadline_ = renew_at_ = stranger_until_ = MonoTime::max();
@@ -274,7 +287,7 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
       if (!p.of_login) free_at = std::max(free_at, late_at(p));
     login_deadline_ = free_at + kPeerLoginTimeMax;
     auto send = [this](int16_t api_key, int16_t version, const auto& encode, std::function<void(Result<Buffer>)> done) {
-      Pending request = make_request(api_key, version, encode, MonoTime::max(), std::move(done));
+      Pending request = make_request(api_key, version, encode, Duration{0}, std::move(done));
       request.of_login = true;
       put_out(std::move(request));
     };
@@ -304,7 +317,7 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
       if (response->identity.cluster_id != cluster_id_ || (node_ >= 0 && response->identity.node_id != node_))
         stranger_until_ = runtime_.now() + kLookUpAgain;
     };
-    Pending request = make_request(wire::ApiVersionsRequest::kApiKey, kVersion, encode, MonoTime::max(), done);
+    Pending request = make_request(wire::ApiVersionsRequest::kApiKey, kVersion, encode, Duration{0}, done);
     request.of_login = true;
     put_out(std::move(request));
   }
@@ -336,12 +349,27 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
 
   void take_frames() {
     uint64_t generation = generation_;
+    // A login that is repeated waits for the responses before it. The steps of the login itself have a fixed time.
+    if (!pending_.empty() && !pending_.front().of_login) {
+      heard_at_ = runtime_.now();
+      login_deadline_ = std::max(login_deadline_, late_at(pending_.front()) + kPeerLoginTimeMax);
+    }
     while (generation == generation_) {
       auto frame = stream_->next();
       if (!frame) return shut(ErrorCode::malformed);
-      if (!*frame) return;
+      if (!*frame) return note_unfinished_frame();
+      pace_.arrived((*frame)->size(), runtime_.now() - frame_began_.value_or(runtime_.now()), runtime_.now());
+      frame_began_.reset();
       take_answer(**frame);
     }
+  }
+
+  void note_unfinished_frame() {
+    if (stream_->reader().is_between_frames()) return;
+    if (!frame_began_) frame_began_ = told_arriving_at_ = runtime_.now();
+    if (runtime_.now() - told_arriving_at_ < kArrivingEvery) return;
+    told_arriving_at_ = runtime_.now();
+    if (arriving_) arriving_();
   }
 
   void take_answer(const Buffer& frame) {
@@ -374,18 +402,30 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
     if (!stream_ || send_.stream || unsent_.empty()) return;
     send_.stream = stream_;
     send_.generation = generation_;
-    sent_ = std::move(unsent_);
-    unsent_.clear();
+    for (size_t room = kPeerSendBytesMax; room > 0 && !unsent_.empty();) {
+      Buffer& front = unsent_.front();
+      room -= sent_.emplace_back(front.slice(0, std::min(room, front.size()))).size();
+      front = front.slice(sent_.back().size());
+      if (front.empty()) unsent_.pop_front();
+    }
     hold();
     stream_->send(sent_, send_);
   }
 
   void on_sent(int32_t result) {
     send_.stream.reset();
+    const size_t bytes = chain_size(sent_);
     sent_.clear();
-    if (send_.generation == generation_ && stream_ && result < 0) lose_stream();
+    if (send_.generation == generation_ && stream_) result < 0 ? lose_stream() : note_sent(bytes);
     flush();
     let_go();
+  }
+
+  /// The kernel takes a few bytes also for a frozen peer, so only the requests that were still being sent gain time.
+  void note_sent(size_t bytes) {
+    for (auto p = pending_.rbegin(); p != pending_.rend() && p->sent_at_byte > sent_bytes_; ++p)
+      p->since = runtime_.now();
+    sent_bytes_ += bytes;
   }
 
   void set_timer() {
@@ -420,7 +460,7 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
   io::Endpoint endpoint_;
   std::shared_ptr<PeerRoute> route_;  // null: plaintext
   const FrameSocket::Options socket_options_;
-  std::function<void()> disconnected_;
+  std::function<void()> disconnected_, arriving_;
   io::Timer timer_;
   Operation recv_, send_;
   std::list<Operation> connects_;  // a few, since each has a timeout
@@ -442,7 +482,13 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
   MonoTime retry_at_;
   int32_t next_correlation_ = 1;
   std::deque<Pending> waiting_, pending_;
-  BufferChain unsent_, sent_;
+  std::deque<Buffer> unsent_;
+  BufferChain sent_;
+  uint64_t put_out_bytes_ = 0, sent_bytes_ = 0;  // on this connection
+  MonoTime heard_at_{INT64_MIN / 2};             // when bytes of a response last arrived
+  std::optional<MonoTime> frame_began_;          // of the response that is arriving
+  MonoTime told_arriving_at_;
+  TransferPace pace_;
 };
 
 /// One connection attempt with a short timeout, closed at once when it succeeds.
@@ -529,8 +575,9 @@ std::shared_ptr<PeerClient::Channel> PeerClient::channel(BrokerId node, Lane lan
   const FrameSocket::Options socket{.frames = kFrames,
                                     .thread = threads_ && carries_records(lane) ? threads_->next() : nullptr,
                                     .check_crcs = lane == Lane::fetch ? check_crcs_of_fetch_response : nullptr};
-  slot = std::make_shared<Channel>(runtime_, shows_life(lane) ? runtime_.leeway() : io::Leeway::none(), at, route,
-                                   socket, [this, node] { disconnected(node); });
+  slot = std::make_shared<Channel>(
+      runtime_, shows_life(lane) ? runtime_.leeway() : io::Leeway::none(), at, route, socket,
+      [this, node] { disconnected(node); }, [this, node, lane] { arriving(node, lane); });
   if (may_move(at.host)) slot->follow_name(node, cluster_id_);
   return slot;
 }
@@ -546,6 +593,22 @@ void PeerClient::send(BrokerId to, Lane lane, int16_t api_key, int16_t version,
   CHECK(!threads_ || lane != Lane::fetch || version == replication::kReplicaFetchVersion,
         "network threads would misread the response", version);
   channel(to, lane)->send(api_key, version, encode, timeout, std::move(done));
+}
+
+int32_t PeerClient::request_bytes(BrokerId to, Lane lane, int32_t wanted) const {
+  const auto found = channels_.find({to, lane});
+  return found == channels_.end() ? wanted : found->second->request_bytes(wanted);
+}
+
+void PeerClient::on_arriving(Lane lane, std::function<void(BrokerId)> heard) {
+  const bool added = arriving_heard_.emplace(lane, std::move(heard)).second;
+  CHECK(added, "a lane has one user", static_cast<int>(lane));
+}
+
+void PeerClient::arriving(BrokerId node, Lane lane) {
+  runtime_.defer(lifetime_.guard([this, node, lane] {
+    if (const auto heard = arriving_heard_.find(lane); heard != arriving_heard_.end() && !closed_) heard->second(node);
+  }));
 }
 
 void PeerClient::probe(BrokerId node, Duration timeout, std::function<void(bool)> done) {

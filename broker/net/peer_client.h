@@ -34,6 +34,8 @@ class PeerClient : public replication::Transport {
   void send(BrokerId to, replication::Lane lane, int16_t api_key, int16_t version,
             std::function<BufferChain(int32_t correlation_id)> encode, Duration timeout,
             std::function<void(Result<Buffer>)> done) override;
+  int32_t request_bytes(BrokerId to, replication::Lane lane, int32_t wanted) const override;
+  void on_arriving(replication::Lane lane, std::function<void(BrokerId)> heard) override;
   void on_disconnect(std::function<void(BrokerId)> heard) override { heard_.push_back(std::move(heard)); }
   void probe(BrokerId node, Duration timeout, std::function<void(bool reachable)> done) override;
   /// The nodes with which TLS or the login keeps failing: see PeerRoute::failure().
@@ -47,6 +49,7 @@ class PeerClient : public replication::Transport {
   std::shared_ptr<Channel> channel(BrokerId node, replication::Lane lane);
   void drop_channels(BrokerId node, bool only_of_records);
   void disconnected(BrokerId node);
+  void arriving(BrokerId node, replication::Lane lane);
 
   io::Runtime& runtime_;
   std::unordered_map<BrokerId, io::Endpoint> endpoints_, records_endpoints_;
@@ -56,6 +59,7 @@ class PeerClient : public replication::Transport {
   std::map<std::pair<BrokerId, bool>, std::shared_ptr<PeerRoute>> routes_;  // true: to its endpoint for records
   std::map<std::pair<BrokerId, replication::Lane>, std::shared_ptr<Channel>> channels_;
   std::vector<std::function<void(BrokerId)>> heard_;
+  std::map<replication::Lane, std::function<void(BrokerId)>> arriving_heard_;
   bool closed_ = false;
   Lifetime lifetime_;
 };

@@ -247,7 +247,7 @@ void RepairDriver::fetch(const Replica& replica, BrokerId node, Offset from, std
   wire::FetchRequest request;
   request.replica_state.replica_id = kDebuggingReplicaId;
   request.max_wait_ms = 0;
-  request.max_bytes = kFetchBytes;
+  request.max_bytes = transport_.request_bytes(node, Lane::repair, kFetchBytes);
   auto& topic = request.topics.emplace_back();
   topic.topic_id = replica.topic_id();
   auto& asked = topic.partitions.emplace_back();

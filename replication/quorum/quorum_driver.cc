@@ -184,6 +184,7 @@ Status QuorumDriver::start() {
   out.high_watermark_moved = state_->high_watermark() > 0;
   carry_out(out);
   watch_.start();
+  transport_.on_arriving(Lane::quorum_fetch, lifetime_.guard([this](BrokerId node) { on_arriving(node); }));
   if (unchecked) check_own_address(*unchecked);
   return {};
 }
@@ -430,13 +431,13 @@ void QuorumDriver::fetch() {
   r.max_wait_ms = static_cast<int32_t>(wait.count() / 1'000'000);
   if (state_->joining()) r.replica_state.replica_epoch = kJoiningReplicaEpoch;
   r.min_bytes = 0;
-  r.max_bytes = options_.timing.fetch_bytes;
+  r.max_bytes = transport_.request_bytes(to, Lane::quorum_fetch, options_.timing.fetch_bytes);
   wire::FetchRequest::FetchPartition p;
   p.current_leader_epoch = cell.epoch;
   p.fetch_offset = log_->durable_offset() - (compares ? 1 : 0);
   p.last_fetched_epoch = log_view_->last_epoch();
   p.log_start_offset = log_->log_start_offset();
-  p.partition_max_bytes = compares ? 1 : options_.timing.fetch_bytes;
+  p.partition_max_bytes = compares ? 1 : r.max_bytes;
   p.replica_directory_id = options_.directory_id;
   p.high_watermark = state_->high_watermark();
   r.topics.push_back({.topic = kMetadataTopic, .topic_id = kMetadataTopicId, .partitions = {p}});

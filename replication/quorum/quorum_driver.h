@@ -239,6 +239,8 @@ class QuorumDriver : private log::LogListener {
   void replace_if_damaged(const LogEnd& id);
   void begin_download(const LogEnd& id);
   void fetch_piece(BrokerId to, uint64_t number);
+  /// A long response of that node is arriving, so neither side must take the other for stopped.
+  void on_arriving(BrokerId from);
   void piece_fetched(BrokerId from, LeaderEpoch epoch, Result<wire::FetchSnapshotResponse> answer);
   bool take_piece(const wire::FetchSnapshotResponse::PartitionSnapshot& piece);
   void install();

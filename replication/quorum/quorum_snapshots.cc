@@ -192,7 +192,7 @@ void QuorumDriver::fetch_piece(BrokerId to, uint64_t fetch) {
   wire::FetchSnapshotRequest r;
   r.cluster_id = options_.cluster_id;
   r.replica_id = options_.node_id;
-  r.max_bytes = options_.timing.fetch_bytes;
+  r.max_bytes = transport_.request_bytes(to, Lane::quorum_fetch, options_.timing.fetch_bytes);
   wire::FetchSnapshotRequest::PartitionSnapshot p;
   p.current_leader_epoch = download_->epoch;
   p.snapshot_id = {download_->id.offset, download_->id.epoch};
@@ -207,6 +207,23 @@ void QuorumDriver::fetch_piece(BrokerId to, uint64_t fetch) {
           if (fetch == fetch_number_) piece_fetched(to, epoch, std::move(answer));
         }));
   });
+}
+
+/// A leader counts the request for a snapshot as contact, and has a short response if there is no such snapshot. A
+/// fetch would get the long batch again.
+void QuorumDriver::on_arriving(BrokerId from) {
+  if (!fetch_in_flight_ || from != fetch_to_ || storage_failed_) return;
+  state_->on_answer_arriving(from, fetch_epoch_, runtime_.now());
+  arm();
+  wire::FetchSnapshotRequest r;
+  r.cluster_id = options_.cluster_id;
+  r.replica_id = options_.node_id;
+  wire::FetchSnapshotRequest::PartitionSnapshot p;
+  p.current_leader_epoch = fetch_epoch_;
+  p.snapshot_id = {kNoOffset, kNoLeaderEpoch};
+  r.topics.push_back({kMetadataTopic, {p}});
+  call<wire::FetchSnapshotResponse>(transport_, from, Lane::quorum_fetch, r, wire::FetchSnapshotRequest::kMaxVersion,
+                                    options_.timing.request_timeout, [](const auto&) {});
 }
 
 void QuorumDriver::piece_fetched(BrokerId from, LeaderEpoch epoch, Result<wire::FetchSnapshotResponse> answer) {

@@ -410,6 +410,13 @@ bool QuorumState::on_fetch_answer(BrokerId from, LeaderEpoch epoch, const FetchA
   return true;
 }
 
+void QuorumState::on_answer_arriving(BrokerId from, LeaderEpoch epoch, MonoTime now) {
+  if (epoch != cell_.epoch || role_ != QuorumRole::follower || cell_.leader != from || leader_gone_) return;
+  heard_from_leader_ = now;
+  silence_.forgive(now);
+  wait_for_peers(now, silence_.limit());
+}
+
 Offset QuorumState::truncation_point(LogEnd diverging) const {
   log::EpochEnd local = log_.epoch_end(diverging.epoch);
   if (local.epoch == kNoLeaderEpoch) return 0;

@@ -132,6 +132,8 @@ class QuorumState {
   /// A response to a fetch that was sent to `from` in `epoch`. Returns true if it comes from the current leader and has
   /// no error: then append its records, or truncate by `diverging`.
   bool on_fetch_answer(BrokerId from, LeaderEpoch epoch, const FetchAnswer& answer, MonoTime now, QuorumEffects& out);
+  /// A part of such a response has arrived.
+  void on_answer_arriving(BrokerId from, LeaderEpoch epoch, MonoTime now);
   /// Where a follower truncates its log if the leader reports `diverging` (KIP-595 §Fetch). At most the log end.
   Offset truncation_point(LogEnd diverging) const;
   /// This log had reached the end of the leader's log when the leader responded.

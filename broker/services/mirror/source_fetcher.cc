@@ -174,6 +174,7 @@ void SourceFetcher::fetch(wire::FetchRequest request, std::vector<Seat*> seats, 
   request.max_bytes = std::min(
       std::clamp(kAllResponsesBytes / fetchers, kSourceResponseBytesMin, CopyEnv::kResponseBytesMax),
       std::max(1, throttle_.portion_bytes() / fetchers));
+  request.max_bytes = line_.request_bytes(request.max_bytes);
   std::ranges::stable_sort(seats, {}, &Seat::served);
   for (Seat* seat : seats) {
     const std::string& topic = seat->copy->tp().topic;

@@ -43,6 +43,7 @@ SourceLine::SourceLine(io::Runtime& runtime, const CopySource& source, const io:
   const PeerWay way{.tls = source.tls, .sasl = source.sasl, .client_id = kClientId};
   peer_.set_security([way](BrokerId, const io::Endpoint&) { return std::vector{way}; });
   peer_.set_endpoint(0, at);
+  peer_.on_arriving(replication::Lane::fetch, [this](BrokerId) { heard_at_ = runtime_.now(); });
   peer_.on_disconnect([this](BrokerId) { fail(ErrorCode::connection_failed); });
   ask<wire::ApiVersionsResponse>(wire::ApiVersionsRequest(), kQuickTimeout, [this](const auto& response) {
     for (const auto& api : response.api_keys) versions_[api.api_key] = api.max_version;

@@ -25,8 +25,10 @@ class SourceLine {
   bool free() const { return !broken() && !waiting_; }
   /// When the last request was made.
   MonoTime asked_at() const { return asked_at_; }
-  /// For how long it has been waiting for a response.
-  Duration silence() const { return waiting_ ? runtime_.now() - asked_at_ : Duration{0}; }
+  /// For how long it has been waiting for any part of a response.
+  Duration silence() const { return waiting_ ? runtime_.now() - std::max(asked_at_, heard_at_) : Duration{0}; }
+  /// See Transport::request_bytes().
+  int32_t request_bytes(int32_t wanted) const { return peer_.request_bytes(0, replication::Lane::fetch, wanted); }
   /// Until when the source's quotas want no further request (KIP-219).
   MonoTime throttled_until() const { return throttled_until_; }
 
@@ -65,7 +67,7 @@ class SourceLine {
   PeerClient peer_;
   std::map<int16_t, int16_t> versions_;  // the source's highest, by API key
   bool waiting_ = false;
-  MonoTime asked_at_, throttled_until_;
+  MonoTime asked_at_, heard_at_, throttled_until_;
   Lifetime lifetime_;
 };
 

@@ -10,7 +10,7 @@
 namespace weir::processor::host {
 namespace {
 
-constexpr Duration kReadTimeout = std::chrono::seconds(1);
+constexpr Duration kReadTimeout = std::chrono::seconds(1);  // since the last read that has ended
 constexpr Duration kKeepFor = std::chrono::seconds(30);
 constexpr size_t kReadBytesMax = 8 << 20;   // of one partition at a time
 constexpr size_t kPollBytesMax = 64 << 20;  // of all partitions of a request, but at least one batch of each
@@ -73,6 +73,7 @@ struct JobScanServer::Part {
 
 struct JobScanServer::Poll {
   const void* connection = nullptr;
+  size_t bytes_max = 0;
   std::vector<std::unique_ptr<Part>> parts;
   std::function<void(wire::WeirScanResponse)> reply;  // null once it is finished
   std::unique_ptr<io::Timer> timer;
@@ -147,6 +148,7 @@ void JobScanServer::scan(const void* connection, wire::WeirScanRequest request, 
   }
   auto poll = std::make_shared<Poll>();
   poll->connection = connection;
+  poll->bytes_max = std::min(kPollBytesMax, static_cast<size_t>(std::max(request.max_bytes, 1)));
   poll->reply = std::move(reply);
   std::set<std::tuple<std::string, int32_t, int32_t>> seen;  // a stage takes one piece of work at a time
   for (auto& asked : request.scans) {
@@ -184,7 +186,7 @@ void JobScanServer::look(const PollPtr& poll) {
     orders.push_back(order = std::make_shared<Order>(Order{part->asked}));
   }
   for (auto& [id, work] : by_job)
-    read(work.first, std::move(work.second), std::min(kReadBytesMax, kPollBytesMax / with_records));
+    read(work.first, std::move(work.second), std::clamp<size_t>(poll->bytes_max / with_records, 1, kReadBytesMax));
   if (std::ranges::any_of(poll->parts, &Part::answered)) finish(poll);
 }
 
@@ -223,7 +225,8 @@ void JobScanServer::read(const JobPtr& job, Orders orders, size_t bytes_max) {
       } else {
         order->out.error_code = static_cast<int16_t>(read.code());
       }
-      if (--reading->reads == 0) decode(*reading);
+      if (--reading->reads == 0) return decode(*reading);
+      node_.runtime.arm_in(*reading->timer, kReadTimeout);
     };
     partitions_.read(scan_target(order->asked), order->asked.from,
                      std::min(static_cast<size_t>(order->asked.max_bytes), bytes_max), lifetime_.guard(done));

@@ -1,0 +1,102 @@
+#include "broker/net/peer_client.h"
+
+#include "base/wire/messages/fetch.h"
+#include "broker/net/transfer_pace.h"
+#include "tests/broker/node_world.h"
+#include "tests/sim/sim_net.h"
+
+namespace weir::broker {
+namespace {
+
+/// A client whose link to a node carries 200 kB a second, and whose requests allow 2 s of silence.
+struct ThinLink : testing::Test {
+  ThinLink() {
+    EXPECT_EQ(w.create("t"), 0);
+    client.set_endpoint(1, {sim::SimCluster::host(0), sim::SimCluster::kPort});
+    client.on_arriving(replication::Lane::read, [this](BrokerId) { ++signs_of_life; });
+    w.world.network().link(0, machine.index()).rate = w.world.network().link(machine.index(), 0).rate = {200'000};
+  }
+  ~ThinLink() override { machine.kill(); }
+
+  Buffer large_batch() {
+    wire::RecordBatchBuilder batch;
+    const std::vector<uint8_t> value(1'000'000);
+    batch.append(w.node().services().runtime.wall_now(), std::nullopt, ConstBytes(value));
+    return batch.build();
+  }
+  template <class Request>
+  void send(const Request& request, int16_t version) {
+    client.send(
+        1, replication::Lane::read, Request::kApiKey, version,
+        [&](int32_t correlation) { return wire::encode_request(request, version, correlation, "test"); }, 2s,
+        [this](Result<Buffer> body) { outcomes.push_back(std::move(body)); });
+  }
+  void fetch() { send(wire::FetchRequest{.topics = {{.topic = "t", .partitions = {{.partition_max_bytes = 1}}}}}, 12); }
+  ErrorCode await() {
+    EXPECT_TRUE(w.world.run_until([&] { return !outcomes.empty(); }));
+    return outcomes.at(0).code();
+  }
+
+  NodeWorld w;
+  sim::SimNode& machine = w.world.add_node("far");
+  PeerClient client{machine.start_shard()};
+  std::vector<Result<Buffer>> outcomes;
+  int signs_of_life = 0;
+};
+
+TEST_F(ThinLink, AResponseMayTakeAnyTimeWhileItArrives) {
+  ASSERT_EQ(w.produce("t", large_batch()).error_code, 0);
+  EXPECT_EQ(client.request_bytes(1, replication::Lane::read, 10 << 20), 10 << 20);
+  fetch();
+  ASSERT_EQ(await(), ErrorCode::none);
+  EXPECT_GT(outcomes[0]->size(), 1'000'000U);
+  EXPECT_GE(signs_of_life, 10);
+  EXPECT_EQ(client.request_bytes(1, replication::Lane::read, 10 << 20), int32_t{TransferPace::kRequestBytesMin});
+}
+
+TEST_F(ThinLink, SoMayARequestWhileItIsSent) {
+  w.world.network().link(machine.index(), 0).rate = {300'000};
+  send(
+      wire::ProduceRequest{.acks = 1, .timeout_ms = 1000, .topic_data = {{"t", {}, {{0, BufferChain{large_batch()}}}}}},
+      9);
+  EXPECT_EQ(await(), ErrorCode::none);
+}
+
+TEST_F(ThinLink, SilenceWithinAResponseIsAFailure) {
+  ASSERT_EQ(w.produce("t", large_batch()).error_code, 0);
+  fetch();
+  w.world.run_for(3s);
+  w.world.network().cut(0, machine.index());
+  const MonoTime cut_at = w.world.now();
+  EXPECT_EQ(await(), ErrorCode::request_timed_out);
+  EXPECT_LE(w.world.now() - cut_at, 2s);
+}
+
+TEST_F(ThinLink, FurtherRequestsToAFrozenNodeDoNotKeepTheFirstAlive) {
+  fetch();
+  ASSERT_EQ(await(), ErrorCode::none);
+  outcomes.clear();
+  w.cluster.machine(0).pause();
+  for (int i = 0; i < 5; ++i) {
+    fetch();
+    w.world.run_for(500ms);
+  }
+  ASSERT_FALSE(outcomes.empty());
+  EXPECT_EQ(outcomes[0].code(), ErrorCode::request_timed_out);
+  w.cluster.machine(0).resume();
+}
+
+TEST(TransferPace, ARequestTakesAMomentAtTheLastRate) {
+  TransferPace pace;
+  const MonoTime now{1};
+  pace.arrived(10'000'000, 2s, now);
+  pace.arrived(100, 0s, now);
+  EXPECT_EQ(pace.request_bytes(INT32_MAX, now), 1'250'000);
+  EXPECT_EQ(pace.request_bytes(1000, now), 1000);
+  EXPECT_EQ(pace.request_bytes(INT32_MAX, now + TransferPace::kKeptFor), INT32_MAX);
+  pace.arrived(1'250'000, 0s, now);
+  EXPECT_EQ(pace.request_bytes(INT32_MAX, now), INT32_MAX);
+}
+
+}  // namespace
+}  // namespace weir::broker
