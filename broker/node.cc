@@ -491,6 +491,8 @@ Status NodeImpl::open() {
   ro.replica_fetch_wait_max = milliseconds(c.replica_fetch_wait_max_ms);
   ro.replica_fetch_max_bytes = c.replica_fetch_max_bytes;
   ro.replica_fetch_response_max_bytes = c.replica_fetch_response_max_bytes;
+  // They stay in the tail cache until they are written.
+  ro.unwritten_bytes_max = static_cast<size_t>(c.weir_tail_cache_bytes) / 2;
   ro.settings = [this](const replication::MetadataImage& image, const std::string& topic) {
     return topic_settings(image, options_.config, topic);
   };

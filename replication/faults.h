@@ -24,6 +24,8 @@ struct Faults {
   bool voters_changed_early = false;   // voter_changes.cc: a change of voters does not wait for what came before it
   bool count_old_epoch = false;        // leader_progress.cc: records of older epochs are committed by counting replicas
   bool ready_out_of_sync = false;      // rolling_readiness.cc: a node is ready before its replicas are in sync
+  bool owed_below_watermark = false;   // broker/fetch/fetch_plan.cc: records in sync that have no room are not owed
+  bool served_keeps_its_turn = false;  // broker/fetch/fetch_plan.cc: a served partition does not go to the back
 };
 WEIR_SWITCHES(Faults, faults)
 

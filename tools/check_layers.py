@@ -61,7 +61,7 @@ MAY_USE = {
     "broker/diagnosis/mutes": f"{SERVICE} broker/diagnosis/health broker/diagnosis/losses",
     "broker/net": f"{BASE} replication broker/diagnosis/refusals",
     "broker/security/auth": f"{BASE} base/http",
-    "broker/fetch": f"{BASE} replication/partition broker/net",
+    "broker/fetch": f"{BASE} replication replication/partition broker/net",
     "broker/coordinators": BROKER,
     "broker/coordinators/group": f"{BROKER} broker/coordinators broker/coordinators/txn broker/coordinators/share",
     "broker/coordinators/txn": f"{BROKER} broker/coordinators broker/coordinators/group broker/api",

@@ -17,6 +17,7 @@
 #include "broker/api/metering.h"
 #include "broker/api/tally.h"
 #include "broker/diagnosis/refusals/client_table.h"
+#include "broker/fetch/fetch_op.h"
 #include "broker/net/peer_route.h"
 #include "broker/security/auth/node_authority.h"
 #include "broker/security/authenticator.h"
@@ -194,7 +195,11 @@ void Dispatcher::hold(Buffer frame, ReplyTicket ticket) {
   if (!node_->authority.allows_all(connection.session.identity)) {
     if (const auto parsed = wire::parse_request(frame)) warn_of_node(parsed->header, connection);
   }
-  if (held_.size() >= kHeldMax) std::erase_if(held_, [](Held& h) { return h.ticket.connection().closed(); });
+  if (held_.size() >= kHeldMax) {
+    for (Held& h : held_)
+      if (h.ticket.connection().client_left()) h.ticket.connection().close(Closing::client_left);
+    std::erase_if(held_, [](Held& h) { return h.ticket.connection().closed(); });
+  }
   if (held_.size() >= kHeldMax)
     return ticket.connection().refuse_quietly(RefusalCause::node_starting, "the node is starting");
   held_.push_back({std::move(frame), std::move(ticket)});
@@ -213,8 +218,23 @@ void Dispatcher::warn_of_node(const wire::RequestHeader& header, const Connectio
             advice_for_node(who.principal, connection.listener()));
 }
 
+/// The requests of a connection take effect in their order. Two kinds keep that order among themselves, and clients
+/// send many of them without waiting. A node's connection carries the requests of callers that do not know of each
+/// other.
+bool Dispatcher::may_overlap(const Connection& connection, const Buffer& frame) const {
+  if (connection.is_peer()) return true;
+  const int16_t open = connection.session.api_key;
+  const bool keeps_order = open == wire::ProduceRequest::kApiKey || open == wire::OffsetCommitRequest::kApiKey;
+  return keeps_order && frame.size() >= sizeof open && load_be<int16_t>(frame.data()) == open;
+}
+
+void Dispatcher::on_input_ended(Connection& connection) {
+  if (const auto fetch = connection.session.fetch.lock()) fetch->hurry();
+}
+
 void Dispatcher::on_frame(Buffer frame, ReplyTicket ticket) {
-  const ClientSession& session = ticket.connection().session;
+  ClientSession& session = ticket.connection().session;
+  session.api_key = frame.size() >= sizeof session.api_key ? load_be<int16_t>(frame.data()) : int16_t{-1};
   if (session.sasl && node_->authenticator->intercept(frame, ticket)) return;
   if (!session.authenticated && load_be<int16_t>(frame.data()) != wire::ApiVersionsRequest::kApiKey)
     return ticket.refuse(RefusalCause::login_failed, "it sent a request before it had logged in");
@@ -261,7 +281,7 @@ void Dispatcher::dispatch(const Buffer& frame, ReplyTicket ticket) {
   if (request.from_peer)
     request.connection->count_as_peer();
   else if (key == wire::FetchRequest::kApiKey || key == wire::ShareFetchRequest::kApiKey)
-    ticket.hold_others();
+    request.connection->hold_others_and_listen();
   auto shared_ticket = std::make_shared<ReplyTicket>(std::move(ticket));
   // A produce request takes its place in the order by itself, so that its check can begin now.
   if (key == wire::ProduceRequest::kApiKey || !node_->request_work.busy_with(*request.connection))

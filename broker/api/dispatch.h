@@ -12,6 +12,8 @@ class Dispatcher : public FrameHandler {
   /// Called once the node is assembled, before the runtime runs.
   void attach(Services& node) { node_ = &node; }
   void on_frame(Buffer frame, ReplyTicket ticket) override;
+  bool may_overlap(const Connection& connection, const Buffer& frame) const override;
+  void on_input_ended(Connection& connection) override;
   void on_refused(Connection& connection, RefusalCause cause, const std::string& why) override;
   void on_closed(Connection& connection) override;
   /// Called after a connection has closed, so that its listener forgets it.

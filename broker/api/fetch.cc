@@ -82,7 +82,9 @@ WEIR_API(Fetch, fetch) {
     context.may_read = read_check({request.node.authority, request.connection->session.identity});
     context.rights_version = request.node.authority.version();
   }
-  request.node.fetch.handle(std::move(context), std::move(body), request.version(), std::move(reply));
+  context.reader = request.connection->session.input.watch();
+  request.connection->session.fetch = request.node.fetch.handle(std::move(context), std::move(body), request.version(),
+                                                                std::move(reply));
 }
 
 }  // namespace weir::broker

@@ -149,7 +149,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
   }
 
   /// Records that were acquired now would only wait for their locks to run out.
-  bool abandoned() const { return session_->closed || request_.connection->closed(); }
+  bool abandoned() const { return session_->closed || request_.connection->client_left(); }
 
   void end_fetch() {
     const auto self = shared_from_this();

@@ -114,7 +114,7 @@ WEIR_API(WriteTxnMarkers, write_txn_markers) {
 WEIR_API(DescribeTransactions, describe_transactions) { request.node.transactions.describe(body, std::move(reply)); }
 WEIR_API(ListTransactions, list_transactions) {
   request.node.transactions.list(
-      body, [connection = request.connection] { return connection->closed(); }, std::move(reply));
+      body, [connection = request.connection] { return connection->client_left(); }, std::move(reply));
 }
 
 WEIR_API(DescribeProducers, describe_producers) {

@@ -27,10 +27,10 @@ struct FetchContext {
   std::string principal{};                                 // a session serves only the one that created it
   uint64_t rights_version = 0;                             // changes whenever may_read does
   replication::FetchPositions::Consumer consumer{};        // null: its positions are not noted
+  std::optional<Lifetime::Watch> reader{};                 // ends when the reader's connection does
 };
 
-/// As a request's max_bytes: not even the first batch is returned. For a consumer that is over its quota.
-inline constexpr int32_t kFetchNoRecords = INT32_MIN;
+using replication::kFetchNoRecords;
 
 /// The Fetch API (v4-18) of one shard, for consumers and followers: sessions, long polls and limits. The quorum serves
 /// `__cluster_metadata`. Lives on the shard's thread; its replica manager outlives it. A waiting fetch costs nothing:
@@ -47,8 +47,8 @@ class FetchHandler {
   FetchHandler(const FetchHandler&) = delete;
 
   /// Calls `reply` once, during the call or later (at most max_wait and a disk read later), but never after the handler
-  /// is destroyed.
-  void handle(FetchContext context, wire::FetchRequest request, int16_t version, Reply reply);
+  /// is destroyed. Call hurry() on the result when the reader has left.
+  std::weak_ptr<FetchOp> handle(FetchContext context, wire::FetchRequest request, int16_t version, Reply reply);
 
   const FetchSessions& sessions() const { return sessions_; }
   size_t waiting() const { return ops_.size(); }
@@ -65,6 +65,7 @@ class FetchHandler {
   FetchSessions sessions_;
   metrics::RecentLatency latency_;
   std::vector<std::shared_ptr<FetchOp>> ops_;  // each at its FetchOp::slot
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::broker

@@ -17,6 +17,9 @@ using wire::FetchResponse;
 
 namespace {
 
+/// A consumer's response waits this long for the disk, even with a shorter max_wait_ms.
+constexpr Duration kFetchReadTimeMin = 500ms;
+
 /// Where a response has each topic after its first. Most have only one, and so allocate nothing here.
 using TopicPlaces = std::unordered_map<FetchKey, size_t, FetchKeyHash>;
 
@@ -41,10 +44,7 @@ FetchOp::FetchOp(FetchHandler& handler, FetchContext context, wire::FetchRequest
       full_(opened.full),
       session_(std::move(opened.session)),
       reply_(std::move(reply)),
-      timer_([this] {
-        hurried_ = true;
-        if (state_ == State::waiting) look_again();
-      }) {
+      timer_([this] { resume(); }) {
   request_.max_bytes = std::min(request_.max_bytes, handler.options_.max_bytes);
 }
 
@@ -56,60 +56,77 @@ void FetchOp::start() {
   if (replica_ >= 0)
     for (SessionPartition* p : named) acknowledge(*p);
   session_->on_dirty([this] { schedule(); });
-  if (request_.max_wait_ms > 0)
-    handler_->runtime_.arm_in(timer_, Duration(std::chrono::milliseconds(request_.max_wait_ms)));
+  started_ = handler_->runtime_.now();
+  found_.reserve(named.size());
   begin_look();
 }
 
 void FetchOp::hurry() {
   hurried_ = true;
-  if (state_ == State::waiting) look_again();
+  resume();
 }
 
 void FetchOp::abandon() {
   state_ = State::answered;
   session_->on_dirty(nullptr);
+  session_->fetches.clear();
   handler_ = nullptr;
   reply_ = nullptr;
 }
 
 /// Several partitions often move in one turn; they are checked together at its end.
 void FetchOp::schedule() {
-  if (scheduled_ || state_ != State::waiting) return;
+  if (scheduled_ || state_ == State::looking) return;
   scheduled_ = true;
   handler_->runtime_.defer([weak = weak_from_this()] {
-    auto self = weak.lock();
-    if (!self || self->state_ == State::answered) return;
-    self->scheduled_ = false;
-    if (self->state_ == State::waiting) self->look_again();
+    if (const auto self = weak.lock()) {
+      self->scheduled_ = false;
+      self->resume();
+    }
   });
 }
 
-void FetchOp::look_again() {
-  CHECK(state_ == State::waiting, "looks again after a wait");
-  begin_look();
+void FetchOp::resume() {
+  if (state_ == State::waiting)
+    begin_look();
+  else if (state_ == State::reading)
+    look();
 }
 
 void FetchOp::begin_look() {
-  state_ = State::looking;
   looked_ = handler_->runtime_.now();
-  max_bytes_ = static_cast<size_t>(std::max(request_.max_bytes, 0));
-  if (context_.memory) claim_ = context_.memory->claim(max_bytes_);
-  max_bytes_ = std::min(max_bytes_, claim_.size());
-  bytes_ = 0;
-  candidates_ = session_->take_dirty();
-  next_candidate_ = 0;
-  found_.reserve(candidates_.size());
+  const auto max_bytes = static_cast<size_t>(std::max(request_.max_bytes, 0));
+  if (context_.memory) claim_ = context_.memory->claim(max_bytes);
+  const Duration max_wait = std::max(request_.max_wait_ms, 0) * 1ms;
+  const bool follower = replica_ >= 0;
+  plan().begin_look({.bytes = std::min(max_bytes, claim_.size()),
+                     .backlog_bytes = static_cast<size_t>(std::max(request_.backlog_max_bytes, 0)),
+                     .min_bytes = static_cast<size_t>(std::max(request_.min_bytes, 0)),
+                     .names_all = full_,
+                     .may_be_empty = follower,
+                     .wait_until = started_ + max_wait,
+                     // Producers wait for a follower, and it asks again at once.
+                     .read_until = follower ? started_ : looked_ + std::max(max_wait, kFetchReadTimeMin)});
+  found_.clear();
+  urgent_ = false;
   look();
 }
 
 void FetchOp::look() {
-  CHECK(state_ == State::looking, "looks only when looking");
-  while (next_candidate_ < candidates_.size()) {
-    if (bytes_ >= max_bytes_ && bytes_ > 0 && !full_) break;
-    if (!look_at(*candidates_[next_candidate_++])) return;
+  state_ = State::looking;
+  if (const bool has_left = context_.reader && !*context_.reader; hurried_ || has_left) plan().hurry(has_left);
+  const MonoTime now = handler_->runtime_.now();
+  while (FetchPlan::Entry* entry = plan().next(now)) visit(static_cast<SessionPartition&>(*entry));
+  DCHECK(plan().check_invariants().empty(), plan().check_invariants().c_str());
+  const FetchPlan::Verdict verdict = plan().verdict(now, urgent_);
+  if (verdict == FetchPlan::Verdict::respond) return answer();
+  state_ = verdict == FetchPlan::Verdict::wait ? State::waiting : State::reading;
+  if (state_ == State::waiting) {
+    claim_ = {};
+    found_.clear();
   }
-  settle();
+  if (const MonoTime at = plan().wake_at(now); at != MonoTime::max() && (!timer_.armed() || timer_.due() != at))
+    handler_->runtime_.arm(timer_, at);
 }
 
 Partition* FetchOp::find(const FetchKey& key) const {
@@ -122,6 +139,11 @@ std::string FetchOp::topic_name(const FetchKey& key) const {
   const auto& image = handler_->replicas_.image();
   const replication::TopicImage* topic = image ? image->topic(key.topic_id) : nullptr;
   return topic ? topic->name : std::string();
+}
+
+Isolation FetchOp::isolation() const {
+  if (replica_ >= 0) return Isolation::log_end;
+  return request_.isolation_level == 1 ? Isolation::read_committed : Isolation::read_uncommitted;
 }
 
 void FetchOp::fail(Found& found, ErrorCode error) const {
@@ -225,12 +247,12 @@ void FetchOp::add_producers(Partition* partition, Found& found) {
   auto& d = found.data;
   if (replica_ < 0 || partition == nullptr || d.error_code != static_cast<int16_t>(ErrorCode::offset_out_of_range))
     return;
-  if (bytes_ >= max_bytes_ && bytes_ > 0) {
+  if (plan().is_full()) {
     d.log_start_offset = kNoOffset;  // this response is full: without a log start, the follower asks again
     return;
   }
   d.producers = partition->log().producers_before(d.log_start_offset);
-  bytes_ += d.producers.size();
+  plan().add_bytes(d.producers.size());
 }
 
 void FetchOp::acknowledge(SessionPartition& p) {
@@ -244,121 +266,98 @@ void FetchOp::acknowledge(SessionPartition& p) {
   p.refused = partition->follower_fetched(replica_, epoch, p.fetch_offset, p.log_start).code();
 }
 
-bool FetchOp::look_at(SessionPartition& p) {
+void FetchOp::visit(SessionPartition& p) {
   Found found{.at = &p};
   found.data.partition_index = p.key.partition;
   Partition* partition = find(p.key);
   if (partition != nullptr && !p.watching()) partition->watch(p);
   check(p, partition, found);
-  if (found.urgent) {
-    add_producers(partition, found);
-    found_.push_back(std::move(found));
-    return true;
-  }
-  describe(*partition, found);
-  found.data.preferred_read_replica = preferred_replica(p, *partition);
-  if (found.data.preferred_read_replica != kNoBroker) {
-    found.urgent = true;
-    found_.push_back(std::move(found));
-    return true;
-  }
-  const Isolation isolation = replica_ >= 0                   ? Isolation::log_end
-                              : request_.isolation_level == 1 ? Isolation::read_committed
-                                                              : Isolation::read_uncommitted;
-  const Offset end = isolation == Isolation::log_end          ? partition->log_end_offset()
-                     : isolation == Isolation::read_committed ? partition->last_stable_offset()
-                                                              : partition->high_watermark();
-  // A consumer waits for a restore to reach its offset.
-  const bool in_range = p.fetch_offset >= partition->log_start_offset() &&
-                        (p.fetch_offset <= partition->log_end_offset() ||
-                         (replica_ < 0 && partition->copy_mark().starts_with(kRestoreMark)));
-  if (in_range && context_.consumer) partition->note_fetch(context_.consumer, p.fetch_offset);
-  const size_t room = max_bytes_ - std::min(bytes_, max_bytes_);
-  const replication::Throttle* throttle = replica_ >= 0 ? partition->leader_throttle(replica_) : nullptr;
-  const int32_t portion = throttle ? throttle->portion_bytes() : INT32_MAX;
-  const size_t max_bytes = std::min(room, static_cast<size_t>(std::clamp(p.max_bytes, 0, portion)));
-  const bool throttled = request_.max_bytes == kFetchNoRecords || (throttle && throttle->delay(looked_) > Duration{0});
-  const bool nothing = in_range &&
-                       (p.fetch_offset >= end || p.in_flight || throttled || (max_bytes == 0 && bytes_ > 0));
-  if (nothing) {
-    found.unread = p.fetch_offset < end && !p.in_flight;
-    found_.push_back(std::move(found));
-    return true;
-  }
-  // As in Kafka (Fetch v3+), the first batch of the first partition that has one is returned whole.
-  inside_read_ = true;
-  read_done_ = false;
-  partition->read(p.fetch_offset, max_bytes, bytes_ == 0, isolation,
-                  [weak = weak_from_this(), at = &p](Result<log::ReadResult> result) {
-                    auto self = weak.lock();
-                    if (!self || self->state_ == State::answered) return;
-                    // The read may have taken long: the partition may be gone or have another leader by now.
-                    self->read_ended(*at, self->find(at->key), std::move(result));
-                    self->read_done_ = true;
-                    // Waiting for min_bytes would read the same records from the disk again with every append. Kafka
-                    // does not wait either for a consumer that lags by a segment.
-                    if (!self->inside_read_ && self->bytes_ > 0) self->hurried_ = true;
-                    if (!self->inside_read_) self->look();
-                  });
-  inside_read_ = false;
-  return read_done_;
-}
-
-void FetchOp::read_ended(SessionPartition& p, Partition* partition, Result<log::ReadResult> result) {
-  Found found{.at = &p};
-  found.data.partition_index = p.key.partition;
-  check(p, partition, found);
-  // A replica that repairs its log must be able to tell damage from a disk that may recover.
-  const bool repairs = replica_ == replication::kDebuggingReplicaId;
-  if (!found.urgent && !result) fail(found, repairs ? result.code() : partition->read_error(result.code()), *partition);
-  if (found.urgent) add_producers(partition, found);
   if (!found.urgent) {
     describe(*partition, found);
-    found.bytes = chain_size(result->batches);
-    bytes_ += found.bytes;
-    if (replication::Throttle* throttle = replica_ >= 0 ? partition->leader_throttle(replica_) : nullptr)
-      throttle->spend(found.bytes, handler_->runtime_.now());
-    found.unread = found.bytes == 0 && p.fetch_offset < partition->high_watermark();
-    // The response is as good as full. Otherwise each of the remaining partitions would be read from the disk in vain.
-    const bool crowded = bytes_ > 0 && bytes_ + static_cast<size_t>(std::max(p.max_bytes, 0)) > max_bytes_;
-    if (found.unread && crowded && !inside_read_ && replica_ < 0) max_bytes_ = bytes_;
-    if (request_.isolation_level == 1 && replica_ < 0) {
-      std::vector<FetchResponse::AbortedTransaction> aborted;
-      for (const log::AbortedTxn& txn : partition->log().aborted_txns(p.fetch_offset, result->next_offset))
-        aborted.push_back({txn.producer_id, txn.first_offset});
-      found.data.aborted_transactions = std::move(aborted);
-    }
-    if (replica_ >= 0 && p.fetch_offset < partition->high_watermark()) {
-      found.data.producers = partition->log().idle_producers_of(result->batches);
-      bytes_ += found.data.producers.size();
-    }
-    found.data.records = std::move(result->batches);
+    found.data.preferred_read_replica = preferred_replica(p, *partition);
+    found.urgent = found.data.preferred_read_replica != kNoBroker;
   }
-  found_.push_back(std::move(found));
+  if (!found.urgent) read(*partition, found);
+  add_producers(partition, found);
+  urgent_ |= is_urgent(found);
+  if (p.found_at < found_.size() && found_[p.found_at].at == &p) {
+    found_[p.found_at] = std::move(found);
+  } else if (worth_sending(found)) {
+    p.found_at = found_.size();
+    found_.push_back(std::move(found));
+  } else {
+    plan().settle(p);
+  }
 }
 
-void FetchOp::settle() {
-  const bool urgent = std::any_of(found_.begin(), found_.end(), [](const Found& f) { return f.urgent; });
-  const bool enough = bytes_ >= static_cast<size_t>(std::max(request_.min_bytes, 0)) ||
-                      bytes_ >= std::max<size_t>(max_bytes_, 1);
-  const bool out_of_time = request_.max_wait_ms <= 0 || !timer_.armed();
+void FetchOp::read(Partition& partition, Found& found) {
+  SessionPartition& p = *found.at;
+  const Offset end = partition.readable_end(isolation());
+  // A consumer waits for a restore to reach its offset.
+  const bool in_range = p.fetch_offset >= partition.log_start_offset() &&
+                        (p.fetch_offset <= partition.log_end_offset() ||
+                         (replica_ < 0 && partition.copy_mark().starts_with(kRestoreMark)));
+  if (!in_range) {
+    if (replica_ < 0 && p.fetch_offset < partition.log_start_offset()) partition.note_missed(p.fetch_offset);
+    found.data = {.partition_index = p.key.partition};
+    return fail(found, ErrorCode::offset_out_of_range, partition);
+  }
+  if (context_.consumer) partition.note_fetch(context_.consumer, p.fetch_offset);
+  if (p.fetch_offset >= end || p.in_flight) return;
+  // Producers wait for the records above the high watermark, and for no others.
+  const bool is_backlog = replica_ >= 0 && p.fetch_offset < partition.high_watermark();
+  const replication::Throttle* throttle = replica_ >= 0 ? partition.leader_throttle(replica_) : nullptr;
+  const bool was_read = session_->reads.has_arrived(p);
+  const FetchPlan::Offer offer{
+      .kind = is_backlog ? FetchPlan::Kind::backlog : FetchPlan::Kind::current,
+      .max_bytes = static_cast<size_t>(std::clamp(p.max_bytes, 0, throttle ? throttle->portion_bytes() : INT32_MAX)),
+      .stored_bytes = was_read ? 0 : partition.log().stored_bytes(p.fetch_offset),
+      .was_read = was_read,
+      .held_back = request_.max_bytes == kFetchNoRecords || (throttle && throttle->delay(looked_) > Duration{0}),
+      .alone = throttle != nullptr};
+  const std::optional<FetchPlan::Grant> grant = plan().offer(p, offer);
+  if (!grant) return;
+  auto result = session_->reads.take(
+      {p, partition, isolation(), offer, *grant, context_.reader, handler_->replicas_, handler_->lifetime_});
+  if (!result) return;
+  if (!*result) {
+    plan().took(p, offer, {.whole_first = true}, {});
+    found.data = {.partition_index = p.key.partition};
+    // A replica that repairs its log must be able to tell damage from a disk that may recover.
+    const bool repairs = replica_ == replication::kDebuggingReplicaId;
+    return fail(found, repairs ? result->code() : partition.read_error(result->code()), partition);
+  }
+  const log::ReadResult& read = **result;
+  plan().took(p, offer, *grant, {chain_size(read.batches), read.next_offset < end, read.from_disk});
+  take(partition, std::move(**result), found);
+}
+
+void FetchOp::take(Partition& partition, log::ReadResult read, Found& found) {
+  const Offset from = found.at->fetch_offset;
+  found.bytes = chain_size(read.batches);
+  if (replication::Throttle* throttle = replica_ >= 0 ? partition.leader_throttle(replica_) : nullptr)
+    throttle->spend(found.bytes, handler_->runtime_.now());
+  if (isolation() == Isolation::read_committed) {
+    std::vector<FetchResponse::AbortedTransaction> aborted;
+    for (const log::AbortedTxn& txn : partition.log().aborted_txns(from, read.next_offset))
+      aborted.push_back({txn.producer_id, txn.first_offset});
+    found.data.aborted_transactions = std::move(aborted);
+  }
+  if (replica_ >= 0 && from < partition.high_watermark()) {
+    found.data.producers = partition.log().idle_producers_of(read.batches);
+    plan().add_bytes(found.data.producers.size());
+  }
+  found.data.records = std::move(read.batches);
+}
+
+bool FetchOp::is_urgent(const Found& found) const {
+  if (found.urgent || replica_ < 0) return found.urgent;
+  const SessionPartition& p = *found.at;
   // A client's DeleteRecords request waits until every follower has moved its log start.
-  const bool deleted = replica_ >= 0 && std::any_of(found_.begin(), found_.end(), [](const Found& f) {
-                         return f.at->sent_log_start != kNoOffset && f.data.log_start_offset > f.at->sent_log_start;
-                       });
+  const bool deleted = p.sent_log_start != kNoOffset && found.data.log_start_offset > p.sent_log_start;
   // So do consumers that read from a follower, until it knows the high watermark.
-  const bool committed = replica_ >= 0 && handler_->options_.rack_aware &&
-                         std::ranges::any_of(
-                             found_, [](const Found& f) { return f.data.high_watermark > f.at->sent_high_watermark; });
-  if (urgent || enough || out_of_time || hurried_ || deleted || committed) return answer();
-  state_ = State::waiting;
-  claim_ = {};
-  // Checked again when a partition moves, or when the wait ends.
-  for (const Found& f : found_)
-    if (f.unread || worth_sending(f)) session_->put_back(*f.at, false);
-  for (; next_candidate_ < candidates_.size(); ++next_candidate_)
-    session_->put_back(*candidates_[next_candidate_], false);
-  found_.clear();
+  const bool committed = handler_->options_.rack_aware && found.data.high_watermark > p.sent_high_watermark;
+  return deleted || committed;
 }
 
 bool FetchOp::worth_sending(const Found& found) const {
@@ -373,30 +372,25 @@ void FetchOp::answer() {
   state_ = State::answered;
   handler_->runtime_.disarm(timer_);
   session_->on_dirty(nullptr);
-  for (size_t i = candidates_.size(); i-- > next_candidate_;) session_->put_back(*candidates_[i], true);
-  // What had no room comes first next time, in the same order, so that each partition gets its turn.
-  for (size_t i = found_.size(); i-- > 0;)
-    if (found_[i].unread && session_->id() != 0) session_->put_back(*found_[i].at, true);
+  plan().responded();
 
   FetchResponse response;
   response.session_id = session_->id();
+  response.owes_the_rest = full_ && replica_ >= 0;
   TopicPlaces places;
   for (Found& found : found_) {
-    if (!worth_sending(found)) continue;
     SessionPartition& p = *found.at;
+    // Errors repeat until the partition is forgotten.
+    plan().sent(p, found.urgent);
+    if (!worth_sending(found)) continue;
     if (replica_ < 0 && found.bytes > 0) {
       if (Partition* partition = find(p.key)) partition->add_bytes_out(found.bytes);
     }
     p.sent_high_watermark = found.data.error_code == 0 ? found.data.high_watermark : kNoOffset;
     p.sent_last_stable = found.data.error_code == 0 ? found.data.last_stable_offset : kNoOffset;
     p.sent_log_start = found.data.error_code == 0 ? found.data.log_start_offset : kNoOffset;
-    if (session_->id() != 0) {
-      // A consumer that does not name the partition again wants the same records. Errors repeat until it is forgotten.
-      if (replica_ >= 0 && found.bytes > 0)
-        p.in_flight = true;
-      else if (found.bytes > 0 || found.urgent)
-        session_->put_back(p, false);
-    }
+    // A consumer that does not name the partition again wants the same records.
+    if (replica_ >= 0 && found.bytes > 0) p.in_flight = true;
     if (version_ >= 16 && found.data.current_leader.leader_id >= 0)
       add_endpoint(response, found.data.current_leader.leader_id);
     if (!found.data.records) found.data.records.emplace();
@@ -405,7 +399,7 @@ void FetchOp::answer() {
   auto reply = std::move(reply_);
   claim_ = {};  // from here on the connection accounts for the response
   FetchHandler* handler = handler_;
-  if (const MonoTime now = handler->runtime_.now(); replica_ < 0 && bytes_ > 0)
+  if (const MonoTime now = handler->runtime_.now(); replica_ < 0 && plan().bytes() > 0)
     handler->latency_.record(now - looked_, now);
   handler->finished(*this);
   reply(std::move(response));

@@ -8,8 +8,8 @@
 
 namespace weir::broker {
 
-/// One fetch in progress: reads the dirty partitions of its session, waits for more if that is too little, and replies
-/// once. The driver of a FetchSession; owned by the handler until it has replied.
+/// One fetch in progress: checks and reads the partitions that the session's FetchPlan names, and replies once. Owned
+/// by the handler until it has replied.
 class FetchOp : public std::enable_shared_from_this<FetchOp> {
  public:
   FetchOp(FetchHandler& handler, FetchContext context, wire::FetchRequest request, int16_t version,
@@ -17,8 +17,10 @@ class FetchOp : public std::enable_shared_from_this<FetchOp> {
 
   /// Called when it is first in its session's queue: applies the request to the session and starts to read.
   void start();
-  /// A newer fetch of the session has arrived: stop waiting.
+  /// Stops waiting, because a newer fetch of the session has arrived or the reader has left.
   void hurry();
+  /// Continues after something has changed for the plan.
+  void resume();
   const std::shared_ptr<FetchSession>& session() const { return session_; }
   BrokerId replica() const { return replica_; }  // -1: a consumer
   /// The handler is being destroyed: never reply.
@@ -31,22 +33,23 @@ class FetchOp : public std::enable_shared_from_this<FetchOp> {
     SessionPartition* at = nullptr;
     wire::FetchResponse::PartitionData data;
     size_t bytes = 0;
-    bool unread = false;  // there are records for which this response had no room
     bool urgent = false;  // an error, a diverging epoch or a preferred replica: reported without waiting
   };
 
+  FetchPlan& plan() { return session_->plan; }
   void begin_look();
   void look();
-  void look_again();
-  bool look_at(SessionPartition& p);  // false: a read is in progress and will call look()
-  void read_ended(SessionPartition& p, replication::Partition* partition, Result<log::ReadResult> result);
+  void visit(SessionPartition& p);
+  /// Adds the records that the plan grants, if they are at hand. Otherwise it may begin to read them from the disk.
+  void read(replication::Partition& partition, Found& found);
+  void take(replication::Partition& partition, log::ReadResult read, Found& found);
   void acknowledge(SessionPartition& p);
-  void settle();
   void answer();
   void schedule();
 
   replication::Partition* find(const FetchKey& key) const;
   std::string topic_name(const FetchKey& key) const;
+  replication::Isolation isolation() const;
   /// Sets an error or a diverging epoch in `found` if the partition cannot be read (leader, epoch, history, range).
   void check(SessionPartition& p, replication::Partition* partition, Found& found) const;
   bool may_read_from_follower() const;
@@ -61,6 +64,8 @@ class FetchOp : public std::enable_shared_from_this<FetchOp> {
   void add_leader_hint(const FetchKey& key, wire::FetchResponse::PartitionData& data) const;
   void add_endpoint(wire::FetchResponse& response, BrokerId node) const;
   bool worth_sending(const Found& found) const;
+  /// Whether the response must not wait for more records.
+  bool is_urgent(const Found& found) const;
 
   FetchHandler* handler_;
   const FetchContext context_;
@@ -72,18 +77,13 @@ class FetchOp : public std::enable_shared_from_this<FetchOp> {
   FetchHandler::Reply reply_;
   io::Timer timer_;
 
-  enum class State { queued, looking, waiting, answered } state_ = State::queued;
-  std::vector<SessionPartition*> candidates_;
-  size_t next_candidate_ = 0;
+  enum class State { queued, looking, reading, waiting, answered } state_ = State::queued;
   std::vector<Found> found_;
-  size_t bytes_ = 0;
-  MonoTime looked_;            // when the present look began
-  size_t max_bytes_ = 0;       // limit of the response, given the memory that is available
-  AnswerMemory::Claim claim_;  // held while it reads
+  MonoTime started_, looked_;  // when the fetch began, and the present look
+  AnswerMemory::Claim claim_;  // held during a look
+  bool urgent_ = false;
   bool hurried_ = false;
   bool scheduled_ = false;
-  bool inside_read_ = false;  // read() has not returned
-  bool read_done_ = false;
 };
 
 }  // namespace weir::broker

@@ -23,7 +23,11 @@ std::vector<SessionPartition*> FetchSession::apply(const std::vector<wire::Fetch
   for (const auto& topic : forgotten) {
     for (PartitionId partition : topic.partitions) {
       const FetchKey key = key_of(topic, partition);
-      if (partitions_.erase(key) > 0) bytes_ -= partition_bytes(key.topic);
+      const auto known = partitions_.find(key);
+      if (known == partitions_.end()) continue;
+      reads.forget(known->second);
+      partitions_.erase(known);
+      bytes_ -= partition_bytes(key.topic);
     }
   }
   ++applied_;
@@ -45,31 +49,20 @@ std::vector<SessionPartition*> FetchSession::apply(const std::vector<wire::Fetch
       if (p.named_in_ == applied_) continue;
       p.named_in_ = applied_;
       named.push_back(&p);
-      put_back(p, false);
+      plan.named(p);
     }
   }
   return named;
 }
 
-std::vector<SessionPartition*> FetchSession::take_dirty() {
-  std::vector<SessionPartition*> taken;
-  taken.reserve(dirty_.size());
-  dirty_.clear_and_dispose([&](SessionPartition* p) { taken.push_back(p); });
-  return taken;
-}
-
 void FetchSession::touch(SessionPartition& p) {
-  put_back(p, false);
+  plan.touch(p);
   if (wake_) wake_();
-}
-
-void FetchSession::put_back(SessionPartition& p, bool first) {
-  if (!p.dirty_.is_linked()) dirty_.insert(first ? dirty_.begin() : dirty_.end(), p);
 }
 
 void FetchSession::note_rights(uint64_t version) {
   if (std::exchange(rights_version_, version) == version) return;
-  for (auto& [key, partition] : partitions_) put_back(partition, false);
+  for (auto& [key, partition] : partitions_) plan.touch(partition);
 }
 
 BrokerId replica_of(const wire::FetchRequest& request, int16_t version) {

@@ -6,12 +6,14 @@
 #include <unordered_map>
 #include <vector>
 
-#include <boost/intrusive/list.hpp>
+#include <boost/container/small_vector.hpp>
 
 #include "base/util/rng.h"
 #include "base/util/types.h"
 #include "base/util/uuid.h"
 #include "base/wire/messages/fetch.h"
+#include "broker/fetch/fetch_plan.h"
+#include "broker/fetch/session_reads.h"
 #include "replication/partition/partition.h"
 
 namespace weir::broker {
@@ -33,9 +35,9 @@ struct FetchKeyHash {
 class FetchOp;
 class FetchSession;
 
-/// One partition of a session: what was last requested and sent, and whether it must be checked again. It watches the
+/// One partition of a session: what was last requested and sent, and its place in the plan. It watches the
 /// partition, so that one that does not change costs a fetch nothing.
-class SessionPartition final : public replication::PartitionWatcher {
+class SessionPartition final : public replication::PartitionWatcher, public FetchPlan::Entry {
  public:
   SessionPartition(FetchSession& session, FetchKey key) : key(std::move(key)), session_(session) {}
   void on_partition_moved() override;
@@ -56,34 +58,29 @@ class SessionPartition final : public replication::PartitionWatcher {
   bool in_flight = false;
   /// Why the leader rejected the follower's fetch (not a replica, say). Reset when the partition is named again.
   ErrorCode refused = ErrorCode::none;
+  size_t found_at = 0;  // where the response in the making has it, if it does
 
  private:
   friend class FetchSession;
   FetchSession& session_;
   uint64_t named_in_ = 0;  // the apply() that named it last
-  using Hook = boost::intrusive::list_member_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
-  Hook dirty_;  // its place among the dirty ones
 };
 
 /// The partitions that a client fetches repeatedly (KIP-227), or those of a single fetch without a session (id 0).
-class FetchSession {
+class FetchSession : public std::enable_shared_from_this<FetchSession> {
  public:
   FetchSession(int32_t id, bool by_id, bool follower) : id_(id), by_id_(by_id), follower_(follower) {}
   FetchSession(const FetchSession&) = delete;
 
-  /// Adds, updates and forgets partitions as the request says. Those that it names become dirty and are returned in its
-  /// order, each of them once.
+  /// Adds, updates and forgets partitions as the request says. Those that it names join the plan's queue, and are
+  /// returned in its order, each of them once.
   std::vector<SessionPartition*> apply(const std::vector<wire::FetchRequest::FetchTopic>& topics,
                                        const std::vector<wire::FetchRequest::ForgottenTopic>& forgotten);
-  /// Returns the dirty partitions, in queue order, and marks them clean. The caller must check them.
-  std::vector<SessionPartition*> take_dirty();
-  /// Marks the partition dirty, at the end of the queue, and calls on_dirty.
+  /// Tells the plan that the partition has changed, and calls on_dirty.
   void touch(SessionPartition& p);
-  /// The same without calling on_dirty; `first` puts it at the front.
-  void put_back(SessionPartition& p, bool first);
-  /// Marks all partitions dirty if the client's rights have another version than at the last call.
+  /// Has all partitions checked again if the client's rights have another version than at the last call.
   void note_rights(uint64_t version);
-  /// Sets the function to call when a partition becomes dirty.
+  /// Sets the function to call when a partition has changed.
   void on_dirty(std::function<void()> wake) { wake_ = std::move(wake); }
 
   int32_t id() const { return id_; }
@@ -91,8 +88,10 @@ class FetchSession {
   bool follower() const { return follower_; }
   size_t size() const { return partitions_.size(); }
 
-  /// The handler's: the fetches that have no response yet, of which the first is being served. Unused with id 0.
-  std::vector<FetchOp*> fetches;
+  /// The handler's: the fetches that have no response yet, of which the first is being served.
+  boost::container::small_vector<FetchOp*, 4> fetches;
+  FetchPlan plan;
+  SessionReads reads{*this};
 
  private:
   friend class FetchSessions;
@@ -100,7 +99,6 @@ class FetchSession {
   FetchKey key_of(const Topic& topic, PartitionId partition) const {
     return {by_id_ ? std::string() : topic.topic, by_id_ ? topic.topic_id : Uuid{}, partition};
   }
-  using DirtyHook = boost::intrusive::member_hook<SessionPartition, SessionPartition::Hook, &SessionPartition::dirty_>;
 
   const int32_t id_;
   const bool by_id_;
@@ -111,7 +109,6 @@ class FetchSession {
   size_t bytes_ = 0;  // memory of the partitions, roughly
   MonoTime created_{0};
   MonoTime used_{0};
-  boost::intrusive::list<SessionPartition, DirtyHook, boost::intrusive::constant_time_size<false>> dirty_;
   std::unordered_map<FetchKey, SessionPartition, FetchKeyHash> partitions_;
   std::function<void()> wake_;
 };

@@ -120,6 +120,7 @@ void LocalNode::call_on(replication::Lane lane, BrokerId node, service::Request 
 
 void LocalNode::scan(BrokerId node, wire::WeirScanRequest request, Duration timeout,
                      std::function<void(Result<wire::WeirScanResponse>)> done) {
+  request.max_bytes = node_.peers.request_bytes(node, replication::Lane::scan, request.max_bytes);
   replication::call<wire::WeirScanResponse>(node_.peers, node, replication::Lane::scan, std::move(request), 0, timeout,
                                             std::move(done));
 }

@@ -31,7 +31,8 @@ bool may_retry(ErrorCode code) {
 }
 
 Offset readable_end(const replication::Partition& partition, const service::ReadPartition& target) {
-  return target.read_committed ? partition.last_stable_offset() : partition.high_watermark();
+  using enum replication::Isolation;
+  return partition.readable_end(target.read_committed ? read_committed : read_uncommitted);
 }
 
 template <class Transactions>
@@ -93,7 +94,7 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
     request.replica_id = -1;
     request.max_wait_ms = static_cast<int32_t>(poll_wait_ / milliseconds(1));
     request.min_bytes = 1;
-    request.max_bytes = 16 << 20;
+    request.max_bytes = node_.peers.request_bytes(leader_, Lane::read, 16 << 20);
     request.session_id = 0;
     request.session_epoch = -1;
     request.isolation_level = reads_.front()->target.read_committed;

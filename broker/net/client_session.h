@@ -3,9 +3,11 @@
 #include <string>
 
 #include "base/auth/rights.h"
+#include "base/util/lifetime.h"
 
 namespace weir::broker {
 
+class FetchOp;
 class SaslSession;
 struct KnownClient;
 
@@ -23,6 +25,9 @@ struct ClientSession {
   std::shared_ptr<const int32_t> consumer;  // once it has fetched: see replication::FetchPositions
   bool is_own = false;                      // another node, or a dashboard
   bool reached_leader = false;              // it has sent a request that only a leader or coordinator serves
+  int16_t api_key = -1;                     // of its latest request
+  std::weak_ptr<FetchOp> fetch;             // its latest one
+  Lifetime input;                           // ends when the client has closed at least its sending side
 };
 
 }  // namespace weir::broker

@@ -87,7 +87,7 @@ void Connection::close(Closing why) {
   closed_ = true;
   static constexpr const char* kReasons[] = {"the client left", "idle", "the node stops", "refused"};
   WEIR_DEBUG("connection {} closed: {}", peer_.to_string(), kReasons[static_cast<size_t>(why)]);
-  if (unfinished_ > 0) unfinished_in_->whole(*this, std::exchange(unfinished_, 0));
+  end_input();
   memory_.requests.bytes.give(std::exchange(unanswered_bytes_, 0));
   socket_->close();
   runtime_.disarm(mute_);
@@ -97,6 +97,15 @@ void Connection::close(Closing why) {
   leave_answer_memory();
   auto keep = shared_from_this();
   runtime_.defer([keep] { keep->handler_.on_closed(*keep); });
+}
+
+void Connection::end_input() {
+  if (client_left()) return;
+  session.input.end();
+  ending_ = true;
+  waiting_frame_ = {};
+  if (unfinished_ > 0) unfinished_in_->whole(*this, std::exchange(unfinished_, 0));
+  runtime_.defer([keep = shared_from_this()] { keep->handler_.on_input_ended(*keep); });
 }
 
 void Connection::refuse(RefusalCause cause, const std::string& why) {
@@ -117,7 +126,7 @@ void Connection::refuse_quietly(RefusalCause cause, const std::string& why) {
 /// A connection with no unsent answers may always accept a request. Before its login, it has one at a time.
 bool Connection::may_take() {
   if (!session.authenticated) others_held_ = true;
-  if (others_held_ && slots_.empty() && held_ == 0) others_held_ = false;
+  if (others_held_ && slots_.empty() && held_ == 0) others_held_ = listens_ = false;
   return !others_held_ && !ending_ && !mute_.armed() && slots_.size() < limits_.requests_in_flight_max &&
          unanswered_bytes_ < limits_.unanswered_bytes_max &&
          held_ < (is_peer() ? limits_.peer_held_bytes_max : limits_.held_bytes_max) &&
@@ -162,12 +171,13 @@ void Connection::close_when_sent() {
 }
 
 void Connection::end_if_sent() {
-  if (ending_ && slots_.empty() && leaving_.empty()) close(Closing::refusal_counted);
+  if (ending_ && slots_.empty() && leaving_.empty())
+    close(client_left() ? Closing::client_left : Closing::refusal_counted);
 }
 
 void Connection::go_on() {
   end_if_sent();
-  if (closed_ || !started_ || handling_ || receiving_) return;
+  if (client_left() || !started_ || handling_ || receiving_) return;
   if (stopped_) {
     auto keep = shared_from_this();
     stopped_ = false;
@@ -179,11 +189,11 @@ void Connection::go_on() {
 }
 
 void Connection::receive() {
-  if (closed_ || receiving_ || handling_ || stopped_) return;
-  if (!may_take()) {
-    stopped_ = true;
-    return;
-  }
+  if (client_left() || receiving_ || handling_) return;
+  stopped_ = stopped_ || !may_take();
+  // Only a receive shows the end of the input. It brings at most one chunk of further requests.
+  if (stopped_ && !(listens_ && waiting_frame_.empty() && socket_->is_drained())) return;
+  stopped_ = false;
   receiving_ = true;
   keep_alive();
   socket_->receive(recv_);
@@ -191,8 +201,12 @@ void Connection::receive() {
 
 void Connection::on_received(int32_t result) {
   receiving_ = false;
-  if (!closed_ && result <= 0) close(Closing::client_left);
-  if (!closed_) {
+  if (result < 0) {
+    close(Closing::client_left);
+  } else if (result == 0) {
+    end_input();
+    end_if_sent();
+  } else if (!closed_) {
     last_active_ = runtime_.now();
     handling_ = true;
     take_frames();
@@ -211,9 +225,14 @@ void Connection::take_frames() {
       if (others_turn) runtime_.post([keep = shared_from_this()] { keep->go_on(); });
       return count_unfinished();
     }
-    auto frame = socket_->next();
+    auto frame = waiting_frame_.empty() ? socket_->next() : std::optional(std::exchange(waiting_frame_, {}));
     if (!frame) return refuse_frame(frame.error());
     if (!*frame) return count_unfinished();
+    if (!slots_.empty() && !handler_.may_overlap(*this, **frame)) {
+      waiting_frame_ = std::move(**frame);
+      stopped_ = true;
+      return;
+    }
     ++taken;
     memory_.took_one(runtime_.now());
     if (unfinished_ > 0) unfinished_in_->whole(*this, std::exchange(unfinished_, 0));

@@ -54,6 +54,10 @@ class FrameHandler {
  public:
   virtual ~FrameHandler() = default;
   virtual void on_frame(Buffer frame, ReplyTicket ticket) = 0;
+  /// Whether the request may begin while earlier ones of the connection have no response yet. Otherwise it waits.
+  virtual bool may_overlap(const Connection& connection, const Buffer& frame) const = 0;
+  /// No further request will come. The open ones may still get their responses.
+  virtual void on_input_ended(Connection& connection) = 0;
   /// Counts a refusal, just before the connection is closed.
   virtual void on_refused(Connection& connection, RefusalCause cause, const std::string& why) = 0;
   virtual void on_closed(Connection& connection) = 0;
@@ -73,7 +77,7 @@ struct ConnectionLimits {
 /// One accepted connection: takes frames (frame_socket.h), keeps responses in order, and sends them together at the end
 /// of the turn, in pieces, which shows whether the client reads them. While it, or all connections together, hold too
 /// much memory (net_memory.h), no further request is taken. Lives on its shard's thread; operations in flight and
-/// tickets keep it alive.
+/// tickets keep it alive. When the client closes its sending side, it is closed once all responses are sent.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(io::Runtime& runtime, std::shared_ptr<FrameSocket> socket, io::Endpoint local, io::Endpoint peer,
@@ -91,6 +95,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// The same without the warning.
   void refuse_quietly(RefusalCause cause, const std::string& why);
   bool closed() const { return closed_; }
+  /// Whether the client has closed the connection, or only its sending side: the two look the same.
+  bool client_left() const { return session.input.ended(); }
+  bool is_peer() const { return answers_ == &memory_.peer_answers; }
   size_t open_requests() const { return slots_.size(); }
   /// Takes further requests if there is memory for them now.
   void go_on();
@@ -100,6 +107,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void mute_until(MonoTime until);
   /// See ReplyTicket::hold_others(). Precondition: a request is waiting for its response.
   void hold_others() { others_held_ = true; }
+  /// Like hold_others(), but notices meanwhile if the client leaves.
+  void hold_others_and_listen() { others_held_ = listens_ = true; }
   /// Takes no further request, and closes once the open ones are answered and their responses sent. The caller has
   /// counted the refusal.
   void close_when_sent();
@@ -139,7 +148,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void take_frames();
   void refuse_frame(const Error& error);
   void count_unfinished();
-  bool is_peer() const { return answers_ == &memory_.peer_answers; }
+  void end_input();
   bool may_take();
   void hold(size_t bytes);
   void let_go(size_t bytes);
@@ -169,7 +178,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool counted_ = false;      // it is among the connections of answers_
   bool stopped_ = false;      // socket_ may hold requests that were not taken
   bool others_held_ = false;  // set by hold_others() until all responses are sent
-  bool ending_ = false;       // set by close_when_sent()
+  bool listens_ = false;      // likewise, by hold_others_and_listen()
+  bool ending_ = false;       // set by close_when_sent(), and at the end of the input
+  Buffer waiting_frame_;      // a request that must not overlap the open ones
   io::Timer mute_{[this] { go_on(); }};
   std::shared_ptr<Connection> self_;  // while operations are in flight, or a flush is planned
 

@@ -20,7 +20,7 @@ constexpr Duration kAnswerSlack = 1500ms;
 
 }  // namespace
 
-Fetcher::Fetcher(io::Runtime& runtime, Transport& transport, const ReplicaEnv& env, FetcherOptions options)
+Fetcher::Fetcher(io::Runtime& runtime, Transport& transport, ReplicaEnv& env, FetcherOptions options)
     : runtime_(runtime), transport_(transport), env_(env), options_(options), timer_([this] { woke(); }) {}
 
 Fetcher::~Fetcher() { lifetime_.end(); }
@@ -28,6 +28,8 @@ Fetcher::~Fetcher() { lifetime_.end(); }
 void Fetcher::set_state(Followed& f, State state) {
   writing_ += (state == State::writing) - (f.state == State::writing);
   resting_ += (state == State::resting) - (f.state == State::resting);
+  if (state != State::writing && f.unwritten.all > 0)
+    credit_.written(std::exchange(f.unwritten, {}), runtime_.now() - f.received_at, limits());
   f.state = state;
 }
 
@@ -55,6 +57,7 @@ void Fetcher::make_due(const Key& key, Followed& f) {
 
 void Fetcher::add(Replica& replica) {
   const Key key{replica.topic_id(), replica.tp().partition};
+  if (followed_.empty()) ++env_.fetch_budget.fetchers;
   Followed& f = followed_[key];
   f.replica = replica.shared_from_this();
   make_due(key, f);
@@ -66,6 +69,7 @@ void Fetcher::remove(Replica& replica) {
   set_state(it->second, State::due);
   if (it->second.in_session) forgotten_.push_back(it->first);
   followed_.erase(it);  // due_ may still name it
+  if (followed_.empty()) --env_.fetch_budget.fetchers;
   schedule();
 }
 
@@ -77,6 +81,21 @@ void Fetcher::durable(Replica& replica) {
   // The leader waits for confirmation that deleted records are gone here, too.
   const bool deleted = f.state == State::asked && replica.fetch_position().log_start > f.said_log_start;
   if (f.state == State::writing || deleted) make_due(key, f);
+}
+
+/// The leader reads no further request of a connection on which much is unsent, so this fetch takes another one. It
+/// needs no session, and names no partition.
+void Fetcher::show_life() {
+  wire::FetchRequest request;
+  request.replica_state.replica_id = options_.self;
+  request.replica_state.replica_epoch = env_.self_epoch;
+  call<wire::FetchResponse>(transport_, options_.leader, Lane::echo, std::move(request), kReplicaFetchVersion, 10s,
+                            [](Result<wire::FetchResponse>) {});
+}
+
+FetchCredit::Limits Fetcher::limits() const {
+  const int32_t request_bytes = transport_.request_bytes(options_.leader, Lane::fetch, options_.response_max_bytes);
+  return {env_.fetch_budget.share(), static_cast<size_t>(request_bytes)};
 }
 
 /// One group commit makes many partitions durable: one fetch names them all at the end of the turn.
@@ -94,7 +113,8 @@ bool Fetcher::may_send() const {
   }
   if (in_flight_ >= kInFlightMax) return false;
   if (!due_.empty() || !forgotten_.empty()) return true;
-  return in_flight_ == 0 && (writing_ == 0 || grace_over_) && followed_.size() > writing_ + resting_;
+  const bool polls = in_flight_ == 0 ? writing_ == 0 || grace_over_ : credit_.is_unused(limits());
+  return polls && followed_.size() > writing_ + resting_;
 }
 
 void Fetcher::pump() {
@@ -142,11 +162,15 @@ bool Fetcher::name(const Key& key, Followed& f, std::map<Uuid, size_t>& topics, 
 
 void Fetcher::send() {
   ++requests_;
+  const FetchCredit::Bytes credit = credit_.available(limits());
   wire::FetchRequest request;
   request.replica_state.replica_id = options_.self;
   request.replica_state.replica_epoch = env_.self_epoch;
   request.min_bytes = 1;
-  request.max_bytes = options_.response_max_bytes;
+  // Up to release 0.4.0, a leader forgets what has no room in a response. A smaller request would make that likelier.
+  const int32_t max_bytes = leader_owes_ ? static_cast<int32_t>(credit.all) : options_.response_max_bytes;
+  request.max_bytes = credit.all > 0 ? max_bytes : kFetchNoRecords;
+  request.backlog_max_bytes = static_cast<int32_t>(credit.backlog);
   const bool full = session_id_ == 0;
   // The first fetch only creates the session, so it does not wait for records.
   request.max_wait_ms = full ? 0 : static_cast<int32_t>(options_.wait_max / 1ms);
@@ -179,12 +203,14 @@ void Fetcher::send() {
   due_.clear();
   forgotten_.clear();
   ++in_flight_;
-  call<wire::FetchResponse>(
-      transport_, options_.leader, Lane::fetch, std::move(request), kReplicaFetchVersion,
-      options_.wait_max + kAnswerSlack,
-      lifetime_.guard([this, generation = generation_, number = requests_](Result<wire::FetchResponse> response) {
-        if (generation_ == generation) answered(number, std::move(response));
-      }));
+  credit_.asked(credit);
+  call<wire::FetchResponse>(transport_, options_.leader, Lane::fetch, std::move(request), kReplicaFetchVersion,
+                            options_.wait_max + kAnswerSlack,
+                            lifetime_.guard([this, generation = generation_, number = requests_,
+                                             credit](Result<wire::FetchResponse> response) {
+                              credit_.answered(credit);
+                              if (generation_ == generation) answered(number, std::move(response));
+                            }));
 }
 
 void Fetcher::answered(uint64_t number, Result<wire::FetchResponse> response) {
@@ -201,6 +227,7 @@ void Fetcher::answered(uint64_t number, Result<wire::FetchResponse> response) {
   backing_ = Duration{0};
   if (session_id_ == 0) {
     stale_session_id_ = 0;
+    leader_owes_ = response->owes_the_rest;
     session_id_ = response->session_id;
     next_epoch_ = 1;
   }
@@ -246,9 +273,14 @@ void Fetcher::take(Followed& f, const Key& key, uint64_t number, const wire::Fet
   Buffer records = said.has_records ? flatten(*data.records) : Buffer();
   if (records.size() >= sizeof(int64_t)) said.first_offset = load_be<int64_t>(records.data());
   if (Throttle* throttle = f.replica->follower_throttle()) throttle->spend(records.size(), runtime_.now());
+  const FetchCredit::Bytes received{records.size(), said.asked_from < said.high_watermark ? records.size() : 0};
   const auto pause = f.replica->leader_said(said, std::move(records));
   if (pause) return rest(key, f, *pause);
   if (!quiet) make_due(key, f);
+  if (f.state != State::writing) return;
+  f.unwritten = received;
+  f.received_at = runtime_.now();
+  credit_.received(received);
 }
 
 void Fetcher::rest(const Key& key, Followed& f, Duration duration) {

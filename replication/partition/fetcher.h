@@ -28,10 +28,10 @@ struct FetcherOptions {
 /// The fetch offset is the acknowledgment: everything below it is durable here. So a partition that received records is
 /// left out until they are durable, while the others continue to be fetched. As soon as a group commit ends, a new
 /// fetch names the partitions that it made durable, which also ends the wait of the pending fetch. An idle session is
-/// one long poll, whatever the number of partitions.
+/// one long poll, whatever the number of partitions. FetchCredit decides how much a fetch asks for.
 class Fetcher {
  public:
-  Fetcher(io::Runtime& runtime, Transport& transport, const ReplicaEnv& env, FetcherOptions options);
+  Fetcher(io::Runtime& runtime, Transport& transport, ReplicaEnv& env, FetcherOptions options);
   ~Fetcher();
   Fetcher(const Fetcher&) = delete;
 
@@ -40,6 +40,8 @@ class Fetcher {
   void remove(Replica& replica);
   /// The replica's log is now durable up to its end.
   void durable(Replica& replica);
+  /// A long response is arriving. The leader has no fetch of this node meanwhile, and would take it for stopped.
+  void show_life();
   bool empty() const { return followed_.empty(); }
   size_t in_flight() const { return in_flight_; }
 
@@ -60,6 +62,8 @@ class Fetcher {
     Offset said_log_start = 0;
     uint64_t asked_in = 0;  // number of the last request that named it: responses to earlier ones are outdated
     MonoTime rest_until;
+    FetchCredit::Bytes unwritten;  // while it is writing
+    MonoTime received_at;
   };
   using Key = std::pair<Uuid, PartitionId>;
   struct KeyHash {
@@ -71,6 +75,7 @@ class Fetcher {
   void schedule();
   void pump();
   bool may_send() const;
+  FetchCredit::Limits limits() const;
   void send();
   bool name(const Key& key, Followed& f, std::map<Uuid, size_t>& topics, wire::FetchRequest& request);
   void answered(uint64_t number, Result<wire::FetchResponse> response);
@@ -83,12 +88,13 @@ class Fetcher {
 
   io::Runtime& runtime_;
   Transport& transport_;
-  const ReplicaEnv& env_;
+  ReplicaEnv& env_;
   const FetcherOptions options_;
   std::unordered_map<Key, Followed, KeyHash> followed_;
   std::deque<Key> due_;
   std::vector<Key> forgotten_;
   std::set<std::pair<MonoTime, Key>> rests_;  // by their ends; some may have ended early
+  FetchCredit credit_;
   size_t writing_ = 0;
   size_t resting_ = 0;
 
@@ -98,6 +104,7 @@ class Fetcher {
   size_t in_flight_ = 0;
   uint64_t requests_ = 0;
   uint64_t generation_ = 0;  // of the session: responses of an earlier one are ignored
+  bool leader_owes_ = true;  // see FetchResponse::owes_the_rest
   bool scheduled_ = false;
   bool grace_over_ = true;  // the next fetch no longer waits for partitions that are being written
   Duration backing_{0};

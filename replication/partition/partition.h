@@ -15,6 +15,10 @@ namespace weir::replication {
 /// The replica id of a fetch that any replica answers, up to its high watermark (Kafka: DEBUGGING_CONSUMER_ID).
 inline constexpr BrokerId kDebuggingReplicaId = -2;
 
+/// As a fetch's max_bytes: not even the first batch is returned. For a consumer that is over its quota, and a follower
+/// that has no room.
+inline constexpr int32_t kFetchNoRecords = INT32_MIN;
+
 /// Waits for a partition to change: a long poll, a pending acks=all produce. Embedded in its owner; stops watching when
 /// destroyed.
 class PartitionWatcher {
@@ -97,9 +101,11 @@ class Partition {
   virtual void produce(Buffer batches, int16_t acks, Duration timeout, log::PartitionLog::Origin origin,
                        std::function<void(Result<ProduceOutcome>)> done) = 0;
 
-  /// Reads up to the limit that `isolation` sets.
+  /// The offset up to which a reader with that isolation may see.
+  virtual Offset readable_end(Isolation isolation) const = 0;
+  /// Reads up to there. For `reader`, see log::ReadRequest.
   virtual void read(Offset from, size_t max_bytes, bool at_least_one, Isolation isolation,
-                    std::function<void(Result<log::ReadResult>)> done) = 0;
+                    std::function<void(Result<log::ReadResult>)> done, std::optional<Lifetime::Watch> reader = {}) = 0;
 
   /// The error that a client gets for a read that failed with `code`. Damage on this disk becomes a retriable error if
   /// another replica is in sync, because the records will be fetched from it.

@@ -511,19 +511,22 @@ ErrorCode Replica::check_leader_epoch(LeaderEpoch epoch, bool must_lead) const {
   return sends_away() ? ErrorCode::kafka_storage_error : ErrorCode::none;
 }
 
+Offset Replica::readable_end(Isolation isolation) const {
+  if (isolation == Isolation::log_end) return log_end_offset();
+  return isolation == Isolation::read_committed ? last_stable_offset() : high_watermark_;
+}
+
 void Replica::read(Offset from, size_t max_bytes, bool at_least_one, Isolation isolation,
-                   std::function<void(Result<log::ReadResult>)> done) {
+                   std::function<void(Result<log::ReadResult>)> done, std::optional<Lifetime::Watch> reader) {
   if (log_ == nullptr) return done(Error(ErrorCode::not_leader_or_follower, "read"));
   if (from < log_->log_start_offset() && isolation != Isolation::log_end) note_missed(from);
   if (from < log_->log_start_offset() || from > log_->log_end_offset())
     return done(Error(ErrorCode::offset_out_of_range, "read", std::to_string(from)));
-  const Offset up_to = isolation == Isolation::log_end          ? log_->log_end_offset()
-                       : isolation == Isolation::read_committed ? last_stable_offset()
-                                                                : high_watermark_;
+  const Offset up_to = readable_end(isolation);
   if (from >= up_to) return done(log::ReadResult{{}, from});
   if (isolation == Isolation::read_committed && transactions_suspect())
     return done(Error(ErrorCode::corrupt_message, "read", "damage has left the state of transactions in doubt"));
-  log_->read({from, up_to, max_bytes, at_least_one, /*sequential=*/true}, std::move(done));
+  log_->read({from, up_to, max_bytes, at_least_one, /*sequential=*/true, std::move(reader)}, std::move(done));
 }
 
 void Replica::add_bytes_out(uint64_t bytes) {

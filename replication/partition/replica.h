@@ -7,6 +7,7 @@
 
 #include "base/io/runtime.h"
 #include "log/change_order.h"
+#include "replication/partition/fetch_credit.h"
 #include "replication/partition/follower.h"
 #include "replication/partition/isr.h"
 #include "replication/partition/leader.h"
@@ -35,6 +36,7 @@ struct ReplicaEnv {
   std::vector<RecordLoss> losses{};  // until they are taken
   log::ChangeOrder<Replica> changes{};
   bool frozen = false;
+  FetchBudget fetch_budget{};
 };
 
 /// This node's replica of one partition: its log, driven by IsrState and ProduceWaits on the leader and by
@@ -112,8 +114,9 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   ErrorCode check_leader_epoch(LeaderEpoch epoch, bool must_lead) const override;
   void produce(Buffer batches, int16_t acks, Duration timeout, log::PartitionLog::Origin origin,
                std::function<void(Result<ProduceOutcome>)> done) override;
+  Offset readable_end(Isolation isolation) const override;
   void read(Offset from, size_t max_bytes, bool at_least_one, Isolation isolation,
-            std::function<void(Result<log::ReadResult>)> done) override;
+            std::function<void(Result<log::ReadResult>)> done, std::optional<Lifetime::Watch> reader = {}) override;
   ErrorCode read_error(ErrorCode code) const override;
   void delete_records(Offset to, Duration timeout, std::function<void(Result<Offset>)> done) override;
   Status follower_fetched(BrokerId follower, BrokerEpoch broker_epoch, Offset from, Offset log_start) override;

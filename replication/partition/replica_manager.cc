@@ -41,6 +41,10 @@ class ShardReplicas final : public ReplicaManager {
       if (r.files_removed() && r.follows()) fetchers_.at(r.leader())->add(r);  // to tell the leader at once
       repairs_.add(r);
     };
+    env_.fetch_budget.bytes = options_.unwritten_bytes_max;
+    transport_.on_arriving(Lane::fetch, lifetime_.guard([this](BrokerId leader) {
+      if (auto it = fetchers_.find(leader); it != fetchers_.end()) it->second->show_life();
+    }));
     runtime_.arm_in(tick_, tick_interval());
   }
 
@@ -146,6 +150,7 @@ class ShardReplicas final : public ReplicaManager {
   FollowerWatch watch_;
   io::Timer watch_timer_;
   RepairDriver repairs_;
+  Lifetime lifetime_;
 };
 
 /// Until the metadata contains this incarnation's registration, it describes an earlier one: leading by it could mean

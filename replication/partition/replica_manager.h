@@ -7,6 +7,7 @@
 #include "base/io/runtime.h"
 #include "log/log_set.h"
 #include "replication/metadata/image.h"
+#include "replication/partition/fetch_credit.h"
 #include "replication/partition/partition.h"
 #include "replication/partition/record_loss.h"
 #include "replication/partition/throttle.h"
@@ -59,6 +60,7 @@ struct ReplicaManagerOptions {
   int32_t replica_fetch_max_bytes = 1 << 20;            // replica.fetch.max.bytes, of one partition in one fetch
   int32_t replica_fetch_response_max_bytes = 10 << 20;  // replica.fetch.response.max.bytes, of all partitions in one
                                                         // fetch
+  size_t unwritten_bytes_max = FetchBudget().bytes;     // of fetched records, for all partitions
   std::function<TopicSettings(const MetadataImage&, const std::string& topic)> settings;
   std::function<ThrottleRates(const MetadataImage&)> throttle_rates;
 };

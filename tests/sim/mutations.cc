@@ -167,6 +167,12 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return broker::faults().letter_not_awaited; }},
       {"copy-resumes-at-end", "after a failover, a mirror continues at the source's end",
        +[]() -> bool& { return broker::faults().copy_resumes_at_end; }},
+      {"owed-below-watermark", "a follower in sync is not owed the records that its response has no room for (--flow)",
+       +[]() -> bool& { return replication::faults().owed_below_watermark; }},
+      {"served-keeps-its-turn", "a partition that has got records stays at the front of its session (--flow)",
+       +[]() -> bool& { return replication::faults().served_keeps_its_turn; }},
+      {"read-before-fit", "a batch is read whole, to find out whether it is wanted and fits (--flow)",
+       +[]() -> bool& { return log::mutations().read_before_fit; }},
   };
   return all;
 }

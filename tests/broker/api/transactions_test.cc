@@ -1,6 +1,7 @@
 #include <set>
 
 #include "base/wire/messages/add_partitions_to_txn.h"
+#include "base/wire/messages/end_txn.h"
 #include "base/wire/messages/find_coordinator.h"
 #include "base/wire/messages/init_producer_id.h"
 #include "tests/broker/node_world.h"
@@ -42,6 +43,33 @@ TEST(AddPartitionsToTxn, ATransactionIsNamedOnce) {
   EXPECT_EQ(w.call<wire::AddPartitionsToTxnResponse>(request, 4).results_by_transaction.size(), 2u);
   request.transactions.push_back({"a"});
   EXPECT_EQ(w.call<wire::AddPartitionsToTxnResponse>(request, 4).error_code, number(ErrorCode::invalid_request));
+}
+
+TEST(EndTxn, ItDoesNotOvertakeTheRequestsBeforeIt) {
+  NodeWorld w({{"transaction.state.log.num.partitions", "3"}}, 3);
+  ASSERT_EQ(w.create("t"), 0);
+  w.call<wire::FindCoordinatorResponse>(wire::FindCoordinatorRequest{"any", 1}, 2);
+  w.world.run_for(1s);
+  std::string id = "a";
+  wire::InitProducerIdResponse producer;
+  while ((producer = init(w, -1, -1, id)).error_code != 0 && id < "c") ++id[0];  // one that this node has
+  ASSERT_EQ(producer.error_code, 0);
+  wire::RecordBatchBuilder::Options options;
+  options.producer_id = producer.producer_id;
+  options.producer_epoch = producer.producer_epoch;
+  options.base_sequence = 0;
+  options.transactional = true;
+  wire::RecordBatchBuilder batch(options);
+  batch.append(w.node().services().runtime.wall_now(), std::nullopt, std::nullopt);
+  std::vector<int16_t> errors;
+  w.send<wire::ProduceResponse>(
+      wire::ProduceRequest{id, -1, 5000, {{"t", {}, {{0, BufferChain{batch.build()}}}}}}, 12, w.lane,
+      [&](const auto& r) { errors.push_back(r->responses.at(0).partition_responses.at(0).error_code); });
+  w.send<wire::EndTxnResponse>(wire::EndTxnRequest{id, producer.producer_id, producer.producer_epoch, true}, 5, w.lane,
+                               [&](const auto& r) { errors.push_back(r->error_code); });
+  w.world.run_for(1s);
+  EXPECT_EQ(errors, (std::vector<int16_t>{0, 0}));
+  EXPECT_EQ(w.node().services().replicas.find({"t", 0})->last_stable_offset(), 2) << "the record and its marker";
 }
 
 TEST(InitProducerId, WhatIsRefused) {

@@ -399,6 +399,20 @@ TEST_F(Fetch, TakesWhatMemoryThereIs) {
   EXPECT_EQ(plenty.bytes.used(), 0u);
 }
 
+TEST_F(Fetch, AReaderThatHasLeftGetsItsFirstRecordsAndCausesNoFurtherWait) {
+  for (PartitionId p = 0; p < 4; ++p) {
+    produce(p);
+    log(p).reads_end_on = &cluster_.runtime(0);
+  }
+  Lifetime connection;
+  connection.end();
+  auto asked = request({{0, 0}, {1, 0}, {2, 0}, {3, 0}}, 60'000);
+  asked.min_bytes = 1 << 20;
+  const auto r = now(asked, 17, {.reader = connection.watch()});
+  EXPECT_EQ(bytes(*find(r, 0)), kFakeBatchBytes);
+  EXPECT_EQ(log(2).reads + log(3).reads, 0);
+}
+
 TEST_F(Fetch, TheDiskIsLeftAloneOnceABatchDoesNotFit) {
   for (PartitionId p = 0; p < 4; ++p) {
     produce(p);

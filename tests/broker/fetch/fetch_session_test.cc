@@ -31,6 +31,17 @@ wire::FetchRequest request(int32_t id, int32_t epoch, std::vector<PartitionId> p
   return r;
 }
 
+/// The partitions that a look visits, none of which has anything to report.
+std::vector<PartitionId> visited_in(FetchSession& session) {
+  std::vector<PartitionId> partitions;
+  session.plan.begin_look({});
+  while (FetchPlan::Entry* entry = session.plan.next(MonoTime{0})) {
+    partitions.push_back(static_cast<SessionPartition*>(entry)->key.partition);
+    session.plan.settle(*entry);
+  }
+  return partitions;
+}
+
 struct Cache {
   SplitMix64 random{1};
   FetchSessions sessions;
@@ -165,9 +176,7 @@ TEST(FetchSession, AForgottenPartitionIsNoLongerDirty) {
   s.apply(request(0, 0, {0, 1}).topics, {});
   const auto change = request(1, 1, {}, {0, 5});
   EXPECT_TRUE(s.apply({}, change.forgotten_topics_data).empty());
-  const auto dirty = s.take_dirty();
-  ASSERT_EQ(dirty.size(), 1u);
-  EXPECT_EQ(dirty[0]->key.partition, 1);
+  EXPECT_EQ(visited_in(s), std::vector<PartitionId>{1});
 }
 
 TEST(FetchSessions, OnlyAFetchWithPartitionsBeginsOneAndNoConsumerEndsAFollowers) {
@@ -202,32 +211,28 @@ TEST(FetchSession, AppliesChangesAndKeepsTheRest) {
   FetchSession s(1, true, false);
   const auto r = request(0, 0, {0, 1, 2});
   EXPECT_EQ(s.apply(r.topics, {}).size(), 3u);
-  EXPECT_EQ(s.take_dirty().size(), 3u);
-  EXPECT_TRUE(s.take_dirty().empty());
+  EXPECT_EQ(visited_in(s).size(), 3u);
+  EXPECT_TRUE(visited_in(s).empty());
   const auto change = request(1, 1, {2, 2, 3}, {0});
   const auto named = s.apply(change.topics, change.forgotten_topics_data);
   ASSERT_EQ(named.size(), 2u);
   EXPECT_EQ(named[0]->key.partition, 2);
   EXPECT_EQ(s.size(), 3u);
-  EXPECT_EQ(s.take_dirty().size(), 2u);
+  EXPECT_EQ(visited_in(s).size(), 2u);
 }
 
-TEST(FetchSession, DirtyOnesComeInTheOrderTheyMovedAndWakeOnce) {
+TEST(FetchSession, DirtyOnesComeInTheOrderTheyFirstMoved) {
   FetchSession s(1, true, false);
   const auto r = request(0, 0, {0, 1, 2});
   const auto named = s.apply(r.topics, {});
-  s.take_dirty();
+  visited_in(s);
   int woken = 0;
   s.on_dirty([&] { ++woken; });
   named[2]->on_partition_moved();
   named[0]->on_partition_moved();
-  s.put_back(*named[1], true);
-  EXPECT_EQ(woken, 2);
-  const auto dirty = s.take_dirty();
-  ASSERT_EQ(dirty.size(), 3u);
-  EXPECT_EQ(dirty[0]->key.partition, 1);
-  EXPECT_EQ(dirty[1]->key.partition, 2);
-  EXPECT_EQ(dirty[2]->key.partition, 0);
+  named[2]->on_partition_moved();
+  EXPECT_EQ(woken, 3);
+  EXPECT_EQ(visited_in(s), (std::vector<PartitionId>{2, 0}));
 }
 
 TEST(FetchSessions, AUserWhoHasAllSlotsGivesUpAShare) {

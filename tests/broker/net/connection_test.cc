@@ -64,6 +64,10 @@ struct Client {
     receive();
     world_.run_for(10ms);
   }
+  void end_output() {
+    net().shutdown_send(socket_);
+    world_.run_for(20ms);
+  }
   bool closed() const { return closed_; }
 
  private:
@@ -107,12 +111,15 @@ struct ConnectionTest : testing::TestWithParam<size_t>, FrameHandler {
   void on_frame(Buffer frame, ReplyTicket ticket) override {
     numbers[&ticket.connection()].push_back(load_be<int32_t>(frame.data()));
     if (alone) ticket.hold_others();
+    if (listens) ticket.connection().hold_others_and_listen();
     if (peers) ticket.connection().count_as_peer();
     if (answer_bytes > 0)
       ticket.reply({Buffer::allocate(answer_bytes)});
     else
       waiting.push_back(std::move(ticket));
   }
+  bool may_overlap(const Connection&, const Buffer&) const override { return overlaps; }
+  void on_input_ended(Connection&) override { ++inputs_ended; }
   void on_refused(Connection&, RefusalCause, const std::string&) override {}
   void on_closed(Connection& connection) override { listener.forget(connection); }
   Client* client() { return clients.emplace_back(std::make_unique<Client>(*world, listener.endpoint())).get(); }
@@ -151,7 +158,8 @@ struct ConnectionTest : testing::TestWithParam<size_t>, FrameHandler {
   std::map<Connection*, std::vector<int32_t>> numbers;
   std::deque<ReplyTicket> waiting;
   size_t answer_bytes = 0;
-  bool alone = false, peers = false;
+  bool alone = false, listens = false, peers = false, overlaps = true;
+  int inputs_ended = 0;
 };
 
 TEST_P(ConnectionTest, AnAnswerToBeTakenFirstHoldsTheOthers) {
@@ -165,6 +173,44 @@ TEST_P(ConnectionTest, AnAnswerToBeTakenFirstHoldsTheOthers) {
   EXPECT_EQ(taken_up(), 2u);
   answer_first(0);
   EXPECT_EQ(taken_up(), 3u) << "an answer without bytes has left at once";
+}
+
+TEST_P(ConnectionTest, ARequestThatMustNotOverlapWaitsForTheResponsesBeforeIt) {
+  overlaps = false;
+  client()->ask(3);
+  for (size_t begun = 1; begun <= 3; ++begun) {
+    EXPECT_EQ(taken_up(), begun);
+    answer_first(10);
+  }
+  EXPECT_EQ(numbers.begin()->second, (std::vector<int32_t>{0, 1, 2}));
+}
+
+TEST_P(ConnectionTest, AClientThatHasClosedItsSendingSideGetsItsResponses) {
+  for (const bool overlapping : {true, false}) {
+    overlaps = overlapping;
+    Client* c = client();
+    c->ask(2);
+    c->end_output();
+    answer_first(10);
+    answer_first(kMiB);
+    EXPECT_EQ(c->take_all(), kMiB + 10);
+    EXPECT_TRUE(c->closed());
+  }
+  EXPECT_EQ(listener.connection_count(), 0u);
+}
+
+TEST_P(ConnectionTest, TheEndOfTheInputIsNoticedWhileAFetchHoldsTheOthers) {
+  listens = true;
+  Client *leaves = client(), *stays = client();
+  leaves->ask(1);
+  stays->ask(1);
+  stays->ask(1);
+  leaves->end_output();
+  EXPECT_EQ(inputs_ended, 1);
+  EXPECT_EQ(taken_up(), 2u);
+  answer_first(10);
+  answer_first(10);
+  EXPECT_EQ(taken_up(), 3u);
 }
 
 TEST_P(ConnectionTest, WhoTakesNothingStopsAndOthersGetOn) {

@@ -97,6 +97,7 @@ struct FetcherTest : testing::Test {
   void answer(size_t i, std::vector<Data> partitions, int32_t session = 7, ErrorCode error = ErrorCode::none) {
     wire::FetchResponse r;
     r.session_id = session;
+    r.owes_the_rest = leader_owes;
     r.error_code = static_cast<int16_t>(error);
     if (!partitions.empty()) {
       r.responses.emplace_back().topic_id = kTopic;
@@ -111,6 +112,7 @@ struct FetcherTest : testing::Test {
   }
   size_t count() const { return leader.asked.size(); }
 
+  bool leader_owes = true;
   const Uuid kTopic = Uuid::from_random(1, 2);
   std::unique_ptr<sim::SimWorld> world = sim::SimWorld::single();
   broker::FakeDisk disk;
@@ -123,6 +125,36 @@ struct FetcherTest : testing::Test {
 };
 
 }  // namespace
+
+TEST_F(FetcherTest, ItAsksForNoRecordsWhileItsBudgetWaitsForTheDisk) {
+  env.fetch_budget.bytes = broker::kFakeBatchBytes;
+  answer(0, {records(0, 0, 1), about(1)});
+  run(2ms);
+  ASSERT_EQ(count(), 2u);
+  EXPECT_EQ(request(1).max_bytes, kFetchNoRecords);
+  run(10ms);
+  ASSERT_EQ(count(), 3u);
+  EXPECT_EQ(request(2).max_bytes, static_cast<int32_t>((broker::kFakeBatchBytes + 1) / 2));
+}
+
+TEST_F(FetcherTest, ItsSignOfLifeLeavesTheSessionAlone) {
+  fetcher.show_life();
+  ASSERT_EQ(count(), 2u);
+  EXPECT_EQ(std::tuple(request(1).replica_state.replica_id, request(1).session_epoch, named(1)),
+            std::tuple(kSelf, -1, std::string()));
+  answer(0, {about(0), about(1)});
+  answer(1, {}, 0);
+  ASSERT_EQ(count(), 3u);
+  EXPECT_EQ(request(2).session_id, 7);
+}
+
+TEST_F(FetcherTest, AnOlderLeaderIsAskedForFullResponses) {
+  env.fetch_budget.bytes = 1000;
+  leader_owes = false;
+  answer(0, {about(0), about(1)});
+  ASSERT_EQ(count(), 2u);
+  EXPECT_EQ(request(1).max_bytes, FetcherOptions().response_max_bytes);
+}
 
 TEST_F(FetcherTest, TheFirstFetchNamesEverythingAndTheNextOnesWhatChanged) {
   ASSERT_EQ(count(), 1u);

@@ -20,7 +20,7 @@ class BulkClient final : public ScriptedClient {
   /// One fetch session.
   struct Reading {
     int32_t min_bytes = 1, max_bytes = 0, partition_max_bytes = 0;
-    Offset end = 0;  // of each partition
+    Offset end = 0;  // the same in each partition
   };
   using ScriptedClient::ScriptedClient;
 
