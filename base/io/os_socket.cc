@@ -142,6 +142,7 @@ int open_stream(const SocketAddress& to, Blocking blocking) {
 void set_connection_options(int fd) {
   const int on = 1;
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  ::setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);  // as in Kafka, with the kernel's intervals
 }
 
 void set_receive_low_water_mark(int fd, size_t bytes) {

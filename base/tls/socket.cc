@@ -1,8 +1,6 @@
 #include "base/tls/socket.h"
 
 #include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <poll.h>
@@ -14,6 +12,7 @@
 #include <climits>
 #include <system_error>
 
+#include "base/io/os_socket.h"
 #include "base/text/ascii.h"
 
 namespace weir::tls {
@@ -69,8 +68,7 @@ int connect_to(const addrinfo& address, int timeout_ms) {
     ::close(fd);
     return -code;
   }
-  int one = 1;
-  ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+  io::set_connection_options(fd);
   return fd;
 }
 

@@ -1,7 +1,12 @@
 """Bad input: the node answers or closes, and goes on serving others; bad settings stop the start with a clear message."""
+import contextlib
 import fcntl
+import functools
+import glob
+import http.client
 import json
 import os
+import pathlib
 import random
 import shutil
 import socket
@@ -334,6 +339,41 @@ class ManyClients(unittest.TestCase):
                 self.assertGreater(size, most / 100, what)
         self.grows(250, before, "small requests")
         self.served()
+
+
+@unittest.skipUnless(PEER == "weir", "looks into our own processes")
+class LeftBehind(unittest.TestCase):
+    """What a client leaves behind is released."""
+
+    def test_every_connection_has_keepalive(self):
+        """Otherwise a connection whose other end has vanished may stay for ever."""
+        keepalive_timer, established = "02", "01"
+
+        def timers_of(pid):
+            """The pending timer of each of its connections, by the socket's inode."""
+            own = set()
+            for fd in os.listdir(f"/proc/{pid}/fd"):
+                with contextlib.suppress(FileNotFoundError):
+                    own.add(os.readlink(f"/proc/{pid}/fd/{fd}"))
+            rows = [line.split() for name in glob.glob("/proc/net/tcp*") for line in pathlib.Path(name).read_text().splitlines()[1:]]
+            return {row[9]: row[5][:2] for row in rows if row[3] == established and f"socket:[{row[9]}]" in own}
+
+        def all_have_it(pid, seen):
+            timers = timers_of(pid)  # another timer takes its place while bytes are in flight
+            seen |= {inode for inode, timer in timers.items() if timer == keepalive_timer}
+            return timers and seen >= timers.keys()
+
+        with Cluster(2) as two, Conn(two.address(1)) as c, contextlib.closing(http.client.HTTPConnection(two.http(1).removeprefix("http://"))) as web:
+            wire.create_topic(c, "t")
+            web.request("GET", "/healthz")
+            web.getresponse().read()
+            command = subprocess.Popen([WEIR, "consume", "t", "-b", two.address(1)], stdout=subprocess.DEVNULL)
+            try:
+                for pid in (*two.pids().values(), command.pid):
+                    wait_for(f"keepalive in process {pid}", 20, functools.partial(all_have_it, pid, set()))
+            finally:
+                command.kill()
+                command.wait()
 
 
 @unittest.skipUnless(PEER == "weir", "these are about our own messages")

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/io/os_socket.h"
 #include "base/service/registry_form.h"
 #include "base/text/ascii.h"
 #include "base/util/check.h"
@@ -31,11 +32,10 @@ constexpr auto kLoginWaitMax = std::chrono::duration_cast<std::chrono::milliseco
 class HttpSession final : public Session, public std::enable_shared_from_this<HttpSession> {
  public:
   HttpSession(ServerCore& core, uint64_t id, WebStream stream) : core_(core), id_(id), stream_(std::move(stream)) {
-    error_code ignored;
     const asio::ip::address peer = peer_of(stream_.socket());
     peer_loopback_ = peer.is_loopback();
     peer_address_ = peer.to_string();
-    stream_.socket().set_option(asio::ip::tcp::no_delay(true), ignored);
+    io::set_connection_options(stream_.socket().native_handle());
   }
 
   void start(bool https) {
