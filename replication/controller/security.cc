@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
+#include <deque>
+#include <map>
 #include <set>
+#include <tuple>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -157,6 +160,57 @@ Result<MetadataRecords> quota_changes(const auth::QuotaTable& quotas, const auth
   return records;
 }
 
+/// Finds the filters that match an ACL without trying each. Filters that leave the same fields open are sorted
+/// together, so that those which match are neighbours. The filters must outlive it.
+class AclFilterIndex {
+ public:
+  void add(const auth::AclFilter& filter, size_t number) {
+    const Shape shape{.type = filter.type != auth::ResourceType::any,
+                      .pattern = filter.pattern > auth::Pattern::match,
+                      .operation = filter.operation != auth::Operation::any,
+                      .effect = filter.effect != auth::Effect::any,
+                      .principal = filter.principal.has_value(),
+                      .host = filter.host.has_value(),
+                      .name = filter.name.has_value(),
+                      .covering = filter.name && filter.pattern == auth::Pattern::match};
+    filters_[shape].emplace(
+        key_of(shape, filter, text_of(filter.principal), text_of(filter.host), text_of(filter.name)),
+        std::pair(&filter, number));
+  }
+
+  std::vector<size_t> numbers_matching(const auth::Acl& acl) const {
+    std::vector<size_t> numbers;
+    for (const auto& [shape, sorted] : filters_) {
+      // The names that a prefix covers follow it, and the wildcard covers what the empty prefix does.
+      const bool covers_all = shape.covering && acl.pattern == auth::Pattern::literal && acl.name == "*";
+      const Key first = key_of(shape, acl, acl.principal, acl.host, covers_all ? std::string_view() : acl.name);
+      for (auto at = sorted.lower_bound(first); at != sorted.end() && at->second.first->matches(acl); ++at)
+        numbers.push_back(at->second.second);
+    }
+    return numbers;
+  }
+
+ private:
+  /// The fields that a filter compares. With `covering`, it also matches the prefixes of its name and the wildcard.
+  struct Shape {
+    bool type, pattern, operation, effect, principal, host, name, covering;
+    auto operator<=>(const Shape&) const = default;
+  };
+  using Text = std::string_view;
+  using Key = std::tuple<auth::ResourceType, auth::Pattern, auth::Operation, auth::Effect, Text, Text, Text>;
+
+  static Text text_of(const std::optional<std::string>& field) { return field ? *field : Text(); }
+  template <class AclOrFilter>
+  static Key key_of(Shape shape, const AclOrFilter& of, Text principal, Text host, Text name) {
+    const auto kept = []<class T>(bool compared, T value) { return compared ? value : T(); };
+    return {kept(shape.type, of.type),     kept(shape.pattern, of.pattern),  kept(shape.operation, of.operation),
+            kept(shape.effect, of.effect), kept(shape.principal, principal), kept(shape.host, host),
+            kept(shape.name, name)};
+  }
+
+  std::map<Shape, std::multimap<Key, std::pair<const auth::AclFilter*, size_t>>> filters_;
+};
+
 }  // namespace
 
 Status check_filter(const auth::AclFilter& filter) {
@@ -199,23 +253,25 @@ ControllerDecision<wire::CreateAclsResponse> decide(const ControllerContext& c, 
 ControllerDecision<wire::DeleteAclsResponse> decide(const ControllerContext& c, const wire::DeleteAclsRequest& r) {
   if (r.filters.size() > kSecurityChangesMax) return too_many_changes<wire::DeleteAclsResponse>(r);
   ControllerDecision<wire::DeleteAclsResponse> out;
-  std::set<Uuid> removed;
-  size_t matches = 0;
+  std::deque<auth::AclFilter> filters;
+  AclFilterIndex index;
   for (const auto& sent : r.filters) {
-    const auth::AclFilter filter = filter_of(sent);
-    auto& result = out.response.filter_results.emplace_back();
-    if (const Status valid = check_filter(filter); !valid) {
-      set_outcome(result, valid);
-      continue;
+    const auth::AclFilter& filter = filters.emplace_back(filter_of(sent));
+    const Status valid = check_filter(filter);
+    set_outcome(out.response.filter_results.emplace_back(), valid);  // kafkajs tells a null message from an empty one
+    if (valid) index.add(filter, filters.size() - 1);
+  }
+  size_t matches = 0;
+  for (const auto& [acl, id] : *c.image.acls) {
+    const std::vector<size_t> numbers = index.numbers_matching(acl);
+    matches += numbers.size();
+    if (matches > kSecurityChangesMax) return too_many_changes<wire::DeleteAclsResponse>(r);
+    for (const size_t number : numbers) {
+      auto& matching = out.response.filter_results[number].matching_acls.emplace_back();
+      set_acl(matching, acl);
+      matching.error_message.reset();
     }
-    result.error_message.reset();  // as in Kafka; kafkajs tells null from empty
-    for (const auto& [acl, id] : *c.image.acls) {
-      if (!filter.matches(acl)) continue;
-      if (++matches > kSecurityChangesMax) return too_many_changes<wire::DeleteAclsResponse>(r);
-      set_acl(result.matching_acls.emplace_back(), acl);
-      result.matching_acls.back().error_message.reset();
-      if (removed.insert(id).second) out.records.emplace_back(wire::RemoveAccessControlEntryRecord{id});
-    }
+    if (!numbers.empty()) out.records.emplace_back(wire::RemoveAccessControlEntryRecord{id});
   }
   return out;
 }
