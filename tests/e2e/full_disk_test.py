@@ -212,24 +212,40 @@ def others_test():
         running.verify()
 
 
+@contextlib.contextmanager
+def frozen(disk):
+    fd = os.open(disk.mount_point, os.O_RDONLY)
+    fcntl.ioctl(fd, FREEZE)
+    try:
+        yield
+    finally:
+        fcntl.ioctl(fd, THAW)
+        os.close(fd)
+
+
 def frozen_test():
     """The disk of one node of three stops answering: the others lead, its clients are sent away, and it returns by itself."""
     with one_on(disk_or_skip(256)) as (disk, cluster):
         load.create_topic(cluster, TOPIC, 3)
         with load.Load(cluster, TOPIC, 3) as running:
-            fd = os.open(disk.mount_point, os.O_RDONLY)
-            fcntl.ioctl(fd, FREEZE)
-            try:
+            with frozen(disk):
                 t = time.monotonic()
                 after = running.next_ack(t, range(3), 25)  # librdkafka by itself would wait 60 s for an answer
                 say(f"next ack {max(after.values()):.2f} s after the disk froze")
-            finally:
-                fcntl.ioctl(fd, THAW)
-                os.close(fd)
             load.full_isr(cluster, TOPIC, 3)
             running.finish()
         running.verify()
 
 
+def frozen_alone_test():
+    """The disk of a single node stops answering: its clients have nowhere else to go, so they stay connected."""
+    with disk_or_skip(256) as disk, Node(disk) as node, node.connect() as c:
+        with frozen(disk):
+            c.send(wire.PRODUCE, 8, wire.produce_body(TOPIC, 0, BATCHES[0]))
+            wait_for("the node's report", 60, lambda: "the disk does not answer" in node.cluster.log_of(1))
+        c.recv()
+        assert "No other node can take over" in node.cluster.log_of(1)
+
+
 if __name__ == "__main__":
-    main([floor_test, full_test, others_test, frozen_test])
+    main([floor_test, full_test, others_test, frozen_test, frozen_alone_test])

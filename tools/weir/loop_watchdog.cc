@@ -117,12 +117,14 @@ void LoopWatchdog::look_at_disk(const Shared& loop) {
   if (verdict == LoopPulse::Verdict::back) WEIR_WARN("the event loop turns again after {} ms", silent / 1ms);
   if (verdict != LoopPulse::Verdict::stopped && verdict != LoopPulse::Verdict::still_stopped) return;
   if (state_of_thread(loop.thread_id).letter != 'D') return;
-  const int ended = end_connections(options_.ports);
-  if (ended > 0 || verdict == LoopPulse::Verdict::stopped)
-    WEIR_ERROR(
-        "the disk does not answer: a file call has held up this node for {} ms. Others lead its partitions meanwhile; "
-        "{} connections are closed, so that their clients look for the new leaders",
-        silent / 1ms, ended);
+  const bool replaceable = replaceable_;
+  const int ended = replaceable ? end_connections(options_.ports) : 0;
+  if (ended == 0 && verdict != LoopPulse::Verdict::stopped) return;
+  WEIR_ERROR("the disk does not answer: a file call has held up this node for {} ms. {}", silent / 1ms,
+             replaceable ? fmt::format("Others lead its partitions meanwhile; {} connections are closed, so that their "
+                                       "clients look for the new leaders",
+                                       ended)
+                         : "No other node can take over, so its clients wait; check the disk");
 }
 
 }  // namespace weir::main

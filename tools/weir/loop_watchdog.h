@@ -15,7 +15,8 @@ namespace weir::main {
 ///
 /// A file call on a frozen disk blocks the node's loop. The other nodes notice and take over, but connected clients
 /// would wait until their requests time out. So the watchdog closes their connections, and they look for the new
-/// leaders. If any loop stays stuck, for whatever reason, the watchdog reports that, so that the node can be restarted.
+/// leaders. They stay connected if no other node can take over. If any loop stays stuck, for whatever reason, the
+/// watchdog reports that, so that the node can be restarted.
 class LoopWatchdog {
  public:
   struct Options {
@@ -26,6 +27,9 @@ class LoopWatchdog {
   };
   explicit LoopWatchdog(Options options);
   ~LoopWatchdog();
+
+  /// Whether other nodes can take over from this one. Any thread may call it.
+  void set_replaceable(bool replaceable) { replaceable_ = replaceable; }
 
  private:
   struct Shared {  // shared with the tasks posted to the loop, which may outlive the watchdog
@@ -44,6 +48,7 @@ class LoopWatchdog {
   const Options options_;
   const Duration interval_;
   LoopPulse pulse_;
+  std::atomic<bool> replaceable_{false};
   std::binary_semaphore stop_{0};
   std::thread thread_;
 };

@@ -446,6 +446,13 @@ ServiceManager::Standing standing_of(broker::Node& node) {
           .is_only_voter = voters.size() == 1 && voters.contains(node.services().config.node_id)};
 }
 
+/// Only a controller moves leadership, so the other voters must be a majority. A mere broker needs another broker.
+bool is_replaceable(broker::Node& node) {
+  const replication::QuorumNode& quorum = node.services().quorum;
+  const replication::VoterSet voters = quorum.voters();
+  return voters.contains(node.services().config.node_id) ? voters.size() > 2 : quorum.image()->brokers.size() > 1;
+}
+
 LoopWatchdog::Options watchdog_options(const ServeOptions& options, const OpenedNode& opened, web::WebServer& server,
                                        ServiceManager& manager) {
   LoopWatchdog::Options out{.loops = {opened.runtime.get()},
@@ -490,16 +497,18 @@ Status run_node(const ServeOptions& options, const OpenedNode& opened, broker::N
     reloader.reload([done](const service::Reply& reply) { done(reply.status == 200); });
   });
   TRY(node.start(ready));
+  std::optional<LoopWatchdog> watchdog;
   io::Timer next_look([&] {
     if (stopping) return;
-    manager.look(standing_of(node));
+    if (manager.is_present()) manager.look(standing_of(node));
+    watchdog->set_replaceable(is_replaceable(node));
     rt.arm_in(next_look, std::chrono::seconds(1));
   });
-  if (manager.is_present()) rt.arm_in(next_look, {});
+  rt.arm_in(next_look, {});
   if (!opened.admission_file.empty()) {  // the admission is valid for one start
     if (Status s = rt.disk().remove(opened.admission_file); !s) WEIR_WARN("{}", s.error().message());
   }
-  std::optional<LoopWatchdog> watchdog(std::in_place, watchdog_options(options, opened, server, manager));
+  watchdog.emplace(watchdog_options(options, opened, server, manager));
   const auto network_threads = io::run_on_threads(opened.network);
   rt.run();
   watchdog.reset();
