@@ -14,6 +14,22 @@ namespace weir::io {
 namespace {
 constexpr size_t kMaxIov = 1024;
 constexpr size_t kReadElsewhere = 128 << 10;  // bytes of reads that a thread of the kernel does
+
+/// A sandbox may allow io_uring_setup and refuse the other two calls. This tries them, and leaves the ring disabled.
+Status check_ring_calls(int ring_fd) {
+  const auto refused = [](const std::string& call, int result) {
+    return Error(ErrorCode::permission_denied, "io_uring",
+                 call + " refused: " + std::strerror(-result) + " (container seccomp?)");
+  };
+  const auto fd = static_cast<unsigned>(ring_fd);
+  io_uring_probe probe{};
+  if (const int result = io_uring_register(fd, IORING_REGISTER_PROBE, &probe, 0); result < 0)
+    return refused("io_uring_register", result);
+  // EBADFD is the kernel's own response for a disabled ring.
+  if (const int result = io_uring_enter(fd, 0, 0, 0, nullptr); result < 0 && result != -EBADFD)
+    return refused("io_uring_enter", result);
+  return {};
+}
 }  // namespace
 
 bool UringOp::advance(size_t n) {
@@ -37,7 +53,10 @@ Result<std::unique_ptr<Ring>> Ring::create() {
                  IORING_SETUP_TASKRUN_FLAG | IORING_SETUP_SUBMIT_ALL | IORING_SETUP_CQSIZE;
   params.cq_entries = kCompletions;
   const int error = -io_uring_queue_init_params(kEntries, &ring->ring_, &params);
-  if (error == 0) return ring;
+  if (error == 0) {
+    TRY(check_ring_calls(ring->fd()));
+    return ring;
+  }
   ring->ring_.ring_fd = -1;
   switch (error) {
     case EPERM:

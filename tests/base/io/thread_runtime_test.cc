@@ -1,13 +1,18 @@
 #include "base/io/thread_runtime.h"
 
 #include <arpa/inet.h>
+#include <linux/filter.h>
 #include <linux/io_uring.h>
+#include <linux/seccomp.h>
 #include <netinet/in.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
+#include <cstddef>
 #include <thread>
 
 #include "base/io/backends/make_runtime.h"
@@ -195,6 +200,29 @@ TEST(MakeRuntime, SaysWhatItChoseAndWhy) {
   ASSERT_TRUE(best.ok());
   EXPECT_EQ(why.substr(0, (*best)->backend().size()), (*best)->backend());
   EXPECT_EQ(make_runtime(runtime_choice(**best), why).value()->backend(), (*best)->backend());
+}
+
+/// Makes a system call fail for the rest of this thread's life. Other threads are not affected.
+bool refuse_system_call(uint32_t number, uint32_t error) {
+  std::array<sock_filter, 4> code{{BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+                                   BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 1),
+                                   BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | error),
+                                   BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)}};
+  const sock_fprog program{code.size(), code.data()};
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+}
+
+TEST(MakeRuntime, FallsBackIfASandboxRefusesAnyCallOfIoUring) {
+  for (const uint32_t call : {SYS_io_uring_setup, SYS_io_uring_register, SYS_io_uring_enter}) {
+    for (const uint32_t error : {EPERM, ENOSYS, EINVAL}) {
+      std::thread([&] {
+        if (!refuse_system_call(call, error)) GTEST_SKIP() << "this kernel has no seccomp filters";
+        std::string why;
+        EXPECT_EQ(make_runtime(IoChoice::auto_, why).value()->backend(), "posix") << call << " " << error;
+        EXPECT_FALSE(make_runtime(IoChoice::io_uring, why).ok());
+      }).join();
+    }
+  }
 }
 
 }  // namespace
