@@ -44,7 +44,7 @@ using std::chrono::milliseconds;
 
 constexpr Duration kTick{1'000'000'000};
 constexpr Duration kShutdownMax{5'000'000'000};
-constexpr size_t kGiveBackFrom = 256 << 20;
+constexpr size_t kGiveBackFrom = 8 << 20;
 constexpr int kTicksAtRest = 10;
 constexpr Offset kManyMetadataRecords = 5000;  // in one tick
 
@@ -189,19 +189,25 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     });
   }
 
-  /// Freed memory is kept for reuse, but it goes back to the system after many slow clients held a lot of it, or after
-  /// many partitions changed at once.
+  /// Freed memory is kept for reuse, but it goes back to the system once a burst of requests or responses is over, or
+  /// after many partitions changed at once.
   void give_back_memory() {
-    SharedBytes &answers = memory_.answers.bytes, &requests = memory_.requests.bytes;
-    const size_t peak = std::max(answers.peak(), requests.peak());
-    ticks_at_rest_ = answers.used() + requests.used() < peak / 8 ? ticks_at_rest_ + 1 : 0;
+    const auto pools = {&memory_.requests.bytes, &memory_.answers.bytes, &memory_.peer_answers.bytes};
+    size_t peak = 0, used = 0;
+    for (const SharedBytes* pool : pools) {
+      peak += pool->peak();
+      used += pool->used();
+    }
+    ticks_at_rest_ = used < peak / 8 ? ticks_at_rest_ + 1 : 0;
     const Offset metadata = quorum_->image()->offset;
     if (metadata - std::exchange(metadata_at_tick_, metadata) >= kManyMetadataRecords) ticks_to_settle_ = kTicksAtRest;
     const bool settled = ticks_to_settle_ > 0 && --ticks_to_settle_ == 0;
     if (!settled && (peak < kGiveBackFrom || ticks_at_rest_ < kTicksAtRest)) return;
-    answers.forget_peak();
-    requests.forget_peak();
-    if (options_.give_back_memory) options_.give_back_memory();
+    for (SharedBytes* pool : pools) pool->forget_peak();
+    if (!options_.give_back_memory) return;
+    options_.give_back_memory();
+    // Each thread has a cache and an arena of its own.
+    for (io::Runtime* thread : options_.network_runtimes) thread->post(options_.give_back_memory);
   }
 
   void become_ready() {

@@ -5,7 +5,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <atomic>
+#include <cstdlib>
 #include <fstream>
+#include <mutex>
 #include <span>
 #include <string>
 
@@ -13,8 +16,28 @@
 
 namespace weir {
 
+#ifdef __GLIBC__
+namespace {
+
+std::atomic<bool> keeps_freed_memory{false};
+
+/// malloc_trim() skips the top of each arena but the main one. Only the release of a large block shrinks that, and only
+/// if it exceeds the trim threshold.
+void trim_arena_of_this_thread() {
+  static std::mutex threshold;
+  const std::lock_guard lock(threshold);
+  ::mallopt(M_TRIM_THRESHOLD, 0);
+  void* volatile block = std::malloc(128 << 10);
+  std::free(block);
+  keep_freed_memory();
+}
+
+}  // namespace
+#endif
+
 void keep_freed_memory() {
 #ifdef __GLIBC__
+  keeps_freed_memory = true;
   ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
   ::mallopt(M_TRIM_THRESHOLD, 64 << 20);
 #endif
@@ -24,6 +47,7 @@ void give_back_memory() {
   BlockCache::clear();
 #ifdef __GLIBC__
   ::malloc_trim(0);
+  if (keeps_freed_memory) trim_arena_of_this_thread();
 #endif
 }
 

@@ -375,6 +375,20 @@ class LeftBehind(unittest.TestCase):
                 command.kill()
                 command.wait()
 
+    def test_the_memory_of_a_few_large_requests_is_given_back(self):
+        with Cluster(1, settings={"num.network.threads": 4}) as one:
+            pid = one.pids()[1]
+            before = memory_mib(pid, "RssAnon")
+            connections = [Conn(one.address(1)) for _ in range(8)]
+            frame = connections[0].frame(wire.PRODUCE, 8, wire.produce_body("missing", 0, bytes(10_000_000)), 1)
+            for part in (frame[:-1], frame[-1:]):
+                for c in connections:
+                    c.s.sendall(part)
+            for c in connections:
+                with c:
+                    c.recv()
+            wait_for("memory given back", 60, lambda: memory_mib(pid, "RssAnon") < before + 15, every=0.5)
+
 
 @unittest.skipUnless(PEER == "weir", "these are about our own messages")
 class AtStart(unittest.TestCase):

@@ -17,6 +17,7 @@ MUTEX_EXCEPTIONS = {
     "base/tls/context.cc": "handshakes on several threads use the certificates while another thread replaces them",
     "base/tls/engine.h": "a connection is closed while the pool works on its buffers",
     "base/util/huge_pages.cc": "buffers are released on other threads than the one that allocated them",
+    "base/util/process_memory.cc": "several threads lower and restore one setting of malloc",
     "processor/outside_wait.h": "the event loop reads what the thread of a job waits for",
     "processor/host/run/registries.cc": "the workers of a job share what the registry has told them",
     "base/service/fault_scope.cc": "the watchdog reads what each thread works on",
