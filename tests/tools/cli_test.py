@@ -631,6 +631,30 @@ def test_info_without_a_majority():
         has(weir.run("info"), "1 node up", "lost the controller", "not respond")
 
 
+def test_json_on_a_terminal():
+    """--json escapes what a terminal would obey, whether the command builds the JSON or a node does. The value is unchanged."""
+    name = "é\x9b2J\u202e\u2066\u061c" * 40
+    with Node() as weir:
+        weir.run("topic", "create", "t", "-p", 1)
+        for n in range(30):  # more output than a buffer holds
+            weir.run("group", "seek", f"{n}{name}", "--topic", "t", "--to-earliest", "--yes")
+        producer = Producer({"bootstrap.servers": weir.bootstrap, "client.id": name[:14]})
+        producer.produce("t", b'{"n":1}')
+        producer.flush(30)
+        wait_for("the client in the list", 30, lambda: "2J" in weir.run("client", "ls", "--json"))
+        for args in (("group", "ls", "-o", "json"), ("client", "ls", "--json")):
+            with Terminal([WEIR, *args, "-b", weir.bootstrap]) as terminal:
+                terminal.type("", "\n")
+                check(terminal.exit_code(), 0)
+            assert not set(terminal.shown) & set("\x9b\u202e\u2066\u061c"), ascii(terminal.shown)
+            json.loads(terminal.shown)
+            has(terminal.shown, "é\\u009b2J\\u202e\\u2066\\u061c")
+        with Terminal([WEIR, "sql", "--json", "-b", weir.bootstrap]) as terminal:
+            terminal.type("", "weir> ")
+            terminal.type("SHOW TABLES;\n", '"t"')
+            terminal.type("\x1b[A", "SHOW TABLES;")  # the line editor still works
+
+
 def test_bench():
     """bench: writes, reads and measures what it says."""
     with Node() as weir:
@@ -643,5 +667,5 @@ def test_bench():
 
 
 if __name__ == "__main__":
-    main([test_sql_errors, test_sql_file_as_saved, test_savepoint_check, test_files_as_saved, test_records, test_produce_keeps_the_order_of_lines, test_wrong_ports, test_topics_and_settings, test_groups, test_select, test_monitor, test_jobs, test_jobs_topic_shrinks_under_a_command, test_dump, test_bench, test_cluster_keeps_its_files, test_cluster_refuses_what_no_node_takes,
+    main([test_sql_errors, test_sql_file_as_saved, test_savepoint_check, test_files_as_saved, test_records, test_produce_keeps_the_order_of_lines, test_wrong_ports, test_topics_and_settings, test_groups, test_select, test_monitor, test_jobs, test_jobs_topic_shrinks_under_a_command, test_dump, test_json_on_a_terminal, test_bench, test_cluster_keeps_its_files, test_cluster_refuses_what_no_node_takes,
           test_mistyped_commands, test_first_guesses, test_last_records, test_leader_dies, test_leader_freezes, test_info_without_a_majority])

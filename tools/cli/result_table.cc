@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text/printable.h"
+#include "base/text/printable_json.h"
 #include "processor/expr/flat_json.h"
 #include "tools/cli/table.h"
 
@@ -32,20 +33,6 @@ std::string on_one_line(std::string text) {
 }
 
 }  // namespace
-
-std::string json_without_controls(std::string_view json) {
-  std::string out;
-  out.reserve(json.size());
-  for (size_t i = 0; i < json.size(); ++i) {
-    const bool c1 = json[i] == '\xc2' && i + 1 < json.size() && static_cast<unsigned char>(json[i + 1]) < 0xa0;
-    if (c1) ++i;
-    if (c1 || json[i] == '\x7f')
-      out += fmt::format("\\u{:04x}", static_cast<unsigned char>(json[i]));
-    else
-      out += json[i];
-  }
-  return out;
-}
 
 ResultTable::Cells ResultTable::cells_of(const std::string& json) const {
   Cells out(output_.table.columns.size(), "NULL");
@@ -110,9 +97,9 @@ std::string ResultTable::add(const std::vector<processor::OutputRow>& rows) {
   std::string out = first && !widths_.empty() ? head() : "";
   for (const auto& [r, cells] : printed) {
     if (r->deletes)  // without the number of an equal row
-      out += "{\"deleted\":" + json_without_controls(r->key->substr(0, r->key->rfind('}') + 1)) + "}\n";
+      out += "{\"deleted\":" + printable_json(r->key->substr(0, r->key->rfind('}') + 1)) + "}\n";
     else
-      out += options_.json ? json_without_controls(r->value) + "\n" : line(cells);
+      out += options_.json ? printable_json(r->value) + "\n" : line(cells);
   }
   return out;
 }

@@ -8,9 +8,6 @@
 
 namespace weir::cli {
 
-/// The same JSON with escapes for the control characters that it may hold and a terminal would obey: DEL and C1.
-std::string json_without_controls(std::string_view json);
-
 /// Prints the rows of a SELECT as they come: in columns, or one JSON document for each row.
 ///
 /// A query whose rows replace each other (GROUP BY without a window) is drawn anew on a terminal; elsewhere every

@@ -143,6 +143,7 @@ Status run_sql_shell(const ClusterOptions& cluster, const RunScript& run) {
   Shell shell(cluster, run);
   completions = [&shell] { return shell.words(); };
   rl_readline_name = const_cast<char*>("weir");
+  rl_outstream = ::fdopen(STDOUT_FILENO, "w");  // with --json, `stdout` is a filter that has no descriptor
   rl_initialize();
   rl_completion_entry_function = next_completion;
   const std::string history = history_file();

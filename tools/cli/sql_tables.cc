@@ -5,6 +5,7 @@
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
+#include "base/text/printable_json.h"
 #include "processor/host/jobs/job_definition.h"
 #include "processor/sql/script_limits.h"
 #include "tools/admin/client/route_call.h"
@@ -50,7 +51,7 @@ Status print_inquiry(const ClusterOptions& cluster, const processor::Inquiry& in
   const auto listing = (tables ? *tables : ClusterTables()).answer(inquiry, own);
   if (!listing) return usage(listing.error().detail);
   if (cluster.json) {
-    for (size_t r = 0; r < listing->rows.size(); ++r) fmt::print("{}\n", json_without_controls(listing->row_json(r)));
+    for (size_t r = 0; r < listing->rows.size(); ++r) fmt::print("{}\n", printable_json(listing->row_json(r)));
   } else if (inquiry.kind == Kind::declaration) {
     fmt::print("{}\n", printable(listing->rows[0][0], "\n\t"));
   } else {

@@ -1,3 +1,5 @@
+#include <unistd.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
@@ -8,6 +10,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/printable.h"
+#include "base/text/printable_json.h"
 #include "tools/command/command.h"
 #include "tools/command/help.h"
 #include "tools/command/respell.h"
@@ -99,6 +102,24 @@ std::string fill_variables(Command& program, const CommandLine& line) {
   return "";
 }
 
+bool asks_for_json(const Command* command) {
+  const Option* json = command->find_option("--json");
+  return json != nullptr && json->given();
+}
+
+/// From now on, whatever is printed to `stdout` passes printable_json(), whether it was built here or came from a node.
+void escape_json_on_stdout() {
+  const auto write = [](void* terminal, const char* data, size_t size) -> ssize_t {
+    const std::string text = printable_json({data, size});
+    auto* to = static_cast<std::FILE*>(terminal);
+    return std::fwrite(text.data(), 1, text.size(), to) == text.size() && std::fflush(to) == 0 ? size : 0;
+  };
+  std::FILE* escaping = ::fopencookie(stdout, "w", {.write = write});
+  if (escaping == nullptr) throw std::bad_alloc();
+  std::setbuf(escaping, nullptr);  // the end of a buffer could split a character
+  stdout = escaping;
+}
+
 int run_line(Command& program, const CommandLine& line, const std::string& version) {
   const auto tell = [&](const std::string& text) { fmt::print(stderr, "{}: {}\n", program.name(), printable(text)); };
   const Command& command = *line.path.back();
@@ -122,6 +143,7 @@ int run_line(Command& program, const CommandLine& line, const std::string& versi
     return 2;
   }
   for (const std::string& warning : line.warnings) tell(warning);
+  if (::isatty(STDOUT_FILENO) && std::ranges::any_of(line.path, asks_for_json)) escape_json_on_stdout();
   return command.action()();
 }
 

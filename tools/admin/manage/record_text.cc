@@ -12,6 +12,7 @@
 #include "base/text/json_text.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
+#include "base/text/printable_json.h"
 #include "base/text/utf8.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"
@@ -83,25 +84,6 @@ bool keep_small_headers(std::vector<wire::RecordHeaderView>& headers, size_t roo
     return false;
   };
   return std::erase_if(headers, too_large) > 0;
-}
-
-/// JSON need not escape the C1 and bidi controls, but may. They have two or three bytes, and begin with one of these.
-std::string with_controls_escaped(std::string json) {
-  const auto may_be_control = [](char c) { return c == '\xC2' || c == '\xD8' || c == '\xE2'; };
-  if (std::ranges::none_of(json, may_be_control)) return json;
-  std::string out;
-  for (std::string_view rest = json; !rest.empty();) {
-    const std::string_view one = rest.substr(0, std::max<size_t>(utf8_length(rest), 1));
-    rest.remove_prefix(one.size());
-    if (may_be_control(one[0]) && printable(one) != one) {
-      unsigned code = static_cast<unsigned char>(one[0]) & 0x1FU;
-      for (const char c : one.substr(1)) code = code << 6 | (static_cast<unsigned char>(c) & 0x3FU);
-      out += fmt::format("\\u{:04x}", code);
-    } else {
-      out += one;
-    }
-  }
-  return out;
 }
 
 /// A quoted cell. Text that a spreadsheet would take for a formula gets an apostrophe, which marks it as text.
@@ -232,7 +214,7 @@ std::string record_json(std::optional<std::string_view> topic, PartitionId parti
     w.key("cut").begin_object().field("value_bytes", uint64_t{whole.value ? whole.value->size() : 0});
     w.field("headers", whole.header_count).end_object();
   }
-  return with_controls_escaped(w.end_object().take());
+  return printable_json(w.end_object().take());
 }
 
 std::string record_csv(PartitionId partition, const wire::RecordView& record) {
@@ -245,7 +227,7 @@ std::string record_csv(PartitionId partition, const wire::RecordView& record) {
   if (record.header_count > 0) {
     JsonWriter w;
     write_headers(w, record.headers(), false);
-    append_text_cell(out, with_controls_escaped(w.take()));
+    append_text_cell(out, printable_json(w.take()));
   }
   return out + "\r\n";
 }
