@@ -158,6 +158,22 @@ def test_commands_need_no_more_than_kafkas_tools():
     has(weir("node", "drain", 3, "--yes", *new_user("mover", "--cluster", "-o", "alter,alter-configs"), code=1), "Describe on every topic")
 
 
+def test_the_users_of_a_topic_include_no_hidden_group():
+    """Describe on the cluster lists all groups, as in Kafka. It does not make them part of a topic's description."""
+    auditor = new_user("auditor", "--cluster", "-o", "describe")
+    weir("acl", "allow", "auditor", "--topic", "ledger", "--group", "visible", "-o", "all")
+    weir("topic", "create", "ledger")
+    for group in ("visible", "concealed"):
+        weir("group", "seek", group, "--topic", "ledger", "--to-earliest", "--yes")
+    has(weir("group", "ls", *auditor), "visible", "concealed")
+    texts = [http("auditor", "GET", "/v1/topics/ledger/usage")[1]]
+    for args in (("describe",), ("delete", "--dry-run"), ("truncate", "--dry-run")):
+        texts.append(subprocess.check_output([WEIR, "topic", *args, "ledger", *auditor, "--dir", DIR], cwd=HOME.name, stderr=subprocess.STDOUT, text=True, timeout=180))
+    for text in texts:
+        assert "concealed" not in text and "need Describe on the group" in text, text
+    has(texts[0], "visible")
+
+
 def test_acls_are_listed_and_removed():
     assert len(json.loads(weir("acl", "allow", "bea", "--topic", "a,b", "--consumer", "--host", "127.0.0.1", "--json"))["added"]) == 4
     has(weir("acl", "deny", "bea", "--topic", "a", "--prefix", "-o", "read"), "1 ACL is added")

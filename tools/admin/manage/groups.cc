@@ -209,7 +209,6 @@ void read_groups(Survey& survey, const std::vector<Group>& listed, std::vector<G
     Group group = bare;
     const Status read = batch ? GroupReader(*batch, group).read() : Status(coordinator.error());
     if (read.code() == ErrorCode::group_id_not_found) continue;  // it was deleted meanwhile
-    if (!read) survey.note_gap(fmt::format("the offsets of group {} are unknown", bare.name));
     out.push_back(read ? std::move(group) : Group(bare));
   }
 }
@@ -350,6 +349,12 @@ Result<std::vector<Group>> list_groups(Survey& survey, const std::set<std::strin
       if (batch.size() == kGroupsPerRequest) read_groups(survey, std::exchange(batch, {}), groups);
     }
     for (const auto& [type, batch] : by_type) read_groups(survey, batch, groups);
+  }
+  // With Describe on the cluster, ListGroups also names the groups that the user may not describe.
+  if (const auto unknown = std::ranges::count(groups, false, &Group::described); unknown > 0) {
+    survey.note_gap(
+        fmt::format("the offsets of {} are unknown: they need Describe on the group, and a coordinator that responds",
+                    count_text(unknown, "group")));
   }
   if (!topics.empty()) {
     for (Group& group : groups)
