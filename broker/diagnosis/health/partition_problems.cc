@@ -10,6 +10,7 @@
 #include "base/util/own_topics.h"
 #include "base/views/partition_judge.h"
 #include "broker/diagnosis/health/problem_list.h"
+#include "broker/diagnosis/health/stall_watch.h"
 
 namespace weir::broker::health {
 namespace {
@@ -121,6 +122,84 @@ Lacking lacking_in(const Facts& f, const PartitionList& all, PartitionState stat
   return out;
 }
 
+using NodePairs = std::set<std::pair<BrokerId, BrokerId>>;
+
+/// The leaders that report this kind of stall, each with the node that is stalled. Pairs that another problem explains
+/// are left out.
+NodePairs stalled_pairs(const Facts& f, std::string_view kind) {
+  std::set<std::string_view> reported;
+  for (const service::Finding& found : f.findings.found)
+    if (found.kind == kind) reported.insert(found.subject);
+  NodePairs out;
+  if (reported.empty()) return out;
+  const auto works = [](const service::NodeView& node) { return service::responds(node) && !node.storage_problem; };
+  for (const service::NodeView& leader : f.cluster.nodes)
+    for (const service::NodeView& node : f.cluster.nodes)
+      if (reported.contains(stall_subject(leader.id, node.id)) && works(leader) && works(node) &&
+          std::ranges::count(node.unreachable, leader.id) == 0)
+        out.emplace(leader.id, node.id);
+  return out;
+}
+
+/// The partitions that the stalls of one node concern, and the nodes at their other end.
+struct Stalled {
+  PartitionList partitions;
+  std::set<BrokerId> others;
+
+  void add(const PartitionView& p, BrokerId other) {
+    if (partitions.empty() || partitions.back() != &p) partitions.push_back(&p);
+    others.insert(other);
+  }
+  ProblemView& report(std::string_view kind, BrokerId node, const char* name, std::string value, ProblemList& out) {
+    put_internal_last(partitions);
+    return out.add(kind, std::to_string(node), {"/replication", command_on("topic describe", partitions[0]->topic)},
+                   {{{"node", node},
+                     {"n", std::ssize(partitions)},
+                     {"names", partition_names(partitions)},
+                     {name, std::move(value)}}});
+  }
+};
+
+/// In a busy partition some records always wait, but not for long.
+bool is_held_back_by(const PartitionView& p, const service::ReplicaView& r) {
+  constexpr int64_t kLongMs = StallWatch::kAcknowledgementSeconds * 1000 / 2;
+  if (!r.in_sync || p.high_watermark >= p.log_end) return false;
+  return r.broker == p.leader ||
+         (r.lag_ms.value_or(kLongMs) >= kLongMs && (!p.high_watermark || r.log_end <= p.high_watermark));
+}
+
+void add_stalled_acknowledgements(const Facts& f, const service::PartitionJudge& judge, ProblemList& out) {
+  const NodePairs pairs = stalled_pairs(f, "partitions_stalled");
+  std::map<BrokerId, Stalled> by_leader;
+  for (const PartitionView& p : f.cluster.partitions)
+    for (const service::ReplicaView& r : p.replica_states)
+      if (p.leader && pairs.contains({*p.leader, r.broker}) && is_held_back_by(p, r) && takes_writes(f, judge, p))
+        by_leader[*p.leader].add(p, r.broker);
+  for (auto& [leader, stalled] : by_leader) {
+    std::string what = stalled.others.erase(leader) > 0 ? "its own disk" : "";
+    if (!stalled.others.empty()) what += (what.empty() ? "" : " and ") + nodes_text(stalled.others);
+    stalled.report("partitions_stalled", leader, "what", std::move(what), out);
+  }
+}
+
+void add_stalled_copies(const Facts& f, ProblemList& out) {
+  const NodePairs pairs = stalled_pairs(f, "replicas_stalled");
+  std::map<BrokerId, Stalled> by_follower;
+  for (const PartitionView& p : f.cluster.partitions)
+    for (const service::ReplicaView& r : p.replica_states)
+      if (p.leader && pairs.contains({*p.leader, r.broker}) && !r.in_sync && r.log_end < p.log_end)
+        by_follower[r.broker].add(p, *p.leader);
+  for (auto& [follower, stalled] : by_follower) {
+    ProblemView& p = stalled.report("replicas_stalled", follower, "leaders", nodes_text(stalled.others), out);
+    const auto is_added = [node = follower](const PartitionView* one) {
+      return one->move && std::ranges::count(one->move->from, node) == 0;
+    };
+    if (!std::ranges::all_of(stalled.partitions, is_added)) continue;
+    p.effect = "delayed";
+    p.next = "weir balance --status";
+  }
+}
+
 void add_skew(const Facts& f, ProblemList& out) {
   constexpr int64_t kRecordsMin = 10'000, kPercentMin = 90, kPartitionsMin = 3;
   const auto records = [](const PartitionView& p) { return p.log_end.value_or(0) - p.log_start.value_or(0); };
@@ -171,6 +250,8 @@ void add_partition_problems(const Facts& f, ProblemList& out) {
     if (total == std::ssize(f.cluster.partitions) && std::ranges::none_of(f.cluster.partitions, is_writable))
       p.effect = "no_writes";
   }
+  add_stalled_acknowledgements(f, judge, out);
+  add_stalled_copies(f, out);
   add_skew(f, out);
   add_moves(f, out);
 }

@@ -34,6 +34,11 @@ void Slowness::add(int64_t now_ms, int64_t took_ms, int64_t bytes) {
   high_ms_ = begins || continues ? std::optional(median_took_ms(slow)) : std::nullopt;
 }
 
+void Slowness::forget() {
+  samples_.clear();
+  high_ms_.reset();
+}
+
 std::optional<int64_t> Slowness::high_ms(int64_t now_ms) const {
   return high_ms_ && now_ms - samples_.back().at_ms <= kSlownessWindowMs ? high_ms_ : std::nullopt;
 }

@@ -15,6 +15,8 @@ class Slowness {
 
   /// `bytes` were written meanwhile. A wait that they explain is load, and counts neither way.
   void add(int64_t now_ms, int64_t took_ms, int64_t bytes = 0);
+  /// Drops the recent samples, because something else explains them.
+  void forget();
   /// The median of the samples that reach the floor, while the latency is high.
   std::optional<int64_t> high_ms(int64_t now_ms) const;
   /// The lowest median so far.

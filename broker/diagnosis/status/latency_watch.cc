@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/views/views.h"
+#include "broker/context/topic_settings.h"
 #include "replication/call.h"
 
 namespace weir::broker {
@@ -35,6 +36,7 @@ void LatencyWatch::tick(const ReplicaTable& replicas) {
     else if (now >= peers_[id].next_echo)
       echo(id);
   }
+  look_for_stalls(replicas);
   look_at_followers(replicas, bytes);
 }
 
@@ -54,6 +56,62 @@ void LatencyWatch::echo(BrokerId id) {
                                lifetime_.guard(answered));
 }
 
+/// A replica that has never fetched does not make its partition notable, so only the metadata tells of it.
+void LatencyWatch::follow_metadata() {
+  const replication::ImagePtr before = std::exchange(image_, node_.replicas.image());
+  if (before == image_) return;
+  const replication::MetadataDelta delta = difference(*before, *image_);
+  const auto forget = [this](const std::string& topic) {
+    for (auto& [id, all] : out_of_sync_) all.erase(all.lower_bound({topic, 0}), all.upper_bound({topic, INT32_MAX}));
+  };
+  for (const auto& [topic, id] : delta.deleted_topics) forget(topic);
+  for (const std::string& topic : delta.changed_topics) {
+    forget(topic);
+    TopicPartition tp{topic, 0};
+    for (const replication::PartitionImage& p : image_->topic(topic)->partitions) {
+      for (const BrokerId id : p.replicas)
+        if (p.leader == node_.node_id() && !p.in_sync(id)) out_of_sync_[id].insert(tp);
+      ++tp.partition;
+    }
+  }
+}
+
+/// A throttle is paid after the bytes were sent, and all other brokers may have had a full response just before.
+int64_t LatencyWatch::throttled_seconds(BrokerId follower) const {
+  config::BrokerConfig theirs = node_.config;
+  theirs.node_id = follower;
+  const replication::MetadataImage& image = node_.image();
+  const int64_t rate = std::min(throttle_rates(image, node_.config).leader, throttle_rates(image, theirs).follower);
+  return (std::ssize(image.brokers) - 1) * node_.config.replica_fetch_response_max_bytes / rate;
+}
+
+void LatencyWatch::look_for_stalls(const ReplicaTable& replicas) {
+  follow_metadata();
+  const auto works = [this](BrokerId id) {
+    const replication::BrokerImage* broker = image_->broker(id);
+    return broker && !broker->fenced && !broker->in_controlled_shutdown && !broker->read_only;
+  };
+  const auto add = [&](const ReplicaFigures& r) {
+    const auto* placed = r.leads ? image_->partition({r.topic, r.partition}) : nullptr;
+    if (!placed) return;
+    for (const auto& at : r.replicas)
+      if (works(at.broker))
+        stalls_.add({.tp = {r.topic, r.partition},
+                     .node = at.broker,
+                     .in_sync = placed->in_sync(at.broker),
+                     .durable_end = at.durable_end,
+                     .high_watermark = r.high_watermark,
+                     .log_end = r.log_end});
+  };
+  replicas.each_notable(add);
+  for (const auto& [id, partitions] : out_of_sync_) {
+    if (!works(id)) continue;
+    for (const TopicPartition& tp : partitions)
+      if (const ReplicaFigures* r = replicas.find(tp.topic, tp.partition); r && !r->is_notable()) add(*r);
+  }
+  stalls_.look([this](BrokerId follower) { return throttled_seconds(follower); });
+}
+
 void LatencyWatch::look_at_followers(const ReplicaTable& replicas, int64_t bytes) {
   std::map<BrokerId, int64_t> lag_ms;
   replicas.each_notable([&](const ReplicaFigures& r) {
@@ -66,6 +124,8 @@ void LatencyWatch::look_at_followers(const ReplicaTable& replicas, int64_t bytes
     }
   });
   for (const auto& [id, worst_ms] : lag_ms) peers_[id].follower.add(now_ms(), worst_ms, bytes);
+  for (auto& [id, peer] : peers_)
+    if (stalls_.holds_acknowledgements(id)) peer.follower.forget();
 }
 
 void LatencyWatch::add_to(NodeState& out) const {

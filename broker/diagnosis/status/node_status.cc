@@ -165,6 +165,7 @@ NodeState NodeStatus::local_state() {
   out.http_url = http_url_;
   out.safe_mode = safe_mode_;
   service::Findings findings{node_.services().login_watch->findings()};
+  latencies_.add_findings(findings);
   groups_.add_verdicts(out);
   for (service::Service* service : services_) service->add_findings(findings);
   node_.services().security->add_findings(findings);

@@ -2,8 +2,7 @@
 
 #include <sys/statvfs.h>
 
-#include <algorithm>
-#include <set>
+#include <utility>
 
 #include "base/metrics/exposition.h"
 #include "base/util/diag.h"
@@ -55,38 +54,9 @@ void NodeTrends::look() {
   for (service::Service* service : services_) service->add_usage(all);
   resources_.look(all);
   loop_load_.look(thread_cpu_seconds(), node_.runtime.now());
-  look_at_copies();
   lenient_looks_ = node_.runtime.leeway().factor() >= kLenientFactor ? lenient_looks_ + 1 : 0;
   const int64_t before = std::exchange(errors_, diag::errors_written());
   looks_with_errors_ = errors_ > before ? looks_with_errors_ + 1 : 0;
-}
-
-/// Any other replica that stands still leaves the ISR, and so makes its partition under-replicated.
-void NodeTrends::look_at_copies() {
-  const auto before = std::exchange(copies_, {});
-  std::set<BrokerId> advancing;  // a throttled node copies one partition after the other
-  if (std::exchange(growing_at_, node_.image().offset) != node_.image().offset) {
-    growing_.clear();
-    for (const auto& [name, count] : node_.image().unsettled) {
-      const replication::TopicImage* topic = node_.image().topic(name);
-      for (size_t p = 0; p < topic->partitions.size(); ++p)
-        if (!topic->partitions[p].adding_replicas.empty()) growing_.push_back({name, static_cast<PartitionId>(p)});
-    }
-  }
-  for (const TopicPartition& tp : growing_) {
-    const replication::Partition* partition = node_.replicas.find(tp);
-    const replication::PartitionImage* image = node_.image().partition(tp);
-    if (!partition || !partition->leads() || !image) continue;
-    for (const auto& r : partition->view(node_.runtime.now()).replicas) {
-      if (image->in_sync(r.broker) || std::ranges::count(image->adding_replicas, r.broker) == 0) continue;
-      const auto was = before.find({partition->tp(), r.broker});
-      const bool stands = was != before.end() && was->second.end == r.durable_end;
-      copies_[{partition->tp(), r.broker}] = {r.durable_end, stands ? was->second.idle_looks + 1 : 0};
-      if (!stands) advancing.insert(r.broker);
-    }
-  }
-  for (auto& [key, copy] : copies_)
-    if (advancing.contains(key.second)) copy.idle_looks = 0;
 }
 
 void NodeTrends::add_findings(service::Findings& out) {
@@ -106,21 +76,6 @@ void NodeTrends::add_findings(service::Findings& out) {
                          .severity = service::Severity::info,
                          .count = leeway.factor(),
                          .next = "weir history --since 15m"});
-  std::set<BrokerId> named;
-  for (const auto& [key, copy] : copies_) {
-    const replication::PartitionImage* image = node_.image().partition(key.first);
-    if (copy.idle_looks < kLastingLooks || !image || !image->reassigning() || !named.insert(key.second).second)
-      continue;
-    out.found.push_back(
-        {.kind = "not_advancing",
-         .subject = fmt::format("The move of {} to node {}", key.first.to_string(), key.second),
-         .detail = fmt::format("Node {} copies nothing of {}, which is being moved to it. Check that node, "
-                               "raise the throttle of replication, or cancel the move.",
-                               key.second, key.first.to_string()),
-         .about = {.topic = key.first.topic},
-         .next = "weir balance --status",
-         .of_outage = true});
-  }
 }
 
 void NodeTrends::add_metrics(metrics::Exposition& out) {

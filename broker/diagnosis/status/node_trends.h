@@ -1,6 +1,4 @@
 #pragma once
-#include <map>
-#include <utility>
 #include <vector>
 
 #include "base/service/service.h"
@@ -10,7 +8,7 @@
 
 namespace weir::broker {
 
-/// What only the course of time shows about this node: its resources, the copies that it feeds, and its logged errors.
+/// What only the course of time shows about this node: its resources, its load, and its logged errors.
 class NodeTrends final : public service::Service {
  public:
   /// `services` may still grow until the node starts. `memory_bytes` is what the process may use; 0: unknown.
@@ -24,21 +22,13 @@ class NodeTrends final : public service::Service {
   void add_metrics(metrics::Exposition& out) override;
 
  private:
-  struct Copy {
-    Offset end = 0;
-    int idle_looks = 0;
-  };
   void look();
-  void look_at_copies();
 
   Services& node_;
   const service::ServiceList& services_;
   const int64_t memory_bytes_;
   health::ResourceTrends resources_;
   health::LoopLoad loop_load_;
-  std::map<std::pair<TopicPartition, BrokerId>, Copy> copies_;  // the replicas that moves add
-  std::vector<TopicPartition> growing_;  // their partitions, as of the metadata offset `growing_at_`
-  Offset growing_at_ = kNoOffset;
   int64_t errors_ = 0, looks_with_errors_ = 0, lenient_looks_ = 0;
   io::Timer timer_{[this] { look(); }};
 };

@@ -16,6 +16,7 @@ size_t bucket_of_replica(size_t hash) { return hash / 8 % ReplicaTable::kBuckets
 
 bool ReplicaFigures::is_notable() const {
   return has_traffic() || damaged || !transactions.empty() ||
+         (leads && high_watermark != kNoOffset && high_watermark < log_end) ||
          std::ranges::any_of(replicas, [](const ReplicaState& r) { return r.caught_up_ago_ms > 0; });
 }
 

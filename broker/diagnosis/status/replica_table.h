@@ -26,7 +26,8 @@ struct ReplicaFigures : NodeState::PartitionState {
 
   bool operator==(const ReplicaFigures&) const = default;
   bool has_traffic() const { return records_in_rate > 0 || bytes_in_rate > 0 || bytes_out_rate > 0; }
-  /// It has traffic, damage, an open transaction or a follower that lags. The figures of all others stand still.
+  /// It has traffic, damage, an open transaction, records that wait to be committed, or a follower that lags. The
+  /// figures of all others stand still.
   bool is_notable() const;
 };
 

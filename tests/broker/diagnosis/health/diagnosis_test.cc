@@ -403,6 +403,75 @@ TEST(Diagnosis, OfGroupsAndFindings) {
   }
 }
 
+/// Node 1 reports that records of t-0 wait for node 2.
+void stall(Facts& f) {
+  first(f).log_end = 120;
+  first(f).replica_states = {{1, 120, true}, {2, 100, true, 20, 6000}, {3, 120, true}};
+  f.findings.found = {{"partitions_stalled", "1-2"}};
+}
+/// Node 1 reports that node 2 copies nothing.
+void stall_copy(Facts& f) {
+  stall(f);
+  first(f).isr = {1, 3};
+  first(f).replica_states[1].in_sync = false;
+  f.findings.found = {{"replicas_stalled", "1-2"}};
+}
+
+TEST(Diagnosis, SaysWhereAcknowledgementsAreStalled) {
+  Facts f = fine();
+  stall(f);
+  service::PartitionView& busy = f.cluster.partitions.emplace_back(first(f));
+  busy.partition = 3;
+  busy.replica_states[1].lag_ms = 20;
+  EXPECT_EQ(summary(f), Texts{"warning partitions_stalled 1"});
+  EXPECT_EQ(diagnose(f).problems.at(0).message,
+            "Acknowledgements are stalled on node 1: writes to 1 partition (t-0) wait for node 2.");
+  f.findings.found.push_back({"partitions_stalled", "1-1"});
+  EXPECT_EQ(diagnose(f).problems.at(0).message,
+            "Acknowledgements are stalled on node 1: writes to 2 partitions (t-0, t-3) wait for its own disk and node "
+            "2.");
+}
+
+TEST(Diagnosis, AStalledCopyIsTheCauseOfTheReplicasThatLack) {
+  Facts f = fine();
+  stall_copy(f);
+  const std::vector<ProblemView> problems = diagnose(f).problems;
+  EXPECT_EQ(summary(f), (Texts{"warning replicas_stalled 2", "warning partitions_under_replicated partitions"}));
+  EXPECT_EQ(problems.at(0).message,
+            "Copying is stalled: node 2 is behind in 1 partition (t-0), and gets no records for them from node 1.");
+  EXPECT_EQ(incidents_of(problems).at(0).consequences, std::vector{1});
+  f.mutes = {{"replicas_stalled", "2"}};
+  EXPECT_EQ(diagnose(f).worst(), Severity::info);
+  f.mutes.clear();
+  first(f).move = {{1, 3}, {1, 2}};
+  EXPECT_EQ(summary(f), (Texts{"warning replicas_stalled 2", "info partitions_moving partitions"}));
+  EXPECT_EQ(diagnose(f).problems.at(0).next, "weir balance --status");
+}
+
+TEST(Diagnosis, LeavesOutAStallThatAnotherProblemExplains) {
+  const auto has_stall = [](const Facts& f) {
+    return std::ranges::any_of(diagnose(f).problems, [](const ProblemView& p) { return p.kind.ends_with("_stalled"); });
+  };
+  const std::function<void(Facts&)> causes[] = {
+      [](Facts& f) { node(f, 2).alive = false; }, [](Facts& f) { node(f, 2).silent_ms = 4000; },
+      [](Facts& f) { node(f, 2).unreachable = {1}; }, [](Facts& f) { node(f, 1).storage_problem = "disk stalled"; },
+      [](Facts& f) { first(f).leader = 3; }};
+  for (const auto begin : {stall, stall_copy}) {
+    for (const auto& cause : causes) {
+      Facts f = fine();
+      begin(f);
+      EXPECT_TRUE(has_stall(f));
+      cause(f);
+      EXPECT_FALSE(has_stall(f)) << &cause - causes;
+    }
+  }
+  Facts f = fine();
+  stall(f);
+  first(f).isr = {1, 2};
+  f.cluster.topics[0].min_insync_replicas = 3;
+  EXPECT_EQ(summary(f), Texts{"critical partitions_under_min_isr partitions"});
+}
+
 TEST(Diagnosis, OfATransactionSaysWhomItBlocksAndHowToEndIt) {
   Facts f = fine();
   hold(f, 30'000, "it's $mine");

@@ -57,6 +57,21 @@ TEST_F(SeenProblems, NameAndCountOnlyWhatTheUserSees) {
                     HasSubstr("/v1/jobs/paused/resume"), Not(HasSubstr("secret-job"))));
 }
 
+TEST_F(SeenProblems, AStallNamesOnlyThePartitionsThatTheUserSees) {
+  for (service::PartitionView& p : facts.cluster.partitions)
+    p = {.topic = p.topic,
+         .leader = 1,
+         .replicas = {1},
+         .isr = {1},
+         .high_watermark = 0,
+         .log_end = 9,
+         .replica_states = {{1, 9, true}}};
+  facts.findings.found = {{"partitions_stalled", "1-1"}};
+  EXPECT_THAT(seen({}), Not(HasSubstr("stalled")));
+  EXPECT_THAT(seen({"Describe open"}),
+              AllOf(HasSubstr("writes to 1 partition (open-0) wait for its own disk"), Not(HasSubstr("secret"))));
+}
+
 TEST_F(SeenProblems, AFindingNeedsTheRightsOnAllThatItIsAbout) {
   facts.findings.found = {{.kind = "records_lost", .subject = "open", .about = {.topic = "open"}},
                           {.kind = "records_lost", .subject = "secret", .about = {.topic = "secret"}},

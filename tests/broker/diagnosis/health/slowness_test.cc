@@ -42,5 +42,15 @@ TEST(Slowness, RemembersItsPastAndForgetsWhatIsNoLongerMeasured) {
   EXPECT_EQ(slowness.high_ms(140'000), std::nullopt);
 }
 
+TEST(Slowness, BeginsAgainAfterItHasForgotten) {
+  Slowness slowness(100);
+  for (int64_t s = 0; s < 100; ++s) slowness.add(s * 1000, s < 10 ? 3 : 700);
+  slowness.forget();
+  EXPECT_EQ(slowness.high_ms(100'000), std::nullopt);
+  for (int64_t s = 100; s < 110; ++s) slowness.add(s * 1000, 700);
+  EXPECT_EQ(slowness.high_ms(110'000), std::nullopt);
+  EXPECT_EQ(slowness.usual_ms(), 3);
+}
+
 }  // namespace
 }  // namespace weir::broker::health

@@ -21,15 +21,22 @@ struct StatusHolder final : service::Service {
 };
 
 struct StatusWorld {
-  explicit StatusWorld(int nodes)
-      : w({{"weir.metrics.quiet.replicas.max", "10"}}, nodes, 0, {[this](LocalNode& node) {
+  explicit StatusWorld(int nodes, Settings settings = {{"weir.metrics.quiet.replicas.max", "10"}})
+      : w(std::move(settings), nodes, 0, {[this](LocalNode& node) {
             auto made = std::make_unique<StatusHolder>();
             holders[node.node_id() - 1] = made.get();
             return made;
           }}) {
-    for (const auto& [i, holder] : holders)
-      holder->status.emplace(w.cluster.local(i).runtime, *w.cluster.node(i), holder->services, false).set_ready();
+    for (const auto& [i, holder] : holders) add_status(i);
     w.world.run_for(2s);
+  }
+  void add_status(int i) {
+    holders[i]->status.emplace(w.cluster.local(i).runtime, *w.cluster.node(i), holders[i]->services, false).set_ready();
+  }
+  void restart(int i) {
+    CHECK(w.cluster.start(i), "the node starts", i);
+    CHECK(w.world.run_until([&] { return w.cluster.node(i)->ready(); }), "the node joins", i);
+    add_status(i);
   }
   template <class T>
   T get(void (NodeStatus::*poll)(std::function<void(T)>), int machine = 0) {
@@ -75,6 +82,63 @@ TEST(NodeStatus, ASlowLinkAndACutOneAreNamed) {
   s.w.world.network().cut_both(from, to);
   s.w.world.run_for(20s);
   EXPECT_THAT(s.health(controller - 1), HasSubstr(fmt::format("Node {} cannot connect to node {}", from + 1, to + 1)));
+}
+
+/// A node notices a disk that stands still only after its session timeout.
+const Settings kPatient{{"broker.session.timeout.ms", "600000"}};
+
+TEST(NodeStatus, WritesThatWaitForTheLeadersDiskAreAStall) {
+  StatusWorld s(1, kPatient);
+  s.w.create("t", 2);
+  s.w.cluster.machine(0).fs().slow_factor = 300'000;
+  s.w.produce("t");
+  s.w.cluster.machine(0).fs().slow_factor = 1;
+  for (const Duration pause : {2s, 15s}) {  // the partition's traffic has faded at the second look
+    s.w.world.run_for(pause);
+    EXPECT_THAT(s.health(0), HasSubstr("stalled on node 1: writes to 1 partition (t-0) wait for its own disk."));
+  }
+  s.w.world.run_for(200s);
+  EXPECT_THAT(s.health(0), HasSubstr(R"("status":"ok")"));
+}
+
+TEST(NodeStatus, AFollowerThatStoresNothingStallsAcknowledgementsAndThenItsCopy) {
+  StatusWorld s(3, kPatient);
+  s.w.create("t", 2, {{"min.insync.replicas", "3"}});
+  const int stuck = s.w.node().services().image().controller == 2 ? 2 : 1;
+  s.w.produce("t");
+  s.w.cluster.machine(stuck).fs().slow_factor = 300'000;
+  s.w.produce("t");
+  s.w.cluster.machine(stuck).fs().slow_factor = 1;
+  s.w.world.run_for(2s);
+  EXPECT_THAT(s.health(0), HasSubstr(fmt::format("(t-0) wait for node {}.", stuck + 1)));
+  s.w.world.run_for(18s);
+  EXPECT_THAT(s.health(3 - stuck),
+              testing::AllOf(HasSubstr(fmt::format("Copying is stalled: node {} is behind in 1 partition", stuck + 1)),
+                             Not(HasSubstr("partitions_stalled")), Not(HasSubstr("link_slow"))));
+  s.w.world.run_for(200s);
+  EXPECT_THAT(s.health(0), HasSubstr(R"("status":"ok")"));
+}
+
+TEST(NodeStatus, ANodeThatIsDownOrCatchesUpUnderAThrottleIsNotStalled) {
+  StatusWorld s(3);
+  const auto expect_no_stall_for = [&](int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      s.w.world.run_for(1s);
+      ASSERT_THAT(s.health(0), Not(HasSubstr("_stalled"))) << i;
+    }
+  };
+  s.w.create("t", 1, {{"leader.replication.throttled.replicas", "*"}});
+  ASSERT_EQ(s.w.configure(replication::ConfigType::broker, "1", {{"leader.replication.throttled.rate", "100"}}), 0);
+  const int away = s.w.node().services().image().controller == 2 ? 2 : 1;
+  s.w.cluster.kill(away);
+  for (int i = 0; i < 20; ++i) s.w.produce("t", 300);
+  expect_no_stall_for(20);
+  s.restart(away);
+  expect_no_stall_for(60);
+  EXPECT_THAT(s.health(0), HasSubstr("partitions_under_replicated"));
+  ASSERT_EQ(s.w.configure(replication::ConfigType::broker, "1", {{"leader.replication.throttled.rate", "9000000"}}), 0);
+  expect_no_stall_for(10);
+  EXPECT_THAT(s.health(0), HasSubstr(R"("status":"ok")"));
 }
 
 TEST(NodeStatus, GroupsFollowCommitsAndDeletions) {

@@ -163,6 +163,8 @@ export const problemsZh: Record<string, string> = {
   controller_flapping: '元数据仲裁反复选举控制器：{span_ms}内 {times} 次。请检查各投票者及其间的网络。',
   disk_slow: '写入缓慢：节点 {node} 的磁盘耗时 {took}。请检查该磁盘及其他使用它的程序。',
   link_slow: '写入缓慢：节点 {node} 与 {peers} 之间的复制耗时 {took}。请检查它们之间的网络及其负载。',
+  replicas_stalled: '复制已停滞：节点 {node} 在 {n} 个分区（{names}）上落后，却未从 {leaders} 获得这些分区的任何记录。',
+  partitions_stalled: '节点 {node} 的写入确认已停滞：{n} 个分区（{names}）的写入正在等待 {what}。',
   address_unreachable: '客户端无法通过 {address} 连接节点 {node}。',
   node_down: '节点 {node} 离线。',
   node_silent: '节点 {node} 无响应。',
