@@ -17,6 +17,14 @@ namespace {
 constexpr uint64_t kSnapshotBytesMax = 2ull << 30;
 constexpr Duration kRetry{30'000'000};
 constexpr Duration kCheckEvery = std::chrono::seconds(1);  // at most: the check blocks
+constexpr uint64_t kLogGrowthMax = 16;  // times SnapshotOptions::log_bytes, while a snapshot waits for a replica
+
+/// Whether this node leads, and a running replica has not reached `offset`. One that fetches a snapshot has not.
+bool replica_is_behind(const QuorumState& state, Offset offset, MonoTime now) {
+  return state.leads() && std::ranges::any_of(state.progress().replicas(), [&](const auto& entry) {
+           return entry.second.durable_end < offset && entry.second.last_fetch >= state.recently(now);
+         });
+}
 
 }  // namespace
 
@@ -82,9 +90,16 @@ void QuorumDriver::deliver_snapshot() {
 
 // --- taking snapshots
 
+/// A new snapshot deletes what lies before the newest one, so it waits for replicas that still fetch that. They would
+/// have to start over, and might never finish while the metadata keeps changing.
 void QuorumDriver::take_snapshot_if_due() {
-  if (!snapshots_.ids().empty() && snapshots_.ids().back().offset >= told_) return;
   const SnapshotOptions& o = options_.snapshots;
+  if (!snapshots_.ids().empty()) {
+    const Offset newest = snapshots_.ids().back().offset;
+    if (newest >= told_) return;
+    const bool may_wait = bytes_since_snapshot_ / kLogGrowthMax < o.log_bytes;
+    if (may_wait && replica_is_behind(*state_, newest, runtime_.now())) return;
+  }
   const bool late = o.interval > Duration{0} && runtime_.now() - snapshot_at_ >= o.interval;
   if (bytes_since_snapshot_ >= o.log_bytes || late) take_snapshot();
 }

@@ -297,7 +297,8 @@ def test_an_operator_accepts_that_all_controllers_lost_metadata():
 
 def test_snapshots_of_metadata_bring_nodes_up_to_date():
     """The changes that a node missed are no longer in the log of any other."""
-    with Cluster(3, settings={"metadata.log.max.record.bytes.between.snapshots": 20000}) as cluster:
+    # Each change is larger than what the leader keeps for a node that it has recently heard from.
+    with Cluster(3, settings={"metadata.log.max.record.bytes.between.snapshots": 1000}) as cluster:
         def change(names):
             admin = AdminClient({"bootstrap.servers": cluster.bootstrap, "broker.address.family": "v4"})
             for f in admin.create_topics([NewTopic(n, 3, 1) for n in names], operation_timeout=20).values():

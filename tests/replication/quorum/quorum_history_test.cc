@@ -119,6 +119,7 @@ TEST_F(Histories, ASnapshotProvesThatATopicWasDeleted) {
   begin(2000);
   const Uuid id = image(2).topic("old")->id;
   cluster().kill(2);
+  cluster().world().run_for(5s);  // until the leader no longer keeps its log for it
   wire::DeleteTopicsRequest request;
   request.topics.emplace_back().name = "old";
   ASSERT_EQ(cluster().call<wire::DeleteTopicsResponse>(1, request, 6)->responses.at(0).error_code, 0);

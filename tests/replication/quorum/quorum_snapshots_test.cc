@@ -2,6 +2,7 @@
 
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_topics.h"
+#include "replication/quorum/snapshot_file.h"
 #include "tests/replication/controller/sim_quorum.h"
 
 namespace weir::replication::test {
@@ -44,6 +45,22 @@ struct Snapshots : ::testing::Test {
     return out;
   }
   Offset log_start(BrokerId id) { return c[id].logs->find({"__cluster_metadata", 0})->log_start_offset(); }
+  /// How long ago the leader received the last request for its log or snapshot from this node.
+  Duration silence_of(BrokerId id) {
+    const auto replicas = c[c.leader()].node->view().replicas;
+    return std::ranges::find(replicas, id, &QuorumReplicaView::id)->last_fetch_ago;
+  }
+  /// Starts a node that needs a snapshot, and returns as soon as the leader has named one.
+  void return_for_snapshot(BrokerId absent) {
+    c.kill(absent);
+    c.world().run_for(5s);
+    change(60);
+    c.world().run_for(1s);
+    c.start(absent);
+    ASSERT_TRUE(c.until([&] { return silence_of(absent) < 1s; }));
+    ASSERT_LT(c[absent].logs->find({"__cluster_metadata", 0})->log_end_offset(), log_start(c.leader()));
+  }
+  bool has_snapshot(BrokerId id, const std::string& name) { return c[id].machine->fs().exists(kDir + "/" + name); }
   bool agree() {
     if (!c.settled()) return false;
     for (auto& [id, m] : c.members()) {
@@ -101,6 +118,7 @@ TEST_F(Snapshots, BringANodeUpToDateThatWasDownOrLostItsDisk) {
     const BrokerId absent = c.leader() % 3 + 1;
     c.kill(absent);
     if (empty) c.replace_disk(absent);
+    c.world().run_for(5s);  // until the leader no longer keeps its log for it
     ASSERT_TRUE(c.until([&] { return c.leader() != kNoBroker; }));
     change(60);
     ASSERT_GT(log_start(c.leader()), 0);
@@ -115,6 +133,38 @@ TEST_F(Snapshots, BringANodeUpToDateThatWasDownOrLostItsDisk) {
     c.start(absent % 3 + 1);
     ASSERT_TRUE(c.until([&] { return agree(); }));
   }
+}
+
+TEST_F(Snapshots, TheLeaderKeepsTheOneThatIsBeingFetchedAndTheLogBehindIt) {
+  c.start_all();
+  ASSERT_TRUE(c.until([&] { return c.settled(); }));
+  const BrokerId leader = c.leader(), slow = leader % 3 + 1;
+  ASSERT_NO_FATAL_FAILURE(return_for_snapshot(slow));
+  const std::string fetched = files(leader).back();
+  c[slow].machine->pause();
+  change(20);
+  ASSERT_LT(silence_of(slow), 1s);
+  c[slow].machine->resume();
+  EXPECT_TRUE(c.until([&] { return has_snapshot(slow, fetched); }));
+  EXPECT_LE(log_start(leader), snapshot_of_file(fetched)->offset);
+  ASSERT_TRUE(c.until([&] { return agree(); }));
+  change(20);
+  EXPECT_FALSE(has_snapshot(leader, fetched));
+}
+
+TEST_F(Snapshots, TheLeaderKeepsItsLogForASlowFollowerUpToALimit) {
+  c.start_all();
+  ASSERT_TRUE(c.until([&] { return c.settled(); }));
+  const BrokerId leader = c.leader(), slow = leader % 3 + 1;
+  c[slow].machine->pause();
+  const Offset needed = c[slow].logs->find({"__cluster_metadata", 0})->log_end_offset();
+  change(20);
+  EXPECT_LE(log_start(leader), needed);
+  change(200);
+  ASSERT_LT(silence_of(slow), 2s);
+  EXPECT_GT(log_start(leader), needed);
+  c[slow].machine->resume();
+  EXPECT_TRUE(c.until([&] { return agree(); }));
 }
 
 TEST_F(Snapshots, TheLeaderReplacesADamagedOneThatAFollowerNeeds) {
