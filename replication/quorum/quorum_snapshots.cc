@@ -19,6 +19,9 @@ constexpr Duration kRetry{30'000'000};
 constexpr Duration kCheckEvery = std::chrono::seconds(1);  // at most: the check blocks
 constexpr uint64_t kLogGrowthMax = 16;  // times SnapshotOptions::log_bytes, while a snapshot waits for a replica
 
+/// A fetch of the log brings a whole batch however low the limit is; a piece of a snapshot has a minimum instead.
+int32_t piece_bytes(int32_t fetch_bytes) { return std::max(fetch_bytes, 1 << 10); }
+
 /// Whether this node leads, and a running replica has not reached `offset`. One that fetches a snapshot has not.
 bool replica_is_behind(const QuorumState& state, Offset offset, MonoTime now) {
   return state.leads() && std::ranges::any_of(state.progress().replicas(), [&](const auto& entry) {
@@ -172,7 +175,7 @@ void QuorumDriver::handle(const wire::FetchSnapshotRequest& request, Reply<wire:
   const ErrorCode error = state_->on_snapshot_fetch(request.replica_id, p.current_leader_epoch, runtime_.now());
   if (error != ErrorCode::none) return answer(Error(error));
   if (p.position == 0) replace_if_damaged(id);
-  const int32_t bytes_max = std::clamp(request.max_bytes, 1, options_.timing.fetch_bytes);
+  const int32_t bytes_max = std::clamp(request.max_bytes, 1, piece_bytes(options_.timing.fetch_bytes));
   snapshots_.read(id, p.position, static_cast<size_t>(bytes_max), std::move(answer));
 }
 
@@ -207,7 +210,7 @@ void QuorumDriver::fetch_piece(BrokerId to, uint64_t fetch) {
   wire::FetchSnapshotRequest r;
   r.cluster_id = options_.cluster_id;
   r.replica_id = options_.node_id;
-  r.max_bytes = transport_.request_bytes(to, Lane::quorum_fetch, options_.timing.fetch_bytes);
+  r.max_bytes = transport_.request_bytes(to, Lane::quorum_fetch, piece_bytes(options_.timing.fetch_bytes));
   wire::FetchSnapshotRequest::PartitionSnapshot p;
   p.current_leader_epoch = download_->epoch;
   p.snapshot_id = {download_->id.offset, download_->id.epoch};

@@ -167,6 +167,19 @@ TEST_F(Snapshots, TheLeaderKeepsItsLogForASlowFollowerUpToALimit) {
   EXPECT_TRUE(c.until([&] { return agree(); }));
 }
 
+TEST_F(Snapshots, AreNotFetchedByteByByteIfTheLogIsFetchedBatchByBatch) {
+  c.tweak = [tweak = c.tweak](QuorumNodeOptions& o) {
+    tweak(o);
+    o.quorum.fetch_bytes = 1;
+  };
+  c.start_all();
+  ASSERT_TRUE(c.until([&] { return c.settled(); }));
+  const BrokerId leader = c.leader(), absent = leader % 3 + 1;
+  ASSERT_NO_FATAL_FAILURE(return_for_snapshot(absent));
+  const std::string fetched = files(leader).back();
+  EXPECT_TRUE(c.until([&] { return has_snapshot(absent, fetched); }, 20ms));  // a round trip takes 0.1 ms
+}
+
 TEST_F(Snapshots, TheLeaderReplacesADamagedOneThatAFollowerNeeds) {
   c.start_all();
   ASSERT_TRUE(c.until([&] { return c.settled(); }));
