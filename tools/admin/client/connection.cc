@@ -142,23 +142,29 @@ Status Connection::await_turn() {
   return renewable_ && awaited_ == 0 && mono_clock_ms() >= renew_ms_ ? log_in() : Status();
 }
 
-Status Connection::write(const BufferChain& frame, int64_t deadline_ms) {
+void Connection::extend(int64_t& deadline_ms) const {
+  deadline_ms = std::max(deadline_ms, mono_clock_ms() + options_.request_timeout_ms);
+}
+
+Status Connection::write(const BufferChain& frame, int64_t& deadline_ms) {
   if (broken_) return fail(ErrorCode::connection_failed, "the connection is broken");
   for (size_t i = 0; i < frame.size(); ++i) {
     for (ConstBytes rest = frame[i].bytes(); !rest.empty();) {
       const tls::Socket::Step step = socket_.write(rest, i + 1 < frame.size());
       TRY(follow(step, deadline_ms));
       rest = rest.subspan(step.bytes);
+      if (step.bytes > 0) extend(deadline_ms);
     }
   }
   return {};
 }
 
-Status Connection::read_exactly(Bytes into, int64_t deadline_ms) {
+Status Connection::read_exactly(Bytes into, int64_t& deadline_ms) {
   while (!into.empty()) {
     const tls::Socket::Step step = socket_.read(into);
     TRY(follow(step, deadline_ms));
     into = into.subspan(step.bytes);
+    if (step.bytes > 0) extend(deadline_ms);
   }
   return {};
 }
@@ -166,13 +172,14 @@ Status Connection::read_exactly(Bytes into, int64_t deadline_ms) {
 Result<Buffer> Connection::read(const Sent& sent) {
   if (broken_) return fail(ErrorCode::connection_failed, "the connection is broken");
   Buffer frame;
+  int64_t deadline_ms = sent.deadline_ms;
   do {
     uint8_t prefix[4];
-    TRY(read_exactly(prefix, sent.deadline_ms));
+    TRY(read_exactly(prefix, deadline_ms));
     auto size = load_be<int32_t>(prefix);
     if (size < 4 || size > kFrameBytesMax) return not_kafka(prefix);
     frame = Buffer::allocate(static_cast<size_t>(size));
-    TRY(read_exactly(frame.mutable_bytes(), sent.deadline_ms));
+    TRY(read_exactly(frame.mutable_bytes(), deadline_ms));
     // Lower ids belong to responses whose callers have given up.
   } while (load_be<int32_t>(frame.data()) < sent.correlation_id);
   ++responses_;

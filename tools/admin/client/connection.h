@@ -17,7 +17,7 @@ namespace weir::client {
 
 struct ConnectionOptions {
   int connect_timeout_ms = 5'000;
-  /// For one response, counted from the request.
+  /// For one response, counted from the last bytes of the request or of the response.
   int request_timeout_ms = 30'000;
   std::string client_id = "weir";
   /// If another thread sets it, a wait for the broker ends within 100 ms, with `cancelled`.
@@ -106,9 +106,11 @@ class Connection {
       : socket_(fd), peer_(std::move(peer)), options_(options) {}
   Status handshake();
   Result<int16_t> pick_version(int16_t api_key, int16_t min, int16_t max) const;
-  Status write(const BufferChain& frame, int64_t deadline_ms);
+  Status write(const BufferChain& frame, int64_t& deadline_ms);
   Result<Buffer> read(const Sent& sent);
-  Status read_exactly(Bytes into, int64_t deadline_ms);
+  Status read_exactly(Bytes into, int64_t& deadline_ms);
+  /// Bytes have moved, so the time for a response begins again.
+  void extend(int64_t& deadline_ms) const;
   Status wait_for(short events, int64_t deadline_ms);
   Error fail(ErrorCode code, const std::string& why);
   /// The error for a response whose first bytes are not a plausible length.
