@@ -160,26 +160,44 @@ struct Stalled {
   }
 };
 
-/// In a busy partition some records always wait, but not for long.
-bool is_held_back_by(const PartitionView& p, const service::ReplicaView& r) {
-  constexpr int64_t kLongMs = StallWatch::kAcknowledgementSeconds * 1000 / 2;
+bool is_held_back_by(const PartitionView& p, const service::ReplicaView& r, int64_t lag_ms) {
   if (!r.in_sync || p.high_watermark >= p.log_end) return false;
   return r.broker == p.leader ||
-         (r.lag_ms.value_or(kLongMs) >= kLongMs && (!p.high_watermark || r.log_end <= p.high_watermark));
+         (r.lag_ms.value_or(lag_ms) >= lag_ms && (!p.high_watermark || r.log_end <= p.high_watermark));
 }
 
 void add_stalled_acknowledgements(const Facts& f, const service::PartitionJudge& judge, ProblemList& out) {
   const NodePairs pairs = stalled_pairs(f, "partitions_stalled");
-  std::map<BrokerId, Stalled> by_leader;
-  for (const PartitionView& p : f.cluster.partitions)
-    for (const service::ReplicaView& r : p.replica_states)
-      if (p.leader && pairs.contains({*p.leader, r.broker}) && is_held_back_by(p, r) && takes_writes(f, judge, p))
-        by_leader[*p.leader].add(p, r.broker);
+  const auto held_back = [&](int64_t lag_ms) {
+    std::map<BrokerId, Stalled> found;
+    for (const PartitionView& p : f.cluster.partitions)
+      for (const service::ReplicaView& r : p.replica_states)
+        if (p.leader && pairs.contains({*p.leader, r.broker}) && is_held_back_by(p, r, lag_ms) &&
+            takes_writes(f, judge, p))
+          found[*p.leader].add(p, r.broker);
+    return found;
+  };
+  // In a busy partition some records always wait, but not for long. However, a return to the ISR resets the lag.
+  std::map<BrokerId, Stalled> by_leader = held_back(StallWatch::kAcknowledgementSeconds * 1000 / 2);
+  by_leader.merge(held_back(0));
   for (auto& [leader, stalled] : by_leader) {
     std::string what = stalled.others.erase(leader) > 0 ? "its own disk" : "";
     if (!stalled.others.empty()) what += (what.empty() ? "" : " and ") + nodes_text(stalled.others);
     stalled.report("partitions_stalled", leader, "what", std::move(what), out);
   }
+}
+
+/// A move that waits endangers no record, so it has the kind of other work that does not advance.
+void add_stalled_move(BrokerId target, const PartitionView& first, ProblemList& out) {
+  const std::string name = fmt::format("{}-{}", first.topic, first.partition);
+  const std::string why = fmt::format(
+      "Node {} copies nothing of {}, which is being moved to it. Check that node, raise the throttle of replication, "
+      "or cancel the move.",
+      target, name);
+  ProblemView& p = out.add("not_advancing", fmt::format("The move of {} to node {}", name, target),
+                           {"/replication", "weir balance --status"}, {{{"why", why}}});
+  p.about.topic = first.topic;
+  p.of_outage = true;
 }
 
 void add_stalled_copies(const Facts& f, ProblemList& out) {
@@ -190,13 +208,13 @@ void add_stalled_copies(const Facts& f, ProblemList& out) {
       if (p.leader && pairs.contains({*p.leader, r.broker}) && !r.in_sync && r.log_end < p.log_end)
         by_follower[r.broker].add(p, *p.leader);
   for (auto& [follower, stalled] : by_follower) {
-    ProblemView& p = stalled.report("replicas_stalled", follower, "leaders", nodes_text(stalled.others), out);
     const auto is_added = [node = follower](const PartitionView* one) {
       return one->move && std::ranges::count(one->move->from, node) == 0;
     };
-    if (!std::ranges::all_of(stalled.partitions, is_added)) continue;
-    p.effect = "delayed";
-    p.next = "weir balance --status";
+    if (std::ranges::all_of(stalled.partitions, is_added))
+      add_stalled_move(follower, *stalled.partitions[0], out);
+    else
+      stalled.report("replicas_stalled", follower, "leaders", nodes_text(stalled.others), out);
   }
 }
 

@@ -6,22 +6,22 @@ void StallWatch::add(Replica r) {
   if (r.durable_end >= r.log_end) return;
   const bool holds = r.high_watermark == kNoOffset ||
                      (r.durable_end <= r.high_watermark && r.high_watermark < r.log_end);
-  if (r.in_sync && !holds) return;
-  (r.in_sync ? next_members_ : next_copies_)[{std::move(r.tp), r.node}] = {r.durable_end};
+  if (holds) next_holders_[{r.tp, r.node}] = {r.durable_end, r.in_sync};
+  if (!r.in_sync) next_copies_[{std::move(r.tp), r.node}] = {r.durable_end};
 }
 
 void StallWatch::look(const Throttled& throttled) {
-  look_at_members();
+  look_at_holders();
   look_at_copies(throttled);
 }
 
-void StallWatch::look_at_members() {
-  const Positions before = std::exchange(members_, std::exchange(next_members_, {}));
+void StallWatch::look_at_holders() {
+  const Positions before = std::exchange(holders_, std::exchange(next_holders_, {}));
   holding_.clear();
-  for (auto& [key, at] : members_) {
+  for (auto& [key, at] : holders_) {
     const auto was = before.find(key);
     if (was != before.end() && was->second.durable_end == at.durable_end) at.idle_looks = was->second.idle_looks + 1;
-    if (at.idle_looks >= kAcknowledgementSeconds) holding_.insert(key.second);
+    if (at.in_sync && at.idle_looks >= kAcknowledgementSeconds) holding_.insert(key.second);
   }
 }
 

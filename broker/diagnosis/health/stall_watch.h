@@ -16,6 +16,7 @@ namespace weir::broker::health {
 ///
 /// - Acknowledgements are stalled if a member of the ISR, which may be the leader, holds the high watermark of a
 ///   partition back and does not advance. A high watermark that stands still for another reason is not a stall.
+///   A member that leaves the ISR and returns without having advanced keeps its time.
 /// - Copying is stalled if a node advances in none of the partitions in which it is out of the ISR. They take turns, so
 ///   one of them says nothing. Partitions in sync do not count, because they may be served while the others starve.
 class StallWatch {
@@ -45,17 +46,18 @@ class StallWatch {
  private:
   struct Position {
     Offset durable_end = kNoOffset;
+    bool in_sync = false;
     int64_t idle_looks = 0;
   };
   using Positions = std::map<std::pair<TopicPartition, BrokerId>, Position>;
   struct Copier {
     int64_t throttled_seconds = 0, idle_looks = 0;
   };
-  void look_at_members();
+  void look_at_holders();
   void look_at_copies(const Throttled& throttled);
 
   BrokerId leader_;
-  Positions members_, copies_, next_members_, next_copies_;
+  Positions holders_, copies_, next_holders_, next_copies_;
   std::set<BrokerId> holding_;
   std::map<BrokerId, Copier> copiers_;
 };

@@ -426,6 +426,9 @@ TEST(Diagnosis, SaysWhereAcknowledgementsAreStalled) {
   EXPECT_EQ(summary(f), Texts{"warning partitions_stalled 1"});
   EXPECT_EQ(diagnose(f).problems.at(0).message,
             "Acknowledgements are stalled on node 1: writes to 1 partition (t-0) wait for node 2.");
+  Facts returned = f;  // node 2 has just returned to the ISR
+  first(returned).replica_states[1].lag_ms = 20;
+  EXPECT_EQ(summary(returned), Texts{"warning partitions_stalled 1"});
   f.findings.found.push_back({"partitions_stalled", "1-1"});
   EXPECT_EQ(diagnose(f).problems.at(0).message,
             "Acknowledgements are stalled on node 1: writes to 2 partitions (t-0, t-3) wait for its own disk and node "
@@ -444,7 +447,8 @@ TEST(Diagnosis, AStalledCopyIsTheCauseOfTheReplicasThatLack) {
   EXPECT_EQ(diagnose(f).worst(), Severity::info);
   f.mutes.clear();
   first(f).move = {{1, 3}, {1, 2}};
-  EXPECT_EQ(summary(f), (Texts{"warning replicas_stalled 2", "info partitions_moving partitions"}));
+  EXPECT_EQ(summary(f), (Texts{"warning not_advancing The move of " + first(f).topic + "-0 to node 2",
+                               "info partitions_moving partitions"}));
   EXPECT_EQ(diagnose(f).problems.at(0).next, "weir balance --status");
 }
 

@@ -48,6 +48,15 @@ TEST(StallWatch, NamesTheMemberThatRecordsWaitForFromTheirArrival) {
   EXPECT_EQ(waiting_for(1, 2), (StallTurns{"105 partitions_stalled 1-1", "120"}));
 }
 
+TEST(StallWatch, LeavingTheIsrAndReturningIsNoAdvance) {
+  const StallTurns turns = stall_turns([](int64_t s) {
+    StallWatch::Replica replica = isr_member(2, 7, 7, 9);
+    replica.in_sync = s != 2 && s != 4;
+    return WatchedReplicas{replica};
+  });
+  EXPECT_EQ(turns, StallTurns{"5 partitions_stalled 1-2"});
+}
+
 TEST(StallWatch, ANewLeaderWaitsForAFollowerThatNeverFetches) {
   const auto with = [](Offset high_watermark) {
     return stall_turns([=](int64_t) { return WatchedReplicas{isr_member(2, kNoOffset, high_watermark, 9)}; });
