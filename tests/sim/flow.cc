@@ -14,20 +14,22 @@
 namespace weir::sim {
 namespace {
 
+constexpr const char* kLoadNames[] = {"burst", "backlog", "lagging session", "move", "metadata"};
+
 uint64_t one_of(Random& random, std::initializer_list<uint64_t> values) {
   return values.begin()[random.below(values.size())];
 }
 
 /// The sizes of one run.
 struct FlowShape {
-  explicit FlowShape(Random& random)
+  explicit FlowShape(SplitMix64 random)
       : record_bytes(one_of(random, {2'000, 16'000, 100'000, 250'000, 900'000})),
         partitions(static_cast<int>(std::min(one_of(random, {4, 12, 40}), kBytesMax / record_bytes))),
         batches(static_cast<int>(std::clamp<uint64_t>(kBytesMax / record_bytes / partitions, 1, 12))),
         link{one_of(random, {400'000, 2'500'000, 100'000'000, 100'000'000})},
         round_trip(static_cast<int64_t>(one_of(random, {0, 1, 30})) * 1ms) {
-    const uint64_t fifths = one_of(random, {1, 5, 25});  // of a usual cloud volume, 25 is all of it
-    disk = {fifths * 5'000'000, std::max<uint64_t>(fifths, 5) * 120};
+    const uint64_t shares = one_of(random, {1, 5, 25});  // 25 stands for a usual cloud volume
+    disk = {shares * 5'000'000, std::max<uint64_t>(shares, 5) * 120};
   }
 
   static constexpr uint64_t kBytesMax = 24'000'000;
@@ -40,7 +42,7 @@ struct FlowShape {
 class Flow {
  public:
   Flow(const SimulationOptions& options, SimWorld& world)
-      : options_(options), world_(world), shape_(world.random()), cluster_(world, cluster_options()) {}
+      : options_(options), world_(world), shape_(SplitMix64(~options.seed)), cluster_(world, cluster_options()) {}
   SimulationReport run();
 
  private:
@@ -61,6 +63,7 @@ class Flow {
   Duration needed_for(int batches) const;
   void check_quiet_producer(FlowCheckers& flow);
   uint64_t bytes_of(int batches) const { return shape_.record_bytes * static_cast<uint64_t>(batches); }
+  bool takes_snapshots() const { return options_.seed % 2 == 0; }
   int all_batches() const { return shape_.partitions * shape_.batches; }
   bool in_sync(const std::string& topic, size_t replicas, std::string& why);
 
@@ -83,7 +86,7 @@ ClusterOptions Flow::cluster_options() {
   o.journal_bytes = one_of(random, {4 << 20, 8 << 20});
   o.config["weir.segments.direct"] = random.chance(3, 4) ? "true" : "false";
   o.config["weir.scrub.bytes.per.second"] = "0";
-  o.config["metadata.log.max.record.bytes.between.snapshots"] = random.chance(1, 2) ? "500000" : "20000000";
+  o.config["metadata.log.max.record.bytes.between.snapshots"] = takes_snapshots() ? "300000" : "20000000";
   const int threads = random.chance(1, 4) ? 2 : 0;
   o.config["num.network.threads"] = std::to_string(options_.network_threads >= 0 ? options_.network_threads : threads);
   if (random.chance(1, 2)) draw_small_limits(random, shape_.record_bytes, o);
@@ -232,10 +235,10 @@ void Flow::move() {
 
 /// A node returns to the metadata that it has missed, as a log or as a snapshot.
 void Flow::metadata() {
-  constexpr uint64_t kBytes = 2'000'000;
+  constexpr uint64_t kBytes = 1'200'000;
   create({1});
   stop_last_node();
-  bulk_.grow_metadata(kBytes, one_of(world_.random(), {100'000, kBytes}));
+  bulk_.grow_metadata(kBytes, takes_snapshots() ? 100'000 : kBytes);  // a batch must fit into a segment
   prepare([](std::string&) { return true; });
   limit_hardware();
   FlowCheckers flow(cluster_, cluster_.machine(kLast));
@@ -245,16 +248,11 @@ void Flow::metadata() {
 }
 
 SimulationReport Flow::run() {
-  static constexpr std::pair<const char*, void (Flow::*)()> kLoads[] = {{"burst", &Flow::burst},
-                                                                        {"backlog", &Flow::backlog},
-                                                                        {"lagging session", &Flow::lagging_session},
-                                                                        {"move", &Flow::move},
-                                                                        {"metadata", &Flow::metadata}};
-  const auto& [name, load] = kLoads[options_.seed % std::size(kLoads)];
-  const std::string what = fmt::format(
-      "{}: {} partitions of {} batches of {} bytes, responses of {}; disks of {} MB/s, links of {} kB/s and {} ms",
-      name, shape_.partitions, shape_.batches, shape_.record_bytes, response_bytes_,
-      shape_.disk.bytes_per_second / 1'000'000, shape_.link.bytes_per_second / 1000, shape_.round_trip / 1ms);
+  static constexpr void (Flow::*kLoads[])() = {&Flow::burst, &Flow::backlog, &Flow::lagging_session, &Flow::move,
+                                               &Flow::metadata};
+  static_assert(std::size(kLoads) == std::size(kLoadNames));
+  const auto load = kLoads[options_.seed % std::size(kLoads)];
+  const std::string what = fmt::format("{}; responses of {} bytes", describe_flow(options_.seed), response_bytes_);
   WEIR_INFO("sim: {}", what);
   cluster_.start_all();
   (this->*load)();
@@ -276,6 +274,21 @@ void draw_small_limits(Random& random, uint64_t unit_bytes, ClusterOptions& opti
     if (random.chance(1, 2)) options.config[key] = std::to_string(bytes);
   }
   if (random.chance(1, 3)) options.answer_memory_bytes = 4 * unit_bytes;
+}
+
+/// TCP keeps the queue of a thin link at a fraction of a second. Behind a longer one, heartbeats would be late.
+SimProfile flow_profile(uint64_t seed) {
+  SimProfile profile;
+  profile.net_window = std::min<size_t>(FlowShape(SplitMix64(~seed)).link.bytes_per_second / 4, profile.net_window);
+  return profile;
+}
+
+std::string describe_flow(uint64_t seed) {
+  const FlowShape shape{SplitMix64(~seed)};
+  return fmt::format("{}: {} partitions of {} batches of {} bytes; disks of {} MB/s, links of {} kB/s and {} ms",
+                     kLoadNames[seed % std::size(kLoadNames)], shape.partitions, shape.batches, shape.record_bytes,
+                     shape.disk.bytes_per_second / 1'000'000, shape.link.bytes_per_second / 1000,
+                     shape.round_trip / 1ms);
 }
 
 SimulationReport simulate_flow(const SimulationOptions& options, SimWorld& world) { return Flow(options, world).run(); }

@@ -12,6 +12,7 @@
 
 #include "base/util/clock.h"
 #include "base/util/diag.h"
+#include "tests/sim/flow.h"
 #include "tests/sim/mix.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/nemesis.h"
@@ -62,6 +63,7 @@ class Account {
     if (!args_.quiet || !report.ok || report.blocked)
       fmt::print("seed={} {}: {}\n", run.seed, report.ok ? "ok" : "FAILED", report.summary());
     if (args_.mix && report.ok && !args_.quiet) fmt::print("  {}\n", replay_command(run));
+    if (args_.flow && report.ok && !args_.quiet) fmt::print("  {}\n", describe_flow(run.seed));
     if (!report.ok) fmt::print("  {}\n  replay: {}\n", report.failure, replay_command(run));
     if (args_.runs > 1 && (runs_ == args_.runs || (args_.quiet && runs_ % 50 == 0))) sum();
     std::fflush(stdout);

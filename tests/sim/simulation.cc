@@ -433,12 +433,7 @@ Result<SimulationReport> simulate(SimulationOptions options) {
   if (options.compaction && options.faults == "all") faults |= fault_bit("away");
   TRY(set_mutation(options.mutation));
   if (!options.flow) return Simulation(options, faults).run();
-  SimulationOptions only_flow{.seed = options.seed, .mutation = options.mutation, .flow = true};
-  only_flow.network_threads = options.network_threads;
-  if (replay_command(options) != replay_command(only_flow))
-    return Error(ErrorCode::invalid_argument, "flow",
-                 "--flow has its own loads and no faults; leave their options out");
-  SimWorld world(options.seed);
+  SimWorld world(options.seed, flow_profile(options.seed));
   const TimedLog log(world);
   return simulate_flow(options, world);
 }

@@ -45,10 +45,13 @@ void add_sim(Command& app, const Lab& lab) {
                 "delete.retention.ms");
   cmd->add_flag("--mirror", &args->mirror,
                 "Also mirror the topics into a second cluster with faults, and compare the logs; implies --compaction");
-  cmd->add_flag("--flow", &args->flow,
-                "Instead of faults, run a burst, a backlog or a move on limited disks and links, and check progress, "
-                "waste and fairness");
   cmd->add_flag("--mix", &args->mix, "Let each seed choose the workloads, faults and roles that no option sets");
+  auto* flow = cmd->add_flag("--flow", &args->flow,
+                             "Instead of faults, run a burst, a backlog or a move on limited disks and links; check "
+                             "that all bytes arrive in time, are not read again and again, and take turns");
+  for (const char* other : {"--nodes", "--controllers", "--minutes", "--faults", "--job", "--alerts", "--events",
+                            "--security", "--voters", "--coordinators", "--compaction", "--mirror", "--mix"})
+    flow->excludes(other);
   cmd->add_option("--mutate", &args->mutation, "Turn a deliberate bug on (see --list)");
   cmd->add_flag("--list", &args->list, "List faults and mutations");
   cmd->add_flag("--in-process", &args->in_process, "Run in this process (for a debugger)");
