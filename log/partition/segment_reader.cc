@@ -379,7 +379,8 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
   }
   // The reader will ask again, and perhaps with as little room.
   const auto does_not_fit = [&](BatchHeader b) {
-    if (b.base_offset() == r.request.from) note_read_end(*r.file, r.request.from, r.pos + at, b.size());
+    if (b.base_offset() == r.request.from && !mutations().read_before_fit)
+      note_read_end(*r.file, r.request.from, r.pos + at, b.size());
     r.done(std::move(out));
   };
   if (full) return does_not_fit(*framed);

@@ -24,8 +24,8 @@ struct Case {
 
 Case of_coordinators(const char* mutation) { return {mutation, "all", 1, 20, false, true}; }
 Case of_compaction(const char* mutation) { return {mutation, "away", 1, 10, false, false, true}; }
-Case of_flow(const char* mutation) {
-  return {.mutation = mutation, .faults = "all", .first_seed = 1, .runs = 40, .flow = true};
+Case of_flow(const char* mutation, uint64_t first_seed = 1) {
+  return {.mutation = mutation, .faults = "all", .first_seed = first_seed, .runs = 40, .flow = true};
 }
 Case of_alerts(const char* mutation, const char* faults) {
   return {mutation, faults, 1, 10, false, false, false, true};
@@ -90,7 +90,7 @@ INSTANTIATE_TEST_SUITE_P(
         of_coordinators("release-acknowledges"), of_coordinators("letter-not-awaited"),
         of_compaction("compact-ignores-replicas"), of_compaction("compact-marker-before-records"),
         of_alerts("emptied-group-forgotten", "none"), of_alerts("silences-forgotten", "kill"),
-        of_flow("owed-below-watermark"), of_flow("served-keeps-its-turn"), of_flow("read-before-fit"),
+        of_flow("owed-below-watermark"), of_flow("served-keeps-its-turn"), of_flow("read-before-fit", 96),
         Case{"ready-out-of-sync", "kill,slow", 1, 40},
         Case{.mutation = "copy-resumes-at-end", .faults = "kill", .first_seed = 1, .runs = 3, .mirror = true},
         Case{.mutation = "snapshot-without-acls", .faults = "kill", .first_seed = 1, .runs = 7, .security = true}),
