@@ -114,7 +114,7 @@ TEST(EventLoad, NoticesEventsThatAreLostDoubledOrForked) {
 
 TEST_F(Simulation, TransactionsAndGroupsKeepTheirPromisesWithAllFaults) {
   for (uint64_t seed = 1; seed <= 8; ++seed)
-    EXPECT_GT(run({.seed = seed, .faults = "all", .coordinators = true}).transactions, 10u);
+    EXPECT_GT(run({.seed = seed, .minutes = 1.25, .faults = "all", .coordinators = true}).transactions, 10u);
 }
 
 }  // namespace
