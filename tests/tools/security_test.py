@@ -168,7 +168,8 @@ def test_the_users_of_a_topic_include_no_hidden_group():
     has(weir("group", "ls", *auditor), "visible", "concealed")
     texts = [http("auditor", "GET", "/v1/topics/ledger/usage")[1]]
     for args in (("describe",), ("delete", "--dry-run"), ("truncate", "--dry-run")):
-        texts.append(subprocess.check_output([WEIR, "topic", *args, "ledger", *auditor, "--dir", DIR], cwd=HOME.name, stderr=subprocess.STDOUT, text=True, timeout=180))
+        command = [WEIR, "topic", *args, "ledger", *auditor, "--dir", DIR]
+        texts.append(subprocess.check_output(command, cwd=HOME.name, stderr=subprocess.STDOUT, text=True, timeout=180))
     for text in texts:
         assert "concealed" not in text and "need Describe on the group" in text, text
     has(texts[0], "visible")
