@@ -168,6 +168,7 @@ bool is_held_back_by(const PartitionView& p, const service::ReplicaView& r, int6
 
 void add_stalled_acknowledgements(const Facts& f, const service::PartitionJudge& judge, ProblemList& out) {
   const NodePairs pairs = stalled_pairs(f, "partitions_stalled");
+  if (pairs.empty()) return;
   const auto held_back = [&](int64_t lag_ms) {
     std::map<BrokerId, Stalled> found;
     for (const PartitionView& p : f.cluster.partitions)
@@ -202,6 +203,7 @@ void add_stalled_move(BrokerId target, const PartitionView& first, ProblemList& 
 
 void add_stalled_copies(const Facts& f, ProblemList& out) {
   const NodePairs pairs = stalled_pairs(f, "replicas_stalled");
+  if (pairs.empty()) return;
   std::map<BrokerId, Stalled> by_follower;
   for (const PartitionView& p : f.cluster.partitions)
     for (const service::ReplicaView& r : p.replica_states)
