@@ -62,7 +62,7 @@ Status Recovery::run() {
                      "other replicas");
   }
   TRY(open_journal(!known));
-  JournalMark end = set_.state_.journal;
+  JournalMark end = set_.state_.last.journal;
   if (known) {
     TRY_ASSIGN(end, replay());
   }
@@ -77,8 +77,8 @@ Status Recovery::run() {
   note_losses({});
   note_missing(true);
   TRY(start_journal(end, !known));
-  report_.clean_shutdown = known && set_.state_.clean && report_.journal_groups_replayed == 0;
-  set_.state_.clean = false;
+  report_.clean_shutdown = known && set_.state_.last.clean && report_.journal_groups_replayed == 0;
+  set_.state_.last.clean = false;
   report_.partitions = set_.logs_.size();
   report_.direct_io = set_.direct_io_;
   return {};
@@ -88,7 +88,7 @@ Status Recovery::run() {
 Result<JournalMark> Recovery::replay() {
   io::Disk& disk = set_.runtime_.disk();
   TRY_ASSIGN(uint64_t journal_bytes, disk.size(set_.journal_file_));
-  for (const LogState::Log& log : set_.state_.logs) {
+  for (const LogState::Log& log : set_.state_.last.logs) {
     const LogKey key = LogSetImpl::key_of(log.tp, log.topic_id);
     const RecoveryPoint& point = log.stored.recovery;
     accounts_[key] = {.tp = log.tp,
@@ -104,19 +104,19 @@ Result<JournalMark> Recovery::replay() {
     plan.log_start = log.stored.log_start;
   }
   JournalScan plan_scan(disk, set_.journal_file_, ring_size(journal_bytes));
-  TRY(plan_scan.run(set_.state_.journal, [&](const StoredEntry& e) { return plan_entry(e); }));
+  TRY(plan_scan.run(set_.state_.last.journal, [&](const StoredEntry& e) { return plan_entry(e); }));
   TRY(check_end(plan_scan));
   // If the process was killed while it wrote a group, only the page cache may hold it. It must still be there for the
   // next attempt, in case this one is interrupted.
   TRY(disk.sync_now(set_.journal_file_));
   TRY(set_strays_aside());
   TRY(review_missing());
-  const bool journal_has_rest = !accepted_loss_ && !(set_.state_.clean && plan_scan.groups() == 0);
+  const bool journal_has_rest = !accepted_loss_ && !(set_.state_.last.clean && plan_scan.groups() == 0);
   losses_ = Losses::decode(set_.read_cell(Losses::kCell), set_.directory_id());
   TRY(keep_unaccounted(plan_scan, journal_has_rest));
   TRY(load_logs(journal_has_rest));
   JournalScan scan(disk, set_.journal_file_, ring_size(journal_bytes));
-  TRY(scan.run(set_.state_.journal, [&](const StoredEntry& e) { return apply_entry(e); }));
+  TRY(scan.run(set_.state_.last.journal, [&](const StoredEntry& e) { return apply_entry(e); }));
   CHECK(scan.groups() == plan_scan.groups(), "two passes over the journal differ", scan.groups(), plan_scan.groups());
   report_.journal_groups_replayed = scan.groups();
   report_.journal_bytes_replayed = scan.bytes();
@@ -127,8 +127,8 @@ Result<JournalMark> Recovery::replay() {
 /// another journal, or of an intact part.
 Status Recovery::check_end(JournalScan& scan) {
   TRY_ASSIGN(const JournalIdentity identity, JournalIdentity::read(set_.runtime_.disk(), set_.journal_file_));
-  const uint64_t life = set_.state_.incarnation;
-  const bool needed = scan.groups() == 0 && !set_.state_.clean;
+  const uint64_t life = set_.state_.last.incarnation;
+  const bool needed = scan.groups() == 0 && !set_.state_.last.clean;
   const char* what = nullptr;
   if (identity.known && identity.now == life) {
     // as it should be
@@ -141,7 +141,7 @@ Status Recovery::check_end(JournalScan& scan) {
     TRY_ASSIGN(const bool ours, scan.begins_with(life));
     if (!ours) what = " is another directory's, or a copy from before the last start";
   }
-  if (!what && !set_.state_.clean) {
+  if (!what && !set_.state_.last.clean) {
     TRY_ASSIGN(const bool gap, scan.lacks_groups(life));
     if (gap) what = " is damaged in the middle: acknowledged records before its end cannot be read";
   }
@@ -176,17 +176,17 @@ Result<bool> Recovery::load_state() {
         state = LogState::decode_copy(*bytes);
       }
       earlier_format_ = earlier_format_ || (state && state->earlier_format);
-      if (state && (!found || state->sequence > set_.state_.sequence)) {
-        set_.state_ = std::move(*state);
+      if (state && (!found || state->sequence > set_.state_.last.sequence)) {
+        set_.state_.last = std::move(*state);
         found = true;
       }
     }
-    TRY_ASSIGN(set_.state_files_[i], disk.open(set_.path(kStateNames[i]), io::OpenMode::read_write));
+    TRY_ASSIGN(set_.state_.files[i], disk.open(set_.path(kStateNames[i]), io::OpenMode::read_write));
   }
   // If the process was killed while it wrote a state, only the page cache may hold it. It must not be lost once this
   // start has acted on it.
-  for (io::FileId file : set_.state_files_) TRY(disk.sync_now(file));
-  set_.cells_ = set_.state_.cells;
+  for (io::FileId file : set_.state_.files) TRY(disk.sync_now(file));
+  set_.cells_.load(set_.state_.last.cells);
   set_.recall_sure_time();
   return found;
 }
@@ -194,7 +194,7 @@ Result<bool> Recovery::load_state() {
 Result<std::vector<std::string>> Recovery::find_log_dirs() {
   TRY_ASSIGN(auto entries, set_.runtime_.disk().list(set_.options_.dir));
   std::set<std::string> listed;
-  for (const LogState::Log& log : set_.state_.logs) listed.insert(log.tp.to_string());
+  for (const LogState::Log& log : set_.state_.last.logs) listed.insert(log.tp.to_string());
   std::vector<std::string> found;
   for (const io::DirEntry& e : entries) {
     if (!e.is_directory) continue;
@@ -212,7 +212,7 @@ Result<std::vector<std::string>> Recovery::find_log_dirs() {
 Status Recovery::set_strays_aside() {
   // The directory of a log that the journal creates or removes is deleted later: the journal holds all that is needed.
   auto owners = accepted_loss_ ? decltype(created_)() : std::move(created_);
-  for (const LogState::Log& log : set_.state_.logs)
+  for (const LogState::Log& log : set_.state_.last.logs)
     owners.insert({log.tp.to_string(), {log.topic_id, LogSetImpl::key_of(log.tp, log.topic_id)}});
   for (const std::string& name : log_dirs_) {
     const auto named = topic_of_directory(set_.runtime_.disk(), set_.path(name));
@@ -224,7 +224,7 @@ Status Recovery::set_strays_aside() {
     if (!owned) TRY(set_.set_files_aside(name, "this node has no such log"));
   }
   // The state that this start writes must not find them in the place of its logs.
-  return set_.dirs_removed_ ? set_.sync_dir_now() : Status();
+  return set_.state_.sync_removals_now();
 }
 
 Status Recovery::open_journal(bool fresh) {
@@ -239,7 +239,7 @@ Status Recovery::open_journal(bool fresh) {
   }
   TRY_ASSIGN(uint64_t have, disk.size(set_.journal_file_));
   // If the end of the file were cut off, nothing else would show that groups are missing.
-  if (!fresh && have < std::max(4 * CommitJournal::kBlock, set_.noted_journal_bytes())) {
+  if (!fresh && have < std::max(4 * CommitJournal::kBlock, set_.cells_.number<uint64_t>(kJournalCell).value_or(0))) {
     TRY(journal_lost(" is missing or cut off, and records with it that no segment holds"));
   }
   uint64_t want = ring_size(set_.options_.journal_bytes_initial);
@@ -263,7 +263,7 @@ Status Recovery::plan_entry(const StoredEntry& entry) {
       return Error(ErrorCode::malformed, "journal", "a cell without a name");
     auto name = as_string(entry.bytes.first(static_cast<size_t>(entry.offset)));
     ConstBytes value = entry.bytes.subspan(static_cast<size_t>(entry.offset));
-    set_.set_cell(std::string(name), value);
+    set_.cells_.set(std::string(name), value);
     return {};
   }
   if (entry.kind == EntryKind::create) {
@@ -313,17 +313,17 @@ Status Recovery::plan_synced(LogPlan& plan, const StoredEntry& entry) {
 Status Recovery::load_logs(bool journal_has_rest) {
   bool lowered = false;
   std::set<TopicPartition> lost;
-  const std::vector<LogState::Log> stored = std::exchange(set_.state_.logs, {});
+  const std::vector<LogState::Log> stored = std::exchange(set_.state_.last.logs, {});
   for (const LogState::Log& s : stored) {
     const LogPlan& plan = plan_[LogSetImpl::key_of(s.tp, s.topic_id)];
     const auto abandoned = decode_end(set_.read_cell(abandoned_cell(s.tp)));
-    set_.set_cell(abandoned_cell(s.tp), {});
+    set_.cells_.set(abandoned_cell(s.tp), {});
     if (plan.removed) {
       // Removed, or created again later in the journal, which then holds all of it.
       TRY(set_.runtime_.disk().remove_tree(set_.path(s.tp.to_string())));
-      set_.dirs_removed_ = true;
-      set_.set_cell(loss_cell(s.tp), {});
-      set_.set_cell(Returned::cell(s.tp), {});
+      set_.state_.note_directory_missing();
+      set_.cells_.set(loss_cell(s.tp), {});
+      set_.cells_.set(Returned::cell(s.tp), {});
       continue;
     }
     const LogPtr made = set_.make_log(s.tp, s.topic_id, set_.options_.until_configured);
@@ -358,7 +358,7 @@ Status Recovery::load_logs(bool journal_has_rest) {
   note_losses(std::move(lost));
   note_missing(false);
   // After another crash, the old recovery points must not be used with files that have been cut since.
-  if (lowered) TRY(set_.write_state_now());
+  if (lowered) TRY(set_.state_.write_now());
   for (auto& [tp, log] : logs_) TRY(log.apply_cuts());
   return {};
 }
@@ -369,7 +369,7 @@ Status Recovery::load_stored(PartitionRecovery& log, const LogState::Log& stored
   if (!set_.read_cell(reread_cell(stored.tp)).empty()) {
     from.recovery.index_entries = from.recovery.time_entries = 0;  // the scan begins after the last trusted entry
     from.recovery.summary.reset();
-    set_.set_cell(reread_cell(stored.tp), {});
+    set_.cells_.set(reread_cell(stored.tp), {});
   }
   if (plan.truncated) log.expect_truncation();
   // A cut may come before the log start was moved above it. What follows the cut is then read from there.
@@ -382,7 +382,7 @@ void Recovery::note_losses(std::set<TopicPartition> news) {
     if (!log.lost()) continue;
     auto known = set_.lost_end(tp);
     if (known && reaches(*known, *log.lost())) continue;
-    set_.set_cell(loss_cell(tp), encode_end(*log.lost()));
+    set_.cells_.set(loss_cell(tp), encode_end(*log.lost()));
     if (tells_directory(*set_.logs_.at(tp))) news.insert(tp);
   }
   if (!news.empty() || accepted_loss_) {
@@ -392,7 +392,7 @@ void Recovery::note_losses(std::set<TopicPartition> news) {
     losses_.lost.merge(news);
     set_directory_id(Uuid::from_random(set_.runtime_.random().next(), set_.runtime_.random().next()));
   }
-  set_.set_cell(Losses::kCell, losses_.encode(set_.directory_id()));
+  set_.cells_.set(Losses::kCell, losses_.encode(set_.directory_id()));
 }
 
 Status Recovery::replay_create(const StoredEntry& entry) {
@@ -407,7 +407,7 @@ Status Recovery::replay_create(const StoredEntry& entry) {
     return Error(ErrorCode::malformed, "journal", "two logs of the name " + tp.to_string());
   }
   TRY(set_.runtime_.disk().remove_tree(set_.path(tp.to_string())));
-  set_.dirs_removed_ = true;
+  set_.state_.note_directory_missing();
   LogPtr log = set_.make_log(tp, id, set_.options_.until_configured);
   logs_.try_emplace(tp, *log, entry.number + 1, strays_of(tp.to_string()));
   log->on_created();
@@ -463,13 +463,13 @@ Status Recovery::replay_remove(const LogPtr& log, const StoredEntry& entry) {
   logs_.erase(tp);
   set_.logs_.erase(tp);
   TRY(set_.runtime_.disk().remove_tree(set_.path(tp.to_string())));
-  set_.dirs_removed_ = true;
+  set_.state_.note_directory_missing();
   return {};
 }
 
 Status Recovery::start_journal(const JournalMark& end, bool fresh) {
   io::Disk& disk = set_.runtime_.disk();
-  TRY(set_.sync_dir_now());
+  TRY(set_.state_.sync_names_now());
   // The directory itself and its parents may be new, too. If we may not sync a parent, we did not create it, so it is
   // older.
   for (std::string up = set_.options_.dir; up.size() > 1;) {
@@ -479,29 +479,30 @@ Status Recovery::start_journal(const JournalMark& end, bool fresh) {
     if (!disk.sync_dir_now(up)) break;
   }
   TRY_ASSIGN(uint64_t bytes, disk.size(set_.journal_file_));
-  bool clean = set_.state_.clean;
+  bool clean = set_.state_.last.clean;
   // Everything is in synced segments, so the ring starts over. No group of an earlier life can follow this mark,
   // because its checksum is random. A counter is mixed in, in case two lives draw the same number.
-  uint64_t life = (set_.state_.sequence + 1) * 0x9E3779B97F4A7C15ull;
-  JournalIdentity identity{set_.state_.incarnation, 0, true};
-  set_.state_.incarnation = (set_.runtime_.random().next() ^ life) + set_.state_.incarnation;
-  identity.now = set_.state_.incarnation;
+  uint64_t life = (set_.state_.last.sequence + 1) * 0x9E3779B97F4A7C15ull;
+  JournalIdentity identity{set_.state_.last.incarnation, 0, true};
+  set_.state_.last.incarnation = (set_.runtime_.random().next() ^ life) + set_.state_.last.incarnation;
+  identity.now = set_.state_.last.incarnation;
   TRY(identity.write(disk, set_.journal_file_));
-  set_.set_cell(kIdentityCell, as_bytes("1"));
+  set_.cells_.set(kIdentityCell, as_bytes("1"));
   std::array<uint8_t, sizeof(uint32_t)> starts{};
   store_le<uint32_t>(starts.data(), set_.starts() + 1);
-  set_.set_cell(kStartsCell, starts);
-  set_.state_.journal = {std::max<uint64_t>(end.sequence, 1), std::max<uint64_t>(end.entry, 1), CommitJournal::kBlock,
-                         set_.runtime_.random().next() + set_.state_.incarnation};
+  set_.cells_.set(kStartsCell, starts);
+  set_.state_.last.journal = {std::max<uint64_t>(end.sequence, 1), std::max<uint64_t>(end.entry, 1),
+                              CommitJournal::kBlock, set_.runtime_.random().next() + set_.state_.last.incarnation};
   // Other files that name the directory (meta.properties) may have outlived its contents, so it gets a new id.
-  if (fresh) set_directory_id(Uuid::from_random(set_.state_.incarnation, set_.state_.journal.previous_checksum));
-  set_.note_journal_bytes(ring_size(bytes));
+  if (fresh)
+    set_directory_id(Uuid::from_random(set_.state_.last.incarnation, set_.state_.last.journal.previous_checksum));
+  set_.cells_.set_number<uint64_t>(kJournalCell, ring_size(bytes));
   set_.plan_first_retention();
-  TRY(set_.write_state_now());
-  if (earlier_format_) TRY(set_.write_state_now());  // an older version must not start from the other slot
+  TRY(set_.state_.write_now());
+  if (earlier_format_) TRY(set_.state_.write_now());  // an older version must not start from the other slot
   if (accepted_loss_) TRY(disk.remove(set_.path(kAcceptLossName)));
-  set_.state_.clean = clean;
-  set_.journal_.start(set_.journal_file_, ring_size(bytes), set_.state_.journal, set_.state_.incarnation);
+  set_.state_.last.clean = clean;
+  set_.journal_.start(set_.journal_file_, ring_size(bytes), set_.state_.last.journal, set_.state_.last.incarnation);
   return {};
 }
 

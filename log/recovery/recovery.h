@@ -71,7 +71,7 @@ class Recovery {
   Status replay_create(const StoredEntry& entry);
   Status replay_remove(const LogPtr& log, const StoredEntry& entry);
   Status start_journal(const JournalMark& end, bool fresh);
-  void set_directory_id(const Uuid& id) { set_.set_cell(kDirectoryCell, id.bytes); }
+  void set_directory_id(const Uuid& id) { set_.cells_.set(kDirectoryCell, id.bytes); }
 
   // unaccounted_records.cc
   Status account_for(const StoredEntry& entry);

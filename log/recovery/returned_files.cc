@@ -9,7 +9,7 @@
 namespace weir::log {
 
 Status Recovery::review_missing() {
-  for (const LogState::Log& s : set_.state_.logs) {
+  for (const LogState::Log& s : set_.state_.last.logs) {
     auto missing = MissingRecords::decode(set_.read_cell(MissingRecords::cell(s.tp)));
     if (!missing) continue;
     const LogKey key = LogSetImpl::key_of(s.tp, s.topic_id);
@@ -20,7 +20,7 @@ Status Recovery::review_missing() {
     const bool outdated = missing->continued() == unchanged;
     const bool cut = plan.truncated && !missing->outlasts_cut(*plan.truncated);
     if (plan.removed || cut || outdated || missing->log.topic_id != s.topic_id) {
-      set_.set_cell(MissingRecords::cell(s.tp), {});
+      set_.cells_.set(MissingRecords::cell(s.tp), {});
     } else if (missing->continued()) {
       TRY(missing->set_returned_aside(set_.runtime_.disk(), set_.path(s.tp.to_string()), {}));
     } else {
@@ -48,14 +48,14 @@ Status Recovery::load_awaited(PartitionRecovery& log, const LogState::Log& now, 
   const Offset end = set_.logs_.at(now.tp)->log_end_offset();
   if (end > missing.left_end) {
     TRY(sync_files_of(now.tp));
-    set_.set_cell(compaction_cell(now.tp), missing.compaction);
-    set_.set_cell(damage_cell(now.tp), missing.damage);
+    set_.cells_.set(compaction_cell(now.tp), missing.compaction);
+    set_.cells_.set(damage_cell(now.tp), missing.damage);
   }
   const EpochEnd loss = set_.lost_end(now.tp).value_or(EpochEnd{});
   if (!log.lost() && end >= std::max(missing.end, loss.end_offset)) {
     WEIR_INFO("{}: the records that were missing are back, and the log ends at {} again", now.tp.to_string(), end);
-    set_.set_cell(loss_cell(now.tp), {});
-    if (loss.end_offset != kNoOffset) set_.set_cell(Returned::cell(now.tp), Returned{loss}.encode());
+    set_.cells_.set(loss_cell(now.tp), {});
+    if (loss.end_offset != kNoOffset) set_.cells_.set(Returned::cell(now.tp), Returned{loss}.encode());
     returned_.insert(now.tp);
   }
   return {};
@@ -73,9 +73,9 @@ Status Recovery::sync_files_of(const TopicPartition& tp) {
 }
 
 void Recovery::remember_missing(const LogState::Log& before) {
-  set_.set_cell(Returned::cell(before.tp), {});
+  set_.cells_.set(Returned::cell(before.tp), {});
   if (awaited_.contains(before.tp)) return;
-  set_.set_cell(MissingRecords::cell(before.tp), {});
+  set_.cells_.set(MissingRecords::cell(before.tp), {});
   const LogKey key = LogSetImpl::key_of(before.tp, before.topic_id);
   const LogPlan& plan = plan_.at(key);
   // Otherwise the state does not describe the files, or the journal does not describe the rest.
@@ -101,7 +101,7 @@ void Recovery::note_missing(bool replayed) {
     PartitionLogImpl& log = *set_.logs_.at(tp);
     missing.left_end = log.store().recovery_point().offset;
     const bool back = replayed && returned_.contains(tp);
-    set_.set_cell(MissingRecords::cell(tp), back ? std::vector<uint8_t>() : missing.encode());
+    set_.cells_.set(MissingRecords::cell(tp), back ? std::vector<uint8_t>() : missing.encode());
     if (replayed && !back) log.await_files();
   }
 }

@@ -48,7 +48,7 @@ Status Recovery::keep_unaccounted(JournalScan& scan, bool journal_has_rest) {
       "looks the same. Where other replicas exist, this node compares its logs with theirs before it leads",
       set_.path(kJournalName));
   losses_.all_doubtful = true;
-  set_.set_cell(kMetadataDoubtCell, as_bytes("1"));
+  set_.cells_.set(kMetadataDoubtCell, as_bytes("1"));
   return {};
 }
 
@@ -76,7 +76,7 @@ Status Recovery::keep_unaccounted(const Account& log) {
     // Most likely the process ended between a write-through and its entry. But the entry may also have been lost.
     if (!log.state_is_stale) TRY(strays_of(log.tp.to_string()).keep_file(file.name, *first));
     if (log.topic_id == kMetadataTopicId)
-      set_.set_cell(kMetadataDoubtCell, as_bytes("1"));
+      set_.cells_.set(kMetadataDoubtCell, as_bytes("1"));
     else
       losses_.doubtful.insert(log.tp);
   }

@@ -13,52 +13,42 @@ constexpr Duration kSayFilesEvery = std::chrono::minutes(1);
 }  // namespace
 
 void LogSetImpl::check_free_space() {
-  const auto space = runtime_.disk().space(options_.dir);
-  if (!space) {
-    spare_bytes_ = options_.journal_bytes_max;  // only a write can tell that this disk is full
-    return;
-  }
-  const uint64_t free = space->free_bytes;
-  bool low = free < options_.free_bytes_floor;
-  if (low && !low_) {
+  if (const auto space = runtime_.disk().space(options_.dir)) return tell(space_.measured(space->free_bytes));
+  space_.assume_spare(options_.journal_bytes_max);
+}
+
+void LogSetImpl::tell(const DiskSpace::Change& change) {
+  if (change.became_low) {
     WEIR_ERROR(
         "{}: {} MiB free, less than weir.free.bytes.floor ({} MiB): produces are refused (KAFKA_STORAGE_ERROR), reads "
         "go on. Make room: delete topics or "
         "lower retention.ms or retention.bytes, remove other files, or enlarge the disk; no restart is needed",
-        options_.dir, free >> 20, options_.free_bytes_floor >> 20);
+        options_.dir, space_.free_bytes() >> 20, options_.free_bytes_floor >> 20);
   }
-  if (!low && low_ && !full_) WEIR_WARN("{}: {} MiB free: produces are accepted again", options_.dir, free >> 20);
-  low_ = low;
-  spare_bytes_ = low ? 0 : free - options_.free_bytes_floor;
-  tell_storage();
+  if (change.accepts_again)
+    WEIR_WARN("{}: there is room again, {} MiB free: produces are accepted again", options_.dir,
+              space_.free_bytes() >> 20);
+  if (change.of_state && options_.on_storage_changed)
+    runtime_.defer(lifetime_.guard([this] { options_.on_storage_changed(); }));
 }
 
 void LogSetImpl::restore_reserve() {
-  if (!waiting_.empty() || state_waits_ || journal_.waits_for_room()) return;
+  if (!waiting_.empty() || state_.waits_for_room() || journal_.waits_for_room()) return;
   if (const auto space = runtime_.disk().space(options_.dir); space && options_.reserve_bytes > 0) {
     // Segments are deleted only after a checkpoint, which may have to write all that the journal holds.
     const uint64_t wanted = options_.reserve_bytes + journal_.ring_bytes() +
                             std::bit_ceil(logs_.size() | 15) * kReserveBytesPerLog;
-    // The reserve must not be what makes the node refuse records.
-    const uint64_t floor = low_ || full_ ? 0 : std::min(space->free_bytes, options_.free_bytes_floor);
-    if (!reserve_.fill(std::min(wanted, space->total_bytes / 8), space->free_bytes - floor)) return;
+    if (!reserve_.fill(std::min(wanted, space->total_bytes / 8), space_.room_for_reserve(space->free_bytes))) return;
   }
-  if (!full_) return;
+  if (!space_.is_full()) return;
   check_free_space();
-  full_ = said_reserve_empty_ = false;
-  if (!low_) WEIR_WARN("{}: there is room again: produces are accepted", options_.dir);
-  tell_storage();
+  tell(space_.reserve_restored());
 }
 
 bool LogSetImpl::release_reserve(size_t pieces) {
   size_t released = 0;
   while (released < pieces && reserve_.release()) ++released;
   return released > 0;
-}
-
-void LogSetImpl::tell_storage() {
-  if (std::exchange(told_storage_, storage()) == storage() || !options_.on_storage_changed) return;
-  runtime_.defer(lifetime_.guard([this] { options_.on_storage_changed(); }));
 }
 
 Error removed_error(const std::string& path) {
@@ -69,8 +59,8 @@ void LogSetImpl::check_files() {
   io::Disk& disk = runtime_.disk();
   for (auto [file, name] : {std::pair{lock_, kLockName},
                             {journal_file_, kJournalName},
-                            {state_files_[0], kStateNames[0]},
-                            {state_files_[1], kStateNames[1]}}) {
+                            {state_.files[0], kStateNames[0]},
+                            {state_.files[1], kStateNames[1]}}) {
     auto there = disk.is_in_place(file);
     if (there && !*there) return storage_failed(removed_error(path(name)));
   }
@@ -80,23 +70,23 @@ void LogSetImpl::on_files_removed(PartitionLogImpl& log, const Error& error) {
   // A voter must not continue without records that it has acknowledged. And an only copy may just have been moved: if
   // it is put back, the next start needs the journal's records.
   if (log.topic_id() == kMetadataTopicId || log.is_only_copy()) return storage_failed(error);
-  if (offline_) return;
+  if (offline()) return;
   WEIR_ERROR("{}: {}. This replica accepts no records until it has been copied from another node",
              log.topic_partition().to_string(), error.message());
-  dirs_removed_ = true;  // whoever removed the directory did not sync that
+  state_.note_directory_missing();  // whoever removed the directory did not sync that
   log.note_files_removed(error);
 }
 
 void LogSetImpl::note_full(const Error& error) {
-  if (!full_) {
+  const DiskSpace::Change change = space_.write_refused();
+  if (change.became_full) {
     WEIR_ERROR(
         "{}: the disk is full ({}): records and commits are refused (KAFKA_STORAGE_ERROR), and nothing acknowledged is "
         "lost. Make room: delete topics or records, lower retention.ms or retention.bytes, remove other files, or "
         "enlarge the disk; no restart is needed",
         options_.dir, error.message());
   }
-  full_ = true;
-  tell_storage();
+  tell(change);
 }
 
 bool LogSetImpl::make_room(const Error& error) {
@@ -115,7 +105,7 @@ void LogSetImpl::wait_for_room(const Error& error) {
     }));
   } else if (closing_) {
     give_up_closing(error);
-  } else if (options_.reserve_bytes > 0 && !std::exchange(said_reserve_empty_, true)) {
+  } else if (options_.reserve_bytes > 0 && space_.reserve_ran_out()) {
     WEIR_ERROR(
         "{}: the reserve is used up, so deleting records may free nothing. Stop the program that fills the disk, and "
         "remove other files or enlarge the disk",
@@ -126,10 +116,6 @@ void LogSetImpl::wait_for_room(const Error& error) {
 void LogSetImpl::disk_full(PartitionLogImpl& log, const Error& error) {
   wait_for_room(error);
   waiting_[log.identity().number] = std::static_pointer_cast<PartitionLogImpl>(log.shared_from_this());
-}
-
-Status LogSetImpl::sync_dir_now() {
-  return with_descriptors(static_cast<LogHost&>(*this), [&] { return runtime_.disk().sync_dir_now(options_.dir); });
 }
 
 bool LogSetImpl::close_unused_files() {
@@ -171,7 +157,7 @@ void LogSetImpl::give_up_closing(const Error& error) {
 
 void LogSetImpl::try_again() {
   journal_.resume();
-  if (state_waits_ && !state_write_) store_state(nullptr, false, nullptr);
+  state_.try_again();
   for (const auto& [number, log] : std::exchange(waiting_, {})) log->store().pump();
 }
 

@@ -42,7 +42,7 @@ PartitionLogImpl& LogSetImpl::next_in(Rotation& rotation) {
 void LogSetImpl::continue_round() {
   const MonoTime now = runtime_.now();
   const auto slice = [this](auto is_left, auto step) {
-    for (size_t n = 0; !offline_ && !closing_ && !by_number_.empty() && is_left(); ++n) {
+    for (size_t n = 0; !offline() && !closing_ && !by_number_.empty() && is_left(); ++n) {
       if (n == options_.logs_at_once) return runtime_.arm_in(round_timer_, kSlicePause);
       step();
     }

@@ -18,7 +18,6 @@
 namespace weir::log {
 namespace {
 
-constexpr uint64_t kSpaceCheckEvery = 16ull << 20;
 constexpr uint64_t kGroupBytes = (1ull << 20) - CommitJournal::kBlock;  // a group with its header fits in 1 MiB
 constexpr Duration kFirstRetention = std::chrono::seconds(30);  // as in Kafka: a starting node has more urgent work
 constexpr Duration kCountStraysEvery = std::chrono::minutes(1);
@@ -73,9 +72,9 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
              through_bytes_at_mark_ = through_bytes_;
              return journal_.durable_mark();
            },
-           [this](const JournalMark& m, std::function<void(Status)> done) { store_state(&m, false, std::move(done)); },
+           [this](const JournalMark& m, std::function<void(Status)> done) { state_.store(&m, false, std::move(done)); },
            [this](const Error& e) { storage_failed(e); }}),
-      remover_(runtime, scheduler_, [this] { return low_ || full_; }),
+      remover_(runtime, scheduler_, [this] { return space_.is_short(); }),
       reserve_(runtime, path("reserve")),
       compactor_(runtime, scheduler_, options_.compactor),
       scrubber_(runtime, scheduler_, logs_, options_.scrub,
@@ -91,7 +90,7 @@ LogSetImpl::~LogSetImpl() {
   for (auto& [tp, log] : logs_) log->store().abandon_io();
   for (auto& log : retired_) log->store().abandon_io();
   io::Disk& disk = runtime_.disk();
-  for (io::FileId file : {lock_, journal_file_, state_files_[0], state_files_[1]}) {
+  for (io::FileId file : {lock_, journal_file_}) {
     if (file >= 0) disk.close(file);
   }
 }
@@ -105,29 +104,15 @@ void LogSetImpl::stop_upkeep() {
 void LogSetImpl::plan_first_retention() {
   const WallMillis now = runtime_.wall_now();
   WallMillis due = now + std::min(kFirstRetention, options_.retention_check_interval) / 1ms;
-  std::vector<uint8_t> cell = read_cell(kRetentionCell);
-  if (cell.size() == sizeof due) due = std::clamp(load_le<WallMillis>(cell.data()), now, due);
+  if (const auto stored = cells_.number<WallMillis>(kRetentionCell)) due = std::clamp(*stored, now, due);
   next_retention_ = runtime_.now() + std::chrono::milliseconds(due - now);
-  cell.clear();
-  put(cell, due);
-  set_cell(kRetentionCell, cell);
-}
-
-void LogSetImpl::note_sure_time() {
-  if (runtime_.clock().doubt_ms() == 0) store_sure_time();
-}
-
-void LogSetImpl::store_sure_time() {
-  std::vector<uint8_t> cell;
-  put(cell, runtime_.wall_now());
-  set_cell(kSureTimeCell, cell);
+  cells_.set_number(kRetentionCell, due);
 }
 
 void LogSetImpl::recall_sure_time() {
-  const std::vector<uint8_t> cell = read_cell(kSureTimeCell);
-  if (cell.size() == sizeof(WallMillis)) return runtime_.clock().recall(load_le<WallMillis>(cell.data()));
+  if (const auto sure = cells_.number<WallMillis>(kSureTimeCell)) return runtime_.clock().recall(*sure);
   // The node may be killed before it has a sure time. A time that is too early only makes the next start wait.
-  store_sure_time();
+  cells_.set_number(kSureTimeCell, runtime_.wall_now());
 }
 
 Status LogSetImpl::start(RecoveryReport& report) {
@@ -175,7 +160,7 @@ LogSetImpl::LogPtr LogSetImpl::by_key(const LogKey& key) {
 }
 
 Result<PartitionLog*> LogSetImpl::create(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config) {
-  if (offline_ || closing_) return Error(ErrorCode::kafka_storage_error, "create log");
+  if (offline() || closing_) return Error(ErrorCode::kafka_storage_error, "create log");
   if (tp.topic.empty() || tp.topic.size() > 249 || tp.topic.find('/') != std::string::npos || tp.topic == "." ||
       tp.topic == ".." || tp.partition < 0) {
     return Error(ErrorCode::invalid_argument, "create log", "not a topic-partition: " + tp.to_string());
@@ -206,14 +191,14 @@ Result<PartitionLog*> LogSetImpl::create(const TopicPartition& tp, const Uuid& t
     if (journaled) log->on_created();
   };
   log->store().begin_life(journal_.add(std::move(e)));
-  state_changed_ = true;
+  state_.note_changed();
   flush_.dirty(*log);
   return static_cast<PartitionLog*>(log.get());
 }
 
 Status LogSetImpl::set_aside(const TopicPartition& tp) {
   const auto it = logs_.find(tp);
-  if (it != logs_.end() && !memory_only() && !offline_ && !it->second->files_removed() &&
+  if (it != logs_.end() && !memory_only() && !offline() && !it->second->files_removed() &&
       it->second->store().recovery_point().offset < it->second->log_end_offset()) {
     flush_.dirty(*it->second);
     if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
@@ -225,7 +210,7 @@ Status LogSetImpl::set_aside(const TopicPartition& tp) {
 Status LogSetImpl::end_log(const TopicPartition& tp, bool keep_files) {
   auto it = logs_.find(tp);
   if (it == logs_.end()) return Error(ErrorCode::unknown_topic_or_partition, "remove log", tp.to_string());
-  if (offline_) return Error(ErrorCode::kafka_storage_error, "remove log");
+  if (offline()) return Error(ErrorCode::kafka_storage_error, "remove log");
   LogPtr log = it->second;
   log->store().release_held();
   JournalEntry e;
@@ -254,8 +239,8 @@ Status LogSetImpl::end_log(const TopicPartition& tp, bool keep_files) {
   for (const std::string& cell :
        {compaction_cell(tp), loss_cell(tp), damage_cell(tp), MissingRecords::cell(tp), Returned::cell(tp)})
     clear_cell(cell);
-  set_cell(abandoned_cell(tp), {});
-  if (!memory_only()) removed_logs_.insert(tp);
+  cells_.set(abandoned_cell(tp), {});
+  if (!memory_only()) state_.note_log_removed(tp);
   logs_.erase(it);
   by_number_.erase(log->identity().number);
   by_key_.erase(log->identity().key);
@@ -263,7 +248,7 @@ Status LogSetImpl::end_log(const TopicPartition& tp, bool keep_files) {
   open_.forget(*log);
   retired_.push_back(log);
   log->retire();
-  state_changed_ = true;
+  state_.note_changed();
   return {};
 }
 
@@ -297,7 +282,7 @@ std::optional<RepairResult> LogSetImpl::prepare_repair(PartitionLogImpl& log, Se
   log.settle_producers();
   if (log.transactions_suspect() && !log.first_damaged())
     return impossible("what it knows of transactions is incomplete, unless the node is restarted");
-  if (!segment || offline_ || closing_ || full_) return RepairResult{};
+  if (!segment || offline() || closing_ || space_.is_full()) return RepairResult{};
   const auto space = runtime_.disk().space(options_.dir);
   if (space && space->free_bytes < options_.free_bytes_floor + segment->size)
     return impossible("the disk has no room for a copy of it");
@@ -331,7 +316,7 @@ Status LogSetImpl::set_files_aside(const std::string& name, std::string_view why
   io::Disk& disk = runtime_.disk();
   TRY_ASSIGN(const bool there, disk.exists(path(name)));
   if (!there) return {};
-  dirs_changed_ = dirs_removed_ = true;
+  state_.note_directory_removed();
   if (const auto entries = disk.list(path(name)); entries && entries->empty()) return disk.remove(path(name));
   TRY(set_directory_aside(disk, path(name), why));
   ++strays_;
@@ -377,7 +362,7 @@ Status LogSetImpl::delete_log_files(const TopicPartition& tp, const Uuid& topic_
   // Even a new name may need room.
   TRY(renamed.code() == ErrorCode::no_space ? disk.remove_tree(path(tp.to_string())) : renamed);
   if (renamed) remover_.remove_directory(doomed);
-  dirs_changed_ = dirs_removed_ = true;
+  state_.note_directory_removed();
   return {};
 }
 
@@ -385,28 +370,16 @@ Status LogSetImpl::before_directory_made(const TopicPartition& tp) {
   const auto has_records = [](const io::DirEntry& e) { return e.name.ends_with(".log") && e.size > 0; };
   if (const auto found = runtime_.disk().list(path(tp.to_string())); found && std::ranges::any_of(*found, has_records))
     TRY(set_files_aside(tp.to_string(), "a new log has its name"));
-  // The removal of an old directory must be durable before a new one of the same name is created.
-  if (dirs_removed_) TRY(sync_dir_now());
-  dirs_removed_ = false;
-  dirs_changed_ = true;
-  return {};
-}
-
-void LogSetImpl::set_cell(const std::string& name, ConstBytes value) {
-  if (!value.empty())
-    cells_[name].assign(value.begin(), value.end());
-  else if (cells_.erase(name) == 0)
-    return;
-  if (!memory_only()) changed_cells_.insert(name);
+  return state_.before_directory_made();
 }
 
 void LogSetImpl::write_cell(const std::string& name, ConstBytes value, std::function<void(Status)> done) {
   CHECK(!name.empty(), "a cell has a name");
-  if (offline_ || closed_) {
+  if (offline() || closed_) {
     runtime_.defer([done = std::move(done)] { done(Error(ErrorCode::kafka_storage_error, "cell")); });
     return;
   }
-  set_cell(name, value);
+  cells_.set(name, value);
   JournalEntry e;
   e.kind = EntryKind::cell;
   e.offset = static_cast<Offset>(name.size());
@@ -415,53 +388,21 @@ void LogSetImpl::write_cell(const std::string& name, ConstBytes value, std::func
   std::copy(value.begin(), value.end(), e.bytes.data() + name.size());
   e.done = std::move(done);
   journal_.add(std::move(e));
-  state_changed_ = true;
+  state_.note_changed();
 }
 
 void LogSetImpl::clear_cell(const std::string& name) {
-  if (cells_.contains(name)) write_cell(name, {}, [](const Status&) {});
-}
-
-std::vector<uint8_t> LogSetImpl::read_cell(const std::string& name) const {
-  auto it = cells_.find(name);
-  return it == cells_.end() ? std::vector<uint8_t>() : it->second;
-}
-
-uint64_t LogSetImpl::noted_journal_bytes() const {
-  std::vector<uint8_t> cell = read_cell(kJournalCell);
-  return cell.size() == sizeof(uint64_t) ? load_le<uint64_t>(cell.data()) : 0;
-}
-
-void LogSetImpl::note_journal_bytes(uint64_t bytes) {
-  std::vector<uint8_t> cell;
-  put(cell, bytes);
-  set_cell(kJournalCell, cell);
+  if (cells_.has(name)) write_cell(name, {}, [](const Status&) {});
 }
 
 void LogSetImpl::forget_loss(const PartitionLogImpl& log) {
-  auto first = cells_.lower_bound(std::string(kLossCells));
-  if (first == cells_.end() || !first->first.starts_with(kLossCells)) return;
+  if (!cells_.has_any(kLossCells)) return;
   const auto end = lost_end(log.topic_partition());
   if (end && log.durable_offset() >= end->end_offset) clear_cell(loss_cell(log.topic_partition()));
 }
 
 std::optional<EpochEnd> LogSet::lost_end(const TopicPartition& tp) const {
   return decode_end(read_cell(loss_cell(tp)));
-}
-
-std::vector<uint8_t> encode_end(const EpochEnd& end) {
-  std::vector<uint8_t> cell;
-  put(cell, end.epoch);
-  put(cell, end.end_offset);
-  return cell;
-}
-
-std::optional<EpochEnd> decode_end(ConstBytes cell) {
-  FieldReader fields{cell};
-  EpochEnd end;
-  end.epoch = fields.take<int32_t>();
-  end.end_offset = fields.take<int64_t>();
-  return fields.bad ? std::nullopt : std::optional(end);
 }
 
 uint32_t LogSet::starts() const {
@@ -477,14 +418,12 @@ Uuid LogSet::directory_id() const {
 }
 
 ErrorCode LogSetImpl::refusal(Need need) const {
-  if (offline_ || closing_) return ErrorCode::kafka_storage_error;
-  bool refused = (full_ && need != Need::raft) || (low_ && need == Need::data);
-  return refused ? ErrorCode::no_space : ErrorCode::none;
+  return closing_ ? ErrorCode::kafka_storage_error : space_.refusal(need);
 }
 
 uint64_t LogSetImpl::append_bytes_max() const {
   if (memory_only()) return UINT64_MAX;
-  const uint64_t grown = options_.journal_grows_for_batches ? spare_bytes_ / 2 : 0;
+  const uint64_t grown = options_.journal_grows_for_batches ? space_.spare_bytes() / 2 : 0;
   return std::max({options_.journal_bytes_initial, options_.journal_bytes_max, grown}) / 4;
 }
 
@@ -512,7 +451,7 @@ void LogSetImpl::notify_all() {
 }
 
 void LogSetImpl::note_state_changed(PartitionLogImpl& log) {
-  state_changed_ = true;
+  state_.note_changed();
   log.note_changed();
 }
 
@@ -555,7 +494,7 @@ void LogSetImpl::trim_cache() {
 }
 
 bool LogSetImpl::hurried() const {
-  return closing_ || low_ || full_ || journal_blocked_ || journal_.live_bytes() > journal_.ring_bytes() / 4 * 3 ||
+  return closing_ || space_.is_short() || journal_blocked_ || journal_.live_bytes() > journal_.ring_bytes() / 4 * 3 ||
          cache_.over_budget();
 }
 
@@ -586,49 +525,51 @@ void LogSetImpl::on_journal_progress() {
   }
   flush_.write_large();
   if (cache_.over_budget()) trim_cache();
-  uint64_t written = journal_.bytes_written() + through_bytes_;
-  if (written - bytes_since_space_check_ > kSpaceCheckEvery) {
-    bytes_since_space_check_ = written;
-    check_free_space();
-  }
+  if (space_.wrote(journal_.bytes_written() + through_bytes_)) check_free_space();
   if (closing_ && !closed_ && journal_.idle()) finish_close();
 }
 
+void LogSetImpl::on_mark_stored(const JournalMark& mark) {
+  journal_.recycled(mark);
+  last_checkpoint_ = runtime_.now();
+}
+
 void LogSetImpl::on_journal_pressure(bool blocked) {
-  if (offline_) return;
+  if (offline()) return;
   journal_blocked_ = blocked;
   // Recycling costs syncs: a ring that fills up again this soon is too small for the load.
   const bool too_small = blocked || runtime_.now() - last_checkpoint_ < checkpoint_interval();
   const bool entry_too_large = blocked && journal_.live_bytes() == 0;  // it would hold up all others for ever
-  if (entry_too_large || (too_small && !full_ && spare_bytes_ >= journal_.ring_bytes())) journal_.grow();
-  if (entry_too_large && full_) return;  // there is nothing to recycle
+  if (entry_too_large || (too_small && !space_.is_full() && space_.spare_bytes() >= journal_.ring_bytes()))
+    journal_.grow();
+  if (entry_too_large && space_.is_full()) return;  // there is nothing to recycle
   if (mutations().recycle_before_sync) journal_.recycled(journal_.durable_mark());
   if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
 }
 
 Duration LogSetImpl::checkpoint_interval() const {
-  if (low_ || full_) return kCheckpointEvery;  // segments are deleted only after one
+  if (space_.is_short()) return kCheckpointEvery;  // segments are deleted only after one
   return std::clamp(kCheckpointEveryPerLog * std::ssize(logs_), kCheckpointEvery, kCheckpointEveryMax);
 }
 
 void LogSetImpl::tick() {
-  if (offline_ || closed_ || closing_) return;
+  if (offline() || closed_ || closing_) return;
   // On a full disk retention runs at once, as it may free space.
-  const bool retention = low_ || full_ || runtime_.now() >= next_retention_;
+  const bool retention = space_.is_short() || runtime_.now() >= next_retention_;
   if (retention) next_retention_ = runtime_.now() + options_.retention_check_interval;
-  if (retention) set_cell(kRetentionCell, {});
+  if (retention) cells_.set(kRetentionCell, {});
   if (!memory_only()) check_files();
   begin_round(retention);
-  if (offline_) return;
+  if (offline()) return;
   if (repair_ && !repair_->running()) repair_.reset();
   std::erase_if(retired_, [](const LogPtr& log) { return !log->store().busy() && log.use_count() == 1; });
   huge_pages::trim();
   if (memory_only()) return;
-  note_sure_time();
+  if (runtime_.clock().doubt_ms() == 0) cells_.set_number(kSureTimeCell, runtime_.wall_now());
   restore_reserve();
   if (cache_.expire(runtime_.now(), evictor())) give_back_memory();
   try_again();
-  compactor_.tick(!full_);
+  compactor_.tick(!space_.is_full());
   scrubber_.tick();
   check_free_space();
   remover_.tick();
@@ -636,7 +577,7 @@ void LogSetImpl::tick() {
   if (flush_.anything_dirty()) flush_.write_all();
   const bool checkpoint_due = std::exchange(compaction_waits_, false) ||
                               runtime_.now() - last_timed_checkpoint_ > checkpoint_interval();
-  if (checkpoint_due && (state_changed_ || flush_.anything_dirty())) {
+  if (checkpoint_due && (state_.has_changed() || flush_.anything_dirty())) {
     last_timed_checkpoint_ = runtime_.now();
     if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
   }
@@ -650,7 +591,7 @@ void LogSetImpl::close(std::function<void(Status)> done) {
   close_done_ = std::move(done);
   runtime_.defer(lifetime_.guard([this] {
     if (journal_.idle()) return finish_close();
-    if (!full_) return;
+    if (!space_.is_full()) return;
     // The journal may wait for a checkpoint that waits for room on the disk.
     try_again();
     if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
@@ -660,7 +601,7 @@ void LogSetImpl::close(std::function<void(Status)> done) {
 void LogSetImpl::finish_close() {
   if (closed_ || !close_done_) return;
   closed_ = true;
-  if (offline_) return std::exchange(close_done_, nullptr)(*failure_);
+  if (offline()) return std::exchange(close_done_, nullptr)(*failure_);
   if (memory_only()) return std::exchange(close_done_, nullptr)(Status());
   for (auto& [tp, log] : logs_) {
     log->store().write_snapshot();
@@ -672,7 +613,7 @@ void LogSetImpl::finish_close() {
       log->store().write_snapshot();  // for logs whose directory was only just created
       log->store().trim_files();
     }
-    store_state(nullptr, true, [this](Status written) {
+    state_.store(nullptr, true, [this](Status written) {
       flush_.stop();
       scheduler_.stop();
       compactor_.when_idle([this, written] {
@@ -683,9 +624,9 @@ void LogSetImpl::finish_close() {
 }
 
 void LogSetImpl::storage_failed(const Error& error) {
-  if (offline_) return;
-  offline_ = true;
+  if (offline()) return;
   failure_ = error;
+  state_.fail(error);
   WEIR_ERROR(
       "log directory {} is offline: {}. Nothing is read from it or written to it any more; what was acknowledged with "
       "acks=all is on the other in-sync replicas. Put the disk or the directory right, or give the node an empty one, "
@@ -695,7 +636,7 @@ void LogSetImpl::storage_failed(const Error& error) {
   scheduler_.stop();
   flush_.stop();
   stop_upkeep();
-  tell_storage();
+  tell(space_.failed());
   runtime_.defer([this, alive = lifetime_.watch(), error] {
     if (!alive) return;
     std::vector<LogPtr> logs;
@@ -714,11 +655,13 @@ void LogSetImpl::check_invariants() const {
   uint64_t cached = 0;
   for (const auto& [tp, log] : logs_) {
     log->check_invariants();
-    log->check_covered(state_.journal.entry);
+    log->check_covered(state_.last.journal.entry);
     cached += log->tail_bytes();
   }
   CHECK(cached == cache_.used(), "the tail cache's account is wrong", cached, cache_.used());
-  check_state();
+  state_.check_invariants();
+  const std::string broken = space_.check_invariants();
+  CHECK(broken.empty(), "the account of the disk's space is wrong", broken);
 }
 
 }  // namespace weir::log

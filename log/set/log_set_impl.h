@@ -9,43 +9,27 @@
 #include "base/io/background_work.h"
 #include "base/util/lifetime.h"
 #include "log/log_set.h"
-#include "log/recovery/log_state.h"
+#include "log/set/cells.h"
 #include "log/set/disk_reserve.h"
+#include "log/set/disk_space.h"
 #include "log/set/file_remover.h"
 #include "log/set/flush_scheduler.h"
 #include "log/set/open_logs.h"
 #include "log/set/producer_expiry.h"
+#include "log/set/state_writer.h"
 #include "log/upkeep/compactor.h"
 #include "log/upkeep/scrubber.h"
 #include "log/upkeep/segment_repair.h"
 
 namespace weir::log {
 
-/// Cells that record what a start found lost (format.md §9).
-inline constexpr const char* kDirectoryCell = "directory-id";
-inline constexpr const char* kJournalCell = "journal-bytes";
-inline constexpr const char* kStartsCell = "starts";
-inline constexpr const char* kIdentityCell = "journal-identity";
-inline constexpr const char* kScrubCell = "scrub";
-inline constexpr const char* kRetentionCell = "first-retention";
-inline constexpr const char* kSureTimeCell = "sure-time";
-inline std::string compaction_cell(const TopicPartition& tp) { return "compacted/" + tp.to_string(); }
-inline std::string damage_cell(const TopicPartition& tp) { return "damaged/" + tp.to_string(); }
-inline std::string abandoned_cell(const TopicPartition& tp) { return "abandoned/" + tp.to_string(); }
-inline constexpr std::string_view kLossCells = "lost/";
-inline std::string loss_cell(const TopicPartition& tp) { return std::string(kLossCells).append(tp.to_string()); }
-/// The value of a cell that holds the end of a log.
-std::vector<uint8_t> encode_end(const EpochEnd& end);
-std::optional<EpochEnd> decode_end(ConstBytes cell);
-
-inline constexpr const char* kStateNames[2] = {"weir-state.0", "weir-state.1"};
 inline constexpr const char* kJournalName = "commit.journal";
 inline constexpr const char* kAcceptLossName = "accept-journal-loss";
 /// The offset of a `remove` entry whose log is set aside, not deleted.
 inline constexpr Offset kKeepFiles = 1;
 
 /// See LogSet. Connects the logs, their journal, the tail cache's budget and the flush scheduler.
-class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
+class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, private StateWriter::Owner {
  public:
   LogSetImpl(io::Runtime& runtime, LogSetOptions options);
   /// Precondition: closed, or the runtime is dead (simulated kill).
@@ -61,16 +45,14 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   Status set_aside(const TopicPartition& tp) override;
   void repair(const TopicPartition& tp, std::span<const Offset> skip, FetchBatches fetch, RepairDone done) override;
   void write_cell(const std::string& name, ConstBytes value, std::function<void(Status)> done) override;
-  std::vector<uint8_t> read_cell(const std::string& name) const override;
+  std::vector<uint8_t> read_cell(const std::string& name) const override { return cells_.get(name); }
   void tick() override;
   void hurry_retention() override { next_retention_ = runtime_.now(); }
   void set_compaction_backoff_ms(int64_t ms) override { compactor_.set_backoff_ms(ms); }
   void close(std::function<void(Status)> done) override;
   bool make_room(const Error& error) override;
-  bool offline() const override { return offline_; }
-  StorageState storage() const override {
-    return offline_ ? StorageState::failed : low_ || full_ ? StorageState::full : StorageState::writable;
-  }
+  bool offline() const override { return failure_.has_value(); }
+  StorageState storage() const override { return space_.state(); }
   std::optional<MonoTime> write_pending_since() const override;
   CompactionCounts compacted() const override { return compactor_.counts(); }
   std::optional<CompactionProgress> compaction_progress(const TopicPartition& tp) override;
@@ -119,7 +101,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void store_history(const PartitionLogImpl& log, std::function<void(Status)> done) override;
   void note_state_changed(PartitionLogImpl& log) override;
   Status before_directory_made(const TopicPartition& tp) override;
-  void store_points_soon() override;
+  void store_points_soon() override { state_.store_soon(); }
   void checkpoint_soon() override;
   void free_gradually(const std::string& path) override { remover_.free_gradually(path); }
   void disk_full(PartitionLogImpl& log, const Error& error) override;
@@ -133,14 +115,16 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void on_journal_pressure(bool blocked) override;
   void on_journal_failed(const Error& error) override { storage_failed(error); }
   void on_journal_full(const Error& error) override { wait_for_room(error); }
+  // StateWriter::Owner
+  Duration texts_interval() const override { return closing_ ? Duration{0} : checkpoint_interval(); }
+  void on_mark_stored(const JournalMark& mark) override;
+  void on_state_waits(const Error& error) override { closing_ ? give_up_closing(error) : note_full(error); }
 
   /// Whether clients would soon wait for background work.
   bool hurried() const;
   /// Retention waits a while after a start, but a restart in that time does not begin the wait again.
   void plan_first_retention();
-  /// The next state write stores the sure time, and the next start tells the node's clock of it.
-  void note_sure_time();
-  void store_sure_time();
+  /// Tells the node's clock of the sure time that the state has.
   void recall_sure_time();
   /// Stops compaction, the scrubber and a repair.
   void stop_upkeep();
@@ -166,20 +150,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void tick_log(PartitionLogImpl& log);
   /// Whether the clock has been trusted for so long that a stored time in the future must be wrong.
   bool clock_is_settled() const;
-  // state_store.cc
-  struct StateWrite;
-  /// Writes the state in the background, with the recovery points as of the beginning of the write. With a `mark`, the
-  /// journal is then recycled up to it.
-  void store_state(const JournalMark* mark, bool clean, std::function<void(Status)> done);
-  void begin_state_write();
-  void state_write_step(int32_t result);
-  void end_state_write(Status result);
-  /// What has changed since the last state that was written.
-  std::shared_ptr<StateWrite> gather_state();
-  /// CHECKs that no change of a log has gone unnoticed.
-  void check_state() const;
-  /// The same synchronously, for startup.
-  Status write_state_now();
+  // disk_health.cc
   void check_free_space();
   /// Looks for files that were removed: they would still take writes and syncs, but the data would be lost.
   void check_files();
@@ -188,10 +159,9 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void wait_for_room(const Error& error);
   /// Fills the reserve, and ends the refusals of a full disk once it has room.
   void restore_reserve();
-  /// Call after changing anything that storage() depends on.
-  void tell_storage();
+  /// Logs a change of the disk's space, and tells the node of it.
+  void tell(const DiskSpace::Change& change);
   void try_again();
-  Status sync_dir_now();
   void give_up_closing(const Error& error);
   void finish_close();
   Status end_log(const TopicPartition& tp, bool keep_files);
@@ -208,12 +178,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   LogPtr by_key(const LogKey& key);
   std::string path(const std::string& name) const { return options_.dir + "/" + name; }
 
-  void set_cell(const std::string& name, ConstBytes value);
   /// Journals the removal of the cell, if there is one.
   void clear_cell(const std::string& name);
-  /// Size of the journal file as recorded in the state; 0: not recorded.
-  uint64_t noted_journal_bytes() const;
-  void note_journal_bytes(uint64_t bytes);
   /// Clears the loss of a log that has caught up again.
   void forget_loss(const PartitionLogImpl& log);
   /// Whether `dir` is a log's directory, not just named like one ("backup-2024"): it is empty or has a log's files.
@@ -221,6 +187,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
 
   io::Runtime& runtime_;
   LogSetOptions options_;
+  Cells cells_{!options_.dir.empty()};
+  DiskSpace space_{options_.free_bytes_floor};
   TailCache cache_;
   DiskScheduler scheduler_;
   CommitJournal journal_;
@@ -236,7 +204,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   std::map<TopicPartition, LogPtr> logs_;
   std::map<uint64_t, PartitionLogImpl*> by_number_;
   std::map<LogKey, LogPtr> by_key_;
-  std::map<std::string, std::vector<uint8_t>> cells_;
+  StateWriter state_{runtime_, {*this, *this, logs_, cells_}, options_.dir, options_.logs_at_once};
   std::multiset<TopicPartition> removals_pending_;  // their entries are not durable yet
   std::vector<LogPtr> to_notify_;
   std::vector<LogPtr> retired_;
@@ -254,26 +222,15 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   bool notify_scheduled_ = false;
   bool trim_scheduled_ = false;
   bool retry_scheduled_ = false;
-  bool said_reserve_empty_ = false;
-  bool offline_ = false;
-  bool low_ = false;                    // free space is below the floor
-  bool full_ = false;                   // a write found the disk full, and its data or the reserve still lacks room
-  bool state_waits_ = false;            // the state write is waiting for room
   std::map<uint64_t, LogPtr> waiting_;  // logs waiting for room or file descriptors, by number
-  StorageState told_storage_ = StorageState::writable;
   bool closing_ = false;
   bool closed_ = false;
   bool direct_io_ = false;
   bool started_ = false;
-  bool state_changed_ = false;
-  bool dirs_changed_ = false;
-  bool dirs_removed_ = false;
   bool checkpoint_scheduled_ = false;
   bool journal_blocked_ = false;
   uint64_t through_bytes_ = 0, through_bytes_at_mark_ = 0;  // since the start; when the last checkpoint began
   std::shared_ptr<int64_t> read_ahead_left_;
-  uint64_t bytes_since_space_check_ = 0;
-  uint64_t spare_bytes_ = 0;  // free space above the floor, at the last check
   uint64_t strays_ = 0;
   std::vector<std::string> listed_strays_;
   MonoTime next_stray_count_{0};
@@ -283,27 +240,12 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   MonoTime last_timed_checkpoint_{0};
   const MonoTime opened_at_ = runtime_.now();
   MonoTime next_retention_{0};
-  MonoTime next_texts_{0};
   MonoTime files_said_next_{INT64_MIN / 2};
   std::function<void(Status)> close_done_;
   std::optional<Error> failure_;
 
   io::FileId lock_ = -1;
   io::FileId journal_file_ = -1;
-  io::FileId state_files_[2] = {-1, -1};
-  LogState state_;                         // as last persisted; it has logs and cells only as a start found them
-  std::shared_ptr<LogState> whole_state_;  // as last encoded; the pool has it while a state is written
-  uint64_t changes_stored_ = 0;
-  std::set<TopicPartition> removed_logs_;  // since it was encoded
-  std::set<std::string> changed_cells_;    // likewise
-  mutable uint64_t state_checked_ = 0;     // its sequence
-  io::BackgroundWork encoder_{runtime_};
-  std::shared_ptr<StateWrite> state_write_;
-  std::optional<JournalMark> mark_wanted_;  // of the next state write
-  bool clean_wanted_ = false;
-  bool store_wanted_ = false;
-  bool store_scheduled_ = false;
-  std::vector<std::function<void(Status)>> store_done_;
 };
 
 }  // namespace weir::log
