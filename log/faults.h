@@ -6,6 +6,8 @@ namespace weir::log {
 /// Deliberate bugs ("mutations") for the simulator to catch. Each costs one predictable branch and is off unless a test
 /// turns it on. Process-wide; set before logs are opened, and only by tests and `weir-lab`.
 struct Mutations {
+  bool no_least_shares = false;            // catching up and upkeep get only what producers leave of the disk
+  bool one_class = false;                  // light appends wait behind all others
   bool read_before_fit = false;            // a batch is read whole, to find out whether it is wanted and fits
   bool ack_before_sync = false;            // records are reported as durable before the journal write has ended
   bool replay_group_twice = false;         // recovery applies the records of each group twice, without checking what is

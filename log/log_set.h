@@ -10,6 +10,7 @@
 
 #include "base/io/runtime.h"
 #include "base/metrics/recent_latency.h"
+#include "log/disk_counts.h"
 #include "log/partition_log.h"
 #include "log/repair.h"
 
@@ -178,7 +179,9 @@ class LogSet {
 
   virtual bool offline() const = 0;
   virtual StorageState storage() const { return offline() ? StorageState::failed : StorageState::writable; }
-  /// When the oldest write was issued that is still in flight and holds up acknowledgements, if there is one.
+  virtual DiskCounts disk_counts() const { return {}; }
+  /// Since when the oldest write that holds up acknowledgements has been in flight, if there is one. The time that the
+  /// disk was busy with earlier operations does not count.
   virtual std::optional<MonoTime> write_pending_since() const { return std::nullopt; }
   virtual CompactionCounts compacted() const { return {}; }
   virtual std::map<TopicPartition, CompactionFailure> compaction_failures() const { return {}; }

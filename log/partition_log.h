@@ -9,6 +9,7 @@
 #include "base/util/buffer.h"
 #include "base/util/lifetime.h"
 #include "base/util/result.h"
+#include "base/util/service_class.h"
 #include "base/util/topic_partition.h"
 #include "base/util/types.h"
 #include "base/util/uuid.h"
@@ -64,6 +65,7 @@ struct ReadRequest {
   bool sequential = false;   // the reader will continue at next_offset, so what follows is kept in memory or read ahead
   /// If it ends while the read waits for the disk, the read fails with `cancelled`.
   std::optional<Lifetime::Watch> reader{};
+  ServiceClass service = ServiceClass::catching_up;  // of a read of the disk; the node's own logs go earlier
 };
 struct ReadResult {
   BufferChain batches;     // whole batches, verbatim; the first may begin below `from`
@@ -139,6 +141,8 @@ class PartitionLog {
   /// Appends batches fetched from the leader, keeping their offsets and epochs. Errors: as above; offset_out_of_range
   /// if they begin below the log end.
   virtual Result<AppendInfo> append_as_follower(Buffer batches) = 0;
+  /// The same for batches that the leader has committed without this replica. Nobody waits for them.
+  virtual Result<AppendInfo> append_backlog(Buffer batches) { return append_as_follower(std::move(batches)); }
   /// Removes everything at and above `to`. Journaled, so it survives a crash. Lowers the durable offset accordingly.
   virtual Status truncate_to(Offset to) = 0;
   /// The same for records that may have been acknowledged: they are set aside first (strays.h). One call does a few
@@ -161,6 +165,8 @@ class PartitionLog {
   virtual void read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) = 0;
   /// About the most that a sequential read at `from` can bring from the disk; 0 if the tail cache has the records.
   virtual size_t stored_bytes(Offset /*from*/) const { return 0; }
+  /// Whether the records from `from` on are in memory, and so few that they are served before others.
+  virtual bool is_light(Offset /*from*/) const { return false; }
   /// A sequential reader has no use yet for what it has read at `from`: keeps it for a few seconds, for the next read
   /// there. Call it only from within that read's `done`.
   virtual void put_back(Offset /*from*/, ReadResult /*read*/) {}

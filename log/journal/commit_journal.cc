@@ -10,7 +10,8 @@ namespace {
 
 constexpr uint64_t kGrowChunk = 1ull << 20;
 constexpr uint64_t kReadAhead = 1ull << 20;
-constexpr uint64_t kGapMax = 64ull << 20;  // how far behind the last group later ones are looked for
+constexpr uint64_t kKeptBytesMax = 8ull << 20;  // of the ring, for each of three purposes
+constexpr uint64_t kGapMax = 64ull << 20;       // how far behind the last group later ones are looked for
 
 }  // namespace
 
@@ -19,6 +20,8 @@ struct CommitJournal::Group : io::Completion {
   JournalMark end;
   EncodedGroup encoded;
   std::vector<JournalEntry> entries;
+  std::array<uint64_t, kServiceClasses> class_bytes{};  // of its entries
+  DiskScheduler::Turn turn;                             // while it is written
   MonoTime began;
   FilePos position = 0;
   bool ended = false;
@@ -52,7 +55,7 @@ void CommitJournal::start(io::FileId file, uint64_t file_bytes, JournalMark mark
   file_ = file;
   size_ = file_bytes;
   incarnation_ = incarnation;
-  tail_ = durable_ = head_ = mark;
+  tail_ = told_ = durable_ = head_ = mark;
 }
 
 uint64_t CommitJournal::add(JournalEntry entry) {
@@ -61,6 +64,7 @@ uint64_t CommitJournal::add(JournalEntry entry) {
   if (entry.kind == EntryKind::records && entry.bytes.size() < kBlock) scheduler_.small_append();
   entry.number = head_.entry + pending_.size();
   pending_bytes_ += entry.bytes.size();
+  scheduler_.entry_added(entry.service, entry.bytes.size());
   pending_.push_back(std::move(entry));
   flush_later();
   return pending_.back().number;
@@ -83,6 +87,7 @@ void CommitJournal::flush() {
     pending_.clear();
     pending_bytes_ = 0;
     if (entries.empty()) return;
+    for (const JournalEntry& e : entries) scheduler_.entry_ended(e.service, e.bytes.size(), runtime_.now());
     head_.entry += entries.size();
     completing_ = true;
     finish(entries, failed_ ? Status(*failed_) : Status());
@@ -100,10 +105,18 @@ void CommitJournal::flush() {
   }
 }
 
-uint64_t CommitJournal::live_bytes() const {
-  if (head_.sequence == tail_.sequence) return 0;
-  return head_.position > tail_.position ? head_.position - tail_.position
-                                         : (size_ - tail_.position) + (head_.position - kBlock);
+uint64_t CommitJournal::bytes_before(const JournalMark& mark) const {
+  if (mark.sequence <= tail_.sequence) return 0;
+  return mark.position > tail_.position ? mark.position - tail_.position
+                                        : (size_ - tail_.position) + (mark.position - kBlock);
+}
+
+/// One part of the ring is kept for metadata, one for light appends, and one for the gap that a group may leave at the
+/// ring's end. An entry that is larger than a part may use those, or it would never fit.
+bool CommitJournal::has_room(ServiceClass service, uint64_t bytes) const {
+  const uint64_t part = std::min(size_ / 8, kKeptBytesMax);
+  const uint64_t kept = service == ServiceClass::control ? 0 : service == ServiceClass::light ? part : 3 * part;
+  return live_bytes() + pending_bytes_ + std::min(bytes, part) + kept <= size_;
 }
 
 bool CommitJournal::place(uint64_t bytes, FilePos& pos) const {
@@ -149,7 +162,10 @@ std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
                                  .first_entry = head_.entry,
                                  .durable_sequence = durable_.sequence},
                                 group->entries);
-  for (JournalEntry& e : group->entries) pending_bytes_ -= std::exchange(e.bytes, {}).size();
+  for (JournalEntry& e : group->entries) {
+    group->class_bytes[static_cast<size_t>(e.service)] += e.bytes.size();
+    pending_bytes_ -= std::exchange(e.bytes, {}).size();
+  }
   group->end = {head_.sequence + 1, head_.entry + count, round_up(kHeaderSize + content, kBlock),
                 group->encoded.checksum};
   return group;
@@ -192,6 +208,7 @@ bool CommitJournal::write_group() {
 
 void CommitJournal::start_write(Group& g) {
   g.began = runtime_.now();
+  g.turn = scheduler_.begin_group(chain_size(g.encoded.slices));
   g.ended = g.refused = false;
   runtime_.disk().writev_durable(file_, g.position, {g.encoded.slices.begin(), g.encoded.slices.end()}, g);
 }
@@ -209,13 +226,9 @@ bool CommitJournal::waits_for_room() const {
          std::ranges::any_of(in_flight_, [](const auto& group) { return group->refused; });
 }
 
-std::optional<MonoTime> CommitJournal::oldest_write() const {
-  if (in_flight_.empty()) return std::nullopt;
-  return in_flight_.front()->began;
-}
-
 void CommitJournal::group_done(Group& group, int32_t result) {
   group.ended = true;
+  group.turn.reset();
   CHECK(!in_flight_.empty(), "a group ended that was not in flight");
   if (result < 0 && !failed_) {
     const Error error = io::error_of_errno(result, "journal write");
@@ -230,7 +243,7 @@ void CommitJournal::group_done(Group& group, int32_t result) {
   }
   MonoTime now = runtime_.now();
   write_latency_.record(now - group.began, now);
-  if (chain_size(group.encoded.slices) < DiskScheduler::kStepBytesMin) {
+  if (chain_size(group.encoded.slices) < DiskQueue::kOperationBytes) {
     scheduler_.journal_wrote(now - group.began);
     if (now - group.began > scheduler_.usual_latency() * 2 + GroupPace::kStall) pace_.stalled(now);
   }
@@ -247,7 +260,12 @@ void CommitJournal::complete_prefix() {
     CHECK(group->end.sequence == durable_.sequence + 1, "groups end out of order", group->end.sequence,
           durable_.sequence);
     durable_ = group->end;
+    for (size_t rank = 0; rank < kServiceClasses; ++rank) {
+      if (const uint64_t bytes = group->class_bytes[rank]; bytes > 0)
+        scheduler_.entry_ended(static_cast<ServiceClass>(rank), bytes, group->began);
+    }
     finish(group->entries, Status());
+    told_ = durable_;
     progress = true;
   }
   completing_ = false;
@@ -271,8 +289,6 @@ void CommitJournal::fail(const Error& error) {
   flush_later();
   owner_.on_journal_failed(error);
 }
-
-JournalMark CommitJournal::durable_mark() const { return durable_; }
 
 void CommitJournal::recycled(const JournalMark& mark) {
   if (mark.sequence < tail_.sequence && mutations().recycle_before_sync) return;
@@ -303,6 +319,7 @@ void CommitJournal::grow_step() {
     Growth& g = *growth_;
     g.writing = std::min(left, turn->bytes() / kBlock * kBlock);
     g.turn = std::move(turn);
+    g.turn->use(g.writing);
     if (g.writing == 0) return runtime_.disk().sync(file_, g);
     runtime_.disk().write(file_, g.at, g.zeros.bytes().first(g.writing), g);
   });
@@ -333,7 +350,7 @@ void CommitJournal::grow_step_done(int32_t result) {
     size_ = g.to;
     growth_.reset();
     if (!pending_.empty()) flush_later();
-    return;
+    return owner_.on_journal_grown();
   }
   g.at += g.writing;
   grow_step();

@@ -30,6 +30,7 @@ class JournalOwner {
   virtual void on_journal_progress() = 0;              // entries became durable; their targets have been notified
   virtual void on_journal_pressure(bool blocked) = 0;  // more than half is in use, or a group is waiting for room
                                                        // (`blocked`): recycle
+  virtual void on_journal_grown() {}
   virtual void on_journal_failed(const Error& error) = 0;
   /// A write found the disk full, as even an overwrite can with copy-on-write. It waits for CommitJournal::resume().
   virtual void on_journal_full(const Error&) {}
@@ -61,8 +62,12 @@ class CommitJournal {
   /// over all restarts on the directory.
   uint64_t add(JournalEntry entry);
 
-  /// The mark after the last durable group. What is before it may be recycled once it is in synced segments.
-  JournalMark durable_mark() const;
+  /// Whether an entry leaves the room that is kept for the classes before its own.
+  bool has_room(ServiceClass service, uint64_t bytes) const;
+
+  /// The mark after the last group whose targets know that it is durable. What is before it may be recycled once it is
+  /// in synced segments.
+  JournalMark durable_mark() const { return told_; }
   /// Frees the space before `mark`, which must be in the persisted state already.
   void recycled(const JournalMark& mark);
   /// Doubles the ring in the background by adding zeros at its end, up to `bytes_max`.
@@ -74,14 +79,14 @@ class CommitJournal {
   void fail(const Error& error);
 
   bool idle() const { return pending_.empty() && in_flight_.empty(); }
-  /// When the write of the oldest group in flight began, if there is one.
-  std::optional<MonoTime> oldest_write() const;
   bool in_memory() const { return file_ < 0; }
   uint64_t bytes_written() const { return bytes_written_; }
   uint64_t groups_written() const { return groups_written_; }
   metrics::RecentLatency& write_latency() { return write_latency_; }
   uint64_t ring_bytes() const { return size_; }
-  uint64_t live_bytes() const;
+  uint64_t live_bytes() const { return bytes_before(head_); }
+  /// What recycling up to the mark would free.
+  uint64_t bytes_before(const JournalMark& mark) const;
   void check_invariants() const;
 
  private:
@@ -108,6 +113,7 @@ class CommitJournal {
   uint64_t size_ = 0;  // the ring is [kBlock, size_)
   uint64_t incarnation_ = 0;
   JournalMark tail_;     // recovery begins here
+  JournalMark told_;     // see durable_mark()
   JournalMark durable_;  // after the last durable group
   JournalMark head_;     // after the last group written
   std::deque<JournalEntry> pending_;

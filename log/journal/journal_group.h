@@ -6,6 +6,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/result.h"
+#include "base/util/service_class.h"
 #include "base/util/types.h"
 #include "base/util/uuid.h"
 #include "log/batch.h"
@@ -49,6 +50,7 @@ struct JournalEntry {
   std::shared_ptr<JournalTarget> target;  // may be null
   uint64_t generation = 0;  // the target's own data: its count of cuts and, in `end`, the log end after this entry
   Offset end = 0;
+  ServiceClass service = ServiceClass::control;
   uint64_t number = 0;               // assigned by add()
   std::function<void(Status)> done;  // may be null
 };

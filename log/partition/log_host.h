@@ -8,6 +8,7 @@
 #include "base/util/uuid.h"
 #include "log/change_order.h"
 #include "log/journal/commit_journal.h"
+#include "log/journal/journal_line.h"
 #include "log/partition/tail_cache.h"
 
 namespace weir::log {
@@ -40,6 +41,7 @@ class LogHost {
   virtual ~LogHost() = default;
   virtual io::Runtime& runtime() = 0;
   virtual CommitJournal& journal() = 0;
+  virtual JournalLine& journal_line() = 0;
   virtual TailCache& cache() = 0;
   virtual DiskScheduler& scheduler() = 0;
   /// Only the logs that have changed are read for the next state, and are sure to get the next tick.

@@ -16,6 +16,8 @@ namespace {
 constexpr size_t kCopyBelow = 2048;
 /// A larger append is split into several journal entries, so that no group grows without bound.
 constexpr size_t kEntryBytes = 1 << 20;
+/// A log that has no more waiting is served before others. The node's own logs may have more.
+constexpr size_t kLightBytes = 4 << 10, kLightSystemBytes = 64 << 10;
 
 size_t largest_batch_bytes(ConstBytes batches) {
   size_t largest = 0;
@@ -135,7 +137,7 @@ Result<AppendInfo> PartitionLogImpl::append_as_leader(Buffer batches, LeaderEpoc
   return info;
 }
 
-Result<AppendInfo> PartitionLogImpl::append_as_follower(Buffer batches) {
+Result<AppendInfo> PartitionLogImpl::append_fetched(Buffer batches, ServiceClass service) {
   TRY(validate_fetched(batches, contents_.end()));
   // The size of a fetch does not depend on the journal's, so only what cannot be split is limited.
   TRY(accepting(largest_batch_bytes(batches), Origin::client));
@@ -143,10 +145,31 @@ Result<AppendInfo> PartitionLogImpl::append_as_follower(Buffer batches) {
   if (const BatchHeader first(batches.data()); contents_.segments.size() == 1 && contents_.active().size == 0 &&
                                                first.last_offset() - contents_.active().base > INT32_MAX)
     TRY(truncate_fully_and_start_at(first.base_offset(), producers_before(first.base_offset())));
-  return append_checked(std::move(batches), host_.runtime().wall_now());
+  return append_checked(std::move(batches), host_.runtime().wall_now(), service);
 }
 
-AppendInfo PartitionLogImpl::append_checked(Buffer batches, WallMillis now) {
+ServiceClass PartitionLogImpl::class_of(ServiceClass service) const {
+  if (id_.topic_id == kMetadataTopicId) return ServiceClass::control;
+  return config_.system ? std::min(service, ServiceClass::bulk) : service;
+}
+
+size_t PartitionLogImpl::light_bytes_max() const {
+  if (mutations().one_class) return 0;
+  return config_.system ? kLightSystemBytes : kLightBytes;
+}
+
+bool PartitionLogImpl::is_light(Offset from) const {
+  const TailEntries& tail = contents_.tail;
+  if (from < tail.start()) return false;
+  size_t bytes = 0;
+  for (size_t i = tail.find(from); i < tail.size() && bytes <= light_bytes_max(); ++i) bytes += tail[i].bytes.size();
+  return bytes <= light_bytes_max();
+}
+
+AppendInfo PartitionLogImpl::append_checked(Buffer batches, WallMillis now, ServiceClass service) {
+  if (service != ServiceClass::catching_up && store_.held_bytes() + batches.size() <= light_bytes_max())
+    service = ServiceClass::light;
+  service = class_of(service);
   AppendInfo info;
   info.base_offset = BatchHeader(batches.data()).base_offset();
   CHECK(info.base_offset >= contents_.end(), "an append below the log end", info.base_offset, contents_.end());
@@ -174,10 +197,10 @@ AppendInfo PartitionLogImpl::append_checked(Buffer batches, WallMillis now) {
       part += b.size();
     }
     if (part == batches.size()) {
-      place_batches(std::move(batches), before, now);
+      place_batches(std::move(batches), before, now, service);
       break;
     }
-    place_batches(batches.slice(0, part), before, now);
+    place_batches(batches.slice(0, part), before, now, service);
     batches = batches.slice(part);
   }
   info.end_offset = contents_.end();
@@ -196,7 +219,7 @@ void PartitionLogImpl::add_batch(BatchHeader b, WallMillis now) {
   segment.added(b.last_offset(), b.max_timestamp(), b.size(), config_.index_interval_bytes);
 }
 
-void PartitionLogImpl::place_batches(Buffer batches, Offset before, WallMillis now) {
+void PartitionLogImpl::place_batches(Buffer batches, Offset before, WallMillis now, ServiceClass service) {
   Segment& segment = contents_.active();
   TailEntry entry;
   entry.pos = segment.size;
@@ -213,7 +236,7 @@ void PartitionLogImpl::place_batches(Buffer batches, Offset before, WallMillis n
   host_.cache().added(id_.number, id, bytes);
   store_.appended(bytes);
   if (config_.cleanup_compact) host_.note_compactable(bytes);
-  if (!store_.recovering()) journal_entry(EntryKind::records, base, before, std::move(batches));
+  if (!store_.recovering()) journal_entry(EntryKind::records, base, before, std::move(batches), service);
   host_.note_dirty(*this);
 }
 
@@ -267,7 +290,8 @@ void PartitionLogImpl::roll(Offset base, WallMillis now) {
   contents_.segments.push_back(std::move(next));
 }
 
-uint64_t PartitionLogImpl::journal_entry(EntryKind kind, Offset offset, Offset before, Buffer bytes) {
+uint64_t PartitionLogImpl::journal_entry(EntryKind kind, Offset offset, Offset before, Buffer bytes,
+                                         ServiceClass service) {
   if (kind == EntryKind::truncate && mutations().skip_truncate_journal) {
     // on_journaled() must still be called for the cut; only the entry that repeats it after a crash is missing.
     kind = EntryKind::log_start, offset = contents_.start;
@@ -281,9 +305,10 @@ uint64_t PartitionLogImpl::journal_entry(EntryKind kind, Offset offset, Offset b
   e.target = shared_from_this();
   e.generation = journal_.generation();
   e.end = contents_.end();
+  e.service = service;
   // No new record may reach a segment before the journal says that the missing ones are no longer awaited.
   if (kind == EntryKind::records && awaited_ == Awaited::nothing && store_.hold(e)) return 0;
-  store_.release_held();
+  store_.release_held();  // the journal has the entries of a log in their order
   return host_.journal().add(std::move(e));
 }
 

@@ -36,7 +36,13 @@ class PartitionLogImpl final : public PartitionLog,
 
   // --- PartitionLog
   Result<AppendInfo> append_as_leader(Buffer batches, LeaderEpoch epoch, Origin origin) override;
-  Result<AppendInfo> append_as_follower(Buffer batches) override;
+  Result<AppendInfo> append_as_follower(Buffer batches) override {
+    return append_fetched(std::move(batches), ServiceClass::in_sync);
+  }
+  Result<AppendInfo> append_backlog(Buffer batches) override {
+    return append_fetched(std::move(batches), ServiceClass::catching_up);
+  }
+  bool is_light(Offset from) const override;
   Status truncate_to(Offset to) override;
   Status set_aside_from(Offset to) override;
   Status truncate_fully_and_start_at(Offset to, ConstBytes producers = {}) override;
@@ -227,10 +233,14 @@ class PartitionLogImpl final : public PartitionLog,
   // append (partition_log.cc)
   Status accepting(size_t bytes, Origin origin) const;
   Result<std::optional<AppendInfo>> check_producers(ConstBytes batches, Origin origin) const;
-  AppendInfo append_checked(Buffer batches, WallMillis now);
+  Result<AppendInfo> append_fetched(Buffer batches, ServiceClass service);
+  /// The class of this log's work, if that of an ordinary topic would be `service`.
+  ServiceClass class_of(ServiceClass service) const;
+  size_t light_bytes_max() const;
+  AppendInfo append_checked(Buffer batches, WallMillis now, ServiceClass service = ServiceClass::bulk);
   /// Accounts for a batch at the end of the newest segment.
   void add_batch(BatchHeader batch, WallMillis now);
-  void place_batches(Buffer batches, Offset before, WallMillis now);
+  void place_batches(Buffer batches, Offset before, WallMillis now, ServiceClass service);
   void maybe_roll(ConstBytes batches, WallMillis now);
   /// Begins a segment at `base`: where the records of the last one end, even if offsets are skipped there, because a
   /// start takes anything else for a loss. It is only higher if the offsets would not fit.
@@ -241,7 +251,8 @@ class PartitionLogImpl final : public PartitionLog,
            static_cast<uint64_t>(id_.key.partition) << 40;
   }
   /// Returns the number of the entry; that of records is not known while they are held.
-  uint64_t journal_entry(EntryKind kind, Offset offset, Offset before, Buffer bytes);
+  uint64_t journal_entry(EntryKind kind, Offset offset, Offset before, Buffer bytes,
+                         ServiceClass service = ServiceClass::control);
   void raise_durable();
 
   // truncation (truncation.cc)

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "log/batch.h"
 #include "log/faults.h"
@@ -75,27 +76,34 @@ struct PartitionLogImpl::DiskRead : io::Completion {
   bool only_headers = false;  // it finds out where the requested batch begins, and how large it is
   bool jumped = false;        // see ReadPlace
 
+  size_t filled = 0, asked = 0;  // bytes of the buffer that have been read, and that the step in flight reads
+
+  size_t buffer_bytes() const { return file->direct ? round_up(lead + size + ahead, OpenFile::kBlock) : size + ahead; }
   void start(size_t bytes) {
     size = bytes;
     ahead = std::min<uint64_t>(sizeof(Offset), segment->written - pos - size);
-    log->host_.scheduler().ask(DiskScheduler::Kind::read, size, [this](DiskScheduler::Turn granted) {
+    lead = file->direct ? pos % OpenFile::kBlock : 0;
+    ask_for_step();
+  }
+  /// A long read takes several turns, so that it does not hold up a slow disk.
+  void ask_for_step() {
+    const auto go = [this](DiskScheduler::Turn granted) {
       if (request.reader && !*request.reader) {
         const std::unique_ptr<DiskRead> self(this);
         return done(Error(ErrorCode::cancelled, "read", "its reader has left"));
       }
       turn = std::move(granted);
       submit(log->host_.runtime().disk());
-    });
+    };
+    log->host_.scheduler().ask(DiskScheduler::Kind::read, log->class_of(request.service), buffer_bytes() - filled, go);
   }
   void submit(io::Disk& disk) {
-    if (!file->direct) {
-      buffer = Buffer::allocate(size + ahead);
-      return disk.read(file->id, pos, buffer.mutable_bytes(), *this);
-    }
-    constexpr size_t kBlock = OpenFile::kBlock;
-    lead = pos % kBlock;
-    buffer = Buffer::allocate((lead + size + ahead + kBlock - 1) / kBlock * kBlock, kBlock);
-    disk.read(file->id, pos - lead, buffer.mutable_bytes(), *this);
+    if (filled == 0)
+      buffer = file->direct ? Buffer::allocate(buffer_bytes(), OpenFile::kBlock) : Buffer::allocate(buffer_bytes());
+    const size_t left = buffer.size() - filled, step = round_up(turn->bytes(), OpenFile::kBlock);
+    asked = left < step + step / 4 ? left : step;
+    turn->use(asked);
+    disk.read(file->id, pos - lead + filled, buffer.mutable_bytes().subspan(filled, asked), *this);
   }
   /// Leaves only what was asked for in the buffer.
   void ended(size_t read) { buffer = buffer.slice(lead, std::min(size + ahead, read - std::min(read, lead))); }
@@ -319,7 +327,11 @@ Status read_stored(const StoredBatches& batches, Bytes into) {
 void PartitionLogImpl::on_disk_read(io::Completion& completion, int32_t result) noexcept {
   std::unique_ptr<DiskRead> read(static_cast<DiskRead*>(&completion));
   std::shared_ptr<PartitionLogImpl> log = read->log;
-  log->disk_read_done(*read, result);
+  read->turn.reset();
+  if (result < 0) return log->disk_read_done(*read, result);
+  read->filled += static_cast<size_t>(result);
+  if (std::cmp_equal(result, read->asked) && read->filled < read->buffer.size()) return read.release()->ask_for_step();
+  log->disk_read_done(*read, static_cast<int32_t>(read->filled));
 }
 
 void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {

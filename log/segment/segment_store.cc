@@ -51,19 +51,25 @@ void SegmentStore::pump() {
 bool SegmentStore::has_turn(Claim& claim, DiskScheduler::Kind kind, uint64_t bytes) {
   if (claim.turn) return true;
   if (std::exchange(claim.asked, true)) return false;
-  host_.scheduler().ask(kind, bytes, [this, &claim, log = log_.weak_from_this()](DiskScheduler::Turn turn) {
+  const auto go = [this, &claim, log = log_.weak_from_this()](DiskScheduler::Turn turn) {
     const auto alive = log.lock();
     if (!alive) return;
     claim.asked = false;
     if (stopped_) return;
     claim.turn = std::move(turn);
     pump();
-  });
+  };
+  if (kind == DiskScheduler::Kind::through)
+    host_.journal_line().wait({kind, std::max(held_.front().service, ServiceClass::in_sync), bytes, go});
+  else
+    host_.scheduler().ask(kind, bytes, go);
   return false;
 }
 
 void SegmentStore::use_turn(Claim& claim) {
-  if (busy_) io_turn_ = std::move(claim.turn);
+  if (!busy_) return;
+  io_turn_ = std::move(claim.turn);
+  io_turn_->use(io_bytes_);
 }
 
 bool SegmentStore::pump_removals() {
@@ -158,6 +164,7 @@ void SegmentStore::start_write(IoKind kind, const SegmentPtr& segment, FilePos a
                                const std::vector<ConstBytes>& slices) {
   io::Disk& disk = host_.runtime().disk();
   begin_io(kind, segment);
+  io_bytes_ = io_end_ - at;
   if (kind == IoKind::through && !mutations().through_without_sync)
     disk.writev_durable(segment->file->id, at, slices, io_);
   else
@@ -212,7 +219,7 @@ bool SegmentStore::pump_sync() {
   size_t i = contents_.tail.find(written_);
   // Some bytes wait for a file change (which waits for the journal or the state, never for this) or for disk space.
   if (i < contents_.tail.size() && contents_.tail[i].end_offset <= sync_goal_) return false;
-  if (!has_turn(background_claim_, DiskScheduler::Kind::background, 0)) return false;
+  if (!has_turn(background_claim_, DiskScheduler::Kind::behind, 0)) return false;
   if (syncing_point_.offset < 0) {
     syncing_point_ = take_point();
   }
@@ -244,6 +251,7 @@ bool SegmentStore::pump_sync() {
 void SegmentStore::begin_io(IoKind kind, SegmentPtr segment) {
   CHECK(!busy_, "two operations of one log at once");
   io_kind_ = kind;
+  io_bytes_ = 0;
   io_segment_ = std::move(segment);
   io_generation_ = journal_.generation();
   busy_ = true;
@@ -303,7 +311,7 @@ void SegmentStore::io_done(int32_t result) {
                                     {ErrorCode::io_error, "segment read", files_.name_of(*segment) + " is too short"});
     keep_last_block(*segment, blocks);
     // The write follows at once: while it waited for another turn, its file might be closed again.
-    if (held_.empty() && !background_claim_.turn) background_claim_.turn = std::move(turn);
+    if (!goes_through_ && !background_claim_.turn) background_claim_.turn = std::move(turn);
   } else if (kind == IoKind::sync) {
     // Syncing a deleted file succeeds, too.
     if (report_if_removed(*segment)) return;
@@ -404,9 +412,9 @@ void SegmentStore::close_idle_files() {
 
 void SegmentStore::recount_dirty() {
   dirty_bytes_ = 0;
-  if (host_.memory_only()) return;
-  for (size_t i = contents_.tail.find(written_); i < contents_.tail.size(); ++i)
+  for (size_t i = contents_.tail.find(written_); !host_.memory_only() && i < contents_.tail.size(); ++i)
     dirty_bytes_ += contents_.tail[i].bytes.size();
+  count_unwritten();
 }
 
 }  // namespace weir::log

@@ -69,12 +69,16 @@ class SegmentStore {
   /// Releases the descriptors and indexes of sealed segments; the next read loads them again.
   void close_idle_files();
 
-  // --- write-through (write_through.cc, format.md §13)
-  /// Takes the entry of the newest records if they are to be written through, or have to wait for others that are.
+  // --- appends that the journal does not know of yet (held_appends.cc)
+  /// Takes the entry of the newest records if they are to be written through (format.md §13), or have to wait for the
+  /// journal or for earlier ones.
   bool hold(JournalEntry& records);
   /// Gives the entries that are held to the journal as they are.
   void release_held();
   bool holds() const { return !held_.empty(); }
+  uint64_t held_bytes() const { return held_bytes_; }
+  /// What the journal has or is writing, and the files lack.
+  uint64_t unwritten_bytes() const { return unwritten_bytes_; }
 
   // --- what the log tells
   void appended(size_t bytes) { dirty_bytes_ += bytes, bytes_since_snapshot_ += bytes; }
@@ -201,7 +205,12 @@ class SegmentStore {
   /// If the segment's file is gone, tells the host and returns true.
   bool report_if_removed(const Segment& segment);
 
-  // write-through
+  // held appends
+  void wait_for_journal();
+  void release_first();
+  void count_unwritten();
+
+  // write-through (write_through.cc)
   /// If not, it asks for the state write or checkpoint that is missing.
   bool may_write_through();
   bool has_through_turn();
@@ -271,7 +280,7 @@ class SegmentStore {
   bool pumping_ = false;
   IoKind io_kind_ = IoKind::none;
   SegmentPtr io_segment_;
-  uint64_t io_end_ = 0;
+  uint64_t io_end_ = 0, io_bytes_ = 0;
   uint64_t io_generation_ = 0;  // of the journal's cursor when the operation began
   std::vector<Buffer> io_buffers_;
   Buffer io_blocks_;  // of a direct read or write
@@ -281,8 +290,10 @@ class SegmentStore {
   Claim through_claim_, background_claim_;
 
   std::list<JournalEntry> held_;  // the newest appends, which the journal does not know of yet
-  uint64_t held_bytes_ = 0;
-  Offset through_end_ = 0;  // everything below is in the files, but perhaps not journaled
+  uint64_t held_bytes_ = 0, unwritten_bytes_ = 0;
+  bool goes_through_ = false;  // otherwise they wait for the journal
+  bool in_line_ = false;       // for the journal
+  Offset through_end_ = 0;     // everything below is in the files, but perhaps not journaled
   bool wrote_through_ = false;
 
   Offset write_goal_ = 0;  // write up to here

@@ -7,22 +7,6 @@
 
 namespace weir::log {
 
-bool SegmentStore::hold(JournalEntry& records) {
-  if (held_.empty() && records.bytes.size() < host_.through_bytes_min()) return false;
-  if (!may_write_through()) return false;
-  CHECK(records.kind == EntryKind::records, "only records are held", id_.tp.to_string());
-  CHECK(held_.empty() || held_.back().end <= records.offset, "held appends are out of order", records.offset);
-  held_bytes_ += records.bytes.size();
-  held_.push_back(std::move(records));
-  if (!busy_) has_through_turn();
-  return true;
-}
-
-void SegmentStore::release_held() {
-  for (; !held_.empty(); held_.pop_front()) host_.journal().add(std::move(held_.front()));
-  held_bytes_ = 0;
-}
-
 bool SegmentStore::may_write_through() {
   if (host_.memory_only() || stopped_ || id_.topic_id == kMetadataTopicId || !journal_.cuts().empty()) return false;
   if (std::ranges::any_of(file_changes_, [](const FileChange& c) { return c.kind != FileChange::Kind::below; }))
@@ -49,8 +33,13 @@ bool SegmentStore::has_through_turn() {
 }
 
 bool SegmentStore::pump_through() {
-  if (held_bytes_ < host_.through_bytes_min()) release_held();
-  if (held_.empty() || !has_through_turn()) return false;
+  if (!goes_through_) return false;
+  if (held_bytes_ < host_.through_bytes_min()) {
+    goes_through_ = false;
+    wait_for_journal();
+    return false;
+  }
+  if (!has_through_turn()) return false;
   const Status begun = through_step(contents_.segments[contents_.segment_of(held_.front().offset)]);
   if (!begun) disk_refused(begun.error());
   use_turn(through_claim_);
@@ -81,7 +70,7 @@ void SegmentStore::through_done(Segment& s, uint64_t bytes) {
   through_end_ = std::max(through_end_, io_end_offset_);
   wrote_through_ = true;
   std::optional<JournalEntry> synced;
-  for (; !held_.empty() && held_.front().end <= through_end_; held_.pop_front()) {
+  for (; goes_through_ && !held_.empty() && held_.front().end <= through_end_; held_.pop_front()) {
     held_bytes_ -= held_.front().bytes.size();
     synced = std::move(held_.front());
   }
@@ -96,9 +85,11 @@ void SegmentStore::through_done(Segment& s, uint64_t bytes) {
     CHECK(held_.empty() == (held_bytes_ == 0), "the held bytes do not add up", held_bytes_);
     synced->kind = EntryKind::synced;
     synced->offset = synced->end;
+    synced->service = ServiceClass::control;  // it has had its turn
     synced->bytes = FilePlace{s.base, s.written}.encode();
     host_.journal().add(std::move(*synced));
   }
+  goes_through_ = goes_through_ && !held_.empty();
   pass_through_entries();
   host_.note_written_through(bytes);
 }

@@ -42,6 +42,7 @@ void FileRemover::next_directory() {
 
 void FileRemover::remove_files(DiskScheduler::Turn turn) {
   removal_->turn = std::move(turn);
+  removal_->turn->use(0);
   std::vector<std::string> names;
   if (const auto entries = runtime_.disk().list(removal_->dir)) {
     for (const io::DirEntry& e : *entries) {
@@ -83,6 +84,7 @@ void FileRemover::free_step(DiskScheduler::Turn turn) {
   const bool at_once = short_of_space_();
   const uint64_t bytes = at_once ? UINT64_MAX : turn->bytes() << std::min<int64_t>(waited / kFreedWithin, 16);
   const auto left = std::make_shared<Left>();
+  turn->use(0);
   work_.run(
       [file = held_.front().file, bytes, left, patient = !at_once && waited < kInUseFor] {
         *left = file->shrink(bytes);

@@ -1,5 +1,7 @@
 #include "log/set/flush_scheduler.h"
 
+#include <algorithm>
+
 namespace weir::log {
 
 FlushScheduler::FlushScheduler(io::Runtime& runtime, Duration write_after, Hooks hooks)
@@ -13,7 +15,7 @@ void FlushScheduler::dirty(PartitionLogImpl& log) {
   const auto add_to = [&](ByNumber& logs) {
     if (LogPtr& entry = logs[number]; !entry) entry = log.shared_from_this();
   };
-  add_to(dirty_);
+  if (Unsynced& entry = dirty_[number]; !entry.log) entry = {log.shared_from_this(), hooks_.mark()};
   if (bytes > 0) add_to(unwritten_);
   if (bytes >= kWriteAt) add_to(large_);
   if (!timer_.armed()) runtime_.arm_in(timer_, write_after_);
@@ -53,7 +55,8 @@ void FlushScheduler::write_some() {
 }
 
 void FlushScheduler::forget(const PartitionLogImpl& log) {
-  for (ByNumber* logs : {&dirty_, &unwritten_, &large_}) logs->erase(log.identity().number);
+  dirty_.erase(log.identity().number);
+  for (ByNumber* logs : {&unwritten_, &large_}) logs->erase(log.identity().number);
 }
 
 void FlushScheduler::checkpoint(std::function<void()> done) {
@@ -69,12 +72,15 @@ void FlushScheduler::checkpoint(std::function<void()> done) {
 
 void FlushScheduler::begin() {
   CHECK(!running_, "two checkpoints at once");
-  CHECK(syncing_ == 0, "logs still sync for another checkpoint", syncing_);
+  CHECK(syncing_.empty(), "logs still sync for another checkpoint", syncing_.size());
   running_ = true;
   mark_ = hooks_.mark();
+  hooks_.began();
   begun_ = 0;
   for (auto& [number, log] : dirty_) waiting_.push_back(std::move(log));
-  dirty_ = unwritten_ = large_ = {};
+  std::ranges::stable_sort(waiting_, std::greater(), [](const Unsynced& log) { return log.since.sequence; });
+  dirty_.clear();
+  unwritten_ = large_ = {};
   // Goes straight to finish() if no log is dirty.
   advance();
 }
@@ -82,7 +88,7 @@ void FlushScheduler::begin() {
 void FlushScheduler::advance() {
   if (advancing_ || stopped_) return;
   advancing_ = true;
-  while (!waiting_.empty() && syncing_ < kSyncsAtOnce) {
+  while (!waiting_.empty() && syncing_.size() < kSyncsAtOnce) {
     // Logs without files are done in the same turn, however many there are.
     if (++begun_ % kSyncsPerTurn == 0) {
       return runtime_.post(lifetime_.guard([this] {
@@ -90,20 +96,31 @@ void FlushScheduler::advance() {
         advance();
       }));
     }
-    LogPtr log = std::move(waiting_.back());
+    Unsynced next = std::move(waiting_.back());
     waiting_.pop_back();
-    if (log->retired()) continue;
-    ++syncing_;
-    log->store().checkpoint([this, log] {
-      CHECK(syncing_ > 0, "a log synced that was not asked to");
-      --syncing_;
-      // What arrived during the sync is left to the next checkpoint.
-      if (!log->retired() && (log->store().dirty_bytes() > 0 || log->store().has_file_changes())) dirty(*log);
-      advance();
-    });
+    if (!next.log->retired()) sync(std::move(next));
   }
   advancing_ = false;
-  if (waiting_.empty() && syncing_ == 0 && running_ && !persisting_) finish();
+  if (!running_ || persisting_) return;
+  if (waiting_.empty() && syncing_.empty()) return finish();
+  JournalMark needed_from = waiting_.empty() ? mark_ : waiting_.back().since;
+  for (const auto& [number, since] : syncing_) {
+    if (since.sequence < needed_from.sequence) needed_from = since;
+  }
+  hooks_.synced(needed_from);
+}
+
+void FlushScheduler::sync(Unsynced next) {
+  const uint64_t number = next.log->identity().number;
+  syncing_[number] = next.since;
+  next.log->store().checkpoint([this, number, log = next.log, covered = hooks_.mark()] {
+    const size_t ended = syncing_.erase(number);
+    CHECK(ended == 1, "a log synced that was not asked to");
+    // What arrived during the sync is left to the next checkpoint.
+    if (!log->retired() && (log->store().dirty_bytes() > 0 || log->store().has_file_changes())) dirty(*log);
+    if (const auto again = dirty_.find(number); again != dirty_.end()) again->second.since = covered;
+    advance();
+  });
 }
 
 void FlushScheduler::finish() {
@@ -125,7 +142,8 @@ void FlushScheduler::persisted(const Status& status) {
 void FlushScheduler::stop() {
   stopped_ = true;
   runtime_.disarm(timer_);
-  dirty_ = unwritten_ = large_ = {};
+  dirty_.clear();
+  unwritten_ = large_ = {};
   writing_.clear();
   waiting_.clear();
   done_now_.clear();

@@ -12,7 +12,8 @@ namespace weir::log {
 
 /// Schedules the write-behind of segments and the checkpoints of a set. A checkpoint writes and syncs all dirty logs up
 /// to a journal mark, a few at a time, then persists the state and recycles the journal up to the mark. Only one
-/// checkpoint runs at a time.
+/// checkpoint runs at a time. It begins with the logs that were synced longest ago, so the journal can get its room
+/// back in steps before the end.
 class FlushScheduler {
  public:
   static constexpr uint64_t kWriteAt = 256 * 1024;  // a log with this many journaled bytes is written at once
@@ -22,7 +23,9 @@ class FlushScheduler {
   static constexpr size_t kWritesPerTurn = 16;  // the first write of a log creates its directory and files
 
   struct Hooks {
-    std::function<JournalMark()> mark;  // up to where a checkpoint that begins now recycles the journal
+    std::function<JournalMark()> mark;  // the logs know that the entries before it are durable
+    std::function<void()> began;
+    std::function<void(const JournalMark&)> synced;  // during a checkpoint: no log needs the entries before the mark
     std::function<void(const JournalMark&, std::function<void(Status)>)> persist;
     std::function<void(const Error&)> failed;
   };
@@ -43,11 +46,16 @@ class FlushScheduler {
 
  private:
   using LogPtr = std::shared_ptr<PartitionLogImpl>;
+  struct Unsynced {
+    LogPtr log;
+    JournalMark since;  // its recovery point covers its entries before this
+  };
   using ByNumber = std::map<uint64_t, LogPtr>;
   /// Drops the logs with fewer bytes to write, and returns the others.
   static std::vector<LogPtr> keep_with_bytes(ByNumber& logs, uint64_t least);
   void write_some();
   void begin();
+  void sync(Unsynced next);
   void advance();
   void finish();
   void persisted(const Status& status);
@@ -56,12 +64,12 @@ class FlushScheduler {
   Hooks hooks_;
   io::Timer timer_;
   const Duration write_after_;
-  ByNumber dirty_;               // with bytes or file changes that no finished checkpoint covers
-  ByNumber unwritten_, large_;   // those of them that may have bytes to write, and kWriteAt of them
-  std::vector<LogPtr> writing_;  // of the running write_all()
-  std::vector<LogPtr> waiting_;  // of the running checkpoint
+  std::map<uint64_t, Unsynced> dirty_;       // with bytes or file changes that no finished checkpoint covers
+  ByNumber unwritten_, large_;               // those of them that may have bytes to write, and kWriteAt of them
+  std::vector<LogPtr> writing_;              // of the running write_all()
+  std::vector<Unsynced> waiting_;            // of the running checkpoint, the oldest last
+  std::map<uint64_t, JournalMark> syncing_;  // likewise: `since` by the numbers of the logs
   Lifetime lifetime_;
-  size_t syncing_ = 0;
   size_t begun_ = 0;  // syncs of the running checkpoint
   bool running_ = false;
   bool persisting_ = false;

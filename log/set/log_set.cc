@@ -66,12 +66,11 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
       cache_({options_.tail_cache_bytes, options_.tail_cache_unread_bytes}),
       scheduler_(runtime, [this] { return hurried(); }),
       journal_(runtime, scheduler_, *this, journal_options(options_)),
+      line_(runtime, journal_, scheduler_, cache_, [this](JournalLine::Lack lack) { make_room_for_appends(lack); }),
       flush_(
           runtime, options_.direct_segments ? FlushScheduler::kWriteDirectAfter : FlushScheduler::kWriteAfter,
-          {[this] {
-             through_bytes_at_mark_ = through_bytes_;
-             return journal_.durable_mark();
-           },
+          {[this] { return journal_.durable_mark(); }, [this] { through_bytes_at_mark_ = through_bytes_; },
+           [this](const JournalMark& m) { recycle_early(m); },
            [this](const JournalMark& m, std::function<void(Status)> done) { state_.store(&m, false, std::move(done)); },
            [this](const Error& e) { storage_failed(e); }}),
       remover_(runtime, scheduler_, [this] { return space_.is_short(); }),
@@ -494,13 +493,8 @@ void LogSetImpl::trim_cache() {
 }
 
 bool LogSetImpl::hurried() const {
-  return closing_ || space_.is_short() || journal_blocked_ || journal_.live_bytes() > journal_.ring_bytes() / 4 * 3 ||
-         cache_.over_budget();
-}
-
-std::optional<MonoTime> LogSetImpl::write_pending_since() const {
-  const auto group = journal_.oldest_write(), through = scheduler_.oldest_through();
-  return group && through ? std::min(group, through) : group ? group : through;
+  return closing_ || space_.is_short() || journal_blocked_ || line_.is_shut() ||
+         journal_.live_bytes() > journal_.ring_bytes() / 4 * 3 || cache_.over_budget();
 }
 
 void LogSetImpl::note_written_through(uint64_t bytes) {
@@ -524,6 +518,7 @@ void LogSetImpl::on_journal_progress() {
     return;
   }
   flush_.write_large();
+  line_.look();
   if (cache_.over_budget()) trim_cache();
   if (space_.wrote(journal_.bytes_written() + through_bytes_)) check_free_space();
   if (closing_ && !closed_ && journal_.idle()) finish_close();
@@ -532,6 +527,18 @@ void LogSetImpl::on_journal_progress() {
 void LogSetImpl::on_mark_stored(const JournalMark& mark) {
   journal_.recycled(mark);
   last_checkpoint_ = runtime_.now();
+  line_.look();
+}
+
+void LogSetImpl::recycle_early(const JournalMark& mark) {
+  const uint64_t ring_bytes = journal_.ring_bytes();
+  if (journal_.live_bytes() > ring_bytes / 2 && journal_.bytes_before(mark) >= ring_bytes / 16 && state_.is_idle())
+    state_.store(&mark, false, nullptr);
+}
+
+void LogSetImpl::make_room_for_appends(JournalLine::Lack lack) {
+  if (closed_) return;
+  lack == JournalLine::Lack::memory ? flush_.write_all() : on_journal_pressure(true);
 }
 
 void LogSetImpl::on_journal_pressure(bool blocked) {
@@ -569,6 +576,7 @@ void LogSetImpl::tick() {
   restore_reserve();
   if (cache_.expire(runtime_.now(), evictor())) give_back_memory();
   try_again();
+  line_.look();
   compactor_.tick(!space_.is_full());
   scrubber_.tick();
   check_free_space();
@@ -652,12 +660,15 @@ void LogSetImpl::storage_failed(const Error& error) {
 
 void LogSetImpl::check_invariants() const {
   journal_.check_invariants();
-  uint64_t cached = 0;
+  scheduler_.check_invariants();
+  uint64_t cached = 0, unwritten = 0;
   for (const auto& [tp, log] : logs_) {
     log->check_invariants();
     log->check_covered(state_.last.journal.entry);
     cached += log->tail_bytes();
+    unwritten += log->store().unwritten_bytes();
   }
+  CHECK(unwritten == line_.unwritten_bytes(), "the account of unwritten bytes is wrong", unwritten);
   CHECK(cached == cache_.used(), "the tail cache's account is wrong", cached, cache_.used());
   state_.check_invariants();
   const std::string broken = space_.check_invariants();

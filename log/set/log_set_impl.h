@@ -53,7 +53,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   bool make_room(const Error& error) override;
   bool offline() const override { return failure_.has_value(); }
   StorageState storage() const override { return space_.state(); }
-  std::optional<MonoTime> write_pending_since() const override;
+  std::optional<MonoTime> write_pending_since() const override { return scheduler_.write_pending_since(); }
+  DiskCounts disk_counts() const override { return scheduler_.counts(); }
   CompactionCounts compacted() const override { return compactor_.counts(); }
   std::optional<CompactionProgress> compaction_progress(const TopicPartition& tp) override;
   std::map<TopicPartition, CompactionFailure> compaction_failures() const override { return compactor_.failures(); }
@@ -77,6 +78,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   // LogHost
   io::Runtime& runtime() override { return runtime_; }
   CommitJournal& journal() override { return journal_; }
+  JournalLine& journal_line() override { return line_; }
   TailCache& cache() override { return cache_; }
   DiskScheduler& scheduler() override { return scheduler_; }
   ChangeOrder<PartitionLogImpl>& changes() override { return changes_; }
@@ -113,6 +115,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   // JournalOwner
   void on_journal_progress() override;
   void on_journal_pressure(bool blocked) override;
+  void on_journal_grown() override { line_.look(); }
   void on_journal_failed(const Error& error) override { storage_failed(error); }
   void on_journal_full(const Error& error) override { wait_for_room(error); }
   // StateWriter::Owner
@@ -120,6 +123,9 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   void on_mark_stored(const JournalMark& mark) override;
   void on_state_waits(const Error& error) override { closing_ ? give_up_closing(error) : note_full(error); }
 
+  void make_room_for_appends(JournalLine::Lack lack);
+  /// Gives a filling journal room back before the end of the checkpoint.
+  void recycle_early(const JournalMark& mark);
   /// Whether clients would soon wait for background work.
   bool hurried() const;
   /// Retention waits a while after a start, but a restart in that time does not begin the wait again.
@@ -192,6 +198,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   TailCache cache_;
   DiskScheduler scheduler_;
   CommitJournal journal_;
+  JournalLine line_;
   FlushScheduler flush_;
   FileRemover remover_;
   DiskReserve reserve_;

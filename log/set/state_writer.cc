@@ -12,8 +12,8 @@ struct StateEncoding {
   std::shared_ptr<LogState> whole;
   LogState changed;
   std::set<TopicPartition> removed;
-  std::vector<uint8_t> bytes;
-  CheckpointTexts texts;
+  std::vector<uint8_t> bytes{};
+  CheckpointTexts texts{};
 
   void run(bool with_texts) {
     whole->update(std::move(changed), removed);

@@ -72,6 +72,7 @@ class StateWriter {
   void store_soon();
   /// The same synchronously, for a start.
   Status write_now();
+  bool is_idle() const { return !write_ && !waits_; }
   bool waits_for_room() const { return waits_; }
   void try_again();
   /// No further write begins, and store() reports this error.

@@ -207,6 +207,7 @@ void Compactor::step_later() {
 void Compactor::step() {
   if (!pass_) return begin_next();
   scheduler_.ask(DiskScheduler::Kind::background, pace().read_bytes, in_this_pass([this](DiskScheduler::Turn turn) {
+                   turn->use(turn->bytes());
                    pass_->turn = std::move(turn);
                    read();
                  }));
@@ -295,6 +296,7 @@ void Compactor::rewrite(ReadResult read) {
 void Compactor::write(DiskScheduler::Turn turn) {
   Pass& p = *pass_;
   p.turn = std::move(turn);
+  p.turn->use(p.work->out.size());
   // Left to the last sync, the whole file would reach the disk at once. But one that does not change is thrown away.
   if (p.work->changed) return runtime_.disk().writev_durable(p.file, p.written, {p.work->out}, completion());
   runtime_.disk().write(p.file, p.written, p.work->out, completion());

@@ -177,6 +177,7 @@ void Scrubber::read(DiskScheduler::Turn turn) {
   w.lead = w.file->direct ? at % kBlock : 0;
   const size_t bytes = w.file->direct ? (w.lead + w.wanted + kBlock - 1) / kBlock * kBlock : w.wanted;
   if (w.buffer.size() < bytes) w.buffer = Buffer::allocate(bytes, kBlock);
+  turn->use(bytes);
   auto* read = new Read{{[](io::Completion& c, int32_t result) noexcept {
                           const std::unique_ptr<Read> ended(static_cast<Read*>(&c));
                           if (ended->work->scrubber) ended->work->scrubber->read_done(result);

@@ -100,6 +100,8 @@ class Partition {
   /// in sync), not_enough_replicas_after_append, kafka_storage_error, request_timed_out.
   virtual void produce(Buffer batches, int16_t acks, Duration timeout, log::PartitionLog::Origin origin,
                        std::function<void(Result<ProduceOutcome>)> done) = 0;
+  /// Calls `done` once all that the log has now would be acknowledged with `acks` (1 or -1), or never will be.
+  virtual void when_written(int16_t acks, std::function<void()> done) = 0;
 
   /// The offset up to which a reader with that isolation may see.
   virtual Offset readable_end(Isolation isolation) const = 0;

@@ -204,6 +204,13 @@ void Replica::produce(Buffer batches, int16_t acks, Duration timeout, log::Parti
   own_progress();
 }
 
+void Replica::when_written(int16_t acks, std::function<void()> done) {
+  if (role_ != Role::leader || sends_away()) return done();
+  const MonoTime far = env_.runtime.now() + std::chrono::hours(24);
+  waits_.add(acks, log_->log_end_offset(), far, {{}, [done = std::move(done)](const auto&) { done(); }});
+  own_progress();
+}
+
 void Replica::own_progress() {
   if (!isr_) return;
   const bool grew = log_->log_end_offset() > isr_->log_end();
@@ -449,7 +456,8 @@ std::optional<Duration> Replica::leader_said(const LeaderSaid& said, Buffer reco
   if (effects.append) {
     if (const Offset end = log_->log_end_offset(); said.purged_offset > end)
       log_->note_purged(std::min(said.purged_offset, end_of_batches(records, end)));
-    auto appended = log_->append_as_follower(std::move(records));
+    auto appended = said.asked_from < said.high_watermark ? log_->append_backlog(std::move(records))
+                                                          : log_->append_as_follower(std::move(records));
     if (appended) log_->note_idle_producers(said.producers);
     if (!appended) {
       effects.back_off = failed("append of fetched batches failed", appended.error());
@@ -526,7 +534,9 @@ void Replica::read(Offset from, size_t max_bytes, bool at_least_one, Isolation i
   if (from >= up_to) return done(log::ReadResult{{}, from});
   if (isolation == Isolation::read_committed && transactions_suspect())
     return done(Error(ErrorCode::corrupt_message, "read", "damage has left the state of transactions in doubt"));
-  log_->read({from, up_to, max_bytes, at_least_one, /*sequential=*/true, std::move(reader)}, std::move(done));
+  // Producers wait for the records above the high watermark.
+  const ServiceClass service = from >= high_watermark_ ? ServiceClass::in_sync : ServiceClass::catching_up;
+  log_->read({from, up_to, max_bytes, at_least_one, /*sequential=*/true, std::move(reader), service}, std::move(done));
 }
 
 void Replica::add_bytes_out(uint64_t bytes) {

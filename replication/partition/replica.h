@@ -114,6 +114,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   ErrorCode check_leader_epoch(LeaderEpoch epoch, bool must_lead) const override;
   void produce(Buffer batches, int16_t acks, Duration timeout, log::PartitionLog::Origin origin,
                std::function<void(Result<ProduceOutcome>)> done) override;
+  void when_written(int16_t acks, std::function<void()> done) override;
   Offset readable_end(Isolation isolation) const override;
   void read(Offset from, size_t max_bytes, bool at_least_one, Isolation isolation,
             std::function<void(Result<log::ReadResult>)> done, std::optional<Lifetime::Watch> reader = {}) override;

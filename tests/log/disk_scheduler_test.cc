@@ -15,10 +15,26 @@ constexpr uint64_t kMiB = 1 << 20;
 
 class DiskTurns : public ::testing::Test {
  protected:
-  DiskTurns() { scheduler_.journal_wrote(200us); }
+  /// The disk is fast, so the queue's window is soon at its widest.
+  DiskTurns() {
+    scheduler_.journal_wrote(200us);
+    for (int i = 0; i < 10; ++i) {
+      turns_.clear();
+      ask(Kind::read, 16 * kMiB, 2);
+      pass(1ms);
+    }
+    turns_.clear();
+  }
   void ask(Kind kind, uint64_t bytes, int times = 1) {
-    for (int i = 0; i < times; ++i)
-      scheduler_.ask(kind, bytes, [this](DiskScheduler::Turn turn) { turns_.push_back(std::move(turn)); });
+    const ServiceClass service = kind == Kind::through ? ServiceClass::bulk
+                                 : kind == Kind::read  ? ServiceClass::catching_up
+                                                       : ServiceClass::flushing;
+    for (int i = 0; i < times; ++i) {
+      scheduler_.ask(kind, service, bytes, [this](DiskScheduler::Turn turn) {
+        turn->use(turn->bytes());
+        turns_.push_back(std::move(turn));
+      });
+    }
     world_->run_for(10us);
   }
   /// The size of a step that takes 2 ms, during which the journal sees `latency`.
@@ -80,21 +96,21 @@ TEST_F(DiskTurns, WriteBehindHurriesWhenItFallsBehind) {
 
 TEST_F(DiskTurns, WriteThroughHasALimitOfItsOwn) {
   ask(Kind::background, kMiB);
-  EXPECT_FALSE(scheduler_.oldest_through());
+  EXPECT_FALSE(scheduler_.write_pending_since());
   scheduler_.small_append();
   ask(Kind::through, kMiB, 3);
   ASSERT_EQ(turns_.size(), 3u);
-  EXPECT_TRUE(scheduler_.oldest_through());
+  EXPECT_TRUE(scheduler_.write_pending_since());
   turns_.pop_back();
   pass(10us);
   EXPECT_EQ(turns_.size(), 3u);
   turns_.clear();
-  EXPECT_FALSE(scheduler_.oldest_through());
+  EXPECT_FALSE(scheduler_.write_pending_since());
 }
 
 TEST_F(DiskTurns, MoreIsWrittenThroughAtOnceWhenSmallAppendsHaveEnded) {
   scheduler_.small_append();
-  pass(1s);
+  pass(200ms);
   ask(Kind::through, kMiB, 20);
   EXPECT_EQ(turns_.size(), 8u);
 }
@@ -102,11 +118,26 @@ TEST_F(DiskTurns, MoreIsWrittenThroughAtOnceWhenSmallAppendsHaveEnded) {
 TEST_F(DiskTurns, ReadsAreLimitedAndResumeAfterAStop) {
   scheduler_.stop();
   ask(Kind::background, kMiB);
-  ask(Kind::read, 3 * kMiB, 3);
+  ask(Kind::read, 8 * kMiB, 3);
   EXPECT_EQ(turns_.size(), 2u);
   turns_.clear();
   pass(10us);
   EXPECT_EQ(turns_.size(), 1u);
+}
+
+TEST_F(DiskTurns, AWriteBehindOthersIsNotLateWhileTheyEnd) {
+  ask(Kind::read, kMiB, 5);
+  ask(Kind::through, kMiB);
+  for (int i = 0; i < 5; ++i) {
+    pass(900ms);
+    turns_.pop_front();
+    EXPECT_EQ(scheduler_.write_pending_since(), world_->runtime().now());
+  }
+  const MonoTime since = world_->runtime().now();
+  ask(Kind::read, kMiB);
+  pass(900ms);
+  turns_.pop_back();
+  EXPECT_EQ(scheduler_.write_pending_since(), since) << "later operations explain nothing";
 }
 
 }  // namespace

@@ -7,7 +7,7 @@ namespace {
 class ManyLogs : public ::testing::Test {
  protected:
   static constexpr PartitionId kLogs = 600;
-  static constexpr size_t kOtherFiles = 4, kInFlight = DiskScheduler::kWindowMax / DiskScheduler::kStepBytesMin;
+  static constexpr size_t kOtherFiles = 4, kInFlight = DiskScheduler::kWindowMax / DiskQueue::kOperationBytes;
 
   void fill() {
     s_.options.direct_segments = true;

@@ -1,0 +1,95 @@
+#include "log/disk_queue.h"
+
+#include <algorithm>
+
+#include "log/faults.h"
+
+namespace weir::log {
+namespace {
+
+/// By ServiceClass. What a producer sends is written by two followers, and by each of the three nodes once more.
+constexpr std::array<uint64_t, kServiceClasses> kWeights = {64, 32, 32, 32, 8, 4, 1};
+
+uint64_t weighted(ServiceClass service, uint64_t bytes) { return bytes / kWeights[static_cast<size_t>(service)]; }
+
+}  // namespace
+
+bool DiskQueue::has_own_room(ServiceClass service) const {
+  return service <= ServiceClass::light && of(service).under_way < window_.bytes() / 4;
+}
+
+bool DiskQueue::is_open(ServiceClass service) const {
+  if (window_.under_way() < window_.bytes()) return true;
+  // However large an operation is, the disk should not have to wait for the next one.
+  if (entry_bytes_ < window_.bytes()) return operations_ < 2;
+  // The journal's entries may be waiting for this work.
+  return operations_ == 0 && (service == ServiceClass::flushing || service == ServiceClass::upkeep);
+}
+
+bool DiskQueue::has_room(ServiceClass service) const {
+  return has_own_room(service) ? of(service).waiting == 0 : !has_waiting() && is_open(service);
+}
+
+/// A class cannot save up turns while it has nothing to do.
+void DiskQueue::wait(ServiceClass service) {
+  if (of(service).waiting++ == 0) of(service).served = std::max(of(service).served, served_);
+}
+
+std::optional<DiskQueue::Grant> DiskQueue::next() {
+  std::optional<ServiceClass> best;
+  for (size_t rank = 0; rank < kServiceClasses; ++rank) {
+    const auto service = static_cast<ServiceClass>(rank);
+    if (of(service).waiting == 0) continue;
+    if (has_own_room(service)) return leave(service), Grant{service, kStepBytesMin};
+    const bool is_ahead = !best || (of(service).served < of(*best).served && !mutations().no_least_shares);
+    if (is_open(service) && is_ahead) best = service;
+  }
+  if (!best) return std::nullopt;
+  leave(*best);
+  served_ = std::max(served_, of(*best).served);
+  return Grant{*best, window_.bytes() / 2};
+}
+
+void DiskQueue::leave(ServiceClass service) {
+  CHECK(of(service).waiting > 0, "nothing of that class waits", static_cast<int>(service));
+  --of(service).waiting;
+}
+
+bool DiskQueue::has_waiting() const {
+  return std::ranges::any_of(classes_, [](const Class& c) { return c.waiting > 0; });
+}
+
+void DiskQueue::began(Work work, ServiceClass service, uint64_t bytes, MonoTime now) {
+  // Bytes that went without a turn are not held against a class for long.
+  of(service).served = std::min(of(service).served, served_ + weighted(service, window_.bytes())) +
+                       weighted(service, bytes);
+  of(service).under_way += bytes;
+  operations_ += work == Work::operation ? 1 : 0;
+  entry_bytes_ += work == Work::entry ? bytes : 0;
+  window_.began(bytes, now);
+}
+
+void DiskQueue::ended(Work work, ServiceClass service, uint64_t bytes, MonoTime began, MonoTime now) {
+  CHECK(bytes <= of(service).under_way, "more of a class has ended than had begun", bytes, of(service).under_way);
+  of(service).under_way -= bytes;
+  operations_ -= work == Work::operation ? 1 : 0;
+  entry_bytes_ -= work == Work::entry ? bytes : 0;
+  window_.ended(bytes, began, now);
+}
+
+void DiskQueue::cancel(ServiceClass service, uint64_t bytes, MonoTime now) {
+  of(service).served -= std::min(of(service).served, weighted(service, bytes));
+  ended(Work::operation, service, bytes, now, now);
+}
+
+std::string DiskQueue::check_invariants() const {
+  uint64_t under_way = 0;
+  for (const Class& c : classes_) under_way += c.under_way;
+  if (under_way != window_.under_way()) return "the classes do not add up to what is under way";
+  if (entry_bytes_ > under_way || (operations_ == 0) != (entry_bytes_ == under_way))
+    return "operations and entries do not add up to what is under way";
+  if (window_.bytes() < 2 * kStepBytesMin) return "the window is too small for two steps";
+  return "";
+}
+
+}  // namespace weir::log
