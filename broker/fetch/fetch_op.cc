@@ -50,6 +50,7 @@ FetchOp::FetchOp(FetchHandler& handler, FetchContext context, wire::FetchRequest
 
 void FetchOp::start() {
   CHECK(state_ == State::queued, "a fetch starts once");
+  if (replica_ >= 0) plan().serve_follower();
   const std::vector<SessionPartition*> named = session_->apply(request_.topics, request_.forgotten_topics_data);
   session_->note_rights(context_.rights_version);
   // Record what the follower has written before reading anything, however little room the response has.
@@ -308,8 +309,10 @@ void FetchOp::read(Partition& partition, Found& found) {
   const bool is_backlog = replica_ >= 0 && p.fetch_offset < partition.high_watermark();
   const replication::Throttle* throttle = replica_ >= 0 ? partition.leader_throttle(replica_) : nullptr;
   const bool was_read = session_->reads.has_arrived(p);
+  const bool is_light = !throttle && !was_read && plan().may_be_light(p) && partition.log().is_light(p.fetch_offset);
+  const FetchPlan::Kind awaited = is_light ? FetchPlan::Kind::light : FetchPlan::Kind::current;
   const FetchPlan::Offer offer{
-      .kind = is_backlog ? FetchPlan::Kind::backlog : FetchPlan::Kind::current,
+      .kind = is_backlog ? FetchPlan::Kind::backlog : awaited,
       .max_bytes = static_cast<size_t>(std::clamp(p.max_bytes, 0, throttle ? throttle->portion_bytes() : INT32_MAX)),
       .stored_bytes = was_read ? 0 : partition.log().stored_bytes(p.fetch_offset),
       .was_read = was_read,

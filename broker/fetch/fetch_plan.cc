@@ -27,11 +27,11 @@ void FetchPlan::enqueue(Entry& entry, Kind kind) {
 
 void FetchPlan::touch(Entry& entry) {
   const bool awaits_visit = entry.hook_.is_linked() && !entry.visited_;
-  if (!entry.owed_ && !awaits_visit) enqueue(entry, Kind::current);
+  if (!entry.owed_ && !awaits_visit) enqueue(entry, first_kind_);
 }
 
 void FetchPlan::named(Entry& entry) {
-  if (!entry.hook_.is_linked() || entry.kind_ == Kind::backlog) enqueue(entry, Kind::current);
+  if (!entry.hook_.is_linked() || entry.kind_ == Kind::backlog) enqueue(entry, first_kind_);
 }
 
 void FetchPlan::begin_look(const Limits& limits) {
@@ -58,6 +58,7 @@ void FetchPlan::hurry(bool reading) {
 }
 
 size_t FetchPlan::room(Kind kind) const {
+  if (kind == Kind::light) return SIZE_MAX;  // see may_be_light()
   const size_t in_response = left_of(limits_.bytes, bytes());
   if (kind == Kind::current) return in_response;
   return is_crowded() ? 0 : std::min(in_response, left_of(limits_.backlog_bytes, of(kind).taken));
@@ -83,6 +84,7 @@ bool FetchPlan::is_crowded() const {
 FetchPlan::Entry* FetchPlan::next(MonoTime now) {
   if (!limits_.may_be_empty && now >= limits_.read_until) hurry(true);
   if (arrived_ != nullptr) return visit(*std::exchange(arrived_, nullptr));
+  if (Entry* entry = next_of(Kind::light)) return entry;
   if (Entry* entry = next_of(Kind::current)) return entry;
   const bool is_backlogs_turn = !is_crowded() || backlog_passed_ + 1 >= kBacklogEvery;
   return limits_.backlog_bytes > 0 && is_backlogs_turn ? next_of(Kind::backlog) : nullptr;
@@ -116,6 +118,11 @@ FetchPlan::Entry* FetchPlan::visit(Entry& entry) {
   return &entry;
 }
 
+bool FetchPlan::may_be_light(const Entry& entry) const {
+  return entry.kind_ == Kind::light && !entry.reading_ &&
+         of(Kind::light).taken < std::max(limits_.bytes / 2, kLightBytesMin);
+}
+
 std::optional<FetchPlan::Grant> FetchPlan::offer(Entry& entry, const Offer& offer) {
   CHECK(entry.hook_.is_linked(), "only a visited partition has an offer");
   entry.owed_ = true;
@@ -124,6 +131,7 @@ std::optional<FetchPlan::Grant> FetchPlan::offer(Entry& entry, const Offer& offe
     return std::nullopt;
   }
   Queue& queue = of(offer.kind);
+  if (offer.kind == Kind::light) return Grant{offer.max_bytes, true};
   if (offer.held_back) return std::nullopt;
   if (queue.head == nullptr) queue.head = &entry;
   if (entry.reading_) return std::nullopt;
@@ -203,7 +211,7 @@ void FetchPlan::sent(Entry& entry, bool repeats) {
   if (served && replication::faults().served_keeps_its_turn) return;
   if (served || repeats) {
     entry.owed_ = false;
-    enqueue(entry, Kind::current);
+    enqueue(entry, first_kind_);
   } else if (entry.turn_ <= of(entry.kind_).visited) {  // otherwise it has changed since its visit
     settle(entry);
   }
@@ -218,7 +226,7 @@ void FetchPlan::responded() {
 }
 
 std::string FetchPlan::check_invariants() const {
-  for (const Kind kind : {Kind::current, Kind::backlog}) {
+  for (const Kind kind : {Kind::light, Kind::current, Kind::backlog}) {
     for (const Entry& entry : of(kind).entries) {
       if (entry.kind_ != kind) return "a partition is in the wrong queue";
       if (entry.turn_ > turns_) return "a turn that was never given";

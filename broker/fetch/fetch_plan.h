@@ -19,6 +19,7 @@ namespace weir::broker {
 /// - Reads of the disk run side by side, up to kReadingBytesMax. They belong to the session, so a response need not
 ///   wait for them. While it does wait, records in memory do not take the room of those before them.
 /// - A response that leaves records behind does not wait for min_bytes.
+/// - A follower's partitions that have little to copy go first and whole, up to half of a response.
 /// - A follower's backlog has a queue of its own. It gets what the partitions in sync leave, and at least one batch
 ///   once it has waited for kBacklogEvery responses.
 ///
@@ -30,9 +31,10 @@ class FetchPlan {
   static constexpr size_t kReadingBytesMax = 4 << 20;  // for each queue
   static constexpr size_t kReadBytesMin = 64 << 10;    // what a smaller read counts for
   static constexpr int kBacklogEvery = 4;
+  static constexpr size_t kLightBytesMin = 64 << 10;  // their room in any response
 
-  /// Records that producers or the reader wait for, and committed ones that a follower has yet to copy.
-  enum class Kind : uint8_t { current, backlog };
+  /// Records that producers or the reader wait for, few or more, and committed ones that a follower has yet to copy.
+  enum class Kind : uint8_t { light, current, backlog };
 
   /// The plan's part of a partition. It may be destroyed between looks.
   class Entry {
@@ -81,6 +83,8 @@ class FetchPlan {
   };
   enum class Verdict : uint8_t { respond, read_on, wait };
 
+  /// From now on, a partition that has changed is first visited as a light one.
+  void serve_follower() { first_kind_ = Kind::light; }
   /// The partition may have changed.
   void touch(Entry& entry);
   /// The reader has named the partition, so it may no longer be a part of its backlog.
@@ -91,6 +95,8 @@ class FetchPlan {
   void hurry(bool reading);
   /// The partition to visit next; null if there is none for now. A visit may repeat within a look.
   Entry* next(MonoTime now);
+  /// Whether the visited partition may offer its records as light ones.
+  bool may_be_light(const Entry& entry) const;
   /// The visited partition has records. Without a grant, it stays owed. A grant is followed by took() or began_read().
   std::optional<Grant> offer(Entry& entry, const Offer& offer);
   void took(Entry& entry, const Offer& offer, const Grant& grant, const Taken& taken);
@@ -111,7 +117,7 @@ class FetchPlan {
   /// Ends the look with a response.
   void responded();
 
-  size_t bytes() const { return queues_[0].taken + queues_[1].taken; }
+  size_t bytes() const { return queues_[0].taken + queues_[1].taken + queues_[2].taken; }
   bool is_full() const { return bytes() > 0 && bytes() >= limits_.bytes; }
   /// Empty if all invariants hold, otherwise what is broken.
   std::string check_invariants() const;
@@ -150,7 +156,8 @@ class FetchPlan {
   /// Whether partitions in sync wait for room, or for the disk.
   bool is_crowded() const;
 
-  std::array<Queue, 2> queues_;
+  std::array<Queue, 3> queues_;
+  Kind first_kind_ = Kind::current;
   uint64_t turns_ = 0, looks_ = 0;
   int backlog_passed_ = 0;  // by so many responses in a row
 
