@@ -1,6 +1,6 @@
 find_library(WEIR_CJOSE cjose REQUIRED)
 weir_library(weir_broker_auth HOT security/auth/authorizer security/auth/node_authority security/auth/quota_* WARM security/auth DEPS weir_auth weir_io ${WEIR_CJOSE})
-weir_library(weir_broker HOT net diagnosis/refusals fetch api/dispatch api/fetch api/produce* api/metering api/tally context/services context/request_work security/throttles
+weir_library(weir_broker HOT admission net diagnosis/refusals fetch api/dispatch api/fetch api/produce* api/metering api/tally context/services context/request_work security/throttles
   WARM . context security api coordinators security/guard coordinators/group coordinators/txn coordinators/share
   COLD setup context/topic_* api/controller api/describe_configs api/key_reload api/metering_mutations api/security security/guard/cluster_guards
        security/exposure security/first_users security/listener_security security/login_* coordinators/group/share_offset_requests coordinators/group/streams_topology

@@ -129,6 +129,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     for (const auto& [name, id] : delta.deleted_topics) deleted.insert(name);
     if (!deleted.empty()) groups_.on_topics_deleted(deleted);
     if (std::exchange(controller_, image->controller) != image->controller) clients_.on_cluster_change({});
+    if (!delta.changed_topics.empty() || !deleted.empty()) services_->produce_gate.on_metadata();
     if (!delta.changed_topics.empty()) clients_.on_cluster_change(delta.changed_topics);
     waiter_.on_image(*image);
     suspects_.on_image(image);
@@ -270,6 +271,9 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     count_refused_accepts();
     clients_.tick(runtime_.now());
     for (auto& l : listeners_) l->close_idle(runtime_.now() - milliseconds(options_.config.connections_max_idle_ms));
+    services_->produce_gate.tick();
+    memory_.requests.tick();
+    memory_.logins.tick();
     memory_.answers.close_stalled(runtime_.now());
     memory_.peer_answers.close_stalled(runtime_.now());
     memory_.report_refused(runtime_.now());
@@ -533,6 +537,8 @@ Status NodeImpl::open() {
       services_->peer_listeners.push_back(l->name());
   }
   if (options_.large_batch_bytes) services_->pool_bytes_min = options_.large_batch_bytes;
+  services_->produce_gate.set_bytes_max(ro.unwritten_bytes_max);
+  services_->request_memory_waits = [this] { return memory_.requests.waiting(); };
   services_->security = &security_;
   services_->throttles = &throttles_;
   services_->clients = &clients_;

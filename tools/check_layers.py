@@ -13,7 +13,7 @@ BASE = "base/io base/wire/* base/config base/metrics base/auth base/tls"
 SERVICE = f"{BASE} base/service base/views"
 LOG = "base/io base/wire/* base/metrics log"
 REPLICATION = f"{BASE} log replication"
-BROKER = f"{SERVICE} log replication/* broker/context broker/setup broker/security/auth broker/diagnosis/refusals"
+BROKER = f"{SERVICE} log replication/* broker/admission broker/context broker/setup broker/security/auth broker/diagnosis/refusals"
 SQL = "processor processor/expr processor/functions processor/plan"
 HOST = f"base/schema {SERVICE} log {SQL} processor/aggregates processor/formats processor/sql processor/state processor/job processor/sinks/* processor/handover processor/host/*"
 MONITOR = f"{SERVICE} base/http processor/monitor/series"
@@ -52,14 +52,15 @@ MAY_USE = {
     "replication/quorum": f"{REPLICATION} replication/metadata",
     "replication/controller": f"{REPLICATION} replication/*",
     "broker": f"{BROKER} broker/security broker/api broker/net broker/fetch broker/coordinators/group broker/coordinators/txn broker/coordinators/share",  # the node assembles them
-    "broker/context": f"{SERVICE} log replication/*",
+    "broker/admission": BASE,
+    "broker/context": f"{SERVICE} log replication/* broker/admission",
     "broker/setup": f"{SERVICE} log replication/*",
     "broker/security": f"{BROKER} broker/net",
     "broker/diagnosis/refusals": SERVICE,
     "broker/diagnosis/clients": f"{BROKER} broker/local",
     "broker/diagnosis/losses": f"{BROKER} broker/local broker/coordinators/group broker/coordinators/share broker/coordinators/txn",
     "broker/diagnosis/mutes": f"{SERVICE} broker/diagnosis/health broker/diagnosis/losses",
-    "broker/net": f"{BASE} replication broker/diagnosis/refusals",
+    "broker/net": f"{BASE} replication broker/admission broker/diagnosis/refusals",
     "broker/security/auth": f"{BASE} base/http",
     "broker/fetch": f"{BASE} replication replication/partition broker/net",
     "broker/coordinators": BROKER,

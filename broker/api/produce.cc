@@ -6,6 +6,7 @@
 #include "base/wire/record_batch.h"
 #include "broker/api/produce_checks.h"
 #include "broker/api/screen.h"
+#include "broker/context/faults.h"
 #include "broker/context/topic_creator.h"
 #include "broker/coordinators/txn/txn_participant.h"
 #include "log/validator.h"
@@ -17,6 +18,11 @@ namespace {
 
 using Response = wire::ProduceResponse;
 
+/// The least time that a request waits for its turn. A client's timeout is meant for the replicas, and may be 0.
+constexpr Duration kTurnWaitMin = 10s;
+/// With acks=0, nobody would learn of a timeout.
+constexpr Duration kNoTimeout = std::chrono::hours(24);
+
 struct Pending {
   ApiRequest request;
   Response response;
@@ -25,7 +31,9 @@ struct Pending {
   MonoTime began;
   int16_t acks;
   Duration timeout;
-  std::shared_ptr<ProduceChecks> checks;
+  std::shared_ptr<ProduceChecks> checks{};
+  std::optional<ProduceGate::Pass> pass{};
+  bool timed_out = false;
 };
 
 /// One partition of a request.
@@ -50,6 +58,7 @@ void finish(const std::shared_ptr<Pending>& p) {
   if (--p->open > 0) return;
   Services& node = p->request.node;
   node.produce_latency.record(node.runtime.now() - p->began, node.runtime.now());
+  if (p->timed_out) node.produce_gate.note_timeout();
   p->reply(std::move(p->response));
 }
 
@@ -98,6 +107,13 @@ void refuse(Pending& p, const Target& target, ErrorCode code, std::string messag
   note_refusal(p, target, code);
 }
 
+/// The records stay in the log, so they count until they are written all the same.
+void outlast_timeout(const std::shared_ptr<Pending>& p, const Uuid& topic_id, PartitionId index) {
+  p->timed_out = true;
+  if (replication::Partition* partition = p->request.node.replicas.find(topic_id, index))
+    partition->when_written(p->acks, [p] {});
+}
+
 void append(const std::shared_ptr<Pending>& p, const Target& target, replication::Partition& partition,
             Buffer records) {
   using Origin = log::PartitionLog::Origin;
@@ -117,6 +133,7 @@ void append(const std::shared_ptr<Pending>& p, const Target& target, replication
                         out.base_offset = -1;
                         if (outcome.error().where[0] || !outcome.error().detail.empty())
                           out.error_message = outcome.error().message();
+                        if (outcome.code() == ErrorCode::request_timed_out) outlast_timeout(p, topic_id, out.index);
                         const auto* topic_now = p->request.image().topic(topic_id);
                         if (topic_now && outcome.code() == ErrorCode::not_leader_or_follower)
                           name_leader(*p, out, topic_now->partition(out.index));
@@ -217,6 +234,59 @@ void produce_all(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& 
   finish(p);
 }
 
+/// The nodes whose writes the request waits for.
+Admission::Lane lane_of(const ApiRequest& request, const wire::ProduceRequest& body) {
+  ProduceGate& gate = request.node.produce_gate;
+  Admission::Lane lane = gate.lane_of(request.node.node_id());
+  if (body.acks != -1 || faults().one_lane) return lane;
+  for (const auto& topic : body.topic_data) {
+    const auto* known = produced_topic(request, topic);
+    for (const auto& data : topic.partition_data) {
+      const auto* partition = known ? known->partition(data.index) : nullptr;
+      if (!partition || partition->leader != request.node.node_id()) continue;
+      for (const BrokerId node : partition->isr) lane |= gate.lane_of(node);
+    }
+  }
+  return lane;
+}
+
+void begin_produce(const std::shared_ptr<Pending>& p, wire::ProduceRequest body, ProduceGate::Pass pass) {
+  p->pass.emplace(std::move(pass));
+  p->checks = ProduceChecks::plan(p->request, body);
+  RequestWork& work = p->request.node.request_work;
+  if (!p->checks && !work.busy_with(*p->request.connection)) return produce_all(p, body);
+  std::function<void()> check;
+  if (p->checks) check = [checks = p->checks] { checks->run(); };
+  work.run(*p->request.connection, std::move(check), [p, body = std::move(body)] { produce_all(p, body); });
+}
+
+void refuse_for_lack_of_turn(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& body) {
+  for (size_t t = 0; t < body.topic_data.size(); ++t) {
+    for (size_t i = 0; i < body.topic_data[t].partition_data.size(); ++i) {
+      const auto& records = body.topic_data[t].partition_data[i].records;
+      const Buffer batch = records ? flatten(*records) : Buffer();
+      refuse(*p, {t, i, idempotent_batch(wire::RecordBatchView::parse(batch))}, ErrorCode::request_timed_out,
+             "the node gets more than it can write, and this request has not had its turn; see `weir health`");
+    }
+  }
+  p->timed_out = true;
+  finish(p);
+}
+
+/// Until its turn, the rest of what the producer sends stays in its socket.
+ProduceGate::Waiter wait_for_turn(const std::shared_ptr<Pending>& p, wire::ProduceRequest request) {
+  const auto body = std::make_shared<wire::ProduceRequest>(std::move(request));
+  p->request.connection->pause();
+  return {.sender = &p->request.connection->session.produced,
+          .deadline = p->began + std::max(p->timeout, kTurnWaitMin),
+          .lane = [p, body] { return lane_of(p->request, *body); },
+          .go =
+              [p, body](std::optional<ProduceGate::Pass> pass) {
+                p->request.connection->resume();
+                pass ? begin_produce(p, std::move(*body), std::move(*pass)) : refuse_for_lack_of_turn(p, *body);
+              }};
+}
+
 bool has_transactional_batch(const wire::ProduceRequest& body) {
   for (const auto& topic : body.topic_data) {
     for (const auto& data : topic.partition_data) {
@@ -256,14 +326,14 @@ WEIR_GUARD(Produce) {
 }
 
 WEIR_API(Produce, produce) {
-  auto p = std::make_shared<Pending>(Pending{request,
-                                             {},
-                                             1,
-                                             std::move(reply),
-                                             request.node.runtime.now(),
-                                             body.acks,
-                                             std::chrono::milliseconds(std::max(0, body.timeout_ms)),
-                                             ProduceChecks::plan(request, body)});
+  // A request with acks=0 gets no response, but it is open until its records are written.
+  const bool silent = body.acks == 0;
+  auto p = std::make_shared<Pending>(Pending{.request = request,
+                                             .response = {},
+                                             .reply = std::move(reply),
+                                             .began = request.node.runtime.now(),
+                                             .acks = silent ? int16_t{1} : body.acks,
+                                             .timeout = silent ? kNoTimeout : std::max(0, body.timeout_ms) * 1ms});
   // Allocate all slots first: the callbacks below refer to them by index.
   p->response.responses.reserve(body.topic_data.size());
   for (const auto& topic : body.topic_data) {
@@ -273,11 +343,10 @@ WEIR_API(Produce, produce) {
     out.topic_id = topic.topic_id;
     for (const auto& data : topic.partition_data) out.partition_responses.emplace_back().index = data.index;
   }
-  RequestWork& work = request.node.request_work;
-  if (!p->checks && !work.busy_with(*request.connection)) return produce_all(p, body);
-  std::function<void()> check;
-  if (p->checks) check = [checks = p->checks] { checks->run(); };
-  work.run(*request.connection, std::move(check), [p, body = std::move(body)] { produce_all(p, body); });
+  const size_t bytes = faults().admit_everything ? 0 : record_bytes(body);
+  auto pass = request.node.produce_gate.enter(lane_of(request, body), bytes, request.connection->session.produced,
+                                              [&] { return wait_for_turn(p, std::move(body)); });
+  if (pass) begin_produce(p, std::move(body), std::move(*pass));
 }
 
 }  // namespace weir::broker

@@ -11,13 +11,6 @@ namespace {
 
 constexpr size_t kCodecCost = 512;  // Compressing or decompressing a byte costs this many plain ones.
 
-size_t record_bytes(const wire::ProduceRequest& body) {
-  size_t bytes = 0;
-  for (const auto& topic : body.topic_data)
-    for (const auto& partition : topic.partition_data) bytes += partition.records ? chain_size(*partition.records) : 0;
-  return bytes;
-}
-
 /// Calls `visit(place, records, config)` for each batch of a partition that this node leads.
 template <class Visit>
 void for_each_led(const ApiRequest& request, const wire::ProduceRequest& body, const Visit& visit) {
@@ -33,6 +26,13 @@ void for_each_led(const ApiRequest& request, const wire::ProduceRequest& body, c
 }
 
 }  // namespace
+
+size_t record_bytes(const wire::ProduceRequest& body) {
+  size_t bytes = 0;
+  for (const auto& topic : body.topic_data)
+    for (const auto& partition : topic.partition_data) bytes += partition.records ? chain_size(*partition.records) : 0;
+  return bytes;
+}
 
 const replication::TopicImage* produced_topic(const ApiRequest& request,
                                               const wire::ProduceRequest::TopicProduceData& topic) {

@@ -32,5 +32,6 @@ class ProduceChecks {
 /// The topic of a produce request, which names it by id from version 13 on; null if it is unknown.
 const replication::TopicImage* produced_topic(const ApiRequest& request,
                                               const wire::ProduceRequest::TopicProduceData& topic);
+size_t record_bytes(const wire::ProduceRequest& body);
 
 }  // namespace weir::broker

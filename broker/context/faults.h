@@ -25,6 +25,8 @@ struct Faults {
   bool cut_without_hold = false;
   bool cut_without_freeze = false;
   bool trust_the_clock = false;
+  bool admit_everything = false;
+  bool one_lane = false;
 };
 WEIR_SWITCHES(Faults, faults)
 

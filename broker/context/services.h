@@ -11,6 +11,7 @@
 #include "base/metrics/recent_latency.h"
 #include "base/service/routes.h"
 #include "base/wire/messages/weir_node_view.h"
+#include "broker/admission/produce_gate.h"
 #include "broker/context/request_work.h"
 #include "broker/context/slices.h"
 #include "replication/controller/quorum_node.h"
@@ -113,6 +114,9 @@ struct Services {
   std::function<void(AuditNote)> audit{};  // set by broker/diagnosis/status
   RequestWork request_work{runtime};
   Slices listings{runtime};
+  ProduceGate produce_gate{runtime};
+  /// How many connections wait for memory to receive a request.
+  std::function<size_t()> request_memory_waits{};
   size_t pool_bytes_min = 2 << 20;  // a produce request that costs as much as so many plain bytes is checked in the
                                     // pool
   metrics::RecentLatency produce_latency{};  // from the arrival of a produce request to its response

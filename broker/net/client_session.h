@@ -4,6 +4,7 @@
 
 #include "base/auth/rights.h"
 #include "base/util/lifetime.h"
+#include "broker/admission/admission.h"
 
 namespace weir::broker {
 
@@ -27,7 +28,8 @@ struct ClientSession {
   bool reached_leader = false;              // it has sent a request that only a leader or coordinator serves
   int16_t api_key = -1;                     // of its latest request
   std::weak_ptr<FetchOp> fetch;             // its latest one
-  Lifetime input;                           // ends when the client has closed at least its sending side
+  Admission::Sender produced;
+  Lifetime input;  // ends when the client has closed at least its sending side
 };
 
 }  // namespace weir::broker

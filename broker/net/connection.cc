@@ -88,7 +88,9 @@ void Connection::close(Closing why) {
   static constexpr const char* kReasons[] = {"the client left", "idle", "the node stops", "refused"};
   WEIR_DEBUG("connection {} closed: {}", peer_.to_string(), kReasons[static_cast<size_t>(why)]);
   end_input();
-  memory_.requests.bytes.give(std::exchange(unanswered_bytes_, 0));
+  for (const Slot& slot : slots_) {
+    if (!slot.answered) memory_.requests.give(slot.lane, slot.request_bytes);
+  }
   socket_->close();
   runtime_.disarm(mute_);
   slots_.clear();
@@ -104,7 +106,7 @@ void Connection::end_input() {
   session.input.end();
   ending_ = true;
   waiting_frame_ = {};
-  if (unfinished_ > 0) unfinished_in_->whole(*this, std::exchange(unfinished_, 0));
+  RequestMemory::release(arrival_);
   runtime_.defer([keep = shared_from_this()] { keep->handler_.on_input_ended(*keep); });
 }
 
@@ -127,11 +129,11 @@ void Connection::refuse_quietly(RefusalCause cause, const std::string& why) {
 bool Connection::may_take() {
   if (!session.authenticated) others_held_ = true;
   if (others_held_ && slots_.empty() && held_ == 0) others_held_ = listens_ = false;
-  return !others_held_ && !ending_ && !mute_.armed() && slots_.size() < limits_.requests_in_flight_max &&
+  return !others_held_ && !paused_ && !ending_ && !mute_.armed() && slots_.size() < limits_.requests_in_flight_max &&
          unanswered_bytes_ < limits_.unanswered_bytes_max &&
          held_ < (is_peer() ? limits_.peer_held_bytes_max : limits_.held_bytes_max) &&
          ((held_ == 0 && slots_.size() < kInWorkWhenFull) || !answers_->bytes.full()) &&
-         (slots_.empty() || !memory_.requests.bytes.full());
+         (slots_.empty() || is_peer() || !memory_.requests.bytes.full());
 }
 
 void Connection::hold(size_t bytes) {
@@ -188,11 +190,21 @@ void Connection::go_on() {
   receive();
 }
 
+void Connection::go_on_soon() {
+  runtime_.post([keep = shared_from_this()] { keep->go_on(); });
+}
+
+void Connection::resume() {
+  paused_ = false;
+  runtime_.defer([keep = shared_from_this()] { keep->go_on(); });
+}
+
 void Connection::receive() {
   if (client_left() || receiving_ || handling_) return;
   stopped_ = stopped_ || !may_take();
   // Only a receive shows the end of the input. It brings at most one chunk of further requests.
   if (stopped_ && !(listens_ && waiting_frame_.empty() && socket_->is_drained())) return;
+  if (!has_room_to_receive()) return;
   stopped_ = false;
   receiving_ = true;
   keep_alive();
@@ -222,12 +234,12 @@ void Connection::take_frames() {
     const bool others_turn = !memory_.may_take(taken, runtime_.now());
     if (others_turn || !may_take()) {
       stopped_ = true;
-      if (others_turn) runtime_.post([keep = shared_from_this()] { keep->go_on(); });
-      return count_unfinished();
+      if (others_turn) go_on_soon();
+      return;
     }
     auto frame = waiting_frame_.empty() ? socket_->next() : std::optional(std::exchange(waiting_frame_, {}));
     if (!frame) return refuse_frame(frame.error());
-    if (!*frame) return count_unfinished();
+    if (!*frame) return;
     if (!slots_.empty() && !handler_.may_overlap(*this, **frame)) {
       waiting_frame_ = std::move(**frame);
       stopped_ = true;
@@ -235,10 +247,10 @@ void Connection::take_frames() {
     }
     ++taken;
     memory_.took_one(runtime_.now());
-    if (unfinished_ > 0) unfinished_in_->whole(*this, std::exchange(unfinished_, 0));
-    slots_.push_back({.request_bytes = (*frame)->size()});
+    slots_.push_back({.lane = session.produced.lane, .request_bytes = (*frame)->size()});
     unanswered_bytes_ += (*frame)->size();
-    memory_.requests.bytes.take((*frame)->size());
+    memory_.requests.take(session.produced.lane, (*frame)->size());
+    RequestMemory::release(arrival_);
     handler_.on_frame(std::move(**frame), ReplyTicket(shared_from_this(), next_number_++));
   }
 }
@@ -256,14 +268,20 @@ void Connection::refuse_frame(const Error& error) {
                                            : " before its login (sasl.server.max.receive.size)"));
 }
 
-void Connection::count_unfinished() {
-  // A frame that arrived in one piece was never unfinished.
-  const size_t unfinished = socket_->reader().unfinished_bytes();
-  if (unfinished <= unfinished_) return;
-  const size_t more = unfinished - unfinished_;
-  if (unfinished_ == 0) unfinished_in_ = session.authenticated ? &memory_.requests : &memory_.logins;
-  unfinished_ += more;
-  unfinished_in_->arrived(*this, more);
+/// Other nodes do not wait behind clients.
+bool Connection::has_room_to_receive() {
+  const FrameReader& reader = socket_->reader();
+  if (reader.frame_bytes() == 0 || is_peer()) return awaited_bytes_ = 1, true;
+  RequestMemory& memory = arrival_.memory_or(session.authenticated ? memory_.requests : memory_.logins);
+  if (!memory.ask(arrival_,
+                  {reader.received_bytes(), reader.bytes_after_receive(), reader.frame_bytes(), session.produced.lane},
+                  runtime_.now()))
+    return false;
+  // Once memory is scarce, it matters more to see each connection's progress than to save wake-ups.
+  const bool scarce = memory.bytes.used() > memory.bytes.limit() / 4;
+  socket_->set_low_water_mark_max(scarce ? RequestMemory::kProgressBytes : FrameLimits().low_water_mark_max);
+  awaited_bytes_ = reader.awaited_bytes();
+  return true;
 }
 
 void Connection::answer(uint64_t number, BufferChain frame) {
@@ -275,7 +293,7 @@ void Connection::answer(uint64_t number, BufferChain frame) {
   slot.answered = true;
   slot.frame = std::move(frame);
   unanswered_bytes_ -= slot.request_bytes;
-  memory_.requests.bytes.give(slot.request_bytes);
+  memory_.requests.give(slot.lane, slot.request_bytes);
   slot.cost = cost_of(slot.frame);
   hold(slot.cost);
   bool moved = false;

@@ -101,6 +101,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t open_requests() const { return slots_.size(); }
   /// Takes further requests if there is memory for them now.
   void go_on();
+  /// The same in the next turn.
+  void go_on_soon();
+  /// Takes no further request until resume().
+  void pause() { paused_ = true; }
+  void resume();
   /// Marks this as another node's connection: its responses count against a separate limit.
   void count_as_peer();
   /// Takes no further request before `until`.
@@ -120,8 +125,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const io::Endpoint& peer() const { return peer_; }
   const std::string& listener() const { return listener_; }
   MonoTime last_active() const { return last_active_; }
-  /// Bytes of a request that has not arrived completely; bytes of unsent responses, and when the last ones were sent.
-  size_t unfinished_bytes() const { return unfinished_; }
+  /// How many bytes the receive in flight waits for; 0 if there is none.
+  size_t awaited_bytes() const { return receiving_ ? awaited_bytes_ : 0; }
+  /// Bytes of unsent responses, and when the last ones were sent.
   size_t held_bytes() const { return held_; }
   MonoTime last_taken() const { return last_taken_; }
   AnswerMemory& answer_memory() { return *answers_; }
@@ -135,6 +141,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   };
   struct Slot {
     bool answered = false;
+    RequestMemory::Lane lane = 0;
     size_t request_bytes = 0, cost = 0;
     BufferChain frame;
   };
@@ -147,7 +154,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void on_received(int32_t result);
   void take_frames();
   void refuse_frame(const Error& error);
-  void count_unfinished();
+  bool has_room_to_receive();
   void end_input();
   bool may_take();
   void hold(size_t bytes);
@@ -169,12 +176,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
   FrameHandler& handler_;
   NetMemory& memory_;
   AnswerMemory* answers_;
-  RequestMemory* unfinished_in_ = nullptr;  // where unfinished_ is counted
+  RequestMemory::Arrival arrival_{*this};
   const ConnectionLimits& limits_;
 
   Operation recv_, send_;
   bool receiving_ = false, sending_ = false, closed_ = false, flush_planned_ = false, handling_ = false;
-  bool started_ = false;
+  bool started_ = false, paused_ = false;
   bool counted_ = false;      // it is among the connections of answers_
   bool stopped_ = false;      // socket_ may hold requests that were not taken
   bool others_held_ = false;  // set by hold_others() until all responses are sent
@@ -184,7 +191,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   io::Timer mute_{[this] { go_on(); }};
   std::shared_ptr<Connection> self_;  // while operations are in flight, or a flush is planned
 
-  size_t unfinished_ = 0, unanswered_bytes_ = 0;  // as counted in memory_
+  size_t unanswered_bytes_ = 0, awaited_bytes_ = 0;
   MonoTime last_active_, last_taken_;
 
   uint64_t next_number_ = 0, first_number_ = 0;

@@ -39,8 +39,14 @@ class FrameReader {
   bool has_whole_frame() const;
   /// Whether all bytes that have arrived were returned as frames.
   bool is_between_frames() const { return left_.empty() && !in_frame_ && length_have_ == 0; }
-  /// Memory in use for a frame that is not complete yet.
-  size_t unfinished_bytes() const { return frame_.on_huge_pages() ? frame_.size() : have_; }
+  /// Of the frame that is not complete yet: its size, what has arrived, and the most memory that it takes after the
+  /// next receive. The size is 0 if there is no such frame.
+  size_t frame_bytes() const { return in_frame_ ? frame_size_ : 0; }
+  size_t received_bytes() const { return have_; }
+  size_t bytes_after_receive() const;
+  /// What low_water_mark() will be for the next receive.
+  size_t awaited_bytes() const;
+  void set_low_water_mark_max(size_t bytes) { limits_.low_water_mark_max = bytes; }
   /// For the frames whose length has not arrived yet.
   void set_limits(size_t least, size_t most) { limits_.frame_bytes_min = least, limits_.frame_bytes_max = most; }
   /// After an error: whether the length is the beginning of a TLS handshake.
@@ -50,16 +56,20 @@ class FrameReader {
 
  private:
   Status take_length();
+  bool is_on_huge_pages() const;
+  void begin_frame();
+  void copy_to_frame(ConstBytes& bytes);
   void make_room();
 
   FrameLimits limits_;
   std::unique_ptr<uint8_t[]> chunk_;
   ConstBytes left_;        // the part of the chunk that is received but not parsed
+  ConstBytes head_;        // the part of the chunk that begins a frame without a buffer
   Buffer frame_, target_;  // the current frame; what a receive may write into
   uint8_t length_[4];
   size_t length_have_ = 0, have_ = 0, frame_size_ = 0, low_water_mark_ = 1;
   uint64_t completed_bytes_ = 0;
-  bool in_frame_ = false, into_frame_ = false;
+  bool in_frame_ = false, begun_ = false, into_frame_ = false;
 };
 
 }  // namespace weir::broker

@@ -55,6 +55,8 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   bool is_drained() const { return frames_.empty() && !bad_length_ && reader().is_between_frames(); }
   /// The sizes of the frames whose length has not arrived yet.
   void limit_frames(size_t least, size_t most);
+  /// See FrameReader. Precondition: no receive is in flight.
+  void set_low_water_mark_max(size_t bytes) { reader_.set_low_water_mark_max(bytes); }
   /// Why the last operation failed, if there is more to say than its errno.
   const std::string& failure() const { return failure_; }
 

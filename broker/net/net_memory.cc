@@ -11,34 +11,6 @@
 
 namespace weir::broker {
 
-void SharedBytes::give(size_t bytes) {
-  CHECK(used_ >= bytes, "more memory given back than taken", used_, bytes);
-  const bool was_full = full();
-  used_ -= bytes;
-  if (was_full && !full() && on_room) on_room();
-}
-
-void RequestMemory::arrived(Connection& connection, size_t more) {
-  if (std::find(growing_.begin(), growing_.end(), &connection) == growing_.end()) growing_.push_back(&connection);
-  unfinished_ += more;
-  bytes.take(more);
-  while (unfinished_ > bytes.limit()) {
-    // The connection whose request began first and is still incomplete is the slowest.
-    Connection& slowest = *growing_.front();
-    slowest.refuse(
-        RefusalCause::memory_limit,
-        fmt::format("its incomplete request, which holds {} bytes, is the slowest of all that hold {} bytes ({})",
-                    slowest.unfinished_bytes(), bytes.limit(), limit_name_));
-  }
-}
-
-void RequestMemory::whole(Connection& connection, size_t unfinished) {
-  CHECK(unfinished_ >= unfinished, "more request memory given back than taken", unfinished_, unfinished);
-  unfinished_ -= unfinished;
-  bytes.give(unfinished);
-  std::erase(growing_, &connection);
-}
-
 void AnswerMemory::close_stalled(MonoTime now) {
   while (bytes.nearly_full()) {
     auto owing = connections | std::views::filter([](const Connection* c) { return c->held_bytes() > 0; });

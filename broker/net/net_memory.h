@@ -1,58 +1,17 @@
 #pragma once
 #include <algorithm>
 #include <cstddef>
-#include <deque>
-#include <functional>
 #include <unordered_set>
 #include <utility>
 
 #include "base/util/types.h"
 #include "broker/net/log_limit.h"
+#include "broker/net/request_memory.h"
+#include "broker/net/shared_bytes.h"
 
 namespace weir::broker {
 
 class Connection;
-
-/// Counts the bytes that the connections of a shard hold together. Each take() must be matched by a give().
-class SharedBytes {
- public:
-  explicit SharedBytes(size_t limit) : limit_(limit) {}
-  void take(size_t bytes) {
-    used_ += bytes;
-    peak_ = std::max(peak_, used_);
-  }
-  void give(size_t bytes);
-  size_t used() const { return used_; }
-  size_t limit() const { return limit_; }
-  bool full() const { return used_ >= limit_; }
-  bool nearly_full() const { return used_ >= limit_ - limit_ / 4; }
-  /// The most that was used since the last forget_peak().
-  size_t peak() const { return peak_; }
-  void forget_peak() { peak_ = used_; }
-  /// Called whenever it is no longer full.
-  std::function<void()> on_room;
-
- private:
-  size_t limit_, used_ = 0, peak_ = 0;
-};
-
-/// Memory of the requests of all connections, incomplete ones and those in progress. While it is full, only connections
-/// without a request in progress are read. If incomplete requests alone exceed it, the slowest connection is closed.
-class RequestMemory {
- public:
-  /// `limit_name` is for the log.
-  RequestMemory(size_t limit, const char* limit_name) : bytes(limit), limit_name_(limit_name) {}
-  /// arrived(): more of the connection's request came in. whole(): it is complete, or the connection is closed.
-  void arrived(Connection& connection, size_t more);
-  void whole(Connection& connection, size_t unfinished);
-
-  SharedBytes bytes;
-
- private:
-  const char* limit_name_;
-  size_t unfinished_ = 0;
-  std::deque<Connection*> growing_;  // in the order their requests began
-};
 
 /// Memory of the responses of all connections that are not sent yet.
 class AnswerMemory {

@@ -135,6 +135,7 @@ struct ConnectionTest : testing::TestWithParam<size_t>, FrameHandler {
     for (MonoTime end = world->now() + time; world->now() < end;) {
       world->run_for(1s);
       memory.answers.close_stalled(world->runtime().now());
+      memory.requests.tick();
       world->run_for(1ms);
     }
   }
@@ -374,41 +375,46 @@ TEST_P(ConnectionTest, RequestsInWorkStopWhoHasSome) {
   EXPECT_EQ(memory.requests.bytes.used(), 0u);
 }
 
-TEST_P(ConnectionTest, TheSlowestOfTooManyUnfinishedRequestsIsClosed) {
-  auto first = client(), second = client(), third = client();
+TEST_P(ConnectionTest, ACrowdOfLongRequestsWaitsAndIsNotClosed) {
+  answer_bytes = 10;
+  std::vector<Client*> crowd(30);
+  for (Client*& one : crowd) one = client();
+  for (Client* one : crowd) one->ask_later(2, 3 * kMiB / 2);
+  crowd.push_back(client());
+  crowd.back()->ask_later(2, 6 * kMiB);  // more than the limit
+  wait(10s);
+  EXPECT_EQ(taken_up(), 2 * crowd.size());
+  EXPECT_EQ(listener.connection_count(), crowd.size());
+  EXPECT_LE(memory.requests.bytes.peak(), 4 * kMiB + 2 * 6 * kMiB);
+  EXPECT_EQ(memory.requests.bytes.used(), 0u);
+}
+
+TEST_P(ConnectionTest, RequestsThatStandStillAreClosedOnceAnotherWaits) {
+  answer_bytes = 10;
+  auto first = client(), second = client(), quick = client(), small = client();
   first->begin_request(50 * kMiB, 100 << 10);
-  second->begin_request(50 * kMiB, 2 * kMiB);
-  EXPECT_EQ(listener.connection_count(), 3u);
-  third->begin_request(50 * kMiB, 2 * kMiB);
-  EXPECT_EQ(listener.connection_count(), 2u);
-  first->take_all();
-  EXPECT_TRUE(first->closed());
-  EXPECT_LE(memory.requests.bytes.used(), 4 * kMiB);
+  second->begin_request(50 * kMiB, 5 * kMiB);
+  wait(3s);
+  quick->ask(1, kMiB);
+  small->ask(1);
+  EXPECT_EQ(small->take_all(), 10u);
+  EXPECT_EQ(memory.requests.waiting(), 1u);
+  EXPECT_EQ(listener.connection_count(), 4u);
+  wait(4s);
+  EXPECT_EQ(quick->take_all(), 10u);
+  second->take_all();
+  EXPECT_TRUE(second->closed());
 }
 
-TEST_P(ConnectionTest, SlowRequestsAreClosedUntilTheOthersFit) {
+TEST_P(ConnectionTest, AClaimTakesLittleMemoryAndNobodyIsClosedWhileThereIsRoom) {
   answer_bytes = 10;
-  auto decoy = client(), slow = client(), large = client();
-  large->ask(1, 2 * kMiB);
-  EXPECT_EQ(large->take_all(), 10u);
-  decoy->begin_request(1000, 10);
-  slow->begin_request(50 * kMiB, 3 * kMiB);
-  large->begin_request(2 * kMiB - 100, 10);  // counts in full
-  EXPECT_EQ(listener.connection_count(), 1u);
-  EXPECT_LE(memory.requests.bytes.used(), 2 * kMiB);
-}
-
-TEST_P(ConnectionTest, AClientWhoseRequestIsCompleteIsNotTheSlowest) {
-  answer_bytes = 10;
-  auto whole = client(), first = client(), second = client();
+  for (int i = 0; i < 50; ++i) client()->begin_request(50 * kMiB, 10);
+  EXPECT_LE(memory.requests.bytes.used(), kMiB);
+  auto whole = client();
   whole->ask(1, kMiB);
   EXPECT_EQ(whole->take_all(), 10u);
-  first->begin_request(50 * kMiB, 3 * kMiB);
-  second->begin_request(50 * kMiB, 2 * kMiB);
-  first->take_all();
-  EXPECT_TRUE(first->closed());
-  whole->take_all();
-  EXPECT_FALSE(whole->closed());
+  wait(10s);
+  EXPECT_EQ(listener.connection_count(), 51u);
 }
 
 TEST_P(ConnectionTest, ClientsThatSendRubbishDoNotFillTheLog) {

@@ -47,7 +47,7 @@ TEST(FrameReader, TheFramesAreTheSameHoweverTheBytesArrive) {
     auto frames = feed(reader, stream, piece);
     ASSERT_TRUE(frames.ok()) << piece;
     EXPECT_EQ(*frames, contents) << piece;
-    EXPECT_EQ(reader.unfinished_bytes(), 0u);
+    EXPECT_EQ(reader.frame_bytes(), 0u);
   }
 }
 
@@ -82,23 +82,24 @@ TEST(FrameReader, AWholeFrameIsAllocatedAndAwaitedOnlyAfterAsManyBytesHaveCome) 
     EXPECT_TRUE(feed(reader, frame.substr(0, 104), 104)->empty());
     reader.space();
     reader.received(0);
-    return std::pair(reader.unfinished_bytes(), reader.low_water_mark());
+    return std::pair(reader.bytes_after_receive(), reader.low_water_mark());
   };
   const auto finish = [&](std::string_view frame) { EXPECT_EQ(feed(reader, frame.substr(104), 50'000)->size(), 1u); };
   using Sizes = std::pair<size_t, size_t>;
-  EXPECT_EQ(begin(stream), Sizes(100, 1));
+  EXPECT_EQ(begin(stream), Sizes(100 + FrameLimits().chunk_bytes, 1));
   finish(stream);
   EXPECT_EQ(begin(stream), Sizes(200'000, 199'900));
   finish(stream);
   reader.space();
   EXPECT_EQ(reader.low_water_mark(), 1u) << "the next frame may be short";
-  EXPECT_EQ(begin(longer), Sizes(100, 1));
+  EXPECT_EQ(begin(longer), Sizes(400'001, 1));
 }
 
 TEST(FrameReader, CountsWhatIsUnfinished) {
   FrameReader reader({.chunk_bytes = 16});
   EXPECT_TRUE(feed(reader, framed(std::string(100, 'x')).substr(0, 54), 54)->empty());
-  EXPECT_EQ(reader.unfinished_bytes(), 50u);
+  EXPECT_EQ(reader.received_bytes(), 50u);
+  EXPECT_EQ(reader.frame_bytes(), 100u);
 }
 
 }  // namespace

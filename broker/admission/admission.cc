@@ -1,0 +1,110 @@
+#include "broker/admission/admission.h"
+
+#include <algorithm>
+
+namespace weir::broker {
+namespace {
+
+constexpr Duration kLaneKeptFor = 60s;
+
+}  // namespace
+
+size_t Admission::allowance(const State& lane) const {
+  return std::min<size_t>(lane.window.bytes(), bytes_max_ / std::max<size_t>(busy_lanes_, 1));
+}
+
+/// With one request at a time, the disks and links would wait for each other.
+bool Admission::has_room(const State& lane) const {
+  return lane.window.under_way() < allowance(lane) || lane.requests - lane.light_requests < 2;
+}
+
+bool Admission::ask(Request& request, Sender& sender, MonoTime now) {
+  State& lane = lanes_[request.lane];
+  const uint64_t start = std::max(lane.virtual_time, sender.lane == request.lane ? sender.finish : 0);
+  request.finish = start + request.bytes;
+  request.light = request.bytes <= kLightRequestBytes && request.finish - lane.virtual_time <= kLightShareMin &&
+                  lane.light_bytes < std::max(allowance(lane) / 8, kLightShareMin);
+  sender = {request.lane, request.finish};
+  if (lane.line.empty() && has_room(lane)) {
+    lane.virtual_time = request.finish;
+  } else if (!request.light) {
+    lane.line.emplace(std::pair(request.finish, request.id), request);
+    return false;
+  }
+  begin(lane, request, now);
+  return true;
+}
+
+void Admission::begin(State& lane, Request& request, MonoTime now) {
+  request.began = lane.last_used = now;
+  request.alone = lane.requests == 0;
+  busy_lanes_ += request.alone ? 1 : 0;
+  ++lane.requests;
+  lane.light_requests += request.light ? 1 : 0;
+  lane.light_bytes += request.light ? request.bytes : 0;
+  lane.window.began(request.bytes, now);
+}
+
+std::optional<Admission::Request> Admission::next(MonoTime now) {
+  for (auto& [key, lane] : lanes_) {
+    if (lane.line.empty() || !has_room(lane)) continue;
+    const size_t senders = lane.line.size();
+    Request request = lane.line.extract(lane.line.begin()).mapped();
+    lane.virtual_time += request.bytes / senders;
+    begin(lane, request, now);
+    return request;
+  }
+  return std::nullopt;
+}
+
+void Admission::leave(const Request& request) {
+  const size_t left = lanes_.at(request.lane).line.erase({request.finish, request.id});
+  CHECK(left == 1, "only a request that waits leaves its line", request.id);
+}
+
+void Admission::finished(const Request& request, MonoTime now) {
+  State& lane = lanes_.at(request.lane);
+  CHECK(lane.requests > 0, "a request finishes once", request.id);
+  lane.window.measured(now - request.began, request.alone, now);
+  lane.window.ended(request.bytes, request.began, now);
+  lane.light_requests -= request.light ? 1 : 0;
+  lane.light_bytes -= request.light ? request.bytes : 0;
+  busy_lanes_ -= --lane.requests == 0 ? 1 : 0;
+}
+
+void Admission::tick(MonoTime now) {
+  std::erase_if(lanes_, [&](const auto& entry) {
+    const State& lane = entry.second;
+    return lane.requests == 0 && lane.line.empty() && now - lane.last_used > kLaneKeptFor;
+  });
+}
+
+size_t Admission::unfinished_bytes() const {
+  size_t bytes = 0;
+  for (const auto& [key, lane] : lanes_) bytes += lane.window.under_way();
+  return bytes;
+}
+
+std::vector<Admission::Lane> Admission::full_lanes() const {
+  std::vector<Lane> full;
+  for (const auto& [key, lane] : lanes_) {
+    if (!lane.line.empty()) full.push_back(key);
+  }
+  return full;
+}
+
+std::string Admission::check_invariants() const {
+  size_t busy = 0;
+  for (const auto& [key, lane] : lanes_) {
+    busy += lane.requests > 0 ? 1 : 0;
+    if (lane.light_requests > lane.requests || lane.light_bytes > lane.window.under_way())
+      return "a lane has more that is light than it has at all";
+    if (lane.requests == 0 && lane.window.under_way() > 0) return "a lane has bytes without a request";
+    for (const auto& [place, request] : lane.line) {
+      if (request.lane != key || request.light) return "a request is in the wrong line";
+    }
+  }
+  return busy == busy_lanes_ ? "" : "the count of busy lanes is wrong";
+}
+
+}  // namespace weir::broker
