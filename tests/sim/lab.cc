@@ -16,6 +16,7 @@
 #include "tests/sim/mix.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/nemesis.h"
+#include "tests/sim/overload.h"
 #include "tests/sim/simulation.h"
 
 namespace weir::sim {
@@ -64,6 +65,7 @@ class Account {
       fmt::print("seed={} {}: {}\n", run.seed, report.ok ? "ok" : "FAILED", report.summary());
     if (args_.mix && report.ok && !args_.quiet) fmt::print("  {}\n", replay_command(run));
     if (args_.flow && report.ok && !args_.quiet) fmt::print("  {}\n", describe_flow(run.seed));
+    if (args_.overload && report.ok && !args_.quiet) fmt::print("  {}\n", describe_overload(run.seed));
     if (!report.ok) fmt::print("  {}\n  replay: {}\n", report.failure, replay_command(run));
     if (args_.runs > 1 && (runs_ == args_.runs || (args_.quiet && runs_ % 50 == 0))) sum();
     std::fflush(stdout);
@@ -119,6 +121,7 @@ int run_seeds(const SimArgs& args) {
                           .security = args.security,
                           .mirror = args.mirror,
                           .flow = args.flow,
+                          .overload = args.overload,
                           .network_threads = args.network_threads};
   if (args.seed == "now") {
     first.seed = static_cast<uint64_t>(::time(nullptr)) * 1000;

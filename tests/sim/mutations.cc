@@ -173,6 +173,14 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return replication::faults().served_keeps_its_turn; }},
       {"read-before-fit", "a batch is read whole, to find out whether it is wanted and fits (--flow)",
        +[]() -> bool& { return log::mutations().read_before_fit; }},
+      {"admit-everything", "a node accepts produce requests whatever it has yet to write (--overload)",
+       +[]() -> bool& { return broker::faults().admit_everything; }},
+      {"one-lane", "requests that wait for a slow replica share their allowance with all others (--overload)",
+       +[]() -> bool& { return broker::faults().one_lane; }},
+      {"one-class", "small appends wait behind all others, on disks and on links (--overload)",
+       +[]() -> bool& { return log::mutations().one_class; }},
+      {"no-least-shares", "reads of old records get only what producers leave of the disk (--overload)",
+       +[]() -> bool& { return log::mutations().no_least_shares; }},
   };
   return all;
 }

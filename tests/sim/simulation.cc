@@ -15,6 +15,7 @@
 #include "tests/sim/flow.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/nemesis.h"
+#include "tests/sim/overload.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/sim_net.h"
 #include "tests/sim/sim_runtime.h"
@@ -432,10 +433,10 @@ Result<SimulationReport> simulate(SimulationOptions options) {
     return Error(ErrorCode::invalid_argument, "controllers", "--voters needs nodes with both roles; leave one out");
   if (options.compaction && options.faults == "all") faults |= fault_bit("away");
   TRY(set_mutation(options.mutation));
-  if (!options.flow) return Simulation(options, faults).run();
-  SimWorld world(options.seed, flow_profile(options.seed));
+  if (!options.flow && !options.overload) return Simulation(options, faults).run();
+  SimWorld world(options.seed, options.flow ? flow_profile(options.seed) : SimProfile());
   const TimedLog log(world);
-  return simulate_flow(options, world);
+  return options.flow ? simulate_flow(options, world) : simulate_overload(options, world);
 }
 
 std::string replay_command(const SimulationOptions& o) {
@@ -453,6 +454,7 @@ std::string replay_command(const SimulationOptions& o) {
   if (o.mirror) text += " --mirror";
   if (o.voters) text += " --voters";
   if (o.flow) text += " --flow";
+  if (o.overload) text += " --overload";
   if (o.network_threads >= 0) text += fmt::format(" --network-threads {}", o.network_threads);
   if (!o.mutation.empty()) text += " --mutate " + o.mutation;
   return text;

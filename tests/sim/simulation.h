@@ -26,6 +26,7 @@ struct SimulationOptions {
   bool security = false;      // ACLs, users and quotas are changed
   bool mirror = false;        // a second cluster copies the topics; implies `compaction`
   bool flow = false;          // one heavy load on limited disks and links, instead of all the above (flow.h)
+  bool overload = false;      // more than fits, and one fault, instead of all the above (overload.h)
   int network_threads = -1;   // of each node; -1: the seed decides
 };
 

@@ -16,7 +16,7 @@ struct SimArgs {
   int network_threads = -1;  // -1: the seed decides
   double minutes = 1;
   bool job = false, voters = false, coordinators = false, compaction = false, mix = false;
-  bool alerts = false, events = false, security = false, mirror = false, flow = false;
+  bool alerts = false, events = false, security = false, mirror = false, flow = false, overload = false;
   bool verbose = false, list = false, in_process = false, quiet = false;
 };
 

@@ -49,9 +49,15 @@ void add_sim(Command& app, const Lab& lab) {
   auto* flow = cmd->add_flag("--flow", &args->flow,
                              "Instead of faults, run a burst, a backlog or a move on limited disks and links; check "
                              "that all bytes arrive in time, are not read again and again, and take turns");
+  auto* overload = cmd->add_flag("--overload", &args->overload,
+                                 "Offer up to ten times what the disks take, then add one fault; check goodput, "
+                                 "memory and the order of service");
+  overload->excludes("--flow");
   for (const char* other : {"--nodes", "--controllers", "--minutes", "--faults", "--job", "--alerts", "--events",
-                            "--security", "--voters", "--coordinators", "--compaction", "--mirror", "--mix"})
+                            "--security", "--voters", "--coordinators", "--compaction", "--mirror", "--mix"}) {
     flow->excludes(other);
+    overload->excludes(other);
+  }
   cmd->add_option("--mutate", &args->mutation, "Turn a deliberate bug on (see --list)");
   cmd->add_flag("--list", &args->list, "List faults and mutations");
   cmd->add_flag("--in-process", &args->in_process, "Run in this process (for a debugger)");

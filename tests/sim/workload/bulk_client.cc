@@ -66,12 +66,15 @@ Script BulkClient::insist(Request request, int16_t version, IsDone is_done) {
   }
 }
 
-Script BulkClient::run_create(Topic topic, std::vector<BrokerId> replicas) {
+Script BulkClient::run_create(Topic topic, std::vector<BrokerId> replicas, int rotation) {
   wire::CreateTopicsRequest request;
   auto& created = request.topics.emplace_back();
   created.name = topic.name;
   created.num_partitions = created.replication_factor = -1;
-  for (PartitionId p = 0; p < topic.partitions; ++p) created.assignments.push_back({p, replicas});
+  for (PartitionId p = 0; p < topic.partitions; ++p) {
+    created.assignments.push_back({p, replicas});
+    std::ranges::rotate(replicas, replicas.begin() + rotation);
+  }
   const auto exists = [](const wire::CreateTopicsResponse& r) {
     const auto code = static_cast<Code>(r.topics.at(0).error_code);
     return code == Code::none || code == Code::topic_already_exists;

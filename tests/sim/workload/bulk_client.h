@@ -24,7 +24,9 @@ class BulkClient final : public ScriptedClient {
   };
   using ScriptedClient::ScriptedClient;
 
-  void create(const Topic& topic, const std::vector<BrokerId>& replicas) { begin(run_create(topic, replicas)); }
+  void create(const Topic& topic, const std::vector<BrokerId>& replicas) { begin(run_create(topic, replicas, 0)); }
+  /// The same, but the replicas take turns at leading. The verbs below do not suit such a topic.
+  void spread(const Topic& topic, const std::vector<BrokerId>& replicas) { begin(run_create(topic, replicas, 1)); }
   void move(const Topic& topic, const std::vector<BrokerId>& replicas) { begin(run_move(topic, replicas)); }
   /// Sends `requests` requests with acks=all, one after the other. Each has a batch for every partition.
   void write(const Topic& topic, int requests) { begin(run_write(topic, requests, Duration{0})); }
@@ -48,7 +50,7 @@ class BulkClient final : public ScriptedClient {
  private:
   void begin(Script work);
   Script count(Script work);
-  Script run_create(Topic topic, std::vector<BrokerId> replicas);
+  Script run_create(Topic topic, std::vector<BrokerId> replicas, int rotation);
   Script run_move(Topic topic, std::vector<BrokerId> replicas);
   Script run_write(Topic topic, int requests, Duration pace);
   Script run_read(Topic topic, Reading reading);

@@ -20,12 +20,16 @@ struct Case {
   bool security = false;
   bool mirror = false;
   bool flow = false;
+  bool overload = false;
 };
 
 Case of_coordinators(const char* mutation) { return {mutation, "all", 1, 20, false, true}; }
 Case of_compaction(const char* mutation) { return {mutation, "away", 1, 10, false, false, true}; }
 Case of_flow(const char* mutation, uint64_t first_seed = 1) {
   return {.mutation = mutation, .faults = "all", .first_seed = first_seed, .runs = 40, .flow = true};
+}
+Case of_overload(const char* mutation, uint64_t first_seed = 1) {
+  return {.mutation = mutation, .faults = "all", .first_seed = first_seed, .runs = 20, .overload = true};
 }
 Case of_alerts(const char* mutation, const char* faults) {
   return {mutation, faults, 1, 10, false, false, false, true};
@@ -46,7 +50,8 @@ TEST_P(Mutated, IsCaught) {
                               .alerts = c.alerts,
                               .security = c.security,
                               .mirror = c.mirror,
-                              .flow = c.flow};
+                              .flow = c.flow,
+                              .overload = c.overload};
     auto broken = simulate_isolated(options);
     ASSERT_TRUE(broken.ok()) << broken.error().message();
     if (broken->ok) continue;
@@ -91,7 +96,8 @@ INSTANTIATE_TEST_SUITE_P(
         of_compaction("compact-ignores-replicas"), of_compaction("compact-marker-before-records"),
         of_alerts("emptied-group-forgotten", "none"), of_alerts("silences-forgotten", "kill"),
         of_flow("owed-below-watermark"), of_flow("served-keeps-its-turn"), of_flow("read-before-fit", 96),
-        Case{"ready-out-of-sync", "kill,slow", 1, 40},
+        of_overload("admit-everything"), of_overload("one-lane", 5), of_overload("one-class"),
+        of_overload("no-least-shares"), Case{"ready-out-of-sync", "kill,slow", 1, 40},
         Case{.mutation = "copy-resumes-at-end", .faults = "kill", .first_seed = 1, .runs = 3, .mirror = true},
         Case{.mutation = "snapshot-without-acls", .faults = "kill", .first_seed = 1, .runs = 7, .security = true}),
     [](const auto& info) {
