@@ -111,12 +111,12 @@ uint64_t CommitJournal::bytes_before(const JournalMark& mark) const {
                                         : (size_ - tail_.position) + (mark.position - kBlock);
 }
 
-/// One part of the ring is kept for metadata, one for light appends, and one for the gap that a group may leave at the
-/// ring's end. An entry that is larger than a part may use those, or it would never fit.
-bool CommitJournal::has_room(ServiceClass service, uint64_t bytes) const {
+/// One part of the ring is kept for metadata, one for light appends, and one for the entry itself. Its size does not
+/// matter, or small entries would take all the room that a large one waits for.
+bool CommitJournal::has_room(ServiceClass service) const {
   const uint64_t part = std::min(size_ / 8, kKeptBytesMax);
   const uint64_t kept = service == ServiceClass::control ? 0 : service == ServiceClass::light ? part : 3 * part;
-  return live_bytes() + pending_bytes_ + std::min(bytes, part) + kept <= size_;
+  return live_bytes() + pending_bytes_ + kept <= size_;
 }
 
 bool CommitJournal::place(uint64_t bytes, FilePos& pos) const {

@@ -63,7 +63,7 @@ class CommitJournal {
   uint64_t add(JournalEntry entry);
 
   /// Whether an entry leaves the room that is kept for the classes before its own.
-  bool has_room(ServiceClass service, uint64_t bytes) const;
+  bool has_room(ServiceClass service) const;
 
   /// The mark after the last group whose targets know that it is durable. What is before it may be recycled once it is
   /// in synced segments.

@@ -11,15 +11,13 @@ bool JournalLine::has_memory(ServiceClass service) const {
   return unwritten_bytes_ <= cache_.budget() + for_light;
 }
 
-bool JournalLine::has_room(ServiceClass service, uint64_t bytes) const {
-  return journal_.has_room(service, bytes) && has_memory(service);
-}
+bool JournalLine::has_room(ServiceClass service) const { return journal_.has_room(service) && has_memory(service); }
 
 void JournalLine::wait(Request request) {
   const Request asked{request.kind, request.service, request.bytes, nullptr};
   scheduler_.ask(asked.kind, asked.service, asked.bytes,
                  [this, request = std::move(request)](DiskScheduler::Turn turn) mutable {
-                   if (has_room(request.service, request.bytes)) return request.go(std::move(turn));
+                   if (has_room(request.service)) return request.go(std::move(turn));
                    without_room_.push_back(std::move(request));
                    look();
                  });
@@ -32,8 +30,8 @@ void JournalLine::look() {
     bool lacks_memory = false, lacks_ring = false;
     for (Request& request : std::exchange(without_room_, {})) {
       lacks_memory |= !has_memory(request.service);
-      lacks_ring |= !journal_.has_room(request.service, request.bytes);
-      if (has_room(request.service, request.bytes))
+      lacks_ring |= !journal_.has_room(request.service);
+      if (has_room(request.service))
         wait(std::move(request));
       else
         without_room_.push_back(std::move(request));

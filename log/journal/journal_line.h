@@ -27,11 +27,9 @@ class JournalLine {
       : runtime_(runtime), journal_(journal), scheduler_(scheduler), cache_(cache), make_room_(std::move(make_room)) {}
   ~JournalLine() { lifetime_.end(); }
 
-  bool has_room(ServiceClass service, uint64_t bytes) const;
+  bool has_room(ServiceClass service) const;
   /// Whether an append need not wait at all.
-  bool is_open(ServiceClass service, uint64_t bytes) const {
-    return scheduler_.has_room(service) && has_room(service, bytes);
-  }
+  bool is_open(ServiceClass service) const { return scheduler_.has_room(service) && has_room(service); }
   /// Calls `go` once there is room, with a turn at the disk.
   void wait(Request request);
   /// Call it when there may be room again.

@@ -11,7 +11,7 @@ bool SegmentStore::hold(JournalEntry& records) {
   if (host_.memory_only() || stopped_ || records.service == ServiceClass::control) return false;
   const bool through = (goes_through_ || records.bytes.size() >= host_.through_bytes_min()) && may_write_through();
   if (goes_through_ && !through) release_held();
-  if (!through && held_.empty() && host_.journal_line().is_open(records.service, records.bytes.size())) return false;
+  if (!through && held_.empty() && host_.journal_line().is_open(records.service)) return false;
   CHECK(held_.empty() || held_.back().end <= records.offset, "held appends are out of order", records.offset);
   goes_through_ = through;
   held_bytes_ += records.bytes.size();
@@ -37,7 +37,7 @@ void SegmentStore::wait_for_journal() {
     do {
       release_first();
     } while (!held_.empty() && before - held_bytes_ + held_.front().bytes.size() <= most &&
-             host_.journal_line().has_room(std::max(service, held_.front().service), held_.front().bytes.size()));
+             host_.journal_line().has_room(std::max(service, held_.front().service)));
     count_unwritten();
     wait_for_journal();
   };
