@@ -114,13 +114,21 @@ void RequestMemory::release(Arrival& arrival) {
 void RequestMemory::tick() {
   std::erase_if(shares_, [](const auto& share) { return share.second.bytes == 0 && share.second.line.empty(); });
   serve_lines();
-  std::vector<std::pair<ConnectionPtr, size_t>> slow;
+  std::vector<Arrival*> lagging;
+  size_t lagging_bytes = 0;
   for (Arrival* arrival : arrivals_) {
     // A receive that waits for many bytes at once shows its progress only then.
     const size_t awaited = arrival->connection_.awaited_bytes();
-    if (awaited == 0) continue;
     const int patience = std::max(kProgressTicks, static_cast<int>(awaited / kProgressBytes));
-    if (++arrival->slow_ticks_ > patience) slow.emplace_back(arrival->connection_.shared_from_this(), arrival->bytes_);
+    if (awaited == 0 || ++arrival->slow_ticks_ <= patience) continue;
+    lagging.push_back(arrival);
+    lagging_bytes += arrival->bytes_;
+  }
+  // On a crowded link, TCP leaves a few connections silent for many seconds. They keep nobody from advancing.
+  std::vector<std::pair<ConnectionPtr, size_t>> slow;
+  for (Arrival* arrival : lagging) {
+    if (lagging_bytes >= bytes.limit() / 2 || arrival == favoured_ || arrival->slow_ticks_ > kHarmlessTicks)
+      slow.emplace_back(arrival->connection_.shared_from_this(), arrival->bytes_);
   }
   for (const auto& [connection, held] : slow) {
     if (waiting_ == 0) return;

@@ -15,14 +15,15 @@ class Connection;
 ///
 /// A long request asks for memory before each receive, and waits in its socket if there is none. The last quarter goes
 /// only to requests that can be completed with it. If incomplete requests leave no room for that, one of them may
-/// exceed the limit. While requests wait, a connection that hardly sends is closed.
+/// exceed the limit. While requests wait, connections that hardly send are closed: soon if they hold much, and
+/// otherwise after two minutes.
 ///
 /// Producers that wait for a slow replica must not take it all. So a long request begins only while those of its lane
 /// hold less than is free. Its lane is not known before it has arrived, so the connection's last one stands for it.
 class RequestMemory {
  public:
   static constexpr size_t kProgressBytes = 16 << 10;
-  static constexpr int kProgressTicks = 5;
+  static constexpr int kProgressTicks = 5, kHarmlessTicks = 120;
   static constexpr size_t kShortBytesMax = 2 * kProgressBytes;  // such a request never waits
   using Lane = Admission::Lane;                                 // 0: none
 
