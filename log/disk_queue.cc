@@ -7,8 +7,9 @@
 namespace weir::log {
 namespace {
 
-/// By ServiceClass. What a producer sends is written by two followers, and by each of the three nodes once more.
-constexpr std::array<uint64_t, kServiceClasses> kWeights = {64, 32, 32, 32, 8, 4, 1};
+/// By ServiceClass. Each byte of a producer may be read for two followers, written by them, and flushed by all three
+/// nodes. Those classes get more than that takes, so that they catch up after falling behind.
+constexpr std::array<uint64_t, kServiceClasses> kWeights = {256, 128, 128, 64, 8, 4, 1};
 
 uint64_t weighted(ServiceClass service, uint64_t bytes) { return bytes / kWeights[static_cast<size_t>(service)]; }
 
@@ -47,7 +48,7 @@ std::optional<DiskQueue::Grant> DiskQueue::next() {
   if (!best) return std::nullopt;
   leave(*best);
   served_ = std::max(served_, of(*best).served);
-  return Grant{*best, window_.bytes() / 2};
+  return Grant{*best, step_bytes()};
 }
 
 void DiskQueue::leave(ServiceClass service) {

@@ -40,10 +40,11 @@ class DiskQueue {
   void ended(Work work, ServiceClass service, uint64_t bytes, MonoTime began, MonoTime now);
   /// An operation has not used its turn.
   void cancel(ServiceClass service, uint64_t bytes, MonoTime now);
-  /// A write of the journal took that long; see TimedWindow::measured().
-  void measured(Duration took, bool alone, MonoTime now) { window_.measured(took, alone, now); }
+  /// A small write of the journal took that long; see TimedWindow::measured().
+  void measured(Duration took, bool alone) { window_.measured(took, alone); }
 
-  uint64_t window_bytes() const { return window_.bytes(); }
+  /// The most that one operation should carry.
+  uint64_t step_bytes() const { return window_.bytes() / 2; }
   /// Empty if all invariants hold, otherwise what is broken.
   std::string check_invariants() const;
 

@@ -128,7 +128,8 @@ void DiskScheduler::ended(const Step& step) {
   else if (step.kind_ != Kind::journal)  // a group counts by its entries
     queue_.ended(DiskQueue::Work::operation, step.service_, step.queued_bytes_, step.began_, now);
   if (was_used) {
-    if (step.kind_ == Kind::journal) queue_.measured(now - step.began_, step.alone_, now);
+    if (step.kind_ == Kind::journal && step.used_bytes_ < DiskQueue::kOperationBytes)
+      queue_.measured(now - step.began_, step.alone_);
     if (in_flight_.begin()->first == step.number_) {
       const auto cost = static_cast<int64_t>(std::max(step.used_bytes_, DiskQueue::kOperationBytes));
       explained_until_ = std::min(now, std::max(explained_until_, step.began_) + kSlowestByte * cost);

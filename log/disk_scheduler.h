@@ -48,6 +48,7 @@ class DiskScheduler {
   void ask(Kind kind, uint64_t bytes, Go go);
   /// Whether an entry may go to the journal without a turn.
   bool has_room(ServiceClass service) const { return queue_.has_room(service); }
+  uint64_t step_bytes() const { return queue_.step_bytes(); }
 
   /// An entry counts from when the journal has it until its group, whose write `began`, is durable.
   void entry_added(ServiceClass service, uint64_t bytes) {

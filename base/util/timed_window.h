@@ -20,12 +20,12 @@ class TimedWindow {
   };
   /// A window that was not needed for so long no longer tells what the rate is.
   static constexpr Duration kUnusedAfter = 1s;
-  /// If work is late for so long although the window is at its least, the base must have risen.
   static constexpr Duration kStarvedAfter = 3s;
 
   explicit TimedWindow(const Limits& limits) : limits_(limits), bytes_(limits.first_bytes) {}
 
   void began(uint64_t bytes, MonoTime now) {
+    if (under_way_ == 0) wide_at_ = now;
     if (now - used_at_ > kUnusedAfter) bytes_ = std::min(bytes_, std::max(limits_.first_bytes, 2 * under_way_));
     under_way_ += bytes;
     if (2 * under_way_ >= bytes_) used_at_ = now;
@@ -44,15 +44,13 @@ class TimedWindow {
     if (bytes_ > 2 * limits_.least_bytes) wide_at_ = now;
   }
 
-  /// Learns the base from work that has ended. `alone`: nothing else was under way when it began.
-  void measured(Duration took, bool alone, MonoTime now) {
-    if (took == Duration{0}) return;
-    if (alone) wide_at_ = now;
-    if (took < base_)
-      base_ = took;
-    else if (alone || (now - wide_at_ > kStarvedAfter && took > target()))
-      base_ = std::min(base_ + (took - base_) / 4, limits_.base_max);
+  /// Learns the base from work that has ended. Only work that began `alone` can raise it.
+  void measured(Duration took, bool alone) {
+    if (took == Duration{0} || (took > base_ && !alone)) return;
+    base_ = took < base_ ? took : std::min(base_ + (took - base_) / 4, limits_.base_max);
   }
+  /// Whether the window has been near its least for long. Then the base may have risen while work never paused.
+  bool is_starved(MonoTime now) const { return now - wide_at_ > kStarvedAfter; }
 
   uint64_t bytes() const { return bytes_; }
   uint64_t under_way() const { return under_way_; }

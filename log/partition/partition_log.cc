@@ -14,7 +14,8 @@ namespace {
 
 /// A smaller append in a large received block is copied, so that it does not keep the whole block in the tail cache.
 constexpr size_t kCopyBelow = 2048;
-/// A larger append is split into several journal entries, so that no group grows without bound.
+/// A larger append is split into several journal entries, so that no group grows without bound. On a slow disk they
+/// are smaller, because an entry is written whole.
 constexpr size_t kEntryBytes = 1 << 20;
 /// A log that has no more waiting is served before others. The node's own logs may have more.
 constexpr size_t kLightBytes = 4 << 10, kLightSystemBytes = 64 << 10;
@@ -182,7 +183,8 @@ AppendInfo PartitionLogImpl::append_checked(Buffer batches, WallMillis now, Serv
     bytes_below_floor_ = host_.refusal(LogHost::Need::data) == ErrorCode::none ? 0
                                                                                : bytes_below_floor_ + batches.size();
   // An append that does not fit into one segment or journal entry is placed in parts.
-  const uint64_t entry_bytes = std::min<uint64_t>(kEntryBytes, host_.append_bytes_max());
+  const uint64_t entry_bytes = std::min<uint64_t>(
+      {kEntryBytes, host_.append_bytes_max(), host_.scheduler().step_bytes()});
   while (!batches.empty()) {
     size_t part = BatchHeader(batches.data()).size();
     Offset before = contents_.end();  // a roll over a gap moves it

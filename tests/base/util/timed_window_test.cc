@@ -27,7 +27,7 @@ struct WindowedPath {
       under_way.pop_front();
       now = std::max(now, work.ends);
       took = now - work.began;
-      window.measured(took, work.alone, now);
+      window.measured(took, work.alone || (window.is_starved(now) && took > window.target()));
       window.ended(kBytes, work.began, now);
     }
     return ended / static_cast<uint64_t>(time / 1s);
