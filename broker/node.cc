@@ -129,7 +129,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     for (const auto& [name, id] : delta.deleted_topics) deleted.insert(name);
     if (!deleted.empty()) groups_.on_topics_deleted(deleted);
     if (std::exchange(controller_, image->controller) != image->controller) clients_.on_cluster_change({});
-    if (!delta.changed_topics.empty() || !deleted.empty()) services_->produce_gate.on_metadata();
+    if (!delta.changed_topics.empty() || !deleted.empty()) services_->produce_gate.change_lanes();
     if (!delta.changed_topics.empty()) clients_.on_cluster_change(delta.changed_topics);
     waiter_.on_image(*image);
     suspects_.on_image(image);

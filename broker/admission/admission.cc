@@ -20,10 +20,13 @@ bool Admission::has_room(const State& lane) const {
 
 bool Admission::ask(Request& request, Sender& sender, MonoTime now) {
   State& lane = lanes_[request.lane];
+  lane.virtual_time = std::max(lane.virtual_time, lane.requests == 0 && lane.line.empty() ? latest_finish_ : 0);
   const uint64_t start = std::max(lane.virtual_time, sender.lane == request.lane ? sender.finish : 0);
   request.finish = start + request.bytes;
+  latest_finish_ = std::max(latest_finish_, request.finish);
+  // A request takes at most a quarter of what is left of the share, so that smaller ones still find room.
   request.light = request.bytes <= kLightRequestBytes && request.finish - lane.virtual_time <= kLightShareMin &&
-                  lane.light_bytes < std::max(allowance(lane) / 8, kLightShareMin);
+                  lane.light_bytes + 4 * request.bytes <= std::max(allowance(lane) / 8, kLightShareMin);
   sender = {request.lane, request.finish};
   if (lane.line.empty() && has_room(lane)) {
     lane.virtual_time = request.finish;
@@ -65,7 +68,8 @@ void Admission::leave(const Request& request) {
 void Admission::finished(const Request& request, MonoTime now) {
   State& lane = lanes_.at(request.lane);
   CHECK(lane.requests > 0, "a request finishes once", request.id);
-  lane.window.measured(now - request.began, request.alone, now);
+  const Duration took = now - request.began;
+  lane.window.measured(took, request.alone || (lane.window.is_starved(now) && took > lane.window.target()));
   lane.window.ended(request.bytes, request.began, now);
   lane.light_requests -= request.light ? 1 : 0;
   lane.light_bytes -= request.light ? request.bytes : 0;

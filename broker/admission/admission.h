@@ -74,6 +74,7 @@ class Admission {
   void begin(State& lane, Request& request, MonoTime now);
 
   std::map<Lane, State> lanes_;
+  uint64_t latest_finish_ = 0;  // an idle lane begins there, so that no sender owes it anything
   size_t busy_lanes_ = 0;
   size_t bytes_max_ = 32 << 20;
 };

@@ -53,7 +53,7 @@ std::vector<uint64_t> ProduceGate::waiting_ids() const {
   return ids;
 }
 
-void ProduceGate::on_metadata() {
+void ProduceGate::change_lanes() {
   if (waiting_.empty()) return;
   runtime_.defer(lifetime_.guard([this] {
     for (const uint64_t id : waiting_ids()) {
@@ -76,6 +76,7 @@ void ProduceGate::tick() {
     end_wait(id, std::nullopt);
   }
   admission_.tick(runtime_.now());
+  change_lanes();
   admit_soon();  // the limit may have risen
   const std::string broken = admission_.check_invariants();
   CHECK(broken.empty(), "the account of produce requests is wrong", broken);

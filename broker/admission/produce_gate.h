@@ -58,7 +58,7 @@ class ProduceGate {
                             const std::function<Waiter()>& waiter);
   void note_timeout() { ++timed_out_; }
   /// Replicas in sync have changed, so waiting requests may belong in other lanes.
-  void on_metadata();
+  void change_lanes();
   /// Call it every second.
   void tick();
 

@@ -140,6 +140,7 @@ void append(const std::shared_ptr<Pending>& p, const Target& target, replication
                       }
                       finish(p);
                     });
+  if (p->acks == 1 && partition.outruns_followers()) partition.when_written(-1, [p] {});  // see lane_of()
   // An error that is set by now means that nothing was appended.
   auto& out = result_of(*p, target);
   const auto code = static_cast<ErrorCode>(out.error_code);
@@ -234,16 +235,21 @@ void produce_all(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& 
   finish(p);
 }
 
-/// The nodes whose writes the request waits for.
+/// The nodes whose writes the request's bytes wait for. A producer that does not wait for the replicas may run ahead of
+/// a slow one, but its load alone must not put a sound one out of the ISR.
 Admission::Lane lane_of(const ApiRequest& request, const wire::ProduceRequest& body) {
   ProduceGate& gate = request.node.produce_gate;
   Admission::Lane lane = gate.lane_of(request.node.node_id());
-  if (body.acks != -1 || faults().one_lane) return lane;
+  if (faults().one_lane) return lane;
   for (const auto& topic : body.topic_data) {
     const auto* known = produced_topic(request, topic);
     for (const auto& data : topic.partition_data) {
       const auto* partition = known ? known->partition(data.index) : nullptr;
       if (!partition || partition->leader != request.node.node_id()) continue;
+      if (body.acks != -1) {
+        const replication::Partition* led = request.node.replicas.find(known->id, data.index);
+        if (led == nullptr || !led->outruns_followers()) continue;
+      }
       for (const BrokerId node : partition->isr) lane |= gate.lane_of(node);
     }
   }

@@ -17,11 +17,13 @@ constexpr Duration kPauseMin = 20ms;
 constexpr Duration kPauseMax = 500ms;
 constexpr Duration kThrottledMax = 1s;  // then the throttle is looked at again: it may have been lifted
 constexpr Duration kAnswerSlack = 1500ms;
+constexpr Duration kShowLifeEvery = 300ms;
+constexpr uint64_t kBusyDiskBytes = 256 << 10;  // in that time
 
 }  // namespace
 
 Fetcher::Fetcher(io::Runtime& runtime, Transport& transport, ReplicaEnv& env, FetcherOptions options)
-    : runtime_(runtime), transport_(transport), env_(env), options_(options), timer_([this] { woke(); }) {}
+    : runtime_(runtime), transport_(transport), env_(env), options_(std::move(options)), timer_([this] { woke(); }) {}
 
 Fetcher::~Fetcher() { lifetime_.end(); }
 
@@ -91,6 +93,15 @@ void Fetcher::show_life() {
   request.replica_state.replica_epoch = env_.self_epoch;
   call<wire::FetchResponse>(transport_, options_.leader, Lane::echo, std::move(request), kReplicaFetchVersion, 10s,
                             [](Result<wire::FetchResponse>) {});
+}
+
+/// While all its partitions are being written, a follower has nothing to ask for. If its disk is merely busy, the
+/// leader must not take that for silence.
+void Fetcher::watch_writing() {
+  if (writing_ == 0) return;
+  const uint64_t before = std::exchange(disk_bytes_, options_.disk_bytes());
+  if (in_flight_ == 0 && disk_bytes_ - before >= kBusyDiskBytes) show_life();
+  runtime_.arm_in(writing_timer_, kShowLifeEvery);
 }
 
 FetchCredit::Limits Fetcher::limits() const {
@@ -244,6 +255,10 @@ void Fetcher::answered(uint64_t number, Result<wire::FetchResponse> response) {
   if (session_id_ == 0 && !got_records) {
     // The leader granted no session, so every fetch is a full one: pause between them.
     paused_until_ = runtime_.now() + 5ms;
+  }
+  if (got_records && !writing_timer_.armed()) {
+    disk_bytes_ = options_.disk_bytes();
+    runtime_.arm_in(writing_timer_, kShowLifeEvery);
   }
   grace_over_ = !got_records;
   if (got_records) grace_until_ = runtime_.now() + kGrace;

@@ -20,6 +20,7 @@ struct FetcherOptions {
   Duration wait_max{500'000'000};
   int32_t response_max_bytes = 10 << 20;
   int32_t partition_max_bytes = 1 << 20;
+  std::function<uint64_t()> disk_bytes = [] { return uint64_t{0}; };  // that this node has read and written
 };
 
 /// Fetches all partitions that this shard follows from one leader node, in one pipelined fetch session (KIP-227). Lives
@@ -84,6 +85,7 @@ class Fetcher {
   void set_state(Followed& f, State state);
   void rest(const Key& key, Followed& f, Duration duration);
   void woke();
+  void watch_writing();
   void reset_session(Duration pause);
 
   io::Runtime& runtime_;
@@ -111,6 +113,8 @@ class Fetcher {
   MonoTime paused_until_{0};
   io::Timer timer_;  // grace, rests and pauses
   MonoTime grace_until_{0};
+  io::Timer writing_timer_{[this] { watch_writing(); }};
+  uint64_t disk_bytes_ = 0;  // when it was armed
   Lifetime lifetime_;
 };
 

@@ -36,6 +36,7 @@ IsrState::IsrState(IsrOptions options, const Start& start, MonoTime now)
     Follower f;
     f.id = id;
     if (contains(isr_, id)) f.caught_up_at = now;  // has lag_max to prove itself
+    f.caught_up_end = log_end_;
     followers_.push_back(f);
   }
 }
@@ -71,6 +72,18 @@ bool IsrState::lags(const Follower& f, MonoTime now) const {
   return f.durable_end < log_end_ && now > options_.leeway->deadline(f.caught_up_at, options_.lag_max);
 }
 
+bool IsrState::outruns_followers(MonoTime now) const {
+  const Duration a_while = std::min<Duration>(1s, options_.lag_max / 4);
+  bool outruns = false;
+  for (const Follower& f : followers_) {
+    if (f.durable_end >= log_end_ || now - f.caught_up_at < a_while || !in_isr(f.id)) continue;
+    const bool keeps_half = 2 * (f.durable_end - f.caught_up_end) >= log_end_ - f.caught_up_end;
+    if (!keeps_half || now - f.fetched_at > 2 * a_while) return false;
+    outruns = true;
+  }
+  return outruns;
+}
+
 bool IsrState::joins(const Follower& f) const {
   if (in_isr(f.id) || !f.may_join || f.silent || f.durable_end < high_watermark_ || f.durable_end < epoch_start_)
     return false;
@@ -92,8 +105,11 @@ void IsrState::step(const OwnProgress& e, MonoTime now, IsrEffects& out) {
   if (grew) {
     // A follower that was at the end before this append was caught up until now, however long ago it fetched: an idle
     // partition needs no fetches.
-    for (Follower& f : followers_)
-      if (f.durable_end >= log_end_) f.caught_up_at = std::max(f.caught_up_at, now);
+    for (Follower& f : followers_) {
+      if (f.durable_end < log_end_) continue;
+      f.caught_up_at = std::max(f.caught_up_at, now);
+      f.caught_up_end = log_end_;
+    }
   }
   log_end_ = e.log_end;
   durable_ = e.durable;
@@ -108,8 +124,10 @@ void IsrState::step(const FollowerFetched& e, MonoTime now, IsrEffects& out) {
   CHECK(e.from <= log_end_, "a follower is ahead of the leader", e.follower, e.from, log_end_);
   if (e.from >= log_end_) {
     f->caught_up_at = std::max(f->caught_up_at, now);
+    f->caught_up_end = log_end_;
   } else if (f->leader_end_at_fetch != kNoOffset && e.from >= f->leader_end_at_fetch) {
     f->caught_up_at = std::max(f->caught_up_at, f->fetched_at);
+    f->caught_up_end = f->leader_end_at_fetch;
   }
   f->broker_epoch = e.broker_epoch;
   f->has_deleted = e.has_deleted;

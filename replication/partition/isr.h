@@ -109,6 +109,9 @@ class IsrState {
   bool change_pending() const { return proposed_.has_value(); }
   bool is_replica(BrokerId id) const { return find(id) != nullptr; }
   bool under_min_isr() const;
+  /// Whether a member has been behind for a while, although all members copy at least half as fast as the log grows.
+  /// Then it is the load that would put it out, and not a fault.
+  bool outruns_followers(MonoTime now) const;
   /// Every replica has the committed records below this offset, whether it is in sync or not. 0 until all have fetched.
   Offset replicated_offset() const;
   /// Whether a fetch at `from` continues the follower's earlier ones in this epoch, which replicated_offset() counted.
@@ -127,6 +130,7 @@ class IsrState {
     Offset leader_end_at_fetch = kNoOffset;
     MonoTime fetched_at{INT64_MIN / 2};
     MonoTime caught_up_at{INT64_MIN / 2};
+    Offset caught_up_end = 0;            // the log end at that time
     MonoTime put_out_at{INT64_MIN / 2};  // by a committed change
   };
   const std::vector<Follower>& followers() const { return followers_; }

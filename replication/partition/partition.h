@@ -102,6 +102,8 @@ class Partition {
                        std::function<void(Result<ProduceOutcome>)> done) = 0;
   /// Calls `done` once all that the log has now would be acknowledged with `acks` (1 or -1), or never will be.
   virtual void when_written(int16_t acks, std::function<void()> done) = 0;
+  /// See IsrState::outruns_followers().
+  virtual bool outruns_followers() const = 0;
 
   /// The offset up to which a reader with that isolation may see.
   virtual Offset readable_end(Isolation isolation) const = 0;

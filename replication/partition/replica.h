@@ -115,6 +115,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   void produce(Buffer batches, int16_t acks, Duration timeout, log::PartitionLog::Origin origin,
                std::function<void(Result<ProduceOutcome>)> done) override;
   void when_written(int16_t acks, std::function<void()> done) override;
+  bool outruns_followers() const override { return isr_ && isr_->outruns_followers(env_.runtime.now()); }
   Offset readable_end(Isolation isolation) const override;
   void read(Offset from, size_t max_bytes, bool at_least_one, Isolation isolation,
             std::function<void(Result<log::ReadResult>)> done, std::optional<Lifetime::Watch> reader = {}) override;

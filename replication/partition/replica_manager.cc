@@ -376,6 +376,7 @@ void ShardReplicas::follow(Replica& replica, const PartitionImage& partition) {
     options.wait_max = options_.replica_fetch_wait_max;
     options.partition_max_bytes = options_.replica_fetch_max_bytes;
     options.response_max_bytes = options_.replica_fetch_response_max_bytes;
+    options.disk_bytes = [this] { return logs_.disk_counts().bytes; };
     fetcher = std::make_unique<Fetcher>(runtime_, transport_, env_, options);
   }
   fetched_from_[&replica] = partition.leader;

@@ -48,6 +48,27 @@ struct Leader {
   IsrEffects out;
 };
 
+TEST(Isr, ALeaderOutrunsOnlyFollowersThatNearlyKeepUp) {
+  Leader l({1, 2, 3});
+  const auto run = [&](int64_t from_ms, int64_t to_ms, Offset third_per_ms) {
+    for (int64_t ms = from_ms; ms <= to_ms; ++ms) {
+      l.own(1000 + 10 * ms, 1000 + 10 * ms, ms);
+      l.fetch(2, 1000 + 10 * ms, ms);
+      l.fetch(3, std::max(l.state.followers()[1].durable_end, Offset{900}) + third_per_ms, ms);
+    }
+  };
+  run(1, 20, 8);
+  EXPECT_FALSE(l.state.outruns_followers(at(20))) << "it has not been behind for long";
+  run(21, 30, 8);
+  EXPECT_TRUE(l.state.outruns_followers(at(30)));
+  l.fetch(2, 1300, 90);
+  EXPECT_FALSE(l.state.outruns_followers(at(90))) << "it has stopped fetching";
+  l.own(5000, 5000, 91);
+  l.fetch(2, 5000, 91);
+  l.fetch(3, 1200, 91);
+  EXPECT_FALSE(l.state.outruns_followers(at(91))) << "it is too slow";
+}
+
 TEST(Isr, NothingIsCommittedWhileThereAreEligibleLeadersWhateverTheOwnMinimum) {
   Leader l({1, 2});
   PartitionImage shrunk = image({1}, 2);
