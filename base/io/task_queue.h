@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/util/memory_account.h"
+
 namespace weir::io {
 
 /// Tasks of one thread, run in the order in which they were added.
@@ -34,6 +36,7 @@ class Mailbox {
  public:
   /// True: it was empty, so the receiver must be woken.
   bool put(std::function<void()> task) {
+    const WithoutMemoryAccount never_waits;  // the receiver needs the lock
     std::lock_guard lock(mutex_);
     tasks_.push_back(std::move(task));
     return tasks_.size() == 1;

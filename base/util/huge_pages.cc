@@ -12,6 +12,7 @@
 
 #include "base/util/bytes.h"
 #include "base/util/check.h"
+#include "base/util/memory_account.h"
 
 namespace weir::huge_pages {
 namespace {
@@ -60,14 +61,19 @@ class Pool {
     CHECK((slab->used & run) == run, "a block is released twice", bytes);
     slab->used &= ~run;
     slab->released = true;
-    keep_empty(kEmptySlabsKeptUntilTrim, lock);
+    keep_empty(std::max(kEmptySlabsKeptUntilTrim, used_slabs()), lock);
   }
 
   void trim() {
     std::unique_lock lock(mutex_);
     size_t needed = 0;
     for (Slab& slab : slabs_) needed += std::exchange(slab.released, false) && slab.used.none();
-    keep_empty(std::max(needed, kEmptySlabsKept), lock);
+    keep_empty(std::max({needed, kEmptySlabsKept, used_slabs()}), lock);
+  }
+
+  void release_unused() {
+    std::unique_lock lock(mutex_);
+    keep_empty(0, lock);
   }
 
   size_t mapped_bytes() const { return mapped_bytes_; }
@@ -80,12 +86,16 @@ class Pool {
     bool released = false;  // a block, since the last trim()
   };
 
-  /// Keeps at least as many empty slabs as used ones: a double-buffering reader needs them again at once.
+  /// As many empty ones are worth keeping: a double-buffering reader needs them again at once.
+  size_t used_slabs() const {
+    return static_cast<size_t>(std::ranges::count_if(slabs_, [](const Slab& s) { return s.used.any(); }));
+  }
+
   void keep_empty(size_t kept, std::unique_lock<std::mutex>& lock) {
     auto empty = [](const Slab& s) { return s.used.none(); };
     while (true) {
       const auto empties = static_cast<size_t>(std::ranges::count_if(slabs_, empty));
-      if (empties <= std::max(kept, slabs_.size() - empties)) return;
+      if (empties <= kept) return;
       const auto newest = std::prev(std::find_if(slabs_.rbegin(), slabs_.rend(), empty).base());
       uint8_t* const unused = newest->bytes;
       slabs_.erase(newest);
@@ -131,16 +141,22 @@ Pool& pool() {
 
 void* allocate(size_t bytes) {
   if (bytes < kBlockBytesMin) return ::operator new(bytes);
+  await_memory(bytes);
+  count_memory(static_cast<int64_t>(bytes));
+  const WithoutMemoryAccount under_lock;
   return kPooled ? pool().allocate(bytes) : ::operator new(bytes, std::align_val_t(kAlignment));
 }
 
 void release(void* block, size_t bytes) {
   if (bytes < kBlockBytesMin) return ::operator delete(block);
+  count_memory(-static_cast<int64_t>(bytes));
   kPooled ? pool().release(static_cast<uint8_t*>(block), bytes)
           : ::operator delete(block, std::align_val_t(kAlignment));
 }
 
 void trim() { pool().trim(); }
+
+void release_unused() { pool().release_unused(); }
 
 size_t mapped_bytes() { return pool().mapped_bytes(); }
 

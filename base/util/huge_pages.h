@@ -17,6 +17,8 @@ void* allocate(size_t bytes);
 void release(void* block, size_t bytes);
 /// Reduces those 48 MiB to what was needed since the last call, or to 12 MiB. Call it regularly.
 void trim();
+/// Keeps none of them.
+void release_unused();
 /// Bytes taken from the system at present, used or not.
 size_t mapped_bytes();
 

@@ -1,12 +1,16 @@
 #include "base/util/process_memory.h"
 
+#include <fcntl.h>
 #include <link.h>
 #include <malloc.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstdlib>
+#include <cstring>
 #include <fstream>
 #include <mutex>
 #include <span>
@@ -19,7 +23,7 @@ namespace weir {
 #ifdef __GLIBC__
 namespace {
 
-std::atomic<bool> keeps_freed_memory{false};
+std::atomic<size_t> kept_freed_bytes{0};
 
 /// malloc_trim() skips the top of each arena but the main one. Only the release of a large block shrinks that, and only
 /// if it exceeds the trim threshold.
@@ -29,17 +33,25 @@ void trim_arena_of_this_thread() {
   ::mallopt(M_TRIM_THRESHOLD, 0);
   void* volatile block = std::malloc(128 << 10);
   std::free(block);
-  keep_freed_memory();
+  keep_freed_memory(kept_freed_bytes);
 }
 
 }  // namespace
 #endif
 
-void keep_freed_memory() {
+int64_t process_resident_bytes() {
+  static const int file = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+  std::array<char, 256> text{};
+  if (::pread(file, text.data(), text.size() - 1, 0) <= 0) return 0;
+  const char* second = std::strchr(text.data(), ' ');  // proc(5): the second number counts the resident pages
+  return second ? std::strtoll(second, nullptr, 10) * ::getpagesize() : 0;
+}
+
+void keep_freed_memory([[maybe_unused]] size_t bytes) {
 #ifdef __GLIBC__
-  keeps_freed_memory = true;
-  ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
-  ::mallopt(M_TRIM_THRESHOLD, 64 << 20);
+  const size_t kept = kept_freed_bytes = std::min<size_t>(bytes, 64 << 20);
+  ::mallopt(M_MMAP_THRESHOLD, static_cast<int>(kept / 2));
+  ::mallopt(M_TRIM_THRESHOLD, static_cast<int>(kept));
 #endif
 }
 
@@ -47,7 +59,7 @@ void give_back_memory() {
   BlockCache::clear();
 #ifdef __GLIBC__
   ::malloc_trim(0);
-  if (keeps_freed_memory) trim_arena_of_this_thread();
+  if (kept_freed_bytes > 0) trim_arena_of_this_thread();
 #endif
 }
 
