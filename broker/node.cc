@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/io/refused_accepts.h"
+#include "base/service/node_memory.h"
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "base/util/node_clock.h"
@@ -57,7 +58,10 @@ class NodeImpl final : public Node, public replication::MetadataListener {
                  options_.large_batch_bytes ? options_.large_batch_bytes : NetworkThreads::kCheckedBytesMin),
         waiter_(runtime),
         topics_(runtime),
-        memory_(static_cast<size_t>(options_.config.weir_request_memory_bytes), answer_bytes(options_)),
+        node_memory_(std::make_shared<service::NodeMemory>(
+            service::memory_budget_of(options_.config, options_.machine_memory_bytes), options_.config.node_id,
+            options_.resident_bytes)),
+        memory_(node_memory_->limit(MemoryPart::requests), node_memory_->limit(MemoryPart::responses)),
         groups_(options_.config),
         storage_(milliseconds(options_.config.broker_session_timeout_ms), runtime.leeway()),
         storage_timer_([this] { look_at_storage(); }),
@@ -100,6 +104,17 @@ class NodeImpl final : public Node, public replication::MetadataListener {
       report_refusals(*services_);
       logs_->close(done);
     });
+  }
+
+  void follow_memory(int64_t resident_bytes) override {
+    if (stopping_) return;
+    PartBytes used;
+    used[MemoryPart::requests] = static_cast<int64_t>(memory_.requests.bytes.used());
+    used[MemoryPart::responses] = static_cast<int64_t>(memory_.answers.bytes.used());
+    used[MemoryPart::peer_responses] = static_cast<int64_t>(memory_.peer_answers.bytes.used());
+    if (!options_.log_dir.empty()) used[MemoryPart::tail_cache] = static_cast<int64_t>(logs_->tail_cache_used());
+    node_memory_->set_limits(node_memory_->budget().limits(resident_bytes, used));
+    apply_memory_limits();
   }
 
   Services& services() override { return *services_; }
@@ -162,22 +177,20 @@ class NodeImpl final : public Node, public replication::MetadataListener {
            std::ranges::any_of(options_.voters, [&](const auto& voter) { return voter.id != c.node_id; });
   }
 
-  static size_t answer_bytes(const NodeOptions& o) {
-    const int64_t set = o.config.weir_answer_memory_bytes;
-    return set > 0 ? static_cast<size_t>(set) : default_answer_memory(o.machine_memory_bytes);
+  /// Without a log directory, the tail cache holds the only copy of the records, so it does not give way.
+  size_t tail_cache_bytes() const {
+    const auto most = static_cast<size_t>(node_memory_->budget().ceiling(MemoryPart::tail_cache));
+    return options_.log_dir.empty() ? most : node_memory_->limit(MemoryPart::tail_cache);
   }
 
-  void warn_of_little_memory() const {
-    const config::BrokerConfig& c = options_.config;
-    uint64_t mib = answer_bytes(options_) >> 20;
-    for (const int64_t bytes : {c.weir_request_memory_bytes, c.weir_tail_cache_bytes, c.weir_series_memory_bytes})
-      mib += static_cast<uint64_t>(bytes) >> 20;
-    if (const uint64_t limit = options_.machine_memory_bytes >> 20; limit > 0 && mib > limit)
-      WEIR_WARN(
-          "this node has {} MiB of memory, but may use {} MiB under load, and would then be killed; give it more, or "
-          "lower weir.request.memory.bytes, weir.answer.memory.bytes, weir.series.memory.bytes or "
-          "weir.tail.cache.bytes",
-          limit, mib);
+  void apply_memory_limits() {
+    memory_.requests.set_limit(node_memory_->limit(MemoryPart::requests));
+    memory_.answers.bytes.set_limit(node_memory_->limit(MemoryPart::responses));
+    memory_.peer_answers.bytes.set_limit(node_memory_->limit(MemoryPart::peer_responses));
+    logs_->set_cache_limits(tail_cache_bytes(), node_memory_->limit(MemoryPart::log_reads));
+    // Records stay in the tail cache until they are written.
+    replicas_->set_unwritten_bytes_max(tail_cache_bytes() / 2);
+    services_->produce_gate.set_bytes_max(tail_cache_bytes() / 2);
   }
 
   /// Lets connections that stopped for lack of memory take requests again.
@@ -294,6 +307,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   MetadataWaiter waiter_;
   TopicCreator topics_;
   ProducerIds producer_ids_;
+  const std::shared_ptr<service::NodeMemory> node_memory_;
   NetMemory memory_;
   int ticks_at_rest_ = 0, ticks_to_settle_ = 0;
   Offset metadata_at_tick_ = 0;
@@ -465,7 +479,6 @@ Status NodeImpl::open() {
   TRY_ASSIGN(Authorizer authorizer, Authorizer::from(c, login_facts(c, plan_)));
   authority_ = std::make_unique<NodeAuthority>(std::move(authorizer));
   TRY(throttles_.connections().configure(c, plan_));
-  warn_of_little_memory();
   if (!faults().trust_the_clock) runtime_.clock().start(has_peers());
   log::LogSetOptions lo;
   lo.dir = options_.log_dir;
@@ -473,7 +486,7 @@ Status NodeImpl::open() {
   lo.journal_grows_for_batches = !c.set.contains("weir.journal.bytes");
   if (options_.journal_bytes) lo.journal_bytes_initial = options_.journal_bytes;
   if (options_.large_batch_bytes) lo.through_bytes_min = options_.large_batch_bytes;
-  lo.tail_cache_bytes = static_cast<uint64_t>(c.weir_tail_cache_bytes);
+  lo.tail_cache_bytes = tail_cache_bytes();
   lo.tail_cache_unread_bytes = static_cast<uint64_t>(c.weir_tail_cache_unread_bytes);
   lo.direct_segments = c.weir_segments_direct;
   lo.retention_check_interval = milliseconds(c.log_retention_check_interval_ms);
@@ -501,8 +514,6 @@ Status NodeImpl::open() {
   ro.replica_fetch_wait_max = milliseconds(c.replica_fetch_wait_max_ms);
   ro.replica_fetch_max_bytes = c.replica_fetch_max_bytes;
   ro.replica_fetch_response_max_bytes = c.replica_fetch_response_max_bytes;
-  // They stay in the tail cache until they are written.
-  ro.unwritten_bytes_max = static_cast<size_t>(c.weir_tail_cache_bytes) / 2;
   ro.settings = [this](const replication::MetadataImage& image, const std::string& topic) {
     return topic_settings(image, options_.config, topic);
   };
@@ -537,11 +548,12 @@ Status NodeImpl::open() {
       services_->peer_listeners.push_back(l->name());
   }
   if (options_.large_batch_bytes) services_->pool_bytes_min = options_.large_batch_bytes;
-  services_->produce_gate.set_bytes_max(ro.unwritten_bytes_max);
+  apply_memory_limits();
   services_->request_memory_waits = [this] { return memory_.requests.waiting(); };
   services_->security = &security_;
   services_->throttles = &throttles_;
   services_->clients = &clients_;
+  services_->memory = node_memory_.get();
   services_->connection_quotas = &throttles_.connections().quotas();
   TRY(secure());
   clock_watch_.emplace(*services_);

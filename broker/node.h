@@ -37,10 +37,11 @@ struct NodeOptions {
   std::function<void(const Error&)> on_storage_failed;  // the log directory has failed for good; may be null
   /// This node cannot take part in its cluster, and has logged why (QuorumDriverOptions); may be null.
   std::function<void(const Error&)> on_foreign_metadata;
-  bool readmit_voter = false;              // `weir quorum admit`
-  uint64_t machine_memory_bytes = 0;       // 0: unknown
-  std::function<void()> give_back_memory;  // returns freed memory to the system; called after much was freed
-  std::function<std::string()> host_name;  // this machine's name for others; used where no host is configured
+  bool readmit_voter = false;               // `weir quorum admit`
+  uint64_t machine_memory_bytes = 0;        // the default of weir.memory.bytes; 0: unknown
+  std::function<int64_t()> resident_bytes;  // what the process holds, on any thread; null: it is not known
+  std::function<void()> give_back_memory;   // returns freed memory to the system; called after much was freed
+  std::function<std::string()> host_name;   // this machine's name for others; used where no host is configured
 };
 
 /// A complete node on top of a runtime: logs, quorum, replicas, coordinators, listeners. The simulator runs the same
@@ -57,6 +58,9 @@ class Node {
   virtual Status start(std::function<void()> ready) = 0;
   /// Hands leadership over, closes the connections and the logs. `done` is called once.
   virtual void stop(std::function<void(Status)> done) = 0;
+
+  /// Sets the limits of the node's parts for a process that holds this much. Until then they are those of an empty one.
+  virtual void follow_memory(int64_t resident_bytes) = 0;
 
   virtual Services& services() = 0;
   virtual const log::RecoveryReport& recovery() const = 0;

@@ -195,6 +195,8 @@ class LogSet {
   /// Directories that were set aside. One that an operator removes counts for up to a minute longer.
   virtual uint64_t strays() const { return 0; }
   virtual uint64_t tail_cache_used() const = 0;
+  /// Changes the memory of the tail cache, and that for reading ahead.
+  virtual void set_cache_limits(uint64_t /*tail_bytes*/, uint64_t /*read_ahead_bytes*/) {}
   virtual uint64_t journal_bytes_written() const = 0;
   /// The bytes of large appends, which bypass the journal.
   virtual uint64_t bytes_written_through() const { return 0; }

@@ -84,6 +84,7 @@ class PieceOfWork {
     const std::lock_guard lock(work.mutex);
     ++work.pieces;
     t_step_overdue = scope ? &scope->overdue : nullptr;
+    t_memory_account = scope ? scope->memory() : nullptr;
     return std::exchange(work.scope, scope);
   }
   FaultScope* outer_;
@@ -159,6 +160,16 @@ std::shared_ptr<FaultScope> FaultScope::make(io::Runtime& loop, std::string name
   return make(loop, std::move(name), [](const std::string&, const std::function<void()>& done) { done(); });
 }
 
+void FaultScope::draw_on(NodeMemory& memory, MemoryUser user) {
+  memory_ = memory.open(user, [weak = weak_from_this(), user](const std::string& why) {
+    const std::shared_ptr<FaultScope> self = weak.lock();
+    if (!self) return;
+    if (user == MemoryUser::scan) self->cancel();
+    if (user == MemoryUser::job && !self->failed_.exchange(true)) self->fail(why, [] {});
+    self->overdue = true;
+  });
+}
+
 Status FaultScope::attempt(const std::function<void()>& work) {
   const std::shared_ptr<FaultScope> keep = shared_from_this();
   const PieceOfWork piece(*this);
@@ -167,7 +178,9 @@ Status FaultScope::attempt(const std::function<void()>& work) {
     work();
     return Status();
   });
-  return done || !overdue ? done : Error(ErrorCode::limit_reached, "service", kStepTooLong);
+  if (done || !overdue) return done;
+  const std::string for_memory = memory_ ? memory_->failure() : "";
+  return Error(ErrorCode::limit_reached, "service", for_memory.empty() ? kStepTooLong : for_memory);
 }
 
 void FaultScope::run(const std::function<void()>& work) {
@@ -186,6 +199,7 @@ void FaultScope::cancel() {
   cancelled_ = true;
   failed_ = true;
   overdue = true;
+  if (memory_) memory_->close();
 }
 
 std::unique_ptr<io::Runtime> FaultScope::on(io::Runtime& runtime) {

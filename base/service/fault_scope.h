@@ -7,6 +7,7 @@
 
 #include "base/io/runtime.h"
 #include "base/io/worker_pool.h"
+#include "base/service/node_memory.h"
 #include "base/util/result.h"
 
 namespace weir::service {
@@ -27,6 +28,10 @@ class FaultScope final : public io::TaskScope, public std::enable_shared_from_th
   /// For work that nothing would repeat, such as a query.
   static std::shared_ptr<FaultScope> make(io::Runtime& loop, std::string name);
 
+  /// Gives its work an account of the node's memory. Call it before there is any. If the node stops the work, a job's
+  /// scope fails, a query ends with an error, and a scan is cancelled, because the job's host can read the records.
+  void draw_on(NodeMemory& memory, MemoryUser user);
+
   /// Does `work` on this thread, and returns an exception as an error. The scope does not fail.
   Status attempt(const std::function<void()>& work) override;
   /// The same, but an exception fails the scope. From then on, this does nothing.
@@ -43,12 +48,14 @@ class FaultScope final : public io::TaskScope, public std::enable_shared_from_th
   std::unique_ptr<io::WorkerPool> on(io::WorkerPool& pool);
 
   const std::string& name() const { return name_; }
+  /// Null without draw_on().
+  MemoryAccount* memory() const { return memory_.get(); }
   /// The scope that this thread works for, or null: for code that hands work to another thread.
   static std::shared_ptr<FaultScope> current();
 
   /// Several nodes do this work at the same time, so no mark can stop them. If it crashes them, they exit in turn.
   bool on_several_nodes = false;
-  /// Set by find_culprit() and cancel(): see stop_if_overdue().
+  /// Set by find_culprit() and cancel(), and for lack of memory: see stop_if_overdue().
   std::atomic<bool> overdue{false};
 
  private:
@@ -58,6 +65,7 @@ class FaultScope final : public io::TaskScope, public std::enable_shared_from_th
   io::Runtime& loop_;
   const std::string name_;
   const Fail fail_;
+  std::shared_ptr<NodeMemory::Account> memory_;
   std::atomic<bool> failed_{false}, cancelled_{false};
 };
 

@@ -16,6 +16,8 @@
 
 namespace weir::service {
 
+class NodeMemory;
+
 struct Topic {
   Uuid id;
   size_t partitions = 0;
@@ -29,14 +31,15 @@ struct BrokerCount {
 /// services and all that it creates for them.
 class Node {
  public:
-  Node(io::Runtime& loop, const config::BrokerConfig& settings, auth::Authority& decides, bool safe)
-      : runtime(loop), config(settings), authority(decides), safe_mode(safe) {}
+  Node(io::Runtime& loop, const config::BrokerConfig& settings, auth::Authority& decides, NodeMemory& bytes, bool safe)
+      : runtime(loop), config(settings), authority(decides), memory(bytes), safe_mode(safe) {}
   virtual ~Node() { loop_link->close(); }
 
   io::Runtime& runtime;  // the event loop
   const std::shared_ptr<io::RuntimeLink> loop_link = std::make_shared<io::RuntimeLink>(runtime);
   const config::BrokerConfig& config;
   auth::Authority& authority;
+  NodeMemory& memory;  // any thread may use it
   /// Services follow their state and take changes to it, but compile, run, evaluate and send nothing.
   const bool safe_mode;
   PartitionEnds* ends = nullptr;  // null on a node that shows no status

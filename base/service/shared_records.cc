@@ -5,6 +5,7 @@
 #include <exception>
 
 #include "base/util/bytes.h"
+#include "base/util/memory_account.h"
 #include "base/wire/compress.h"
 
 namespace weir::service {
@@ -60,7 +61,7 @@ const Buffer* SharedRecords::plain(const wire::RecordBatchView& batch) {
       found->state.wait(State::busy);
       continue;
     }
-    if (shared_bytes.load() > kSharedBytesMax) return nullptr;
+    if (shared_bytes.load() > std::min(kSharedBytesMax, read_ahead_allowance())) return nullptr;
     if (!found->state.compare_exchange_strong(now, State::busy)) continue;
     Result<Buffer> plain = ErrorCode::limit_reached;
     try {

@@ -19,6 +19,7 @@
 #include "replication/partition/replica_manager.h"
 
 namespace weir::service {
+class NodeMemory;
 class Partitions;
 class ScanService;
 }  // namespace weir::service
@@ -111,6 +112,7 @@ struct Services {
   Throttles* throttles = nullptr;          // the quotas of clients
   ClientTable* clients = nullptr;          // who they are, and what they were refused
   const ConnectionQuotas* connection_quotas = nullptr;
+  service::NodeMemory* memory = nullptr;
   std::function<void(AuditNote)> audit{};  // set by broker/diagnosis/status
   RequestWork request_work{runtime};
   Slices listings{runtime};

@@ -12,7 +12,7 @@
 namespace weir::broker {
 
 LocalNode::LocalNode(Services& node, bool safe)
-    : service::Node(node.runtime, node.config, node.authority, safe), node_(node) {
+    : service::Node(node.runtime, node.config, node.authority, *node.memory, safe), node_(node) {
   node.quorum.add_listener(*this);
   node.call_route = std::bind_front(&LocalNode::call_route, this);
   node.open_partitions = [&node] { return std::make_unique<PartitionClient>(node); };

@@ -4,6 +4,7 @@
 #include <list>
 #include <set>
 
+#include "base/service/node_memory.h"
 #include "base/util/check.h"
 #include "base/util/gather.h"
 #include "base/wire/aborted_filter.h"
@@ -195,9 +196,12 @@ void PartitionClient::after(Duration delay, std::function<void()> task) {
 PartitionClient::PartitionClient(broker::Services& node, service::PartitionsOptions options)
     : node_(node),
       options_(options),
-      shared_(node.runtime, [this](const Target& target, Offset from, size_t bytes_max, auto done) {
-        start_read(std::make_shared<Read>(*this, target, from, bytes_max, std::move(done)));
-      }) {}
+      shared_(
+          node.runtime,
+          [this](const Target& target, Offset from, size_t bytes_max, auto done) {
+            start_read(std::make_shared<Read>(*this, target, from, bytes_max, std::move(done)));
+          },
+          [this] { return node_.memory->limit(MemoryPart::shared_reads); }) {}
 PartitionClient::~PartitionClient() { close(); }
 void PartitionClient::close() {
   lifetime_.end();

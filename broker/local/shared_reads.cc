@@ -8,7 +8,6 @@ namespace weir::broker {
 namespace {
 
 constexpr size_t kStepBytes = 1 << 20;  // read at once: checking them takes a fraction of a millisecond
-constexpr size_t kKeptBytesMax = 32 << 20;
 constexpr Duration kKeepFor = std::chrono::seconds(2);
 
 Offset end_of(const BufferChain& buffers, Offset from) {
@@ -34,8 +33,11 @@ size_t bytes_before(Offset offset, ConstBytes bytes) {
 
 }  // namespace
 
-SharedReads::SharedReads(io::Runtime& runtime, Read read)
-    : runtime_(runtime), read_(std::move(read)), timer_([this] { clean_up(); }) {}
+SharedReads::SharedReads(io::Runtime& runtime, Read read, std::function<size_t()> kept_bytes_max)
+    : runtime_(runtime),
+      read_(std::move(read)),
+      kept_bytes_max_(std::move(kept_bytes_max)),
+      timer_([this] { clean_up(); }) {}
 
 void SharedReads::close() {
   lifetime_.end();
@@ -143,7 +145,7 @@ void SharedReads::keep(const service::ReadPartition& target, Log& log, Offset fr
   kept_bytes_ += bytes;
   kept_.push_back({target, from, bytes, runtime_.now()});
   log.parts.insert_or_assign(from, std::move(part));
-  while (kept_bytes_ > kKeptBytesMax) forget_oldest();
+  while (kept_bytes_ > kept_bytes_max_()) forget_oldest();
 }
 
 void SharedReads::forget_oldest() {

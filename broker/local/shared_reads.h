@@ -20,7 +20,8 @@ class SharedReads {
   using Done = std::function<void(Result<service::ReadBatches>)>;
   /// Reads about `bytes_max` bytes of whole batches, or waits for the first one.
   using Read = std::function<void(const service::ReadPartition& target, Offset from, size_t bytes_max, Done done)>;
-  SharedReads(io::Runtime& runtime, Read read);
+  /// `kept_bytes_max` tells how much may be kept at present for readers that follow.
+  SharedReads(io::Runtime& runtime, Read read, std::function<size_t()> kept_bytes_max);
   ~SharedReads() { close(); }
 
   void read(const service::ReadPartition& target, Offset from, size_t bytes_max, Done done);
@@ -66,6 +67,7 @@ class SharedReads {
 
   io::Runtime& runtime_;
   Read read_;
+  const std::function<size_t()> kept_bytes_max_;
   struct Waiting {
     service::ReadPartition target;
     Offset from;

@@ -25,7 +25,7 @@ void AnswerMemory::close_stalled(MonoTime now) {
     oldest->refuse(
         RefusalCause::memory_limit,
         fmt::format("it took nothing of {} bytes of answers for {} s, and all clients together hold {} of {} "
-                    "bytes (weir.answer.memory.bytes)",
+                    "bytes (weir.memory.bytes, weir.answer.memory.bytes)",
                     oldest->held_bytes(), std::chrono::duration_cast<std::chrono::seconds>(stalled).count(),
                     bytes.used(), bytes.limit()));
   }

@@ -60,7 +60,7 @@ class AnswerMemory {
 /// nodes have a limit of their own, so that clients cannot hold up replication.
 struct NetMemory {
   NetMemory(size_t request_bytes, size_t answer_bytes)
-      : requests(request_bytes, "weir.request.memory.bytes"),
+      : requests(request_bytes, "weir.memory.bytes, weir.request.memory.bytes"),
         answers(answer_bytes),
         peer_answers(std::max(answer_bytes / 4, kPeersMin)) {}
 
@@ -89,11 +89,5 @@ struct NetMemory {
   MonoTime turn_{0};
   size_t taken_ = 0;
 };
-
-/// Default of weir.answer.memory.bytes on a machine with this much memory (0: unknown).
-inline size_t default_answer_memory(uint64_t machine_bytes) {
-  constexpr uint64_t kMax = 1 << 30, kMin = 32 << 20;
-  return static_cast<size_t>(machine_bytes == 0 ? kMax : std::clamp<uint64_t>(machine_bytes / 4, kMin, kMax));
-}
 
 }  // namespace weir::broker

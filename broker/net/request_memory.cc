@@ -82,6 +82,11 @@ void RequestMemory::give(Lane lane, size_t request_bytes) {
   serve_lines();
 }
 
+void RequestMemory::set_limit(size_t limit) {
+  bytes.set_limit(limit);
+  serve_lines();
+}
+
 void RequestMemory::serve_lines() {
   while (waiting_ > 0) {
     Arrival* first = nullptr;

@@ -63,6 +63,7 @@ class RequestMemory {
   /// Counts a complete request, until give().
   void take(Lane lane, size_t request_bytes);
   void give(Lane lane, size_t request_bytes);
+  void set_limit(size_t limit);
   /// Call it every second.
   void tick();
   size_t waiting() const { return waiting_; }

@@ -21,6 +21,12 @@ class SharedBytes {
     used_ -= bytes;
     if (was_full && !full() && on_room) on_room();
   }
+  /// What is held beyond a lower limit stays until it is given back.
+  void set_limit(size_t limit) {
+    const bool was_full = full();
+    limit_ = limit;
+    if (was_full && !full() && on_room) on_room();
+  }
   size_t used() const { return used_; }
   size_t limit() const { return limit_; }
   bool full() const { return used_ >= limit_; }

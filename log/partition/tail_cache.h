@@ -74,6 +74,8 @@ class TailCache {
     uint64_t bytes, unread_bytes;
   };
   explicit TailCache(Budget budget) : budget_(budget) {}
+  /// Changes Budget::bytes. trim() evicts what no longer fits.
+  void set_bytes(uint64_t bytes) { budget_.bytes = bytes; }
   /// An entry's id is the number of bytes that were added before it.
   uint64_t next_id() const { return added_; }
   void added(uint64_t log, uint64_t id, size_t bytes);

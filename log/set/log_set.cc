@@ -492,6 +492,13 @@ void LogSetImpl::trim_cache() {
   if (pinned && !memory_only()) flush_.write_all();
 }
 
+void LogSetImpl::set_cache_limits(uint64_t tail_bytes, uint64_t read_ahead_bytes) {
+  const auto ahead = static_cast<int64_t>(read_ahead_bytes);
+  *read_ahead_left_ += ahead - std::exchange(read_ahead_bytes_, ahead);
+  cache_.set_bytes(tail_bytes);
+  if (cache_.over_budget() && !offline() && !closing_) trim_cache();
+}
+
 bool LogSetImpl::hurried() const {
   return closing_ || space_.is_short() || journal_blocked_ || line_.is_shut() ||
          journal_.live_bytes() > journal_.ring_bytes() / 4 * 3 || cache_.over_budget();

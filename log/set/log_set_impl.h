@@ -64,6 +64,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   ScrubCounts scrubbed() const override { return scrubber_.counts(); }
   uint64_t strays() const override { return strays_; }
   uint64_t tail_cache_used() const override { return cache_.used(); }
+  void set_cache_limits(uint64_t tail_bytes, uint64_t read_ahead_bytes) override;
   uint64_t journal_bytes_written() const override { return journal_.bytes_written(); }
   uint64_t journal_groups_written() const override { return journal_.groups_written(); }
   metrics::RecentLatency& journal_write_latency() override { return journal_.write_latency(); }
@@ -238,6 +239,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   bool journal_blocked_ = false;
   uint64_t through_bytes_ = 0, through_bytes_at_mark_ = 0;  // since the start; when the last checkpoint began
   std::shared_ptr<int64_t> read_ahead_left_;
+  int64_t read_ahead_bytes_ = *read_ahead_left_;
   uint64_t strays_ = 0;
   std::vector<std::string> listed_strays_;
   MonoTime next_stray_count_{0};

@@ -76,6 +76,8 @@ class ShardReplicas final : public ReplicaManager {
   std::vector<RecordLoss> take_losses() override { return std::exchange(env_.losses, {}); }
   BrokerId node_id() const override { return options_.node_id; }
   const ImagePtr& image() const override { return image_; }
+  void set_unwritten_bytes_max(size_t bytes) override { env_.fetch_budget.bytes = bytes; }
+
   void set_disk_stuck(bool stuck) override {
     if (std::exchange(env_.disk_stuck, stuck) == stuck) return;
     for (auto& [tp, r] : replicas_) r->disk_stuck_changed();

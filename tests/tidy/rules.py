@@ -20,6 +20,7 @@ MUTEX_EXCEPTIONS = {
     "base/util/process_memory.cc": "several threads lower and restore one setting of malloc",
     "processor/outside_wait.h": "the event loop reads what the thread of a job waits for",
     "processor/host/run/registries.cc": "the workers of a job share what the registry has told them",
+    "base/service/node_memory.h": "jobs and queries ask for memory on their own threads",
     "base/service/fault_scope.cc": "the watchdog reads what each thread works on",
     "broker/security/auth/node_authority.h": "jobs, queries and the web server ask for decisions on their own threads",
     "broker/security/throttles.h": "requests over HTTP draw on the same budgets as those on the event loop",

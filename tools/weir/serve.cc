@@ -60,6 +60,7 @@
 #include "tools/weir/exposed_files.h"
 #include "tools/weir/log_dir_access.h"
 #include "tools/weir/loop_watchdog.h"
+#include "tools/weir/memory_watch.h"
 #include "tools/weir/network_runtimes.h"
 #include "tools/weir/reloader.h"
 #include "tools/weir/service_manager.h"
@@ -348,6 +349,7 @@ Result<broker::NodeOptions> options_of_node(io::Runtime& rt, const ServeOptions&
     ::_exit(1);
   };
   node_options.machine_memory_bytes = machine_memory();
+  node_options.resident_bytes = process_resident_bytes;
   if (rlimit limit{}; ::getrlimit(RLIMIT_NOFILE, &limit) == 0) node_options.descriptors_max = limit.rlim_cur;
   node_options.give_back_memory = give_back_memory;
   TRY(identify(rt, options, node_options));
@@ -525,6 +527,7 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
   broker::Node& node = *opened.node;
 
   CrashWatch crashes(node.services());
+  MemoryWatch memory(node);
   if (options.safe_mode)
     WEIR_WARN("safe mode: this node runs no jobs, rules, notifications, scrapes, mirrors or queries");
   broker::LocalNode local(node.services(), options.safe_mode);
@@ -559,7 +562,7 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
   broker::MuteDesk mutes(rt, losses, [&status](auto done) { status.poll_health(std::move(done)); });
   status.set_mutes([&mutes] { return mutes.in_force(); });
   broker::ClientList clients(local);
-  broker::NodeTrends trends(node.services(), services, machine_memory());
+  broker::NodeTrends trends(node.services(), services, static_cast<uint64_t>(local.memory.budget().figure()));
   std::shared_ptr<const client::Security> own_security;
   const auto way = [&] { return way_to_cluster(node, opened.plan, own_security); };
   console::ClientWork client_work(rt, way);
@@ -573,7 +576,7 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
   Reloader reloader(rt, reloaded_parts(node.services(), *monitoring), manager);
   services = {&audit,         &history,     &schemas, &jobs,    &selects,     monitoring.get(), &queries,
               &notifications, &event_store, &events,  &alerts,  &client_work, &panels,          &reloader,
-              &clients,       &losses,      &trends,  &mirrors, &abandoned};
+              &clients,       &losses,      &trends,  &mirrors, &abandoned,   &memory};
 
   monitor::add_window_routes(local.routes, rt, jobs, selects);
   console::add_action_routes(local.routes, client_work, options.config);

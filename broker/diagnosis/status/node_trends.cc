@@ -25,7 +25,8 @@ void NodeTrends::stop(std::function<void()> done) {
 
 void NodeTrends::add_usage(std::vector<service::Usage>& out) {
   out.push_back({"memory", resident_bytes(), memory_bytes_,
-                 "Give the node more memory, or reduce the state of its jobs and the number of series.",
+                 "At the limit, queries fail, and then the job that grows most. Give the node more memory "
+                 "(weir.memory.bytes), or reduce the state of its jobs and the number of series.",
                  "weir job ls"});
   out.push_back({"file descriptors", open_descriptors(), usable_descriptors(),
                  "Look for a client that leaks connections, or raise the limit on open files (ulimit -n, LimitNOFILE).",

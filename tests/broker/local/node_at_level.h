@@ -14,7 +14,9 @@ namespace weir::broker {
 class NodeAtLevel final : public service::Node {
  public:
   NodeAtLevel(service::Node& node, const WeirVersion& level)
-      : service::Node(node.runtime, node.config, node.authority, node.safe_mode), node_(node), level_(level) {}
+      : service::Node(node.runtime, node.config, node.authority, node.memory, node.safe_mode),
+        node_(node),
+        level_(level) {}
 
   WeirVersion weir_version() const override { return level_; }
 

@@ -64,7 +64,8 @@ struct SharedReadsTest : ::testing::Test {
                     [this](const service::ReadPartition&, Offset from, size_t bytes_max, SharedReads::Done done) {
                       asked.emplace_back(from, bytes_max);
                       read(from, bytes_max, std::move(done));
-                    }};
+                    },
+                    [] { return size_t{32} << 20; }};
 };
 
 TEST_F(SharedReadsTest, ThoseWhoWaitForTheSameRecordShareOneRead) {
@@ -138,9 +139,12 @@ TEST_F(SharedReadsTest, NothingIsKeptForAReaderThatHasPassed) {
 
 TEST_F(SharedReadsTest, HighWatermarkIsNotBelowTheRecordsAlthoughReadsOvertakeEachOther) {
   std::map<Offset, std::pair<Offset, SharedReads::Done>> open;  // the log's end when they began
-  SharedReads slow(runtime, [&](const service::ReadPartition&, Offset from, size_t, SharedReads::Done done) {
-    open[from] = {static_cast<Offset>(log.size()), std::move(done)};
-  });
+  SharedReads slow(
+      runtime,
+      [&](const service::ReadPartition&, Offset from, size_t, SharedReads::Done done) {
+        open[from] = {static_cast<Offset>(log.size()), std::move(done)};
+      },
+      [] { return size_t{32} << 20; });
   auto end = [&](Offset from, Offset until) {
     auto [high_watermark, done] = std::move(open.extract(from).mapped());
     done(service::ReadBatches{BufferChain(log.begin() + from, log.begin() + until), high_watermark, 0});

@@ -476,11 +476,16 @@ TEST(AnswerMemory, AClaimLeavesSomethingForTheNext) {
   EXPECT_EQ(AnswerMemory::Claim().size(), SIZE_MAX);
 }
 
-TEST(AnswerMemory, TheDefaultIsAQuarterOfTheMachine) {
-  EXPECT_EQ(default_answer_memory(0), size_t{1} << 30);
-  EXPECT_EQ(default_answer_memory(uint64_t{64} << 30), size_t{1} << 30);
-  EXPECT_EQ(default_answer_memory(uint64_t{1} << 30), size_t{256} << 20);
-  EXPECT_EQ(default_answer_memory(1), size_t{32} << 20);
+TEST(SharedBytes, AHigherLimitMakesRoom) {
+  SharedBytes bytes(100);
+  int rooms = 0;
+  bytes.on_room = [&] { ++rooms; };
+  bytes.take(60);
+  bytes.set_limit(50);
+  EXPECT_TRUE(bytes.full());
+  EXPECT_EQ(rooms, 0);
+  bytes.set_limit(70);
+  EXPECT_EQ(rooms, 1);
 }
 
 }  // namespace

@@ -1,0 +1,87 @@
+#include "tools/weir/memory_watch.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/metrics/exposition.h"
+#include "base/util/clock.h"
+#include "base/util/diag.h"
+#include "base/util/huge_pages.h"
+#include "base/util/machine_limits.h"
+#include "base/util/process_memory.h"
+
+namespace weir::main {
+namespace {
+
+constexpr Duration kLookPauseMin = std::chrono::milliseconds(5), kLookPauseMax = std::chrono::milliseconds(250);
+constexpr int64_t kGrowthBytesPerMs = 2 << 20;  // the process does not grow faster
+
+}  // namespace
+
+MemoryWatch::MemoryWatch(broker::Node& node) : node_(node), memory_(*node.services().memory) {
+  const int64_t figure = memory_.budget().figure();
+  if (const auto machine = static_cast<int64_t>(machine_memory()); machine > 0 && figure > machine)
+    WEIR_WARN(
+        "this node has {} MiB of memory, but weir.memory.bytes allows it {} MiB, so it may be killed; lower that "
+        "setting, or remove it",
+        machine >> 20, figure >> 20);
+  keep_freed_memory(static_cast<size_t>(figure / 64));
+  thread_ = std::thread([this] { watch(); });
+}
+
+MemoryWatch::~MemoryWatch() {
+  {
+    const std::lock_guard lock(mutex_);
+    ends_ = true;
+  }
+  ended_.notify_one();
+  thread_.join();
+}
+
+void MemoryWatch::watch() {
+  std::unique_lock lock(mutex_);
+  while (!ends_) {
+    give_back_if_needed();
+    const int64_t demand = memory_.look(mono_clock());
+    if (!posted_->exchange(true)) {
+      node_.services().runtime.post([&node = node_, posted = posted_, demand] {
+        *posted = false;
+        node.follow_memory(demand);
+      });
+    }
+    const Duration until_full = std::chrono::milliseconds((memory_.budget().usable() - demand) / kGrowthBytesPerMs);
+    ended_.wait_for(lock, std::clamp(until_full, kLookPauseMin, kLookPauseMax));
+  }
+}
+
+/// Freed memory is the first cache to give way. Unless the node is full, this takes a twentieth of the time at most.
+void MemoryWatch::give_back_if_needed() {
+  const MemoryBudget& budget = memory_.budget();
+  const bool tight = memory_.is_tight();
+  if (!std::exchange(was_tight_, tight) && tight) give_back_startup_pages();
+  const auto best_cache = static_cast<size_t>(budget.limits()[MemoryPart::tail_cache]);
+  if (!tight && memory_.limit(MemoryPart::tail_cache) >= best_cache / 2) return;
+  const bool full = memory_.resident() > budget.usable();
+  const MonoTime now = mono_clock();
+  if (now < gave_back_at_ + (full ? 2 * giving_back_took_ : std::max(20 * giving_back_took_, kLookPauseMax))) return;
+  huge_pages::release_unused();
+  give_back_memory();
+  gave_back_at_ = mono_clock();
+  giving_back_took_ = gave_back_at_ - now;
+}
+
+void MemoryWatch::add_metrics(metrics::Exposition& out) {
+  using metrics::Metric;
+  using service::MemoryUser;
+  const std::array<std::pair<MemoryUser, const char*>, 3> users = {
+      {{MemoryUser::job, "job"}, {MemoryUser::query, "query"}, {MemoryUser::scan, "scan"}}};
+  out.add(Metric::memory_limit, memory_.budget().figure());
+  out.add(Metric::memory_used, memory_.resident());
+  for (const MemoryPart part : kMemoryParts)
+    out.add(Metric::memory_allowed, static_cast<int64_t>(memory_.limit(part)), {memory_part_name(part)});
+  for (const auto& [user, name] : users) out.add(Metric::memory_held, memory_.held(user), {name});
+  for (const auto& [user, name] : users) out.add(Metric::memory_stops, memory_.stopped(user), {name});
+}
+
+}  // namespace weir::main
