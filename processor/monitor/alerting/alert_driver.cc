@@ -169,7 +169,10 @@ Status AlertDriver::guard(const std::string& scope_name, Marks marks, Done calle
       loop.arm_in(sent->emplace([sent, done] { done(); }), kLastResponse);
     });
   };
-  return service::FaultScope::make(node_.runtime, scope_name, std::move(fail))->attempt(work);
+  const auto scope = service::FaultScope::make(node_.runtime, scope_name, std::move(fail));
+  // The evaluation of a rule is a query, and is repeated. Files and requests must not be skipped for lack of memory.
+  if (scope_name.starts_with("rule ")) scope->draw_on(node_.memory, service::MemoryUser::query);
+  return scope->attempt(work);
 }
 
 void AlertDriver::decide(const std::function<AlertDesk::Decision()>& step) {

@@ -48,6 +48,14 @@ WallMillis KeptSeries::sure_ms(WallMillis now) const {
 void KeptSeries::advance(WallMillis now) {
   const WallMillis stepped = options_.runtime != nullptr ? options_.runtime->clock().stepped_ms().value_or(now) : now;
   store_->advance(now, std::min(sure_ms(now), stepped), std::max(now, stepped));
+  if (const service::NodeMemory* memory = options_.memory)
+    store_->fit_into(memory->limit(MemoryPart::samples), memory->is_tight() ? sure_bytes() : SIZE_MAX);
+}
+
+/// What the series may take however little memory the node has left.
+size_t KeptSeries::sure_bytes() const {
+  if (options_.memory == nullptr) return options_.limits.bytes_max;
+  return std::min(options_.limits.bytes_max, static_cast<size_t>(options_.memory->budget().figure() / 16));
 }
 
 /// Closes the files, too.
@@ -180,7 +188,7 @@ void KeptSeries::begin(const service::ReadPartition& target, WallMillis now) {
   store_->name_source(source_of(target.topic_id), target.tp.topic);
   // Many samples may come before the first round of saving, more than fit into memory.
   if (!options_.directory.empty() && !damaged_ && files_ == Files::usable &&
-      store_->usage().bytes > options_.limits.bytes_max / 2)
+      store_->usage().bytes > std::min(options_.limits.bytes_max, store_->sample_bytes_max()) / 2)
     if (const Status opened = open_archive(); !opened) on_failure(opened.error());
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/io/runtime.h"
+#include "base/service/node_memory.h"
 #include "processor/monitor/host/series_copy.h"
 #include "processor/monitor/host/series_note.h"
 #include "processor/monitor/series/series_store.h"
@@ -23,6 +24,7 @@ class KeptSeries {
     uint64_t free_bytes_floor = 0;         // with less free space, the copy is not brought up to date
     std::vector<std::string> topics{};     // of metrics
     const io::Runtime* runtime = nullptr;  // tells how far the time can be trusted; null: fully
+    const service::NodeMemory* memory = nullptr;  // null: only `limits` count
   };
   using Progress = SeriesNote::Progress;
   explicit KeptSeries(Options options);
@@ -33,7 +35,7 @@ class KeptSeries {
   /// How often the store has been replaced by an empty one.
   uint64_t resets() const { return resets_; }
 
-  /// Tells the store the time.
+  /// Tells the store the time, and how much memory the node can spare.
   void advance(WallMillis now);
   /// Call the first before records of a partition are added to the store, and the second afterwards.
   void begin(const service::ReadPartition& target, WallMillis now);
@@ -71,6 +73,7 @@ class KeptSeries {
  private:
   /// Files that were not loaded must not be written, since their series would be replaced by shorter ones.
   enum class Files : uint8_t { usable, not_opened, not_loaded };
+  size_t sure_bytes() const;
   Status load_archive();
   Status load_despite(const Error& damage);
   Status open_archive();

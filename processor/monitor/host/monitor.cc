@@ -24,7 +24,7 @@ Monitor::Monitor(service::Node& node, std::unique_ptr<service::ServiceThread> th
       thread_(std::move(thread)),
       series_(std::make_shared<KeptSeries>(KeptSeries::Options{options_.limits, options_.directory, damage_handler(),
                                                                static_cast<uint64_t>(node.config.weir_free_bytes_floor),
-                                                               options_.topics, &runtime()})),
+                                                               options_.topics, &runtime(), &node.memory})),
       replay_(std::make_shared<Replay>(
           node.runtime, series_, options_.directory,
           [set_obstacle = set_obstacle_] {
@@ -32,7 +32,8 @@ Monitor::Monitor(service::Node& node, std::unique_ptr<service::ServiceThread> th
                 "metrics have crashed on this node, which is about to exit; see its log, and ask another node");
           })),
       writers_(std::make_shared<SeriesWriters>(options_.topics, node.authority.enforces())),
-      queries_(node.runtime, runtime(), series_, static_cast<size_t>(node.config.weir_series_query_samples_max)),
+      queries_(node.runtime, runtime(), series_, static_cast<size_t>(node.config.weir_series_query_samples_max),
+               &node.memory),
       feed_(node, std::chrono::milliseconds(options_.limits.retention_ms),
             [this](RecordFeed::Records records, std::shared_ptr<const void> done) {
               take(std::move(records), std::move(done));
@@ -233,7 +234,7 @@ void Monitor::on_usage(const processor::SeriesUsage& usage) {
   WEIR_WARN(
       "new series are left out of queries and alerts: there are already {}, or one metric or column of a job has as "
       "many as it may have (docs/monitoring.md, Limits). Remove labels with many different values, such as ids, or "
-      "raise weir.series.memory.bytes",
+      "raise weir.series.memory.bytes and weir.memory.bytes",
       usage.series);
 }
 

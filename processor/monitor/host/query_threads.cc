@@ -5,11 +5,13 @@
 #include <future>
 #include <list>
 #include <mutex>
+#include <utility>
 
 #include "base/io/bulk_work.h"
 #include "base/service/fault_scope.h"
 #include "base/text/duration.h"
 #include "base/util/contain.h"
+#include "base/util/long_step.h"
 #include "base/util/shares.h"
 #include "processor/monitor/series/series_reader.h"
 
@@ -26,21 +28,26 @@ constexpr int kQueryNice = 10, kCostlyNice = 15;
 }  // namespace
 
 struct QueryThreads::Shared {
-  Shared(io::Runtime& loop, io::Runtime& thread, std::shared_ptr<KeptSeries> kept, size_t samples)
-      : monitor(thread),
+  Shared(io::Runtime& event_loop, io::Runtime& thread, std::shared_ptr<KeptSeries> kept, size_t samples,
+         service::NodeMemory* node_memory)
+      : loop(event_loop),
+        monitor(thread),
         series(std::move(kept)),
         scope(service::FaultScope::make(loop, "query")),
-        samples_max(samples) {}
+        samples_max(samples),
+        memory(node_memory) {}
   /// Precondition: the mutex is held.
   Status available() const {
     if (!stopped && obstacle.empty()) return {};
     return Error(ErrorCode::broker_not_available, "promql", stopped ? "this node is stopping; ask another" : obstacle);
   }
 
+  io::Runtime& loop;
   io::Runtime& monitor;
   const std::shared_ptr<KeptSeries> series;
-  const std::shared_ptr<service::FaultScope> scope;
+  const std::shared_ptr<service::FaultScope> scope;  // for their turns on the monitor thread
   const size_t samples_max;
+  service::NodeMemory* const memory;
   std::mutex mutex;  // for the rest
   std::condition_variable changed;
   std::string obstacle;
@@ -69,7 +76,8 @@ class QueryThreads::Query {
 
   Result<std::string> run(const Work& work, bool on_monitor_thread) {
     std::optional<Result<std::string>> result;
-    TRY(shared_->scope->attempt([&] { result = on_monitor_thread ? run_here(work) : run_beside(work); }));
+    if (shared_->memory) scope_->draw_on(*shared_->memory, service::MemoryUser::query);
+    TRY(scope_->attempt([&] { result = on_monitor_thread ? run_here(work) : run_beside(work); }));
     return std::move(*result);
   }
 
@@ -124,11 +132,15 @@ class QueryThreads::Query {
     const QueryClock::time_point now = QueryClock::now();
     if (now - start_ >= timeout_) return timed_out("ran", "select fewer series, shorter ranges or a longer step");
     if (bytes > kLargeBytes && !large_) TRY(take_place(shared_->large, kLargeMax, large_));
+    // What the monitor thread has copied for it is freed here, so the allocator's count falls behind.
+    if (scope_->memory() && std::cmp_greater(bytes, scope_->memory()->bytes()))
+      report_memory(static_cast<int64_t>(bytes));
+    stop_if_overdue();
     if (now < next_check_) return {};
     next_check_ = now + std::chrono::milliseconds(100);
     if (now - start_ >= kCostlyAfter) io::lower_thread_priority(kCostlyNice);
     // A new piece of work: a query that heeds its deadline is not an endless loop, however long it may take.
-    TRY(shared_->scope->attempt([] {}));
+    TRY(scope_->attempt([] {}));
     return check();
   }
 
@@ -152,6 +164,7 @@ class QueryThreads::Query {
   }
 
   const std::shared_ptr<Shared> shared_;
+  const std::shared_ptr<service::FaultScope> scope_ = service::FaultScope::make(shared_->loop, "query");
   const QueryClock::time_point start_;
   const Duration timeout_;
   const SeriesFilter filter_;
@@ -163,8 +176,8 @@ class QueryThreads::Query {
 };
 
 QueryThreads::QueryThreads(io::Runtime& loop, io::Runtime& monitor, std::shared_ptr<KeptSeries> series,
-                           size_t samples_max)
-    : shared_(std::make_shared<Shared>(loop, monitor, std::move(series), samples_max)) {}
+                           size_t samples_max, service::NodeMemory* memory)
+    : shared_(std::make_shared<Shared>(loop, monitor, std::move(series), samples_max, memory)) {}
 
 QueryThreads::~QueryThreads() {
   stop();

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/io/runtime.h"
+#include "base/service/node_memory.h"
 #include "processor/monitor/host/kept_series.h"
 #include "processor/monitor/promql/query.h"
 
@@ -25,8 +26,9 @@ class QueryThreads {
   using Done = std::function<void(Result<std::string>)>;
 
   /// `loop`: the event loop. `series` belongs to the thread of `monitor`. `samples_max`: see promql::QueryLimits.
+  /// Queries draw on `memory`, unless it is null.
   QueryThreads(io::Runtime& loop, io::Runtime& monitor, std::shared_ptr<KeptSeries> series,
-               size_t samples_max = promql::QueryLimits().samples_max);
+               size_t samples_max = promql::QueryLimits().samples_max, service::NodeMemory* memory = nullptr);
   /// Stops the queries and waits for their threads.
   ~QueryThreads();
 

@@ -30,7 +30,7 @@ std::string_view refusal_text(SampleOutcome outcome) {
       "samples of a series in order",
       "is more than 10 minutes ahead of this node's clock; check the clocks",
       "begins a series for which there is no room; remove labels with many different values, such as ids, or raise "
-      "weir.series.memory.bytes",
+      "weir.series.memory.bytes and weir.memory.bytes",
       "has more than 64 labels, or more than 4096 bytes of them; remove some",
       "is not a sample",
       "has the name and the label `node` of a node's own figure; add the label `instance`, or use another name"};
@@ -299,8 +299,15 @@ int64_t SeriesStore::incomplete_before(std::optional<SeriesId> id) const {
   return is_too_old(before_ms) ? 0 : before_ms;
 }
 
+void SeriesStore::fit_into(size_t sample_bytes, size_t label_bytes) {
+  spare_sample_bytes_ = sample_bytes;
+  // The series that exist stay. The limit does not follow them upwards, or the reserve would raise it again and again.
+  spare_label_bytes_ = std::max(label_bytes, std::min(spare_label_bytes_, this->label_bytes()));
+  keep_to_budget();
+}
+
 void SeriesStore::keep_to_budget() {
-  while (bytes() > limits_.bytes_max) {
+  while (bytes() > limits_.bytes_max || block_bytes_ > sample_bytes_max()) {
     if (first_blocks_.empty())
       for (const auto& series : by_id_)
         if (series) close_block(*series);

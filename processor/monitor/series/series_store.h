@@ -99,6 +99,11 @@ class SeriesStore final : public SeriesSource {
   /// The same while the time is in doubt. Samples are too old by its earliest value, and too new by its latest.
   void advance(int64_t now_ms, int64_t earliest_ms, int64_t latest_ms);
 
+  /// Limits it further, to what the node can spare at present. Samples give way to `sample_bytes` at once, but keep
+  /// half as much as the labels take. Labels stop growing at `label_bytes`.
+  void fit_into(size_t sample_bytes, size_t label_bytes);
+  size_t sample_bytes_max() const { return std::max(spare_sample_bytes_, label_bytes() / 2); }
+
   /// Whether the sample is refused because of its time, and therefore counted. Saves the work of finding its labels.
   bool refuse(const Sample& sample);
   bool is_too_old(int64_t time_ms) const { return refuse_time(time_ms) == SampleOutcome::too_old; }
@@ -302,6 +307,7 @@ class SeriesStore final : public SeriesSource {
   void forget_set_aside(SeriesId id);
 
   const SeriesLimits limits_;
+  size_t spare_sample_bytes_ = SIZE_MAX, spare_label_bytes_ = SIZE_MAX;  // see fit_into()
   int64_t now_ms_ = 0, earliest_ms_ = 0, latest_ms_ = 0, swept_ms_ = INT64_MIN, arrived_ms_ = 0;
   LabelIndex index_;
   std::vector<std::unique_ptr<Stored>> by_id_;  // null: the id is free

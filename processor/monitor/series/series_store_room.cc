@@ -96,7 +96,7 @@ SeriesRoom SeriesStore::room() const {
 
 /// Removes the series that ended first, except `keep`, until labels may take `bytes` more. False if that is not enough.
 bool SeriesStore::free_label_bytes(size_t bytes, const Stored* keep) {
-  const size_t bytes_max = with_reserve(limits_.bytes_max / 2);
+  const size_t bytes_max = with_reserve(std::min(limits_.bytes_max / 2, spare_label_bytes_));
   while (label_bytes() + bytes > bytes_max) {
     end_quiet(now_ms_ - kQuietMs);
     auto first = ended_.begin();

@@ -46,6 +46,21 @@ std::vector<std::string> fitting(const SeriesStore& store, const std::vector<Lab
   return out;
 }
 
+TEST(SeriesStore, GivesWayWhenTheNodeIsShortOfMemory) {
+  SeriesStore store({});
+  store.advance(kNow);
+  SplitMix64 random(1);
+  for (int64_t i = 8000; i > 0; --i)
+    store.append(labels_of("old"), {kNow - i * kStep, static_cast<double>(random.next())});
+  const size_t before = store.usage().bytes;
+  store.fit_into(8 << 10, 0);
+  EXPECT_LT(store.usage().bytes, before / 4);
+  EXPECT_EQ(store.append(labels_of("old"), {kNow, 1}), Outcome::added);
+  EXPECT_EQ(store.append(labels_of("new"), {kNow, 1}), Outcome::too_many);
+  store.fit_into(8 << 10, SIZE_MAX);
+  EXPECT_EQ(store.append(labels_of("new"), {kNow, 1}), Outcome::added);
+}
+
 TEST(SeriesStore, ReturnsSamplesOfALongTimeInOrder) {
   SeriesStore store({});
   const Labels up = labels_of("up");
