@@ -1,6 +1,7 @@
 #include "processor/job/checkpoint_writer.h"
 
 #include "processor/state/checkpoint_version.h"
+#include "processor/state/spilled_parts.h"
 
 namespace weir::processor {
 
@@ -38,6 +39,9 @@ void CheckpointWriter::take_snapshot() {
   run_.core->undo_stale_rows();
   outputs_.emit(run_.runtime.now());
   NewParts parts(stored_parts_, next_part_);
+  SpilledParts spilled(run_.options.state_dir);
+  if (!run_.options.state_dir.empty())
+    parts.keep_elsewhere = [&spilled](ConstBytes part) { return memory_is_tight() ? spilled.keep(part) : nullptr; };
   inputs_.copies().save(*run_.core, parts);
   const Buffer core = run_.core->checkpoint(&parts);
   if (const auto& disk = run_.options.core.disk) {

@@ -4,6 +4,7 @@
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
+#include "base/util/memory_account.h"
 #include "base/util/time_marks.h"
 #include "base/util/topic_lineage.h"
 #include "base/wire/record_batch.h"
@@ -19,7 +20,10 @@ namespace {
 constexpr size_t kRoundBytes = 2 << 20;         // the core takes about as much at once, if it has one worker
 constexpr size_t kWorkerRoundBytes = 12 << 20;  // per worker, if there are several
 constexpr size_t kFetchBytesMax = 4 << 20;      // per partition
-constexpr size_t kDelayedBytes = 128 << 10;     // per partition: they stay in memory until they are old enough
+constexpr size_t kFetchBytesMin = 16 << 10;
+constexpr size_t kUsualBatchBytesMax = 1 << 20;
+constexpr size_t kDelayedBytes = 128 << 10;  // per partition: they stay in memory until they are old enough
+constexpr Duration kTurnOverdue = std::chrono::milliseconds(500);
 constexpr Duration kReadTakesAtMost = std::chrono::seconds(10);
 
 /// When a batch is old enough. A time in the future counts as that of the fetch, so that no clock can hold up a job.
@@ -183,6 +187,7 @@ void InputReader::adopt_topics(size_t i, const TopicBounds& found) {
 }
 
 void InputReader::adopt(size_t i, const TopicBounds& topic) {
+  turns_.forget_bytes();  // the results of open fetches may be dropped
   if (has_several(i)) return adopt_topics(i, topic);
   Topic& in = topics_[i];
   in.parts.resize(std::max(in.parts.size(), topic.partitions.size()));
@@ -235,27 +240,70 @@ void InputReader::fail_lost(const RunContext::Change& lost) {
 void InputReader::fetch_all() {
   for (size_t i = 0; i < topics_.size(); ++i)
     for (size_t p = 0; p < topics_[i].partitions; ++p) fetch(i, p);
+  give_turns();
 }
 
+/// Partitions that lag take turns. The others wait for new records at the same time, and each asks for little.
 void InputReader::fetch(size_t i, size_t p) {
   Partition& in = topics_[i].parts[p];
   const PartitionProgress& at = progress(i, p);
   // A change that was requested before the deletion may have made it active again.
   if (in.deleted && at.status == PartitionStatus::active) return run_.request({RunContext::Change::Kind::idle, i, p});
-  if (!run_.running() || in.fetching || in.lost || in.deleted || !in.held.empty() ||
-      at.status == PartitionStatus::ended)
-    return;
+  if (!run_.running()) return;
   in.next_fetch = std::max(in.next_fetch, at.next_offset);
-  if (at.end_offset >= 0 && in.next_fetch >= at.end_offset) return;
-  if (in.fork && in.next_fetch >= *in.fork) return;
+  if (!needs_fetch(i, p)) return;
   if (run_.is_backed_up()) return;  // an acknowledgement fetches again
+  if (table(i).source.delay_ms > 0) return begin_fetch(i, p, kDelayedBytes);
+  if (in.next_fetch >= in.high_watermark)
+    return begin_fetch(i, p,
+                       std::min(fetch_bytes(), std::max(kFetchBytesMin, read_ahead_allowance() / partition_count())));
+  turns_.add({i, p});
+  give_turns();
+}
+
+bool InputReader::needs_fetch(size_t i, size_t p) const {
+  const Partition& in = topics_[i].parts[p];
+  const PartitionProgress& at = progress(i, p);
+  if (in.fetching || in.lost || in.deleted || !in.held.empty() || at.status == PartitionStatus::ended) return false;
+  return (at.end_offset < 0 || in.next_fetch < at.end_offset) && (!in.fork || in.next_fetch < *in.fork);
+}
+
+/// Half of the job's allowance is for what is read ahead, and half for the round that the core works on.
+void InputReader::give_turns() {
+  if (!turns_.has_waiting() || !run_.running() || run_.is_backed_up()) return;
+  const size_t bytes = fetch_bytes();
+  // A fetch brings at least one batch, however little it asks for.
+  while (const auto turn = turns_.next(std::max(bytes, kUsualBatchBytesMax), read_ahead_allowance() / 2)) {
+    const auto [i, p] = *turn;
+    needs_fetch(i, p) ? begin_fetch(i, p, bytes) : count_held(i, p);
+    run_.runtime.disarm(turn_timer_);
+  }
+  if (turns_.has_waiting() && !turn_timer_.armed()) run_.runtime.arm_in(turn_timer_, kTurnOverdue);
+}
+
+/// Partitions that wait for a leader, a transaction or a checkpoint must not keep the others from being read.
+void InputReader::on_turn_overdue() {
+  if (run_.core_is_free() && arrivals_.empty()) turns_.forget_bytes();
+  give_turns();
+}
+
+void InputReader::count_held(size_t i, size_t p) {
+  if (table(i).source.delay_ms > 0) return;
+  size_t bytes = 0;
+  for (const FetchedBatches& f : topics_[i].parts[p].held) bytes += f.size();
+  turns_.count({i, p}, bytes);
+}
+
+void InputReader::begin_fetch(size_t i, size_t p, size_t bytes) {
+  Partition& in = topics_[i].parts[p];
+  const PartitionProgress& at = progress(i, p);
   in.fetching = true;
   in.waiting_since = run_.runtime.now();
   auto done = run_.guard([this, i, p, life = in.life](Result<Source::Batches> result) {
     if (topics_[i].parts[p].life == life) on_fetched(i, p, std::move(result));
+    give_turns();
   });
   const auto partition = static_cast<PartitionId>(p);
-  const size_t bytes = table(i).source.delay_ms > 0 ? kDelayedBytes : fetch_bytes();
   if (in.origin)
     source_.fetch(in.origin->topic, in.origin->id, in.origin->partition, in.next_fetch, bytes, std::move(done));
   else if (run_.core->scan_plan(static_cast<int>(i)) && !in.scan_refused && !in.fork)
@@ -266,20 +314,28 @@ void InputReader::fetch(size_t i, size_t p) {
 
 /// Workers wait for each other at the end of a round, so rounds are longer when there are several.
 size_t InputReader::round_bytes() const {
-  return run_.core->workers() == 1 ? kRoundBytes : kWorkerRoundBytes * static_cast<size_t>(run_.core->workers());
+  const auto workers = static_cast<size_t>(run_.core->workers());
+  const size_t best = workers == 1 ? kRoundBytes : kWorkerRoundBytes * workers;
+  return std::clamp(read_ahead_allowance() / 2, kFetchBytesMin, best);
 }
 
 /// Several workers need more at a time than one, unless it comes from many partitions.
 size_t InputReader::fetch_bytes() const {
-  if (run_.core->workers() == 1) return run_.options.fetch_bytes;
+  const size_t usual = std::min(run_.options.fetch_bytes, round_bytes());
+  if (run_.core->workers() == 1) return usual;
+  return std::max(usual, std::min(kFetchBytesMax, round_bytes() / partition_count()));
+}
+
+size_t InputReader::partition_count() const {
   size_t partitions = 0;
   for (const Topic& topic : topics_) partitions += topic.partitions;
-  return std::max(run_.options.fetch_bytes, std::min(kFetchBytesMax, round_bytes() / partitions));
+  return std::max<size_t>(partitions, 1);
 }
 
 void InputReader::on_fetched(size_t i, size_t p, Result<Source::Batches> result) {
   Partition& in = topics_[i].parts[p];
   in.fetching = false;
+  turns_.count({i, p}, 0);
   if (!result) {
     if (result.code() == ErrorCode::inconsistent_topic_id) return describe_again(i);
     if (result.code() == ErrorCode::unknown_topic_or_partition && has_several(i)) return describe_again(i);
@@ -292,7 +348,9 @@ void InputReader::on_fetched(size_t i, size_t p, Result<Source::Batches> result)
   in.high_watermark = result->high_watermark;
   in.scanned_by = result->scanned_by;
   if (in.fork) end_at_fork(in, *result);
-  if (hold(i, p, std::move(*result))) offer(i, p);
+  const bool is_sound = hold(i, p, std::move(*result));
+  count_held(i, p);
+  if (is_sound) offer(i, p);
   fetch(i, p);
 }
 
@@ -402,8 +460,10 @@ InputReader::Round InputReader::take_round() {
       bytes += f.size();
       round.fetched.push_back(std::move(f));
     }
+    count_held(i, p);
     fetch(i, p);  // reads ahead while these batches are processed
   }
+  give_turns();
   // In another turn: other jobs may share this thread.
   if (!arrivals_.empty()) run_.runtime.post(run_.guard([this] { run_.on_records(); }));
   return round;

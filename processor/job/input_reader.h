@@ -1,6 +1,7 @@
 #pragma once
 #include <deque>
 
+#include "processor/job/fetch_turns.h"
 #include "processor/job/run_context.h"
 #include "processor/job/values_source.h"
 
@@ -58,6 +59,8 @@ class InputReader {
   /// Whether everything that earlier hosts can have read was read.
   bool has_read_again() const;
   int64_t lag() const;
+  /// About how much memory its fetches take.
+  size_t read_ahead_bytes() const { return turns_.bytes(); }
   void add_to(JobInfo& info) const;
 
  private:
@@ -91,6 +94,11 @@ class InputReader {
   };
 
   void fetch(size_t input, size_t partition);
+  bool needs_fetch(size_t input, size_t partition) const;
+  void give_turns();
+  void on_turn_overdue();
+  void begin_fetch(size_t input, size_t partition, size_t bytes);
+  void count_held(size_t input, size_t partition);
   void on_fetched(size_t input, size_t partition, Result<Source::Batches> result);
   std::optional<Offset> fork_in(size_t input, size_t partition) const;
   void end_at_fork(Partition& partition, Source::Batches& batches);
@@ -109,6 +117,7 @@ class InputReader {
   int64_t lag(size_t input, size_t partition) const;
   size_t round_bytes() const;
   size_t fetch_bytes() const;
+  size_t partition_count() const;
   const Table& table(size_t input) const { return run_.job->inputs[input].table; }
   const PartitionProgress& progress(size_t input, size_t partition) const {
     return run_.core->partitions(static_cast<int>(input))[partition];
@@ -119,7 +128,9 @@ class InputReader {
   Source& cluster_;
   ValuesSource source_;
   std::deque<Arrival> arrivals_;
+  FetchTurns turns_;  // partitions that lag take turns
   io::Timer delay_timer_;
+  io::Timer turn_timer_{[this] { on_turn_overdue(); }};
 };
 
 }  // namespace weir::processor

@@ -6,6 +6,7 @@
 
 #include "base/io/worker_pool.h"
 #include "base/util/check.h"
+#include "base/util/memory_account.h"
 #include "base/wire/record_batch.h"
 #include "processor/job/pipeline.h"
 #include "processor/source.h"
@@ -14,8 +15,9 @@ namespace weir::processor {
 
 namespace {
 
-constexpr size_t kSlotsPerWorker = 3;  // tasks that are read ahead
-constexpr size_t kBatchesAhead = 8;    // batches of rows of a piece that are read ahead
+constexpr size_t kSlotsPerWorker = 3;     // tasks that are read ahead
+constexpr size_t kBatchesAhead = 8;       // batches of rows of a piece that are read ahead
+constexpr size_t kWorkerBytes = 4 << 20;  // about what the slots of a worker take
 constexpr size_t kStepBytes = 2 << 20;
 constexpr size_t kGroupedBytes = 1 << 20;  // in one task: more would keep other workers waiting at the end of a round
 constexpr int64_t kGroupBytesMax = 12;     // per row; with more state, merging costs as much as the rows
@@ -293,7 +295,10 @@ std::optional<RowLane::Failure> Intake::take(const std::vector<FetchedBatches>& 
   const std::vector<Piece> pieces = in_turns(cut(fetched));
   const std::vector<Task> tasks = plan_tasks(pieces, share);
   for (int& rounds : backoff_rounds_) rounds = std::max(0, rounds - 1);
-  const size_t workers = share ? static_cast<size_t>(options_.workers) : 1;
+  const size_t workers_max = std::clamp<size_t>(read_ahead_allowance() / kWorkerBytes, 1,
+                                                static_cast<size_t>(options_.workers));
+  if (slots_.size() > workers_max * kSlotsPerWorker) slots_.resize(workers_max * kSlotsPerWorker);
+  const size_t workers = share ? workers_max : 1;
   const size_t slots = share ? workers * kSlotsPerWorker : 1;
   while (slots_.size() < slots) slots_.push_back(std::make_unique<Slot>(*this));
   lane_.failure.reset();

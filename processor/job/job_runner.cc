@@ -24,7 +24,8 @@ JobRunner::JobRunner(io::Runtime& on, std::string job_id, std::shared_ptr<const 
   if (job->checkpoint_interval_ms > 0)
     options.checkpoint_interval = std::chrono::milliseconds(job->checkpoint_interval_ms);
   const bool on_disk = uses_rocksdb(*job) && !options.state_dir.empty();
-  options.core.disk = on_disk ? make_rocks_state(options.state_dir + "/" + id + "-" + std::to_string(host_)) : nullptr;
+  const std::string directory = options.state_dir + "/" + id + "-" + std::to_string(host_);
+  options.core.disk = on_disk ? make_rocks_state(directory, options.disk_memory_bytes) : nullptr;
   options.core.journaled = true;
   options.core.around.clock = [this] { return runtime.wall_now(); };
   options.core.around.seed = host_;
@@ -149,6 +150,7 @@ void JobRunner::process(const InputReader::Round& round) {
     if (!s) return fail_at_record(s.error());
   }
   inputs_.note_read(round);
+  report_own_memory();
   if (!caught_up_ && inputs_.lag() == 0) caught_up_ = true, info_.since_ms = runtime.wall_now();
   if (job->early_fire_ms > 0 && !early_timer_.armed())
     runtime.arm_in(early_timer_, std::chrono::milliseconds(job->early_fire_ms));
@@ -207,6 +209,7 @@ void JobRunner::on_acknowledged() {
 }
 
 void JobRunner::on_checkpoint(bool last) {
+  report_own_memory();
   if (checkpoint_wait_timer_.armed()) runtime.arm_in(checkpoint_wait_timer_, {});
   if (state_ == JobState::starting) return on_started();
   if (last) return set_state(JobState::finished);
@@ -215,6 +218,12 @@ void JobRunner::on_checkpoint(bool last) {
   if (state_ == JobState::paused && outputs_.commits().has_files() && observer_.on_state) observer_.on_state(info());
   changes_.apply();
   maybe_finish();
+}
+
+void JobRunner::report_own_memory() const {
+  const size_t of_disk = options.core.disk ? options.disk_memory_bytes : 0;
+  report_memory(core->stats().state_bytes +
+                static_cast<int64_t>(of_disk + inputs_.read_ahead_bytes() + unacknowledged_bytes));
 }
 
 void JobRunner::maybe_finish() {

@@ -60,6 +60,7 @@ class JobRunner final : private RunContext {
   void send_more();
   void give_early_rows();
   void maybe_finish();
+  void report_own_memory() const;
 
   CheckpointStore& store_;
   const Observer observer_;

@@ -80,7 +80,13 @@ void JobStart::read_parts() {
 /// Parts of the state wait for the restored core, those of files go to the disk.
 Status JobStart::take_part(Buffer part) {
   Stored& s = *stored_;
-  if (s.parts.size() < s.list.state.size()) return s.parts.push_back(std::move(part)), Status();
+  if (s.parts.size() < s.list.state.size()) {
+    s.part_bytes += static_cast<int64_t>(part.size());
+    // The state can reuse memory of this thread as it grows, but not that of the thread which has read the part.
+    s.parts.push_back(Buffer::copy_of(part));
+    report_memory(s.part_bytes);
+    return {};
+  }
   const PartList::File& file = s.list.files[s.files];
   TRY_ASSIGN(const Buffer bytes, unpack_part(file.parts[s.file_parts++], part));
   if (const auto output = output_of_note(file.name)) {

@@ -25,8 +25,9 @@ class JobStart {
     std::optional<CompiledJob> writer{};  // For a savepoint, this is the job that wrote it.
     PartList list{};
     std::vector<Buffer> parts{};  // Holds the parts of the state that have been read so far.
-    size_t files = 0;             // that were restored
-    size_t file_parts = 0;        // This many parts of the next file have been restored.
+    int64_t part_bytes = 0;
+    size_t files = 0;       // that were restored
+    size_t file_parts = 0;  // This many parts of the next file have been restored.
   };
 
   void read_checkpoint();

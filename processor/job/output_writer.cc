@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/util/check.h"
+#include "base/util/long_step.h"
 #include "processor/faults.h"
 #include "processor/job/row_partition.h"
 #include "processor/ops/journal.h"
@@ -154,10 +155,13 @@ void OutputWriter::begin() {
 }
 
 void OutputWriter::emit(MonoTime arrived) {
+  // A library may have taken a refused allocation for a broken record, so no row of stopped work may leave.
+  stop_if_overdue();
   std::vector<OutputRow> rows = run_.core->take_output();
   if (rows.empty()) return;
   struct Part {
     int64_t first_number = 0;  // among all rows of the output since this host started
+    size_t bytes = 0;
     std::vector<OutputRow> rows;
   };
   std::vector<std::vector<Part>> parts(topics_.size());
@@ -176,6 +180,7 @@ void OutputWriter::emit(MonoTime arrived) {
       part.first_number = out.emitted_rows;
       part.rows.reserve(rows.size() / parts[o].size() / parts.size());
     }
+    part.bytes += r.value.size() + (r.key ? r.key->size() : 0);
     part.rows.push_back(std::move(r));
     ++run_.unacknowledged_rows;
   }
@@ -183,7 +188,8 @@ void OutputWriter::emit(MonoTime arrived) {
     for (size_t p = 0; p < parts[o].size(); ++p) {
       Part& part = parts[o][p];
       if (part.rows.empty()) continue;
-      const Append append{o, p, part.first_number, std::ssize(part.rows), arrived};
+      const Append append{o, p, part.first_number, std::ssize(part.rows), part.bytes, arrived};
+      run_.unacknowledged_bytes += append.bytes;
       topics_[o].open.insert(append.first_number);
       if (journal_.sync())
         send(append, std::move(part.rows));
@@ -229,6 +235,7 @@ void OutputWriter::on_appended(const Append& append, const Result<Offset>& end) 
   if (replayed()) out.positions[append.partition] = *end;
   out.acknowledged_rows += append.rows;
   run_.unacknowledged_rows -= append.rows;
+  run_.unacknowledged_bytes -= append.bytes;
   latency_.record(run_.runtime.now() - append.arrived, run_.runtime.now());
   const size_t was_open = out.open.erase(append.first_number);
   CHECK(was_open == 1, "acknowledged rows that are not open", append.first_number);

@@ -68,6 +68,7 @@ class OutputWriter {
   struct Append {
     size_t output, partition;
     int64_t first_number, rows;
+    size_t bytes;
     MonoTime arrived;
   };
 

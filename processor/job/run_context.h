@@ -7,9 +7,11 @@
 
 #include "base/io/runtime.h"
 #include "base/util/lifetime.h"
+#include "base/util/memory_account.h"
 #include "processor/job/job_info.h"
 #include "processor/plan/table_copy.h"
 #include "processor/source.h"
+#include "processor/state/disk_state.h"
 #include "processor/state/forks.h"
 
 namespace weir::processor {
@@ -22,6 +24,7 @@ struct JobRunnerOptions {
   Duration retry_delay = std::chrono::milliseconds(200);    // for a sink: the first of growing pauses
   bool skip_lost = false;                                   // continue after missing records instead of failing
   std::string state_dir;                                    // for state on disk; empty: there is no disk
+  size_t disk_memory_bytes = kRocksMemoryBytes;             // for its caches and write buffers
   TableCopier copier;                                       // for inputs in databases
 };
 
@@ -58,7 +61,10 @@ class RunContext {
     return over_ || state_ == JobState::failed || state_ == JobState::dropped || state_ == JobState::finished;
   }
   /// Whether reading has to wait for the sink or the journal. on_acknowledged() follows.
-  bool is_backed_up() const { return unacknowledged_rows > options.unacknowledged_rows_max || unwritten_parts > 16; }
+  bool is_backed_up() const {
+    return unacknowledged_rows > options.unacknowledged_rows_max || unacknowledged_bytes > read_ahead_allowance() ||
+           unwritten_parts > 16;
+  }
   /// Whether the core may take records and changes.
   bool core_is_free() const { return running() && !at_barrier && !core->busy(); }
 
@@ -89,6 +95,7 @@ class RunContext {
   std::unique_ptr<JobCore> core;
   Forks forks;
   int64_t unacknowledged_rows = 0;
+  size_t unacknowledged_bytes = 0;
   size_t unwritten_parts = 0;  // This many parts of the journal are not written yet.
   int64_t records_gone = 0;    // see JobInfo
   bool unsaved = false;        // something has happened since the last snapshot

@@ -111,7 +111,9 @@ void NewParts::take(ConstBytes bytes) {
   if (same != stored_.end() && same->second.bytes == part.bytes) return list.state.push_back(same->second);
   part.id = next_id_++;
   list.state.push_back(part);
-  missing.push_back({part.id, [packed = pack(wire::Compression::zstd, bytes)] { return packed; }});
+  const Result<Buffer> packed = pack(wire::Compression::zstd, bytes);
+  const Read elsewhere = packed && keep_elsewhere ? keep_elsewhere(*packed) : nullptr;
+  missing.push_back({part.id, elsewhere ? elsewhere : Read([packed] { return packed; })});
 }
 
 void NewParts::take_file(const std::string& name, uint64_t bytes, bool never_changes, const ReadFile& read) {

@@ -58,10 +58,13 @@ class NewParts final : public PartSink {
   using ReadFile = std::function<Result<Buffer>(uint64_t, size_t)>;
   void take_file(const std::string& name, uint64_t bytes, bool never_changes, const ReadFile& read);
 
+  using Read = std::function<Result<Buffer>()>;
   struct Part {
     uint64_t id;
-    std::function<Result<Buffer>()> read;  // as it goes to the store
+    Read read;  // as it goes to the store
   };
+  /// If it is set, take() offers it each new part. One for which it returns null stays in memory.
+  std::function<Read(ConstBytes)> keep_elsewhere;
   PartList list;
   std::vector<Part> missing;  // to be stored before the checkpoint
 

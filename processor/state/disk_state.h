@@ -62,8 +62,9 @@ class DiskState {
   uint64_t next_table_ = 1;
 };
 
+inline constexpr size_t kRocksMemoryBytes = 64 << 20;
 /// A state in RocksDB, which takes about `memory_bytes` of memory. Empties the directory, and removes it at the end.
-std::shared_ptr<DiskState> make_rocks_state(const std::string& directory, size_t memory_bytes = 64 << 20);
+std::shared_ptr<DiskState> make_rocks_state(const std::string& directory, size_t memory_bytes = kRocksMemoryBytes);
 /// The directories of states in `directory`, and their removal when nobody uses them any more.
 std::vector<std::string> find_rocks_states(const std::string& directory);
 void remove_rocks_states(const std::vector<std::string>& states);

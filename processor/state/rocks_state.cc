@@ -13,6 +13,7 @@
 #include "base/service/fault_scope.h"
 #include "base/util/check.h"
 #include "base/util/contain.h"
+#include "base/util/memory_account.h"
 #include "processor/state/disk_state.h"
 
 namespace weir::processor {
@@ -64,7 +65,11 @@ class ContainedEnv final : public rocksdb::EnvWrapper, public std::enable_shared
     ContainedEnv& env = *task->env;
     bool done = false;
     try {
-      const auto work = [&] { task->function(task->argument), done = true; };
+      const auto work = [&] {
+        const WithoutMemoryAccount never_refused;
+        task->function(task->argument);
+        done = true;
+      };
       env.subject_ ? static_cast<void>(env.subject_->attempt(work)) : work();
     } catch (...) {
       done = false;
@@ -84,6 +89,7 @@ class TableCursor final : public DiskState::Cursor {
  public:
   TableCursor(rocksdb::DB& db, uint64_t table, Status& status)
       : end_(DiskState::table_prefix(table + 1)), end_slice_(end_), status_(status) {
+    const WithoutMemoryAccount never_refused;
     rocksdb::ReadOptions options;
     options.iterate_upper_bound = &end_slice_;
     options.readahead_size = 1 << 20;
@@ -96,6 +102,7 @@ class TableCursor final : public DiskState::Cursor {
   std::string_view key() const override { return rows_->key().ToStringView(); }
   std::string_view value() const override { return rows_->value().ToStringView(); }
   void next() override {
+    const WithoutMemoryAccount never_refused;
     rows_->Next();
     check();
   }
@@ -279,6 +286,7 @@ class RocksState final : public DiskState {
   template <class Call>
   bool call(const Call& database) {
     if (!status_) return false;
+    const WithoutMemoryAccount never_refused;
     try {
       const rocksdb::Status done = env_->broken ? rocksdb::Status() : database();
       if (!env_->broken) return check(done).ok();

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <set>
 #include <tuple>
+#include <utility>
 
 #include "base/io/bulk_work.h"
+#include "base/util/long_step.h"
 #include "base/util/own_topics.h"
 
 namespace weir::processor::host {
@@ -14,6 +16,7 @@ constexpr Duration kReadTimeout = std::chrono::seconds(1);  // since the last re
 constexpr Duration kKeepFor = std::chrono::seconds(30);
 constexpr size_t kReadBytesMax = 8 << 20;   // of one partition at a time
 constexpr size_t kPollBytesMax = 64 << 20;  // of all partitions of a request, but at least one batch of each
+constexpr size_t kOrderBytes = 1 << 20;     // what one batch may take
 constexpr size_t kBulkBytes = 256 << 10;
 
 service::ReadPartition scan_target(const wire::WeirScanRequest::Scan& asked) {
@@ -35,6 +38,7 @@ struct JobScanServer::Order {
 struct JobScanServer::Job {
   using Key = std::pair<int32_t, PartitionId>;  // input and partition
   Rows decode(const Orders& read);
+  size_t bytes_max() const { return subject->memory()->read_ahead_bytes(); }
 
   ScriptPtr script;
   Registries registries;
@@ -133,6 +137,7 @@ JobScanServer::JobPtr JobScanServer::job(const std::string& id, uint64_t fingerp
     known->registries = script->registries;
     known->thread = &threads_.assign();
     known->subject = script->make_subject();
+    known->subject->draw_on(node_.memory, service::MemoryUser::scan);
     if (known->thread->pool()) known->pool = known->subject->on(*known->thread->pool());
   }
   if (known->failed || known->script->fingerprint != fingerprint) return nullptr;
@@ -178,6 +183,11 @@ void JobScanServer::look(const PollPtr& poll) {
   for (auto& part : poll->parts) {
     if (!part->answered()) look(poll, *part);
     if (part->answered() || part->asked.from >= part->out.high_watermark) continue;
+    const size_t orders_max = std::max<size_t>(part->job->bytes_max() / kOrderBytes, 1);
+    if (!part->job->orders.contains(part->key()) && part->job->orders.size() >= orders_max) {
+      part->refuse(ErrorCode::throttling_quota_exceeded);
+      continue;
+    }
     ++with_records;
     auto& order = part->job->orders[part->key()];
     if (order) continue;
@@ -185,8 +195,10 @@ void JobScanServer::look(const PollPtr& poll) {
     job = part->job;
     orders.push_back(order = std::make_shared<Order>(Order{part->asked}));
   }
-  for (auto& [id, work] : by_job)
-    read(work.first, std::move(work.second), std::clamp<size_t>(poll->bytes_max / with_records, 1, kReadBytesMax));
+  for (auto& [id, work] : by_job) {
+    const size_t bytes = std::min(poll->bytes_max / with_records, work.first->bytes_max() / work.second.size());
+    read(work.first, std::move(work.second), std::clamp<size_t>(bytes, 1, kReadBytesMax));
+  }
   if (std::ranges::any_of(poll->parts, &Part::answered)) finish(poll);
 }
 
@@ -255,6 +267,12 @@ JobScanServer::Rows JobScanServer::Job::decode(const Orders& read) {
     pool->run(read.size(), one);
   else
     for (size_t i = 0; i < read.size(); ++i) one(i);
+  stop_if_overdue();  // see OutputWriter::emit()
+  // Stages only keep their buffers for the next records.
+  if (std::cmp_greater(subject->memory()->bytes(), bytes_max())) {
+    stages->clear();
+    report_memory(0);
+  }
   return rows;
 }
 

@@ -186,6 +186,7 @@ void JobScheduler::run(const JobDefinition& job, const CompiledScript& script, S
   slot.progress = JobProgress(own, std::exchange(slot.restart_reason, {}), loop_.wall_now());
   JobStore& store = *parts_.homes.find(slot.home);
   RunningJob::Setup setup{parts_.node, parts_.partitions, store, parts_.threads, make_scope(job), job};
+  setup.scope->draw_on(parts_.node.memory, service::MemoryUser::job);
   setup.sink_scope = make_scope(job, " (sink)");
   setup.calls_functions = script.calls_functions;
   if (!script.calls_functions) setup.scanned = {&leaders_, job.id, script.fingerprint, scan_bytes_min_};

@@ -104,6 +104,8 @@ struct RunningJob::Place {
     options.skip_lost = d.skip_lost;
     options.copier = table_copier(*job, setup.access);
     options.state_dir = setup.state_dir;
+    options.disk_memory_bytes = std::min(kRocksMemoryBytes,
+                                         static_cast<size_t>(setup.node.memory.budget().figure() / 8));
     for (size_t i = 0; i < job->inputs.size(); ++i)
       for (const SkippedRecords& s : d.skip)
         if (has_topic(job->inputs[i].table, s.topic))

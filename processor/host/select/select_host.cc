@@ -144,6 +144,7 @@ void SelectHost::begin(const auth::Rights& rights, bool counts, SelectRun::Done 
     finish(weak.lock(), Error(ErrorCode::request_timed_out, "sql", "the query takes too long; let `weir sql` do it"));
   });
   node_.runtime.arm_in(*query->deadline, SelectLimits().time + kSampleTimeout);
+  subject->draw_on(node_.memory, service::MemoryUser::query);
   query->subject = subject;
   query->runtime = subject->on(thread_->runtime());
   if (thread_->pool()) query->pool = subject->on(*thread_->pool());

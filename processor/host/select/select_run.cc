@@ -6,6 +6,7 @@
 
 #include "base/text/json_text.h"
 #include "base/text/json_writer.h"
+#include "base/util/long_step.h"
 #include "base/util/own_topics.h"
 #include "processor/aggregates/function.h"
 #include "processor/functions/registry.h"
@@ -157,13 +158,20 @@ void SelectRun::begin() {
   const Status begun = select_.begin(topics_, start_ms_);
   working_ = true;
   for (size_t i = 0; begun && i < topics_.size(); ++i)
-    for (size_t p = 0; p < topics_[i].partitions.size(); ++p) fetch({i, static_cast<PartitionId>(p)});
+    for (size_t p = 0; p < topics_[i].partitions.size(); ++p) ask_for_turn({i, static_cast<PartitionId>(p)});
   step(begun);
+}
+
+void SelectRun::ask_for_turn(Partition at) {
+  const FetchTurns::Key key{at.input, static_cast<size_t>(at.number)};
+  turns_.count(key, 0);
+  if (core_.partitions(static_cast<int>(at.input))[key.second].status != PartitionStatus::ended) turns_.add(key);
+  while (const auto turn = turns_.next(kFetchBytes, read_ahead_allowance()))
+    fetch({turn->first, static_cast<PartitionId>(turn->second)});
 }
 
 void SelectRun::fetch(Partition at) {
   const auto& progress = core_.partitions(static_cast<int>(at.input))[static_cast<size_t>(at.number)];
-  if (progress.status == processor::PartitionStatus::ended) return;
   const PartitionOrigin from = origin_or(progress.origin, query_->inputs[at.input].table.topic, at.number,
                                          topics_[at.input].id);
   source_.fetch(from.topic, from.id, from.partition, progress.next_offset, kFetchBytes,
@@ -184,7 +192,7 @@ void SelectRun::take_next() {
   const Arrival next = std::move(arrivals_.front());
   arrivals_.pop_front();
   const Status taken = unless_unanswered([&] { return core_.add(next.batches); });
-  if (taken) fetch(next.at);
+  if (taken) ask_for_turn(next.at);
   step(taken);
 }
 
@@ -198,6 +206,8 @@ void SelectRun::fail_as_stalled() {
 void SelectRun::step(const Status& last) {
   auto rows = last ? unless_unanswered([&] { return select_.step(start_ms_); })
                    : Result<std::vector<processor::OutputRow>>(last.error());
+  report_memory(core_.stats().state_bytes + static_cast<int64_t>(bytes_ + select_.kept_bytes() + turns_.bytes()));
+  stop_if_overdue();  // see OutputWriter::emit()
   if (!rows && !core_.is_full()) return finish(rows.error());
   if (rows && !add(std::move(*rows))) return finish(result());
   if (core_.is_full() || bytes_ + select_.kept_bytes() > static_cast<size_t>(limits_.state_bytes)) {

@@ -10,6 +10,7 @@
 #include "processor/host/run/job_bridge.h"
 #include "processor/host/select/cluster_tables.h"
 #include "processor/host/select/select_core.h"
+#include "processor/job/fetch_turns.h"
 #include "processor/job/values_source.h"
 
 namespace weir::processor::host {
@@ -59,6 +60,7 @@ class SelectRun {
     std::vector<processor::FetchedBatches> batches;
   };
   void begin();
+  void ask_for_turn(Partition at);
   void fetch(Partition at);
   void take_next();
   void fail_as_stalled();
@@ -80,6 +82,7 @@ class SelectRun {
   WallMillis start_ms_ = 0;                     // the processing time of all records
   std::vector<processor::TopicBounds> topics_;  // by input
   size_t described_ = 0;
+  FetchTurns turns_;
   std::deque<Arrival> arrivals_;
   bool working_ = false;  // a step follows
   std::vector<processor::OutputRow> rows_;

@@ -1,0 +1,75 @@
+"""A node stays within weir.memory.bytes: what does not fit fails alone, says what to set, and loses nothing."""
+import json
+import subprocess
+import urllib.error
+import urllib.parse
+import urllib.request
+
+from harness import WEIR, Cluster, get, main, memory_mib, say, wait_for
+
+FIGURE_MIB = 128
+KEYS = 140_000
+SOURCE = f"""CREATE TABLE ids (id BIGINT) WITH ('connector' = 'datagen', 'rows-per-second' = '1000000',
+  'fields.id.kind' = 'sequence', 'fields.id.start' = '1', 'fields.id.end' = '{KEYS}');"""
+WIDE_KEYS = "SELECT k, COUNT(*) AS n FROM (SELECT CONCAT(CAST(id AS STRING), REPEAT('x', 1000)) AS k FROM ids) GROUP BY k"
+
+
+def weir(cluster, *args):
+    return subprocess.run([WEIR, *args, "-b", cluster.bootstrap], capture_output=True, text=True, timeout=60, check=False).stdout
+
+
+def call(cluster, path, body=None):
+    """The text of the response, also if it is an error. A request with a body is a POST."""
+    data = None if body is None else json.dumps(body).encode()
+    request = urllib.request.Request(cluster.http(1) + path, data, {"Content-Type": "application/json"})
+    try:
+        with urllib.request.urlopen(request, timeout=60) as reply:
+            return reply.read().decode()
+    except urllib.error.HTTPError as refusal:
+        return refusal.read().decode()
+
+
+def select(cluster, sql):
+    return call(cluster, "/v1/query?" + urllib.parse.urlencode({"sql": sql}))
+
+
+def submit(cluster, name, query):
+    sink = f"""CREATE TABLE result (k INT, n BIGINT, PRIMARY KEY (k) NOT ENFORCED) WITH ('connector' = 'upsert-kafka',
+      'topic' = '{name}', 'key.format' = 'json', 'value.format' = 'json');"""
+    said = call(cluster, "/v1/jobs", {"name": name, "sql": f"{SOURCE} {sink} INSERT INTO result {query}"})
+    assert name in said, said
+
+
+def status(cluster, name):
+    return next(job for job in json.loads(get(cluster, 1, "/v1/jobs"))["jobs"] if job["name"] == name)
+
+
+def too_large():
+    """A job and a query that do not fit fail, another job finishes, and more memory lets the first one continue."""
+    with Cluster(1, settings={"weir.memory.bytes": FIGURE_MIB << 20}) as cluster:
+        submit(cluster, "large", f"SELECT 1, COUNT(*) FROM ({WIDE_KEYS}) WHERE n = 1")
+        submit(cluster, "small", "SELECT 1, COUNT(*) FROM ids")
+        wait_for("the failure", 60, lambda: status(cluster, "large")["state"] == "failed")
+        assert "weir.memory.bytes" in status(cluster, "large")["error"]
+        wait_for("the other job", 60, lambda: status(cluster, "small")["state"] == "finished")
+        said = select(cluster, f"{SOURCE} SELECT COUNT(*) FROM ({WIDE_KEYS}) WHERE n = 1")
+        assert "weir.memory.bytes" in said, said
+        metrics = get(cluster, 1, "/metrics")
+        assert 'weir_memory_stops_total{kind="job"} 1' in metrics
+        assert 'weir_memory_stops_total{kind="query"} 1' in metrics
+        peak = memory_mib(cluster.known[1], "VmHWM")
+        say(f"the node reached {peak:.0f} of {FIGURE_MIB} MiB")
+        assert peak <= FIGURE_MIB
+
+        cluster.kill(1)
+        with open(f"{cluster.dir}/node-1.properties", "a", encoding="utf-8") as settings:
+            settings.write(f"\nweir.memory.bytes={1 << 30}\n")
+        cluster.start(1)
+        wait_for("the job to be resumed", 60, lambda: "error" not in json.loads(call(cluster, "/v1/jobs/large/resume", {})))
+        wait_for("its end", 60, lambda: status(cluster, "large")["state"] == "finished")
+        rows = weir(cluster, "consume", "large", "--exit").splitlines()
+        assert f'"n":{KEYS}' in rows[-1], rows[-1:]
+
+
+if __name__ == "__main__":
+    main([too_large])
