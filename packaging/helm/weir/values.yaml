@@ -59,6 +59,7 @@ rack:
 
 resources:
   requests: {cpu: 250m, memory: 1Gi}
+  # A node keeps within this limit by itself: it is the default of weir.memory.bytes.
   limits: {memory: 4Gi}
 
 updateStrategy: RollingUpdate  # with OnDelete, a pod changes only when you delete it
