@@ -1,6 +1,6 @@
 """`weir drill`: short drills pass, a deliberate bug is found, and a drill that cannot make its fault says why.
 
-    drill_test.py [-k kill|pause|bug|ls|bootstrap|routes]"""
+    drill_test.py [-k kill|overload|pause|bug|ls|bootstrap|routes]"""
 import itertools
 import json
 import os
@@ -57,6 +57,19 @@ def test_kill():
     assert_clean(report, "kill")
     assert "Drill kill: passed." in text and "is killed" in text, text
     say(f"unavailable {report['unavailable_ms']}")
+
+
+def test_overload():
+    """overload --dir: the flood is measured beside the quiet clients, harms nothing, and its topic is removed."""
+    with Cluster(3) as cluster:
+        report, text = drill("overload", "--dir", cluster.dir, "--duration", "0", "--hold", "2s", "--no-job", "--fresh-topic")
+        figures = report["overload"]
+        say(figures)
+        assert report["passed"] and report["lost"] == 0 and "Goodput" in text, text
+        assert figures["bytes_rate"] > 0 and figures["writes"]["longest_ms"] > 0 and figures["commits"]["longest_ms"] > 0, figures
+        assert [figures[k] for k in ("elections", "leader_changes", "isr_shrinks")] == [0] * 3, figures
+        assert ask(cluster, "drill", "show")["overload"] == figures
+        assert leftovers(cluster) == []
 
 
 def longest_waits(cluster, settings, until):
@@ -227,5 +240,5 @@ def test_ls():
 
 
 if __name__ == "__main__":
-    main([test_ls, test_kill, test_pause_on_a_running_cluster, test_bootstrap, test_routes,
+    main([test_ls, test_kill, test_overload, test_pause_on_a_running_cluster, test_bootstrap, test_routes,
           test_directories_lost_one_after_the_other, test_a_deliberate_bug_is_found])

@@ -18,6 +18,8 @@ class AckLog {
 
   AckTimes times() const;
   int64_t count() const;
+  /// How long each batch took that was on its way at some time in [from_ms, to_ms).
+  std::vector<int64_t> took_ms(int64_t from_ms, int64_t to_ms) const;
   /// Every partition has acknowledged a batch that was sent at or after this time; -1 until each has acknowledged one.
   int64_t all_since() const;
   /// The last acknowledgement of the partition that has been silent for longest.
@@ -26,6 +28,7 @@ class AckLog {
  private:
   mutable std::mutex mutex_;
   AckTimes times_;
+  std::vector<Batch> batches_;
   std::vector<int64_t> sent_ms_;  // by partition: when the last acknowledged batch was sent
 };
 

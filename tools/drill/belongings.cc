@@ -65,6 +65,7 @@ std::vector<std::string> Belongings::remove(client::Client& client, JobRunner* j
           fmt::format("the drill's {} {} could not be removed: {}", kind, name, manage::explain(status.error())));
   };
   const std::string name = name_of_run(run);
+  if (has_flood) removed("topic", flood_topic(), remove_topic(client, flood_topic()));
   removed("group", name, remove_group(client, name));
   if (jobs != nullptr) {
     removed("job", name, jobs->drop(client, name));
@@ -84,6 +85,7 @@ Status create_topic(client::Client& client, const NewTopic& topic) {
   wanted.num_partitions = topic.partitions;
   wanted.replication_factor = static_cast<int16_t>(std::min(topic.brokers, 3));
   if (topic.brokers >= 3) wanted.configs.push_back({"min.insync.replicas", "2"});
+  if (topic.expires) wanted.configs.push_back({"retention.ms", "300000"});
   return client.retry([&]() -> Status {
     TRY_ASSIGN(auto response, (client.call_any<wire::CreateTopicsRequest, wire::CreateTopicsResponse>(request)));
     if (response.topics.size() != 1) return ErrorCode::malformed;

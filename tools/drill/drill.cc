@@ -1,5 +1,6 @@
 #include "tools/drill/drill.h"
 
+#include <filesystem>
 #include <random>
 #include <thread>
 
@@ -15,6 +16,7 @@
 #include "tools/admin/manage/quantities.h"
 #include "tools/drill/belongings.h"
 #include "tools/drill/faults.h"
+#include "tools/drill/flood.h"
 #include "tools/drill/job_check.h"
 #include "tools/drill/load.h"
 #include "tools/drill/operator_faults.h"
@@ -48,11 +50,12 @@ class Drill {
     report_ = first_report(options_, kept_);
     target_.run = report_.run = random_run();
     stage_.topic = target_.topic = report_.topic = options_.topic.empty() ? name_of_run(target_.run) : options_.topic;
-    belongings_ = {target_.topic, target_.run, options_.topic.empty()};
+    belongings_ = {target_.topic, target_.run, options_.topic.empty(), kind_ && kind_->floods};
     (void)save();
     const Status done = carry_out();
     end_load();
     load_.reset();
+    flood_.reset();
     clean_up();
     const bool cancelled = !done && interrupted();
     if (!done && !cancelled) add_problem(manage::explain(done.error()));
@@ -77,6 +80,7 @@ class Drill {
     tell_history("began");
     load_.emplace(target_, watch_, kind_ ? 300 : 1000);
     TRY(start_transactions());
+    if (belongings_.has_flood) TRY(prepare_flood());
     TRY(await(kStartMs, "preparing", "the first acknowledgements", [&] {
       const bool commits = !load_->transactions || load_->transactions->commits();
       return stopping() || (load_->healed_since(0) && load_->clients_back_since(0) && commits);
@@ -98,6 +102,7 @@ class Drill {
     for (const std::string& problem : workload.problems()) add_problem(problem);
     report_.commits = workload.commits().commits();
     report_.commits_went_back = workload.commits().went_back();
+    if (flood_ && !report_.rounds.empty()) judge_overload();
     Ledger ledger;
     workload.account(ledger);
     const Status read = read_back(ledger);
@@ -115,6 +120,18 @@ class Drill {
     if (!interrupted()) return {};
     report_.problems.clear();
     return interruption();
+  }
+
+  void judge_overload() {
+    Overload& overload = report_.overload.emplace();
+    load_->workload.account(report_.rounds, overload);
+    overload.count(report_.changes, report_.rounds[0].begin_ms);
+    if (Status s = flood_->account(overload); !s)
+      add_problem(fmt::format("the check of the flood failed: {}", manage::explain(s.error())));
+    for (const std::string& problem : overload.problems()) add_problem(problem);
+    for (std::string& missed : overload.notes()) note(std::move(missed));
+    if (is_spent())
+      note(fmt::format("the flood ended after {}, so as not to fill the disk", manage::size_text(overload.bytes)));
   }
 
   client::ClientOptions client_options() const {
@@ -153,9 +170,10 @@ class Drill {
     stopping_ = stopping_ || (kept_ && kept_->asked_to_stop()) || (options_.asked_to_stop && options_.asked_to_stop());
     return stopping_;
   }
+  bool is_spent() const { return flood_ && flood_->is_spent(); }
   /// True if somebody has stopped the nodes that the fault spares. The drill must not bring its victim back then.
   bool abandoned() const {
-    return kind_ && !options_.dir.empty() && kind_->victims == Victims::one && report_.nodes > 1 &&
+    return kind_ && !options_.dir.empty() && kind_->victims != Victims::all && report_.nodes > 1 &&
            stage_.cluster->running_nodes().empty();
   }
 
@@ -199,7 +217,8 @@ class Drill {
   void clean_up_after_last_run() {
     const auto last = kept_ ? kept_->store().load(kept_->id() - 1) : Result<Report>(ErrorCode::not_found);
     if (!last || last->run.empty() || last->read_back) return;
-    Belongings{last->topic, last->run, last->topic == name_of_run(last->run)}.remove(client_, options_.jobs);
+    const Belongings left{last->topic, last->run, last->topic == name_of_run(last->run), true};
+    left.remove(client_, options_.jobs);
   }
 
   Status prepare() {
@@ -243,6 +262,21 @@ class Drill {
     return {};
   }
 
+  Status prepare_flood() {
+    const std::string topic = belongings_.flood_topic();
+    TRY(create_topic(client_, {topic, Flood::kPartitions, report_.nodes, true}));
+    int64_t free_bytes = INT64_MAX;
+    for (int node : stage_.cluster->nodes()) {
+      std::error_code error;
+      const auto space = std::filesystem::space(stage_.cluster->properties(node)["log.dirs"], error);
+      if (error) return failed(fmt::format("the free space of node {} is unknown: {}", node, error.message()));
+      free_bytes = std::min(free_bytes, static_cast<int64_t>(space.available));
+    }
+    const Target target{target_.bootstrap, topic, target_.run, Flood::kPartitions, {}, target_.security};
+    stage_.flood = &flood_.emplace(target, Flood::budget_for(free_bytes), client_, watch_);
+    return {};
+  }
+
   Status start_job() {
     if (!options_.with_job || !options_.jobs || !options_.jobs->can_run(client_)) return {};
     progress("preparing", "starting a job that counts the records");
@@ -268,10 +302,10 @@ class Drill {
     return {};
   }
 
-  /// Ends early on request.
+  /// Ends early on request, and with the flood's budget.
   Status pause(int64_t ms, const char* phase, const std::string& what) {
     const int64_t since = watch_.ms();
-    return await(kNoLimit, phase, what, [&] { return stopping() || watch_.ms() - since >= ms; });
+    return await(kNoLimit, phase, what, [&] { return stopping() || is_spent() || watch_.ms() - since >= ms; });
   }
 
   /// The nodes to hit: usually the one that leads the most partitions among those hit least often.
@@ -294,6 +328,7 @@ class Drill {
       TRY(pause(kSettleMs, "calm", "all is well"));
       if (!stopping()) TRY(one_fault());
       report_.stopped_early = stopping();
+      if (is_spent()) break;
     }
     // A kept run gets a timeline, which should show that all is well again.
     const int64_t until = watch_.ms() + (kept_ && !report_.rounds.empty() ? kSettleMs : 0);
@@ -443,6 +478,7 @@ class Drill {
   Target target_;
   Belongings belongings_;
   std::optional<Load> load_;
+  std::optional<Flood> flood_;
   std::map<int, int> hits_;
   bool has_belongings_ = false, job_started_ = false, stopping_ = false, load_ended_ = false, in_history_ = false;
   int64_t saved_ms_ = 0;
@@ -470,7 +506,7 @@ Result<Report> run_drill(const DrillOptions& options, const KeptRun* kept) {
   const Stage stage{&own->nodes(), own->relay(), own->disk()};
   auto report = Drill(as_admin, kind, stage, kept).run();
   if (report && !report->passed()) {
-    own->keep();
+    own->keep(Belongings{report->topic, report->run}.flood_topic());
     report->kept_dir = own->dir().string();
   }
   return report;

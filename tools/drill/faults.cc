@@ -5,6 +5,8 @@
 #include <fstream>
 #include <random>
 
+#include "tools/drill/flood.h"
+
 namespace weir::drill {
 namespace {
 
@@ -172,13 +174,23 @@ class SlowDisk : public Fault {
   SmallDisk& disk_;
 };
 
+class Flooding : public Fault {
+ public:
+  explicit Flooding(const Stage& stage) : flood_(*stage.flood) {}
+  Status begin() override { return flood_.begin(); }
+  Status end() override { return flood_.end(); }
+
+ private:
+  Flood& flood_;
+};
+
 template <class T>
 std::unique_ptr<Fault> make_node_fault(const Stage& stage, std::vector<int> victims) {
   return std::make_unique<T>(stage, std::move(victims));
 }
 
 template <class T>
-std::unique_ptr<Fault> make_disk_fault(const Stage& stage, std::vector<int>) {
+std::unique_ptr<Fault> make_stage_fault(const Stage& stage, std::vector<int>) {
   return std::make_unique<T>(stage);
 }
 
@@ -224,6 +236,13 @@ const std::vector<FaultKind>& fault_kinds() {
        .record = "node {} is restarted",
        .make = make_node_fault<Restart>,
        .every_node = true},
+      {.name = "overload",
+       .what = "for 15 s, 30 producers send as fast as they can, beside quiet clients",
+       .record = "30 producers send at full speed",
+       .victims = Victims::none,
+       .hold = 15s,
+       .make = make_stage_fault<Flooding>,
+       .floods = true},
       {.name = "cut",
        .what = "a node is cut off from the other nodes for 5 s; clients still reach it",
        .record = "node {} is cut off",
@@ -259,13 +278,13 @@ const std::vector<FaultKind>& fault_kinds() {
        .record = "the disk of node {} is slow",
        .needs = Needs::small_disk,
        .hold = 5s,
-       .make = make_disk_fault<SlowDisk>},
+       .make = make_stage_fault<SlowDisk>},
       {.name = "full-disk",
        .what = "for 5 s no byte is free on a node's disk (needs root)",
        .record = "the disk of node {} is full",
        .needs = Needs::small_disk,
        .hold = 5s,
-       .make = make_disk_fault<FullDisk>},
+       .make = make_stage_fault<FullDisk>},
   };
   return all;
 }

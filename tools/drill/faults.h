@@ -10,12 +10,15 @@
 
 namespace weir::drill {
 
+class Flood;
+
 /// What faults operate on.
 struct Stage {
   cluster::LocalCluster* cluster = nullptr;
   Relay* relay = nullptr;     // only when the kind needs it
   SmallDisk* disk = nullptr;  // node 1's, only when the kind needs it
   std::string topic{};
+  Flood* flood = nullptr;  // only when the kind floods
 };
 
 /// A failure that lasts for a while.
@@ -46,6 +49,7 @@ struct FaultKind {
   std::unique_ptr<Fault> (*make)(const Stage&, std::vector<int> victims) = nullptr;
   int nodes = 3;            // of the drill's own cluster
   bool every_node = false;  // each node is a victim at least once
+  bool floods = false;
 
   bool takes_victim() const { return victims == Victims::one && needs != Needs::small_disk; }
 };

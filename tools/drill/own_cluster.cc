@@ -110,7 +110,15 @@ OwnCluster::~OwnCluster() {
   relay_.reset();
   disk_.reset();
   std::error_code none;
-  if (!kept_) fs::remove_all(dir_, none);
+  if (!kept_without_) {
+    fs::remove_all(dir_, none);
+    return;
+  }
+  for (int node : cluster_.nodes()) {
+    for (const auto& entry : fs::directory_iterator(cluster_.properties(node)["log.dirs"], none)) {
+      if (entry.path().filename().string().starts_with(*kept_without_)) fs::remove_all(entry.path(), none);
+    }
+  }
 }
 
 }  // namespace weir::drill

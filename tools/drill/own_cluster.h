@@ -1,6 +1,7 @@
 #pragma once
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "tools/cluster/local_security.h"
@@ -22,8 +23,8 @@ class OwnCluster {
   cluster::LocalCluster& nodes() { return cluster_; }
   Relay* relay() { return relay_.get(); }
   SmallDisk* disk() { return disk_.get(); }
-  /// Keeps the directory with the nodes' data and logs for inspection.
-  void keep() { kept_ = true; }
+  /// Keeps the directory with the nodes' data and logs for inspection, but for the partitions of `bulky_topic`.
+  void keep(std::string bulky_topic) { kept_without_ = std::move(bulky_topic); }
   const std::filesystem::path& dir() const { return dir_; }
 
  private:
@@ -35,7 +36,7 @@ class OwnCluster {
   cluster::LocalCluster cluster_;
   std::unique_ptr<SmallDisk> disk_;
   std::unique_ptr<Relay> relay_;
-  bool kept_ = false;
+  std::optional<std::string> kept_without_;
 };
 
 }  // namespace weir::drill

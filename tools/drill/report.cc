@@ -119,7 +119,10 @@ std::string Report::text() const {
   }
   if (!kept_dir.empty()) out += fmt::format("  The nodes' data and logs are in {}\n", kept_dir);
   if (rounds.empty()) return out;
-  if (worst().weir) out += outage_table(rounds);
+  if (overload)
+    out += overload->text();
+  else if (worst().weir)
+    out += outage_table(rounds);
   out += "\n  Timeline, in s\n";
   for (const TimelineLine& line : timeline(*this))
     out += fmt::format("  {:>7.2f}  {}\n", seconds(line.at_ms), line.text);

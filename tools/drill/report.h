@@ -8,6 +8,7 @@
 #include "base/util/result.h"
 #include "tools/drill/ledger.h"
 #include "tools/drill/outage.h"
+#include "tools/drill/overload.h"
 
 namespace weir::drill {
 
@@ -111,6 +112,7 @@ struct Report {
   int64_t commits = 0, commits_went_back = 0;
   std::optional<TransactionVerdict> transactions;  // none: they could not be read back
   std::optional<JobVerdict> job;
+  std::optional<Overload> overload;
   std::vector<Round> rounds;
   std::vector<LeaderChange> changes;  // in order of time
   Throughput throughput;

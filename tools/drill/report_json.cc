@@ -23,7 +23,7 @@ void plain_fields(const Report& r, V& v) {
   v.field("topic", r.topic).field("nodes", r.nodes).field("partitions", r.partitions);
   v.field("duration_ms", r.duration_ms).field("transactions", r.transactions).field("job", r.job);
   v.field("problems", r.problems).field("notes", r.notes).field("kept_dir", r.kept_dir);
-  v.field("stopped_early", r.stopped_early);
+  v.field("stopped_early", r.stopped_early).field("overload", r.overload);
 }
 
 template <class V>

@@ -145,17 +145,24 @@ void Workload::commit() {
   options.retry_ms = 2000;
   client::Client client(std::move(options));
   const std::string group = name_of_run(target_.run);
+  std::optional<int64_t> first_attempt_ms;
+  const auto end_wait = [&] {
+    commit_acks_.add(0, {.sent_ms = *std::exchange(first_attempt_ms, {}), .acknowledged_ms = watch_.ms()});
+  };
   while (!stop_) {
+    if (!first_attempt_ms) first_attempt_ms = watch_.ms();
     // The group commits what the reader has read, so that it does not look like one that falls behind.
     std::unique_lock lock(mutex_);
     const std::vector<Offset> offsets = read_up_to_;
     lock.unlock();
     const Offset next = offsets[0];
     Status done = commit_once(client, group, offsets);
-    if (done)
+    if (done) {
       commits_.acknowledged(next);
-    else
+      end_wait();
+    } else {
       commits_.unanswered(next, watch_.ms());
+    }
     auto seen = done ? committed(client, group) : Result<Offset>(done.error());
     if (seen)
       commits_.seen(*seen, watch_.ms());
@@ -163,6 +170,7 @@ void Workload::commit() {
       client.forget_leaders();
     std::this_thread::sleep_for(kCommitEvery);
   }
+  if (first_attempt_ms) end_wait();  // a commit that never succeeded has waited, too
 }
 
 std::vector<std::string> Workload::problems() const {
@@ -176,6 +184,17 @@ void Workload::account(Ledger& ledger) const {
   for (size_t p = 0; p < times.size(); ++p)
     ledger.acknowledged(static_cast<PartitionId>(p), std::ssize(times[p]) * kBatchRecords);
   for (const Read& r : reads_) ledger.read(r.partition, r.offset, r.sequence);
+}
+
+void Workload::account(std::span<const Round> rounds, Overload& out) const {
+  const auto during_faults = [&](const AckLog& log) {
+    std::vector<int64_t> all;
+    for (const Round& round : rounds)
+      std::ranges::copy(log.took_ms(round.begin_ms, round.end_ms.value_or(INT64_MAX)), std::back_inserter(all));
+    return all;
+  };
+  out.writes = waits_of(during_faults(acks_), kBatchEvery / 1ms);
+  out.commits = waits_of(during_faults(commit_acks_), kCommitEvery / 1ms);
 }
 
 }  // namespace weir::drill

@@ -9,6 +9,7 @@
 #include "tools/admin/client/client.h"
 #include "tools/drill/ack_log.h"
 #include "tools/drill/ledger.h"
+#include "tools/drill/report.h"
 #include "tools/drill/stopwatch.h"
 
 namespace weir::drill {
@@ -52,6 +53,8 @@ class Workload {
   /// After finish(): adds the records that were acknowledged and those that were read to the ledger.
   void account(Ledger& ledger) const;
   const CommitLedger& commits() const { return commits_; }
+  /// After finish(): how long the writers and the group waited while these faults lasted.
+  void account(std::span<const Round> rounds, Overload& out) const;
 
  private:
   struct Read {
@@ -71,7 +74,7 @@ class Workload {
   const Stopwatch& watch_;
   std::atomic<bool> writers_end_ = false, stop_ = false;
   std::atomic<int> writing_ = 0;  // writers that have not ended
-  AckLog acks_;
+  AckLog acks_, commit_acks_{1};
   mutable std::mutex mutex_;        // guards the next three
   std::vector<Offset> read_up_to_;  // by partition
   std::vector<Read> reads_;

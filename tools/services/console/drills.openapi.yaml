@@ -45,7 +45,7 @@ paths:
               required: [fault]
               additionalProperties: false
               properties:
-                fault: {type: string, enum: [kill, kill-all, pause, rolling]}
+                fault: {type: string, enum: [kill, kill-all, pause, rolling, overload]}
                 node: {type: integer, description: 'The victim. Without it, the drill chooses.'}
                 hold: {type: string, description: 'How long each fault lasts, such as `5s`; at most `1h`.'}
                 duration: {type: string, description: 'How long the fault is repeated; at most `1h`. Without it, once.'}
@@ -126,5 +126,19 @@ components:
         timeline: {type: array, items: {type: object}, description: Each change of a leader or an ISR.}
         throughput: {type: object, description: Acknowledged `records` in each step of `step_ms`.}
         stalls: {type: object, description: When each client waited.}
+        overload:
+          type: [object, 'null']
+          description: The figures of the drill `overload`, once it is over.
+          properties:
+            producers: {type: integer}
+            bytes: {type: integer, description: Acknowledged to those producers.}
+            bytes_rate: {type: integer, description: The same per second of the flood.}
+            slowest_percent: {type: integer, description: 'What the slowest producer got, against the mean.'}
+            writes: {type: object, description: '`p99_ms` and `longest_ms` of the quiet producers.'}
+            commits: {type: object, description: The same for commits of offsets.}
+            elections: {type: [integer, 'null']}
+            leader_changes: {type: integer}
+            isr_shrinks: {type: integer}
+            limits: {type: array, items: {type: string}, description: The limits that the diagnosis named.}
         problems: {type: array, items: {type: string}}
         notes: {type: array, items: {type: string}}

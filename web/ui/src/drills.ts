@@ -22,6 +22,17 @@ export interface LeaderChange {
   leader: number;
   isr: number[];
 }
+export interface Overload {
+  producers: number;
+  bytes_rate: number;
+  slowest_percent: number;
+  writes: { p99_ms: number; longest_ms: number };
+  commits: { p99_ms: number; longest_ms: number };
+  elections: number | null;
+  leader_changes: number;
+  isr_shrinks: number;
+  limits: string[];
+}
 export const clients = ['weir', 'standard', 'tuned'] as const;
 export type Client = (typeof clients)[number];
 
@@ -48,6 +59,7 @@ export interface RunSummary extends Outages {
   group: { commits: number; went_back: number };
   transactions: Record<'committed' | 'aborted' | 'lost' | 'partial' | 'aborted_seen' | 'out_of_order', number> | null;
   job: (Record<'windows' | 'missing' | 'wrong' | 'doubled', number> & { examples: string[] }) | null;
+  overload: Overload | null;
   problems: string[];
   notes: string[];
   tuned_client_settings: Record<string, Record<string, number>>;

@@ -7,12 +7,13 @@ import {
   outageOf,
   outageSoFar,
   recoveryMs,
+  type Overload,
   type Run,
   type RunSummary,
 } from '../drills';
-import { duration, int, moment, ms, unknown } from '../fmt';
+import { byteRate, duration, int, moment, ms, pct, unknown } from '../fmt';
 import { t, word, type Key } from '../strings';
-import { CopyButton, Panel, Tag, type Level } from './bits';
+import { CopyButton, Panel, Prose, Tag, type Level } from './bits';
 import { faultText } from './drilltimeline';
 
 const levels: Record<Run['outcome'], Level> = {
@@ -80,6 +81,16 @@ const Findings = ({ counts }: { counts: [Key, number | null][] }) => {
   );
 };
 
+const overloadRows: [Key, (o: Overload) => string][] = [
+  ['drillGoodput', (o) => byteRate(o.bytes_rate)],
+  ['drillSlowest', (o) => pct(o.slowest_percent / 100, 0)],
+  ['drillQuietWrites', (o) => `${ms(o.writes.p99_ms)} / ${ms(o.writes.longest_ms)}`],
+  ['drillQuietCommits', (o) => `${ms(o.commits.p99_ms)} / ${ms(o.commits.longest_ms)}`],
+  ['drillElections', (o) => int(o.elections)],
+  ['drillLeaderChanges', (o) => int(o.leader_changes)],
+  ['drillShrinks', (o) => int(o.isr_shrinks)],
+];
+
 export function DrillFacts({ run }: { run: Run }) {
   const facts: [string, string][] = [
     [t('drillAcked'), int(run.acknowledged)],
@@ -113,9 +124,35 @@ const Figures = (props: { label: string; head: ComponentChildren; children: Comp
   </div>
 );
 
+const OverloadReport = ({ overload }: { overload: Overload }) => (
+  <Panel title={t('drillUnderLoad', { n: overload.producers })}>
+    <Figures
+      label={t('drillName_overload')}
+      head={
+        <>
+          <th>{t('drillFigure')}</th>
+          <th class="n">{t('drillMeasured')}</th>
+        </>
+      }
+    >
+      {overloadRows.map(([name, value]) => (
+        <tr key={name}>
+          <td>{t(name)}</td>
+          <td class="n">{value(overload)}</td>
+        </tr>
+      ))}
+    </Figures>
+    {(overload.limits.length ? overload.limits : [t('drillNoLimit')]).map((text) => (
+      <p key={text} class="drill-hint">
+        <Prose text={text} />
+      </p>
+    ))}
+  </Panel>
+);
+
 export function DrillReport({ run }: { run: Run }) {
   const checks = checksOf(run);
-  const measured = run.rounds.filter((r) => r.unavailable_ms);
+  const measured = run.overload ? [] : run.rounds.filter((r) => r.unavailable_ms);
   return (
     <div class="drill-pair spaced">
       {checks.length > 0 && (
@@ -147,6 +184,7 @@ export function DrillReport({ run }: { run: Run }) {
           ))}
         </Panel>
       )}
+      {run.overload && <OverloadReport overload={run.overload} />}
       {measured.length > 0 && (
         <Panel title={t('drillOutage')}>
           <Figures
@@ -213,6 +251,10 @@ export function DrillComparison({ runs }: { runs: Run[] }) {
       (r) => ms(longestOutage(r, c)),
     ]),
     [t('drillRecovery'), (r) => ms(recoveryMs(r))],
+    ...(runs.some((r) => r.overload) ? overloadRows : []).map(([name, value]): Row => [
+      t(name),
+      (r) => (r.overload ? value(r.overload) : unknown),
+    ]),
     ...checked.map((name): Row => [
       t(name),
       (r) => {
