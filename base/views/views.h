@@ -8,6 +8,7 @@
 #include "base/util/types.h"
 #include "base/views/job_notes.h"
 #include "base/views/job_progress.h"
+#include "base/views/load.h"
 
 /// What the dashboard shows, as plain structs. `fields()` names what goes over the wire: JsonWriter writes it, and the
 /// page's types.ts is generated from it (tests/web/types_test.cc).
@@ -67,6 +68,7 @@ struct NodeView {
   bool outdated = false;                  // its release does not report all that the diagnosis needs
   std::optional<int32_t> weir_version;    // the highest level that it accepts
   std::optional<int64_t> clock_ahead_ms;  // of the clock of the node that made this view; negative: behind
+  std::optional<LoadView> load{};
   // Only for the diagnosis.
   bool holds_level = false;  // weir.version.max keeps its level below that of its release
   std::vector<LatencyView> latencies{};
@@ -85,7 +87,7 @@ struct NodeView {
     v.field("leaders", leaders).field("replicas", replicas).field("storage_problem", storage_problem);
     v.field("damaged_replicas", damaged_replicas).field("sole_damaged", sole_damaged).field("broker", broker);
     v.field("safe_mode", safe_mode).field("outdated", outdated).field("weir_version", weir_version);
-    v.field("clock_ahead_ms", clock_ahead_ms);
+    v.field("clock_ahead_ms", clock_ahead_ms).field("load", load);
   }
 };
 

@@ -39,7 +39,7 @@ class TypeScript {
       return "boolean";
     else if constexpr (std::is_arithmetic_v<T>)
       return "number";
-    else if constexpr (std::is_convertible_v<T, std::string_view> || std::is_same_v<T, service::Severity>)
+    else if constexpr (std::is_convertible_v<T, std::string_view> || std::is_enum_v<T>)
       return "string";
     else
       return names_.at(typeid(T));
@@ -68,6 +68,7 @@ TEST(Types, OfThePageAreThoseOfTheViews) {
   TypeScript types;
   types.add("MetaView", MetaView{});
   types.add("HealthView", HealthView{});
+  types.add("LoadView", LoadView{});
   types.add("NodeView", NodeView{});
   types.add("QuorumVoterView", QuorumVoterView{});
   types.add("QuorumView", QuorumView{});

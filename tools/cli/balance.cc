@@ -238,22 +238,28 @@ Status print_move_status(const MoveArgs& args) {
 
 }  // namespace
 
-void print_shares(const std::vector<moves::Share>& before, const std::vector<moves::Share>& after) {
+void print_shares(const std::vector<moves::Share>& before, const std::vector<moves::Share>& after,
+                  const std::vector<std::string>& headroom) {
   const auto change = [](const std::string& from, const std::string& to) {
     return from == to ? to : from + " → " + to;
   };
-  Table table({">NODE", "RACK", "STATE", ">REPLICAS", ">LEADERS", ">SIZE"});
+  std::vector<std::string> titles{">NODE", "RACK", "STATE", ">REPLICAS", ">LEADERS", ">SIZE"};
+  if (!headroom.empty()) titles.emplace_back("HEADROOM");
+  Table table(std::move(titles));
   for (size_t n = 0; n < before.size(); ++n) {
     const moves::Share &was = before[n], &will = after[n];
     const moves::Node& node = was.node;
-    table.add({std::to_string(node.id), node.rack.empty() ? "-" : node.rack,
-               fmt::format("{}{}", node.up ? "up" : "down",
-                           !node.drained      ? ""
-                           : was.replicas > 0 ? ", draining"
-                                              : ", drained"),
-               change(grouped(was.replicas), grouped(will.replicas)),
-               change(grouped(was.leaders), grouped(will.leaders)),
-               change(size_text(was.bytes), size_text(will.bytes))});
+    std::vector<std::string> row{std::to_string(node.id),
+                                 node.rack.empty() ? "-" : node.rack,
+                                 fmt::format("{}{}", node.up ? "up" : "down",
+                                             !node.drained      ? ""
+                                             : was.replicas > 0 ? ", draining"
+                                                                : ", drained"),
+                                 change(grouped(was.replicas), grouped(will.replicas)),
+                                 change(grouped(was.leaders), grouped(will.leaders)),
+                                 change(size_text(was.bytes), size_text(will.bytes))};
+    if (!headroom.empty()) row.push_back(headroom[n]);
+    table.add(std::move(row));
   }
   table.print();
 }

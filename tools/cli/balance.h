@@ -18,7 +18,8 @@ struct MoveArgs {
 /// The options of both commands, and their action.
 void add_move_options(Command& command, const std::shared_ptr<MoveArgs>& args);
 Status cancel_moves(const MoveArgs& args);
-/// One row for each node. With `after`, a number that changes reads "12 → 9".
-void print_shares(const std::vector<moves::Share>& before, const std::vector<moves::Share>& after);
+/// One row for each node. With `after`, a number that changes reads "12 → 9". `headroom` is one more column.
+void print_shares(const std::vector<moves::Share>& before, const std::vector<moves::Share>& after,
+                  const std::vector<std::string>& headroom = {});
 
 }  // namespace weir::cli

@@ -260,6 +260,18 @@ components:
         leaders: {type: [integer, 'null']}
         replicas: {type: [integer, 'null']}
         storage_problem: {type: [string, 'null']}
+        load: {$ref: '#/components/schemas/LoadView'}
+    LoadView:
+      type: [object, 'null']
+      description: The shares in use during the last 10 s, from 0 to 1. Null for a node's first 10 s, and without Describe on the cluster.
+      properties:
+        limit: {type: [string, 'null'], description: '`disk_bytes`, `disk_operations`, `link`, `loop` or `memory`; null if none is named.'}
+        loop_ratio: {type: number}
+        disk_ratio: {type: [number, 'null'], description: Null until the disk has been the limit.}
+        memory_ratio: {type: [number, 'null']}
+        disk_bytes_rate: {type: number}
+        disk_operations_rate: {type: number}
+        held_back_ratio: {type: number, description: The time in which producers waited for their turn.}
     TopicView:
       type: object
       required: [name]

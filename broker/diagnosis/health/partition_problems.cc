@@ -9,6 +9,7 @@
 #include "base/util/copy_mark.h"
 #include "base/util/own_topics.h"
 #include "base/views/partition_judge.h"
+#include "broker/diagnosis/health/limits.h"
 #include "broker/diagnosis/health/problem_list.h"
 #include "broker/diagnosis/health/stall_watch.h"
 
@@ -136,7 +137,7 @@ NodePairs stalled_pairs(const Facts& f, std::string_view kind) {
   for (const service::NodeView& leader : f.cluster.nodes)
     for (const service::NodeView& node : f.cluster.nodes)
       if (reported.contains(stall_subject(leader.id, node.id)) && works(leader) && works(node) &&
-          std::ranges::count(node.unreachable, leader.id) == 0)
+          !has_busy_disk(node) && std::ranges::count(node.unreachable, leader.id) == 0)
         out.emplace(leader.id, node.id);
   return out;
 }

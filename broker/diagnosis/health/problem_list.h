@@ -76,6 +76,7 @@ std::set<BrokerId> unreachable_from(const Facts& facts, BrokerId node);
 void add_service_findings(const Facts& facts, ProblemList& out);
 void add_node_problems(const Facts& facts, ProblemList& out);
 void add_slow_problems(const Facts& facts, ProblemList& out);
+void add_limit_problem(const Facts& facts, const service::NodeView& node, ProblemList& out);
 void add_recurring_problems(const Facts& facts, ProblemList& out);
 void add_partition_problems(const Facts& facts, ProblemList& out);
 void add_transaction_problems(const Facts& facts, ProblemList& out);

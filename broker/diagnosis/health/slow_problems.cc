@@ -43,7 +43,7 @@ bool has_finding_of_node(const Facts& f, std::string_view kind, BrokerId node) {
 /// Returns whether the disk is slow.
 bool add_slow_disk(const Facts& f, const NodeView& node, ProblemList& out) {
   const auto disk = std::ranges::find(node.latencies, LatencyView::Of::disk, &LatencyView::of);
-  if (disk == node.latencies.end() || !is_too_slow(f, *disk)) return false;
+  if (disk == node.latencies.end() || !is_too_slow(f, *disk) || (node.load && node.load->disk_was_busy)) return false;
   out.add("disk_slow", std::to_string(node.id), {"/cluster", "weir node ls"},
           {{{"node", node.id}, {"took", latency_text(*disk->high_ms)}, {"took_ms", *disk->high_ms}}});
   return true;
@@ -96,11 +96,13 @@ std::set<BrokerId> unreachable_from(const Facts& f, BrokerId node) {
 }
 
 void add_slow_problems(const Facts& f, ProblemList& out) {
-  // A fault of a node makes its links seem slow, too.
+  // A fault of a node makes its links seem slow, too, and so does more load than it can take.
   std::set<BrokerId> sound;
   for (const NodeView& node : f.cluster.nodes) {
     add_cut_links(f, node, out);
-    if (!add_slow_disk(f, node, out) && service::responds(node) && !node.storage_problem &&
+    if (add_slow_disk(f, node, out)) continue;
+    add_limit_problem(f, node, out);
+    if (service::responds(node) && !node.storage_problem && !(node.load && node.load->was_busy) &&
         !has_finding_of_node(f, "node_overloaded", node.id))
       sound.insert(node.id);
   }

@@ -4,6 +4,8 @@
 #include <set>
 
 #include "base/views/partition_judge.h"
+#include "broker/diagnosis/health/limits.h"
+#include "broker/diagnosis/status/load_watch.h"
 
 namespace weir::broker {
 namespace {
@@ -38,6 +40,7 @@ void add_own_figures(service::NodeView& n, const HeardNode& heard, const replica
   for (const NodeState::Latency& l : state.latencies)
     n.latencies.push_back({static_cast<service::LatencyView::Of>(l.of), l.peer, if_known(l.high_ms), l.usual_ms});
   n.unreachable = state.unreachable;
+  if (!service::is_silent(n)) n.load = load_in(state);
   n.damaged_replicas = n.sole_damaged = 0;
   if (heard.lists->replicas.size() > 0) n.bytes_out_rate = 0;
   if (n.leaders > 0) n.bytes_in_rate = 0;
@@ -184,6 +187,7 @@ void ClusterViews::fill(service::ClusterView& view, const ClusterSnapshot& clust
     if (const auto heard = cluster.nodes.find(n.id); heard != cluster.nodes.end() && n.alive)
       add_own_figures(n, heard->second, *cluster.image);
   }
+  health::name_limits(view.nodes);
   const auto add = [&](const replication::TopicImage& topic) {
     TopicPartition tp{topic.name, 0};
     for (const auto& p : topic.partitions) {

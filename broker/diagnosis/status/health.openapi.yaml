@@ -44,6 +44,28 @@ paths:
                       type: object
                       properties: {group: {type: string}, topic: {type: string}, partition: {type: integer}, committed: {type: integer}, end: {type: integer}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/load:
+    get:
+      operationId: listLoads
+      tags: [Health and metrics]
+      description: The [load and the limit](health.md#limits) of each of the `nodes`, as `weir node ls` shows them.
+      x-access: read
+      x-acl: filtered
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [nodes]
+                properties:
+                  nodes:
+                    type: array
+                    items:
+                      type: object
+                      properties: {id: {type: integer}, load: {$ref: '#/components/schemas/LoadView'}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/progress:
     get:
       operationId: getGroupProgress

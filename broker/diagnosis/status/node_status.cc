@@ -53,6 +53,14 @@ std::string progress_json(const service::GroupsView& view, const service::Reques
   return out.end_object().take();
 }
 
+std::string loads_json(const service::ClusterView& view, const service::Sight& sight) {
+  JsonWriter out;
+  out.begin_object().key("nodes").begin_array();
+  for (const service::NodeView& node : view.nodes)
+    out.begin_object().field("id", node.id).field("load", sight.sees_cluster() ? node.load : std::nullopt).end_object();
+  return out.end_array().end_object().take();
+}
+
 }  // namespace
 
 NodeStatus::NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceList& services, bool safe_mode)
@@ -82,36 +90,33 @@ void NodeStatus::set_ready() {
 }
 
 void NodeStatus::add_routes(service::RouteTable& routes) {
-  const auto handle = [this](const service::Request& request, service::Respond respond) {
+  const auto add = [&](const char* path, decltype(service::Route::handle) handle) {
+    routes.add({.method = "GET",
+                .path = path,
+                .permission = service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time),
+                .handle = std::move(handle),
+                .for_commands = true});
+  };
+  add("/v1/health", [this](const service::Request& request, service::Respond respond) {
     poll_health([this, rights = request.rights, respond = std::move(respond)](const auto& diagnosis) {
       respond_with([=] { return JsonWriter().value(service::Sight(rights).of(**diagnosis)).take(); }, respond);
     });
-  };
-  routes.add({.method = "GET",
-              .path = "/v1/health",
-              .permission = service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time),
-              .handle = handle,
-              .for_commands = true});
-  const auto drained = [this](const service::Request& request, service::Respond respond) {
+  });
+  add("/v1/drained", [this](const service::Request& request, service::Respond respond) {
     poll_groups([this, rights = request.rights, respond = std::move(respond)](const auto& groups) {
       respond_with([=] { return drained_json(service::Sight(rights).of(**groups)); }, respond);
     });
-  };
-  routes.add({.method = "GET",
-              .path = "/v1/drained",
-              .permission = service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time),
-              .handle = drained,
-              .for_commands = true});
-  const auto progress = [this](const service::Request& request, service::Respond respond) {
+  });
+  add("/v1/progress", [this](const service::Request& request, service::Respond respond) {
     poll_groups([this, request, respond = std::move(respond)](const auto& groups) {
       respond_with([=] { return progress_json(**groups, request); }, respond);
     });
-  };
-  routes.add({.method = "GET",
-              .path = "/v1/progress",
-              .permission = service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time),
-              .handle = progress,
-              .for_commands = true});
+  });
+  add("/v1/load", [this](const service::Request& request, service::Respond respond) {
+    poll_cluster([this, rights = request.rights, respond = std::move(respond)](const auto& cluster) {
+      respond_with([=] { return loads_json(**cluster, service::Sight(rights)); }, respond);
+    });
+  });
 }
 
 void NodeStatus::respond_with(std::function<std::string()> json, const service::Respond& respond) {
@@ -159,6 +164,7 @@ NodeState NodeStatus::local_state() {
   NodeState out;
   own_.add_to(out);
   latencies_.add_to(out);
+  load_.add_to(out);
   out.disk_used_bytes = lists_.changes.lists().replicas.bytes();
   if (const auto* metadata = node_.services().logs.find({replication::kMetadataTopic, 0}))
     out.disk_used_bytes += static_cast<int64_t>(metadata->size_bytes());
@@ -192,6 +198,7 @@ NodeState NodeStatus::local_state() {
 void NodeStatus::tick() {
   runtime_.arm_in(timer_, kStatusTick);
   lists_.tick();
+  load_.tick();
   latencies_.tick(lists_.changes.lists().replicas);
   if (!rolling_.was_ready()) rolling_.obstacle(node_);  // the verdict must not depend on when probes begin
   if (!health_.is_busy() && runtime_.now() - handed_at_ >= kDiagnosisDue &&
@@ -321,6 +328,7 @@ void NodeStatus::write_metrics(const Diagnosis& diagnosis, const AddSeries& add_
     Services& s = node_.services();
     metrics::Exposition begun = node_metrics(node_, jobs_view(), own_.started());
     begun.add(metrics::Metric::safe_mode, int64_t{safe_mode_});
+    load_.add_metrics(begun);
     for (service::Service* service : services_) service->add_metrics(begun);
     const ListFacts facts{s.replicas.image(), lists_.changes.snapshot(),         groups,
                           s.node_id(),        s.quorum.view().controller_active, runtime_.now()};

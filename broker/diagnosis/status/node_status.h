@@ -9,6 +9,7 @@
 #include "broker/diagnosis/status/health_watch.h"
 #include "broker/diagnosis/status/latency_watch.h"
 #include "broker/diagnosis/status/list_metrics.h"
+#include "broker/diagnosis/status/load_watch.h"
 #include "broker/diagnosis/status/own_state.h"
 #include "broker/diagnosis/status/rolling_readiness.h"
 
@@ -29,7 +30,7 @@ class NodeStatus final : public service::Backend {
   void set_mutes(std::function<std::vector<service::MuteView>()> get) { mutes_ = std::move(get); }
   void set_http_url(std::string url) { http_url_ = std::move(url); }
   void on_groups(GroupWatch::Done look) { on_groups_ = std::move(look); }
-  /// GET /v1/health, /v1/drained and /v1/progress.
+  /// GET /v1/health, /v1/drained, /v1/progress and /v1/load.
   void add_routes(service::RouteTable& routes);
   service::PartitionEnds& partition_ends() { return states_; }
   /// For `__weir_metrics`: as metrics(), but with OwnSeries, and only the controller diagnoses the cluster.
@@ -84,6 +85,7 @@ class NodeStatus final : public service::Backend {
   MonoTime next_obstacle_log_;
   OwnState own_;
   LatencyWatch latencies_{node_.services()};
+  LoadWatch load_{node_.services(), services_};
   OwnLists lists_;
   NodeStates states_;
   ClusterViews views_;

@@ -54,7 +54,6 @@ void NodeTrends::look() {
   std::vector<service::Usage> all;
   for (service::Service* service : services_) service->add_usage(all);
   resources_.look(all);
-  loop_load_.look(thread_cpu_seconds(), node_.runtime.now());
   lenient_looks_ = node_.runtime.leeway().factor() >= kLenientFactor ? lenient_looks_ + 1 : 0;
   const int64_t before = std::exchange(errors_, diag::errors_written());
   looks_with_errors_ = errors_ > before ? looks_with_errors_ + 1 : 0;
@@ -62,7 +61,6 @@ void NodeTrends::look() {
 
 void NodeTrends::add_findings(service::Findings& out) {
   resources_.add_findings(node_.node_id(), out.found);
-  if (auto finding = loop_load_.finding(node_.node_id())) out.found.push_back(std::move(*finding));
   if (looks_with_errors_ >= kLastingLooks)
     out.found.push_back({"node_logs_errors", std::to_string(node_.node_id()), "Read the ERROR lines in its log."});
   if (const io::Leeway& leeway = node_.runtime.leeway(); leeway.starved_for() >= 30s)

@@ -3,12 +3,11 @@
 
 #include "base/service/service.h"
 #include "broker/context/services.h"
-#include "broker/diagnosis/health/loop_load.h"
 #include "broker/diagnosis/health/resource_trends.h"
 
 namespace weir::broker {
 
-/// What only the course of time shows about this node: its resources, its load, and its logged errors.
+/// What only the course of time shows about this node: its resources, its hold-ups, and its logged errors.
 class NodeTrends final : public service::Service {
  public:
   /// `services` may still grow until the node starts. `memory_bytes` is what the process may use; 0: unknown.
@@ -28,7 +27,6 @@ class NodeTrends final : public service::Service {
   const service::ServiceList& services_;
   const int64_t memory_bytes_;
   health::ResourceTrends resources_;
-  health::LoopLoad loop_load_;
   int64_t errors_ = 0, looks_with_errors_ = 0, lenient_looks_ = 0;
   io::Timer timer_{[this] { look(); }};
 };

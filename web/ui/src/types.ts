@@ -22,6 +22,15 @@ export interface HealthView {
   records_in_rate: Maybe<number>;
   moving: number;
 }
+export interface LoadView {
+  limit: Maybe<string>;
+  loop_ratio: number;
+  disk_ratio: Maybe<number>;
+  memory_ratio: Maybe<number>;
+  disk_bytes_rate: number;
+  disk_operations_rate: number;
+  held_back_ratio: number;
+}
 export interface NodeView {
   id: number;
   host: string;
@@ -57,6 +66,7 @@ export interface NodeView {
   outdated: boolean;
   weir_version: Maybe<number>;
   clock_ahead_ms: Maybe<number>;
+  load: Maybe<LoadView>;
 }
 export interface QuorumVoterView {
   id: number;

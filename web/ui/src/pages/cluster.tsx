@@ -3,18 +3,52 @@ import { AccessNote, Events, Meter, Missing, Panel, Tag, Waiting, newest } from 
 import { byteRate, bytes, duration, int, ms, pct, rate, unknown } from '../fmt';
 import { diskUsed, isSilent, replacedVoters, voteProblem } from '../headline';
 import { useChannel } from '../store';
-import { t } from '../strings';
-import type { EventView, HealthView, MetaView, NodeView, QuorumView } from '../types';
+import { t, word } from '../strings';
+import type { EventView, HealthView, LoadView, MetaView, NodeView, QuorumView } from '../types';
 import { may } from '../login';
 import { BrokerSettings, UsersAndAcls } from '../parts/configuration';
 import { NodeTrends } from '../parts/trends';
 import { route } from '../router';
 
+/** What is left of each part. Nothing measures a link, so it appears only as the limit. */
+function Headroom({ load }: { load: LoadView }) {
+  const parts = [
+    ['loop', load.loop_ratio],
+    ['memory', load.memory_ratio],
+    ['disk', load.disk_ratio],
+  ] as const;
+  return (
+    <div class="headroom">
+      <h3>
+        {t('headroom')}
+        {load.limit && <Tag level="warn">{word(`limit_${load.limit}`)}</Tag>}
+      </h3>
+      {parts.map(([part, measured]) => {
+        const used = load.limit?.startsWith(part) ? 1 : measured;
+        const name = word(`headroom_${part}`);
+        return (
+          <div key={part}>
+            <span class="muted">{name}</span>
+            {used === null ? (
+              <span class="muted unknown">{part === 'disk' ? t('headroomUnknown') : unknown}</span>
+            ) : (
+              <>
+                <Meter value={used} of={1} label={name} />
+                <span>{t('headroomLeft', { share: pct(1 - used, 0) })}</span>
+              </>
+            )}
+          </div>
+        );
+      })}
+    </div>
+  );
+}
+
 function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noVote?: string }) {
   const silent = isSilent(node);
   const state =
     !node.alive || node.storage_problem ? 'crit' : node.fenced || silent || noVote || node.safe_mode ? 'warn' : 'ok';
-  const word = !node.alive
+  const stateName = !node.alive
     ? 'down'
     : node.fenced
       ? 'fenced'
@@ -35,6 +69,8 @@ function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noV
     [t('requestRate'), rate(node.requests_rate)],
     [t('produceP99'), ms(node.produce_p99_ms)],
     [t('syncP99'), ms(node.sync_p99_ms)],
+    [t('diskTraffic'), byteRate(node.load?.disk_bytes_rate)],
+    [t('diskOperations'), rate(node.load?.disk_operations_rate)],
     [t('connections'), int(node.connections)],
     [t('leaders'), node.leaders === null ? unknown : `${int(node.leaders)} / ${int(node.replicas)}`],
     [t('uptime'), duration(node.uptime_ms)],
@@ -53,7 +89,7 @@ function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noV
         <h2>
           {t('node')} {node.id}
         </h2>
-        <Tag level={state}>{t(word)}</Tag>
+        <Tag level={state}>{t(stateName)}</Tag>
         {node.controller && <span class="mark">{t('controller')}</span>}
         {!node.broker && <span class="mark soft">{t('onlyController')}</span>}
         {local && <span class="mark soft">{t('thisNode')}</span>}
@@ -82,6 +118,7 @@ function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noV
               </div>
             ))}
           </dl>
+          {node.load && <Headroom load={node.load} />}
           <div class="diskline">
             <Meter value={used} of={node.disk_total_bytes} label={t('disk')} />
             <span class="muted">
