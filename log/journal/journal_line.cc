@@ -7,8 +7,8 @@ namespace weir::log {
 
 bool JournalLine::has_memory(ServiceClass service) const {
   constexpr uint64_t kLightBytesMin = 256 << 10;
-  const uint64_t for_light = service <= ServiceClass::light ? std::max(cache_.budget() / 4, kLightBytesMin) : 0;
-  return unwritten_bytes_ <= cache_.budget() + for_light;
+  const uint64_t for_light = service <= ServiceClass::light ? std::max(unwritten_bytes_max_ / 4, kLightBytesMin) : 0;
+  return unwritten_bytes_ <= unwritten_bytes_max_ + for_light;
 }
 
 bool JournalLine::has_room(ServiceClass service) const { return journal_.has_room(service) && has_memory(service); }

@@ -4,7 +4,6 @@
 
 #include "base/util/lifetime.h"
 #include "log/journal/commit_journal.h"
-#include "log/partition/tail_cache.h"
 
 namespace weir::log {
 
@@ -22,9 +21,13 @@ class JournalLine {
   };
   /// `make_room` is called while appends wait, with what they wait for.
   enum class Lack : uint8_t { ring, memory };
-  JournalLine(io::Runtime& runtime, CommitJournal& journal, DiskScheduler& scheduler, const TailCache& cache,
+  JournalLine(io::Runtime& runtime, CommitJournal& journal, DiskScheduler& scheduler, uint64_t unwritten_bytes_max,
               std::function<void(Lack)> make_room)
-      : runtime_(runtime), journal_(journal), scheduler_(scheduler), cache_(cache), make_room_(std::move(make_room)) {}
+      : runtime_(runtime),
+        journal_(journal),
+        scheduler_(scheduler),
+        unwritten_bytes_max_(unwritten_bytes_max),
+        make_room_(std::move(make_room)) {}
   ~JournalLine() { lifetime_.end(); }
 
   bool has_room(ServiceClass service) const;
@@ -38,6 +41,7 @@ class JournalLine {
 
   /// What one log has in the journal, but not in its segments, has changed.
   void change_unwritten(uint64_t before, uint64_t now);
+  void set_unwritten_bytes_max(uint64_t bytes) { unwritten_bytes_max_ = bytes; }
   uint64_t unwritten_bytes() const { return unwritten_bytes_; }
 
  private:
@@ -46,7 +50,7 @@ class JournalLine {
   io::Runtime& runtime_;
   CommitJournal& journal_;
   DiskScheduler& scheduler_;
-  const TailCache& cache_;
+  uint64_t unwritten_bytes_max_;
   std::function<void(Lack)> make_room_;
   std::vector<Request> without_room_;
   uint64_t unwritten_bytes_ = 0;

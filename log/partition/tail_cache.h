@@ -91,7 +91,6 @@ class TailCache {
   /// an entry counts from the next call. Returns true if the cache has just released most of a large size.
   bool expire(MonoTime now, const Evict& evict);
   uint64_t used() const { return used_; }
-  uint64_t budget() const { return budget_.bytes; }
   bool over_budget() const { return !order_.empty() && added_ - order_.top().since > budget_.bytes; }
 
   static constexpr Duration kKeptFor = std::chrono::minutes(1);

@@ -66,7 +66,8 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
       cache_({options_.tail_cache_bytes, options_.tail_cache_unread_bytes}),
       scheduler_(runtime, [this] { return hurried(); }),
       journal_(runtime, scheduler_, *this, journal_options(options_)),
-      line_(runtime, journal_, scheduler_, cache_, [this](JournalLine::Lack lack) { make_room_for_appends(lack); }),
+      line_(runtime, journal_, scheduler_, options_.tail_cache_bytes,
+            [this](JournalLine::Lack lack) { make_room_for_appends(lack); }),
       flush_(
           runtime, options_.direct_segments ? FlushScheduler::kWriteDirectAfter : FlushScheduler::kWriteAfter,
           {[this] { return journal_.durable_mark(); }, [this] { through_bytes_at_mark_ = through_bytes_; },
@@ -496,6 +497,7 @@ void LogSetImpl::set_cache_limits(uint64_t tail_bytes, uint64_t read_ahead_bytes
   const auto ahead = static_cast<int64_t>(read_ahead_bytes);
   *read_ahead_left_ += ahead - std::exchange(read_ahead_bytes_, ahead);
   cache_.set_bytes(tail_bytes);
+  line_.set_unwritten_bytes_max(tail_bytes);
   if (cache_.over_budget() && !offline() && !closing_) trim_cache();
 }
 
