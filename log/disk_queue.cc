@@ -41,7 +41,10 @@ std::optional<DiskQueue::Grant> DiskQueue::next() {
   for (size_t rank = 0; rank < kServiceClasses; ++rank) {
     const auto service = static_cast<ServiceClass>(rank);
     if (of(service).waiting == 0) continue;
-    if (has_own_room(service)) return leave(service), Grant{service, kStepBytesMin};
+    if (has_own_room(service)) {
+      leave(service);
+      return Grant{service, kStepBytesMin};
+    }
     const bool is_ahead = !best || (of(service).served < of(*best).served && !mutations().no_least_shares);
     if (is_open(service) && is_ahead) best = service;
   }

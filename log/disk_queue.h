@@ -65,7 +65,7 @@ class DiskQueue {
                        .queue_time = kQueueTime,
                        .base_max = 200ms}};
   std::array<Class, kServiceClasses> classes_;
-  uint64_t served_ = 0;  // of the class that got the last turn, before that turn
+  uint64_t served_ = 0;  // what the class with the last turn had got before it
   uint64_t entry_bytes_ = 0;
   size_t operations_ = 0;
 };

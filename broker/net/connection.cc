@@ -190,7 +190,7 @@ void Connection::go_on() {
   receive();
 }
 
-void Connection::go_on_soon() {
+void Connection::continue_soon() {
   runtime_.post([keep = shared_from_this()] { keep->go_on(); });
 }
 
@@ -234,7 +234,7 @@ void Connection::take_frames() {
     const bool others_turn = !memory_.may_take(taken, runtime_.now());
     if (others_turn || !may_take()) {
       stopped_ = true;
-      if (others_turn) go_on_soon();
+      if (others_turn) continue_soon();
       return;
     }
     auto frame = waiting_frame_.empty() ? socket_->next() : std::optional(std::exchange(waiting_frame_, {}));
@@ -271,7 +271,8 @@ void Connection::refuse_frame(const Error& error) {
 /// Other nodes do not wait behind clients.
 bool Connection::has_room_to_receive() {
   const FrameReader& reader = socket_->reader();
-  if (reader.frame_bytes() == 0 || is_peer()) return awaited_bytes_ = 1, true;
+  awaited_bytes_ = 1;
+  if (reader.frame_bytes() == 0 || is_peer()) return true;
   RequestMemory& memory = arrival_.memory_or(session.authenticated ? memory_.requests : memory_.logins);
   if (!memory.ask(arrival_,
                   {reader.received_bytes(), reader.bytes_after_receive(), reader.frame_bytes(), session.produced.lane},

@@ -102,7 +102,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// Takes further requests if there is memory for them now.
   void go_on();
   /// The same in the next turn.
-  void go_on_soon();
+  void continue_soon();
   /// Takes no further request until resume().
   void pause() { paused_ = true; }
   void resume();

@@ -34,7 +34,10 @@ bool RequestMemory::ask(Arrival& arrival, const Need& need, MonoTime now) {
   arrival.wanted_bytes_ = need.after_receive;
   arrival.frame_bytes_ = need.frame;
   if (need.after_receive <= arrival.bytes_) return true;
-  if (need.frame <= kShortBytesMax || favoured_ == &arrival) return count(arrival, need.after_receive), true;
+  if (need.frame <= kShortBytesMax || favoured_ == &arrival) {
+    count(arrival, need.after_receive);
+    return true;
+  }
   Share& share = shares_[arrival.bytes_ == 0 ? arrival.lane_ : 0];
   if (waiting_ == 0 && has_share(share) && grant(arrival)) return true;
   const MonoTime place = now + kLaterPerByte * static_cast<int64_t>(need.frame - need.received);
@@ -50,13 +53,19 @@ bool RequestMemory::has_share(const Share& share) const {
 }
 
 bool RequestMemory::grant(Arrival& arrival) {
-  const size_t rest = arrival.frame_bytes_ - arrival.bytes_;
-  if (!bytes.nearly_full()) return count(arrival, arrival.wanted_bytes_), true;
-  if (bytes.used() + rest <= bytes.limit()) return count(arrival, arrival.frame_bytes_), true;
-  // Complete requests give their memory back by themselves.
-  if (favoured_ != nullptr || bytes.used() - unfinished_ >= bytes.limit() / 4) return false;
-  favoured_ = &arrival;
-  return count(arrival, arrival.wanted_bytes_), true;
+  size_t granted = arrival.wanted_bytes_;
+  if (bytes.nearly_full()) {
+    // Complete requests give their memory back by themselves.
+    const bool may_be_stuck = favoured_ == nullptr && bytes.used() - unfinished_ < bytes.limit() / 4;
+    if (bytes.used() + arrival.frame_bytes_ - arrival.bytes_ <= bytes.limit())
+      granted = arrival.frame_bytes_;
+    else if (may_be_stuck)
+      favoured_ = &arrival;
+    else
+      return false;
+  }
+  count(arrival, granted);
+  return true;
 }
 
 void RequestMemory::count(Arrival& arrival, size_t total) {
@@ -96,7 +105,7 @@ void RequestMemory::serve_lines() {
     }
     if (first == nullptr || !grant(*first)) return;
     leave_line(*first);
-    first->connection_.go_on_soon();
+    first->connection_.continue_soon();
   }
 }
 

@@ -48,7 +48,7 @@ class RequestMemory {
     int slow_ticks_ = 0;  // since the mark
   };
   struct Need {
-    size_t received = 0;       // of the frame, so far
+    size_t received = 0;       // what has arrived of the frame
     size_t after_receive = 0;  // the most that it takes after the next receive
     size_t frame = 0;
     Lane lane = 0;
@@ -56,7 +56,7 @@ class RequestMemory {
 
   /// `limit_name` is for the log.
   RequestMemory(size_t limit, const char* limit_name) : bytes(limit), limit_name_(limit_name) {}
-  /// Whether the connection may receive more of its request. If not, it is told to go on when it may.
+  /// Whether the connection may receive more of its request. If not, it is told to continue when it may.
   bool ask(Arrival& arrival, const Need& need, MonoTime now);
   /// The request is complete, or the connection is closed.
   static void release(Arrival& arrival);
@@ -73,10 +73,10 @@ class RequestMemory {
  private:
   struct Share {
     size_t bytes = 0;
-    Arrival::Line line{};  // of requests that have not begun
+    Arrival::Line line{};  // requests that have not begun
   };
   bool has_share(const Share& share) const;
-  /// Calls Connection::go_on_soon() for those that get memory.
+  /// Calls Connection::continue_soon() for those that get memory.
   void serve_lines();
   void leave_line(Arrival& arrival);
   bool grant(Arrival& arrival);

@@ -7,7 +7,7 @@
 
 namespace weir::broker {
 
-/// Counts the bytes that the connections of a shard hold together. Each take() must be matched by a give().
+/// Counts the bytes that the connections of the event loop hold together. Each take() must be matched by a give().
 class SharedBytes {
  public:
   explicit SharedBytes(size_t limit) : limit_(limit) {}

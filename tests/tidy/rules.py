@@ -54,7 +54,7 @@ EXITS = (
 )
 # The labels of metrics. `error` is the name of a code, `subject` that of a problem, and `waiting_for` is JobWait::summary().
 LABELS = {"api", "backend", "error", "group", "job", "kind", "mirror", "outcome", "partition", "phase", "quota", "receiver", "replica", "resource",
-          "severity", "state", "subject", "topic", "version", "voter", "waiting_for"}
+          "part", "severity", "state", "subject", "topic", "version", "voter", "waiting_for"}
 # The newer state machines that guard records or rights: (the file with check_invariants(), a file that calls it, on what).
 INVARIANTS = (
     ("broker/services/mirror/partition_copy.cc", "broker/services/mirror/copier.cc", "copy->"),

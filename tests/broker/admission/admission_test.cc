@@ -22,7 +22,10 @@ class AdmittedLoad {
   void run(Duration time) {
     for (size_t i = started_; i < sources.size(); ++i) events_.emplace(now_, [this, i] { ask(i); });
     started_ = sources.size();
-    for (Source& source : sources) source.finished = 0, source.longest_wait = {};
+    for (Source& source : sources) {
+      source.finished = 0;
+      source.longest_wait = {};
+    }
     for (const MonoTime end = now_ + time; !events_.empty() && events_.begin()->first < end;) {
       const auto event = events_.extract(events_.begin());
       now_ = event.key();
