@@ -75,15 +75,29 @@ void DiskScheduler::grant() {
   while (pass(through_, now - small_at_ < kSmallLasts ? kThroughBytesBesideSmall : kThroughBytesMax)) through_at_ = now;
   if (background_.bytes == 0 && now - ended_at_ > kIdleAfter) window_ = std::min(window_, kWindowFirst);
   while (hurried() ? pass(background_, kWindowMax) : !pause_.armed() && pass(background_, window_)) continue;
+  const auto give_turn = [&](const Request& request, uint64_t bytes_max) {
+    auto step = std::make_shared<Step>(*this, request.kind, request.service);
+    step->paced_bytes_ = request.bytes;
+    step->bytes_ = step->queued_bytes_ = std::clamp(request.bytes, DiskQueue::kOperationBytes, bytes_max);
+    queue_.began(DiskQueue::Work::operation, request.service, step->queued_bytes_, now);
+    request.go(std::move(step));
+  };
   while (const std::optional<DiskQueue::Grant> grant = queue_.next()) {
     std::deque<Request>& queued = queued_[static_cast<size_t>(grant->service)];
     const Request request = std::move(queued.front());
     queued.pop_front();
-    auto step = std::make_shared<Step>(*this, request.kind, request.service);
-    step->paced_bytes_ = request.bytes;
-    step->bytes_ = step->queued_bytes_ = std::clamp(request.bytes, DiskQueue::kOperationBytes, grant->bytes_max);
-    queue_.began(DiskQueue::Work::operation, request.service, step->queued_bytes_, now);
-    request.go(std::move(step));
+    give_turn(request, grant->bytes_max);
+  }
+  // Entries that cannot be written, as on a full disk, fill the window of a disk that is idle. Reads need not wait.
+  for (std::deque<Request>& queued : queued_) {
+    while (in_flight_.empty()) {
+      const auto read = std::ranges::find(queued, Kind::read, &Request::kind);
+      if (read == queued.end()) break;
+      const Request request = std::move(*read);
+      queued.erase(read);
+      queue_.leave(request.service);
+      give_turn(request, queue_.step_bytes());
+    }
   }
   backed_up_.note(journal_shut_ || queue_.has_waiting(), now);
 }

@@ -206,9 +206,9 @@ void Compactor::step_later() {
 
 void Compactor::step() {
   if (!pass_) return begin_next();
+  // The read asks for turns of its own. Whoever holds a turn must not wait for another.
   scheduler_.ask(DiskScheduler::Kind::background, pace().read_bytes, in_this_pass([this](DiskScheduler::Turn turn) {
-                   turn->use(turn->bytes());
-                   pass_->turn = std::move(turn);
+                   turn.reset();
                    read();
                  }));
 }
@@ -219,13 +219,13 @@ void Compactor::read() {
   const bool keys = p.work->known_to == kNoOffset;
   p.cursor = std::max(p.cursor, p.log->log_start_offset());
   if (keys && p.cursor >= p.end) {
-    p.turn.reset();
     p.work->known_to = p.end;
     return next_segment();
   }
   const Offset up_to = keys ? p.end : p.old.back()->end;
-  p.log->read({p.cursor, up_to, pace().read_bytes, true}, in_this_pass([this, keys](Result<ReadResult> read) {
-                pass_->turn.reset();
+  const ReadRequest request{
+      .from = p.cursor, .up_to = up_to, .max_bytes = pace().read_bytes, .service = ServiceClass::upkeep};
+  p.log->read(request, in_this_pass([this, keys](Result<ReadResult> read) {
                 if (!read) return give_up(read.error());
                 const uint64_t bytes = chain_size(read->batches);
                 step_bytes_ += bytes;

@@ -140,5 +140,16 @@ TEST_F(DiskTurns, AWriteBehindOthersIsNotLateWhileTheyEnd) {
   EXPECT_EQ(scheduler_.write_pending_since(), since) << "later operations explain nothing";
 }
 
+TEST_F(DiskTurns, EntriesThatCannotBeWrittenHoldUpNeitherReadsNorTheCheckpoint) {
+  scheduler_.entry_added(ServiceClass::bulk, 32 * kMiB);
+  ask(Kind::through, kMiB);
+  EXPECT_TRUE(turns_.empty());
+  for (const Kind kind : {Kind::read, Kind::behind}) {
+    ask(kind, kMiB);
+    EXPECT_EQ(turns_.size(), 1u);
+    turns_.clear();
+  }
+}
+
 }  // namespace
 }  // namespace weir::log
