@@ -202,6 +202,8 @@ void Dispatcher::hold(Buffer frame, ReplyTicket ticket) {
   }
   if (held_.size() >= kHeldMax)
     return ticket.connection().refuse_quietly(RefusalCause::node_starting, "the node is starting");
+  // If this one then has to wait for its turn, the next must not overtake it.
+  if (connection.session.api_key == wire::ProduceRequest::kApiKey) ticket.hold_others();
   held_.push_back({std::move(frame), std::move(ticket)});
 }
 

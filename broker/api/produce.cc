@@ -349,7 +349,8 @@ WEIR_API(Produce, produce) {
     out.topic_id = topic.topic_id;
     for (const auto& data : topic.partition_data) out.partition_responses.emplace_back().index = data.index;
   }
-  const size_t bytes = faults().admit_everything ? 0 : record_bytes(body);
+  // The services of another node share one connection, and limit what they append like those of this node.
+  const size_t bytes = request.from_peer || faults().admit_everything ? 0 : record_bytes(body);
   auto pass = request.node.produce_gate.enter(lane_of(request, body), bytes, request.connection->session.produced,
                                               [&] { return wait_for_turn(p, std::move(body)); });
   if (pass) begin_produce(p, std::move(body), std::move(*pass));

@@ -73,6 +73,7 @@ bool IsrState::lags(const Follower& f, MonoTime now) const {
 }
 
 bool IsrState::outruns_followers(MonoTime now) const {
+  if (under_min_isr()) return false;  // nothing is committed, however fast the followers are
   const Duration a_while = std::min<Duration>(1s, options_.lag_max / 4);
   bool outruns = false;
   for (const Follower& f : followers_) {

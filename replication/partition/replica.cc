@@ -206,8 +206,10 @@ void Replica::produce(Buffer batches, int16_t acks, Duration timeout, log::Parti
 
 void Replica::when_written(int16_t acks, std::function<void()> done) {
   if (role_ != Role::leader || sends_away()) return done();
-  const MonoTime far = env_.runtime.now() + std::chrono::hours(24);
-  waits_.add(acks, log_->log_end_offset(), far, {{}, [done = std::move(done)](const auto&) { done(); }});
+  // Whoever has not written them by then has left the ISR. If too few are left, nothing is committed.
+  const MonoTime deadline = env_.runtime.now() + 2 * env_.lag_max;
+  waits_.add(isr_->under_min_isr() ? 1 : acks, log_->log_end_offset(), deadline,
+             {{}, [done = std::move(done)](const auto&) { done(); }});
   own_progress();
 }
 
