@@ -108,11 +108,12 @@ std::optional<double> LoadMeter::disk_ratio(const LoadView& load) {
   // A disk that does more than its capacity has got faster, by an unknown amount.
   if (load.disk_bytes_rate > kRefuted * bytes_capacity_) bytes_capacity_ = 0;
   if (load.disk_operations_rate > kRefuted * operations_capacity_) operations_capacity_ = 0;
-  if (disk_is_busy(load, kDiskFull) && load.loop_ratio < kLoopFull) {
-    if (moves_large_operations(load))
-      bytes_capacity_ = load.disk_bytes_rate / load.disk_backed_up_ratio;
-    else
-      operations_capacity_ = load.disk_operations_rate / load.disk_backed_up_ratio;
+  const bool was_full = std::exchange(disk_is_full_, disk_is_busy(load, kDiskFull) && load.loop_ratio < kLoopFull);
+  if (disk_is_full_) {
+    const bool by_bytes = moves_large_operations(load);
+    double& capacity = by_bytes ? bytes_capacity_ : operations_capacity_;
+    // The highest rate of this episode counts, because its first and last means include idle seconds.
+    capacity = std::max(was_full ? capacity : 0, by_bytes ? load.disk_bytes_rate : load.disk_operations_rate);
   }
   if (bytes_capacity_ == 0 && operations_capacity_ == 0 && load.disk_backed_up_ratio < kDiskFull) return std::nullopt;
   const auto share = [](double rate, double capacity) { return capacity > 0 ? std::min(rate / capacity, 1.0) : 0; };

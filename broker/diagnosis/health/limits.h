@@ -33,6 +33,7 @@ class LoadMeter {
   std::deque<Reading> readings_;
   /// The rates at which the disk was last the limit; 0: unknown.
   double bytes_capacity_ = 0, operations_capacity_ = 0;
+  bool disk_is_full_ = false;
   MonoTime timed_out_until_{INT64_MIN}, disk_busy_until_{INT64_MIN}, busy_until_{INT64_MIN};
 };
 

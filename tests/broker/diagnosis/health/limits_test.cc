@@ -61,7 +61,7 @@ TEST_F(Limits, AFullDiskIsANoteUntilClientsTimeOut) {
   EXPECT_THAT(problems(), IsEmpty());
   run(5, {full_disk});
   EXPECT_THAT(problems(), ElementsAre("disk_bytes_at_limit 1"));
-  EXPECT_THAT(diagnose(f).problems.at(0).message, HasSubstr("100 % busy, moving 25.0 MiB/s in 200 operations"));
+  EXPECT_THAT(diagnose(f).problems.at(0).message, HasSubstr("moves 25.0 MiB/s in 200 operations"));
   ++sums[0].timed_out;
   run(20, {full_disk});
   EXPECT_THAT(problems(), ElementsAre("disk_bytes_at_limit 1!"));

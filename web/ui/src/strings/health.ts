@@ -269,9 +269,9 @@ export const problemsZh: Record<string, string> = {
   loop_at_limit:
     '节点 {name} 已达上限：事件循环 {n}% 繁忙。请让生产者发送更大的批次（linger.ms）、启用网络线程（num.network.threads）或增加节点。{why}',
   disk_bytes_at_limit:
-    '节点 {name} 已达上限：磁盘 {n}% 繁忙，吞吐量 {rate}，每秒 {operations} 次操作。请让生产者启用压缩、提高磁盘吞吐量或增加节点。{why}',
+    '节点 {name} 已达上限：磁盘队列 {n}% 的时间已满，吞吐量 {rate}，每秒 {operations} 次操作。请让生产者启用压缩、提高磁盘吞吐量或增加节点。{why}',
   disk_operations_at_limit:
-    '节点 {name} 已达上限：磁盘 {n}% 繁忙，每秒 {operations} 次操作，吞吐量 {rate}。请让生产者发送更大的批次（linger.ms）、提高磁盘 IOPS 或增加节点。{why}',
+    '节点 {name} 已达上限：磁盘队列 {n}% 的时间已满，每秒 {operations} 次操作，吞吐量 {rate}。请让生产者发送更大的批次（linger.ms）、提高磁盘 IOPS 或增加节点。{why}',
   link_at_limit:
     '节点 {name} 已达上限：生产者有 {n}% 的时间在等待通往 {peers} 的网络。磁盘和事件循环尚有余量。请让生产者启用压缩、使用更快的网络或增加节点。{why}',
   memory_at_limit:
