@@ -49,6 +49,7 @@ void ProduceGate::end_wait(uint64_t id, std::optional<Pass> pass) {
 
 std::vector<uint64_t> ProduceGate::waiting_ids() const {
   std::vector<uint64_t> ids;
+  ids.reserve(waiting_.size());
   for (const auto& [id, waiting] : waiting_) ids.push_back(id);
   return ids;
 }

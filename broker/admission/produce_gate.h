@@ -2,6 +2,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/io/runtime.h"
@@ -29,7 +30,9 @@ class ProduceGate {
     Pass(ProduceGate& gate, const Admission::Request& request)
         : gate_(&gate), gate_exists_(gate.lifetime_.watch()), request_(request) {}
     Pass(Pass&& other) noexcept
-        : gate_(std::exchange(other.gate_, nullptr)), gate_exists_(other.gate_exists_), request_(other.request_) {}
+        : gate_(std::exchange(other.gate_, nullptr)),
+          gate_exists_(std::move(other.gate_exists_)),
+          request_(other.request_) {}
     ~Pass() {
       if (gate_ != nullptr && gate_exists_) gate_->finished(request_);
     }
