@@ -61,13 +61,13 @@ TEST(DiskQueue, KeepsTheDiskBusyAndItsQueueShortAndNoClassStarves) {
     }
     BusyDisk disk(rate, busy);
     disk.run(2s, random);
-    disk.run(5s, random);
+    disk.run(20s, random);
     uint64_t all = 0;
     for (const uint64_t bytes : disk.served) all += bytes;
-    EXPECT_GE(all, rate * 5 / 100 * 95) << seed;
+    EXPECT_GE(all, rate * 20 / 100 * 95) << seed;
     EXPECT_LE(disk.took, 2 * DiskQueue::kQueueTime) << seed;
     const auto served = [&](ServiceClass service) { return disk.served[static_cast<size_t>(service)]; };
-    for (const ServiceClass service : busy) EXPECT_GE(served(service), rate * 5 / 200) << seed;
+    for (const ServiceClass service : busy) EXPECT_GE(served(service), all / 410) << seed;  // half of the least weight
     EXPECT_GE(served(busy.front()) * 10, served(busy.back()) * 9) << seed;
     EXPECT_TRUE(disk.queue.has_room(ServiceClass::light)) << seed;
   }

@@ -315,7 +315,7 @@ TEST(Truncation, NoRecordThatWasCutOffCountsAsCommittedAfterAPowerCut) {
     s.config.retention_ms = -1;
     s.options.journal_bytes_initial = s.options.journal_bytes_max = 256 << 10;
     ASSERT_TRUE(s.open().ok());
-    s.make("busy");
+    ASSERT_TRUE(s.set->create({"busy", 0}, kMetadataTopicId, s.config).ok());  // no other log can fill the journal
     ASSERT_TRUE(s.make().append_as_leader(make_batch({.fill = '#'}), 0).ok());
     ASSERT_TRUE(s.close_and_reopen().ok());
     for (int i = 0; i < 100; ++i)
