@@ -31,8 +31,13 @@ bool Admission::ask(Request& request, Sender& sender, MonoTime now) {
   if (lane.line.empty() && has_room(lane)) {
     lane.virtual_time = request.finish;
   } else if (!request.light) {
-    lane.line.emplace(std::pair(request.finish, request.id), request);
-    return false;
+    // A sender has one request in the line. If its requests are small, it would get one for each large one that ends.
+    const bool is_first = !lane.line.empty() && request.finish < lane.line.begin()->second.finish;
+    if (!is_first || lane.window.under_way() + request.bytes > 2 * allowance(lane)) {
+      lane.line.emplace(std::pair(request.finish, request.id), request);
+      return false;
+    }
+    lane.virtual_time += request.bytes / (lane.line.size() + 1);
   }
   begin(lane, request, now);
   return true;

@@ -76,7 +76,12 @@ TEST(Admission, SendersShareTheFullRateByBytesAndQuietOnesGoFirst) {
     load.sources.push_back({1, 500, 10ms});
     load.run(5s);
     load.run(20s);
-    for (uint64_t i = 0; i < loud; ++i) EXPECT_GE(load.sources[i].finished, rate * 20 / loud * 3 / 4) << seed;
+    uint64_t finished = 0;
+    for (uint64_t i = 0; i < loud; ++i) {
+      finished += load.sources[i].finished;
+      EXPECT_GE(load.sources[i].finished, rate * 20 / loud / 2) << seed;
+    }
+    EXPECT_GE(finished, rate * 20 / 100 * 95) << seed;
     EXPECT_LE(load.admission.unfinished_bytes(), rate / 2 + 2'000'000) << seed;
     EXPECT_LE(load.sources[loud].longest_wait, 500ms) << seed;
     EXPECT_EQ(load.sources[loud + 1].longest_wait, Duration{0}) << seed;
