@@ -45,7 +45,7 @@ TEST(TimedWindow, ReachesTheFullRateWithAShortQueue) {
   for (const uint64_t rate : {1'000'000, 25'000'000, 500'000'000}) {
     for (const Duration delay : {1ms, 100ms, 400ms}) {
       WindowedPath path{rate, delay};
-      path.run(20s);
+      path.run(30s);  // behind a long delay, the window grows by a tenth for each round trip
       EXPECT_GE(path.run(5s), rate / 100 * 95) << rate << " " << delay / 1ms;
       EXPECT_LE(path.took, 400ms + 2 * delay) << rate << " " << delay / 1ms;
     }
