@@ -41,6 +41,9 @@ class AlertCluster {
     diag::set_level(diag::Level::off);
     for (int i = 0; i < nodes; ++i) cluster_.start(i);
     for (int i = 0; i < nodes; ++i) EXPECT_TRUE(world_.run_until([&] { return cluster_.node(i)->ready(); }, 60s));
+    // The topic gets a replica for each broker that the first node knows of.
+    for (BrokerId id = 1; id <= nodes; ++id)
+      EXPECT_TRUE(world_.run_until([&] { return cluster_.node(0)->services().image().alive(id); }, 60s));
     std::optional<ErrorCode> made;
     cluster_.node(0)->services().topics.ensure("metrics", [&](ErrorCode code) { made = code; });
     EXPECT_TRUE(world_.run_until([&] { return made.has_value(); }, 60s));
