@@ -39,10 +39,11 @@ class FrameReader {
   bool has_whole_frame() const;
   /// Whether all bytes that have arrived were returned as frames.
   bool is_between_frames() const { return left_.empty() && !in_frame_ && length_have_ == 0; }
-  /// Of the frame that is not complete yet: its size, what has arrived, and the most memory that it takes after the
-  /// next receive. The size is 0 if there is no such frame.
+  /// The size of the frame that is arriving; 0 if there is none.
   size_t frame_bytes() const { return in_frame_ ? frame_size_ : 0; }
+  /// How much of that frame has arrived.
   size_t received_bytes() const { return have_; }
+  /// The most memory that the frame takes after the next receive.
   size_t bytes_after_receive() const;
   /// What low_water_mark() will be for the next receive.
   size_t awaited_bytes() const;
