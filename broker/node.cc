@@ -108,13 +108,17 @@ class NodeImpl final : public Node, public replication::MetadataListener {
 
   void follow_memory(int64_t resident_bytes) override {
     if (stopping_) return;
+    node_memory_->set_limits(node_memory_->budget().limits(resident_bytes, memory_used()));
+    apply_memory_limits();
+  }
+
+  PartBytes memory_used() const override {
     PartBytes used;
     used[MemoryPart::requests] = static_cast<int64_t>(memory_.requests.bytes.used());
     used[MemoryPart::responses] = static_cast<int64_t>(memory_.answers.bytes.used());
     used[MemoryPart::peer_responses] = static_cast<int64_t>(memory_.peer_answers.bytes.used());
     if (!options_.log_dir.empty()) used[MemoryPart::tail_cache] = static_cast<int64_t>(logs_->tail_cache_used());
-    node_memory_->set_limits(node_memory_->budget().limits(resident_bytes, used));
-    apply_memory_limits();
+    return used;
   }
 
   Services& services() override { return *services_; }

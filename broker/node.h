@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/config/config.h"
+#include "base/util/memory_budget.h"
 #include "broker/context/services.h"
 #include "broker/setup/log_dir.h"
 #include "broker/setup/storage_watch.h"
@@ -61,6 +62,8 @@ class Node {
 
   /// Sets the limits of the node's parts for a process that holds this much. Until then they are those of an empty one.
   virtual void follow_memory(int64_t resident_bytes) = 0;
+  /// What the parts hold that the event loop counts: requests, responses and the tail cache.
+  virtual PartBytes memory_used() const = 0;
 
   virtual Services& services() = 0;
   virtual const log::RecoveryReport& recovery() const = 0;

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/service/node_memory.h"
 #include "base/util/diag.h"
 #include "tests/sim/checkers.h"
 #include "tests/sim/sim_net.h"
@@ -34,6 +35,7 @@ struct OverloadShape {
     // Producers that do not wait for the replicas, or for anything, stand for those with acks=1 and acks=0.
     acks = fault != OverloadFault::slow_replica && random.chance(1, 4) ? 1 : -1;
     impatient = fault != OverloadFault::slow_replica && random.chance(1, 4);
+    memory_bytes = pick({64l << 20, 1l << 30});
   }
   uint64_t request_bytes() const { return record_bytes * batches; }
 
@@ -42,6 +44,7 @@ struct OverloadShape {
   int partitions, producers, times_what_fits;
   size_t record_bytes, batches;
   uint64_t cache_bytes;
+  int64_t memory_bytes;
   int16_t acks;
   bool impatient;
 };
@@ -95,6 +98,7 @@ ClusterOptions Overload::cluster_options() {
   ClusterOptions o;
   o.tail_cache_bytes = shape_.cache_bytes;
   o.journal_bytes = 8 << 20;
+  o.config["weir.memory.bytes"] = std::to_string(shape_.memory_bytes);
   o.config["weir.scrub.bytes.per.second"] = "0";
   o.config["weir.request.memory.bytes"] = world_.random().chance(1, 2) ? "2097152" : "67108864";
   o.config["socket.request.max.bytes"] = "2097152";
@@ -179,7 +183,8 @@ void Overload::check_goodput(const char* when, uint64_t rate, uint64_t percent) 
 }
 
 /// A leader has accepted no more than its disk writes in about a second. And all records in memory fit into the cache,
-/// once for those that the journal has and once for those that wait for it.
+/// once for those that the journal has and once for those that wait for it. Requests keep to their part of the node's
+/// memory, and everything together to its one figure.
 void Overload::check_memory(int machine) {
   if (!cluster_.up(machine)) return;
   broker::Services& node = cluster_.node(machine)->services();
@@ -194,6 +199,13 @@ void Overload::check_memory(int machine) {
   if (const uint64_t cached = node.logs.tail_cache_used(); cached > 9 * shape_.cache_bytes / 4 + 2 * slack)
     world_.fail(fmt::format("memory: node {} holds {} bytes of records, with a cache of {}", machine + 1, cached,
                             shape_.cache_bytes));
+  const PartBytes used = cluster_.node(machine)->memory_used();
+  if (const auto requests = static_cast<uint64_t>(used[MemoryPart::requests]);
+      requests > node.memory->limit(MemoryPart::requests) + slack)
+    world_.fail(fmt::format("memory: node {} holds {} bytes of requests, of {} allowed", machine + 1, requests,
+                            node.memory->limit(MemoryPart::requests)));
+  if (used.sum() > node.memory->budget().usable())
+    world_.fail(fmt::format("memory: node {} holds {} bytes, of {}", machine + 1, used.sum(), shape_.memory_bytes));
 }
 
 int64_t Overload::upheaval() {
