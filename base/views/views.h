@@ -584,6 +584,21 @@ struct JobFilesView {
   }
 };
 
+/// What the rows that a job writes to one table become in charts, queries and alerts.
+struct JobResultView {
+  std::string table;
+  std::vector<std::string> keys;      // the columns that are labels
+  std::vector<std::string> columns;   // the columns that are numbers
+  std::vector<std::string> metrics;   // the name of the metric of each of `columns`
+  std::vector<std::string> left_out;  // a sentence for each column that is none of these, or for the whole table
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("table", table).field("keys", keys).field("columns", columns).field("metrics", metrics);
+    v.field("left_out", left_out);
+  }
+};
+
 struct JobView {
   std::string name;
   std::string state;                 // "running", "paused", "failed", "starting", "finished", "backfilling"
@@ -623,6 +638,8 @@ struct JobView {
   std::optional<std::string> owner{};  // "User:alice"; none: the cluster
   /// All that its script reads and writes, also before it has started. Both are empty if they are not known.
   std::vector<std::string> input_topics{}, output_topics{};
+  std::vector<std::string> left_out_topics{};  // the outputs that get its unreadable and late records
+  std::vector<JobResultView> results{};
   std::optional<JobHandoverView> handover{};  // then its state is "handed_over"
   std::optional<JobFilesView> files{};
   bool held = false;  // it is paused for a handover; only for the diagnosis
@@ -649,6 +666,7 @@ struct JobView {
     v.field("lag_ms", lag_ms).field("waiting_for", text_of(wait)).field("plan", plan).field("way_forward", way_forward);
     v.field("warnings", texts_of(warnings)).field("trends", trends).field("owner", owner);
     v.field("input_topics", input_topics).field("output_topics", output_topics);
+    v.field("left_out_topics", left_out_topics).field("results", results);
     v.field("handover", handover).field("files", files);
     v.field("wait", wait).field("warning_details", warnings).field("remedy", name_of(remedy));
   }

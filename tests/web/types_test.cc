@@ -93,6 +93,7 @@ TEST(Types, OfThePageAreThoseOfTheViews) {
   types.add("JobFilesView", JobFilesView{});
   types.add("JobWait", JobWait{});
   types.add("JobWarning", JobWarning{});
+  types.add("JobResultView", JobResultView{});
   types.add("JobView", JobView{});
   types.add("BlockedView", BlockedView{});
   types.add("ButtonView", ButtonView{});

@@ -282,7 +282,11 @@ service::JobsView JobHost::view() {
     service::JobScope scope = scripts_.scope(d);
     v.owner = std::move(scope.owner);
     v.input_topics = std::move(scope.input_topics), v.output_topics = std::move(scope.output_topics);
-    if (const auto* script = scripts_.find(name); script && *script) v.plan = (**script)->steps;
+    const auto* script = scripts_.find(name);
+    if (!script || !*script) continue;
+    v.plan = (**script)->steps;
+    for (const processor::OutputPlan& output : (**script)->job->outputs)
+      if (!output.is_insert()) v.left_out_topics.push_back(output.table.topic);
   }
   return out;
 }

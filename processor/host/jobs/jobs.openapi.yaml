@@ -236,6 +236,18 @@ components:
         output_topic: {type: string}
         input_topics: {type: array, items: {type: string}}
         output_topics: {type: array, items: {type: string}}
+        left_out_topics: {type: array, items: {type: string}, description: The outputs that get unreadable and late records.}
+        results:
+          type: array
+          description: What the rows of each INSERT become in charts, queries and alerts.
+          items:
+            type: object
+            properties:
+              table: {type: string}
+              keys: {type: array, items: {type: string}, description: The columns that are labels.}
+              columns: {type: array, items: {type: string}, description: The columns that are numbers.}
+              metrics: {type: array, items: {type: string}, description: The name of the metric of each of `columns`.}
+              left_out: {type: array, items: {type: string}, description: 'What is neither a label nor a number, and why.'}
         owner: {type: [string, 'null']}
         node: {type: [integer, 'null']}
         created_ms: {type: [integer, 'null']}

@@ -270,6 +270,14 @@ export interface JobWarning {
   subject: string;
   text: string;
 }
+export interface JobResultView {
+  table: string;
+  keys: string[];
+  columns: string[];
+  metrics: string[];
+  left_out: string[];
+}
+
 export interface JobView {
   name: string;
   state: string;
@@ -312,6 +320,8 @@ export interface JobView {
   owner: Maybe<string>;
   input_topics: string[];
   output_topics: string[];
+  left_out_topics: string[];
+  results: JobResultView[];
   handover: Maybe<JobHandoverView>;
   files: Maybe<JobFilesView>;
   wait: Maybe<JobWait>;
