@@ -303,6 +303,7 @@ Notifier::Decision Notifier::tick(int64_t now) {
   for (const std::string& key : due) {
     if (groups_.at(key).flush_ms() <= now) flush(key, now, out);
     resend(key, now, out);
+    retry(key, now, out);
   }
   std::erase_if(drops_, [now](const auto& drop) { return drop.second.time_ms + kDropsShownMs <= now; });
   if (now >= clean_at_ms_) drop_old(now, out);
@@ -320,6 +321,7 @@ void Notifier::flush(const std::string& key, int64_t now, Decision& out) {
     return emit("group/" + key, to_json(group), out);
   }
   group.flushed_ms = now;
+  group.retry_ms = 0;
   if (group.resend_ms == 0 && std::ranges::any_of(channels_of(group), is_alertmanager))
     group.resend_ms = next_resend_ms(key, now);
   emit("group/" + key, to_json(group), out);
@@ -340,6 +342,51 @@ void Notifier::resend(const std::string& key, int64_t now, Decision& out) {
   const Notice notice = notice_of(key, *route, now);
   for (const Channel& channel : channels_of(group))
     if (is_alertmanager(channel)) tell(key, channel, notice, 0, out);
+}
+
+/// Unlike a flush, this leaves alone the channels that have got the last notification.
+void Notifier::retry(const std::string& key, int64_t now, Decision& out) {
+  const auto known = groups_.find(key);
+  if (known == groups_.end() || known->second.retry_ms == 0 || known->second.retry_ms > now) return;
+  Group group = known->second;
+  group.retry_ms = 0;
+  emit("group/" + key, to_json(group), out);
+  const Route* route = find_route(group, now);
+  if (!route) return;
+  const Notice notice = notice_of(key, *route, now);
+  for (const Channel& channel : channels_of(group)) {
+    const Told& known_there = told(channel_key(key, channel));
+    if (!known_there.failed.id.empty() || known_there.delivered.id.empty())
+      tell(key, channel, notice, pace_of(key, *route, now).repeat_ms, out);
+  }
+}
+
+void Notifier::plan_retry(const std::string& key, int64_t time_ms, Decision& out) {
+  const auto known = groups_.find(key);
+  if (known == groups_.end() || time_ms >= known->second.next_ms) return;
+  Group group = known->second;
+  if (group.retry_ms != 0 && group.retry_ms <= time_ms) return;
+  group.retry_ms = time_ms;
+  emit("group/" + key, to_json(group), out);
+}
+
+/// A new configuration is most likely meant to repair the channels that fail.
+void Notifier::retry_with_new_settings(const NotifyConfig& before, int64_t now, Decision& out) {
+  const auto was_configured = [&](const Notification& n) {
+    const auto receiver = before.receivers.find(n.receiver);
+    return receiver != before.receivers.end() && std::ranges::any_of(receiver->second.channels, [&](const Channel& c) {
+             return c.id == n.settings.id && c.settings == n.settings.settings;
+           });
+  };
+  for (auto [key, known] : std::map(told_)) {
+    if (known.problem.empty()) continue;
+    std::optional<Notification> again = known.sending.id.empty() ? std::nullopt
+                                                                 : notification_of(key, known.sending, now);
+    if (again && was_configured(*again)) continue;  // the sender is still trying
+    known.problem.clear();
+    emit("channel/" + key, to_json(known), out);
+    again ? out.notifications.push_back(std::move(*again)) : plan_retry(group_of(key), now, out);
+  }
 }
 
 void Notifier::tell(const std::string& group, const Channel& channel, const Notice& notice, int64_t repeat_ms,
@@ -380,6 +427,7 @@ Notifier::Decision Notifier::finished(const Outcome& outcome, int64_t now) {
     told.failed = {};
     told.failed_ms = 0;
   } else {
+    plan_retry(group_of(outcome.channel), now + (told.failed.id.empty() ? kRetryMs : 2 * kRetryMs), out);
     told.failed = std::move(told.sending);
     told.failed_ms = now;
   }
@@ -396,6 +444,8 @@ Notifier::Decision Notifier::take_over(int64_t now) {
   if (!config_text_.empty() && std::ranges::any_of(groups_, lacks_route)) regroup(now, out);
   std::vector<std::string> orphans;
   for (const auto& [key, told] : told_) {
+    // The node may have been restarted to give it a secret.
+    if (!told.problem.empty() && told.sending.id.empty()) plan_retry(group_of(key), now, out);
     if (told.sending.id.empty()) continue;
     auto n = notification_of(key, told.sending, now);
     n ? out.notifications.push_back(std::move(*n)) : orphans.push_back(key);
@@ -624,7 +674,7 @@ std::optional<Notification> Notifier::notification_of(const std::string& channel
   n.group_labels = group->second.labels;
   n.alertmanager_key = route->alertmanager_key + ":" + labels_text(n.group_labels);
   n.released_incident_key = !group->second.hashed_key;
-  n.give_up_ms = std::max(is_alertmanager(*settings) ? group->second.due_ms() : group->second.next_ms,
+  n.give_up_ms = std::max(is_alertmanager(*settings) ? group->second.send_ms() : group->second.next_ms,
                           now + kSendMsMin);
   auto add = [&](const std::vector<std::string>& entries, bool resolved) {
     for (const std::string& entry : entries)
@@ -671,6 +721,7 @@ Result<Notifier::Decision> Notifier::configure(const std::string& text, int64_t 
   // Released commands check a configuration by their own rules, and do not learn of a refusal.
   if (auto parsed = NotifyConfig::parse(text, NotifyConfig::Origin::stored); !parsed) return parsed.error();
   Decision out;
+  const std::shared_ptr<const NotifyConfig> before = config_;
   emit("notifications", text, out);
   while (!disabled_.empty()) emit("disabled/" + disabled_.begin()->first, std::nullopt, out);
   // Nothing would end them, and they would take the routes of other alerts.
@@ -679,6 +730,7 @@ Result<Notifier::Decision> Notifier::configure(const std::string& text, int64_t 
     if (!config_->has_incidents && alert.sender == kIncidentSender) incidents.push_back(id);
   for (const std::string& id : incidents) emit("alert/" + id, std::nullopt, out);
   regroup(now, out);
+  retry_with_new_settings(*before, now, out);
   return out;
 }
 
@@ -774,7 +826,7 @@ std::string Notifier::why(const std::string& fingerprint, const Group& group, co
   const std::string next = seconds_text(group.next_ms - now);
   if (!told.problem.empty())
     return fmt::format("not delivered to {} {} ago: {}; next attempt in {}", name, seconds_text(now - told.failed_ms),
-                       quote(told.problem), next);
+                       quote(told.problem), group.retry_ms == 0 ? next : seconds_text(group.retry_ms - now));
   if (told.delivered.mentions(fingerprint))
     return fmt::format("sent to {} {} ago", name, seconds_text(now - told.delivered.time_ms));
   return fmt::format("not sent to {} yet; its group is due in {}", name, next);

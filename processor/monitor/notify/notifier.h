@@ -39,6 +39,9 @@ class Notifier {
   };
   /// An Alertmanager keeps alerts only in memory, so it gets them again within this time, as from Prometheus.
   static constexpr int64_t kResendMs = 60'000;
+  /// A channel that has failed is tried again this soon, and from then on after twice this time. Nobody tells Weir when
+  /// a receiver has been repaired.
+  static constexpr int64_t kRetryMs = 30'000;
   static constexpr size_t kEndedMax = 1000;  // see ended()
 
   Notifier() { replay_config(std::nullopt); }
@@ -121,10 +124,12 @@ class Notifier {
     int64_t next_ms = 0, flushed_ms = 0;
     int64_t forget_ms = 0;    // it has no alerts, and is forgotten then; 0: it has some
     int64_t resend_ms = 0;    // see kResendMs; 0: never
+    int64_t retry_ms = 0;     // see kRetryMs; 0: no channel has failed since the last flush
     bool hashed_key = false;  // the opposite of Notification::released_incident_key
 
     int64_t flush_ms() const { return forget_ms == 0 ? next_ms : std::min(next_ms, forget_ms); }
-    int64_t due_ms() const { return resend_ms == 0 ? flush_ms() : std::min(flush_ms(), resend_ms); }
+    int64_t send_ms() const { return resend_ms == 0 ? flush_ms() : std::min(flush_ms(), resend_ms); }
+    int64_t due_ms() const { return retry_ms == 0 ? send_ms() : std::min(send_ms(), retry_ms); }
     std::string alertmanager_key() const { return route + ":" + labels_text(labels); }
     std::string key() const { return alertmanager_key() + "|" + receiver; }
     template <class V>
@@ -136,6 +141,7 @@ class Notifier {
       v.field("flushed_ms", flushed_ms);
       v.field("forget_ms", forget_ms);
       v.field("resend_ms", resend_ms);
+      v.field("retry_ms", retry_ms);
       v.field("hashed_key", hashed_key);
     }
   };
@@ -190,6 +196,9 @@ class Notifier {
 
   void flush(const std::string& key, int64_t now, Decision& out);
   void resend(const std::string& key, int64_t now, Decision& out);
+  void retry(const std::string& key, int64_t now, Decision& out);
+  void plan_retry(const std::string& key, int64_t time_ms, Decision& out);
+  void retry_with_new_settings(const NotifyConfig& before, int64_t now, Decision& out);
   void tell(const std::string& group, const Channel& channel, const Notice& notice, int64_t repeat_ms, Decision& out);
   void settle(const std::string& key, Decision& out);
   void leave_group(const std::string& key, const std::string& id, Decision& out);

@@ -43,10 +43,10 @@ void Notifier::pull_back_groups(int64_t now, Decision& out) {
     const Route* route = find_route(known, now);
     const int64_t wait_ms = route != nullptr ? std::max(route->group_wait_ms, route->group_interval_ms) : 0;
     if (!lies_ahead(known.flushed_ms, now) && !lies_ahead(known.next_ms, now + wait_ms) &&
-        !lies_ahead(known.resend_ms, now + kResendMs))
+        !lies_ahead(known.resend_ms, now + kResendMs) && !lies_ahead(known.retry_ms, now + 2 * kRetryMs))
       continue;
     Group group = known;
-    for (int64_t* time_ms : {&group.next_ms, &group.flushed_ms, &group.forget_ms, &group.resend_ms})
+    for (int64_t* time_ms : {&group.next_ms, &group.flushed_ms, &group.forget_ms, &group.resend_ms, &group.retry_ms})
       *time_ms = std::min(*time_ms, now);
     changed.push_back({"group/" + key, to_json(group)});
   }

@@ -275,7 +275,7 @@ TEST_F(NotifierTest, AFailoverRepeatsOnlyWhatMayNotHaveArrived) {
   EXPECT_EQ(until(700), "610: ended a; ");
 }
 
-TEST_F(NotifierTest, AFailureIsTriedAgainAtTheNextInterval) {
+TEST_F(NotifierTest, AFailureIsTriedAgainSoon) {
   fire("a", 0);
   until(10, false);
   resolve("a", 11);
@@ -285,10 +285,36 @@ TEST_F(NotifierTest, AFailureIsTriedAgainAtTheNextInterval) {
   until(210, false);
   fail(211'000);
   EXPECT_EQ(notifier_.status(221'000).at(0).why,
-            "not delivered to `ops` (webhook) 10s ago: it answered 503; next attempt in 49s");
+            "not delivered to `ops` (webhook) 10s ago: it answered 503; next attempt in 20s");
   EXPECT_EQ(notifier_.status(221'000).at(0).unquoted_why,
-            "not delivered to `ops` (webhook) 10s ago: …; next attempt in 49s");
-  EXPECT_EQ(until(300), "270: b; ");
+            "not delivered to `ops` (webhook) 10s ago: …; next attempt in 20s");
+  EXPECT_EQ(until(300), "241: b; ");
+}
+
+TEST_F(NotifierTest, ARestartOrANewConfigurationTriesAgainAtOnce) {
+  fire("a", 0);
+  until(10, false);
+  fail(11'000);
+  apply(notifier_.take_over(12'000));
+  until(12, false);
+  fail(13'000);
+  apply(*notifier_.configure(kConfig, 14'000));
+  EXPECT_TRUE(notifier_.failing(14'000).empty());
+  EXPECT_EQ(until(300), "14: a; ");
+}
+
+TEST_F(NotifierTest, ANewAddressTakesOverFromAttemptsAtTheOldOne) {
+  fire("a", 0);
+  until(10, false);
+  const Notification old = std::exchange(on_the_way_, {}).at(0);
+  apply(notifier_.finished({old.channel, old.id, "no connection", true}, 11'000));
+  std::string config = kConfig;
+  apply(*notifier_.configure(config, 12'000));
+  EXPECT_TRUE(on_the_way_.empty()) << "the sender is still trying the same address";
+  apply(*notifier_.configure(config.insert(config.find("127.0.0.1/") + 9, ":81"), 13'000));
+  EXPECT_EQ(deliver(13'000), "13: a; ");
+  apply(notifier_.finished({old.channel, old.id, "no connection"}, 70'000));
+  EXPECT_TRUE(notifier_.failing(70'000).empty());
 }
 
 TEST_F(NotifierTest, FlappingIsOneAlertUntilItIsQuiet) {
