@@ -34,11 +34,19 @@ bool is_set(const Channel& channel, const std::string& name) {
   return std::ranges::any_of(kSettingForms, [&](const char* form) { return channel.settings.contains(name + form); });
 }
 
-std::string secret_in_the_open(const std::string& name) {
-  return fmt::format(
-      "`{0}` is a secret: name a file or an environment variable of the nodes that holds it, as `{0}_file` or "
-      "`{0}_env`",
-      name);
+/// `file`: the name to suggest.
+std::string secret_in_the_open(const std::string& name, const std::string& file = "") {
+  return fmt::format("`{0}` is a secret, which only `{0}_file` or `{0}_env` may name: {1}", name,
+                     secret_file_advice(name + "_file", file.empty() ? name : file));
+}
+
+/// Names all of a channel's secrets that are in the open, because only the first mistake is reported.
+std::string secrets_in_the_open(YamlFields& fields, const ChannelKind& kind) {
+  std::string out;
+  for (const ChannelSetting& s : kind.settings)
+    if (s.secret && has_form(fields, s.name, "", s))
+      out += (out.empty() ? "" : ". ") + secret_in_the_open(s.name, fmt::format("{}-{}", kind.name, s.name));
+  return out;
 }
 
 }  // namespace
@@ -109,7 +117,9 @@ std::optional<std::string> ChannelReader::read_single(YamlFields& fields, const 
     const std::string field = name + form;
     if (!has_form(source, name, form, setting)) continue;
     if (std::exchange(given, true)) source.mistake(field.c_str(), fmt::format("`{}` is there in two ways", name));
-    if (form.empty() && setting.secret) source.mistake(field.c_str(), secret_in_the_open(name));
+    if (form.empty() && setting.secret)
+      source.mistake(field.c_str(),
+                     inherited ? secret_in_the_open(name) : secrets_in_the_open(fields, channel_kind(channel.kind)));
     const std::string text = form.empty() ? read_value(source, field, setting.type) : source.text(field.c_str());
     if (std::string problem = secret_name_problem(field, text); !problem.empty())
       source.mistake(field.c_str(), std::move(problem));

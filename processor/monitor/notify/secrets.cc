@@ -1,9 +1,11 @@
 #include "processor/monitor/notify/secrets.h"
 
 #include <re2/re2.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
 #include <sstream>
 
 #include <fmt/format.h>
@@ -14,10 +16,33 @@
 namespace weir::processor::alert {
 namespace {
 
+constexpr size_t kMissingSecretsMax = 20;
+
+/// Where the file of this name belongs, as a clause that begins with a verb.
+std::string where_to_save(const std::string& file) {
+  if (const char* folder = std::getenv("WEIR_SECRETS_DIR"))
+    return fmt::format("save it as {}/{} on each node", folder, file);
+  return fmt::format("start each node with WEIR_SECRETS_DIR=FOLDER in its environment, save it as FOLDER/{}", file);
+}
+
 Result<std::string> path_among_secrets(const std::string& field, const std::string& file) {
-  const char* folder = std::getenv("WEIR_SECRETS_DIR");
-  if (!folder) return Error(ErrorCode::not_found, "channel", fmt::format("`{}`: WEIR_SECRETS_DIR is not set", field));
-  return fmt::format("{}/{}", folder, file);
+  if (const char* folder = std::getenv("WEIR_SECRETS_DIR")) return fmt::format("{}/{}", folder, file);
+  return Error(ErrorCode::not_found, "channel",
+               fmt::format("`{}`: WEIR_SECRETS_DIR is not set; {}", field, where_to_save(file)));
+}
+
+std::string unset_variable(const std::string& field, const std::string& variable) {
+  return fmt::format("`{}`: {} is not set; restart each node with it in its environment", field, variable);
+}
+
+/// Opens no file, so it does not block.
+std::string why_missing(const std::string& field, const std::string& name) {
+  if (field.ends_with("_env")) return std::getenv(name.c_str()) ? "" : unset_variable(field, name);
+  if (!field.ends_with("_file") || name.empty()) return {};
+  const Result<std::string> path = path_among_secrets(field, name);
+  if (!path) return path.error().detail;
+  if (::access(path->c_str(), R_OK) == 0) return {};
+  return fmt::format("`{}`: {} cannot be read on this node; {}", field, name, where_to_save(name));
 }
 
 /// The hosts that the operator trusts with secrets; empty if there is no such list.
@@ -70,8 +95,29 @@ std::string secret_name_problem(const std::string& field, const std::string& nam
   if (field.ends_with("_env") && !name.starts_with("WEIR_SECRET_"))
     return fmt::format("`{}` has to name a variable that begins with WEIR_SECRET_", field);
   if (field.ends_with("_file") && !is_record_name(name))
-    return fmt::format("`{}` has to be the name of a file in WEIR_SECRETS_DIR", field);
+    return fmt::format("`{}` has to be the name of a file in WEIR_SECRETS_DIR, without a folder: {}", field,
+                       secret_file_advice(field, "NAME"));
   return "";
+}
+
+std::string secret_file_advice(const std::string& field, const std::string& name) {
+  return fmt::format("{}, and write `{}: {}`", where_to_save(name), field, name);
+}
+
+std::vector<std::string> missing_secrets(const NotifyConfig& config) {
+  std::vector<std::string> out;
+  for (const auto& [name, receiver] : config.receivers) {
+    for (const Channel& channel : receiver.channels) {
+      std::map<std::string, std::string> named(channel.settings.begin(), channel.settings.end());
+      named.insert({{"ca_file", channel.http.ca_file},
+                    {"cert_file", channel.http.cert_file},
+                    {"key_file", channel.http.key_file}});
+      for (const auto& [field, value] : named)
+        if (const std::string why = why_missing(field, value); !why.empty() && out.size() < kMissingSecretsMax)
+          out.push_back(fmt::format("The receiver `{}` cannot be notified yet: {}.", name, why));
+    }
+  }
+  return out;
 }
 
 Result<std::string> setting_value(const Channel& channel, const std::string& name) {
@@ -83,13 +129,13 @@ Result<std::string> setting_value(const Channel& channel, const std::string& nam
     TRY_ASSIGN(const std::string path, path_among_secrets(name + "_file", file));
     auto line = read_secret_file(path);
     if (line) return line;
-    return Error(
-        line.code(), "channel",
-        fmt::format("`{}_file`: {} in the folder that WEIR_SECRETS_DIR names {}", name, file, line.error().detail));
+    return Error(line.code(), "channel",
+                 fmt::format("`{}_file`: {} in the folder that WEIR_SECRETS_DIR names {}; {}", name, file,
+                             line.error().detail, where_to_save(file)));
   }
   if (const std::string variable = find(name + "_env"); !variable.empty()) {
     const char* set = std::getenv(variable.c_str());
-    if (!set) return Error(ErrorCode::not_found, "channel", fmt::format("`{}_env`: {} is not set", name, variable));
+    if (!set) return Error(ErrorCode::not_found, "channel", unset_variable(name + "_env", variable));
     const std::string value = set;
     return value.substr(0, value.find_last_not_of("\r\n") + 1);
   }
