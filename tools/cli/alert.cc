@@ -27,6 +27,7 @@
 #include "tools/cli/alert_files.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_client.h"
+#include "tools/cli/job_metrics.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/session.h"
@@ -285,9 +286,9 @@ Status unless_denied(const Status& status, const std::string& what) {
 }
 
 /// Reads the samples of a time from the topics of metrics and from the results of jobs. Returns the time of the first
-/// one.
+/// one, and adds the jobs' metrics to `of_jobs`.
 Result<int64_t> load_samples(const AlertArgs& args, client::Client& client, int64_t from_ms,
-                             processor::SeriesStore& store) {
+                             processor::SeriesStore& store, processor::monitor::JobMetrics& of_jobs) {
   int64_t first = INT64_MAX;
   const auto read = [&](const std::string& topic, const auto& take) {
     const uint64_t source = std::hash<std::string>()(topic);
@@ -309,6 +310,7 @@ Result<int64_t> load_samples(const AlertArgs& args, client::Client& client, int6
     if (!job.script) continue;
     const auto compiled = processor::compile_stored(stored_text(*job.script));
     if (!compiled) continue;  // a newer version wrote it
+    of_jobs.merge(metrics_of_job(job.name, job.created_ms, *compiled));
     for (const processor::monitor::ResultTable& table : processor::monitor::ResultTable::of(*compiled)) {
       if (std::find(args.topics.begin(), args.topics.end(), table.topic) != args.topics.end()) continue;
       TRY(read(table.topic, [&](std::string_view json, int64_t timestamp) {
@@ -346,10 +348,12 @@ Status test(const AlertArgs& args) {
   processor::SeriesStore store({.retention_ms = over + 3'600'000, .bytes_max = size_t{1} << 30});
   store.advance(now);
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  TRY_ASSIGN(const int64_t first, load_samples(args, client, now - over, store));
+  processor::monitor::JobMetrics of_jobs;
+  TRY_ASSIGN(const int64_t first, load_samples(args, client, now - over, store, of_jobs));
   const int64_t from = std::max(now - over, first);
   BacktestOptions options{from, now};
   options.recorded_bytes_max = size_t{1} << 30;
+  options.catalog = processor::monitor::MetricCatalog::of(store, of_jobs, {});
   TRY(read_default_interval(client, options.rules));
   const Result<Backtest> found = run_backtest(text, store, options);
   if (!found) return failed(fmt::format("{}:{}", args.file, found.error().detail), found.code());
@@ -363,6 +367,7 @@ Status test(const AlertArgs& args) {
   const size_t count = found->alerts.size();
   fmt::print("{} {} within {}.\n", count, count == 1 ? "alert" : "alerts", age(now - from));
   if (!table.empty()) table.print();
+  for (const std::string& warning : warnings_of(found->rules)) fmt::print("{}\n", printable(warning));
   return {};
 }
 

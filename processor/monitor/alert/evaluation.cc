@@ -144,6 +144,15 @@ Result<std::vector<Finding>> evaluate(const Rule& rule, int64_t time_ms, int64_t
   return Evaluation(rule, time_ms, interval_ms, expressions).run();
 }
 
+std::optional<MissingData> missing_data_for(const Rule& rule, int64_t time_ms, Expressions& expressions) {
+  std::optional<MissingData> missing = expressions.missing_data(rule.expr, time_ms);
+  // This detector waits for series to stop, but it cannot miss one that has never existed.
+  if (rule.detector.kind == Detector::Kind::absent) return missing && missing->stopped ? std::nullopt : missing;
+  if (!rule.min_count || (missing && !missing->partial)) return missing;
+  const std::optional<MissingData> count = expressions.missing_data(rule.min_count->expr, time_ms);
+  return count ? count : missing;
+}
+
 Result<std::vector<Series>> record_rule(const Rule& rule, int64_t time_ms, int64_t limit, Expressions& expressions) {
   TRY_ASSIGN(std::vector<Series> found, expressions.evaluate(rule.expr, {time_ms, time_ms, 1}));
   limit = limit > 0 ? std::min(limit, kRecordedSeriesMax) : kRecordedSeriesMax;

@@ -14,6 +14,9 @@ namespace weir::processor::alert {
 struct MissingData {
   std::string why;  // "there is no metric `up`"
   bool no_such_metric = false;
+  bool stopped = false;  // the series exist, but get no more samples
+  bool partial = false;  // only one side of an `or` finds nothing
+  std::string metric{};
 };
 
 /// Where rules get the values of their expressions: PromQL over the node's series, or a test.
@@ -27,7 +30,7 @@ class Expressions {
   virtual Result<std::vector<Series>> evaluate(const std::string& expr, Range range) = 0;
   /// From now on, evaluations fail with request_timed_out once they have taken this long together.
   virtual void limit_time(int64_t /*ms*/) {}
-  /// For an expression that has just been evaluated.
+  /// Nothing if it has data, or if that is not known.
   virtual std::optional<MissingData> missing_data(const std::string& /*expr*/, int64_t /*time_ms*/) { return {}; }
 
   /// From now on, evaluations read what `owner` may, and sources() begins with `known`. Errors: a denial if the owner
@@ -42,6 +45,8 @@ class Expressions {
 
 /// What a rule finds at a time. The result depends only on the samples up to that time.
 Result<std::vector<Finding>> evaluate(const Rule& rule, int64_t time_ms, int64_t interval_ms, Expressions& expressions);
+/// Why a rule can find nothing at a time.
+std::optional<MissingData> missing_data_for(const Rule& rule, int64_t time_ms, Expressions& expressions);
 /// The series of a recording rule at a time. Errors: also invalid_argument if two have the same labels, and
 /// limit_reached if there are more than `limit`, unless that is 0.
 Result<std::vector<Series>> record_rule(const Rule& rule, int64_t time_ms, int64_t limit, Expressions& expressions);

@@ -8,6 +8,7 @@
 #include "base/text/duration.h"
 #include "base/util/diag.h"
 #include "processor/monitor/alert/alert_labels.h"
+#include "processor/monitor/alert/changing_labels.h"
 #include "processor/monitor/alert/detectors.h"
 #include "processor/monitor/alert/json_fields.h"
 
@@ -30,6 +31,19 @@ void add_firing(const RuleAlerts& alerts, std::vector<RuleAlert>& out) {
   for (const auto& [id, alert] : alerts)
     if (alert.phase == RuleAlert::Phase::firing) out.push_back(alert);
 }
+
+/// The value of `missing/RULE`. A leader of release 0.4.0 may change the rule and leave this record as it is.
+struct MissingRecord {
+  std::string expr, why;
+  bool no_such_metric = false;
+
+  template <class V>
+  void fields(V& v) {
+    v.field("expr", expr);
+    v.field("why", why);
+    v.field("no_such_metric", no_such_metric);
+  }
+};
 
 std::string warning_sentence(const ActiveRule& rule) {
   return fmt::format("The rule `{}` cannot work as it is written: {}", rule.state.rule().name, rule.warning);
@@ -60,7 +74,8 @@ std::vector<SeriesPattern> ActiveGroup::series_of(const Rule& rule) const {
 bool RuleSet::has_records_like(const std::string& key) {
   const auto begins = [&](const char* kind) { return key.starts_with(kind); };
   return key == "paused" ||
-         std::ranges::any_of(std::array{"rules/", "state/", "health/", "evaluated/", "failed/", "sources/"}, begins);
+         std::ranges::any_of(std::array{"rules/", "state/", "health/", "evaluated/", "failed/", "sources/", "missing/"},
+                             begins);
 }
 
 Status RuleSet::replay(const AlertRecord& record) {
@@ -73,6 +88,9 @@ Status RuleSet::replay(const AlertRecord& record) {
     replay_file(name, record.value);
   } else if (kind == "sources") {
     put_record_text(sources_, name, record.value);
+    refresh(name);
+  } else if (kind == "missing") {
+    put_record_text(missing_, name, record.value);
     refresh(name);
   } else if (kind == "health") {
     put_record_text(healths_, name, record.value);
@@ -175,6 +193,7 @@ void RuleSet::load(const std::string& file, std::vector<RuleGroup> groups) {
       ActiveRule& added = *active.rules.emplace_back(
           std::make_unique<ActiveRule>(ActiveRule{id, RuleState(std::move(rule), active.group.alerts_max)}));
       added.warning = warning_for(added.state.rule(), active.group.query_offset_ms);
+      if (added.state.rule().for_ms > 0) added.changing_label = changing_label_problem(added.state.rule());
       added.owner = ++owners_;
       if (file_owners_.contains(file)) added.acts_for = file_owners_.at(file);
     }
@@ -252,6 +271,19 @@ void RuleSet::refresh(const std::string& file, ActiveRule& rule) const {
   rule.sources = sources_.contains(rule.id) ? sources_.at(rule.id) : "";
   rule.has_health = health != healths_.end();
   rule.evaluated = rule.has_health || !rule.problem.empty();
+  rule.missing.reset();
+  MissingRecord missing;
+  if (missing_.contains(rule.id) && from_json(missing_.at(rule.id), missing) && missing.expr == rule.state.rule().expr)
+    rule.missing = MissingData{std::move(missing.why), missing.no_such_metric};
+}
+
+void RuleSet::set_missing(const ActiveRule& rule, const std::optional<MissingData>& missing,
+                          std::vector<AlertRecord>& out) {
+  std::optional<std::string> json;
+  if (missing) json = to_json(MissingRecord{rule.state.rule().expr, missing->why, missing->no_such_metric});
+  const auto known = missing_.find(rule.id);
+  if (known == missing_.end() ? json.has_value() : json != known->second)
+    emit("missing/" + rule.id, std::move(json), out);
 }
 
 std::vector<std::string> RuleSet::problems(const ErrorOf& error_of) const {
@@ -265,6 +297,8 @@ std::vector<std::string> RuleSet::problems(const ErrorOf& error_of) const {
         out.push_back(fmt::format("The rule `{}` cannot be evaluated, so its alerts stay as they are: {}",
                                   rule->state.rule().name, error_of(*rule)));
       if (!rule->warning.empty()) out.push_back(warning_sentence(*rule));
+      if (!rule->changing_label.empty() && !rule->state.has_firing())
+        out.push_back(fmt::format("The rule `{}` cannot fire: {}", rule->state.rule().name, rule->changing_label));
     }
   }
   return out;
@@ -276,6 +310,12 @@ std::vector<std::string> RuleSet::warnings(const std::string& file) const {
     for (const auto& rule : group.rules)
       if (group.file == file && !rule->warning.empty()) out.push_back(warning_sentence(*rule));
   return out;
+}
+
+bool RuleSet::records(const std::string& metric) const {
+  for (auto named = names_.lower_bound({metric, ""}); named != names_.end() && named->first == metric; ++named)
+    if (rules_.at(named->second).rule->state.rule().records) return true;
+  return false;
 }
 
 bool RuleSet::fires(const Labels& labels) const {
@@ -330,6 +370,7 @@ void RuleSet::delete_records(const std::string& id, const RuleAlerts& alerts, st
   if (healths_.contains(id)) emit("health/" + id, {}, out);
   if (evaluated_.contains(id)) emit("evaluated/" + id, {}, out);
   if (sources_.contains(id)) emit("sources/" + id, {}, out);
+  if (missing_.contains(id)) emit("missing/" + id, {}, out);
 }
 
 Result<RuleSet::Change> RuleSet::apply(const std::string& file, const std::string& text,
@@ -352,8 +393,10 @@ Result<RuleSet::Change> RuleSet::apply(const std::string& file, const std::strin
   Change out;
   out.records.push_back({"rules/" + file, text.empty() ? std::nullopt : std::optional(text), owner});
   (void)replay(out.records.back());
-  for (const Former& f : former)
+  for (const Former& f : former) {
     if (!f.rule.sources.empty()) emit("sources/" + f.rule.id, {}, out.records);
+    set_missing(f.rule, std::nullopt, out.records);
+  }
   earlier_.erase(file);
   for (const auto& [name, why] : std::map(failed_))
     if (name == file || name.starts_with(file + "/")) emit("failed/" + name, {}, out.records);
@@ -387,7 +430,7 @@ void RuleSet::drop_orphans(Change& change) {
     add_firing(alerts, change.ended);
     delete_records(id, alerts, change.records);
   }
-  for (const auto& records : {healths_, evaluated_, sources_})
+  for (const auto& records : {healths_, evaluated_, sources_, missing_})
     for (const auto& [id, value] : records)
       if (!rules_.contains(id)) delete_records(id, {}, change.records);
 }

@@ -31,7 +31,8 @@ struct RuleOptions {
   std::function<std::string_view(const Labels&, Sample)> refuses{};
   std::string recorded_topic{};  // to which recording rules write
   std::string external_url{};
-  bool logs = false;  // whether a rule that fails is worth a log line
+  bool logs = false;          // whether a rule that fails is worth a log line
+  bool shares_values = true;  // whether other nodes need records of the present values of alerts
   /// Not empty: the node runs in safe mode and reads no stored file. The sentence that says so.
   std::string safe_mode{};
   /// Does `work` in a fault scope (base/service/fault_scope.h), and returns an exception as an error. If it crashes,
@@ -55,14 +56,16 @@ struct ActiveRule {
   bool off = false;                          // it has crashed a node
   std::optional<auth::Identity> acts_for{};  // the owner of its file
   std::string sources{};                     // Covers all that the rule has read since its file was applied.
+  std::string changing_label{};              // why its alerts may stay pending (changing_labels.h)
+  std::optional<MissingData> missing{};      // has only `why` and `no_such_metric`
 
   // Known only to the leader.
   RecordedSeries::Owner owner = 0;
   bool reported = false;                // the notifier has all its alerts
   int64_t noted_ms = 0, series_ms = 0;  // when `evaluated/` and ALERTS were last written
   int64_t rest_until_ms = 0;
-  std::optional<MissingData> missing{};
-  int64_t data_checked_ms = 0;
+  int64_t values_ms = 0;                              // when the values of its alerts were last written
+  int64_t first_checked_ms = 0, data_checked_ms = 0;  // for `missing`
 };
 
 struct ActiveGroup {
@@ -84,6 +87,7 @@ struct ActiveGroup {
 ///   rules/FILE               the text of a rule file, with its owner (base/service/owner.h)
 ///   state/RULE/FINGERPRINT   an alert of a rule
 ///   health/RULE              why the rule cannot be evaluated; empty: it can
+///   missing/RULE             why the rule finds no data; releases up to 0.4.0 ignore it
 ///   sources/RULE             see ActiveRule; only with an authorizer
 ///   evaluated/RULE           a recent time at which the rule was evaluated, while it has pending alerts
 ///   failed/FILE              why reading the file has crashed a node
@@ -122,6 +126,11 @@ class RuleSet {
   /// Deletes the records of rules that are not in any file. Does nothing while a file cannot be read.
   void drop_orphans(Change& change);
 
+  /// Records why the rule finds no data, if that has changed.
+  void set_missing(const ActiveRule& rule, const std::optional<MissingData>& missing, std::vector<AlertRecord>& out);
+
+  /// Whether a rule records this metric.
+  bool records(const std::string& metric) const;
   /// Whether a rule has a firing alert with these labels.
   bool fires(const Labels& labels) const;
   /// What keeps rules from working, in sentences for people. `error_of` stands in for a rule's `error`.
@@ -172,7 +181,7 @@ class RuleSet {
   std::map<std::string, Place> rules_;                   // by id
   std::set<std::pair<std::string, std::string>> names_;  // with the ids
   std::map<std::string, RuleAlerts> orphans_;            // by the id of a rule that is not in force, or not yet
-  std::map<std::string, std::string> healths_, evaluated_, sources_;  // records of all rules
+  std::map<std::string, std::string> healths_, evaluated_, sources_, missing_;  // records of all rules
   std::map<std::string, std::string> failed_;
   std::string paused_;
   RecordedSeries::Owner owners_ = 0;

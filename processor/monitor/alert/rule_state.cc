@@ -1,5 +1,7 @@
 #include "processor/monitor/alert/rule_state.h"
 
+#include <cmath>
+
 #include <fmt/format.h>
 
 #include "base/util/check.h"
@@ -54,8 +56,8 @@ std::set<uint64_t> RuleState::pull_back(int64_t now) {
   return changed;
 }
 
-bool RuleState::has_pending() const {
-  return std::ranges::any_of(alerts_, [](const auto& a) { return a.second.phase == Phase::pending; });
+bool RuleState::has_in(Phase phase) const {
+  return std::ranges::any_of(alerts_, [phase](const auto& a) { return a.second.phase == phase; });
 }
 
 RuleAlert RuleState::describe(const Finding& f, const TemplateContext& context) const {
@@ -139,6 +141,7 @@ Result<std::set<uint64_t>> RuleState::step(int64_t time_ms, const std::vector<Fi
   }
   for (auto& [id, a] : seen)
     if (found(id, std::move(a), time_ms, rule_.for_ms > 0 ? counted_ms : time_ms)) changed.insert(id);
+  for (const uint64_t id : changed) drifted_.erase(id);
   return changed;
 }
 
@@ -152,6 +155,8 @@ bool RuleState::found(uint64_t id, RuleAlert&& seen, int64_t time_ms, int64_t co
     a = std::move(seen);
     a.active_ms = counts_from_ms;
   } else {
+    const bool same_value = a.value == seen.value || (std::isnan(a.value) && std::isnan(seen.value));
+    if (!same_value || a.annotations != seen.annotations) drifted_.insert(id);
     a.value = seen.value;
     a.annotations = std::move(seen.annotations);
     changed = std::exchange(a.keep_firing_since, 0) != 0 || a.sources != seen.sources;

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/util/result.h"
@@ -77,7 +78,10 @@ class RuleState {
 
   const Rule& rule() const { return rule_; }
   const RuleAlerts& alerts() const { return alerts_; }
-  bool has_pending() const;
+  bool has_pending() const { return has_in(RuleAlert::Phase::pending); }
+  bool has_firing() const { return has_in(RuleAlert::Phase::firing); }
+  /// Returns the alerts whose value or annotations have changed since step() or this function last named them.
+  std::set<uint64_t> take_drifted() { return std::exchange(drifted_, {}); }
   /// Up to when `for` has been counted; 0: unknown.
   int64_t evaluated_ms() const { return evaluated_ms_; }
   /// Evaluations up to this time change nothing.
@@ -92,6 +96,7 @@ class RuleState {
   void forget(uint64_t fingerprint) { alerts_.erase(fingerprint); }
 
  private:
+  bool has_in(RuleAlert::Phase phase) const;
   RuleAlert describe(const Finding& finding, const TemplateContext& context) const;
   Result<RuleAlerts> describe_all(const std::vector<Finding>& findings, const TemplateContext& given) const;
   bool postpone(RuleAlert& pending, int64_t now, const Circumstances& circumstances) const;
@@ -102,6 +107,7 @@ class RuleState {
   size_t alerts_max_;
   std::vector<std::pair<std::string, Template>> labels_, annotations_;
   RuleAlerts alerts_;
+  std::set<uint64_t> drifted_;
   int64_t last_ms_ = INT64_MIN, evaluated_ms_ = 0;
 };
 

@@ -12,6 +12,7 @@
 #include "processor/monitor/alerting/editable_file.h"
 #include "processor/monitor/alerting/prometheus_rules.h"
 #include "processor/monitor/host/query_replies.h"
+#include "processor/monitor/notify/secrets.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -29,7 +30,7 @@ ApiReply fail(const Error& e) {
               error_name(e.code), e.detail);
 }
 
-ApiReply write(AlertRequest request, std::string json = R"({"ok":true})") {
+ApiReply write(AlertRequest request, std::string json = success_json()) {
   return {200, std::move(json), std::move(request)};
 }
 
@@ -123,6 +124,7 @@ std::string files_json(const ApiCall& call, const AlertDesk& desk) {
       for (const auto& rule : g.rules) {
         w.begin_object().field("group", g.group.name).field("name", rule->state.rule().name);
         w.field("expr", rule->state.rule().expr).field("problem", call.viewer.problem_of(*rule));
+        w.field("cannot_fire", call.viewer.why_it_cannot_fire(*rule));
         const auto seen = [&](const auto& entry) { return call.viewer.sees(entry.second); };
         w.field("alerts", std::ranges::count_if(rule->state.alerts(), seen)).end_object();
       }
@@ -153,7 +155,7 @@ std::optional<std::string> rest_of(const std::string& text, std::string_view pre
 
 /// With `check=true`, only says whether the change would be refused.
 ApiReply write_file(const ApiCall& call, const AlertDesk& desk, AlertRequest request,
-                    std::string json = R"({"ok":true})") {
+                    std::string json = success_json()) {
   request.owner = service::owner_for(call.rights);
   request.version = query_value(call.query, "version");
   if (const Status same = desk.check_unchanged(request); !same) return fail(same.error());
@@ -191,10 +193,11 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
     service::Access access = access_of(**parsed);
     if (*whole != *text) access.uses.insert(auth::kSecrets);  // a proxy, for example, would get to see them
     if (const Status allowed = access.require(call.rights); !allowed) return fail(allowed.error());
-    if (!(*parsed)->lacks_templates) return write_file(call, desk, {.notifications = *whole});
-    return write_file(call, desk, {.notifications = *whole},
-                      R"({"ok":true,"warnings":["no file that `templates` names came with the configuration; )"
-                      R"(`weir alert apply` sends those that it finds"]})");
+    std::vector<std::string> warnings = missing_secrets(**parsed);
+    if ((*parsed)->lacks_templates)
+      warnings.emplace_back(
+          "no file that `templates` names came with the configuration; `weir alert apply` sends those that it finds");
+    return write_file(call, desk, {.notifications = *whole}, success_json(warnings));
   }
   if (!is_record_name(call.name))
     return fail(400, "invalid_argument", "name the file with ?file=NAME: letters, digits, `-`, `_` and `.`");
@@ -227,6 +230,13 @@ ApiReply acknowledge(const ApiCall& call, const std::string& fingerprint, const 
 }
 
 }  // namespace
+
+std::string success_json(const std::vector<std::string>& warnings) {
+  JsonWriter w;
+  w.begin_object().field("ok", true);
+  if (!warnings.empty()) w.field("warnings", warnings);
+  return w.end_object().take();
+}
 
 ApiReply refusal(const Error& why) {
   return why.code == ErrorCode::unknown_server_error ? fail(500, "internal", why.detail) : fail(why);

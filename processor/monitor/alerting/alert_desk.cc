@@ -1,6 +1,7 @@
 #include "processor/monitor/alerting/alert_desk.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include <fmt/format.h>
 
@@ -19,8 +20,11 @@ namespace {
 constexpr int64_t kReportMs = 60'000;
 /// How often `ALERTS` is written while nothing changes.
 constexpr int64_t kAlertSeriesMs = 15'000;
-/// How often the series that a rule needs are looked for.
-constexpr int64_t kDataCheckMs = 15'000;
+/// How often a new rule that lacks data is checked again.
+constexpr int64_t kNewDataCheckMs = 1000;
+constexpr size_t kRulesCheckedAtOnce = 100;
+/// How often the values of alerts are written while they change. With many alerts, it is about 20 a second in all.
+constexpr int64_t kValuesMs = 5000, kValueMsPerAlert = 50;
 constexpr int64_t kEvaluationTurnMs = 20;
 /// For how long a sample counts. Those of the previous leader may still be on their way, so a new one looks for them
 /// again and again during that time.
@@ -351,6 +355,7 @@ void AlertDesk::evaluate(const ActiveGroup& group, ActiveRule& rule, Expressions
   const Rule& r = rule.state.rule();
   if (group.time_ms <= rule.state.last_ms()) return;  // an earlier leader got further
   const size_t records = out.records.size();
+  bool changed = false;
   if (!rule.off) {
     expressions.limit_time(RuleSchedule::time_max_ms(group));
     const Status done = rules_.options().run("rule " + r.name, "failed/" + group.file + "/" + rule.id, [&]() -> Status {
@@ -365,30 +370,78 @@ void AlertDesk::evaluate(const ActiveGroup& group, ActiveRule& rule, Expressions
       rules_.emit("sources/" + rule.id, std::move(read), out.records);
     rule.reported = done.ok();
     rule.evaluated_ms = group.time_ms;
-    if (done)
-      check_data(group, rule, expressions);
-    else
-      rule.missing.reset();
+    changed = out.records.size() != records;
+    if (done) {
+      share_values(rule, group.time_ms, reports, out);
+      check_data(group, rule, changed, expressions, out);
+    } else {
+      rules_.set_missing(rule, std::nullopt, out.records);
+    }
   }
   const int64_t sample_ms = group.time_ms - group.group.query_offset_ms;
-  if (r.records || (out.records.size() == records && sample_ms / kAlertSeriesMs == rule.series_ms / kAlertSeriesMs))
-    return;
+  if (r.records || (!changed && sample_ms / kAlertSeriesMs == rule.series_ms / kAlertSeriesMs)) return;
   rule.series_ms = sample_ms;
   recorded_.update(rule.owner, alert_series(rule.state), sample_ms, kAlertSeriesMs, sources_of_alerts(rule));
 }
 
+/// A new value is no change of an alert, so other nodes learn of it only through these records.
+void AlertDesk::share_values(ActiveRule& rule, int64_t time_ms, std::vector<Alert>& reports, Decision& out) {
+  const RuleAlerts& alerts = rule.state.alerts();
+  const auto all_alerts = static_cast<int64_t>(notifier_.alerts().size() + alerts.size());
+  const int64_t every_ms = std::max(kValuesMs, all_alerts * kValueMsPerAlert);
+  if (!rules_.options().shares_values || std::abs(time_ms - rule.values_ms) < every_ms) return;
+  for (const uint64_t id : rule.state.take_drifted()) {
+    const auto a = alerts.find(id);
+    if (a == alerts.end()) continue;
+    rule.values_ms = time_ms;
+    out.records.push_back({state_key(rule, id), to_json(a->second)});
+    if (a->second.phase == RuleAlert::Phase::firing) reports.push_back(report_for(rule, a->second));
+  }
+}
+
+Alert AlertDesk::report_for(const ActiveRule& rule, const RuleAlert& alert) const {
+  Alert report = report_of(alert);
+  report.generator_url = generator_url(rules_.options().external_url, rule.state.rule());
+  if (rule.acts_for) report.sender = rule.acts_for->principal;
+  return report;
+}
+
+AlertDesk::Decision AlertDesk::check_new_file(const std::string& file, int64_t now, Expressions& expressions) {
+  Decision out;
+  size_t checked = 0;
+  for (const ActiveGroup& group : groups()) {
+    for (const auto& rule : group.rules) {
+      if (group.file != file || ++checked > kRulesCheckedAtOnce) break;
+      if (expressions.act_for(rule->acts_for, rule->sources, rule->state.rule().records))
+        note_missing_data(group, *rule, now, expressions, out);
+    }
+  }
+  return out;
+}
+
 /// It comes after the rule's sources are on record, because it reads series that the rule does not.
-void AlertDesk::check_data(const ActiveGroup& group, ActiveRule& rule, Expressions& expressions) {
-  const Rule& r = rule.state.rule();
-  // The senders and other rules of a new rule get some time.
-  if (rule.data_checked_ms == 0 || rule.data_checked_ms > group.time_ms) rule.data_checked_ms = group.time_ms;
-  if (group.time_ms - rule.data_checked_ms < kDataCheckMs || r.detector.kind == Detector::Kind::absent) return;
-  rule.data_checked_ms = group.time_ms;
-  const Status checked = rules_.options().run("rule " + r.name, "failed/" + group.file + "/" + rule.id, [&] {
-    rule.missing = expressions.missing_data(r.expr, group.time_ms - group.group.query_offset_ms);
+void AlertDesk::check_data(const ActiveGroup& group, ActiveRule& rule, bool alerts_changed, Expressions& expressions,
+                           Decision& out) {
+  const bool is_new = group.time_ms - rule.first_checked_ms < kDataCheckMs;
+  const int64_t every_ms = !rule.missing ? kDataCheckMs : alerts_changed ? 0 : is_new ? kNewDataCheckMs : kDataCheckMs;
+  if (rule.data_checked_ms != 0 && std::abs(group.time_ms - rule.data_checked_ms) < every_ms) return;
+  // If it fails, what is on record stays.
+  (void)rules_.options().run("rule " + rule.state.rule().name, "failed/" + group.file + "/" + rule.id, [&] {
+    note_missing_data(group, rule, group.time_ms, expressions, out);
     return Status();
   });
-  if (!checked) rule.missing.reset();
+}
+
+void AlertDesk::note_missing_data(const ActiveGroup& group, ActiveRule& rule, int64_t time_ms, Expressions& expressions,
+                                  Decision& out) {
+  if (rule.first_checked_ms == 0 || rule.first_checked_ms > time_ms) rule.first_checked_ms = time_ms;
+  rule.data_checked_ms = time_ms;
+  auto missing = missing_data_for(rule.state.rule(), time_ms - group.group.query_offset_ms, expressions);
+  // Senders get some time after an outage, and so do the rules that a new rule reads from.
+  if (missing && missing->stopped && time_ms - schedule_.resumed_ms() < kDataCheckMs) return;
+  if (missing && time_ms - rule.first_checked_ms < kDataCheckMs && rules_.records(missing->metric)) return;
+  if (missing && missing->partial) missing.reset();
+  rules_.set_missing(rule, missing, out.records);
 }
 
 Status AlertDesk::record(const ActiveGroup& group, const ActiveRule& rule, Expressions& expressions) {
@@ -440,9 +493,7 @@ Status AlertDesk::find_alerts(const ActiveGroup& group, ActiveRule& rule, Expres
   const bool all = !rule.reported || time_ms / kReportMs != rule.evaluated_ms / kReportMs;
   for (const auto& [id, a] : alerts) {
     if (a.fired_ms == 0 || (!all && !changed.contains(id))) continue;
-    Alert& report = reports.emplace_back(report_of(a));
-    report.generator_url = generator_url(rules_.options().external_url, rule.state.rule());
-    if (rule.acts_for) report.sender = rule.acts_for->principal;
+    Alert& report = reports.emplace_back(report_for(rule, a));
     if (blind && blind->contains(id)) set_label(report.annotations, "reason", "its series has no more samples");
   }
   return {};

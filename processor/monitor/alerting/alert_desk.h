@@ -54,6 +54,8 @@ class AlertDesk {
   using ActiveRule = alert::ActiveRule;
   using ActiveGroup = alert::ActiveGroup;
   static constexpr size_t kFilesMax = 1000;
+  /// How often the series that a rule needs are looked for. The senders of a new rule get this long to begin.
+  static constexpr int64_t kDataCheckMs = 15'000;
   static constexpr const char* kConfigCrashKey = "failed/notifications";
 
   explicit AlertDesk(CheckExpression check, RuleOptions options = {}) : rules_(check, std::move(options)) {}
@@ -83,6 +85,8 @@ class AlertDesk {
   /// after some milliseconds, and the next call continues. `expressions` has to read through recorded(), whose new
   /// samples the caller stores afterwards.
   Decision evaluate(int64_t time_ms, Expressions& expressions, const std::function<int64_t()>& clock = nullptr);
+  /// Looks for the data of a file that has just been applied, because its first evaluation may be far off.
+  Decision check_new_file(const std::string& file, int64_t now, Expressions& expressions);
   RecordedSeries& recorded() { return recorded_; }
   /// Recording rules report this until the next call.
   void set_write_status(Status written) { written_ = std::move(written); }
@@ -111,7 +115,12 @@ class AlertDesk {
   void adopt_series(int64_t now, Expressions& expressions);
   void evaluate(const ActiveGroup& group, ActiveRule& rule, Expressions& expressions, std::vector<Alert>& reports,
                 Decision& out);
-  void check_data(const ActiveGroup& group, ActiveRule& rule, Expressions& expressions);
+  void check_data(const ActiveGroup& group, ActiveRule& rule, bool alerts_changed, Expressions& expressions,
+                  Decision& out);
+  void note_missing_data(const ActiveGroup& group, ActiveRule& rule, int64_t time_ms, Expressions& expressions,
+                         Decision& out);
+  void share_values(ActiveRule& rule, int64_t time_ms, std::vector<Alert>& reports, Decision& out);
+  Alert report_for(const ActiveRule& rule, const RuleAlert& alert) const;
   Status record(const ActiveGroup& group, const ActiveRule& rule, Expressions& expressions);
   Status find_alerts(const ActiveGroup& group, ActiveRule& rule, Expressions& expressions, std::vector<Alert>& reports,
                      Decision& out);

@@ -13,6 +13,7 @@
 #include "processor/monitor/alerting/alert_findings.h"
 #include "processor/monitor/alerting/owned_expressions.h"
 #include "processor/monitor/alerting/rule_advice.h"
+#include "processor/monitor/alerting/rule_checks.h"
 
 namespace weir::processor::monitor {
 
@@ -48,11 +49,6 @@ std::vector<AlertRecord> refusal_records(const std::string& request_key, const A
 }
 
 std::vector<AlertRecord> routing_marks(const std::string& why) { return {{AlertDesk::kConfigCrashKey, why}}; }
-
-void set_warnings(ApiReply& reply, const std::vector<std::string>& warnings) {
-  if (!warnings.empty())
-    reply.json = JsonWriter().begin_object().field("ok", true).field("warnings", warnings).end_object().take();
-}
 
 ApiReply crash_reply(const std::string& why) {
   return {500, error_json("internal", "the request has failed: " + why + "; do not send it again, and report the bug")};
@@ -93,7 +89,7 @@ AlertDriver::AlertDriver(AlertHost& host)
       // On simulated time, the real clock must decide nothing.
       expressions_({.samples_max = 2 * static_cast<size_t>(node_.config.weir_series_query_samples_max)},
                    runtime_.backend() == "sim" ? 0 : node_.config.weir_query_timeout_ms),
-      tests_(monitor_),
+      tests_(monitor_, job_metrics_),
       timer_([this] {
         monitor_.run(lifetime_.guard([this](const SeriesStore& source) {
           if (term_ != 0) tick(source);
@@ -133,6 +129,11 @@ void AlertDriver::set_defaults(const RuleDefaults& defaults) {
   options_.defaults = defaults;
   desk_.set_defaults(defaults, runtime_.wall_now());
   schedule();
+}
+
+void AlertDriver::set_job_metrics(const std::string& job, JobMetrics metrics) {
+  std::erase_if(job_metrics_, [&](const auto& metric) { return metric.second.job == job; });
+  job_metrics_.merge(metrics);
 }
 
 void AlertDriver::reset() {
@@ -285,14 +286,24 @@ void AlertDriver::call(ApiCall call, const Done& done) {
 
 void AlertDriver::advise(const auth::Rights& rights, ApiReply reply, const Done& done) {
   const auto shared = std::make_shared<ApiReply>(std::move(reply));
-  // A file that is applied learns of its lasting differences from the health of its rules.
-  const auto compare = [shared, now = runtime_.wall_now()](const SeriesSource* source) {
+  const auto catalog = std::make_shared<MetricCatalog>(
+      MetricCatalog::of(monitor_.kept()->store(), job_metrics_, rights));
+  catalog->recorded = recorded_metrics(shared->rules);
+  const auto compare = [shared, catalog, now = runtime_.wall_now()](const SeriesSource* source) {
+    // A file that is applied learns of its lasting differences from the health of its rules.
     shared->advice = rule_advice(shared->rules, source, now, !shared->request);
+    PromqlExpressions expressions;
+    if (source) {
+      expressions.read_from(*source);
+      expressions.consult(catalog.get());
+    }
+    for (std::string& warning : warnings_of(check_rules(shared->rules, expressions, now)))
+      shared->advice.push_back(std::move(warning));
   };
   const std::function<void(bool)> proceed = lifetime_.guard([this, shared, compare, done](bool compared) {
     const Status advised = compared ? Status() : guard("alert call", nullptr, done, [&] { compare(nullptr); });
     if (!advised) return done(refusal(advised.error()));
-    set_warnings(*shared, shared->advice);
+    shared->json = success_json(shared->advice);
     submit(std::move(*shared), done);
   });
   if (!monitor_.caught_up()) return proceed(false);
@@ -344,6 +355,7 @@ void AlertDriver::carry_out(const std::string& key, const std::string& json) {
     raises = !request->alerts.empty();
     file = request->apply;
     if (!raises || !node_.safe_mode) decision = desk_.request(*request, now);
+    if (decision && !request->text.empty()) append(*decision, check_new_file(file, now));
   });
   if (!attempted) {
     // The desk may have replayed records that will never be written.
@@ -363,6 +375,13 @@ void AlertDriver::carry_out(const std::string& key, const std::string& json) {
   if (!file.empty()) desk_.hold(held_[key] = file, true);
   decide([&] { return std::move(*decision); });
   schedule();
+}
+
+AlertDesk::Decision AlertDriver::check_new_file(const std::string& file, int64_t now) {
+  if (!monitor_.caught_up()) return {};
+  OwnedExpressions owned(node_, monitor_, expressions_, monitor_.kept()->store(), desk_.recorded(),
+                         options_.recorded_topic, job_metrics_);
+  return desk_.check_new_file(file, now, owned);
 }
 
 void AlertDriver::respond(const std::string& key) {
@@ -394,7 +413,7 @@ void AlertDriver::respond(const std::string& key) {
       warnings.push_back(fmt::format("These rules see no pushed or scraped series, because you lack Read on Topic {}.",
                                      options_.recorded_topic));
     warnings.insert(warnings.end(), reply.advice.begin(), reply.advice.end());
-    set_warnings(reply, warnings);
+    reply.json = success_json(warnings);
   }
   waiting.mapped().done(std::move(reply));
 }
@@ -508,7 +527,8 @@ AlertDesk::Decision AlertDriver::evaluate(const SeriesStore& source, int64_t now
   explain_at_.reset();
   AlertDesk::Decision out = desk_.pause("");
   if (due > now - kArrivalMs) return out;
-  OwnedExpressions owned(node_, monitor_, expressions_, source, desk_.recorded(), options_.recorded_topic);
+  OwnedExpressions owned(node_, monitor_, expressions_, source, desk_.recorded(), options_.recorded_topic,
+                         job_metrics_);
   append(out, desk_.evaluate(now - kArrivalMs, owned, [this] { return runtime_.wall_now(); }));
   return out;
 }

@@ -30,6 +30,8 @@ class AlertDriver {
 
   void set_external_url(const std::string& url);
   void set_defaults(const processor::alert::RuleDefaults& defaults);
+  /// Replaces the metrics of a job; one that is gone has none.
+  void set_job_metrics(const std::string& job, JobMetrics metrics);
   /// Until the next reset().
   void set_level(WeirVersion level) { desk_.notifier().use_released_incident_keys(level < kLevel0_3); }
   /// Forgets everything that was replayed.
@@ -74,6 +76,7 @@ class AlertDriver {
   void advise(const auth::Rights& rights, processor::alert::ApiReply reply, const Done& done);
   void submit(processor::alert::ApiReply reply, const Done& done);
   void carry_out(const std::string& key, const std::string& json);
+  processor::alert::AlertDesk::Decision check_new_file(const std::string& file, int64_t now);
   void refuse(const std::string& key, const processor::alert::ApiReply& reply);
   void respond(const std::string& key);
   void give_up(const std::string& key);
@@ -97,6 +100,7 @@ class AlertDriver {
   processor::alert::RuleOptions options_;
   processor::alert::AlertDesk desk_;
   PromqlExpressions expressions_;
+  JobMetrics job_metrics_;
   RuleTests tests_;
   processor::alert::IncidentAlerts incidents_;
   std::vector<std::pair<std::string, std::string>> requests_;  // not carried out yet, in order

@@ -8,9 +8,12 @@
 #include "base/text/ascii.h"
 #include "base/text/shell_word.h"
 #include "processor/monitor/alerting/alert_rights.h"
+#include "processor/monitor/alerting/rule_checks.h"
 
 namespace weir::processor::alert {
 namespace {
+
+constexpr int64_t kRulesNamed = 50;
 
 /// Severities are free text; these are the usual ones, as in the page's alerts.ts. One that is not known may matter.
 service::Severity severity_of_alert(const Alert& alert) {
@@ -42,19 +45,20 @@ bool misses_evaluations(const ActiveGroup& group, const ActiveRule& rule, int64_
 
 /// These are only notes: nothing tells a renamed metric from a counter that exists only after errors.
 void add_rules_without_data(const AlertDesk& desk, bool with_texts, std::vector<service::Finding>& out) {
-  constexpr int64_t kRulesNamed = 50;
   std::vector<const ActiveRule*> rules;
   for (const ActiveGroup& group : desk.groups())
     for (const auto& rule : group.rules)
-      if (rule->missing) rules.push_back(rule.get());
+      if (rule->missing && rule->data_checked_ms - rule->first_checked_ms >= AlertDesk::kDataCheckMs)
+        rules.push_back(rule.get());
   const auto finding_of = [&](const ActiveRule* rule) {
     const std::string& name = rule->state.rule().name;
-    service::Finding found{.kind = "rule_without_data",
-                           .subject = name,
-                           .detail = (with_texts ? rule->missing->why : kHiddenMissingData) +
-                                     ". Unless that is meant, correct the rule or check the sender.",
-                           .severity = service::Severity::info,
-                           .next = "weir alert ls"};
+    const std::string why = with_texts ? rule->missing->why : kHiddenMissingData;
+    service::Finding found{
+        .kind = "rule_without_data",
+        .subject = name,
+        .detail = with_end_mark(why) + " Unless that is meant, correct the rule or check the sender.",
+        .severity = service::Severity::info,
+        .next = "weir alert ls"};
     if (!with_texts || !rule->missing->no_such_metric) return found;
     // This case has been released under another kind.
     found.kind = "not_advancing";
@@ -68,6 +72,27 @@ void add_rules_without_data(const AlertDesk& desk, bool with_texts, std::vector<
 
 std::string command_to_edit(const std::string& file) {
   return file.starts_with('-') ? "weir alert edit -- " + shell_word(file) : "weir alert edit " + shell_word(file);
+}
+
+/// These are notes, too: such a rule may still fire in some cases.
+void add_miswritten_rules(const AlertDesk& desk, bool with_texts, std::vector<service::Finding>& out) {
+  std::vector<std::pair<const ActiveGroup*, const ActiveRule*>> rules;
+  for (const ActiveGroup& group : desk.groups())
+    for (const auto& rule : group.rules)
+      if (!rule->missing && !(rule->changing_label.empty() && rule->warning.empty()))
+        rules.emplace_back(&group, rule.get());
+  const auto finding_of = [&](const std::pair<const ActiveGroup*, const ActiveRule*>& placed) {
+    const auto [group, rule] = placed;
+    const std::string subject = "Rule " + rule->state.rule().name;
+    const std::string& why = rule->changing_label.empty() ? rule->warning : rule->changing_label;
+    return service::Finding{.kind = "not_advancing",
+                            .subject = subject,
+                            .detail = subject + " may never fire" + (with_texts ? ": " + why : "") + ".",
+                            .severity = service::Severity::info,
+                            .next = with_texts ? command_to_edit(group->file) : "weir alert ls",
+                            .effect = "alerts_missed"};
+  };
+  service::add_first_findings(rules, kRulesNamed, finding_of, out);
 }
 
 }  // namespace
@@ -100,6 +125,7 @@ std::vector<service::Finding> alert_findings(const AlertDesk& desk, int64_t now,
                      .next = with_texts ? command_to_edit(group.file) : "weir alert show",
                      .effect = "alerts_missed"});
   if (desk.rules().paused().empty()) add_rules_without_data(desk, with_texts, out);
+  add_miswritten_rules(desk, with_texts, out);
   for (const auto& [name, drop] : desk.notifier().recent_drops()) out.push_back({"alert_dropped", name, drop.why});
   if (!desk.config_problem().empty()) out.push_back({"notify_config_refused", "notifications", desk.config_problem()});
   for (const auto& [receiver, why] : desk.notifier().disabled()) out.push_back({"receiver_disabled", receiver, why});

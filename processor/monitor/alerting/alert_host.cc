@@ -25,6 +25,11 @@ constexpr Duration kAlertsPoll = std::chrono::milliseconds(100);
 
 service::Reply ask_again(ErrorCode code, const std::string& why) { return {503, error_json(error_name(code), why)}; }
 
+bool brings_rules(const ApiCall& call) {
+  return call.method == "POST" &&
+         (RuleTests::is_for(call) || (call.path == "/v1/alerts/rules" && call.name != "notifications"));
+}
+
 }  // namespace
 
 AlertHost::AlertHost(service::Node& node, Monitor& monitor, MetricWriter& writer, NotificationSender& sender)
@@ -59,6 +64,10 @@ void AlertHost::set_defaults(RuleDefaults defaults) {
   run([defaults = std::move(defaults)](AlertDriver& d) { d.set_defaults(defaults); });
 }
 
+void AlertHost::set_job_metrics(std::string job, JobMetrics metrics) {
+  run([job = std::move(job), metrics = std::move(metrics)](AlertDriver& d) { d.set_job_metrics(job, metrics); });
+}
+
 void AlertHost::start() { log_->start(); }
 
 void AlertHost::stop(std::function<void()> done) {
@@ -66,6 +75,7 @@ void AlertHost::stop(std::function<void()> done) {
     lifetime_.end();
     log_->stop();
     routes_.stop();
+    job_wait_.stop();
     own_writer_.stop();
     node_.runtime.disarm(mark_timer_);
     run([](AlertDriver& d) { d.reset(); });
@@ -264,7 +274,11 @@ Status AlertHost::take_request(const service::Request& r, const service::Respond
           ask_again(ErrorCode::coordinator_load_in_progress,
                     fmt::format("this node has not read the topic {} yet; try again in a moment", kAlertsTopic)));
     call.level = node_.weir_version();
-    run([call = std::move(call), once](AlertDriver& d) { d.call(call, once); });
+    const bool waits = brings_rules(call);
+    auto hand_over = [this, call = std::move(call), once] {
+      run([call, once](AlertDriver& d) { d.call(call, once); });
+    };
+    waits ? job_wait_.then(std::move(hand_over)) : hand_over();
   };
   term_ != 0 ? admit({}) : log_->catch_up(kCatchUpWait, std::move(admit));
   return {};

@@ -12,6 +12,8 @@
 #include "base/util/own_topics.h"
 #include "processor/monitor/alerting/alert_api.h"
 #include "processor/monitor/alerting/alert_figures.h"
+#include "processor/monitor/alerting/job_wait.h"
+#include "processor/monitor/alerting/metric_catalog.h"
 #include "processor/monitor/host/monitor.h"
 #include "processor/monitor/ingest/metric_writer.h"
 #include "processor/monitor/notify/notification_sender.h"
@@ -35,6 +37,10 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   /// What templates get as `$externalURL`. Before start().
   void set_external_url(std::string url);
   void set_defaults(processor::alert::RuleDefaults defaults);
+  /// Replaces the metrics of a job; one that is gone has none.
+  void set_job_metrics(std::string job, JobMetrics metrics);
+  /// `told`: whether set_job_metrics() has been called for the jobs that `__weir_jobs` has before the offset.
+  void wait_for_jobs(std::function<bool(Offset end)> told) { job_wait_.set_test(std::move(told)); }
   void add_routes(service::RouteTable& routes) override;
   void start() override;
   void stop(std::function<void()> done) override;
@@ -79,6 +85,7 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   NotificationSender& sender_;
   const std::unique_ptr<service::StateLog> log_;
   service::LoopRoutes routes_;
+  JobWait job_wait_{node_};
   Records replayed_;                                   // that the driver has not had yet
   std::map<std::string, alert::AlertRecord> current_;  // the newest record of each key
   uint64_t term_ = 0, terms_ = 0;  // the number of the present one, 0 if this node does not lead; how many there were

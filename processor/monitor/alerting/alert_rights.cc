@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "processor/monitor/alerting/rule_checks.h"
 #include "processor/monitor/notify/channels.h"
 
 namespace weir::processor::alert {
@@ -42,6 +43,13 @@ std::string AlertViewer::problem_of(const ActiveRule& rule) const {
 
 std::string AlertViewer::missing_data_of(const ActiveRule& rule) const {
   return !rights_ || owns(rule) ? rule.missing->why : kHiddenMissingData;
+}
+
+std::string AlertViewer::why_it_cannot_fire(const ActiveRule& rule) const {
+  const auto fires = [this](const auto& a) { return a.second.phase == RuleAlert::Phase::firing && sees(a.second); };
+  if (std::ranges::any_of(rule.state.alerts(), fires)) return {};
+  if (rule.missing) return as_sentence(missing_data_of(rule));
+  return as_sentence(rule.changing_label.empty() ? rule.warning : rule.changing_label);
 }
 
 bool AlertViewer::owns(const ActiveRule& rule) const {

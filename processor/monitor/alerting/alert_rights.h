@@ -30,6 +30,8 @@ class AlertViewer {
   std::string problem_of(const ActiveRule& rule) const;
   /// Why the rule finds no data. Only its owner learns which metrics there are. Precondition: it has `missing`.
   std::string missing_data_of(const ActiveRule& rule) const;
+  /// A sentence on why the rule cannot fire although it is evaluated; empty if it can, or does.
+  std::string why_it_cannot_fire(const ActiveRule& rule) const;
 
  private:
   bool owns(const ActiveRule& rule) const;

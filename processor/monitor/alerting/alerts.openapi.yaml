@@ -6,7 +6,7 @@ paths:
       tags: [Alerts]
       x-access: read
       x-acl: Describe on weir:rules
-      description: The alerts, why people were or were not notified, the `problems` of rules, and the `rules_without_data`. Only the node that evaluates the rules knows the last.
+      description: The alerts, why people were or were not notified, the `problems` of rules, and the `rules_without_data`.
       responses:
         '200':
           description: Success.
@@ -56,7 +56,7 @@ paths:
       tags: [Alerts]
       x-access: write
       x-acl: Alter on weir:rules
-      description: When the rules in the body would have fired within that time, at most 30 days. It changes nothing.
+      description: When the rules in the body would have fired within that time, at most 30 days. It changes nothing. Each of the `rules` has `cannot_fire`, a sentence, if something keeps it from firing.
       parameters: [{name: seconds, in: path, required: true, schema: {type: integer}, example: 60}]
       requestBody:
         content:
@@ -75,6 +75,7 @@ paths:
                   to_ms: {type: integer}
                   count: {type: integer}
                   alerts: {type: array, items: {type: object}}
+                  rules: {type: array, items: {type: object}}
                   problems: {type: array}
         default: {$ref: '#/components/responses/Error'}
   /v1/alerts/bands/{rule}/{seconds}:

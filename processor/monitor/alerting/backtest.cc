@@ -13,9 +13,11 @@
 namespace weir::processor::alert {
 
 Result<Backtest> run_backtest(const std::string& rules, const SeriesSource& source, const BacktestOptions& options) {
-  AlertDesk desk(monitor::PromqlExpressions::check, options.rules);
+  RuleOptions rule_options = options.rules;
+  rule_options.shares_values = false;
+  AlertDesk desk(monitor::PromqlExpressions::check, std::move(rule_options));
   TRY_ASSIGN(const std::string text, clean_yaml(rules));
-  TRY(parse_rules(text, monitor::PromqlExpressions::check));
+  TRY_ASSIGN(const std::vector<RuleGroup> groups, parse_rules(text, monitor::PromqlExpressions::check));
   TRY(desk.request({.apply = "backtest", .text = text}, options.from_ms - 1));
   SeriesStore recorded({.retention_ms = options.to_ms, .bytes_max = options.recorded_bytes_max});
   recorded.advance(options.to_ms);
@@ -42,6 +44,11 @@ Result<Backtest> run_backtest(const std::string& rules, const SeriesSource& sour
         if (auto ended = firing.extract(r.key)) out.alerts[ended.mapped()].resolved_ms = now;
     }
   }
+  monitor::MetricCatalog catalog = options.catalog;
+  catalog.recorded = recorded_metrics(groups);
+  expressions.consult(&catalog);
+  out.rules = check_rules(groups, expressions, options.to_ms);
+  if (options.limits.proceed) TRY(options.limits.proceed(0));
   return out;
 }
 

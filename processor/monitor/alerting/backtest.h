@@ -3,6 +3,8 @@
 #include <vector>
 
 #include "processor/monitor/alert/rule_set.h"
+#include "processor/monitor/alerting/metric_catalog.h"
+#include "processor/monitor/alerting/rule_checks.h"
 #include "processor/monitor/promql/query.h"
 
 namespace weir::processor::alert {
@@ -27,6 +29,7 @@ struct PastAlert {
 struct Backtest {
   std::vector<PastAlert> alerts;      // by the time at which they fired
   std::vector<std::string> problems;  // of rules that could not be evaluated, each once
+  std::vector<RuleCheck> rules{};     // as things stand at the end
 };
 
 struct BacktestOptions {
@@ -34,6 +37,7 @@ struct BacktestOptions {
   RuleOptions rules{};
   promql::QueryLimits limits{};
   size_t recorded_bytes_max = 32 << 20;
+  monitor::MetricCatalog catalog{};
 };
 
 /// Evaluates the rules of a file over the past, at the times at which they would have been evaluated. What they record

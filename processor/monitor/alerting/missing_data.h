@@ -2,14 +2,16 @@
 #include <optional>
 
 #include "processor/monitor/alert/evaluation.h"
+#include "processor/monitor/alerting/metric_catalog.h"
 #include "processor/monitor/promql/ast.h"
 
 namespace weir::processor::monitor {
 
-/// The first selector that has no current series, among those without which the expression finds nothing. Selectors
-/// within absent(), beside `or` or after `unless` do not count, nor do the nodes' own metrics, of which many exist only
-/// while something is wrong. `reach_ms`: how far back the expression reads.
+/// Why the expression finds nothing, whatever the values are: a selector that it needs has no current series, or the
+/// sides of an operation have no series in common. Selectors within absent() or after `unless` do not count, nor does
+/// one side of `or`, nor do the nodes' own metrics, of which many exist only while something is wrong. A job's metric
+/// is not missing before its first window. `reach_ms`: how far back the expression reads.
 std::optional<alert::MissingData> find_missing_data(const promql::Expr& expr, const SeriesSource& source,
-                                                    int64_t time_ms, int64_t reach_ms);
+                                                    const MetricCatalog& catalog, int64_t time_ms, int64_t reach_ms);
 
 }  // namespace weir::processor::monitor

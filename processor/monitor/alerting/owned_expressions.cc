@@ -12,12 +12,13 @@ namespace weir::processor::monitor {
 
 OwnedExpressions::OwnedExpressions(const service::Node& node, const Monitor& monitor, PromqlExpressions& promql,
                                    const SeriesStore& store, const alert::RecordedSeries& recorded,
-                                   const std::string& recorded_topic)
+                                   const std::string& recorded_topic, const JobMetrics& jobs)
     : node_(node),
       monitor_(monitor),
       promql_(promql),
       store_(store),
       recorded_topic_(recorded_topic),
+      jobs_(jobs),
       stored_(SeriesReader::on_this_thread(store, std::ref(filter_))),
       all_(recorded, stored_, std::bind_front(&OwnedExpressions::reads_recent, this)) {
   read_as({});
@@ -28,6 +29,13 @@ void OwnedExpressions::read_as(const auth::Rights& rights) {
   if (node_.authority.enforces()) rights_ = monitor_.series_rights(rights);
   filter_ = monitor_.series_filter(rights, rights_);
   filter_without_rights_ = monitor_.series_filter(rights, nullptr);
+  catalog_.reset();
+}
+
+std::optional<alert::MissingData> OwnedExpressions::missing_data(const std::string& expr, int64_t time_ms) {
+  if (!catalog_) catalog_ = MetricCatalog::of(store_, jobs_, rights_ ? rights_->rights() : auth::Rights());
+  promql_.consult(&*catalog_);
+  return promql_.missing_data(expr, time_ms);
 }
 
 /// Whether the rule gets recorded samples before they have come back from their topic. They would be united with any

@@ -15,15 +15,14 @@ class OwnedExpressions final : public alert::Expressions {
  public:
   /// All arguments must outlive this. `promql` reads through it from now on.
   OwnedExpressions(const service::Node& node, const Monitor& monitor, PromqlExpressions& promql,
-                   const SeriesStore& store, const alert::RecordedSeries& recorded, const std::string& recorded_topic);
+                   const SeriesStore& store, const alert::RecordedSeries& recorded, const std::string& recorded_topic,
+                   const JobMetrics& jobs);
 
   Result<std::vector<Series>> evaluate(const std::string& expr, Range range) override {
     return promql_.evaluate(expr, range);
   }
   void limit_time(int64_t ms) override { promql_.limit_time(ms); }
-  std::optional<alert::MissingData> missing_data(const std::string& expr, int64_t time_ms) override {
-    return promql_.find_missing(expr, time_ms);
-  }
+  std::optional<alert::MissingData> missing_data(const std::string& expr, int64_t time_ms) override;
   Status act_for(const std::optional<auth::Identity>& owner, const std::string& known, bool records) override;
   std::string sources() const override;
 
@@ -36,6 +35,8 @@ class OwnedExpressions final : public alert::Expressions {
   PromqlExpressions& promql_;
   const SeriesStore& store_;
   const std::string& recorded_topic_;
+  const JobMetrics& jobs_;
+  std::optional<MetricCatalog> catalog_;  // for the present owner, once it is needed
   std::shared_ptr<SeriesRights> rights_;  // null without an authorizer
   SeriesFilter filter_, filter_without_rights_;
   std::map<std::string, bool, std::less<>> uncontested_;  // by metric

@@ -45,6 +45,7 @@ void write_rule(JsonWriter& w, const AlertDesk::ActiveRule& active, const AlertV
   if (!active.problem.empty()) w.field("lastError", viewer.problem_of(active));
   write_last_evaluation(w, active.evaluated_ms);
   w.field("health", !active.evaluated ? "unknown" : active.problem.empty() ? "ok" : "err");
+  if (const std::string why = viewer.why_it_cannot_fire(active); !why.empty()) w.field("cannot_fire", why);
   if (rule.records) {
     w.field("type", "recording").end_object();
     return;

@@ -42,12 +42,24 @@ void add_reach(const promql::Expr* e, Reach outer, Reach& out) {
 
 }  // namespace
 
-std::optional<alert::MissingData> PromqlExpressions::find_missing(const std::string& expr, int64_t time_ms) const {
-  const auto known = queries_.find(expr);
-  if (known == queries_.end()) return std::nullopt;
+Result<const promql::Query*> PromqlExpressions::parsed(const std::string& expr) {
+  auto known = queries_.find(expr);
+  if (known == queries_.end()) {
+    if (queries_.size() >= kParsedQueriesMax) queries_.clear();  // of rules that are gone
+    TRY_ASSIGN(promql::Query query, promql::Query::parse(expr));
+    known = queries_.emplace(expr, std::move(query)).first;
+  }
+  const promql::Query* query = &known->second;
+  return query;
+}
+
+std::optional<alert::MissingData> PromqlExpressions::missing_data(const std::string& expr, int64_t time_ms) {
+  if (!catalog_) return std::nullopt;
+  const Result<const promql::Query*> query = parsed(expr);
+  if (!query) return std::nullopt;
   Reach reach;
-  add_reach(&known->second.tree(), {}, reach);
-  return find_missing_data(known->second.tree(), *source_, time_ms, reach.oldest_ms);
+  add_reach(&(*query)->tree(), {}, reach);
+  return find_missing_data((*query)->tree(), *source_, *catalog_, time_ms, reach.oldest_ms);
 }
 
 Reach PromqlExpressions::reach(const std::string& expr) {
@@ -75,13 +87,8 @@ std::string PromqlExpressions::check(const std::string& expr) {
 
 Result<std::vector<Series>> PromqlExpressions::evaluate(const std::string& expr, Range range) {
   if (limits_.proceed) TRY(limits_.proceed(0));
-  auto known = queries_.find(expr);
-  if (known == queries_.end()) {
-    if (queries_.size() >= kParsedQueriesMax) queries_.clear();  // of rules that are gone
-    TRY_ASSIGN(promql::Query query, promql::Query::parse(expr));
-    known = queries_.emplace(expr, std::move(query)).first;
-  }
-  const promql::Query& query = known->second;
+  TRY_ASSIGN(const promql::Query* known, parsed(expr));
+  const promql::Query& query = *known;
   const bool instant = range.start_ms == range.end_ms;
   TRY_ASSIGN(promql::Value value, instant ? query.at(*source_, range.start_ms, limits_)
                                           : query.over(*source_, range.start_ms, range.end_ms, range.step_ms, limits_));

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "processor/monitor/alert/rule_set.h"
+#include "processor/monitor/alerting/metric_catalog.h"
 #include "processor/monitor/promql/query.h"
 
 namespace weir::processor::monitor {
@@ -22,10 +23,14 @@ class PromqlExpressions final : public processor::alert::Expressions {
   void read_from(const processor::SeriesSource& source) { source_ = &source; }
   void limit_time(int64_t ms) override;
   Result<std::vector<processor::Series>> evaluate(const std::string& expr, Range range) override;
-  /// Does the work of missing_data(), which tests of rules over the past do not need.
-  std::optional<alert::MissingData> find_missing(const std::string& expr, int64_t time_ms) const;
+  /// Without a catalog, missing_data() finds nothing.
+  void consult(const MetricCatalog* catalog) { catalog_ = catalog; }
+  std::optional<alert::MissingData> missing_data(const std::string& expr, int64_t time_ms) override;
 
  private:
+  Result<const processor::promql::Query*> parsed(const std::string& expr);
+
+  const MetricCatalog* catalog_ = nullptr;
   const processor::SeriesSource* source_ = nullptr;
   promql::QueryLimits limits_;
   const int64_t time_max_ms_;

@@ -25,6 +25,8 @@ std::string backtest_json(const Backtest& test, const BacktestOptions& options) 
   w.begin_object().field("from_ms", options.from_ms).field("to_ms", options.to_ms).field("count", test.alerts.size());
   w.key("alerts").begin_array();
   for (size_t i = 0; i < std::min(test.alerts.size(), kPastAlertsMax); ++i) w.raw(to_json(test.alerts[i]));
+  w.end_array().key("rules").begin_array();
+  for (const RuleCheck& rule : test.rules) w.raw(to_json(rule));
   return w.end_array().field("problems", test.problems).end_object().take();
 }
 
@@ -72,6 +74,7 @@ void RuleTests::test(const ApiCall& call, const AlertDesk& desk, const Done& don
     return done({429, error_json("limit_reached", "other rules are being tested; try again in a moment")});
   const WallMillis now = monitor_.runtime().wall_now();
   BacktestOptions options{now - std::min(seconds * 1000, monitor_.retention_ms()), now, desk.rules().options()};
+  options.catalog = MetricCatalog::of(monitor_.kept()->store(), jobs_, call.rights);
   options.rules.logs = false;
   options.rules.refuses = nullptr;
   options.rules.guard = nullptr;  // a crash is the query's, and marks no rule

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "processor/monitor/alerting/alert_api.h"
+#include "processor/monitor/alerting/metric_catalog.h"
 #include "processor/monitor/host/monitor.h"
 
 namespace weir::processor::monitor {
@@ -15,8 +16,8 @@ namespace weir::processor::monitor {
 class RuleTests {
  public:
   static constexpr int kRunsMax = 2;  // tests at a time
-  /// `monitor` must outlive this.
-  explicit RuleTests(Monitor& monitor) : monitor_(monitor) {}
+  /// The arguments must outlive this.
+  RuleTests(Monitor& monitor, const JobMetrics& jobs) : monitor_(monitor), jobs_(jobs) {}
 
   using Done = std::function<void(processor::alert::ApiReply)>;
   static bool is_for(const processor::alert::ApiCall& call);
@@ -28,6 +29,7 @@ class RuleTests {
   void bands(const processor::alert::ApiCall& call, const processor::alert::AlertDesk& desk, const Done& done);
 
   Monitor& monitor_;
+  const JobMetrics& jobs_;
   std::vector<std::weak_ptr<const std::string>> runs_;  // each run owns the name of its user
 };
 

@@ -3,7 +3,7 @@ paths:
     get:
       operationId: listRuleFiles
       tags: [Alerts]
-      description: The rule files and the configuration of notifications in force, each with its `version`. Passwords and tokens in the configuration's URLs are shown as `***`.
+      description: The rule files and the configuration of notifications in force, each with its `version`. Passwords and tokens in the configuration's URLs are shown as `***`. A rule's `cannot_fire` is empty, or says what keeps it from firing.
       x-access: read
       x-acl: Describe on weir:rules
       responses:

@@ -289,5 +289,37 @@ TEST_F(AlertDeskTest, AGroupThatMissesEvaluationsIsAFinding) {
   EXPECT_EQ(alert_findings(desk_, 25'000, true).at(0).subject, "Rule group g");
 }
 
+TEST_F(AlertDeskTest, ChangingValuesAreWrittenSparingly) {
+  keep(*desk_.request({.apply = "file", .text = "groups: [{name: g, interval: 1s, rules: [{alert: A, expr: a > 5}]}]"},
+                      0));
+  const auto records_in_a_minute = [&](double step) {
+    size_t count = 0;
+    for (int i = 0; i < 60; ++i, value_.a += step) count += desk_.evaluate(now_ += 1000, value_).records.size();
+    return count;
+  };
+  value_.a = 7;
+  records_in_a_minute(0);
+  EXPECT_EQ(records_in_a_minute(0), 0U);
+  EXPECT_EQ(records_in_a_minute(1), 12U);
+}
+
+TEST_F(AlertDeskTest, ARecordOfMissingDataDoesNotOutliveItsExpression) {
+  value_.gone = true;
+  until(5);
+  EXPECT_TRUE(says(call("GET", "/v1/alerts/rules"), R"("cannot_fire":"There is no metric `a`.")"));
+  // A leader of release 0.4.0 changes the file, and nothing else.
+  ASSERT_TRUE(desk_.replay({"rules/file", "groups: [{name: g, rules: [{alert: High, expr: b > 5}]}]"}));
+  desk_.read_files();
+  EXPECT_TRUE(says(call("GET", "/v1/alerts/rules"), R"("cannot_fire":"")"));
+}
+
+TEST_F(AlertDeskTest, AChangingLabelReachesTheListAndTheDiagnosis) {
+  call("POST", "/v1/alerts/rules", "file",
+       "groups: [{name: g, rules: [{alert: A, expr: a > 5, for: 1m, labels: {v: '{{ $value }}'}}]}]");
+  EXPECT_TRUE(says(call("GET", "/api/v1/rules"), R"("cannot_fire":"Its label `v` prints)"));
+  EXPECT_TRUE(says(call("GET", "/v1/alerts"), "The rule `A` cannot fire: its label `v`"));
+  EXPECT_EQ(alert_findings(desk_, 0, true).at(0).subject, "Rule A");
+}
+
 }  // namespace
 }  // namespace weir::processor::alert

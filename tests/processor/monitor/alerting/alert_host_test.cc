@@ -202,6 +202,34 @@ TEST(AlertHost, ListsARuleWhoseMetricWasRenamed) {
   EXPECT_TRUE(c.shows("/v1/alerts", R"("rules_without_data":[])"));
 }
 
+TEST(AlertHost, ARuleThatCannotFireLooksWellNowhere) {
+  AlertCluster c(1, 3);
+  c.rates = {{"cart", 0.01}};
+  for (int i = 0; i < 5; ++i) c.second();
+  const std::string rules = R"(groups: [{name: g, interval: 1h, rules: [
+      {alert: A, expr: eror_rate > 1}, {alert: B, expr: error_rate > 1, min_count: {expr: calls, least: 9}}, {alert: C, expr: lost, absent: 1m},
+      {alert: Fine, expr: absent(gone)}, {alert: Fine, expr: doubled > 1}, {record: doubled, expr: error_rate * 2}]}])";
+  std::vector<std::string> replies = {c.call("POST", "/v1/alerts/test/60", "", rules).json,
+                                      c.call("POST", "/v1/alerts/rules", "more", rules).json};
+  for (int node = 0; node < 3; ++node) replies.push_back(c.call("GET", "/v1/alerts/rules", "", "", node).json);
+  for (const std::string& json : replies) {
+    for (const char* part :
+         {"no metric `eror_rate`; did you mean `error_rate`?", "no metric `calls`", "no metric `lost`"})
+      EXPECT_NE(json.find(part), std::string::npos) << part << " in " << json;
+    for (const char* part : {"`gone`", "`doubled`"}) EXPECT_EQ(json.find(part), std::string::npos) << json;
+  }
+}
+
+TEST(AlertHost, AllNodesShowThePresentValue) {
+  AlertCluster c(1, 3);
+  c.rates = {{"cart", 0.5}};
+  ASSERT_TRUE(c.wait_for("cart", {"firing"}));
+  c.rates["cart"] = 0.75;
+  for (int i = 0; i < 8; ++i) c.second();
+  for (int node = 0; node < 3; ++node) EXPECT_TRUE(c.shows("/api/v1/alerts", R"("value":"7.5e-01")", node));
+  EXPECT_EQ(c.receiver.told["cart"], std::vector<std::string>{"firing"});
+}
+
 TEST(AlertHost, TestsRulesOnThePast) {
   AlertCluster c(4, 1);
   for (double rate : {0.01, 0.5, 0.01, 0.5}) {
