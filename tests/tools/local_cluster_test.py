@@ -69,6 +69,38 @@ def test_order_of_addresses():
         weir("info", code=3, WEIR_BROKERS="127.0.0.1:9093")
 
 
+def test_usual_port():
+    """A local cluster on port 9092 is not offered as an alternative to itself."""
+    with new_home(), cluster(port=9092):
+        assert weir("topic", "ls").stderr == ""
+
+
+def test_secrets():
+    """The nodes have a folder for secrets, also if an older release has made the cluster without one."""
+    with new_home() as home:
+        folder, file = f"{home}/.local/state/weir/cluster/secrets", f"{home}/notify.yml"
+        with open(file, "w") as f:
+            f.write("{route: {receiver: r}, receivers: [{name: r, dingtalk_configs: [{url_file: robot}]}]}")
+        for _ in range(2):
+            with cluster():
+                assert os.stat(folder).st_mode & 0o777 == 0o700
+                assert f"save it as {folder}/robot" in weir("alert", "apply", file).stderr
+            os.rmdir(folder)
+
+
+def test_single_node_with_zookeeper():
+    """It starts with a warning, also with several servers once its directory is formatted."""
+    with new_home() as home:
+        for servers in ("localhost:2181", "localhost:2181,localhost:2182"):
+            with open(f"{home}/server.properties", "w") as f:
+                f.write(f"broker.id=0\nlisteners=PLAINTEXT://localhost:9092\nlog.dirs={home}/data\nzookeeper.connect={servers}\n")
+            with subprocess.Popen([WEIR, "server", f.name, "--auto-format"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as node:
+                ready = node.stdout.readline()
+                node.terminate()
+                log = node.stderr.read()
+            assert '"ready"' in ready and "controller.quorum.voters=0@localhost:9191,1@" in log, log
+
+
 def test_clusters_in_other_directories():
     """One is found, two need a choice, and a stopped one is never mistaken for the cluster that took its ports."""
     with new_home() as home:
@@ -175,5 +207,6 @@ if __name__ == "__main__":
     enter_network_namespace()
     for name in ("WEIR_BROKERS", "XDG_STATE_HOME"):
         os.environ.pop(name, None)
-    main([test_default_cluster, test_order_of_addresses, test_clusters_in_other_directories, test_added_nodes, test_removed_node,
+    main([test_default_cluster, test_order_of_addresses, test_usual_port, test_secrets, test_single_node_with_zookeeper,
+          test_clusters_in_other_directories, test_added_nodes, test_removed_node,
           test_logs_and_nodes_started_by_hand])

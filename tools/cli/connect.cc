@@ -71,10 +71,23 @@ Result<client::Client> connect_to_dir(const ClusterOptions& options) {
                 ErrorCode::connection_failed);
 }
 
-/// Whatever listens at the usual address wins over local clusters, even if it is frozen or expects TLS.
+/// Whether a running node of the local cluster has the usual address.
+bool has_usual_address(const std::string& dir) {
+  const cluster::LocalCluster local(dir);
+  return std::ranges::any_of(local.running_nodes(), [&](int node) {
+    const std::string address = local.kafka_address(node);
+    return address == kUsualAddress || address == "127.0.0.1:9092" || address == "0.0.0.0:9092" || address == ":9092";
+  });
+}
+
+/// Whatever else listens at the usual address wins over local clusters, even if it is frozen or expects TLS.
 Result<client::Client> connect_to_any(ClusterOptions options) {
   const auto known = cluster::KnownClusters::of_user();
   const std::vector<std::string> dirs = known.running();
+  if (const auto same = std::ranges::find_if(dirs, has_usual_address); same != dirs.end()) {
+    options.dir = *same;
+    return connect_to_dir(options);
+  }
   auto usual = connect_to(kUsualAddress, options);
   if (usual || usual.code() != ErrorCode::connection_failed || usual.error().form == Error::Form::reason) {
     if (!dirs.empty())

@@ -1,6 +1,7 @@
 #include <sys/stat.h>
 
 #include <cstdlib>
+#include <filesystem>
 
 #include <fmt/format.h>
 
@@ -13,6 +14,7 @@
 #include "tools/weir/program.h"
 #include "tools/weir/serve.h"
 #include "tools/weir/startup_error.h"
+#include "tools/weir/zookeeper_files.h"
 
 namespace weir::cli {
 namespace {
@@ -95,7 +97,12 @@ Status format_with(const FormatArgs& args, const config::BrokerConfig& config) {
 }
 
 Status format(const FormatArgs& args) {
-  TRY_ASSIGN(const auto config, main::load_config(args.file, {}));
+  std::string zookeeper;
+  TRY_ASSIGN(const auto config, main::load_config(args.file, {}, &zookeeper));
+  const bool names_controllers = args.standalone || args.none || !args.controllers.empty();
+  if (std::error_code unknown;
+      !names_controllers && !std::filesystem::exists(broker::log_dir_of(config) + "/meta.properties", unknown))
+    TRY(main::check_new_node_with_zookeeper(config, zookeeper));
   const Status formatted = format_with(args, config);
   if (formatted) return {};
   const main::Starter starter = std::getenv("NOTIFY_SOCKET") ? main::Starter::systemd : main::Starter::shell;

@@ -58,6 +58,7 @@
 #include "tools/weir/container_mounts.h"
 #include "tools/weir/crash_watch.h"
 #include "tools/weir/exposed_files.h"
+#include "tools/weir/job_watchers.h"
 #include "tools/weir/log_dir_access.h"
 #include "tools/weir/loop_watchdog.h"
 #include "tools/weir/memory_watch.h"
@@ -67,6 +68,7 @@
 #include "tools/weir/signal_thread.h"
 #include "tools/weir/startup_error.h"
 #include "tools/weir/web_start.h"
+#include "tools/weir/zookeeper_files.h"
 #include "web/api/openapi.h"
 #include "web/http/peers.h"
 
@@ -151,6 +153,7 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
   warn_if_root_uses_foreign_dir(node.log_dir);
   auto meta = broker::read_meta_properties(runtime.disk(), node.log_dir);
   if (!meta && meta.code() == ErrorCode::not_found) {
+    TRY(check_new_node_with_zookeeper(c, options.zookeeper));
     if (!options.auto_format) {
       return Error(ErrorCode::not_found, "log directory",
                    fmt::format("{} is not formatted; if the node has run before, check that its disk is mounted. "
@@ -354,6 +357,9 @@ Result<broker::NodeOptions> options_of_node(io::Runtime& rt, const ServeOptions&
   node_options.give_back_memory = give_back_memory;
   TRY(identify(rt, options, node_options));
   TRY(find_voters(rt.disk(), node_options));
+  if (const std::string advice = advice_on_zookeeper(options.config, options.zookeeper);
+      !advice.empty() && !node_options.dynamic_voters)
+    WEIR_WARN("{}", advice);
   return node_options;
 }
 
@@ -546,11 +552,14 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
   const auto brokers = [&node] { return fenced_by_broker(node.services().image()); };
   monitoring->watch_brokers(brokers);
   monitor::JobResults results(local, monitoring->monitor());
-  jobs.set_watcher(results);
-  monitoring->monitor().wait_for_jobs([&jobs](Offset end) { return jobs.has_told_watcher(end); });
+  const auto knows_jobs = [&jobs](Offset end) { return jobs.has_told_watcher(end); };
+  monitoring->monitor().wait_for_jobs(knows_jobs);
   monitor::QueryApi queries(monitoring->monitor(), selects);
   monitor::ChannelSender notifications(local);
   monitor::AlertHost alerts(local, monitoring->monitor(), monitoring->writer(), notifications);
+  JobWatchers job_watchers(results, alerts);
+  jobs.set_watcher(job_watchers);
+  alerts.wait_for_jobs(knows_jobs);
   monitoring->scraper().on_rule_defaults([&alerts](const auto& defaults) { alerts.set_defaults(defaults); });
   broker::EventStore event_store(node.services(), {.safe_mode = options.safe_mode});
   broker::EventApi events(node.services(), options.safe_mode);
@@ -599,7 +608,8 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
 
 }  // namespace
 
-Result<config::BrokerConfig> load_config(const std::string& path, const std::vector<std::string>& overrides) {
+Result<config::BrokerConfig> load_config(const std::string& path, const std::vector<std::string>& overrides,
+                                         std::string* zookeeper) {
   const auto in_file = [&](const Error& e) { return Error(e.code, "config", fmt::format("{}: {}", path, e.detail)); };
   TRY_ASSIGN(const std::string bytes, read_saved_bytes(path, config::kFileBytesMax));
   config::Warnings warnings;
@@ -617,6 +627,7 @@ Result<config::BrokerConfig> load_config(const std::string& path, const std::vec
     (*values)["log.dirs"] = values->extract("metadata.log.dir").mapped();
     literal["log.dirs"] = config::find_broker_key("log.dir")->default_text;
   }
+  if (zookeeper && values->contains("zookeeper.connect")) *zookeeper = values->at("zookeeper.connect");
   auto config = config::make_broker_config(*values, warnings);
   if (!config) return in_file(config.error());
   for (const std::string& w : warnings) WEIR_WARN("{}", w);

@@ -1,5 +1,6 @@
 #include "base/config/environment.h"
 #include "tools/cli/session.h"
+#include "tools/cluster/secrets_folder.h"
 #include "tools/weir/program.h"
 #include "tools/weir/serve.h"
 #include "tools/weir/service_manager.h"
@@ -27,12 +28,13 @@ void add_server(Command& app, const Lab& lab) {
   cmd->on_run([args, lab] {
     if (Status s = args->mutation.empty() ? Status{} : lab.mutate(args->mutation); !s) return report_status(s);
     if (args->container) config::prepend_environment(environ, args->overrides);
-    auto config = main::load_config(args->file, args->overrides);
+    main::ServeOptions options;
+    auto config = main::load_config(args->file, args->overrides, &options.zookeeper);
     if (!config) {
       main::ServiceManager().end("Failed: " + main::startup_text(config.error()));
       return main::report_startup(config.error());
     }
-    main::ServeOptions options;
+    cluster::use_secrets_of_local_cluster(args->file);
     options.config = std::move(*config);
     options.auto_format = args->auto_format;
     options.container = args->container;
