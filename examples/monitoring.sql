@@ -4,7 +4,8 @@
 --   weir sql -f examples/monitoring.sql --var BOOTSTRAP=127.0.0.1:19092 -b 127.0.0.1:19092
 CREATE TABLE requests (
   ts BIGINT, service STRING, endpoint STRING, status INT, duration_ms BIGINT, `user` STRING,
-  et AS TO_TIMESTAMP_LTZ(ts, 3),
+  written TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' VIRTUAL,
+  et AS COALESCE(LEAST(TO_TIMESTAMP_LTZ(ts, 3), written), written),  -- so that a wrong clock cannot close future windows
   WATERMARK FOR et AS et - INTERVAL '1' SECOND
 ) WITH (
   'connector' = 'kafka', 'topic' = 'requests', 'properties.bootstrap.servers' = '${BOOTSTRAP}',

@@ -1,6 +1,9 @@
 -- Views of each page per minute, over the whole log. VERSION names the result, so that a new version runs beside the old one.
 CREATE TABLE views (
-  ts BIGINT, page STRING, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK FOR et AS et - INTERVAL '5' SECOND
+  ts BIGINT, page STRING,
+  written TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' VIRTUAL,
+  et AS COALESCE(LEAST(TO_TIMESTAMP_LTZ(ts, 3), written), written),  -- so that a wrong clock cannot close future windows
+  WATERMARK FOR et AS et - INTERVAL '5' SECOND
 ) WITH (
   'connector' = 'kafka', 'topic' = 'views', 'properties.bootstrap.servers' = '${BOOTSTRAP}', 'format' = 'json',
   'scan.startup.mode' = 'earliest-offset'

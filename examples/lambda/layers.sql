@@ -1,6 +1,9 @@
 -- Keeps every request in Parquet, with a folder for each day, and counts each minute into Cassandra.
 CREATE TABLE requests (
-  ts BIGINT, page STRING, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK FOR et AS et - INTERVAL '5' SECOND
+  ts BIGINT, page STRING,
+  written TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' VIRTUAL,
+  et AS COALESCE(LEAST(TO_TIMESTAMP_LTZ(ts, 3), written), written),  -- so that a wrong clock cannot close future windows
+  WATERMARK FOR et AS et - INTERVAL '5' SECOND
 ) WITH (
   'connector' = 'kafka', 'topic' = 'page-requests', 'format' = 'json'
 );

@@ -1,6 +1,6 @@
 """The figures of `weir monitor init` over known requests: each counted once, percentiles and rates that are right, history that outlives the node.
 
-  monitoring_test.py [-k once|percentiles|throughput|past_alerts|trends|limits|alerts|history]
+  monitoring_test.py [-k once|percentiles|throughput|past_alerts|wrong_clocks|trends|limits|alerts|history]
 """
 import collections
 import json
@@ -14,7 +14,7 @@ import urllib.request
 
 from confluent_kafka import Producer
 
-from harness import WEIR, Cluster, main, run, wait_for
+from harness import ROOT, WEIR, Cluster, main, run, wait_for
 
 MINUTES = 5
 SERVICES = {"api": 40, "batch": 4000}  # median response times, ms
@@ -129,6 +129,26 @@ def past_alerts():
             found = json.loads(reply.read())["alerts"]
         assert {a["labels"]["service"] for a in found} == set(SERVICES), (m.start, found)
         assert listed.startswith(f"{len(found)} alerts within") and listed.count("Used") == len(found), (listed, found)
+        with open(f.name, "w") as wrong:
+            wrong.write(rules.replace("metrics_1m_request_count", "request_count"))
+        listed = run([WEIR, "alert", "test", f.name, "--over", "1h", "-b", cluster.bootstrap]).stdout
+        assert "`Used` cannot fire: there is no metric `request_count`; did you mean `metrics_1m_request_count` or" in listed, listed
+
+
+def wrong_clocks():
+    """In the example's script, a request from the future or without a time costs no other request."""
+    with Cluster(1) as cluster:
+        run([WEIR, "topic", "create", "requests", "-p", 1, "-b", cluster.bootstrap])
+        run([WEIR, "sql", "-f", os.path.join(ROOT, "examples/monitoring.sql"), "--var", f"BOOTSTRAP={cluster.bootstrap}", "-b", cluster.bootstrap])
+        start = (int(time.time()) // 60 - 1) * 60_000
+        producer = Producer({"bootstrap.servers": cluster.bootstrap})
+        for second, ts in enumerate([start, start + 86_400_000, start * 1_000_000, None, start + 4000, start + 5000, start + 9000]):
+            producer.produce("requests", json.dumps({"ts": ts, "service": "api", "status": 200, "duration_ms": 1}), timestamp=start + second * 1500)
+        assert producer.flush(30) == 0
+
+        def counted():
+            return sum(json.loads(row)["requests"] for row in run([WEIR, "consume", "service_metrics", "-e", "-b", cluster.bootstrap]).stdout.splitlines())
+        wait_for("all but the last request", 30, lambda: counted() == 6, 0.3)
 
 
 def trends():
@@ -225,4 +245,4 @@ def history():
 
 
 if __name__ == "__main__":
-    main([once, percentiles, throughput, past_alerts, trends, limits, alerts, history])
+    main([once, percentiles, throughput, past_alerts, wrong_clocks, trends, limits, alerts, history])

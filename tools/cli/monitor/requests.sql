@@ -3,16 +3,21 @@
 -- `weir monitor init` replaces the job.
 SET 'pipeline.name' = 'monitoring';
 
--- A record is a request, in one of two shapes. Fields that it lacks are NULL:
+-- A record is a request, in one of three shapes. Fields that it lacks are NULL:
+--   {"service":"api","response_time":12.5,"status":"success"}
 --   {"service":"api","metric":"login","value":12.5,"timestamp":1700000000,"status":"ok"}
 --   {"service":"api","endpoint":"/login","duration_ms":12.5,"ts":1700000000000,"status":200}
 CREATE TABLE records (
-  service STRING, status STRING,
+  service STRING, status STRING, response_time DOUBLE,
   metric STRING, `value` DOUBLE, `timestamp` DOUBLE,
   endpoint STRING, duration_ms DOUBLE, ts DOUBLE,
   written TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' VIRTUAL,
-  -- Seconds or milliseconds since 1970; without either, the time at which the record was written.
-  et AS COALESCE(TO_TIMESTAMP_LTZ(CAST(COALESCE(ts, `timestamp`) * CASE WHEN COALESCE(ts, `timestamp`) < 1e11 THEN 1000 ELSE 1 END AS BIGINT), 3), written),
+  -- Seconds or milliseconds since 1970, or else the time at which the record was written. That also replaces a time that
+  -- lies more than 90 seconds after it, because one wrong clock would close all windows up to its time.
+  et AS CASE
+    WHEN TO_TIMESTAMP_LTZ(CAST(COALESCE(ts, `timestamp`) * CASE WHEN COALESCE(ts, `timestamp`) < 1e11 THEN 1000 ELSE 1 END AS BIGINT), 3) <= written + INTERVAL '90' SECOND
+    THEN TO_TIMESTAMP_LTZ(CAST(COALESCE(ts, `timestamp`) * CASE WHEN COALESCE(ts, `timestamp`) < 1e11 THEN 1000 ELSE 1 END AS BIGINT), 3)
+    ELSE written END,
   WATERMARK FOR et AS et - INTERVAL '5' SECOND  -- how late a record may be
 ) WITH (
   'connector' = 'kafka', 'topic' = '${TOPIC}', 'properties.bootstrap.servers' = '${BOOTSTRAP}',
@@ -21,10 +26,10 @@ CREATE TABLE records (
 );
 
 CREATE VIEW request_times AS
-SELECT et, service, COALESCE(metric, endpoint, 'requests') AS metric, COALESCE(`value`, duration_ms) AS response_time,
+SELECT et, service, COALESCE(metric, endpoint, 'requests') AS metric, COALESCE(`value`, duration_ms, response_time) AS response_time,
   TRY_CAST(status AS INT) >= 400 OR LOWER(status) IN ('error', 'failed', 'failure', 'timeout') AS failed
 FROM records
-WHERE service IS NOT NULL AND COALESCE(`value`, duration_ms) IS NOT NULL;
+WHERE service IS NOT NULL AND COALESCE(`value`, duration_ms, response_time) IS NOT NULL;
 
 -- Each column is a metric for queries and alerts, such as metrics_1m_error_rate{service="api",metric="login"}.
 CREATE TABLE metrics_1m (
