@@ -40,8 +40,13 @@ GroupedInput::GroupedInput(const WindowAggregateNode& node)
   if (node.time) time_expr_.emplace(node.time);
   for (const AggregateCall& a : node.aggregates) {
     Argument arg;
-    if (a.argument) arg.expr.emplace(a.argument);
-    if (a.filter) arg.filter.emplace(a.filter);
+    const auto first = std::ranges::find_if(node.aggregates, [&](const AggregateCall& other) {
+      const auto equal = [](const ExprPtr& x, const ExprPtr& y) { return x && y ? same_expr(*x, *y) : x == y; };
+      return equal(a.argument, other.argument) && equal(a.filter, other.filter);
+    });
+    if (&*first != &a) arg.twin = static_cast<size_t>(first - node.aggregates.begin());
+    if (a.argument && !arg.twin) arg.expr.emplace(a.argument);
+    if (a.filter && !arg.twin) arg.filter.emplace(a.filter);
     arguments_.push_back(std::move(arg));
   }
 }
@@ -60,6 +65,11 @@ void GroupedInput::take(const RowBatch& rows, EvalContext& context) {
   keys_.eval(rows, context);
   if (!parts_are_keys_) parts_.eval(rows, context);
   for (Argument& a : arguments_) {
+    if (a.twin) {
+      a.values = arguments_[*a.twin].values;
+      a.passes = arguments_[*a.twin].passes;
+      continue;
+    }
     a.passes = a.filter ? &a.filter->eval(rows.columns, rows.rows, context) : nullptr;
     if (!a.expr) continue;
     // FILTER guards its argument: SUM(x / y) FILTER (WHERE y <> 0) must not fail.

@@ -45,6 +45,7 @@ class GroupedInput {
   };
   struct Argument {
     std::optional<Evaluator> expr, filter;
+    std::optional<size_t> twin;  // an earlier aggregate with the same argument and filter, which evaluates them
     const Vector* values = nullptr;
     const Vector* passes = nullptr;
   };
