@@ -3,6 +3,7 @@
 #include <cmath>
 #include <numbers>
 
+#include "base/text/ascii.h"
 #include "processor/expr/decimal.h"
 #include "processor/expr/text.h"
 #include "processor/functions/each_row.h"
@@ -38,6 +39,13 @@ double keep_real_places(double v, int64_t places, bool round) {
   const auto end = static_cast<size_t>(kept);
   const int64_t whole = parse_int(digits.substr(0, end)).value_or(0) + (round && digits[end] >= '5');
   return *parse_double(std::to_string(v < 0 ? -whole : whole) + "e" + std::to_string(-places));
+}
+
+std::optional<double> log_number(std::string_view text) {
+  text = trim_blanks(text);
+  // Java would also read 5d, which in a log means five days.
+  const std::optional<double> number = !text.empty() && is_digit(text.back()) ? parse_double(text) : std::nullopt;
+  return number && std::isfinite(*number) ? number : std::nullopt;
 }
 
 /// The same as in release 0.2.0, where adding `half` (0.5 or 0) may itself round up.
@@ -263,6 +271,12 @@ const std::vector<Function>& math_functions() {
       real("LOG", each_row<log_of>,
            "Natural logarithm; of two numbers, the logarithm of the second to the base of the first.",
            {"LOG(2, 8)", "3.0"}, "DOUBLE [, DOUBLE]"),
+      {.name = "LOG_NUMBER",
+       .parameters = "STRING",
+       .result = kDouble,
+       .eval = each_row<log_number>,
+       .text = "Reads a number from a field of a log; NULL if the text is no finite number. Not in Flink.",
+       .examples = {{"LOG_NUMBER('0.25')", "0.25"}, {"LOG_NUMBER('NaN')", "NULL"}}},
       real("LOG10", each_row<of_library<std::log10>>, "Logarithm to base 10.", {"LOG10(1000)", "3.0"}),
       real("LOG2", each_row<log2_of>, "Logarithm to base 2.", {"LOG2(8)", "3.0"}),
       real("SIN", each_row<of_library<std::sin>>, "Sine.", {"SIN(0)", "0.0"}),

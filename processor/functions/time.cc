@@ -3,6 +3,7 @@
 #include "base/text/time_zone.h"
 #include "processor/expr/calendar.h"
 #include "processor/expr/fine_time.h"
+#include "processor/expr/log_time.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_format.h"
 #include "processor/expr/time_parser.h"
@@ -329,6 +330,18 @@ std::optional<int64_t> to_timestamp_in_zone(Row& row, Text s, Text format, Text 
 
 std::optional<int64_t> valid_millis(int64_t ms) { return is_valid_time(ms) ? std::optional(ms) : std::nullopt; }
 
+std::optional<int64_t> log_time(Row& row, Text s, Text zone, std::optional<int64_t> written) {
+  const std::optional<LogTime> time = LogTime::parse(s, written);
+  if (!time) return std::nullopt;
+  int64_t ms = time->ms;
+  if (time->form == LogTime::Form::local) {
+    const auto* z = row.compiled<TimeZone>(1, zone);
+    if (!z) return std::nullopt;
+    ms = time->instant(*z, written);
+  }
+  return written && ms > *written + kLogTimeAheadMsMax ? std::nullopt : valid_millis(ms);
+}
+
 std::optional<int64_t> epoch_to_time(int64_t v, std::optional<int64_t> precision) {
   int64_t ms = 0;
   if (__builtin_mul_overflow(v, precision.value_or(3) == 0 ? 1000 : 1, &ms)) return std::nullopt;
@@ -483,6 +496,17 @@ const std::vector<Function>& time_functions() {
        .text = "Reads a time in the time zone that the third argument names.",
        .examples = {{"TO_TIMESTAMP_LTZ('2024-07-01 12:00', 'yyyy-MM-dd HH:mm', 'Europe/Berlin')",
                      "2024-07-01 10:00:00.000"}}},
+      {.name = "LOG_TIME",
+       .parameters = "STRING, STRING [, TIMESTAMP]",
+       .result = kTimestampLtz3,
+       .eval = each_row<log_time>,
+       .check = [](const CallSite& site) { return check_zone(site, 1); },
+       .text =
+           "Reads [a time as logs have it](logs.md#times), or an epoch in any unit; NULL if the text is neither. The "
+           "second argument is the zone of a time that has none. The third is the record's timestamp: it gives a "
+           "missing year, and a time more than 10 minutes after it is NULL. Not in Flink.",
+       .examples = {{"LOG_TIME('01/Jul/2024:12:00:00 +0200', 'UTC')", "2024-07-01 10:00:00.000"},
+                    {"LOG_TIME('2024-07-01 18:00:00,250', 'Asia/Shanghai')", "2024-07-01 10:00:00.250"}}},
       {.name = "DATE_FORMAT",
        .parameters = "TIMESTAMP, STRING",
        .result = kString,
