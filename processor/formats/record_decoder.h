@@ -34,6 +34,8 @@ class RecordDecoder {
   virtual bool takes_back() const { return false; }
   /// Whether it is the new row of an update whose old row the record does not tell.
   virtual bool lacks_old_row() const { return false; }
+  /// Whether a value of that row had the wrong type and became NULL; failure() then says which.
+  virtual bool has_misfit() const { return false; }
   /// A record may give several rows: true while there are more. The value must stay valid; clear() may be called in
   /// between.
   virtual bool has_more() const { return false; }

@@ -47,6 +47,7 @@ class TableReader {
   Outcome decode_null(size_t row);
   bool takes_back() const { return value_->takes_back(); }
   bool lacks_old_row() const { return value_->lacks_old_row(); }
+  bool has_misfit() const { return value_->has_misfit(); }
   bool has_more() const { return value_->has_more(); }
   Outcome decode_next(size_t row) {
     if (needs_parts()) read_parts(row);

@@ -85,6 +85,8 @@ void add_input_differences(const InputPlan& in, bool timed, bool ignores_errors,
   const std::string name = "`" + table.name + "`";
   list.add(timed && table.source.idle_timeout_ms > 0,
            "Flink decides by its own clock when a partition of " + name + " is idle, so other records may be late.");
+  list.add(timed && table.source.max_wait_ms > 0,
+           "Flink has no 'scan.watermark.max-wait', so its windows wait for every partition of " + name + ".");
   list.add(!in.late_topic.empty(), "Flink drops late records, and does not write them to `" + in.late_topic + "`.");
   list.add(!in.unreadable_topic.empty(), "Flink does not write unusable records to `" + in.unreadable_topic + "`.");
   list.add(ignores_errors || !in.unreadable_topic.empty(), "Flink skips broken JSON and CSV in " + name +

@@ -592,6 +592,11 @@ bool InputReader::is_silent(size_t i, size_t p) const {
          run_.runtime.now() - in.waiting_since >= std::chrono::milliseconds(table(i).source.idle_timeout_ms) + grace;
 }
 
+bool InputReader::is_at_end(size_t i, size_t p) const {
+  const Partition& in = topics_[i].parts[p];
+  return in.deleted || progress(i, p).status == PartitionStatus::ended || (in.fetching && lag(i, p) == 0);
+}
+
 bool InputReader::has_read_again() const {
   for (size_t i = 0; i < topics_.size(); ++i)
     for (size_t p = 0; p < topics_[i].parts.size(); ++p)
@@ -623,8 +628,13 @@ void InputReader::add_to(JobInfo& info) const {
     JobInputInfo in{table(i).name, table(i).topic, run_.core->event_time_watermark(static_cast<int>(i)), {}};
     for (size_t p = 0; p < std::min(topic.partitions, topic.parts.size()); ++p) {  // no parts before fit_core()
       const Partition& part = topic.parts[p];
-      const PartitionProgress& at = progress(i, p);
+      PartitionProgress at = progress(i, p);
       if (part.deleted) continue;
+      // To those who look, a partition that windows do not wait for is idle.
+      if (const std::chrono::milliseconds wait(table(i).source.max_wait_ms);
+          wait > Duration{} && at.status == PartitionStatus::active && is_at_end(i, p) &&
+          run_.runtime.now() - part.waiting_since >= wait)
+        at.status = PartitionStatus::idle;
       in.partitions.push_back({at, part.high_watermark, lag(i, p), part.read_timestamp, part.scanned_by});
       if (!info.wait && table(i).watermark && in.event_time_watermark_ms == INT64_MIN && topic.partitions > 1 &&
           at.status == PartitionStatus::active && at.event_time_watermark == INT64_MIN)

@@ -56,6 +56,8 @@ class InputReader {
   bool is_stale(size_t input, const TopicBounds& topic) const;
   /// Whether the partition has had no new records for its table's idle timeout.
   bool is_silent(size_t input, size_t partition) const;
+  /// Whether the core has all records that the partition is known to have. Not while it cannot be read.
+  bool is_at_end(size_t input, size_t partition) const;
   /// Whether everything that earlier hosts can have read was read.
   bool has_read_again() const;
   int64_t lag() const;

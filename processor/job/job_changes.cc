@@ -9,6 +9,7 @@
 namespace weir::processor {
 
 constexpr int64_t kClockWaitMsMax = 5000;  // the wall clock may jump, and a TTL may be longer than any timer
+constexpr Duration kCheckWaitsEvery = std::chrono::milliseconds(500);
 constexpr Duration kFollowEvery = std::chrono::seconds(2);
 constexpr int64_t kCheckpointsPerExpiry = 4;  // a job reads for the time of so many between two barriers for its TTL
 
@@ -25,6 +26,30 @@ void JobChanges::check_idle() {
         run_.runtime.post(run_.guard([this, i, p] { request({Change::Kind::idle, i, p}); }));
   }
   if (next_ms != INT64_MAX && run_.running()) run_.runtime.arm_in(idle_timer_, std::chrono::milliseconds(next_ms));
+}
+
+void JobChanges::check_waits() {
+  if (waits_.empty() || !run_.running()) return;
+  run_.runtime.arm_in(wait_timer_, kCheckWaitsEvery);
+  for (const auto& [input, wait] : waits_)
+    if (run_.core_is_free() && !overdue_partitions(input).empty()) request({Change::Kind::waited, input});
+}
+
+std::vector<std::pair<PartitionId, int64_t>> JobChanges::overdue_partitions(size_t input) {
+  const auto& partitions = run_.core->partitions(static_cast<int>(input));
+  WindowWait::Look look = run_.core->look_at_windows(static_cast<int>(input));
+  look.now = run_.runtime.now();
+  look.wall_ms = run_.runtime.sure_now();
+  look.has_read_all = true;
+  for (size_t p = 0; p < partitions.size(); ++p) look.has_read_all &= inputs_.is_at_end(input, p);
+  const std::optional<int64_t> watermark = waits_.at(input).look(look);
+  std::vector<std::pair<PartitionId, int64_t>> out;
+  for (size_t p = 0; watermark && p < partitions.size(); ++p) {
+    const PartitionProgress& at = partitions[p];
+    if (at.status != PartitionStatus::ended && at.event_time_watermark < *watermark && inputs_.is_at_end(input, p))
+      out.emplace_back(static_cast<PartitionId>(p), *watermark);
+  }
+  return out;
 }
 
 void JobChanges::look_for_partitions() {
@@ -47,6 +72,9 @@ void JobChanges::begin() {
   began_ = run_.runtime.now();
   began_ms_ = run_.core->resume_state_time(run_.runtime.wall_now(), run_.runtime.sure_now());
   follow_state_time();
+  for (size_t i = 0; i < run_.job->inputs.size(); ++i)
+    if (const int64_t wait_ms = run_.job->inputs[i].table.source.max_wait_ms; wait_ms > 0)
+      waits_.try_emplace(i, std::chrono::milliseconds(wait_ms), run_.core->stats().rows_in == 0);
 }
 
 /// Brings the time by which keys age to the present, and returns it.
@@ -178,6 +206,10 @@ bool JobChanges::apply(const Change& c) {
   } else if (c.kind == expiry) {
     expired_ms_ = follow_state_time();
     core.expire_state();
+  } else if (c.kind == waited) {
+    const auto overdue = overdue_partitions(c.input);  // records may have come meanwhile
+    for (const auto& [p, watermark] : overdue) core.raise_watermark(static_cast<int>(c.input), p, watermark);
+    return !overdue.empty();
   } else {
     PartitionProgress at = core.partitions(static_cast<int>(c.input))[c.partition];
     if (at.status == PartitionStatus::ended) return false;

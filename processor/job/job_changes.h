@@ -1,11 +1,14 @@
 #pragma once
+#include <map>
+
 #include "processor/job/checkpoint_writer.h"
+#include "processor/job/window_wait.h"
 
 namespace weir::processor {
 
 /// Decides when changes that depend on time reach a job's core: a partition becomes idle or active again, an input
-/// grows, is recreated or has lost records, windows over processing time end, keys expire, unused notes of the journal
-/// are dropped.
+/// grows, is recreated or has lost records, windows have waited long enough, windows over processing time end, keys
+/// expire, unused notes of the journal are dropped.
 ///
 /// They are applied at a barrier: no records enter the core, and no row that depends on the change is written, until a
 /// checkpoint with the change is durable. After a restart they wait until every row that an earlier host wrote has been
@@ -26,6 +29,7 @@ class JobChanges {
   /// Called when the job begins to run or pauses.
   void watch_inputs() {
     check_idle();
+    check_waits();
     look_for_partitions();
   }
   /// Brings the job's clock to the present for the records that follow, but not to a moment at which windows end: that
@@ -42,6 +46,9 @@ class JobChanges {
 
  private:
   void check_idle();
+  void check_waits();
+  /// The partitions that windows no longer wait for, each with its new watermark.
+  std::vector<std::pair<PartitionId, int64_t>> overdue_partitions(size_t input);
   void look_for_partitions();
   void watch_expiry();
   int64_t follow_state_time();
@@ -60,13 +67,15 @@ class JobChanges {
   // Records are missing, which fails the job once a checkpoint holds all that it has read. Resumed from an older one,
   // it would have to read again what may be missing by then, and number new rows after those it could not repeat.
   std::optional<Change> lost_;
-  bool at_fork_ = false;              // the barrier is that of a fork
-  std::vector<MonoTime> next_looks_;  // by input
+  bool at_fork_ = false;                // the barrier is that of a fork
+  std::vector<MonoTime> next_looks_;    // by input
+  std::map<size_t, WindowWait> waits_;  // by input
   MonoTime began_;
   int64_t began_ms_ = 0;    // the time by which keys age, at that moment
   int64_t expired_ms_ = 0;  // when keys last expired, by that time
   io::Timer idle_timer_{[this] { check_idle(); }}, look_timer_{[this] { look_for_partitions(); }};
   io::Timer clock_timer_{[this] { watch_clock(); }}, expiry_timer_{[this] { watch_expiry(); }};
+  io::Timer wait_timer_{[this] { check_waits(); }};
 };
 
 }  // namespace weir::processor

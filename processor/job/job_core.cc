@@ -230,6 +230,29 @@ int64_t JobCore::event_time_watermark(int input) const {
   return active ? low : idle_high;
 }
 
+WindowWait::Look JobCore::look_at_windows(int input) const {
+  WindowWait::Look out;
+  for (const PartitionProgress& p : partitions(input)) {
+    out.highest = std::max(out.highest, p.event_time_watermark);
+    out.newest = std::max(out.newest, p.offered_watermark);
+  }
+  std::vector<bool> reads_input(job_->nodes.size());
+  for (size_t n = 0; n < job_->nodes.size(); ++n) {
+    const PlanNode& node = job_->nodes[n];
+    const auto* scan = node.as<ScanNode>();
+    reads_input[n] = scan ? scan->input == input : std::ranges::any_of(node.inputs, [&](int from) -> bool {
+      return reads_input[static_cast<size_t>(from)];
+    });
+    if (reads_input[n] && !graph_->lives_by_clock(static_cast<int>(n))) out.due = std::min(out.due, graph_->due(n));
+  }
+  return out;
+}
+
+void JobCore::raise_watermark(int input, PartitionId partition, int64_t watermark) {
+  PartitionProgress& p = partitions_[static_cast<size_t>(input)][static_cast<size_t>(partition)];
+  p.event_time_watermark = std::max(p.event_time_watermark, watermark);
+}
+
 bool JobCore::busy() const { return graph_->busy(); }
 
 Status JobCore::resume() {
@@ -317,13 +340,14 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
   out.i64(intake_->rows().rows_in);
   out.i64(intake_->rows().rows_skipped);
   out.count(partitions_.size());
-  for (const auto& partitions : partitions_) {
-    out.count(partitions.size());
-    for (const PartitionProgress& p : partitions) {
+  for (size_t i = 0; i < partitions_.size(); ++i) {
+    out.count(partitions_[i].size());
+    for (const PartitionProgress& p : partitions_[i]) {
       out.i64(p.next_offset + (faults().checkpoint_ahead ? 1 : 0));
       out.i64(p.end_offset);
       out.i64(p.event_time_watermark);
       out.u8(static_cast<uint8_t>(p.status));
+      if (job_->inputs[i].table.source.max_wait_ms > 0) out.i64(p.offered_watermark);
     }
   }
   if (journal_ && has_journal(*job_)) journal_->save(out);
@@ -348,7 +372,8 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
   intake_->rows().rows_in = in.i64();
   intake_->rows().rows_skipped = in.i64();
   if (in.count() != partitions_.size()) return bad;
-  for (auto& partitions : partitions_) {
+  for (size_t i = 0; i < partitions_.size(); ++i) {
+    std::vector<PartitionProgress>& partitions = partitions_[i];
     uint64_t n = in.count(25);
     partitions.clear();
     for (uint64_t p = 0; p < n; ++p) {
@@ -359,6 +384,7 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
       uint8_t status = in.u8();
       if (status > 2) return bad;
       progress.status = static_cast<PartitionStatus>(status);
+      if ((writer ? *writer : *job_).inputs[i].table.source.max_wait_ms > 0) progress.offered_watermark = in.i64();
       partitions.push_back(progress);
     }
   }
@@ -382,6 +408,7 @@ JobStats JobCore::stats() const {
   s.rows_grouped = intake_->rows_grouped();
   s.rows_skipped = intake_->rows().rows_skipped;
   s.rows_dropped = intake_->rows().rows_dropped;
+  s.misfits = intake_->rows().misfits;
   s.emptied = intake_->rows().null_columns.emptied();
   for (size_t o = 0; o < job_->outputs.size(); ++o)
     if (job_->outputs[o].is_insert()) s.rows_out += rows(static_cast<int>(o));

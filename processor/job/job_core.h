@@ -10,9 +10,11 @@
 #include "base/util/result.h"
 #include "base/util/types.h"
 #include "base/util/version_levels.h"
+#include "processor/job/misfits.h"
 #include "processor/job/null_columns.h"
 #include "processor/job/record_range.h"
 #include "processor/job/side_records.h"
+#include "processor/job/window_wait.h"
 #include "processor/ops/sink_rows.h"
 #include "processor/ops/surroundings.h"
 #include "processor/plan/plan.h"
@@ -53,6 +55,9 @@ struct PartitionProgress {
   Offset latest_first = kNoOffset, latest_last = kNoOffset;  // around the record that set the watermark; not
                                                              // checkpointed
   OriginPtr origin{};                                        // checkpointed by the InputReader
+  /// With 'scan.watermark.max-wait', a record only offers a watermark, and the next one that offers any confirms it. So
+  /// one wrong time makes no other record late.
+  int64_t offered_watermark = INT64_MIN;
 };
 
 struct JobStats {
@@ -60,6 +65,7 @@ struct JobStats {
   int64_t groups = 0, state_bytes = 0;
   int64_t rows_grouped = 0;  // how many of rows_in the workers grouped; not checkpointed
   int64_t rows_dropped = 0;  // how many of rows_skipped were broken, and are in no other topic; not checkpointed
+  Misfits misfits{};         // not checkpointed
   std::optional<NullColumns::Column> emptied{};
   std::optional<LookupStats> lookups{};
 };
@@ -99,8 +105,8 @@ struct JobCoreOptions {
 /// A job without a clock, and without I/O but for its state on disk: batches in, rows out. The same records of
 /// each partition in the same order give the same rows with the same sequences, no matter how partitions interleave,
 /// how records are batched, how many workers there are, and when checkpoints are restored. set_idle(),
-/// set_partition() and expire_state() depend on time: after a restart the caller must repeat them at the same point.
-/// Stamps and lookups read their Surroundings, and repeat themselves only with a journal (format.md).
+/// set_partition(), raise_watermark() and expire_state() depend on time: after a restart the caller must repeat them at
+/// the same point. Stamps and lookups read their Surroundings, and repeat themselves only with a journal (format.md).
 ///
 /// When an operator has no memory for a row, the call fails with limit_reached, and no row that could be wrong is
 /// given.
@@ -195,6 +201,8 @@ class JobCore {
   Status end_partition(int input, PartitionId partition);
   /// Excludes a silent partition from the watermark, or includes it again; its next record does that by itself.
   Status set_idle(int input, PartitionId partition, bool idle);
+  /// Raises the watermark of a partition that a window no longer waits for. Fires no windows: advance() does.
+  void raise_watermark(int input, PartitionId partition, int64_t watermark);
   /// True when every partition of every input has ended.
   bool ended() const;
   /// True when all rows have been emitted, too.
@@ -226,6 +234,8 @@ class JobCore {
   int64_t rows(int output) const;
   /// The watermark of an input: the minimum over its active partitions, or the maximum if none is active.
   int64_t event_time_watermark(int input) const;
+  /// What a WindowWait needs to know of the input, apart from the time and the lag.
+  WindowWait::Look look_at_windows(int input) const;
   int workers() const { return options_.workers; }
 
  private:

@@ -60,6 +60,7 @@ DecodedRows& PieceReader::next_rows() {
   rows.context.failure.clear();
   rows.count = 0;
   rows.skipped = rows.dropped = 0;
+  rows.misfits.count = 0;
   rows.watermark = nullptr;
   rows.unreadable.clear();
   std::fill(rows.deletes.begin(), rows.deletes.end(), uint8_t{0});
@@ -100,7 +101,10 @@ bool PieceReader::eval_watermark(DecodedRows& rows) {
         context.fail(i, "the event time is out of range");
     });
     if (const Vector* exact = rows.reader.exact_watermark()) rows.watermark = exact;
-    if (!context.failed) return true;
+    if (!context.failed) {
+      if (on_error_ == OnError::set_aside && plan_.table.source.max_wait_ms > 0) set_aside_untimed(rows);
+      return true;
+    }
     if (context.failed_row == kNoRow) {
       failure_ = {0, 0, context.failure, true};
       return false;
@@ -117,6 +121,20 @@ bool PieceReader::eval_watermark(DecodedRows& rows) {
     context.failure.clear();
   }
   return true;
+}
+
+/// A sender with a wrong clock may write many such records, and the operators would fail at one after the other.
+void PieceReader::set_aside_untimed(DecodedRows& rows) {
+  const uint8_t* untimed = rows.watermark->null.data();
+  if (std::none_of(untimed, untimed + rows.count, std::identity())) return;
+  std::vector<uint16_t> timed;
+  rows.readable.each([&](size_t i) {
+    if (!untimed[i]) return timed.push_back(static_cast<uint16_t>(i));
+    rows.unreadable.emplace_back(rows.offsets[i], "its time is missing, cannot be read or lies in the future");
+    ++rows.skipped;
+  });
+  rows.readable_rows = std::move(timed);
+  rows.readable = {rows.readable_rows.data(), rows.readable_rows.size()};
 }
 
 /// Lists the records of the next batch.
@@ -226,6 +244,8 @@ bool PieceReader::decode(DecodedRows& rows) {
                                    : plan_.table.source.gives_old_rows && rows.reader.lacks_old_row() ? kReplacesUntold
                                                                                                       : 0;
       rows.offsets[rows.count++] = offset;
+      if (!tombstone && rows.reader.has_misfit())
+        rows.misfits.add({1, input_, piece_->partition, offset, rows.reader.failure()});
     } else {
       ++rows.skipped;
       if (!aside && outcome != TableReader::Outcome::skipped) ++rows.dropped;

@@ -10,6 +10,7 @@
 #include "base/wire/record_batch.h"
 #include "processor/expr/evaluator.h"
 #include "processor/formats/table_reader.h"
+#include "processor/job/misfits.h"
 #include "processor/job/record_range.h"
 #include "processor/partition_origin.h"
 #include "processor/plan/plan.h"
@@ -43,8 +44,9 @@ struct DecodedRows {
   std::optional<Evaluator> watermark_expr;  // none: the table has no event time
   EvalContext context;
   size_t count = 0;
-  int64_t skipped = 0;                // records before, between and after the rows
-  int64_t dropped = 0;                // of those, the ones that are broken and go to no other topic
+  int64_t skipped = 0;  // records before, between and after the rows
+  int64_t dropped = 0;  // of those, the ones that are broken and go to no other topic
+  Misfits misfits;
   const Vector* watermark = nullptr;  // by row; null if the table has no event time
   std::vector<Offset> offsets;        // by row: of its record
   std::vector<uint8_t> deletes;       // by row of a table that changes: 1 if it is taken back, or kReplacesUntold
@@ -94,6 +96,7 @@ class PieceReader {
   void decode_records(size_t batches_max);
   bool decode(DecodedRows& rows);
   bool eval_watermark(DecodedRows& rows);
+  static void set_aside_untimed(DecodedRows& rows);
   DecodedRows& next_rows();
   bool skips(Offset from, Offset end) const;
 

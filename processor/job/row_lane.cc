@@ -27,6 +27,7 @@ uint64_t stream_of_row(const Piece& piece, const std::vector<Offset>& offsets, s
 RowLane::RowLane(OperatorGraph& graph, Partitions& partitions, SideRecords& side, const CompiledJob& job,
                  bool keep_late)
     : trail(job),
+      job_(job),
       graph_(graph),
       partitions_(partitions),
       side_(side),
@@ -87,6 +88,23 @@ void RowLane::repeat_failure(const Piece& piece, const std::vector<Offset>& offs
   failures_->rewind();
 }
 
+PartitionProgress RowLane::follow_watermark(int input, const DecodedRows& from, PartitionProgress progress) {
+  const bool confirms = job_.inputs[static_cast<size_t>(input)].table.source.max_wait_ms > 0;
+  int64_t w = progress.event_time_watermark, offered = progress.offered_watermark;
+  size_t latest = 0;
+  from.readable.each([&](size_t i) {
+    watermark_before_[i] = w;
+    if (!from.watermark || from.watermark->null[i] || from.watermark->ints[i] < w) return;
+    const int64_t own = from.watermark->ints[i];
+    w = confirms ? std::max(w, std::min(own, std::exchange(offered, own))) : own;
+    latest = i;
+  });
+  if (w > progress.event_time_watermark) progress.latest_first = progress.latest_last = from.offsets[latest];
+  progress.event_time_watermark = w;
+  progress.offered_watermark = offered;
+  return progress;
+}
+
 bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionProgress& progress) {
   for (const auto& [offset, why] : from.unreadable)
     side_.add(piece.input, piece.partition, offset, SideRecords::Kind::unreadable, why);
@@ -101,28 +119,20 @@ bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionPr
   rows.size = n;
   rows.rows = from.readable;
   rows.lane = int64_t{piece.input} << 32 | piece.partition;
-  int64_t w = progress.event_time_watermark;
-  rows.rows.each([&](size_t i) {
-    watermark_before_[i] = w;
-    if (from.watermark && !from.watermark->null[i]) w = std::max(w, from.watermark->ints[i]);
-  });
+  PartitionProgress after = follow_watermark(piece.input, from, progress);
   if (!from.deletes.empty()) rows.taken_back = from.deletes.data();
   if (!send(piece, rows, from.offsets, -1)) return false;
-  if (w > progress.event_time_watermark) {
-    size_t latest = n - 1;
-    while (from.watermark->null[latest] || from.watermark->ints[latest] != w) --latest;
-    progress.latest_first = progress.latest_last = from.offsets[latest];
-  }
   for (size_t k = 0; k < rows.rows.count; k += rows.rows.count / kMarksPerBatch + 1) {
     const size_t i = rows.rows.rows ? rows.rows.rows[k] : k;
     trail.note(piece.input, static_cast<size_t>(piece.partition), from.offsets[i], watermark_before_[i]);
   }
-  progress.event_time_watermark = w;
+  progress = std::move(after);
   progress.next_offset = std::max(progress.next_offset, from.offsets[n - 1] + 1);
   if (progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
   rows_in += static_cast<int64_t>(rows.rows.count);
   rows_skipped += from.skipped + static_cast<int64_t>(from.readable.count - rows.rows.count);
   rows_dropped += from.dropped;
+  misfits.add(from.misfits);
   for (size_t i = 0; i < n; i += n / NullColumns::kSampleRows + 1)
     if (from.deletes.empty() || from.deletes[i] != 1)
       null_columns.look(static_cast<size_t>(piece.input), from.reader.columns(), i);

@@ -45,12 +45,15 @@ class RowLane {
   std::optional<Failure> failure;
   int64_t rows_in = 0, rows_skipped = 0;
   int64_t rows_dropped = 0;  // see JobStats
+  Misfits misfits;
   NullColumns null_columns;
   ReadTrail trail;
   std::vector<LateRow> late;
 
  private:
   bool take_rows(const Piece& piece, const DecodedRows& from, PartitionProgress& progress);
+  /// Notes the watermark before each row. Returns the partition's progress after them.
+  PartitionProgress follow_watermark(int input, const DecodedRows& from, PartitionProgress progress);
   /// Sends `rows` to the operators, less those at which an expression fails. `filter`: they have passed its WHERE.
   bool send(const Piece& piece, RowBatch& rows, const std::vector<Offset>& offsets, int filter);
   /// Takes the row at which an expression has failed out of `rows`. False: the job has failed.
@@ -59,6 +62,7 @@ class RowLane {
   void move(const Piece& piece, int64_t watermark, int64_t rows_read, int64_t skipped);
   bool fail(const Piece& piece, Offset from, Offset end, const std::string& why);
 
+  const CompiledJob& job_;
   OperatorGraph& graph_;
   Partitions& partitions_;
   SideRecords& side_;

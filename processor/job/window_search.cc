@@ -82,7 +82,7 @@ Result<WindowTrace> trace_window(const CompiledJob& job, const OutputPlan& outpu
   // Each evaluation of a user's function would start a process.
   if (inserts > 1 || declares_functions(job.sql) || !trace_steps(path, trace))
     return WindowTrace{.input = trace.input, .time = table.time, .caveats = {"time_only"}};
-  if (table.source.idle_timeout_ms > 0) trace.caveats = {"lateness"};
+  if (table.source.idle_timeout_ms > 0 || table.source.max_wait_ms > 0) trace.caveats = {"lateness"};
   if (table.source.startup != StartupMode::earliest || !table.source.group.empty())
     trace.caveats.emplace_back("job_start");
   return trace;

@@ -42,6 +42,9 @@ constexpr KnownOption kOptions[] = {
     {"scan.watermark.emit.strategy", nullptr,
      "`on-event`, `on-periodic`: the watermark advances with every record anyway"},
     {"scan.watermark.idle-timeout", nullptr, "after this time, a silent partition no longer holds back the watermark"},
+    {kMaxWait, nullptr,
+     "`'10 s'`: a window that has ended waits this long for partitions that are silent or behind, and closes also when "
+     "traffic ends, see [below](#windows-that-close-by-themselves). Not in Flink"},
     {kScanDelay, nullptr,
      "`'5 min'`: records are read once they are so old, by their timestamp, see [below](sinks.md#retries). Not in "
      "Flink"},
@@ -265,10 +268,10 @@ Status apply(const ast::Option& o, Table& t, bool& connector, Dialect dialect) {
     auto ms = parse_duration_ms(o.value);
     if (!ms) return bad_value(o, {"a duration such as '10 s'", "0"});
     t.source.partition_discovery_ms = *ms;
-  } else if (key == kScanDelay) {
+  } else if (key == kScanDelay || key == kMaxWait) {
     auto ms = parse_duration_ms(o.value);
     if (!ms || *ms > kDelayMsMax) return bad_value(o, {"a duration of up to 365 days, such as '5 min'"});
-    t.source.delay_ms = *ms;
+    (key == kScanDelay ? t.source.delay_ms : t.source.max_wait_ms) = *ms;
   } else if (key == kUnreadableTopic || key == kLateTopic) {
     if (!is_topic_name(o.value)) return sql_error(o.value_at, "'" + o.value + "' is not a topic name");
   } else if (key == "key.fields") {

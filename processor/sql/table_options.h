@@ -15,6 +15,7 @@ namespace weir::processor {
 /// Topics for records that a job cannot use.
 inline constexpr const char* kUnreadableTopic = kErrorTopic;
 inline constexpr const char* kLateTopic = "scan.watermark.late-records.topic";
+inline constexpr const char* kMaxWait = "scan.watermark.max-wait";
 /// The age at which records are read.
 inline constexpr const char* kScanDelay = "scan.delay";
 

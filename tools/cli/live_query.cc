@@ -39,6 +39,8 @@ Status LiveQuery::start() {
       TRY(core_.add_batches(static_cast<int>(i), 0, processor::values_record()));
     if (table.topic == processor::kValuesTopic || table.generated || table.outside) continue;
     const auto& partitions = core_.partitions(static_cast<int>(i));
+    if (table.source.max_wait_ms > 0)
+      inputs_[i].wait.emplace(std::chrono::milliseconds(table.source.max_wait_ms), true);
     inputs_[i].last_records.assign(partitions.size(), mono_clock());
     for (size_t p = 0; p < partitions.size(); ++p) {
       const auto from = processor::origin_or(partitions[p].origin, table.topic, static_cast<PartitionId>(p));
@@ -122,9 +124,27 @@ Result<std::vector<processor::OutputRow>> LiveQuery::poll() {
     for (const auto& [tp, number] : input.numbers)
       if (partitions[static_cast<size_t>(number)].status == PartitionStatus::ended) input.consumer.unassign(tp);
     TRY(set_idle(i));
+    TRY(end_wait(i));
   }
   TRY(generate());
   return select_.step(wall_clock_ms());
+}
+
+/// Closes the windows that have waited as long as the table allows.
+Status LiveQuery::end_wait(size_t input) {
+  Input& in = inputs_[input];
+  if (!in.wait) return {};
+  const auto number = static_cast<int>(input);
+  processor::WindowWait::Look look = core_.look_at_windows(number);
+  look.now = mono_clock();
+  look.wall_ms = wall_clock_ms();
+  look.has_read_all = in.consumer.at_end();
+  const std::optional<int64_t> watermark = in.wait->look(look);
+  if (!watermark) return {};
+  for (const auto& [tp, position] : in.consumer.positions())
+    if (position.end >= 0 && position.next >= position.end)
+      core_.raise_watermark(number, in.numbers.at(tp), *watermark);
+  return core_.advance();
 }
 
 /// A partition without new records stops holding back the watermark after the table's idle timeout.

@@ -26,9 +26,11 @@ class LiveQuery {
     client::Consumer consumer;
     std::vector<MonoTime> last_records;               // by partition
     std::map<TopicPartition, PartitionId> numbers{};  // in the input
+    std::optional<processor::WindowWait> wait{};
   };
   Result<processor::TopicBounds> describe(const processor::Table& table);
   Status set_idle(size_t input);
+  Status end_wait(size_t input);
   Status generate();
   Result<processor::TopicBounds> copy(const processor::InputPlan& input);
   Status read_files(int input, const processor::FileFeed& feed);

@@ -162,6 +162,12 @@ struct Object {
   }
 };
 
+/// In an inferred table, a wrong element makes its whole collection a misfit, because only that is counted.
+JsonFormat for_collections(JsonFormat format) {
+  if (format.exact_types) format.ignore_parse_errors = false;
+  return format;
+}
+
 }  // namespace
 
 struct JsonDecoder::Impl {
@@ -176,9 +182,10 @@ struct JsonDecoder::Impl {
   std::optional<JsonReader> text;
   std::string converted;  // what `text` reads if the record was not plain UTF-8
   bool more = false, stray_element = false;
+  bool misfit = false;  // see RecordDecoder::has_misfit()
 
   Impl(const JsonFormat& f, const std::vector<RecordField>& fields, size_t value_count, const std::vector<int>& wanted)
-      : format(f), storage(value_count), columns(value_count), values(f) {
+      : format(f), storage(value_count), columns(value_count), values(for_collections(f)) {
     for (int number : wanted) columns[static_cast<size_t>(number)] = &storage[static_cast<size_t>(number)];
     for (const RecordField& field : fields) add(record, field.name, *field.column, field.number, {});
     for (size_t i = 0; i < columns.size(); ++i)
@@ -478,12 +485,12 @@ struct JsonDecoder::Impl {
 
   Outcome broken(const char* why) {
     more = false;
-    if (format.ignore_parse_errors) return Outcome::dropped;
+    if (format.ignore_parse_errors && !format.exact_types) return Outcome::dropped;
     failure = std::string("the record is not a JSON object: ") + why;
     return Outcome::failed;
   }
 
-  Outcome wrong_type(const Field& field, const JsonReader::Value& value) {
+  void describe_misfit(const Field& field, const JsonReader::Value& value) {
     const char* quote = value.kind == JsonReader::Kind::string ? "\"" : "";
     failure = "field `" + field.path + "` is not a valid " + type_name(field.type) + ": " + quote +
               value.text.substr(0, 60) + quote;
@@ -491,7 +498,6 @@ struct JsonDecoder::Impl {
     if (field.type.is_any_timestamp() && !field.type.is_instant() && format.timestamps == TimestampFormat::sql &&
         parse_timestamp(value.text, TimeLayout::iso))
       failure += "; set the format's option 'timestamp-format.standard' to 'ISO-8601'";
-    return Outcome::failed;
   }
 
   /// Reads an object after its opening brace.
@@ -523,7 +529,10 @@ struct JsonDecoder::Impl {
         bool null = value.kind == JsonReader::Kind::null;
         if (!field->row && values.store(value, *field->out, row)) continue;
         if (field->out) field->out->null[row] = 1;
-        if (!null && !format.ignore_parse_errors) return wrong_type(*field, value);
+        if (null) continue;
+        describe_misfit(*field, value);
+        if (!format.ignore_parse_errors) return Outcome::failed;
+        misfit = true;
       } while (text->accept(','));
       if (!text->accept('}')) return broken("an object needs `,` or `}`");
     }
@@ -542,7 +551,7 @@ struct JsonDecoder::Impl {
       if (text->accept('{')) return;
       JsonReader::Value other;
       text->value(other);
-      stray_element = other.kind != JsonReader::Kind::null && !format.ignore_parse_errors;
+      stray_element = other.kind != JsonReader::Kind::null && (!format.ignore_parse_errors || format.exact_types);
       if (stray_element) return;
     }
     more = false;
@@ -582,7 +591,7 @@ JsonDecoder::JsonDecoder(const JsonFormat& format, const std::vector<RecordField
     : impl_(std::make_unique<Impl>(format, fields, value_count, wanted)) {}
 JsonDecoder::~JsonDecoder() = default;
 Outcome JsonDecoder::decode(std::string_view value, size_t readable, size_t row) {
-  impl_->more = false;
+  impl_->more = impl_->misfit = false;
   if (value.empty()) return Outcome::skipped;
   if (impl_->decode_quickly(value, readable, row)) return Outcome::decoded;
   return impl_->decode_exactly(value, row);
@@ -595,7 +604,11 @@ size_t JsonDecoder::decode_run(std::span<const std::string_view> values, const c
   return n;
 }
 bool JsonDecoder::has_more() const { return impl_->more; }
-Outcome JsonDecoder::decode_next(size_t row) { return impl_->decode_next(row); }
+bool JsonDecoder::has_misfit() const { return impl_->misfit; }
+Outcome JsonDecoder::decode_next(size_t row) {
+  impl_->misfit = false;
+  return impl_->decode_next(row);
+}
 void JsonDecoder::clear() { impl_->values.arena().clear(); }
 const std::vector<const Vector*>& JsonDecoder::columns() const { return impl_->columns; }
 const std::string& JsonDecoder::failure() const { return impl_->failure; }

@@ -1,0 +1,34 @@
+#include "processor/job/window_wait.h"
+
+#include <algorithm>
+
+#include "base/util/check.h"
+
+namespace weir::processor {
+
+int64_t WindowWait::follow(const Look& at) {
+  if (at.newest != newest_ && has_caught_up_) only_old_records_ = false;
+  if (at.newest != newest_ || !at.has_read_all) silent_since_ = at.now;
+  newest_ = at.newest;
+  has_caught_up_ |= at.has_read_all;
+  if (newest_ == INT64_MIN) return newest_;
+  const Duration silence = at.now - silent_since_;
+  if (at.has_read_all && (only_old_records_ || silence >= kLongSilence)) return at.wall_ms;
+  return std::min(newest_ + silence / std::chrono::milliseconds(1), at.wall_ms);
+}
+
+std::optional<int64_t> WindowWait::look(const Look& at) {
+  const int64_t reached = follow(at);
+  if (reached < at.due) {
+    ended_.reset();
+    return std::nullopt;
+  }
+  if (!ended_ || ended_->up_to < at.due) ended_ = {at.now, reached};
+  if (at.now - ended_->at < wait_) return std::nullopt;
+  // Silence closes only windows that have records, so that the others stay open for a sender that comes back.
+  const int64_t watermark = std::min({ended_->up_to, reached, std::max(at.highest, at.due)});
+  CHECK(watermark >= at.due && watermark <= at.wall_ms, "a window closes, and none of the future", watermark, at.due);
+  return watermark;
+}
+
+}  // namespace weir::processor

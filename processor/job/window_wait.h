@@ -1,0 +1,49 @@
+#pragma once
+#include <cstdint>
+#include <optional>
+
+#include "base/util/types.h"
+
+namespace weir::processor {
+
+/// Decides when the windows over one input stop waiting for partitions that are silent or behind
+/// ('scan.watermark.max-wait'). Pure.
+///
+/// A window has ended when the fastest partition has passed it, and the clock has, too. While no later record comes,
+/// event time passes with the clock from the newest record on, so a sender that is always late loses nothing by its
+/// pauses. Records that were there before the job, or a minute ago, are taken to be the last ones. A window that has
+/// ended closes after the wait.
+class WindowWait {
+ public:
+  struct Look {
+    MonoTime now;
+    WallMillis wall_ms = 0;
+    int64_t highest = INT64_MIN;  // watermark of a partition
+    int64_t newest = INT64_MIN;   // watermark of a record; see PartitionProgress::offered_watermark
+    int64_t due = INT64_MAX;      // the watermark at which the next window closes
+    bool has_read_all = false;
+  };
+  static constexpr Duration kLongSilence = std::chrono::minutes(1);
+
+  /// `is_new`: the job has never read a record.
+  WindowWait(Duration wait, bool is_new) : wait_(wait), only_old_records_(is_new) {}
+
+  /// Returns the watermark to which partitions without unread records are raised, if any.
+  std::optional<int64_t> look(const Look& at);
+
+ private:
+  /// How far event time has come for the fastest partition.
+  int64_t follow(const Look& at);
+
+  struct Ended {
+    MonoTime at;
+    int64_t up_to;
+  };
+  Duration wait_;
+  bool only_old_records_, has_caught_up_ = false;
+  int64_t newest_ = INT64_MIN;
+  MonoTime silent_since_{};
+  std::optional<Ended> ended_;
+};
+
+}  // namespace weir::processor
