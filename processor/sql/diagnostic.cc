@@ -22,6 +22,8 @@ std::optional<Position> position_of(const Error& error) {
   return RE2::PartialMatch(error.detail, kPosition, &at.line, &at.column) ? std::optional(at) : std::nullopt;
 }
 
+std::string without_position(const std::string& detail) { return detail.substr(detail.find(' ') + 1); }
+
 Error unknown_column_error(Position at, const std::string& name, const std::string& hint) {
   return sql_error(at, "unknown column `" + name + "`" + hint, ErrorCode::unknown_column);
 }

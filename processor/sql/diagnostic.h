@@ -24,6 +24,8 @@ size_t offset_of(std::string_view script, Position at);
 Error sql_error(Position at, std::string message, ErrorCode code = ErrorCode::invalid_argument);
 /// The position that sql_error() has given to an error.
 std::optional<Position> position_of(const Error& error);
+/// The detail of such an error without its position.
+std::string without_position(const std::string& detail);
 /// Has the code unknown_column, which ScriptBinder::run() turns into invalid_argument.
 Error unknown_column_error(Position at, const std::string& name, const std::string& hint = "");
 /// The error for an expression deeper than kExprHeightMax.

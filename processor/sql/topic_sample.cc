@@ -1,10 +1,10 @@
 #include "processor/sql/topic_sample.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
-#include "base/text/printable.h"
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_reader.h"
 #include "processor/sql/table_names.h"
@@ -12,34 +12,8 @@
 namespace weir::processor {
 namespace {
 
-using SampledKind = TopicSample::Shape::Kind;
-constexpr size_t kSampledNameBytesMax = 200;
+using SampledKind = SampledField::Kind;
 constexpr size_t kComputedRowBytesMax = 50'000;  // a longer expression might have too many parts
-
-SampledKind sampled_kind(const JsonReader::Value& value) {
-  switch (value.kind) {
-    case JsonReader::Kind::null:
-      return SampledKind::unknown;
-    case JsonReader::Kind::boolean:
-      return SampledKind::boolean;
-    case JsonReader::Kind::integer:
-      return parse_int(value.text) ? SampledKind::integer : SampledKind::text;  // which keeps all digits
-    case JsonReader::Kind::real:
-      return SampledKind::real;
-    case JsonReader::Kind::string:
-      return SampledKind::text;
-    case JsonReader::Kind::object:
-      return SampledKind::object;
-    default:
-      return SampledKind::array;
-  }
-}
-
-SampledKind common_kind(SampledKind a, SampledKind b) {
-  if (a > b) std::swap(a, b);
-  if (a == SampledKind::unknown || a == b || (a == SampledKind::integer && b == SampledKind::real)) return b;
-  return b <= SampledKind::text ? SampledKind::text : SampledKind::mixed;
-}
 
 bool is_one_object(std::string_view text) {
   JsonReader whole(text);
@@ -47,61 +21,89 @@ bool is_one_object(std::string_view text) {
          whole.at_end();
 }
 
-/// The text of the next value.
-std::string_view next_json(JsonReader& in, std::string_view json) {
-  const size_t from = in.position();
-  in.skip_value();
-  return json.substr(from, in.position() - from);
-}
+/// Gives sampled fields their types for one query.
+class FieldTypes {
+ public:
+  explicit FieldTypes(const ColumnUses& uses) : uses_(uses) {}
 
-std::string sampled_type(const TopicSample::Shape& shape) {
-  if (!shape.type.empty()) return shape.type;
-  if (shape.kind == SampledKind::boolean) return "BOOLEAN";
-  if (shape.kind == SampledKind::integer) return "BIGINT";
-  if (shape.kind == SampledKind::real) return "DOUBLE";
-  if (shape.kind == SampledKind::array) return "ARRAY<" + sampled_type(shape.parts[0]) + ">";
-  if (shape.kind != SampledKind::object || shape.parts.empty()) return "STRING";
-  std::vector<std::string> fields;
-  fields.reserve(shape.parts.size());
-  for (const TopicSample::Shape& field : shape.parts)
-    fields.push_back(quoted_name(field.name) + " " + sampled_type(field));
-  return fmt::format("ROW<{}>", fmt::join(fields, ", "));
-}
-
-struct ComputedField {
-  std::string expression, type;
-};
-
-/// Computes a field from the column `text`, which holds the whole record. Empty if no JSON path can name it.
-/// A value of another type fails the record. `misfits` are the conditions, each after an OR, under which a value around
-/// the field is not an object.
-ComputedField computed_field(const TopicSample::Shape& shape, const std::string& text, const std::string& parent,
-                             const std::string& misfits = "") {
-  if (shape.name.find_first_of("'\"\\[]") != std::string::npos) return {};
-  const bool plain = std::ranges::all_of(shape.name, [](unsigned char c) { return std::isalnum(c) || c == '_'; });
-  const std::string path = parent + (plain ? "." + shape.name : "[''" + shape.name + "'']");
-  const std::string scalar = fmt::format("JSON_VALUE({}, '{}')", text, path);
-  if (shape.kind == SampledKind::object) {
-    std::vector<std::string> values, types;
-    const std::string no_object = fmt::format("{} OR {} IS NOT NULL OR JSON_EXISTS({}, '{}[0]')", misfits, scalar, text,
-                                              path);
-    for (const TopicSample::Shape& part : shape.parts) {
-      ComputedField field = computed_field(part, text, path, no_object);
-      if (field.type.empty()) continue;
-      values.push_back(std::move(field.expression));
-      types.push_back(quoted_name(part.name) + " " + field.type);
-    }
-    const std::string type = fmt::format("ROW<{}>", fmt::join(types, ", "));
-    const std::string row = fmt::format("CAST(ROW({}) AS {})", fmt::join(values, ", "), type);
-    if (!values.empty() && row.size() <= kComputedRowBytesMax) return {row, type};
+  /// `name` is what the query calls the field, or the array that it is an element of.
+  std::string type(const SampledField& field, const std::string& name) {
+    if (!field.type.empty()) return field.type;
+    const SampledKind kind = choose(field, name);
+    if (kind == SampledKind::boolean) return "BOOLEAN";
+    if (kind == SampledKind::number) return field.has_fractions ? "DOUBLE" : "BIGINT";
+    if (kind == SampledKind::array) return "ARRAY<" + type(field.element[0], name) + ">";
+    if (kind == SampledKind::text) return "STRING";
+    std::vector<std::string> fields;
+    fields.reserve(field.fields.size());
+    for (const SampledField& part : field.fields)
+      fields.push_back(quoted_name(part.name) + " " + type(part, part.name));
+    return fmt::format("ROW<{}>", fmt::join(fields, ", "));
   }
-  const std::string type = shape.kind > SampledKind::text ? "STRING" : sampled_type(shape);
-  const std::string strict = fmt::format(
-      "CASE WHEN JSON_EXISTS({0}, '{1}'){2} THEN JSON_VALUE({0}, '{1}' RETURNING {3} ERROR ON ERROR) END", text, path,
-      misfits, type);
-  if (type != "STRING") return {strict, type};
-  return {fmt::format("COALESCE(JSON_QUERY({}, '{}'), {})", text, path, misfits.empty() ? scalar : strict), type};
-}
+
+  struct Computed {
+    std::string expression, type;
+  };
+  /// Computes a field from the column `text`, which holds the whole record. Empty if no JSON path can name it.
+  /// A value of another type fails the record. `misfits` are the conditions, each after an OR, under which a value
+  /// around the field is not an object.
+  Computed computed(const SampledField& field, const std::string& text, const std::string& parent,
+                    const std::string& misfits = "") {
+    if (field.name.find_first_of("'\"\\[]") != std::string::npos) return {};
+    const bool plain = std::ranges::all_of(field.name, [](unsigned char c) { return std::isalnum(c) || c == '_'; });
+    const std::string path = parent + (plain ? "." + field.name : "[''" + field.name + "'']");
+    const std::string scalar = fmt::format("JSON_VALUE({}, '{}')", text, path);
+    const std::string exists = fmt::format("JSON_EXISTS({}, '{}'){}", text, path, misfits);
+    const SampledKind kind = choose(field, field.name);
+    if (kind == SampledKind::object) {
+      std::vector<std::string> values, types;
+      const std::string no_object = fmt::format("{} OR {} IS NOT NULL OR JSON_EXISTS({}, '{}[0]')", misfits, scalar,
+                                                text, path);
+      for (const SampledField& part : field.fields) {
+        Computed inner = computed(part, text, path, no_object);
+        if (inner.type.empty()) continue;
+        values.push_back(std::move(inner.expression));
+        types.push_back(quoted_name(part.name) + " " + inner.type);
+      }
+      const std::string row_type = fmt::format("ROW<{}>", fmt::join(types, ", "));
+      const std::string row = fmt::format("CASE WHEN {} THEN CAST(ROW({}) AS {}) END", exists, fmt::join(values, ", "),
+                                          row_type);
+      if (!values.empty() && row.size() <= kComputedRowBytesMax) return {row, row_type};
+    }
+    const std::string as = kind == SampledKind::object || kind == SampledKind::array ? "STRING"
+                                                                                     : type(field, field.name);
+    const std::string strict = fmt::format("CASE WHEN {} THEN JSON_VALUE({}, '{}' RETURNING {} ERROR ON ERROR) END",
+                                           exists, text, path, as);
+    if (as != "STRING") return {strict, as};
+    return {fmt::format("COALESCE(JSON_QUERY({}, '{}'), {})", text, path, misfits.empty() ? scalar : strict), as};
+  }
+
+  std::set<std::string> notes;
+  bool has_misfits = false;
+
+ private:
+  /// The majority decides, with two exceptions. Numbers in quotes may be names, so they stay text unless the query
+  /// needs their size. And a field with any text stays text for a query that treats it so.
+  SampledKind choose(const SampledField& field, const std::string& name) {
+    SampledKind kind = field.kind();
+    const bool has_text = field.quoted + field.texts + field.placeholders > 0;
+    if (kind == SampledKind::object && field.fields.empty()) kind = SampledKind::text;
+    if (kind == SampledKind::number && field.quoted >= field.numbers && !uses_.ordered.contains(name))
+      kind = SampledKind::text;
+    if (has_text && uses_.as_text.contains(name)) kind = SampledKind::text;
+    if (kind == SampledKind::text && field.numbers + field.quoted > 0 && uses_.ordered.contains(name))
+      notes.insert(
+          fmt::format("{0} is read as text, in which '9' comes after '10', because {1}. TRY_CAST({0} AS "
+                      "DOUBLE) gives its numbers.",
+                      quoted_name(name),
+                      field.kind() == SampledKind::number ? "the query also treats it as text"
+                                                          : "too many of its values are not numbers"));
+    has_misfits |= field.misfits(kind) > 0;
+    return kind;
+  }
+
+  const ColumnUses& uses_;
+};
 
 /// A line of options, or nothing.
 std::string schema_option(std::string_view part, const SchemaColumns& of) {
@@ -121,63 +123,37 @@ const char* watermark_delay_for(int64_t disorder_ms) {
 }  // namespace
 
 void TopicSample::add(std::optional<std::string_view> value, int64_t timestamp_ms) {
-  ++records_;
-  newest_ms_ = std::max(newest_ms_, timestamp_ms);
-  if (timestamp_ms >= 0) disorder_ms_ = std::max(disorder_ms_, newest_ms_ - timestamp_ms);
-  if (!value || trim_blanks(*value).empty())
-    has_blanks_ = true;
-  else if (!is_one_object(*value) || !merge_fields(top_, *value, 0))
-    only_objects_ = false;
+  constexpr size_t kShownBytes = 80;
+  records_.push_back({timestamp_ms, std::exchange(begins_run_, false)});
+  const bool is_blank = !value || trim_blanks(*value).empty();
+  if (!is_blank && is_one_object(*value)) {
+    needs_value_ |= !top_.add(*value, records_.size() - 1, fields_);
+    return;
+  }
+  needs_value_ = true;
+  if (!is_blank && others_++ == 0) first_other_ = value->substr(0, kShownBytes);
 }
 
-void TopicSample::merge(Shape& shape, std::string_view json, int depth) {
-  JsonReader::Value value;
-  JsonReader(json).value(value);
-  const SampledKind kind = sampled_kind(value);
-  shape.kind = common_kind(shape.kind, kind);
-  if (kind != shape.kind || kind < SampledKind::object) return;
-  if (depth == kDepthMax || (kind == SampledKind::object && !merge_fields(shape, json, depth))) {
-    shape.kind = SampledKind::mixed;
-  } else if (kind == SampledKind::array) {
-    shape.parts.resize(1);
-    JsonReader in(json);
-    for (in.accept('['); !in.accept(']'); in.accept(',')) merge(shape.parts[0], next_json(in, json), depth + 1);
+int64_t TopicSample::disorder_ms() const {
+  int64_t newest_ms = 0, longest_ms = 0;
+  for (const Record& record : records_) {
+    newest_ms = std::max(record.begins_run ? 0 : newest_ms, record.timestamp_ms);
+    if (record.timestamp_ms >= 0) longest_ms = std::max(longest_ms, newest_ms - record.timestamp_ms);
   }
-}
-
-bool TopicSample::merge_fields(Shape& object, std::string_view json, int depth) {
-  bool all = true;
-  JsonReader in(json);
-  for (in.accept('{'); !in.accept('}'); in.accept(',')) {
-    std::string name;
-    in.name(name);
-    const std::string_view value = next_json(in, json);
-    const auto at = static_cast<size_t>(std::ranges::find(object.parts, name, &Shape::name) - object.parts.begin());
-    if (at == object.parts.size()) {
-      if (at == kFieldsMax || fields_ == kAllFieldsMax || name.empty() || name.size() > kSampledNameBytesMax ||
-          printable(name) != name) {
-        all = false;
-        continue;
-      }
-      object.parts.push_back({name});
-      ++fields_;
-    }
-    merge(object.parts[at], value, depth + 1);
-  }
-  return all;
+  return longest_ms;
 }
 
 std::string TopicSample::free_name(std::string name) const {
-  while (std::ranges::count(top_.parts, name, &Shape::name) > 0) name.insert(0, "record_");
+  while (std::ranges::count(top_.fields, name, &SampledField::name) > 0) name.insert(0, "record_");
   return name;
 }
 
 void TopicSample::use_schemas(const SchemaColumns& values, SchemaColumns keys) {
-  top_.parts.clear();
+  top_ = {};
   for (const auto& [name, type] : values.columns)
-    top_.parts.push_back({.name = name.empty() ? "value" : name, .type = type});
-  only_objects_ = true;
-  has_blanks_ = false;
+    top_.fields.push_back({.name = name.empty() ? "value" : name, .type = type});
+  needs_value_ = false;
+  others_ = 0;
   format_ = values.format;
   schema_option_ = schema_option("value", values);
   keys_ = std::move(keys);
@@ -199,15 +175,20 @@ std::string TopicSample::declare_key(std::string& fields) const {
                      has_fields ? ", 'key.fields-prefix' = '" + prefix + "'" : "");
 }
 
-std::string TopicSample::declaration(const std::string& topic, bool names_value) const {
-  const bool shows_blanks = has_blanks_ && names_value && free_name("value") == "value";
-  const bool json = only_objects_ && !shows_blanks && !top_.parts.empty();
+std::string TopicSample::format_options() const { return "  'value.format' = '" + format_ + "',\n" + schema_option_; }
+
+TopicSample::Declaration TopicSample::declaration(const std::string& topic, const ColumnUses& uses) const {
+  const bool shows_value = needs_value_ && uses.named.contains(free_name("value"));
+  const bool json = !top_.fields.empty() && top_.objects >= others_ && !shows_value;
   const std::string value = quoted_name(free_name("value"));
+  FieldTypes types(uses);
   std::string fields;
-  for (const Shape& field : top_.parts) {
-    const std::string definition = json ? sampled_type(field) : computed_field(field, value, "$").expression;
-    if (!definition.empty())
-      fields += fmt::format("  {} {}{},\n", quoted_name(field.name), json ? "" : "AS ", definition);
+  for (const SampledField& field : top_.fields) {
+    const std::string definition = json ? types.type(field, field.name) : types.computed(field, value, "$").expression;
+    if (definition.empty()) continue;
+    const bool hides_numbers = definition == "STRING" && field.kind() == SampledKind::number;
+    fields += fmt::format("  {} {}{},{}\n", quoted_name(field.name), json ? "" : "AS ", definition,
+                          hides_numbers ? "  -- holds numbers: make it a DOUBLE to compare them by size" : "");
   }
   if (!json) fields += "  " + value + " STRING,\n";
   const auto metadata = [this](const std::string& name, const char* type) {
@@ -216,13 +197,16 @@ std::string TopicSample::declaration(const std::string& topic, bool names_value)
   };
   const std::string key = declare_key(fields);
   fields += metadata("partition", "INT") + metadata("offset", "BIGINT") + metadata("timestamp", "TIMESTAMP_LTZ(3)");
-  return fmt::format(
+  const bool is_dirty = json && (types.has_misfits || others_ > 0);
+  std::string sql = fmt::format(
       "CREATE TABLE `{0}` (\n{1}  WATERMARK FOR `{2}` AS `{2}` - INTERVAL {3}\n) WITH (\n"
       "  'connector' = 'kafka', 'topic' = '{0}', 'value.format' = '{4}',\n"
-      "  {5}, 'value.fields-include' = 'EXCEPT_KEY',\n{6}{7}"
+      "  {5}, 'value.fields-include' = 'EXCEPT_KEY',\n{6}{7}{8}"
       "  'scan.watermark.idle-timeout' = '10 s'\n);",
-      topic, fields, time_column(), watermark_delay_for(disorder_ms_), json ? format_ : "raw", key,
-      keys_.columns.empty() ? "" : schema_option("key", keys_), schema_option_);
+      topic, fields, time_column(), watermark_delay_for(disorder_ms()), json ? format_ : "raw", key,
+      keys_.columns.empty() ? "" : schema_option("key", keys_), schema_option_,
+      is_dirty ? "  'value.json.ignore-parse-errors' = 'true',\n" : "");
+  return {std::move(sql), {types.notes.begin(), types.notes.end()}};
 }
 
 }  // namespace weir::processor

@@ -5,56 +5,61 @@
 #include <string_view>
 #include <vector>
 
+#include "processor/sql/column_uses.h"
+#include "processor/sql/sampled_field.h"
 #include "processor/sql/schema_sample.h"
 
 namespace weir::processor {
 
-/// Infers a CREATE TABLE from some records of a topic (docs/sql.md, "Topics as tables"). Every record of the sample
-/// that is not blank gives a row of that table, and none of its values is changed.
+/// Infers a CREATE TABLE from some records of a topic (docs/sql.md, "Topics as tables"). A column has the type of most
+/// of its values. A value is never changed to fit it.
 class TopicSample {
  public:
-  static constexpr size_t kFieldsMax = 200;  // The limit is for each object.
-  static constexpr size_t kAllFieldsMax = 2000;
-  static constexpr int kDepthMax = 8;
+  struct Record {
+    int64_t timestamp_ms;
+    bool begins_run;
+  };
+  struct Declaration {
+    std::string sql;
+    std::vector<std::string> notes;  // a sentence for each column that the query compares in a way that may surprise
+  };
 
   /// The records that follow are consecutive ones of a partition.
-  void begin_run() { newest_ms_ = 0; }
+  void begin_run() { begins_run_ = true; }
   void add(std::optional<std::string_view> value, int64_t timestamp_ms);
-  int64_t records() const { return records_; }
   /// Takes the columns from schemas instead of the values. Call it last.
   void use_schemas(const SchemaColumns& values, SchemaColumns keys);
 
-  /// `names_value`: the query may read the column `value`, for which blank records and those without a value are rows,
-  /// too.
-  std::string declaration(const std::string& topic, bool names_value) const;
+  Declaration declaration(const std::string& topic, const ColumnUses& uses = {}) const;
   /// The name of the column with the record's timestamp.
   std::string time_column() const { return free_name("timestamp"); }
 
-  /// What the values at one place of the records have in common.
-  struct Shape {
-    /// `mixed` values are read as text.
-    enum class Kind : uint8_t { unknown, boolean, integer, real, text, object, array, mixed };
-    std::string name;
-    Kind kind = Kind::unknown;
-    std::vector<Shape> parts{};  // the fields of an object, or the one element of an array
-    std::string type{};          // if a schema tells it
-  };
+  const std::vector<Record>& records() const { return records_; }
+  /// The records that are JSON objects, or the columns of the schema.
+  const SampledField& top() const { return top_; }
+  /// How many records are neither blank nor JSON objects, and the beginning of the first.
+  int64_t others() const { return others_; }
+  const std::string& first_other() const { return first_other_; }
+  bool has_schema() const { return format_ != "json"; }
+  /// The options of a table that reads the values, each followed by a comma.
+  std::string format_options() const;
 
  private:
-  void merge(Shape& shape, std::string_view json, int depth);
-  /// False if the object has fields that cannot be columns.
-  bool merge_fields(Shape& object, std::string_view json, int depth);
   /// Appends the columns of the key to `fields`, and returns its options.
   std::string declare_key(std::string& fields) const;
   /// For a column that is no field of the records.
   std::string free_name(std::string name) const;
+  /// The longest time by which a record's timestamp is behind an earlier one.
+  int64_t disorder_ms() const;
 
-  Shape top_;
-  std::string format_ = "json", schema_option_;
+  SampledField top_;
+  std::vector<Record> records_;
+  std::string format_ = "json", schema_option_, first_other_;
   SchemaColumns keys_;
-  bool only_objects_ = true, has_blanks_ = false;
+  bool begins_run_ = true;
+  bool needs_value_ = false;  // the fields do not show all of a record
+  int64_t others_ = 0;
   size_t fields_ = 0;
-  int64_t records_ = 0, newest_ms_ = 0, disorder_ms_ = 0;
 };
 
 }  // namespace weir::processor

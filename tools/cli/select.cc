@@ -40,7 +40,9 @@ void report_broken(const processor::JobStats& stats) {
                grouped(broken), broken == 1 ? "" : "s");
 }
 
-void report_mixed_topics(const processor::host::ClusterTables& tables, const processor::CompiledJob& query) {
+void report_inference(const processor::host::ClusterTables& tables, const processor::CompiledJob& query) {
+  for (const processor::host::ClusterTable& table : tables.tables)
+    for (const std::string& note : table.notes) fmt::print(stderr, "weir: {}\n", printable(note));
   for (const processor::InputPlan& input : query.inputs) {
     const processor::host::ClusterTable* table = tables.table(input.table.name);
     if (table && table->assumed && processor::host::LeftOut::mixes_text(input.table))
@@ -75,7 +77,7 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
   ResultTable table(query->outputs[0], look);
   LiveQuery live(client, select);
   TRY(processor::unless_unanswered([&] { return live.start(); }));
-  report_mixed_topics(tables, *query);
+  report_inference(tables, *query);
   if (!live.held_back().empty())
     fmt::print(stderr,
                "weir: the records behind an open transaction in {} are left out; `weir transaction ls` shows it\n",
@@ -83,12 +85,15 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
   for (;;) {
     const bool none_yet = select.first_left_out().empty();
     const bool none_broken = select.job().stats().rows_dropped == 0;
+    const bool all_fit = select.job().stats().misfits.count == 0;
     TRY_ASSIGN(auto rows, processor::unless_unanswered([&] { return live.poll(); }));
     if (none_yet && !select.first_left_out().empty() && !query->bounded())  // such a query may never get to its report
       fmt::print(stderr, "weir: records that do not fit the columns are left out; the first is {}\n",
                  printable(select.first_left_out()));
     if (none_broken && !query->bounded() && select.job().stats().rows_dropped > 0)
       fmt::print(stderr, "weir: broken records are left out; without 'ignore-parse-errors', the query says why\n");
+    if (all_fit && !query->bounded() && select.job().stats().misfits.count > 0)
+      fmt::print(stderr, "weir: so far, {}\n", printable(processor::host::LeftOut::misfits_note(select.job())));
     const bool stopped = stop, finished = select.job().finished();
     if (select.keeps_rows() && (finished || stopped)) {
       rows = select.take_final_rows();
@@ -108,7 +113,9 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
   show_progress("");
   if (!options.json && shows_progress())
     fmt::print(stderr, "{} row{}\n", grouped(static_cast<int64_t>(table.size())), table.size() == 1 ? "" : "s");
-  if (tables.tables.empty())
+  if (const std::string note = processor::host::LeftOut::misfits_note(select.job()); !note.empty())
+    fmt::print(stderr, "weir: {}\n", printable(note));
+  if (tables.tables.empty() && query->outputs.size() == 1)
     report_broken(select.job().stats());
   else
     report_left_out(select.job().stats(), select.first_left_out());

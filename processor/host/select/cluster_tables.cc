@@ -8,7 +8,6 @@
 #include "base/util/own_topics.h"
 #include "processor/record_header.h"
 #include "processor/sql/binder.h"
-#include "processor/sql/lexer.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/script_limits.h"
@@ -28,14 +27,6 @@ std::vector<ClusterTable> every_table(const JobTables& jobs, const std::set<std:
   for (const std::string& topic : topics)
     if (!is_unlisted_topic(topic) && std::ranges::count(declared, topic) == 0) out.push_back({topic, true});
   return out;
-}
-
-bool names_value_column(const std::string& sql) {
-  const auto tokens = tokenize(sql);
-  const auto names = [](const Token& before, const Token& t) {
-    return t.text == "value" && t.kind != TokenKind::string && !before.is("AS");
-  };
-  return tokens && std::ranges::adjacent_find(*tokens, names) != tokens->end();
 }
 
 std::string unknown_table(const ast::Name& name, std::vector<std::string> known, const std::vector<ClusterTable>& all) {
@@ -91,7 +82,7 @@ ClusterTables ClusterTables::find(const std::string& sql, const std::vector<std:
       out.problem = sql_error(name.at, fmt::format("a script may use {} topics without CREATE TABLE", kTopicsMax))
                         .detail;
     } else {
-      out.tables.push_back({.name = name.text, .assumed = true, .names_value = names_value_column(out.sql)});
+      out.tables.push_back({.name = name.text, .assumed = true});
     }
   }
   out.writes = names.writes;
@@ -150,7 +141,7 @@ Result<TableListing> ClusterTables::answer(const Inquiry& inquiry, const SqlSess
     return out;
   }
   if (!problem.empty() && !only_describes)  // the position is not one of the inquiry
-    return Error(ErrorCode::invalid_argument, "sql", problem.substr(problem.find(' ') + 1));
+    return Error(ErrorCode::invalid_argument, "sql", without_position(problem));
   SqlSession all;
   all.add_tables(script().text);
   if (inquiry.kind == Inquiry::Kind::declaration) {
@@ -199,9 +190,12 @@ void LeftOut::set_aside(const ClusterTables& tables, CompiledJob& query) {
   for (InputPlan& input : query.inputs) {
     const ClusterTable* table = tables.table(input.table.name);
     const bool json = std::holds_alternative<JsonFormat>(input.table.format);
-    if (!table || !table->assumed || (!json && !registry_of(input.table.format) && !mixes_text(input.table))) continue;
-    forbid_guesses(input.table.format);
-    if (input.table.key_format) forbid_guesses(*input.table.key_format);
+    if (table && table->assumed && (json || registry_of(input.table.format) || mixes_text(input.table))) {
+      forbid_guesses(input.table.format);
+      if (input.table.key_format) forbid_guesses(*input.table.key_format);
+    } else if (input.unreadable_topic.empty()) {
+      continue;
+    }
     any = true;
     input.unreadable_topic = kAside;
   }
@@ -213,6 +207,15 @@ void LeftOut::set_aside(const ClusterTables& tables, CompiledJob& query) {
 
 bool LeftOut::mixes_text(const Table& table) {
   return std::holds_alternative<RawFormat>(table.format) && table.columns.front().computed;
+}
+
+std::string LeftOut::misfits_note(const JobCore& core) {
+  const Misfits misfits = core.stats().misfits;
+  if (misfits.count == 0) return {};
+  const PartitionOrigin from = core.origin(misfits.input, misfits.partition);
+  return fmt::format("{} a value that does not fit its column and counts as NULL; the first is {}/{}/{}: {}",
+                     misfits.count == 1 ? "1 record has" : fmt::format("{} records have", misfits.count), from.topic,
+                     from.partition, misfits.offset, misfits.why);
 }
 
 void LeftOut::take(std::vector<OutputRow>& rows) {

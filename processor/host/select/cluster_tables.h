@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "processor/host/select/job_tables.h"
+#include "processor/job/job_core.h"
 #include "processor/plan/plan.h"
 #include "processor/sink.h"
 #include "processor/sql/session.h"
@@ -19,11 +20,11 @@ struct ClusterTable {
   std::string sql{};     // its CREATE statement
   int64_t sampled = 0;   // records
   std::string time_column{};
-  bool names_value = false;  // not a field: see TopicSample::declaration()
+  std::vector<std::string> notes{};  // see TopicSample::Declaration
   template <class V>
   void fields(V& v) const {
     v.field("name", name).field("assumed", assumed).field("sql", sql).field("sampled", sampled);
-    v.field("time_column", time_column);
+    v.field("time_column", time_column).field("notes", notes);
   }
 };
 
@@ -72,10 +73,13 @@ struct ClusterTables {
 class LeftOut {
  public:
   /// Makes the assumed tables of a compiled SELECT set such records aside, instead of converting their values.
+  /// Tables with a topic for unreadable records do so, too.
   static void set_aside(const ClusterTables& tables, processor::CompiledJob& query);
   /// Whether an assumed table takes its fields from `value`, so that records which are not objects are rows without
   /// them.
   static bool mixes_text(const processor::Table& table);
+  /// The sentence about the values that became NULL; empty if there were none.
+  static std::string misfits_note(const processor::JobCore& core);
   /// Removes what was set aside from the query's rows.
   void take(std::vector<processor::OutputRow>& rows);
   /// "TOPIC/PARTITION/OFFSET: why"; empty if there was none.

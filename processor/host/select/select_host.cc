@@ -7,9 +7,7 @@
 #include "base/util/shares.h"
 #include "processor/host/jobs/job_rights.h"
 #include "processor/host/run/lookup_databases.h"
-#include "processor/host/run/registries.h"
 #include "processor/host/select/sql_api.h"
-#include "processor/host/select/topic_sampler.h"
 #include "processor/sinks/table_copier.h"
 
 namespace weir::processor::host {
@@ -26,7 +24,6 @@ struct SelectHost::Query {
   std::string user;
   bool over = false;  // see BridgeEnds
   JobHost::Scripts scripts;
-  Registries registries;
   bool has_registry = false;  // the cluster
   std::shared_ptr<service::FaultScope> subject;
   Found found;  // belongs to whichever thread the work is on
@@ -84,12 +81,14 @@ void SelectHost::run(auth::Rights rights, std::string action, std::string sql, W
     const TableCopier copier = table_copier(*plan, jobs_.file_access());
     std::vector<ClusterTable> assumed = q->found.tables.tables;
     std::erase_if(assumed, [](const ClusterTable& t) { return !t.assumed; });
+    q->found.batches = {};
+    q->found.sample = {};
     const auto with_assumed = [end, field = JsonWriter().value(assumed).take()](Result<std::string> result) {
       if (result) result->insert(result->size() - 1, R"(,"assumed":)" + field);
       end(std::move(result));
     };
-    q->run = std::make_unique<SelectRun>(ends_of(q), q->registries.connected(std::move(*plan)), options, SelectLimits(),
-                                         with_assumed);
+    q->run = std::make_unique<SelectRun>(ends_of(q), q->found.registries.connected(std::move(*plan)), options,
+                                         SelectLimits(), with_assumed);
     q->run->start(copier);
   };
   submit(std::move(rights), true, std::move(done), with_tables(sql, true, start));
@@ -126,7 +125,7 @@ void SelectHost::begin(const auth::Rights& rights, bool counts, SelectRun::Done 
   const QueryPtr query = open_.emplace_back(std::make_shared<Query>(Query{counts, std::move(done), user}));
   query->scripts = jobs_.scripts(rights);
   query->found.rights = rights;
-  query->registries = Registries::of(node_, rights, jobs_.file_access());
+  query->found.registries = Registries::of(node_, rights, jobs_.file_access());
   query->has_registry = node_.weir_version() >= kLevel0_3;
   query->found.topics = node_.topic_names();
   query->found.trial = jobs_.script_trial();
@@ -216,15 +215,19 @@ void SelectHost::sample(const QueryPtr& query, size_t next, const std::function<
     if (query->over) return;
     if (!batches) return finish(query, batches.error());
     query->sample_timeout.reset();
-    query->runtime->post(
-        [this, alive = lifetime_.watch(), &loop = node_.runtime, query, next, then, read = std::move(*batches)] {
-          schema::RegistryClient registry(query->registries.own);
-          const Status declared = declare_from_sample(read, query->found.tables.tables[next],
-                                                      query->has_registry ? &registry : nullptr);
-          loop.post([this, alive, query, next, then, declared] {
-            if (alive) declared ? sample(query, next + 1, then) : finish(query, declared.error());
-          });
-        });
+    query->found.batches = std::move(*batches);
+    query->runtime->post([this, alive = lifetime_.watch(), &loop = node_.runtime, query, next, then] {
+      Found& found = query->found;
+      schema::RegistryClient registry(found.registries.own);
+      Result<TopicSample> inferred = declare_from_sample(found.batches, ColumnUses::of(found.tables.sql),
+                                                         found.tables.tables[next],
+                                                         query->has_registry ? &registry : nullptr);
+      const Status declared = inferred ? Status() : inferred.error();
+      if (inferred) found.sample = std::move(*inferred);
+      loop.post([this, alive, query, next, then, declared] {
+        if (alive) declared ? sample(query, next + 1, then) : finish(query, declared.error());
+      });
+    });
   });
 }
 

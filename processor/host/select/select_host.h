@@ -6,7 +6,9 @@
 
 #include "base/util/lifetime.h"
 #include "processor/host/jobs/job_host.h"
+#include "processor/host/run/registries.h"
 #include "processor/host/select/select_run.h"
+#include "processor/host/select/topic_sampler.h"
 
 namespace weir::processor::host {
 
@@ -44,6 +46,10 @@ class SelectHost final : public service::Service {
     std::set<std::string> topics;  // all that exist and that the user may read
     ScriptTrial trial;
     auth::Rights rights;
+    Registries registries;
+    // These two belong to the last assumed table.
+    std::vector<SampledBatches> batches;
+    TopicSample sample;
   };
   /// Finds the tables that a script lacks, among the topics and, `with_jobs`, the jobs' tables. Responds with what
   /// `reply` returns, which is called on the thread of the queries. From any thread.

@@ -252,9 +252,9 @@ std::string SelectRun::result() {
     out += (shown++ > 0 ? "," : "") + row.value;
   }
   const processor::JobStats stats = core_.stats();
-  return out + fmt::format(R"(],"skipped":{},"first_skipped":{},"late":{},"records":{},"complete":{}}})",
-                           stats.rows_skipped, json_text(select_.first_left_out()), stats.rows_late, stats.rows_in,
-                           complete);
+  return out + fmt::format(R"(],"skipped":{},"first_skipped":{},"misfits":{},"late":{},"records":{},"complete":{}}})",
+                           stats.rows_skipped, json_text(select_.first_left_out()),
+                           json_text(LeftOut::misfits_note(core_)), stats.rows_late, stats.rows_in, complete);
 }
 
 void SelectRun::finish(Result<std::string> result) {

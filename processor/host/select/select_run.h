@@ -40,8 +40,8 @@ struct SelectLimits {
 /// it can be ended at any time.
 class SelectRun {
  public:
-  /// The result is {"columns":[{"name","type"},…],"rows":[{…},…],"skipped":N,"first_skipped":"…","late":N,"records":N,
-  /// "complete":true}. Rows beyond the limits are left out, and `complete` is false. Errors:
+  /// The result is {"columns":[{"name","type"},…],"rows":[{…},…],"skipped":N,"first_skipped":"…","misfits":"…",
+  /// "late":N,"records":N,"complete":true}. Rows beyond the limits are left out, and `complete` is false. Errors:
   /// unknown_topic_or_partition, limit_reached, request_timed_out, those of JobCore::add(). May destroy the run.
   using Done = std::function<void(Result<std::string>)>;
   SelectRun(BridgeEnds ends, std::shared_ptr<const processor::CompiledJob> query, processor::JobCoreOptions options,

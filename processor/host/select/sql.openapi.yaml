@@ -118,4 +118,5 @@ components:
         assumed: {type: boolean, description: It is a topic whose columns are inferred.}
         sql: {type: string, description: Its CREATE statement.}
         sampled: {type: integer, description: The records that it is inferred from.}
+        notes: {type: array, items: {type: string}, description: What the script compares in a way that may surprise.}
         time_column: {type: string, description: The column with the timestamp of the record.}

@@ -1,7 +1,6 @@
 #include "processor/host/select/topic_sampler.h"
 
 #include "base/util/gather.h"
-#include "processor/sql/topic_sample.h"
 
 namespace weir::processor::host {
 namespace {
@@ -55,16 +54,23 @@ void read_sample(service::Node& node, service::Partitions& partitions, const std
   gather<service::Bounds>(found->partitions, ask_bounds, read);
 }
 
-Status declare_from_sample(const std::vector<SampledBatches>& sample, ClusterTable& table, schema::Registry* registry) {
+void each_sampled(const SampledBatches& batches, const std::function<void(const wire::RecordView&)>& take) {
+  Offset count = 0;
+  size_t bytes = 0;  // compressed batches hold far more than was read
+  service::each_record(batches.buffers, batches.from, [&](const wire::RecordView& r) {
+    if (++count > kSampledRecords || bytes > kSampledBytes) return;
+    bytes += r.value ? r.value->size() : 0;
+    take(r);
+  });
+}
+
+Result<TopicSample> declare_from_sample(const std::vector<SampledBatches>& sample, const ColumnUses& uses,
+                                        ClusterTable& table, schema::Registry* registry) {
   SchemaSample keys, values;
   TopicSample records;
   for (const SampledBatches& batches : sample) {
     records.begin_run();
-    Offset count = 0;
-    size_t bytes = 0;  // compressed batches hold far more than was read
-    service::each_record(batches.buffers, batches.from, [&](const wire::RecordView& r) {
-      if (++count > kSampledRecords || bytes > kSampledBytes) return;
-      bytes += r.value ? r.value->size() : 0;
+    each_sampled(batches, [&](const wire::RecordView& r) {
       if (r.value) {
         values.add(as_string(*r.value));
         keys.add(r.key ? as_string(*r.key) : "");
@@ -81,10 +87,12 @@ Status declare_from_sample(const std::vector<SampledBatches>& sample, ClusterTab
       records.use_schemas(of_values, std::move(of_keys));
     }
   }
-  table.sql = records.declaration(table.name, table.names_value);
-  table.sampled = records.records();
+  TopicSample::Declaration declared = records.declaration(table.name, uses);
+  table.sql = std::move(declared.sql);
+  table.notes = std::move(declared.notes);
+  table.sampled = std::ssize(records.records());
   table.time_column = records.time_column();
-  return {};
+  return records;
 }
 
 }  // namespace weir::processor::host

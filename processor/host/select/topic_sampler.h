@@ -6,6 +6,7 @@
 #include "base/schema/registry.h"
 #include "base/service/node.h"
 #include "processor/host/select/cluster_tables.h"
+#include "processor/sql/topic_sample.h"
 
 namespace weir::processor::host {
 
@@ -20,8 +21,12 @@ struct SampledBatches {
 void read_sample(service::Node& node, service::Partitions& partitions, const std::string& topic,
                  const std::function<void(Result<std::vector<SampledBatches>>)>& done);
 
-/// Gives an assumed table its declaration. Not on the event loop. Errors: the records seem to have schemas, and the
-/// registry does not answer.
-Status declare_from_sample(const std::vector<SampledBatches>& sample, ClusterTable& table, schema::Registry* registry);
+/// Calls `take` with the records of the batches that count as the sample.
+void each_sampled(const SampledBatches& batches, const std::function<void(const wire::RecordView&)>& take);
+
+/// Gives an assumed table its declaration for a script with these uses, and returns what that was inferred from. Not on
+/// the event loop. Errors: the records seem to have schemas, and the registry does not answer.
+Result<TopicSample> declare_from_sample(const std::vector<SampledBatches>& sample, const ColumnUses& uses,
+                                        ClusterTable& table, schema::Registry* registry);
 
 }  // namespace weir::processor::host

@@ -31,6 +31,7 @@ paths:
                   complete: {type: boolean}
                   skipped: {type: integer}
                   first_skipped: {type: string}
+                  misfits: {type: string, description: A sentence about values of a wrong type that count as NULL; empty if there were none.}
                   late: {type: integer}
                   assumed: {type: array, items: {$ref: '#/components/schemas/ClusterTable'}}
         default: {$ref: '#/components/responses/Error'}
@@ -71,6 +72,7 @@ paths:
                   complete: {type: boolean}
                   skipped: {type: integer}
                   first_skipped: {type: string}
+                  misfits: {type: string, description: A sentence about values of a wrong type that count as NULL; empty if there were none.}
                   late: {type: integer}
                   assumed: {type: array, items: {$ref: '#/components/schemas/ClusterTable'}}
         default: {$ref: '#/components/responses/Error'}

@@ -76,7 +76,7 @@ class TopicWithSchemas : public testing::Test {
     const SchemaColumns found = values.columns(*schemas_, "t-value").value();
     TopicSample sample;
     sample.use_schemas(found, {});
-    const auto job = compile_any(sample.declaration("t", false) + "SELECT * FROM t");
+    const auto job = compile_any(sample.declaration("t").sql + "SELECT * FROM t");
     if (!job) return {job.error().detail};
     Table table = job->inputs[0].table;
     registry_of(table.format)->source = schemas_;

@@ -5,6 +5,7 @@
 
 #include <random>
 
+#include "base/text/ascii.h"
 #include "base/wire/record_batch.h"
 #include "processor/host/select/select_run.h"
 #include "processor/host/select/sql_api.h"
@@ -38,11 +39,11 @@ ClusterTables sampled_with(const std::string& sql, const TopicValues& values) {
   std::vector<SampledBatches> sample;
   if (!values.empty()) sample.emplace_back().buffers.push_back(batch_with(values));
   for (ClusterTable& table : found.tables)
-    if (table.assumed) (void)declare_from_sample(sample, table, nullptr);
+    if (table.assumed) (void)declare_from_sample(sample, ColumnUses::of(found.sql), table, nullptr);
   return found;
 }
 
-/// The rows, and last what was left out first. `later` come behind the sample.
+/// The rows, then what was left out first, and then the notes. `later` come behind the sample.
 std::vector<std::string> selected(const std::string& sql, TopicValues values, const TopicValues& later = {}) {
   const ClusterTables tables = sampled_with(sql, values);
   auto plan = compile_select(tables, 0);
@@ -58,6 +59,8 @@ std::vector<std::string> selected(const std::string& sql, TopicValues values, co
   std::ranges::transform(rows, std::back_inserter(out), &OutputRow::value);
   if (const int64_t skipped = core.stats().rows_skipped)
     out.push_back(std::to_string(skipped) + " " + left_out.first());
+  if (const std::string note = LeftOut::misfits_note(core); !note.empty()) out.push_back(note);
+  for (const ClusterTable& table : tables.tables) out.insert(out.end(), table.notes.begin(), table.notes.end());
   return out;
 }
 
@@ -97,11 +100,52 @@ TEST(TopicsAsTables, WhatDoesNotFitIsCountedAndNamed) {
 TEST(TopicsAsTables, TextInTheSampleDoesNotHideWhatDoesNotFit) {
   for (const char* misfit : {R"({"n":19.99})", R"({"n":"x"})", R"({"n":[1]})", R"({"n":99999999999999999999})",
                              R"({"ok":1})", R"({"x":true})", R"({"p":5})", R"({"p":[5]})"})
-    EXPECT_THAT(selected("SELECT n, ok, x, p.s FROM t WHERE `offset` > 1",
+    EXPECT_THAT(selected("SELECT n, ok, x, p.s FROM t WHERE `offset` > 1 AND value <> ''",
                          {R"({"n":1,"ok":true,"x":0.5,"p":{"s":"a"}})", "hello"},
                          {misfit, R"({"n":2.0,"ok":null,"x":1,"p":{"s":[1]}})"}),
                 ElementsAre(R"({"n":2,"ok":null,"x":1.0,"s":"[1]"})", StartsWith("1 t/0/2: ")))
         << misfit;
+}
+
+TEST(TopicsAsTables, ALineOfTextIsLeftOutAndChangesNoColumn) {
+  const TopicValues log = {R"({"n":1,"error":{"type":"Timeout"}})", "panic: out of memory", R"({"n":2})"};
+  EXPECT_THAT(selected("SELECT n FROM t WHERE `error` IS NOT NULL", log),
+              ElementsAre(R"({"n":1})", StartsWith("1 t/0/1: the record is not a JSON object")));
+  EXPECT_THAT(selected("SELECT n FROM t WHERE `error` IS NOT NULL AND value <> ''", log), ElementsAre(R"({"n":1})"));
+  EXPECT_THAT(sampled_with("SELECT * FROM t", log).declarations(), testing::Not(HasSubstr("JSON_VALUE")));
+}
+
+TEST(TopicsAsTables, AColumnHasTheTypeOfItsMajority) {
+  const TopicValues log = {R"({"ms":90,"ok":true,"e":{"code":1},"a":[1]})",
+                           R"({"ms":100,"ok":true,"e":{"code":2},"a":[2]})",
+                           R"({"ms":"-","ok":"n/a","e":"boom","a":7})"};
+  EXPECT_THAT(selected("SELECT ms, ok, e.code, a FROM t WHERE `offset` > 0", log),
+              ElementsAre(R"({"ms":100,"ok":true,"code":2,"a":[2]})", R"({"ms":null,"ok":null,"code":null,"a":null})",
+                          StartsWith("1 record has a value that does not fit its column and counts as NULL; the first "
+                                     "is t/0/2: field `")));
+  EXPECT_THAT(selected("SELECT ms FROM t WHERE ms = '-'", log), ElementsAre(R"({"ms":"-"})"));
+  EXPECT_THAT(selected("SELECT ms FROM t WHERE `offset` > 2", log, {R"({"ms":19.99})"}),
+              ElementsAre(R"({"ms":null})", StartsWith("2 records have")));
+}
+
+TEST(TopicsAsTables, NumbersInQuotesAreComparedByTheirSize) {
+  const TopicValues log = {R"({"s":"9.5"})", R"({"s":"10.5"})", R"({"s":"-"})", R"({"s":"-"})", R"({"s":""})"};
+  for (const char* query : {"SELECT s FROM t WHERE s > 10", "SELECT s FROM t WHERE s * 2 BETWEEN 20 AND 30",
+                            "SELECT x AS s FROM (SELECT COALESCE(s, 0) AS x FROM t) WHERE x >= 10",
+                            "WITH v (x) AS (SELECT s FROM t) SELECT x AS s FROM v WHERE ABS(x) > 10"})
+    EXPECT_THAT(selected(query, log), ElementsAre(R"({"s":10.5})", StartsWith("3 records have"))) << query;
+  EXPECT_THAT(selected("SELECT MAX(s) AS m FROM t", log), testing::Contains(R"({"m":10.5})"));
+  for (const char* query : {"SELECT s FROM t ORDER BY 1 LIMIT 1", "SELECT s AS x FROM t ORDER BY x DESC LIMIT 1"})
+    EXPECT_THAT(sampled_with(query, log).declarations(), HasSubstr("`s` DOUBLE")) << query;
+}
+
+TEST(TopicsAsTables, NumbersInQuotesStayTextUnlessTheirSizeMatters) {
+  const TopicValues log = {R"({"s":"200","zip":"007"})", R"({"s":"50","zip":"010"})"};
+  EXPECT_THAT(selected("SELECT s, zip FROM t WHERE s = '200' AND s LIKE '2%' AND zip > '001'", log),
+              ElementsAre(R"({"s":"200","zip":"007"})"));
+  EXPECT_THAT(selected("SELECT s FROM t WHERE s > '300'", log),
+              ElementsAre(R"({"s":"50"})", StartsWith("`s` is read as text")));
+  EXPECT_THAT(sampled_with("SELECT * FROM t", log).declarations(), HasSubstr("`s` STRING,  -- holds numbers"));
 }
 
 TEST(TopicsAsTables, BlankRecordsAreRowsOnlyForAQueryOfTheValue) {
@@ -119,7 +163,7 @@ TEST(TopicsAsTables, AWideObjectBesideTextStaysWithinTheLimitsOfExpressions) {
       for (int f = 0; f < width; ++f) fields += (f > 0 ? ",\"f" : "\"f") + std::to_string(f) + "\":" + json;
       json = "{" + fields + "}";
     }
-    EXPECT_TRUE(sampled_with("SELECT p FROM t", {"{\"p\":" + json + "}", "hello"}).compile()) << width;
+    EXPECT_TRUE(sampled_with("SELECT p, value FROM t", {"{\"p\":" + json + "}", "hello"}).compile()) << width;
   }
 }
 
@@ -147,14 +191,21 @@ std::string random_json(std::mt19937& random, int depth, bool object) {
   return kind == 0 ? "{" + parts + "}" : "[" + parts + "]";
 }
 
-TEST(TopicsAsTables, EveryRecordOfTheSampleGivesARow) {
+TEST(TopicsAsTables, EveryObjectOfTheSampleGivesARowAndOtherRecordsAreCounted) {
   for (unsigned seed = 0; seed < 150; ++seed) {
     std::mt19937 random(seed);
     TopicValues values;
     for (unsigned i = 0; i <= seed % 4; ++i) values.emplace_back(random_json(random, 0, seed % 3 > 0));
-    EXPECT_THAT(selected("SELECT * FROM t", values),
-                testing::AllOf(testing::SizeIs(values.size()), testing::Each(StartsWith("{"))))
-        << "seed " << seed << testing::PrintToString(values);
+    int64_t accounted = 0;
+    const std::vector<std::string> lines = selected("SELECT * FROM t", values);
+    for (const std::string& line : lines) {
+      if (line.starts_with("{")) ++accounted;
+      if (is_digit(line[0]) && line.find("NULL") == std::string::npos) accounted += std::stoll(line);
+    }
+    // An array of objects gives a row for each.
+    EXPECT_GE(accounted, std::ssize(values)) << "seed " << seed << testing::PrintToString(values) << lines.back();
+    if (seed % 3 > 0)
+      EXPECT_EQ(std::ranges::count_if(lines, [](auto& l) { return l[0] == '{'; }), std::ssize(values)) << seed;
   }
 }
 
