@@ -9,7 +9,7 @@ add_subdirectory(sinks)
 weir_library(weir_jobs HOT host/run/job_bridge host/run/job_sink host/run/job_scan_*
   WARM host/jobs/job_status host/jobs/job_table host/run/job_scheduler host/run/job_view host/run/status_writer
        host/jobs/job_scripts host/homes/job_placer host/jobs/job_host
-  COLD host/jobs host/homes host/run host/select host/handover DEPS weir_sinks weir_log)
+  COLD host/jobs host/homes host/run host/select host/draft host/handover DEPS weir_sinks weir_log)
 find_path(WEIR_PROTOZERO_INCLUDE protozero/pbf_reader.hpp REQUIRED)
 weir_library(weir_series HOT monitor/series monitor/promql DEPS weir_processor)
 find_library(WEIR_YAML yaml-cpp REQUIRED)

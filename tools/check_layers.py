@@ -101,6 +101,7 @@ MAY_USE = {
     "processor/host/homes": HOST,
     "processor/host/run": HOST,
     "processor/host/select": HOST,
+    "processor/host/draft": HOST,
     "processor/host/handover": HOST,
     "processor/monitor/series": "base/metrics",
     "processor/monitor/promql": MONITOR,

@@ -15,6 +15,7 @@ FURTHER_REQUESTS = {
                         for name in OWN_TOPICS)],
     "POST /v1/sql/tables": [{"sql": f"SELECT * FROM {name}"} for name in TABLES],
     "POST /v1/sql/explain": [{"sql": f"SELECT * FROM {name}"} for name in TABLES],
+    "POST /v1/monitors/draft": [{"topic": name} for name in ("vault", "metrics", *OWN_TOPICS)],
     "POST /v1/sql/flink": [{"sql": f"INSERT INTO state_ttl SELECT k FROM {name}", "bootstrap": "a:1"} for name in TABLES],
 }
 
@@ -27,6 +28,7 @@ COMMANDS = {
     "sql": [["-e", "SHOW CREATE TABLE state_ttl"], ["-e", "SELECT * FROM vault"], ["--explain", "-e", "SELECT * FROM r"]],
     "job show": [["JOB"], ["JOB", "--json"]],
     "job export": [["JOB"], ["token", "--flink"]],
+    "monitor add": [["vault", "--dry-run"], ["__weir_alerts", "--dry-run"]],
     "topic describe": [["vault"]],
     "consume": [["vault", "-e"], ["__weir_history", "-e"], ["__weir_audit", "-e"]],
     "config describe": [["broker", "1", "--all"]],

@@ -92,6 +92,12 @@ Result<std::string> apply_draft(const ClusterOptions& cluster, const FileInForce
 
 }  // namespace
 
+Result<std::string> rules_in_force(client::Client& client, const std::string& name) {
+  TRY_ASSIGN(const std::vector<FileInForce> files, files_in_force(client));
+  const auto file = std::ranges::find(files, name, &FileInForce::name);
+  return file == files.end() ? std::string() : file->text;
+}
+
 Status show_alert_file(const ClusterOptions& cluster, const std::string& name) {
   TRY_ASSIGN(client::Client client, connect(cluster));
   TRY_ASSIGN(const std::vector<FileInForce> all, files_in_force(client));

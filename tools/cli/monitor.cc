@@ -12,6 +12,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/embedded.h"
 #include "tools/cli/job_client.h"
+#include "tools/cli/monitor_add.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/sql_report.h"
@@ -108,7 +109,8 @@ Status init(const MonitorArgs& args) {
 }  // namespace
 
 void add_monitor(Command& app) {
-  auto* monitor = app.add_subcommand("monitor", "Set up request metrics for your services");
+  auto* monitor = app.add_subcommand("monitor", "Set up charts and alerts for a topic, or for your services' requests");
+  add_monitor_add(*monitor);
   auto* cmd = monitor->add_subcommand(
       "init",
       "Write the SQL job for request rates, errors and latencies to a file and run it; repeat after editing the file");

@@ -121,6 +121,16 @@ Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetai
 
 }  // namespace
 
+Status start_job(client::Client& client, const ClusterOptions& cluster, const std::string& script,
+                 const processor::CompiledJob& plan) {
+  JobClient jobs(client);
+  TRY_ASSIGN(const processor::Dialect dialect, dialect_for(client, script, plan));
+  TRY_ASSIGN(const JobDetails job, jobs.submit({.sql = script, .name = plan.name}, dialect));
+  TRY(await({cluster}, jobs, job, false));
+  show_progress("");
+  return {};
+}
+
 Status submit_job(const SubmitOptions& options, const std::string& script, const processor::CompiledJob& plan) {
   TRY_ASSIGN(client::Client client, connect(options.cluster));
   JobClient jobs(client);

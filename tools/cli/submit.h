@@ -15,6 +15,10 @@ struct SubmitOptions {
   bool detach = false;  // returns once the job has started, or says what it waits for
 };
 
+/// Hands a job that never ends to the cluster, and waits until it runs. Prints no result.
+Status start_job(client::Client& client, const ClusterOptions& cluster, const std::string& script,
+                 const processor::CompiledJob& plan);
+
 /// Hands a job to the cluster and waits until it runs or, if its inputs end, has finished. `plan` is the compiled
 /// script.
 Status submit_job(const SubmitOptions& options, const std::string& script, const processor::CompiledJob& plan);

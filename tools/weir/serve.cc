@@ -43,6 +43,7 @@
 #include "broker/setup/log_dir.h"
 #include "broker/setup/roles.h"
 #include "processor/functions/user_function.h"
+#include "processor/host/draft/monitor_api.h"
 #include "processor/host/jobs/job_host.h"
 #include "processor/monitor/alerting/alert_host.h"
 #include "processor/monitor/host/monitoring.h"
@@ -588,6 +589,8 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
               &clients,       &losses,      &trends,  &mirrors, &abandoned,   &memory};
 
   monitor::add_window_routes(local.routes, rt, jobs, selects);
+  std::string dashboard_url;
+  processor::host::add_monitor_routes(local.routes, selects, dashboard_url);
   console::add_action_routes(local.routes, client_work, options.config);
   for (service::Service* service : services) service->add_routes(local.routes);
   mutes.add_routes(local.routes);
@@ -601,6 +604,7 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
     status.set_http_url(urls.advertised);
     notifications.set_external_url(urls.advertised);
     alerts.set_external_url(urls.advertised);
+    dashboard_url = urls.advertised;
   }
   return run_node(options, opened, status, services, reloader, server, manager,
                   [&] { print_ready(options, opened, urls.local, mono_clock_ms() - started); });

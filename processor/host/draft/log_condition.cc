@@ -1,0 +1,141 @@
+#include "processor/host/draft/log_condition.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/text/ascii.h"
+#include "processor/host/draft/monitor_messages.h"
+#include "processor/sql/column_uses.h"
+#include "processor/sql/lexer.h"
+#include "processor/sql/parser.h"
+#include "processor/sql/table_names.h"
+
+namespace weir::processor::host {
+namespace {
+
+/// A condition as pieces of SQL, with a field between each two.
+struct SplitCondition {
+  std::vector<std::string> sql{""};
+  std::vector<std::string> fields;
+
+  std::string with(const std::vector<std::string>& values) const {
+    std::string out = sql[0];
+    for (size_t i = 0; i < values.size(); ++i) out += values[i] + sql[i + 1];
+    return out;
+  }
+};
+
+bool continues_name(char c) {
+  return c < 0 || std::isalnum(c) != 0 || std::string_view("_.@$").find(c) != std::string_view::npos;
+}
+
+/// The longest name of a field with which the text begins, unless it is called like a function or is an operator.
+std::string field_at(std::string_view text, const LogFields& fields) {
+  std::string longest;
+  for (const LogFields::Field& field : fields.all()) {
+    const size_t size = field.name.size();
+    if (size <= longest.size() || !text.starts_with(field.name) || is_digit(text[0])) continue;
+    if (size == text.size() || (!continues_name(text[size]) && text[size] != '(')) longest = field.name;
+  }
+  const std::initializer_list<std::string_view> operators = {"and", "or", "not", "in", "is", "like", "null"};
+  return std::ranges::count(operators, ascii_lower(longest)) > 0 ? "" : longest;
+}
+
+/// The size of the quoted text at the start, in which a doubled quote stands for itself.
+size_t quoted_size(std::string_view text) {
+  size_t end = 0;
+  while (end < text.size() && text[end] == text[0]) end = std::min(text.find(text[0], end + 1), text.size() - 1) + 1;
+  return end;
+}
+
+/// Takes `a`, `a`.b or `a.b` from the start of the text, and returns the dotted name.
+std::string take_quoted_name(std::string_view& text) {
+  std::string name;
+  while (!text.empty() && (text[0] == '`' || continues_name(text[0]))) {
+    const size_t size = text[0] == '`' ? quoted_size(text) : 1;
+    const Result<std::vector<Token>> quoted = tokenize(text.substr(0, size));
+    name += text[0] == '`' && quoted ? quoted->front().text : std::string(text.substr(0, size));
+    text.remove_prefix(size);
+  }
+  return name;
+}
+
+SplitCondition split_at_fields(std::string_view text, const LogFields& fields) {
+  SplitCondition out;
+  while (!text.empty()) {
+    std::string name = field_at(text, fields);
+    text.remove_prefix(name.size());
+    if (name.empty() && text[0] == '`') name = take_quoted_name(text);
+    if (!name.empty()) {
+      out.fields.push_back(std::move(name));
+      out.sql.emplace_back();
+      continue;
+    }
+    const auto word = static_cast<size_t>(std::ranges::find_if_not(text, continues_name) - text.begin());
+    const size_t size = text.starts_with('\'') || text.starts_with('"') ? quoted_size(text) : std::max<size_t>(word, 1);
+    out.sql.back() += text.substr(0, size);
+    text.remove_prefix(std::min(size, text.size()));
+  }
+  return out;
+}
+
+/// Errors: the text is more than one expression, or none.
+Status check_expression(const std::string& query) {
+  const auto statements = parse_script(query);
+  const auto* select = statements && statements->size() == 1 ? std::get_if<ast::Query>(statements->data()) : nullptr;
+  if (select && select->select->where && !select->select->grouped && select->select->more.empty() &&
+      select->select->order_by.empty() && !select->select->limit && !select->select->having)
+    return {};
+  return bad_monitor(
+      fmt::format("--error: {}; write a condition in SQL, such as \"status >= 500\" or \"level = "
+                  "'error'\"",
+                  statements ? "this is more than a condition" : without_position(statements.error().detail)));
+}
+
+}  // namespace
+
+Result<std::string> condition_sql(const std::string& condition, LogFields& fields, std::vector<std::string>& notes) {
+  const SplitCondition split = split_at_fields(condition, fields);
+  std::vector<std::string> mentions, values;
+  for (const std::string& name : split.fields) {
+    mentions.push_back(name + std::string(mentions.size() + 1, ' '));  // so that each has a use of its own
+    values.push_back(quoted_name(mentions.back()));
+  }
+  const std::string query = "SELECT 1 FROM t WHERE " + split.with(values);
+  TRY(check_expression(query));
+  const ColumnUses uses = ColumnUses::of(query);
+  for (const std::string& name : uses.named) {
+    if (std::ranges::count(mentions, name) > 0) continue;
+    const auto unknown = fields.require(name, "--error");
+    return bad_monitor((unknown ? "--error: write the field `" + name + "` without a table" : unknown.error().detail) +
+                       " (a text needs single quotes, and a field that only later records have needs backticks)");
+  }
+  if (mentions.empty())
+    return bad_monitor("--error: the condition names no field; write one such as \"status >= 500\"");
+
+  for (size_t i = 0; i < mentions.size(); ++i) {
+    const std::string& name = split.fields[i];
+    if (!fields.find(name)) {
+      fields.assume(name);
+      notes.push_back(fmt::format("No sampled record has the field `{}`, so it is NULL until one does.", name));
+    }
+    const SampledField* sampled = fields.find(name)->values;
+    const SampledField::Kind kind = sampled ? sampled->kind() : SampledField::Kind::text;
+    const bool as_text = uses.as_text.contains(mentions[i]), ordered = uses.ordered.contains(mentions[i]);
+    const bool as_number = uses.as_number.contains(mentions[i]) || (ordered && kind == SampledField::Kind::number);
+    if (as_number && as_text)
+      return bad_monitor(
+          fmt::format("--error: `{}` holds numbers, so write what it is compared with without quotes", name));
+    if (as_number && sampled && sampled->numbers + sampled->quoted == 0 && sampled->texts + sampled->booleans > 0)
+      return bad_monitor(
+          fmt::format("--error: `{0}` holds no numbers, but \"{1}\"; compare it with a text, as in {0} = '{1}'", name,
+                      sampled->scalars.back().text));
+    values[i] = as_number                                         ? fields.number_of(name)
+                : kind == SampledField::Kind::boolean && !as_text ? fields.boolean_of(name)
+                                                                  : fields.text_of(name);
+  }
+  return split.with(values);
+}
+
+}  // namespace weir::processor::host

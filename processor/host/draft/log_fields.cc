@@ -1,0 +1,97 @@
+#include "processor/host/draft/log_fields.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text/name_hint.h"
+#include "processor/host/draft/monitor_messages.h"
+#include "processor/sql/table_names.h"
+
+namespace weir::processor::host {
+
+LogFields::LogFields(const TopicSample& values, const TopicSample& table)
+    : table_(table), objects_(values.top().objects) {
+  add(values.top(), {});
+  std::ranges::stable_sort(all_, {}, [](const Field& f) { return f.path.size(); });
+}
+
+void LogFields::add(const SampledField& object, const std::vector<std::string>& path) {
+  for (const SampledField& field : object.fields) {
+    std::vector<std::string> own = path;
+    own.push_back(field.name);
+    const std::string type = schema_type(own[0]);
+    if (table_.has_schema() && type.empty()) continue;  // a column of the record, such as its offset
+    all_.push_back({fmt::format("{}", fmt::join(own, ".")), own, &field});
+    if (!type.starts_with("MAP")) add(field, own);
+  }
+}
+
+std::string LogFields::schema_type(const std::string& column) const {
+  const auto found = std::ranges::find(table_.top().fields, column, &SampledField::name);
+  return found == table_.top().fields.end() ? "" : found->type;
+}
+
+const LogFields::Field* LogFields::find(std::string_view name) const {
+  const auto found = std::ranges::find(all_, name, &Field::name);
+  return found == all_.end() ? nullptr : &*found;
+}
+
+Result<const LogFields::Field*> LogFields::require(const std::string& name, std::string_view option) const {
+  constexpr size_t kListedMax = 30;
+  if (const Field* field = find(name)) return field;
+  std::vector<std::string> names;
+  for (const Field& field : all_)
+    if (field.values && !field.values->scalars.empty()) names.push_back(field.name);
+  const auto nested = std::ranges::find_if(names, [&](const std::string& n) { return n.ends_with("." + name); });
+  const std::string near = nested != names.end() ? *nested : nearest_name(name, names);
+  const bool cut = names.size() > kListedMax;
+  names.resize(std::min(names.size(), kListedMax));
+  return bad_monitor(fmt::format("{}: no sampled record has a field `{}`; {}", option, name,
+                                 near.empty() ? fmt::format("they have {}{}", fmt::join(names, ", "), cut ? ", …" : "")
+                                              : "did you mean `" + near + "`?"));
+}
+
+std::string LogFields::text_of(const std::string& name) {
+  std::vector<std::string> places;
+  for (const Field& field : all_) {
+    if (field.name != name) continue;
+    Declared* declared = &declared_;
+    std::vector<std::string> steps;
+    for (const std::string& step : field.path) {
+      const auto part = std::ranges::find(declared->parts, step, &Declared::name);
+      declared = part == declared->parts.end() ? &declared->parts.emplace_back(Declared{step}) : &*part;
+      steps.push_back(quoted_name(step));
+    }
+    const std::string place = fmt::format("{}", fmt::join(steps, "."));
+    const bool needs_cast = table_.has_schema() && field.values && field.values->objects + field.values->arrays == 0;
+    places.push_back(needs_cast ? "CAST(" + place + " AS STRING)" : place);
+  }
+  return places.size() == 1 ? places[0] : fmt::format("COALESCE({})", fmt::join(places, ", "));
+}
+
+std::string LogFields::type_of(const Declared& declared) {
+  if (declared.parts.empty()) return "STRING";
+  std::vector<std::string> parts;
+  parts.reserve(declared.parts.size());
+  for (const Declared& part : declared.parts) parts.push_back(quoted_name(part.name) + " " + type_of(part));
+  return fmt::format("ROW<{}>", fmt::join(parts, ", "));
+}
+
+std::string LogFields::columns() const {
+  std::string out;
+  // A table needs a column of the records, even if the job only counts them.
+  for (const Declared& column : declared_.parts.empty() ? std::vector{Declared{all_[0].path[0]}} : declared_.parts) {
+    const std::string type = schema_type(column.name);
+    out += fmt::format("  {} {},\n", quoted_name(column.name), type.empty() ? type_of(column) : type);
+  }
+  return out;
+}
+
+std::string LogFields::free_name(std::string name) const {
+  while (find(name)) name.insert(0, "record_");
+  return name;
+}
+
+}  // namespace weir::processor::host

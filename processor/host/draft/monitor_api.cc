@@ -1,0 +1,82 @@
+#include "processor/host/draft/monitor_api.h"
+
+#include <fmt/format.h>
+
+#include "base/text/json_fields.h"
+#include "base/text/json_writer.h"
+#include "base/text/name_hint.h"
+#include "base/util/clock.h"
+#include "base/util/own_topics.h"
+#include "processor/host/draft/monitor_draft.h"
+#include "processor/outside_wait.h"
+
+namespace weir::processor::host {
+namespace {
+
+/// The sample of a topic with schemas as JSON objects: the rows of `SELECT *`.
+Result<TopicSample> decoded_sample(const SelectHost::Found& found) {
+  TRY_ASSIGN(CompiledJob plan, compile_select(found.tables, 0));
+  JobCore core(found.registries.connected(std::move(plan)));
+  core.set_partitions(0, {PartitionProgress()});
+  TopicSample out;
+  Status status;
+  Offset next = 0;
+  for (const SampledBatches& batches : found.batches) {
+    out.begin_run();
+    each_sampled(batches, [&](const wire::RecordView& r) {
+      if (!status || !r.value) return;
+      const JobCore::Record record{next++, as_string(*r.value), false,
+                                   r.key ? std::optional(as_string(*r.key)) : std::nullopt, r.timestamp};
+      status = unless_unanswered([&] { return core.add_records(0, 0, {record}); });
+      for (const OutputRow& row : core.take_output())
+        if (row.output == 0) out.add(row.value, r.timestamp);
+    });
+  }
+  TRY(status);
+  return out;
+}
+
+Result<MonitorDraft> draft_from(const MonitorRequest& request, const SelectHost::Found& found) {
+  if (!found.tables.table(request.topic))
+    return Error(ErrorCode::not_found, "monitor",
+                 fmt::format("there is no topic `{}`{}", request.topic,
+                             name_hint(request.topic, {found.topics.begin(), found.topics.end()})));
+  TRY_ASSIGN(const TopicSample decoded, found.sample.has_schema() ? decoded_sample(found) : TopicSample());
+  const TopicSample& values = found.sample.has_schema() ? decoded : found.sample;
+  TRY_ASSIGN(MonitorDraft draft, draft_monitor(request, values, found.sample, wall_clock_ms()));
+  // A monitor's job creates both topics.
+  if (found.topics.contains(draft.name) && !found.topics.contains(draft.left_out_topic))
+    return bad_monitor(
+        fmt::format("the results would go to the topic {}, which exists and does not belong to a monitor; "
+                    "choose another name with --name",
+                    draft.name));
+  return draft;
+}
+
+}  // namespace
+
+void add_monitor_routes(service::RouteTable& routes, SelectHost& host, const std::string& dashboard_url) {
+  const auto handle = [&host, &dashboard_url](const service::Request& request, const service::Respond& respond) {
+    const auto wanted = JsonFields::parse<MonitorRequest>(request.body, JsonFields::Check::names);
+    if (!wanted) return respond(service::error_reply(wanted.error()));
+    if (wanted->topic.empty()) return respond(service::error_reply(bad_monitor("'topic' must name the topic")));
+    // The draft shows examples of values, and these topics hold passwords.
+    if (readers_of_topic(wanted->topic) == OwnTopic::Readers::secret)
+      return respond(service::error_reply(
+          bad_monitor("topic " + wanted->topic + " may hold passwords, so it cannot be monitored")));
+    const auto reply = [wanted = *wanted, &dashboard_url](const SelectHost::Found& found) {
+      Result<MonitorDraft> draft = draft_from(wanted, found);
+      if (!draft) return service::error_reply(draft.error());
+      draft->wall = dashboard_url;
+      return service::json_reply(JsonWriter().value(*draft).take());
+    };
+    host.look_at(request.rights, Inquiry{.table = wanted->topic}.query(), false, respond, reply);
+  };
+  routes.add({.method = "POST",
+              .path = "/v1/monitors/draft",
+              .permission = service::reads(auth::Operation::read, service::kEachTopic, auth::Quota::fetch),
+              .handle = handle,
+              .for_commands = true});
+}
+
+}  // namespace weir::processor::host

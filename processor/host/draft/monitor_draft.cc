@@ -1,0 +1,286 @@
+#include "processor/host/draft/monitor_draft.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <re2/re2.h>
+
+#include "base/text/counts.h"
+#include "base/text/printable.h"
+#include "processor/expr/calendar.h"
+#include "processor/expr/text.h"
+#include "processor/host/draft/log_clock.h"
+#include "processor/host/draft/log_condition.h"
+#include "processor/host/draft/monitor_rules.h"
+#include "processor/sql/binder.h"
+#include "processor/sql/flink_script.h"
+#include "processor/sql/table_names.h"
+
+namespace weir::processor::host {
+namespace {
+
+constexpr size_t kMonitorKeysMax = 8, kMonitorAlertsMax = 20, kConditionBytesMax = 2000;
+constexpr int64_t kRowDelayS = 10;  // more than a row takes from its closed window to the series
+constexpr int kPreviewRows = 10;
+constexpr std::string_view kResultColumns[] = {"window_start", "window_end", "window_time", "records",
+                                               "throughput",   "errors",     "error_rate",  "sum",
+                                               "avg",          "p95",        "max"};
+
+Status check_limits(const MonitorRequest& request) {
+  if (request.window_ms < 1000 || request.window_ms > kMillisPerDay || request.window_ms % 1000 != 0)
+    return bad_monitor("--window takes whole seconds from 1s to 1d");
+  if (request.by.size() > kMonitorKeysMax) return bad_monitor(fmt::format("--by takes up to {} keys", kMonitorKeysMax));
+  if (request.alerts.size() > kMonitorAlertsMax)
+    return bad_monitor(fmt::format("--alert takes up to {} conditions; a rule file may have more", kMonitorAlertsMax));
+  if (request.error.size() > kConditionBytesMax)
+    return bad_monitor(fmt::format("--error takes a condition of up to {} bytes", kConditionBytesMax));
+  return {};
+}
+
+/// As the beginning of a metric's name.
+std::string metric_prefix(std::string name) {
+  std::ranges::replace_if(
+      name, [](unsigned char c) { return std::isalnum(c) == 0; }, '_');
+  return name;
+}
+
+Result<std::string> monitor_name(const MonitorRequest& request) {
+  static const RE2 kName(R"([A-Za-z][\w.-]{0,199})");
+  if (request.name.empty()) {
+    const std::string stem = metric_prefix(request.topic.substr(0, 180)) + "_monitor";
+    return RE2::FullMatch(stem, kName) ? stem : "topic_" + stem;
+  }
+  if (!RE2::FullMatch(request.name, kName))
+    return bad_monitor("--name takes a letter, and then up to 199 letters, digits, `_`, `-` and `.`");
+  if (request.name == request.topic || request.name == "notifications")
+    return bad_monitor(
+        fmt::format("--name also names the topic of the results and the rules, so choose another one, "
+                    "such as {}_monitor",
+                    request.name));
+  return request.name;
+}
+
+int64_t distinct_values(const SampledField& field) {
+  std::set<std::string_view> seen;
+  for (const SampledField::Scalar& value : field.scalars) seen.insert(value.text);
+  return std::ssize(seen);
+}
+
+/// Builds the statements of one monitor.
+class MonitorWriter {
+ public:
+  MonitorWriter(const MonitorRequest& request, const TopicSample& values, const TopicSample& table)
+      : request_(request), values_(values), table_(table), fields_(values, table) {}
+
+  Result<MonitorDraft> write(int64_t now_ms) {
+    TRY_ASSIGN(draft_.name, monitor_name(request_));
+    draft_.rules_file = draft_.name;
+    draft_.left_out_topic = draft_.name + "_left_out";
+    TRY(describe_sample());
+    TRY_ASSIGN(clock_, LogClock::find(fields_, values_.records(), request_, now_ms));
+    draft_.notes.insert(draft_.notes.end(), clock_.notes.begin(), clock_.notes.end());
+    for (const std::string& key : request_.by) TRY(add_key(key));
+    add_figure("records", "COUNT(*)");
+    add_figure("throughput", fmt::format("CAST(COUNT(*) AS DOUBLE) / {}", request_.window_ms / 1000));
+    if (!request_.error.empty()) TRY(add_errors());
+    if (!request_.value.empty()) TRY(add_value());
+    TRY(write_scripts());
+    TRY_ASSIGN(draft_.rules, monitor_rules(request_, draft_, (clock_.delay_s + clock_.wait_s + kRowDelayS) * 1000));
+    return std::move(draft_);
+  }
+
+ private:
+  Status describe_sample() {
+    draft_.sampled = std::ssize(table_.records());
+    if (draft_.sampled == 0)
+      return bad_monitor(
+          fmt::format("topic {} has no records to take the fields from; send some first", request_.topic));
+    if (fields_.all().empty())
+      return bad_monitor(
+          fmt::format("the records of {} are not JSON objects and have no schema{}; let the sender write "
+                      "JSON, or write a job that takes them apart with REGEXP_EXTRACT",
+                      request_.topic, example_of_others()));
+    for (const LogFields::Field& field : fields_.all()) {
+      const SampledField& values = *field.values;
+      if (values.scalars.empty() || fields_.find(field.name) != &field) continue;
+      const char* kind = LogClock::holds_times(field, values_.records()) && values.kind() != SampledField::Kind::number
+                             ? "time"
+                         : values.kind() == SampledField::Kind::number  ? "number"
+                         : values.kind() == SampledField::Kind::boolean ? "boolean"
+                                                                        : "text";
+      draft_.sampled_fields.push_back({field.name, kind, distinct_values(values), values.scalars.back().text});
+    }
+    if (values_.others() > 0)
+      draft_.notes.push_back(fmt::format("Left out: {} that {}{}.", count_text(values_.others(), "sampled record"),
+                                         values_.others() == 1 ? "is not a JSON object" : "are not JSON objects",
+                                         example_of_others()));
+    return {};
+  }
+
+  std::string example_of_others() const {
+    return values_.others() == 0 ? "" : ", such as \"" + printable(values_.first_other()) + "\"";
+  }
+
+  Status add_key(const std::string& name) {
+    constexpr int64_t kManyKeys = 200;
+    TRY_ASSIGN(const LogFields::Field* field, fields_.require(name, "--by"));
+    const SampledField& values = *field->values;
+    if (values.kind() == SampledField::Kind::object && !values.fields.empty())
+      return bad_monitor(fmt::format("--by: `{0}` is an object; name one of its fields, such as {0}.{1}", name,
+                                     values.fields[0].name));
+    const std::string column = std::ranges::count(kResultColumns, name) > 0 ? "key_" + name : name;
+    if (std::ranges::count(keys_, quoted_name(column)) > 0) return {};
+    keys_.push_back(quoted_name(column));
+    const std::string value = fields_.text_of(name);
+    selected_.push_back(value == keys_.back() ? value : value + " AS " + keys_.back());
+    const int64_t distinct = distinct_values(values), without = fields_.objects() - values.values();
+    std::string note = fmt::format("The key `{}` has {} in the sample", column, count_text(distinct, "value"));
+    if (without > 0) note += fmt::format(", and is NULL in {}", count_text(without, "record"));
+    if (distinct > kManyKeys) note += "; each value becomes a line in every chart, so a key with fewer is better";
+    draft_.notes.push_back(note + ".");
+    return {};
+  }
+
+  /// Adds a column to the view, and returns its name.
+  std::string select(const std::string& expression, const char* name) {
+    std::string column = fields_.free_name(name);
+    selected_.push_back(expression + " AS " + column);
+    return column;
+  }
+
+  void add_figure(const std::string& column, const std::string& expression) {
+    draft_.columns.push_back(column);
+    draft_.metrics.push_back(metric_prefix(draft_.name) + "_" + column);
+    figures_.push_back(expression + " AS " +
+                       (column == "sum" || column == "avg" || column == "max" ? quoted_name(column) : column));
+  }
+
+  Status add_errors() {
+    TRY_ASSIGN(const std::string condition, condition_sql(request_.error, fields_, draft_.notes));
+    const std::string errors = "COUNT(*) FILTER (WHERE " + select("(" + condition + ")", "failed") + ")";
+    add_figure("errors", errors);
+    add_figure("error_rate", "CAST(" + errors + " AS DOUBLE) / COUNT(*)");
+    return {};
+  }
+
+  Status add_value() {
+    TRY_ASSIGN(const LogFields::Field* field, fields_.require(request_.value, "--value"));
+    const SampledField& values = *field->values;
+    const int64_t numbers = values.numbers + values.quoted;
+    if (2 * numbers < values.values() - values.placeholders || numbers == 0) {
+      const auto text = std::ranges::find_if(values.scalars,
+                                             [](const auto& value) { return !parse_double(value.text); });
+      return bad_monitor(
+          fmt::format("--value: `{}` does not hold numbers{}; name a field whose values are numbers "
+                      "without a unit",
+                      field->name, text == values.scalars.end() ? "" : ", but \"" + text->text + "\""));
+    }
+    std::string note = fmt::format("The value `{}` is a number{}", field->name, values.quoted > 0 ? " in quotes" : "");
+    if (const int64_t without = fields_.objects() - numbers; without > 0)
+      note += fmt::format("; records without one ({} in the sample) are counted, but left out of sum, avg, p95 and max",
+                          grouped(without));
+    draft_.notes.push_back(note + ".");
+    const std::string amount = select(fields_.number_of(field->name), "amount");
+    add_figure("sum", "SUM(" + amount + ")");
+    add_figure("avg", "AVG(" + amount + ")");
+    add_figure("p95", "APPROX_PERCENTILE(" + amount + ", 0.95)");
+    add_figure("max", "MAX(" + amount + ")");
+    return {};
+  }
+
+  /// The table of the records, and the view of what the figures need of them.
+  std::string source(std::string_view more_options) {
+    const std::string written = fields_.free_name("written"), time = fields_.free_name("event_time");
+    std::string event_time = fmt::format("  {} TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' VIRTUAL,\n", time);
+    std::string watermark = time;
+    if (!clock_.field.empty()) {
+      const std::string arguments = fields_.text_of(clock_.field) + ", " + sql_literal(clock_.zone);
+      event_time = fmt::format("  {} AS LOG_TIME({}),\n", time, arguments);
+      if (clock_.trusts_timestamps) {
+        event_time = fmt::format(
+            "  {0} TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' VIRTUAL,\n"
+            "  -- A time that is far ahead of the record's timestamp is NULL, and that record is left out.\n"
+            "  {1} AS LOG_TIME({2}, {0}),\n",
+            written, time, arguments);
+        watermark = fmt::format("LEAST({}, {})", time, written);
+      }
+    }
+    return fmt::format(
+        "{comment}CREATE TABLE `{name}_input` (\n{columns}{event_time}"
+        "  WATERMARK FOR {time} AS {watermark} - {delay}  -- how far out of order records may be\n"
+        ") WITH (\n  'connector' = 'kafka', 'topic' = '{topic}', 'scan.startup.mode' = 'earliest-offset',\n"
+        "{format}{more}"
+        "  'scan.watermark.max-wait' = '{wait} s',  -- windows close also if partitions are silent, or traffic ends\n"
+        "  'errors.deadletterqueue.topic.name' = '{left_out}',\n"
+        "  'scan.watermark.late-records.topic' = '{left_out}'\n);\n\n"
+        "CREATE VIEW `{name}_events` AS\nSELECT {time}{selected}\nFROM `{name}_input`;\n",
+        fmt::arg("comment",
+                 table_.has_schema()
+                     ? ""
+                     : "-- Fields are read as text, so that one of another type does not spoil its record.\n"),
+        fmt::arg("name", draft_.name), fmt::arg("columns", fields_.columns()), fmt::arg("event_time", event_time),
+        fmt::arg("time", time), fmt::arg("watermark", watermark), fmt::arg("delay", interval(clock_.delay_s)),
+        fmt::arg("topic", request_.topic), fmt::arg("format", table_.format_options()), fmt::arg("more", more_options),
+        fmt::arg("wait", clock_.wait_s), fmt::arg("left_out", draft_.left_out_topic),
+        fmt::arg("selected", each_after(",\n  ", selected_)));
+  }
+
+  std::string query() const {
+    return fmt::format(
+        "SELECT window_start, window_end{0}{1}\nFROM TABLE(TUMBLE(TABLE `{2}_events`, DESCRIPTOR({3}), {4}))\n"
+        "GROUP BY window_start, window_end{0}",
+        each_after(", ", keys_), each_after(",\n  ", figures_), draft_.name, fields_.free_name("event_time"),
+        interval(request_.window_ms / 1000));
+  }
+
+  Status write_scripts() {
+    draft_.script = fmt::format(
+        "-- {0} for the topic {1}.\n"
+        "-- To change the job, run that command again with other options. Or edit this file, drop the job and submit "
+        "the\n"
+        "-- file with `weir sql -f`.\nSET 'pipeline.name' = '{2}';\n\n{3}\n"
+        "-- Each number is a metric, such as {4}. The throughput is in records per second.\n"
+        "CREATE TABLE `{2}` WITH ('connector' = 'kafka', 'topic' = '{2}', 'format' = 'json') AS\n{5};\n",
+        kMonitorMark, request_.topic, draft_.name, source(""), draft_.metrics.back(), query());
+    draft_.preview = fmt::format("{}{}\nLIMIT {};\n", source("  'scan.bounded.mode' = 'latest-offset',\n"), query(),
+                                 kPreviewRows);
+    const Result<CompiledJob> job = compile(draft_.script);
+    if (job) return {};
+    return bad_monitor(fmt::format("{}{}", request_.error.empty() ? "the job cannot be written: " : "--error: ",
+                                   without_position(job.error().detail)));
+  }
+
+  static std::string each_after(std::string_view separator, const std::vector<std::string>& parts) {
+    return parts.empty() ? "" : fmt::format("{}{}", separator, fmt::join(parts, separator));
+  }
+
+  /// In the largest unit that fits, with the precision that Flink demands of longer numbers.
+  static std::string interval(int64_t seconds) {
+    const auto [count, unit] = seconds % 3600 == 0 ? std::pair(seconds / 3600, "HOUR")
+                               : seconds % 60 == 0 ? std::pair(seconds / 60, "MINUTE")
+                                                   : std::pair(seconds, "SECOND");
+    const std::string digits = std::to_string(count);
+    return fmt::format("INTERVAL '{}' {}{}", digits, unit, digits.size() > 2 ? fmt::format("({})", digits.size()) : "");
+  }
+
+  const MonitorRequest& request_;
+  const TopicSample &values_, &table_;
+  LogFields fields_;
+  LogClock clock_;
+  MonitorDraft draft_;
+  std::vector<std::string> keys_;      // the result's, in backticks
+  std::vector<std::string> selected_;  // the view's columns after the time
+  std::vector<std::string> figures_;   // the result's numbers
+};
+
+}  // namespace
+
+Result<MonitorDraft> draft_monitor(const MonitorRequest& request, const TopicSample& values, const TopicSample& table,
+                                   int64_t now_ms) {
+  TRY(check_limits(request));
+  return MonitorWriter(request, values, table).write(now_ms);
+}
+
+}  // namespace weir::processor::host

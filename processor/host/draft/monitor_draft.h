@@ -1,0 +1,12 @@
+#pragma once
+#include "processor/host/draft/monitor_messages.h"
+#include "processor/sql/topic_sample.h"
+
+namespace weir::processor::host {
+
+/// Writes the job and the rules that monitor a topic. Pure. `table` is the topic's sample; `values` has its records as
+/// JSON objects, and is the same one unless they have a schema. Errors: invalid_argument, with the option to change.
+Result<MonitorDraft> draft_monitor(const MonitorRequest& request, const TopicSample& values, const TopicSample& table,
+                                   int64_t now_ms);
+
+}  // namespace weir::processor::host

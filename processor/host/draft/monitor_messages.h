@@ -1,0 +1,61 @@
+#pragma once
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/util/result.h"
+
+/// The documents of POST /v1/monitors/draft, which `weir monitor add` and the page of a topic use (docs/logs.md).
+namespace weir::processor::host {
+
+/// Empty texts are not given.
+struct MonitorRequest {
+  std::string topic{}, name{};
+  std::vector<std::string> by{};
+  std::string value{}, error{}, time{}, zone{};
+  int64_t window_ms = 60'000;
+  std::vector<std::string> alerts{};
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("topic", topic).field("name", name).field("by", by).field("value", value).field("error", error);
+    v.field("time", time).field("zone", zone).field("window_ms", window_ms).field("alerts", alerts);
+  }
+};
+
+struct MonitorDraft {
+  struct Field {
+    std::string name, kind;  // "number", "text", "boolean" or "time"
+    int64_t distinct = 0;    // values in the sample
+    std::string example;
+    template <class V>
+    void fields(V& v) const {
+      v.field("name", name).field("kind", kind).field("distinct", distinct).field("example", example);
+    }
+  };
+
+  std::string name;
+  int64_t sampled = 0;  // records
+  std::vector<Field> sampled_fields;
+  std::vector<std::string> notes;  // what was inferred, and what is left out
+  std::string script;
+  std::string preview;  // a SELECT of the first rows
+  std::string rules;    // empty without alerts
+  std::string rules_file, left_out_topic;
+  std::vector<std::string> columns, metrics;  // the numbers of the result, and the name of the metric of each
+  std::string wall;                           // its address; empty if the node has no dashboard
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("name", name).field("sampled", sampled).field("fields", sampled_fields).field("notes", notes);
+    v.field("script", script).field("preview", preview).field("rules", rules).field("rules_file", rules_file);
+    v.field("left_out_topic", left_out_topic).field("columns", columns).field("metrics", metrics).field("wall", wall);
+  }
+};
+
+/// The first line of a draft's script and of its rules has these words behind the sign of a comment.
+inline constexpr const char* kMonitorMark = "Written by `weir monitor add`";
+
+inline Error bad_monitor(std::string why) { return {ErrorCode::invalid_argument, "monitor", std::move(why)}; }
+
+}  // namespace weir::processor::host

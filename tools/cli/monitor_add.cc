@@ -1,0 +1,206 @@
+#include "tools/cli/monitor_add.h"
+
+#include <filesystem>
+#include <fstream>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text/json_fields.h"
+#include "base/text/json_writer.h"
+#include "base/text/printable.h"
+#include "base/text/printable_json.h"
+#include "base/text/saved_text.h"
+#include "base/text/shell_word.h"
+#include "base/text/url_text.h"
+#include "base/util/own_topics.h"
+#include "processor/host/draft/monitor_messages.h"
+#include "processor/sql/binder.h"
+#include "processor/sql/script_limits.h"
+#include "tools/cli/alert_files.h"
+#include "tools/cli/job_client.h"
+#include "tools/cli/next_command.h"
+#include "tools/cli/select.h"
+#include "tools/cli/submit.h"
+
+namespace weir::cli {
+namespace {
+
+using processor::host::kMonitorMark;
+using processor::host::MonitorDraft;
+
+struct MonitorAddArgs {
+  ClusterOptions cluster;
+  processor::host::MonitorRequest request;
+  std::string window = "1m", dir = "monitoring";
+  bool dry_run = false;
+};
+
+Result<MonitorDraft> ask_for_draft(client::Client& client, const processor::host::MonitorRequest& request) {
+  const Result<std::string> reply = client::call_route(
+      client, processor::host::kJobsTopic, {"POST", "/v1/monitors/draft", "", JsonWriter().value(request).take()});
+  if (reply.code() == ErrorCode::invalid_argument) return usage(reply.error().detail);
+  if (!reply) return reply.error();
+  return JsonFields::parse<MonitorDraft>(*reply);
+}
+
+Status print_first_rows(client::Client& client, const MonitorDraft& draft) {
+  const processor::host::ClusterTables tables{draft.preview};
+  TRY_ASSIGN(processor::CompiledJob plan, tables.compile());
+  fmt::print("\nThe first rows, with times in UTC:\n");
+  std::fflush(stdout);
+  const std::atomic<bool> never = false;
+  return run_select(client, tables, std::move(plan), {}, never);
+}
+
+/// A file with other contents may have been edited, so it is kept beside the new one. Empty text removes the file.
+Status replace_file(const std::filesystem::path& file, const std::string& text, bool quiet) {
+  const auto cannot = [&] {
+    return usage(fmt::format("{} cannot be written; --to names another directory", file.string()));
+  };
+  std::error_code error;
+  if (std::filesystem::exists(file, error)) {
+    if (const auto old = read_saved_text(file, processor::kScriptBytesMax); old && *old == text) return {};
+    std::filesystem::rename(file, file.string() + ".old", error);
+    if (error) return cannot();
+    if (!quiet) fmt::print("The earlier {0} is kept as {0}.old.\n", printable(file.string()));
+  }
+  if (text.empty()) return {};
+  std::filesystem::create_directories(file.parent_path(), error);
+  std::ofstream out(file);
+  out << text;
+  return out.flush() ? Status() : cannot();
+}
+
+/// What runs in the cluster under a monitor's name.
+class RunningMonitor {
+ public:
+  RunningMonitor(client::Client& client, const MonitorDraft& draft) : client_(client), draft_(draft) {}
+
+  /// Errors: the job or the rules of this name are not those of an earlier monitor of the same topic.
+  Status look(const std::string& topic) {
+    const auto first_line = [](const std::string& text) { return text.substr(0, text.find('\n')); };
+    TRY_ASSIGN(const JobListing listing, JobClient(client_).list(true, draft_.name));
+    if (!listing.jobs.empty()) job_ = listing.jobs[0];
+    if (job_ && (!job_->script || first_line(job_->script->text) != first_line(draft_.script) || job_->handover))
+      return failed(fmt::format("job {0} exists, and is not a monitor of {1} that Weir runs; choose another name with "
+                                "--name, or end it with `weir job drop {0}`",
+                                draft_.name, topic),
+                    ErrorCode::already_exists);
+    // A monitor without alerts needs no right to the rules.
+    const Result<std::string> rules = rules_in_force(client_, draft_.rules_file);
+    if (!rules && !draft_.rules.empty()) return rules.error();
+    has_rules_ = rules && first_line(*rules).find(kMonitorMark) != std::string::npos;
+    if (rules && !rules->empty() && !has_rules_ && !draft_.rules.empty())
+      return failed(
+          fmt::format("the rules `{0}` exist, and are not those of a monitor; choose another name with --name, "
+                      "or delete them with `weir alert drop {0}`",
+                      draft_.rules_file),
+          ErrorCode::already_exists);
+    return {};
+  }
+
+  Status replace(const ClusterOptions& cluster) {
+    TRY_ASSIGN(const processor::CompiledJob plan, processor::compile(draft_.script));
+    const bool runs = job_ && job_->script->text == draft_.script && !job_->paused &&
+                      !(job_->status && job_->status->state == "failed");
+    if (job_ && !runs) {
+      TRY(JobClient(client_).drop(*job_));
+      fmt::print(stderr, "Job {} is replaced. The new one reads all records that its topic still has.\n", draft_.name);
+    }
+    if (!runs) TRY(start_job(client_, cluster, draft_.script, plan));
+    if (!draft_.rules.empty() || has_rules_) TRY(call_rules(draft_.rules.empty() ? "DELETE" : "POST", draft_.rules));
+    if (draft_.rules.empty() && has_rules_)
+      fmt::print(stderr, "The earlier rules `{}` are deleted, because there is no --alert.\n", draft_.rules_file);
+    return {};
+  }
+
+ private:
+  Result<std::string> call_rules(const char* method, const std::string& body) {
+    return client::call_route(
+        client_, kAlertsTopic,
+        {method, "/v1/alerts/rules", "file=" + url_encoded(draft_.rules_file), body, "application/yaml"});
+  }
+
+  client::Client& client_;
+  const MonitorDraft& draft_;
+  std::optional<JobDetails> job_;
+  bool has_rules_ = false;
+};
+
+void print_outcome(const MonitorDraft& draft, const std::string& script_file, const std::string& rules_file) {
+  fmt::print("\nJob {} is running.\n  SQL       {}\n", draft.name, printable(script_file));
+  if (!draft.rules.empty())
+    fmt::print("  Rules     {}; {}\n", printable(rules_file), runnable("`weir alert ls` shows what fires"));
+  fmt::print("  Metrics   {}\n", fmt::join(draft.metrics, "\n            "));
+  fmt::print("  Left out  {}\n", runnable(fmt::format("`weir consume {}` shows these records", draft.left_out_topic)));
+  if (!draft.wall.empty()) fmt::print("  Wall      {}\n", printable(draft.wall));
+}
+
+Status monitor_topic(MonitorAddArgs args) {
+  TRY_ASSIGN(args.request.window_ms, parse_duration_ms(args.window));
+  TRY_ASSIGN(client::Client client, connect(args.cluster));
+  TRY_ASSIGN(const MonitorDraft draft, ask_for_draft(client, args.request));
+  RunningMonitor running(client, draft);
+  TRY(running.look(args.request.topic));
+  const bool json = args.cluster.json;
+  const std::filesystem::path stem = std::filesystem::path(args.dir) / draft.name;
+  const std::string script_file = stem.string() + ".sql", rules_file = stem.string() + ".yaml";
+  if (!json) {
+    fmt::print("Sampled {} of {}.\n", count_text(draft.sampled, "record"), args.request.topic);
+    for (const std::string& note : draft.notes) fmt::print("  {}\n", printable(note));
+    if (args.dry_run) fmt::print("\n==> {} <==\n{}", printable(script_file), printable(draft.script, "\n"));
+    if (args.dry_run && !draft.rules.empty())
+      fmt::print("\n==> {} <==\n{}", printable(rules_file), printable(draft.rules, "\n"));
+    TRY(print_first_rows(client, draft));
+  }
+  if (!args.dry_run) {
+    TRY(replace_file(script_file, draft.script, json));
+    TRY(replace_file(rules_file, draft.rules, json));
+    TRY(running.replace(args.cluster));
+  }
+  if (json)
+    fmt::print("{}\n", printable_json(JsonWriter().value(draft).take()));
+  else if (args.dry_run)
+    fmt::print("\nNothing was written or started.\n");
+  else
+    print_outcome(draft, script_file, rules_file);
+  return {};
+}
+
+}  // namespace
+
+void add_monitor_add(Command& monitor) {
+  auto* cmd = monitor.add_subcommand(
+      "add", "Chart the records of a topic and alert on them; repeat with other options to replace the monitor");
+  auto args = std::make_shared<MonitorAddArgs>();
+  processor::host::MonitorRequest& request = args->request;
+  cmd->add_option("TOPIC", &request.topic, "Topic whose records are JSON objects or have a schema")->required();
+  cmd->add_option("--by", &request.by, "Field that is a key, such as host or http.method; may be repeated")
+      ->value_name("FIELD")
+      ->one_value_each();
+  cmd->add_option("--value", &request.value, "Field with the number to describe, such as a duration")
+      ->value_name("FIELD");
+  cmd->add_option("--error", &request.error, "SQL that says whether a record is a failure, such as 'status >= 500'")
+      ->value_name("CONDITION");
+  cmd->add_option("--alert", &request.alerts,
+                  "Column and threshold, such as 'error_rate > 0.05', or 'records < 1' for silence; may be repeated")
+      ->value_name("CONDITION")
+      ->one_value_each();
+  cmd->add_option("--time", &request.time,
+                  "Field with the event time (default: found in the sample, or else the record's timestamp)")
+      ->value_name("FIELD");
+  cmd->add_option("--zone", &request.zone, "Time zone of times that have none, such as Asia/Shanghai")
+      ->value_name("ZONE");
+  cmd->add_option("--window", &args->window, "Length of a window, such as 10s")->value_name("TIME")->show_default();
+  cmd->add_option("--name", &request.name, "Name of the job, its result topic and its rules (default: TOPIC_monitor)")
+      ->value_name("NAME");
+  cmd->add_option("--to", &args->dir, "Directory for the files NAME.sql and NAME.yaml")
+      ->value_name("DIR")
+      ->show_default();
+  cmd->add_flag("--dry-run", &args->dry_run, "Only print the files and the first rows");
+  add_cluster_options(*cmd, args->cluster);
+  set_action(*cmd, [args] { return monitor_topic(*args); });
+}
+
+}  // namespace weir::cli
