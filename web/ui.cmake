@@ -22,6 +22,7 @@ add_custom_command(OUTPUT ${ui}/node_modules/.package-lock.json
   WORKING_DIRECTORY ${ui} COMMENT "Installing the dashboard's packages" VERBATIM)
 add_custom_command(OUTPUT ${ui_out}/assets_data.S ${ui_out}/assets_table.cc
   DEPENDS ${ui_sources} ${ui}/index.html ${ui}/vite.config.ts ${ui}/tsconfig.json ${ui}/scripts/embed.mjs ${ui}/scripts/size.mjs
+          ${ui}/scripts/diagnosis.mjs ${CMAKE_SOURCE_DIR}/broker/diagnosis/health/kinds.def ${CMAKE_SOURCE_DIR}/broker/diagnosis/health/effects.def
           ${ui}/node_modules/.package-lock.json
   COMMAND ${WEIR_NODE} node_modules/vite/bin/vite.js build --outDir ${ui_out}/dist --emptyOutDir --logLevel warn
   COMMAND ${WEIR_NODE} scripts/size.mjs ${ui_out}/dist > ${ui_out}.size

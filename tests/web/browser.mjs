@@ -66,6 +66,13 @@ export async function launch() {
   return { context, close };
 }
 
+/** Returns when the texts of the other language have been loaded. */
+export async function toggleLanguage(page) {
+  const before = await page.getAttribute('html', 'lang');
+  await page.evaluate(() => document.querySelector('.lang').click());
+  await page.locator(`html:not([lang="${before}"])`).waitFor({ state: 'attached' });
+}
+
 let failures = 0;
 /** WEIR_UI_ONLY: a part of the names of the tests to run. */
 export async function test(name, body) {

@@ -7,9 +7,9 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { demoBinary, exitCode, inspect, launch, shots, violations } from './browser.mjs';
+import { demoBinary, exitCode, inspect, launch, shots, toggleLanguage, violations } from './browser.mjs';
 
-export { test } from './browser.mjs';
+export { test, toggleLanguage } from './browser.mjs';
 export const binary = resolve(demoBinary);
 
 /** Calls `ask` until it returns something truthy without throwing, and returns that. */
@@ -46,7 +46,6 @@ export async function freePorts() {
  */
 async function look(page, name) {
   const wrong = [];
-  const toggleLanguage = () => page.evaluate(() => document.querySelector('.lang').click());
   for (const language of shots ? ['en', 'zh'] : ['en']) {
     for (const width of [390, 1440]) {
       await page.setViewportSize({ width, height: 900 });
@@ -62,7 +61,7 @@ async function look(page, name) {
         if (shots) await page.screenshot({ path: join(shots, `${view}.png`), fullPage });
       }
     }
-    if (shots) await toggleLanguage();
+    if (shots) await toggleLanguage(page);
   }
   assert.deepEqual(wrong, []);
 }

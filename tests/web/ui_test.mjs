@@ -1,7 +1,7 @@
 // The dashboard in a real browser, over the real server with an invented cluster (weir_web_demo).
 //   node ui_test.mjs DEMO_BINARY UI_DIR [SCREENSHOT_DIR]
 import assert from 'node:assert/strict';
-import { exitCode, launch, shots, startDemo, test } from './browser.mjs';
+import { exitCode, launch, shots, startDemo, test, toggleLanguage } from './browser.mjs';
 
 const { context, close } = await launch();
 const problems = [],
@@ -275,13 +275,35 @@ await test('the wall counts alike everywhere, has one time axis, and leads to a 
   );
   await page.close();
 });
+await test('the first link skips to the content', async () => {
+  const page = await open(demo, '/topics');
+  await page.waitForSelector('tbody tr');
+  for (const key of ['Tab', 'Enter', 'Tab']) await page.keyboard.press(key);
+  assert.ok(await page.evaluate(() => !!document.activeElement.closest('main')));
+  await page.close();
+});
+await test('Chinese is loaded when it is chosen, and explains the errors of clients', async () => {
+  const page = await open(demo, '/clients');
+  await page.waitForSelector('.client-error');
+  const onDemand = () =>
+    page.evaluate(() =>
+      performance.getEntriesByType('resource').flatMap((r) => /assets.(en|zh|drills)-/.exec(r.name)?.[1] ?? []),
+    );
+  assert.deepEqual(await onDemand(), ['en']);
+  await toggleLanguage(page);
+  await page.locator('.client-error', { hasText: '批次过大' }).waitFor();
+  assert.deepEqual(await onDemand(), ['en', 'zh']);
+  await toggleLanguage(page);
+  await page.close();
+});
 await test('two dead nodes are one incident, which fills the width of the wall', async () => {
   const page = await open(demo, '/');
   for (const command of ['kill 2', 'kill 3', 'quorum lost']) demo.say(command);
   await page.locator('.band.crit strong', { hasText: 'No write with acks=all succeeds' }).waitFor();
   assert.equal(await page.textContent('.band > p'), 'Node 2 is down. Node 3 is down.');
   assert.match(await page.textContent('.causes'), /Node 2 is down.*weir .*Node 3 is down/);
-  assert.ok((await page.locator('.band').boundingBox()).width > 1400);
+  const { width, height } = await page.locator('.band').boundingBox();
+  assert.ok(width > 1400 && height < 200, `${width} × ${height}`);
   await page.click('.others > summary');
   await page.locator('.incidents details [data-kind=quorum_lost]').waitFor();
   await page.close();

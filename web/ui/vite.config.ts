@@ -1,4 +1,5 @@
 import { defineConfig, type Plugin } from 'vite';
+import { diagnosisTemplates } from './scripts/diagnosis.mjs';
 
 const target = process.env.WEIR_URL ?? 'http://127.0.0.1:8081';
 
@@ -23,18 +24,24 @@ const leanCharts: Plugin = {
     id.endsWith('/uPlot.esm.js') ? unusedOfCharts.reduce((text, edit) => text.replace(...edit), code) : null,
 };
 
-// One hashed script, one hashed style sheet, one page: what embed.mjs puts into the binary.
+// One page, and hashed files for its script, its style sheet and what is loaded on demand: what embed.mjs puts into the binary.
 export default defineConfig({
   base: './',
   plugins: [leanCharts],
+  define: { DIAGNOSIS_TEMPLATES: JSON.stringify(diagnosisTemplates()) },
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact', legalComments: 'none' },
   build: {
     target: 'es2022',
     cssCodeSplit: false,
-    modulePreload: { polyfill: false },
+    modulePreload: false,
     assetsInlineLimit: 0,
     reportCompressedSize: false,
-    rollupOptions: { output: { inlineDynamicImports: true } },
+    rollupOptions: {
+      output: {
+        chunkFileNames: ({ facadeModuleId, name }) =>
+          `assets/${/(\w+)[/]index[.]ts$/.exec(facadeModuleId ?? '')?.[1] ?? name}-[hash].js`,
+      },
+    },
   },
   // `npm run dev` against a running node or weir_web_demo.
   server: { proxy: { '/v1': { target, ws: true }, '/api': { target } } },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { connect, createServer as createTcpServer } from 'node:net';
-import { test, until, withCluster } from '../real_cluster.mjs';
+import { test, toggleLanguage, until, withCluster } from '../real_cluster.mjs';
 
 const listen = (server) => new Promise((done) => server.listen(0, '127.0.0.1', () => done(server.address().port)));
 const script = `CREATE TABLE a (n INT) WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'json');
@@ -65,7 +65,7 @@ await withCluster([], async ({ url, weir, attempt, get, go, page, look }) => {
 
   await test('the page leaves a killed node with its path, query, language and theme', async () => {
     await open(url(1) + '/history?q=orders');
-    await page.locator('.lang').click();
+    await toggleLanguage(page);
     await page.keyboard.press('d');
     await weir(['cluster', 'kill', '1']);
     await movesFrom(1);
@@ -76,7 +76,7 @@ await withCluster([], async ({ url, weir, attempt, get, go, page, look }) => {
       .first()
       .waitFor();
     assert.equal(await page.locator('td', { hasText: '节点 1 已离线' }).count(), 0);
-    await page.locator('.lang').click();
+    await toggleLanguage(page);
     for (let i = 0; i < 2; i++) await page.keyboard.press('d');
     await page.getByRole('searchbox').fill('');
     await page.locator('td', { hasText: 'node 1 is down' }).waitFor();

@@ -17,7 +17,8 @@ import {
   translatedWhy,
 } from '../../../web/ui/src/alerts';
 import { fill } from '../../../web/ui/src/fmt';
-import { whyPhrases, zh } from '../../../web/ui/src/strings/authoring';
+import { whyPhrases } from '../../../web/ui/src/strings/why';
+import { zh } from '../../../web/ui/src/strings/zh/authoring';
 
 const alert = (alertname: string, severity: string, more: Partial<Alert> = {}): Alert => ({
   fingerprint: alertname,

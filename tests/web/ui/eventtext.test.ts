@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inChinese, isInternalRoutine } from '../../../web/ui/src/eventtext';
+import { isInternalRoutine } from '../../../web/ui/src/events';
+import { eventInChinese } from '../../../web/ui/src/strings/events';
 import type { EventView } from '../../../web/ui/src/types';
 
 const nothing = {
@@ -15,7 +16,7 @@ const nothing = {
   severity: null,
 };
 const said = (kind: string, fields: Partial<EventView>) =>
-  inChinese({ seq: 1, time_ms: 0, kind, text: '', state: '', count: 1, topics: [], ...nothing, ...fields });
+  eventInChinese({ seq: 1, time_ms: 0, kind, text: '', state: '', count: 1, topics: [], ...nothing, ...fields });
 const many = Array.from({ length: 20 }, (_, i) => `t${i}`);
 
 test('events are told in Chinese from their fields', () => {
@@ -44,6 +45,26 @@ test('problems, alerts and drills are events', () => {
   assert.equal(said('problem', { state: 'ended', job: 'copy', reason: 'Why.' }), '故障已结束：Why.');
   assert.equal(said('alert', { state: 'firing', subject: 'Slow' }), '告警 Slow 已触发');
   assert.equal(said('drill', { state: 'passed', subject: 'new' }), '演练“new”已通过');
+});
+
+test('the effect and the cause of an incident are translated', () => {
+  const told = (reason: string) => said('problem', { state: 'began', reason })!.replace('故障已开始：', '');
+  assert.equal(
+    told('One more failure may cause an outage. Node 3 is down. Start it on 10.0.0.3; its log says why it ended.'),
+    '再发生一次故障就可能导致服务中断。节点 3 离线。',
+  );
+  assert.equal(
+    told('A job gives no new results. Job a.b has failed: `x` is odd. Fix it.'),
+    '有作业不再产生新结果。作业 a.b 已失败：`x` is odd. Fix it.',
+  );
+  assert.match(
+    told(
+      'Records reach their readers late, or not at all. Open transaction t (producer 7) holds back read_committed readers of a-0: 1,200 records wait behind it.',
+    ),
+    /^记录延迟.*事务 t（生产者 7）.* a-0 .* 1,200 条记录在等待。$/,
+  );
+  assert.equal(told('Some writes fail.'), '部分写入失败。');
+  assert.equal(told('Some writes fail. Something new.'), '部分写入失败。Something new.');
 });
 
 test('only routine that concerns no topic of a user is left out', () => {

@@ -3,8 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import {
   frameOf,
-  hasRequestLayout,
-  metricOf,
+  columnOf,
   ownColumn,
   shownKeysMax,
   thin,
@@ -13,6 +12,7 @@ import {
   type Row,
   type TableSeries,
 } from '../../../web/ui/src/frame';
+import { hasLayout, isOfRequests } from '../../../web/ui/src/layouts';
 
 function tableOf(metrics: string[], rows: Record<string, Row[]>): TableSeries {
   const keys = new Map(Object.entries(rows).map(([label, r]) => [label, { label, rows: r }]));
@@ -39,10 +39,10 @@ test('both request jobs of the project have the request layout', () => {
     const columns = /window_end TIMESTAMP\(3\),([^)]*)\)/.exec(readFileSync(`../../${script}`, 'utf8'))![1];
     const metrics = [...columns.matchAll(/(\w+) (?:BIGINT|DOUBLE)/g)].map((found) => found[1]);
     const frame = frameOf(tableOf([...metrics, 'avg'], { a: [row(2000, 10, 9, 1, 20, 50, 5, 0.1, 77)] }), 60_000);
-    const { throughput, successRate, errorRate, avg, p95 } = frame.totals;
-    assert.deepEqual([throughput, successRate, errorRate, avg, p95], [[5], [0.9], [0.1], [20], [50]], script);
+    const totals = ['throughput', 'error_rate', 'avg', 'p95'].map((id) => frame.totals.of.get(id));
+    assert.deepEqual([frame.totals.successRate, ...totals], [[0.9], [5], [0.1], [20], [50]], script);
     assert.deepEqual([frame.extra, frame.columns.get(ownColumn('avg'))], [['avg'], [[77]]]);
-    assert.deepEqual([metricOf(frame, 'avg'), metricOf(frame, ownColumn('avg'))], [`t_${metrics[3]}`, 't_avg']);
+    assert.deepEqual([columnOf(frame.table, 'avg'), columnOf(frame.table, ownColumn('avg'))], [metrics[3], 'avg']);
   }
 });
 
@@ -55,14 +55,38 @@ test('other tables show their own columns, and nothing is derived from them', ()
   ];
   for (const metrics of tables) {
     const frame = frameOf(tableOf(metrics, { a: [row(2000, ...metrics.map((_, i) => i + 1))] }), 60_000);
-    assert.equal(hasRequestLayout(frame.table), false);
+    assert.equal(hasLayout(frame.table), false);
     assert.deepEqual(frame.extra, metrics);
     assert.deepEqual(
       [...frame.columns],
       metrics.map((name, i) => [ownColumn(name), [[i + 1]]]),
     );
-    assert.ok(Object.values(frame.totals).every((total) => total === null));
+    assert.deepEqual([...frame.totals.of.keys()], metrics.map(ownColumn));
   }
+});
+
+test('the columns of a monitor have roles in whole groups, and no unit', () => {
+  const ids = (...metrics: string[]) => [
+    ...frameOf(tableOf(metrics, { a: [row(2000, ...metrics.map(() => 1))] }), 1).columns.keys(),
+  ];
+  assert.deepEqual(ids('records', 'throughput'), ['count', 'throughput']);
+  assert.deepEqual(ids('records', 'throughput', 'error_rate', 'max'), [
+    'count',
+    'throughput',
+    ownColumn('error_rate'),
+    ownColumn('max'),
+  ]);
+
+  const all = ['records', 'throughput', 'errors', 'error_rate', 'sum', 'avg', 'p95', 'max'];
+  // Only 2 of the 10 records of b have a value.
+  const rows = { a: [row(2000, 30, 15, 3, 0.1, -30, -1, -1, 9)], b: [row(2000, 10, 5, 5, 0.5, -34, -17, -2, 20)] };
+  const { table, totals, extra } = frameOf(tableOf(all, rows), 60_000);
+  assert.deepEqual([extra, isOfRequests(table), totals.successRate], [[], false, undefined]);
+  assert.deepEqual(
+    ['count', ...all.slice(1)].map((id) => totals.of.get(id)![0]),
+    [40, 20, 8, 0.2, -64, -2, -1, 20],
+  );
+  assert.deepEqual([totals.highest.get('p95'), totals.highest.get('max')], ['a', 'b']);
 });
 
 test('totals are over all keys, not only over those that are drawn', () => {
@@ -75,11 +99,11 @@ test('totals are over all keys, not only over those that are drawn', () => {
   const frame = frameOf(tableOf(demo, rows), 60_000);
   assert.equal(frame.labels.length, shownKeysMax);
   assert.equal(frame.keyCount, 20);
-  assert.deepEqual(frame.totals.requests, [2100]);
-  assert.deepEqual(frame.totals.throughput, [1050]);
-  assert.deepEqual(frame.totals.errorRate, [10 / 2100]);
-  assert.ok(Math.abs(frame.totals.avg![0]! - (100 + 2660 / 210)) < 1e-9, 'weighted by requests');
-  assert.deepEqual([frame.totals.p95, frame.totals.slowest], [[300], 'key-0']); // which is not drawn
+  assert.deepEqual(frame.totals.of.get('count'), [2100]);
+  assert.deepEqual(frame.totals.of.get('throughput'), [1050]);
+  assert.deepEqual(frame.totals.of.get('error_rate'), [10 / 2100]);
+  assert.ok(Math.abs(frame.totals.of.get('avg')![0]! - (100 + 2660 / 210)) < 1e-9, 'weighted by requests');
+  assert.deepEqual([frame.totals.of.get('p95'), frame.totals.highest.get('p95')], [[300], 'key-0']); // which is not drawn
 });
 
 test('keys are aligned on the ends of windows; a missing window is a gap', () => {
@@ -109,7 +133,7 @@ test('thinned, counts are means, the error rate is that of all requests, p95 the
   const frame = thin(frameOf(tableOf(demo, { a: rows }), 3_600_000), 10);
   assert.ok(frame.xs.length <= 11);
   const at = 5;
-  assert.deepEqual([frame.columns.get('requests')![0][at], frame.columns.get('error_rate')![0][at]], [20, 0.075]);
+  assert.deepEqual([frame.columns.get('count')![0][at], frame.columns.get('error_rate')![0][at]], [20, 0.075]);
   assert.equal(frame.columns.get('p95')![0][at], frame.xs[at] / 2 - 1);
 });
 

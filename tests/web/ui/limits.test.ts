@@ -20,6 +20,8 @@ test('rules are found by the metric of a selector, or by the same expression', (
   assert.deepEqual(names('up{job="web"}'), ['A', 'B']);
   assert.deepEqual(names('rate(up[5m]) '), ['C']);
   assert.deepEqual(names('rate(up[5m]) > 5'), ['C']);
+  assert.deepEqual(names('last_over_time(up[1h5s])'), ['A', 'B']);
+  assert.deepEqual(names('{"up", job="web"}'), ['A', 'B']);
   assert.deepEqual(names('down'), []);
 });
 

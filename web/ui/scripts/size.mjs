@@ -1,17 +1,34 @@
-// The budget: everything the page loads, gzipped, within 160 KB.  node scripts/size.mjs [dist]
+// The limits of the dashboard's size, gzipped.  node scripts/size.mjs [dist]
+// A first visit loads everything but the page Drills and the texts of the other language. It has to stay within 160 KB
+// in either language, and the rest within 48 KB.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
 const dist = process.argv[2] ?? 'dist';
-const limit = 160 * 1024;
+const firstVisitMax = 160 * 1024;
+const onDemandMax = 48 * 1024;
+
 const files = (dir) =>
   readdirSync(dir).flatMap((f) => (statSync(join(dir, f)).isDirectory() ? files(join(dir, f)) : [join(dir, f)]));
-let sum = 0;
-for (const file of files(dist)) {
-  const size = gzipSync(readFileSync(file), { level: 9 }).length;
-  sum += size;
-  console.log(`${String(size).padStart(8)} ${relative(dist, file)}`);
+const sizes = files(dist).map((file) => [relative(dist, file), gzipSync(readFileSync(file), { level: 9 }).length]);
+const print = (size, text) => console.log(`${String(size).padStart(8)} ${text}`);
+for (const [name, size] of sizes) print(size, name);
+
+function check(what, part, limit) {
+  const sum = part.reduce((total, [, size]) => total + size, 0);
+  print(sum, `of ${limit} bytes gz: ${what}`);
+  if (sum > limit) process.exitCode = 1;
 }
-console.log(`${String(sum).padStart(8)} of ${limit} bytes gz`);
-process.exit(sum > limit ? 1 : 0);
+for (const [language, other] of [
+  ['English', 'zh'],
+  ['Chinese', 'en'],
+]) {
+  const isOnDemand = ([name]) => [other, 'drills'].some((part) => name.startsWith(`assets/${part}-`));
+  check(
+    `a first visit in ${language}`,
+    sizes.filter((file) => !isOnDemand(file)),
+    firstVisitMax,
+  );
+  check('on demand after it', sizes.filter(isOnDemand), onDemandMax);
+}

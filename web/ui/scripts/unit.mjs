@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { diagnosisTemplates } from './diagnosis.mjs';
 
 const tests = fileURLToPath(new URL('../../../tests/web/ui/', import.meta.url));
 const out = mkdtempSync(join(tmpdir(), 'weir-ui-unit-'));
@@ -15,6 +16,7 @@ try {
     outdir: out,
     outExtension: { '.js': '.mjs' },
     bundle: true,
+    define: { DIAGNOSIS_TEMPLATES: JSON.stringify(diagnosisTemplates()) },
     platform: 'node',
     format: 'esm',
     sourcemap: 'inline',

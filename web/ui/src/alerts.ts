@@ -49,6 +49,8 @@ export interface Rule {
   query: string;
   health: 'ok' | 'err' | 'unknown';
   lastError?: string;
+  /** Why it cannot fire, such as a metric that does not exist. */
+  cannot_fire?: string;
   state?: 'firing' | 'pending' | 'inactive';
   duration?: number;
   labels?: Labels;
@@ -133,7 +135,7 @@ export const matchersOf = (labels: Labels) =>
     .join(', ');
 
 const order = (rule: Rule) =>
-  rule.health === 'err' ? 0 : rule.state === 'firing' ? 1 : rule.state === 'pending' ? 2 : 3;
+  rule.health === 'err' ? 0 : rule.state === 'firing' ? 1 : rule.state === 'pending' ? 2 : rule.cannot_fire ? 3 : 4;
 /** Those that cannot be evaluated first, then those with alerts. */
 export const rulesOf = ({ data }: RuleGroups): GroupedRule[] =>
   data.groups

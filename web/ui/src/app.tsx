@@ -1,8 +1,9 @@
 import { Component, type ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { alertPoll } from './poll';
+import { alertPoll, useAnswer } from './poll';
 import { help, kiosk, onKey } from './keys';
 import { locked, may } from './login';
+import { Waiting } from './parts/bits';
 import { Failover } from './parts/failover';
 import { TokenDialog } from './parts/forms';
 import { Help } from './parts/help';
@@ -27,8 +28,14 @@ import { Jobs } from './pages/jobs';
 import { Alerts } from './pages/alerts';
 import { Query } from './pages/query';
 import { Targets } from './pages/targets';
-import { Drills } from './pages/drills';
 import { History } from './pages/history';
+
+/** The page is large and seldom used, so it is loaded on demand. */
+function Drills() {
+  const { value: page, error } = useAnswer('drills', () => import('./pages/drills'));
+  if (error) return <p class="error">{t('pageNotLoaded')}</p>;
+  return page ? <page.Drills /> : <Waiting />;
+}
 
 const views: Record<Page, () => ComponentChildren> = {
   wall: Wall,

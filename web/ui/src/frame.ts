@@ -1,4 +1,5 @@
-// Result rows as aligned columns: what a table's columns mean, the keys that are drawn, and the sums over all keys. Pure.
+// Result rows as aligned columns: the keys that are drawn, and the sums over all keys. Pure.
+import { layoutOf, roles, type Role } from './layouts';
 import type { SeriesTable } from './live';
 
 type Value = number | null;
@@ -19,41 +20,24 @@ export interface TableSeries {
   schema: SeriesTable;
   keys: Map<string, KeySeries>;
   newestEnd: number;
+  /** All its rows lie in the future; see `admitRow`. */
+  ahead?: boolean;
 }
 
-const roles = ['requests', 'success', 'errors', 'avg', 'p95', 'throughput', 'error_rate'] as const;
-export type Role = (typeof roles)[number];
 type Figures = Record<Role, Value>;
-
-/** The columns of the two request jobs, in the order of `roles`: examples/monitoring.sql and `weir monitor init`. */
-const requestLayouts = [
-  ['requests', 'success', 'errors', 'avg_ms', 'p95_ms', 'throughput', 'error_rate'],
-  [
-    'request_count',
-    'success_count',
-    'error_count',
-    'avg_response_time',
-    'p95_response_time',
-    'throughput',
-    'error_rate',
-  ],
-];
-
-/** A name alone says neither what a column means nor its unit, so a table has roles only with all columns of a layout. */
-const layoutOf = (schema: SeriesTable) =>
-  requestLayouts.find((names) => names.every((name) => schema.metrics.includes(name))) ?? [];
-
-export const hasRequestLayout = (schema: SeriesTable) => layoutOf(schema).length > 0;
 
 /** The id of a column without a role in `Frame.columns`: its name may be that of a role. */
 export const ownColumn = (name: string) => `column:${name}`;
 
-/** Reads the figures of one table's rows; all are null without a request layout. */
+/** Reads the figures of one table's rows; those that it lacks are null. */
 function readerOf(schema: SeriesTable) {
-  const places = layoutOf(schema).map((name) => schema.metrics.indexOf(name));
+  const layout = layoutOf(schema);
+  const places = roles.map((role) => (role in layout ? schema.metrics.indexOf(layout[role]!) : -1));
   const read = (row: Row) =>
     Object.fromEntries(roles.map((role, i) => [role, row.metrics[places[i]] ?? null])) as Figures;
-  return { places, read };
+  /** The columns without a role, with their places. */
+  const others = schema.metrics.map((name, m) => [name, m] as const).filter(([, m]) => !places.includes(m));
+  return { places, others, read, placeOf: (role: Role) => places[roles.indexOf(role)] };
 }
 
 export interface Frame {
@@ -75,13 +59,13 @@ export interface Frame {
   totals: Totals;
 }
 
-/** The metric that a chart shows, by its id in `Frame.columns`. */
-export function metricOf({ table }: Pick<Frame, 'table'>, id: string): string {
-  const column = table.metrics.find((name) => ownColumn(name) === id) ?? layoutOf(table)[roles.indexOf(id as Role)];
-  return `${table.table}_${column}`;
-}
+/** The column that a chart shows, by its id in `Frame.columns`. */
+export const columnOf = (table: SeriesTable, id: string) =>
+  table.metrics.find((name) => ownColumn(name) === id) ?? layoutOf(table)[id as Role]!;
 
 export const shownKeysMax = 8;
+/** Several keys or windows together have the largest of these values: percentiles do not add up. */
+const largestRoles: Role[] = ['p95', 'max'];
 
 /** The windows of one key that end in one step of time (GET /v1/jobs/NAME/results). Long integers come as text. */
 export interface PastRow {
@@ -95,13 +79,15 @@ export interface PastRow {
 
 /** The table's rows that end in (from, to]: its own as far back as they go, and before them those of `past`. */
 export function withPast(table: TableSeries, past: PastRow[], step: number, from: number, to: number): TableSeries {
-  const [requests, , errors, , p95, , errorRate] = readerOf(table.schema).places;
+  const { placeOf } = readerOf(table.schema);
+  const [count, errors, errorRate] = [placeOf('count'), placeOf('errors'), placeOf('error_rate')];
+  const ofLargest = largestRoles.map(placeOf);
   const keys = new Map<string, KeySeries>();
   for (const { key, start_ms: start, end_ms: end, mean, max } of past) {
     const id = JSON.stringify(key);
     if (!keys.has(id)) keys.set(id, { label: key.length ? key.join(' · ') : table.schema.table, key, rows: [] });
-    const metrics = mean.map((v, m) => (v === null ? v : Number(m === p95 ? max[m] : v)));
-    if (metrics[requests]) metrics[errorRate] = (metrics[errors] ?? 0) / metrics[requests];
+    const metrics = mean.map((v, m) => (v === null ? v : Number(ofLargest.includes(m) ? max[m] : v)));
+    if (errorRate >= 0 && metrics[count]) metrics[errorRate] = (metrics[errors] ?? 0) / metrics[count];
     // The table may lack the first windows of the step in which its own rows begin.
     const own = table.keys.get(id)?.rows[0]?.end ?? Infinity;
     if (Math.ceil(end / step) <= Math.ceil(own / step)) keys.get(id)!.rows.push({ start, end, metrics });
@@ -121,8 +107,8 @@ export function frameOf(table: TableSeries, rangeMs: number, labels?: string[]):
   const from = table.newestEnd - rangeMs;
   const reader = readerOf(schema);
   const recent = [...table.keys.values()].filter((s) => s.rows.length && s.rows[s.rows.length - 1].end > from);
-  // With many keys the largest are drawn: by the requests (or the first metric) of their newest window.
-  const weight = (s: KeySeries) => s.rows[s.rows.length - 1].metrics[reader.places[0] ?? 0] ?? 0;
+  // With many keys the largest are drawn: by the count (or the first metric) of their newest window.
+  const weight = (s: KeySeries) => s.rows[s.rows.length - 1].metrics[Math.max(0, reader.placeOf('count'))] ?? 0;
   const shown: KeySeries[] =
     labels?.map((label) => recent.find((s) => s.label === label) ?? { label, rows: [] }) ??
     (recent.length > shownKeysMax ? [...recent].sort((a, b) => weight(b) - weight(a)).slice(0, shownKeysMax) : recent);
@@ -156,13 +142,12 @@ export function frameOf(table: TableSeries, rangeMs: number, labels?: string[]):
       if (i === undefined) continue;
       const figures = reader.read(row);
       for (const role of roles) put(role, k, i, figures[role]);
-      schema.metrics.forEach((name, m) => {
-        if (reader.places.includes(m)) return;
+      for (const [name, m] of reader.others) {
         const id = ownColumn(name);
         put(id, k, i, row.metrics[m]);
         const digits = row.exact?.[m];
         if (digits) exact.set(id, (exact.get(id) ?? new Map()).set(`${k}/${i}`, digits));
-      });
+      }
     }
   });
   return {
@@ -174,69 +159,60 @@ export function frameOf(table: TableSeries, rangeMs: number, labels?: string[]):
     windowMs,
     columns,
     exact,
-    extra: schema.metrics.filter((_, m) => !reader.places.includes(m)),
-    totals: totalsOf(recent, reader.read, position),
+    extra: reader.others.map(([name]) => name),
+    totals: totalsOf(recent, reader, position),
   };
 }
 
-/** Per window over all keys; null where the table does not tell. */
+/** Per window over all keys. */
 export interface Totals {
-  requests: Value[] | null;
-  errors: Value[] | null;
-  throughput: Value[] | null;
-  errorRate: Value[] | null;
-  successRate: Value[] | null;
-  /** Weighted by requests. */
-  avg: Value[] | null;
-  /** The largest of any key: percentiles do not add up. */
-  p95: Value[] | null;
-  /** Whose p95 is the largest in the newest window. */
-  slowest: string | null;
+  /** By the ids of `Frame.columns`. Columns without a role have their largest value: their sum may mean nothing. */
+  of: Map<string, Value[]>;
+  /** Where the total is the largest value: the key that has it in the newest window. */
+  highest: Map<string, string>;
+  successRate?: Value[];
 }
 
-function totalsOf(all: KeySeries[], read: (row: Row) => Figures, position: Map<number, number>): Totals {
+function totalsOf(all: KeySeries[], reader: ReturnType<typeof readerOf>, position: Map<number, number>): Totals {
   const n = position.size;
-  const empty = () => new Array<Value>(n).fill(null);
-  const sums = { requests: empty(), errors: empty(), success: empty(), throughput: empty() };
-  const weighted = new Array<number>(n).fill(0),
-    weights = new Array<number>(n).fill(0);
-  const p95 = empty();
-  let slowest: string | null = null;
+  const of: Totals['of'] = new Map();
+  const highest: Totals['highest'] = new Map();
+  const totalOf = (id: string) => of.get(id) ?? of.set(id, new Array<Value>(n).fill(null)).get(id)!;
+  const weights = new Array<number>(n).fill(0);
   for (const series of all) {
     for (const row of series.rows) {
       const i = position.get(row.end);
       if (i === undefined) continue;
-      const f = read(row);
-      for (const name of ['requests', 'errors', 'success', 'throughput'] as const)
-        if (f[name] !== null) sums[name][i] = (sums[name][i] ?? 0) + f[name];
-      if (f.avg !== null) {
-        weighted[i] += f.avg * (f.requests ?? 1);
-        weights[i] += f.requests ?? 1;
-      }
-      if (f.p95 !== null && f.p95 > (p95[i] ?? -1)) {
-        p95[i] = f.p95;
-        if (i === n - 1) slowest = series.label;
-      }
+      const add = (role: Role, v: Value) => {
+        if (v !== null) totalOf(role)[i] = (totalOf(role)[i] ?? 0) + v;
+      };
+      const keepLargest = (id: string, v: Value) => {
+        if (v === null || v <= (totalOf(id)[i] ?? -Infinity)) return;
+        totalOf(id)[i] = v;
+        if (i === n - 1) highest.set(id, series.label);
+      };
+      const f = reader.read(row);
+      for (const role of ['count', 'errors', 'success', 'throughput', 'sum'] as const) add(role, f[role]);
+      for (const role of largestRoles) keepLargest(role, f[role]);
+      for (const [name, m] of reader.others) keepLargest(ownColumn(name), row.metrics[m] ?? null);
+      if (f.avg === null) continue;
+      // Records without a value count, but not for the average.
+      const weight = f.sum && f.avg ? f.sum / f.avg : (f.count ?? 1);
+      add('avg', f.avg * weight);
+      weights[i] += weight;
     }
   }
-  const told = (values: Value[]) => (values.some((v) => v !== null) ? values : null);
-  const ratio = (part: Value[]) =>
-    told(part.map((v, i) => (v === null || !sums.requests[i] ? null : v / sums.requests[i])));
-  return {
-    requests: told(sums.requests),
-    errors: told(sums.errors),
-    throughput: told(sums.throughput),
-    errorRate: ratio(sums.errors),
-    successRate: ratio(sums.success),
-    avg: told(weighted.map((sum, i) => (weights[i] ? sum / weights[i] : null))),
-    p95: told(p95),
-    slowest,
-  };
+  const ratio = (role: Role, whole: Value[]) =>
+    of.get(role)?.map((v, i) => (v === null || !whole[i] ? null : v / whole[i]));
+  const counts = of.get('count') ?? [];
+  if (of.has('avg')) of.set('avg', ratio('avg', weights)!);
+  if (of.has('errors')) of.set('error_rate', ratio('errors', counts)!);
+  return { of, highest, successRate: ratio('success', counts) };
 }
 
 /**
  * The frame for a chart: where windows lie closer than lines can show, neighbours become one point, cut at fixed times
- * so that points do not wander. Counts and rates become means, the error rate that of all requests, p95 the largest.
+ * so that points do not wander. Counts and rates become means, the error rate that of all records, p95 and max the largest.
  * With `stepMs`, each such step of time becomes one point.
  */
 export function thin(frame: Frame, pointsMax: number, stepMs?: number): Frame {
@@ -253,15 +229,15 @@ export function thin(frame: Frame, pointsMax: number, stepMs?: number): Frame {
     groups[groups.length - 1].push(i);
   });
   if (groups.length === xs.length) return frame;
-  const requests = frame.columns.get('requests'),
+  const counts = frame.columns.get('count'),
     errors = frame.columns.get('errors');
   const merge = (name: string, values: Value[], k: number, group: number[]): Value => {
     const known = group.filter((i) => values[i] !== null);
     const sum = (of: Value[]) => known.reduce((s, i) => s + (of[i] ?? 0), 0);
     if (!known.length) return null;
-    if (name === 'p95') return Math.max(...known.map((i) => values[i]!));
-    if (name === 'error_rate' && requests && errors) {
-      const all = sum(requests[k]);
+    if (largestRoles.includes(name as Role)) return Math.max(...known.map((i) => values[i]!));
+    if (name === 'error_rate' && counts && errors) {
+      const all = sum(counts[k]);
       return all ? sum(errors[k]) / all : 0;
     }
     return sum(values) / known.length;

@@ -1,6 +1,7 @@
 // What /v1/job-details says beyond the live channel, and the script that is being written.
 import { signal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
+import { explain } from './ask';
 import { Poll, usePoll } from './poll';
 import { api } from './request';
 import { navigate } from './router';
@@ -56,3 +57,6 @@ export function writeJob(sql: string, name = '') {
   draft.value = { sql, name };
   navigate('/jobs?new=1');
 }
+/** A SELECT with a mistake goes to the editor as it is, which shows that, too. */
+export const makeJobOf = async (select: string) =>
+  writeJob((await explain(select).catch(() => null))?.as_job ?? select);

@@ -14,9 +14,13 @@ export interface Band {
   points: [number, number, number][];
 }
 
-/** The metric of a selector; of other expressions, their text. */
-const subjectOf = (expr: string) =>
-  /^\s*([a-zA-Z_:][\w:]*)\s*(\{[^{}]*\})?\s*$/.exec(expr)?.[1] ?? expr.replace(/\s+/g, ' ').trim();
+/** The metric of a selector or of its last value; of other expressions, their text. */
+function subjectOf(expr: string) {
+  const text = expr.replace(/\s+/g, ' ').trim();
+  const selector = /^last_over_time\((.*)\[\w+\]\)$/.exec(text)?.[1] ?? text;
+  const named = /^([a-zA-Z_:][\w:]*) ?(\{[^{}]*\})?$/.exec(selector) ?? /^\{ ?"([^"]+)" ?(,[^{}]*)?\}$/.exec(selector);
+  return named?.[1] ?? text;
+}
 
 /** The rules that judge the series of an expression. */
 export const rulesAbout = (rules: GroupedRule[], expr: string) =>

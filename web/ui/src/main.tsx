@@ -17,11 +17,13 @@ import './styles/moves.css';
 import './styles/login.css';
 import './styles/clients.css';
 import './styles/cluster.css';
+import './styles/monitor.css';
 import { App, LoginPage } from './app';
 import { arrive, startFailover } from './failover';
 import { connect, dropConnection, wireStats } from './live';
 import { locked, refreshLogin } from './login';
 import { seriesStats, startSeries } from './series';
+import { loadLanguage } from './strings';
 
 const root = document.getElementById('app')!;
 let started = false;
@@ -38,7 +40,7 @@ function follow(isLocked: boolean) {
 }
 
 arrive();
-void refreshLogin().then(() => locked.subscribe(follow));
+void Promise.all([refreshLogin(), loadLanguage()]).then(() => locked.subscribe(follow));
 
 // For the browser test: counts only, and a way to lose the connection.
 Object.assign(window, { weir: { wire: wireStats, series: seriesStats, drop: dropConnection } });

@@ -1,6 +1,7 @@
 // Results of queries as what charts and tables need. Pure.
 import { byteRate, bytes, compact, duration, ms, num } from './fmt';
 import type { TableSeries } from './frame';
+import type { Subject } from './newrule';
 import type { AssumedTable } from './scripts';
 
 type Value = number | null;
@@ -35,6 +36,13 @@ export function tellingLabels(series: Labelled[]): string[] {
   const differ = names.filter((n) => new Set(series.map((s) => s.metric[n] ?? '')).size > 1);
   return series.length > 1 ? differ : names.filter((n) => n !== '__name__');
 }
+
+/** What a rule on a query with these series is about. */
+export const subjectOfQuery = (expr: string, series: Labelled[], title = expr): Subject => ({
+  title,
+  expr,
+  labels: tellingLabels(series).filter((name) => name !== '__name__'),
+});
 
 /** The series of a result, those with the largest last value first. */
 export function linesOf({ result }: PromResult): Line[] {

@@ -78,7 +78,8 @@ document.addEventListener('click', (event) => {
     event.metaKey ||
     event.ctrlKey ||
     event.shiftKey ||
-    link.target
+    link.target ||
+    link.getAttribute('href')?.startsWith('#')
   )
     return;
   const path = inside(link.pathname);

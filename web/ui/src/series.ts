@@ -2,7 +2,10 @@
 import { signal } from '@preact/signals';
 import { subscribe, type Message, type SeriesRow, type SeriesTable } from './live';
 import type { Row, TableSeries } from './frame';
-import { paused } from './store';
+import { redraw } from './redraw';
+import { nodeTime } from './status';
+import { channel, paused } from './store';
+import { admitRow } from './wall';
 
 /** Older rows are read from the job's topic (past.ts). */
 export const keepMs = 3_600_000;
@@ -13,6 +16,11 @@ export const seriesLoaded = signal(false);
 /** For the browser test. */
 export const seriesStats = { rows: 0 };
 let missed = false;
+/** How far the node's clock is ahead of the browser's. A hidden page gets rows, but not the node's time. */
+let clockOffsetMs = 0;
+/** Rows whose time has not come yet, such as those of a sender whose clock is some minutes fast. */
+const early: SeriesRow[] = [];
+const earlyMax = 10_000;
 
 function putTable(schema: SeriesTable) {
   const known = tables.get(schema.t);
@@ -40,9 +48,15 @@ function rowOf(start: number, end: number, metrics: SeriesRow[4]): Row {
   return { start, end, metrics: metrics.map((m) => (m === null ? null : Number(m))), exact };
 }
 
-function putRow([t, keys, start, end, metrics]: SeriesRow) {
+function putRow(given: SeriesRow) {
+  const [t, keys, start, end, metrics] = given;
   const table = tables.get(t);
   if (!table) return;
+  const now = Date.now() + clockOffsetMs;
+  if (!admitRow(table, { start, end }, now)) {
+    if (start < now + keepMs && early.length < earlyMax) early.push(given);
+    return;
+  }
   const id = JSON.stringify(keys);
   let series = table.keys.get(id);
   if (!series) {
@@ -56,7 +70,6 @@ function putRow([t, keys, start, end, metrics]: SeriesRow) {
   const row = rowOf(start, end, metrics);
   if (at > 0 && rows[at - 1].end === end && rows[at - 1].start === start) rows[at - 1] = row;
   else rows.splice(at, 0, row);
-  table.newestEnd = Math.max(table.newestEnd, end);
   if (rows[0].end < table.newestEnd - keepMs * 1.1)
     rows.splice(
       0,
@@ -66,7 +79,9 @@ function putRow([t, keys, start, end, metrics]: SeriesRow) {
 }
 
 function onMessage(m: Message) {
+  early.splice(0).forEach(putRow);
   if (m.op === 'snapshot') {
+    early.length = 0;
     tables.clear();
     m.tables?.forEach(putTable);
     m.rows?.forEach(putRow);
@@ -79,7 +94,7 @@ function onMessage(m: Message) {
     else putTable(change);
   }
   if (paused.peek()) missed = true;
-  else seriesVersion.value++;
+  else redraw(seriesVersion);
 }
 
 let started = false;
@@ -87,7 +102,13 @@ let started = false;
 export function startSeries() {
   if (started) return;
   started = true;
-  subscribe('series', { range_ms: keepMs }, onMessage);
+  let link: unknown;
+  // Rows are judged by the node's clock, so that has to be known first.
+  channel('cluster').version.subscribe((version) => {
+    if (!version) return;
+    clockOffsetMs = nodeTime() - Date.now();
+    link ??= subscribe('series', { range_ms: keepMs }, onMessage);
+  });
   paused.subscribe((now) => {
     if (!now && missed) {
       missed = false;

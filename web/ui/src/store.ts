@@ -2,6 +2,7 @@
 import { signal, type Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { subscribe, type Message } from './live';
+import { cancelRedraw, redraw } from './redraw';
 
 export const paused = signal(false);
 
@@ -27,7 +28,7 @@ export class ChannelStore {
   };
   private changed() {
     if (paused.peek() && this.version.peek() > 0) this.missed = true;
-    else this.version.value++;
+    else redraw(this.version);
   }
   catchUp() {
     if (!this.missed) return;
@@ -47,6 +48,7 @@ export class ChannelStore {
       this.items = new Map();
       this.position = {};
       this.missed = false;
+      cancelRedraw(this.version);
       this.version.value = 0;
     }
   }

@@ -25,12 +25,13 @@ import { AlertName, LabelList, Severity, SilenceForm, useChange } from '../parts
 import { AlertChart } from '../parts/alertchart';
 import { Empty, Panel, Prose, Tag, Waiting, type Level } from '../parts/bits';
 import { RuleFiles } from '../parts/rulefiles';
+import { CannotFire } from '../parts/ruletest';
 import { DataTable, type Column } from '../parts/table';
 import { alertPoll, rulePoll, silencePoll, usePoll } from '../poll';
 import { nodeTime } from '../status';
 import { useChannel } from '../store';
 import { t, type Key } from '../strings';
-import { whyPhrases } from '../strings/authoring';
+import { whyPhrases } from '../strings/why';
 import { may } from '../login';
 
 const whyOf = (alert: Alert) => translatedWhy<keyof typeof whyPhrases>(alert.why, whyPhrases, t);
@@ -57,19 +58,25 @@ export function Alerts() {
   const valueOf = valuesOf(rules);
   const active = firing(list);
   const ended = past(list);
+  const unable = rules.filter((r) => ruleState(r)[1] === 'ruleCannotFire');
   const nothing = !rules.length && !list.alerts.length && !ended.length;
   return (
     <>
       <div class={problem ? 'title outdated' : 'title'}>
         <h1>{t('alerts')}</h1>
         {!nothing && (
-          <Sum firing={active} pending={list.pending.length} watched={rules.some((r) => r.health === 'ok')} />
+          <Sum
+            firing={active}
+            pending={list.pending.length}
+            watched={rules.some((r) => r.health === 'ok') && !unable.length}
+          />
         )}
       </div>
       {problem && <Unread problem={problem} />}
       <div class={problem ? 'alerts outdated' : 'alerts'}>
         {list.dropped > 0 && <p class="notice">{t('alertsDropped', { n: list.dropped })}</p>}
         <Broken rules={rules.filter((r) => r.health === 'err')} />
+        <CannotFire rules={unable} />
         {nothing && <Empty title={t('emptyAlerts')} text={t('emptyAlertsText')} commands={exampleCommands().rules} />}
         {active.length + list.pending.length > 0 && (
           <ol class="firing" aria-label={t('firingAlerts')}>
@@ -388,10 +395,11 @@ function Silences({ silences, now }: { silences: Silence[]; now: number }) {
 
 function ruleState(rule: GroupedRule): [Level, Key] {
   if (rule.health === 'err') return ['crit', 'ruleBroken'];
-  if (rule.health === 'unknown') return ['idle', 'ruleUnknown'];
-  if (rule.type === 'recording') return ['ok', 'recording'];
   if (rule.state === 'firing') return [levelOf(rule.alerts?.[0]?.labels ?? {}), 'firing'];
-  return rule.state === 'pending' ? ['warn', 'pending'] : ['ok', 'inactive'];
+  if (rule.state === 'pending') return ['warn', 'pending'];
+  if (rule.cannot_fire) return ['warn', 'ruleCannotFire'];
+  if (rule.health === 'unknown') return ['idle', 'ruleUnknown'];
+  return ['ok', rule.type === 'recording' ? 'recording' : 'inactive'];
 }
 const ruleColumns = (): Column<GroupedRule>[] => [
   { id: 'rule', title: t('rule'), value: (r) => r.name, wide: true },

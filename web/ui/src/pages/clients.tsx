@@ -9,7 +9,7 @@ import { clientPoll, usePoll } from '../poll';
 import { visible } from '../records';
 import { api } from '../request';
 import { route } from '../router';
-import { t, type Key } from '../strings';
+import { chinese, t, type Key } from '../strings';
 import type { ClientErrorView, ClientView } from '../types';
 
 const Folded = ({ lines, shown }: { lines: ComponentChildren[]; shown: number }) => (
@@ -39,6 +39,22 @@ function usesOf({ topics, groups }: ClientView) {
   ];
 }
 
+/** Only the node's own message has the particulars, such as a size or a missing right. */
+function Explanation({ error }: { error: ClientErrorView }) {
+  const original = <Prose text={visible(error.message)} />;
+  const translation = chinese()?.clientErrorInChinese(error.error);
+  if (!translation) return original;
+  return (
+    <>
+      <Prose text={translation} />
+      <details>
+        <summary>{t('clientErrorOriginal')}</summary>
+        {original}
+      </details>
+    </>
+  );
+}
+
 const errorLine = (e: ClientErrorView) => (
   <div key={e.api + e.error + e.topic} class="client-error">
     <Tag level={e.lasting ? 'warn' : 'idle'}>{e.error}</Tag>
@@ -47,7 +63,7 @@ const errorLine = (e: ClientErrorView) => (
         [e.api, e.topic, t('clientErrorCount', { n: int(e.count), t: moment(e.last_ms) })].filter(Boolean).join(' · '),
       )}
     </small>
-    <Prose text={visible(e.message)} />
+    <Explanation error={e} />
   </div>
 );
 

@@ -11,8 +11,7 @@ import { api, read } from '../request';
 import { route } from '../router';
 import { isIncomplete, nodeTime } from '../status';
 import { useChannel } from '../store';
-import { language, phrase, t, word } from '../strings';
-import { groupStatesZh } from '../strings/health';
+import { chinese, phrase, t, word } from '../strings';
 import type { GroupView } from '../types';
 import { exampleCommands } from '../examples';
 import { limited } from '../login';
@@ -20,7 +19,7 @@ import { NothingSeen } from '../parts/login';
 
 /** Only the diagnosis makes a group amber: a rebalance is routine. */
 function State({ group }: { group: GroupView }) {
-  const state = (language.value === 'zh' && groupStatesZh[group.state]) || group.state;
+  const state = chinese()?.groupStatesZh[group.state] ?? group.state;
   const trouble = troubleOf('group', group.group_id);
   if (trouble) return <Tag level={levelOfProblem(trouble)}>{`${state} · ${troubleWord(trouble, 'group')}`}</Tag>;
   if (isMuted('group', group.group_id)) return <Tag level="idle">{`${state} · ${t('mutedWord')}`}</Tag>;

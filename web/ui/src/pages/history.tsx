@@ -10,7 +10,7 @@ import { rangeText, t, word } from '../strings';
 import type { EventView, Maybe } from '../types';
 import { may } from '../login';
 import { NoAccess } from '../parts/login';
-import { isInternalRoutine } from '../eventtext';
+import { isInternalRoutine } from '../events';
 
 interface AuditedAction {
   id: string;

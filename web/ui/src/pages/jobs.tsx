@@ -15,6 +15,7 @@ import { Sql } from '../parts/code';
 import { JobActions } from '../parts/jobactions';
 import { JobEditor } from '../parts/jobeditor';
 import { FlowSentence, JobHistory } from '../parts/jobflow';
+import { JobResults, LeftOut } from '../parts/jobresults';
 import { Plan } from '../parts/plan';
 import { Savepoints } from '../parts/savepoints';
 import { limited, may } from '../login';
@@ -272,6 +273,8 @@ function Job({ job, now }: { job: JobView; now: number }) {
           ))}
         </dl>
       )}
+      {!handover && <LeftOut job={job} />}
+      <JobResults job={job} />
       {!handover && <JobHistory job={job.name} />}
       {job.plan.length > 0 && (
         <Panel title={t('plan')} class="steps">

@@ -1,9 +1,9 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { explain, promqlOptions, runPromql, runSql, sqlNames, sqlOptions, type SqlNames } from '../ask';
+import { promqlOptions, runPromql, runSql, sqlNames, sqlOptions, type SqlNames } from '../ask';
 import { promqlPlace, splitMistake, sqlPlace } from '../completion';
 import { duration, int } from '../fmt';
 import { frameOf, shownKeysMax } from '../frame';
-import { writeJob } from '../jobdetails';
+import { makeJobOf } from '../jobdetails';
 import { hasLabels } from '../limits';
 import { CopyButton, Panel, Prose } from '../parts/bits';
 import { Swatch } from '../parts/chart';
@@ -21,6 +21,7 @@ import {
   linesOf,
   lookOfQuery,
   orderOf,
+  subjectOfQuery,
   tableOf,
   tellingLabels,
   type Line,
@@ -104,8 +105,6 @@ export function Query() {
     setText(example);
     setQuery('expr', example);
   };
-  // A script with a mistake goes to the editor as it is, which shows that, too.
-  const makeJob = async () => writeJob((await explain(text).catch(() => null))?.as_job ?? text);
   useEffect(() => setText(asked), [asked]);
   useEffect(() => {
     latest.current++;
@@ -163,7 +162,7 @@ export function Query() {
             !secret &&
             may('Alter weir:panels') && <PinButton language={language} query={answer.text} range={answer.range} />}
           {language === 'sql' && text.trim() && !isInquiry(text) && may('Alter weir:jobs') && (
-            <button class="control" onClick={makeJob}>
+            <button class="control" onClick={() => makeJobOf(text)}>
               {t('makeAJob')}
             </button>
           )}
@@ -275,7 +274,7 @@ function Series({ answer }: { answer: Answer & { promql: PromResult } }) {
       {xs.length > 1 && (
         <div class="result">
           <LimitedChart
-            expr={text}
+            shows={[subjectOfQuery(text, lines)]}
             lineOf={(labels) => drawn.findIndex((l) => hasLabels(l.metric, labels) && hasLabels(labels, l.metric))}
             title={t('overTime')}
             unit={lines.length > drawn.length ? t('largestOf', { n: drawn.length, all: lines.length }) : ''}
@@ -377,7 +376,7 @@ function Rows({ result, text }: { result: SqlResult; text: string }) {
             </div>
           )}
           <div class="result many">
-            <JobCharts frame={frame} range={span / 1000} until={null} />
+            <JobCharts frame={frame} range={span / 1000} until={null} select={text} />
           </div>
         </>
       )}

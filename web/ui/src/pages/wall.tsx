@@ -2,8 +2,9 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { FiringPanel } from '../parts/alerts';
 import { Empty, Events, Incomplete, Panel, Prose, newest } from '../parts/bits';
 import { ClusterCharts, JobCharts, chartCounts } from '../parts/charts';
+import { LeftOut } from '../parts/jobresults';
 import { KeyTable } from '../parts/keytable';
-import { PinnedPanel } from '../parts/panel';
+import { PinnedPanels } from '../parts/panel';
 import { PanelDialog, panelPoll } from '../parts/pin';
 import { WallHeadline } from '../parts/headline';
 import { IsrStrip } from '../parts/strip';
@@ -16,6 +17,7 @@ import { kiosk, setKiosk } from '../keys';
 import { caveatText, usePast } from '../past';
 import { usePoll } from '../poll';
 import { rangeMs, stepOf, wallRanges } from '../ranges';
+import { api } from '../request';
 import { route, setQuery } from '../router';
 import { keepMs, seriesLoaded, seriesVersion, tables } from '../series';
 import { figuresAge, isIncomplete, nodeTime } from '../status';
@@ -129,6 +131,7 @@ function fullGrid(charts: number) {
 
 export function Wall() {
   const cluster = useChannel('cluster');
+  const jobs = useChannel('jobs');
   const topicStore = useChannel('topics');
   const topics = topicStore.list<TopicView>('topic/');
   // All counts of the wall leave out internal topics.
@@ -140,8 +143,13 @@ export function Wall() {
   const spanMs = rangeMs(range);
   const list = ranked([...tables.values()], jobOf, nodeTime());
   const ofJob = list.filter((s) => s.schema.job === query.get('job'));
-  const chosen = ofJob.find((s) => s.schema.table === query.get('table')) ?? ofJob[0] ?? list[0];
-  const table = query.get('show') === 'topics' ? undefined : chosen;
+  // The figures of another job must not pass for those of a job that was asked for.
+  const awaited = ofJob.length ? undefined : jobs.get<JobView>(`job/${query.get('job') ?? ''}`);
+  const chosen =
+    ofJob.find((s) => s.schema.table === query.get('table')) ?? ofJob[0] ?? (awaited ? undefined : list[0]);
+  const showsTopics = query.get('show') === 'topics';
+  const table = showsTopics ? undefined : chosen;
+  const job = table ? jobOf(table) : awaited;
   const charted = useCharted(table, spanMs);
   // Tiles and the table of keys show the newest window, whatever the charts show.
   const frame = useMemo(
@@ -163,6 +171,20 @@ export function Wall() {
   const nothing = seriesLoaded.value && !!totals && !frame;
   const counts = chartCounts(charted?.frame ?? null, panels?.length ?? 0);
   const unread = !panels && panelPoll.problem.value && t('panelsUnread', { why: panelPoll.problem.value });
+  const figures = (frame || started) && (
+    <>
+      <div class="figures">
+        {age !== null && (
+          <p class="age">{t('asOf', { t: moment(table!.newestEnd, nodeTime()), ago: duration(age) })}</p>
+        )}
+        {job && <LeftOut job={job} orElse={api`/jobs/${job.name}`} />}
+        <Tiles frame={frame} health={health} counts={totals} history={history} />
+      </div>
+      {nothing && <TopLists topics={userTopics} />}
+    </>
+  );
+  // Without a job these are the broker's figures, which come after the user's own.
+  const panelsFirst = !frame && !showsTopics && !!panels?.length;
 
   return (
     <div class={`wall ${age === null ? '' : 'old'}`}>
@@ -177,23 +199,18 @@ export function Wall() {
         </p>
       )}
       {nothing && isIncomplete() && <Incomplete />}
-      {nothing && !chosen && tables.size > 0 && <p class="muted">{t('emptyJobsRows')}</p>}
-      {(frame || started) && (
-        <div class="figures">
-          {age !== null && (
-            <p class="age">{t('asOf', { t: moment(table!.newestEnd, nodeTime()), ago: duration(age) })}</p>
-          )}
-          <Tiles frame={frame} health={health} counts={totals} history={history} />
-        </div>
+      {nothing && awaited && (
+        <p class="flow panel">
+          <a href={api`/jobs/${awaited.name}`}>{t('noResultsYet', { job: awaited.name })}</a>
+        </p>
       )}
-      {nothing && started && <TopLists topics={userTopics} />}
+      {nothing && !chosen && !awaited && tables.size > 0 && <p class="muted">{t('emptyJobsRows')}</p>}
+      {!panelsFirst && figures}
       {frame || started ? (
         <div class="main">
           <div class="charts" style={fullGrid(counts.own + counts.cluster)}>
             <TimeAxis range={spanMs / 1000}>
-              {panels?.map((panel) => (
-                <PinnedPanel key={panel.id} panel={panel} wallRange={range} />
-              ))}
+              <PinnedPanels panels={panels ?? []} wallRange={range} keys={charted?.frame.labels ?? []} />
               {charted && (
                 <JobCharts
                   frame={charted.frame}
@@ -226,6 +243,7 @@ export function Wall() {
           </aside>
         </div>
       ) : null}
+      {panelsFirst && figures}
       {nothing && !isIncomplete() && !started && <NoTopics />}
     </div>
   );

@@ -40,7 +40,8 @@ export function AlertChart({ expr, labels }: { expr: string; labels: Labels }) {
   if (!lines.length) return <p class="muted">{t('noSeries')}</p>;
   return (
     <LimitedChart
-      expr={expr}
+      shows={[{ title: expr, expr }]}
+      watched
       lineOf={(of) => lines.findIndex((l) => hasLabels(l.metric, of))}
       title={expr}
       unit=""

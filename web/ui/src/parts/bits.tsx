@@ -1,11 +1,11 @@
 // Small things every page uses.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { inChinese, isInternalRoutine } from '../eventtext';
+import { isInternalRoutine } from '../events';
 import { moment } from '../fmt';
 import { diskCrit, diskWarn, type Level } from '../headline';
 import { limited } from '../login';
-import { language, t, word, type Key } from '../strings';
+import { chinese, t, word, type Key } from '../strings';
 import type { EventView, PartitionState } from '../types';
 
 export type { Level };
@@ -170,7 +170,7 @@ export function Events({ events }: { events: EventView[] }) {
     </ol>
   );
 }
-export const eventText = (e: EventView) => (language.value === 'zh' && inChinese(e)) || e.text;
+export const eventText = (e: EventView) => chinese()?.eventInChinese(e) ?? e.text;
 const stateLevels: Record<string, Level> = {
   failed: 'crit',
   recovered: 'ok',

@@ -90,6 +90,10 @@ export interface ChartProps extends FrameProps {
   labels: string[];
   columns: (number | null)[][];
   format: (v: number | null) => string;
+  /** The style of each line; by default its index. */
+  styles?: number[];
+  /** After the other buttons. */
+  lastTool?: ComponentChildren;
   /** Seconds shown. */
   span: number;
   zero?: boolean;
@@ -138,6 +142,7 @@ function Tip({
   labels,
   columns,
   format,
+  styles,
   onPick,
 }: ChartProps & { cursor: Cursor }) {
   // The loss of a node is the cause of the events around it.
@@ -149,7 +154,7 @@ function Tip({
         (l, k) =>
           !hidden.value.has(l) && (
             <span key={l} class={k === near ? 'near' : ''}>
-              <Swatch k={k} />
+              <Swatch k={styles?.[k] ?? k} />
               <em>{l}</em>
               <i>{format(columns[k]?.[i] ?? null)}</i>
             </span>
@@ -179,7 +184,8 @@ export function Chart(given: ChartProps) {
     off = hidden.value;
   const zoomed = zoom.value;
   const [from, to] = shownTime(props);
-  const shape = labels.join('\n') + dark + table + dateLocale();
+  const shape = labels.join('\n') + props.styles + dark + table + dateLocale();
+  const styleOf = (k: number) => props.styles?.[k] ?? k;
 
   useEffect(() => {
     if (!box.current || table) return;
@@ -258,10 +264,10 @@ export function Chart(given: ChartProps) {
           {},
           ...latest.current.labels.map((label, k) => ({
             label,
-            stroke: palettes[dark ? 'dark' : 'light'][k % 8],
+            stroke: seriesColor(styleOf(k)),
             width: 1.75,
-            dash: dashes[k % 8],
-            points: { show: false, filter: dotted, size: 5, width: 0, fill: seriesColor(k) },
+            dash: dashes[styleOf(k) % 8],
+            points: { show: false, filter: dotted, size: 5, width: 0, fill: seriesColor(styleOf(k)) },
             spanGaps: false,
             show: !hidden.peek().has(label),
           })),
@@ -286,7 +292,7 @@ export function Chart(given: ChartProps) {
             },
           ],
           drawAxes: [
-            (self) => drawAreas(self, latest.current.limits?.areas ?? [], seriesColor),
+            (self) => drawAreas(self, latest.current.limits?.areas ?? [], (k) => seriesColor(styleOf(k))),
             (self) => drawMarks(self, marksBetween(...shownTime(latest.current)), css('--fg-3'), css('--crit')),
           ],
           draw: [
@@ -359,6 +365,7 @@ export function Chart(given: ChartProps) {
       <button class="quiet" aria-pressed={table} onClick={() => setTable(!table)}>
         {table ? t('viewChart') : t('viewTable')}
       </button>
+      {props.lastTool}
     </>
   );
   return (

@@ -1,17 +1,21 @@
 // The wall's trends: the figures of the job's table by key, then those of the cluster by node.
 import { useMemo, useState } from 'preact/hooks';
 import { byteRate, compact, moment, ms, num, pct, plain, rate, duration, timeUnits } from '../fmt';
-import type { Labels } from '../alerts';
-import { metricOf, ownColumn, thin, withGaps, type Frame } from '../frame';
+import { columnOf, ownColumn, thin, withGaps, type Frame } from '../frame';
 import type { History, NodeFigure, TopicFigure } from '../history';
+import { isOfRequests, type Role } from '../layouts';
+import type { SeriesTable } from '../live';
 import { may } from '../login';
+import { labelOf, lineName, metricOf, newestOf } from '../metrics';
 import { useAnswer } from '../poll';
 import { readSeries } from '../reads';
 import { align, linesOf } from '../results';
 import { nodeTime } from '../status';
-import { t } from '../strings';
+import { channel } from '../store';
+import { t, type Key } from '../strings';
+import type { JobView } from '../types';
 import { zoom } from '../zoom';
-import { Chart, type ChartProps } from './chart';
+import type { ChartProps } from './chart';
 import { LimitedChart } from './limits';
 import { WindowDialog, type Point } from './window';
 
@@ -32,26 +36,43 @@ const round = (text: string) => text.replace(/\.0+ /, ' ');
 
 type Look = Pick<ChartProps, 'title' | 'format'> & Partial<ChartProps> & { unit: string };
 
+const unitless = { unit: '', format: plain, axis: (v: number) => round(plain(v)) };
+
+export function titleOf(table: SeriesTable, role: Role): string {
+  const usual: Partial<Record<Role, Key>> = {
+    throughput: 'throughput',
+    error_rate: 'errorRate',
+    errors: 'errors',
+    success: 'successes',
+    ...(isOfRequests(table) && { avg: 'avgResponse', p95: 'p95Response' }),
+  };
+  return t(usual[role] ?? (`figure_${role}` as Key));
+}
+
 function looks(frame: Frame): [string, Look][] {
-  const unit = frame.windowMs > 0 ? t('perWindow', { w: duration(frame.windowMs) }) : '';
-  const known: [string, Look][] = [
-    ['throughput', { title: t('throughput'), unit: t('perSecond'), format: num, axis: compact }],
-    ['p95', { title: t('p95Response'), unit: timeUnits('ms'), format: ms, axis: compact }],
-    ['avg', { title: t('avgResponse'), unit: timeUnits('ms'), format: ms, axis: compact }],
-    [
-      'error_rate',
-      {
-        title: t('errorRate'),
-        unit: t('ofRequests'),
-        format: (v) => pct(v),
-        axis: (v) => `${+(v * 100).toFixed(2)} %`,
-      },
-    ],
-    ['success', { title: t('successes'), unit, format: compact, whole: true }],
-    ['errors', { title: t('errors'), unit, format: compact, whole: true }],
+  const perWindow = frame.windowMs > 0 ? t('perWindow', { w: duration(frame.windowMs) }) : '';
+  const requests = isOfRequests(frame.table);
+  const titled = (role: Role, look: Omit<Look, 'title'>): [string, Look] => [
+    role,
+    { title: titleOf(frame.table, role), ...look },
   ];
-  for (const name of frame.extra)
-    known.push([ownColumn(name), { title: name, unit: '', format: plain, axis: (v) => round(plain(v)) }]);
+  const counted = { unit: perWindow, format: compact, whole: true };
+  const valued = requests ? { unit: timeUnits('ms'), format: ms, axis: compact } : unitless;
+  const known = [
+    titled('throughput', { unit: t('perSecond'), format: num, axis: unitless.axis }),
+    titled('p95', valued),
+    titled('avg', valued),
+    titled('error_rate', {
+      unit: t(requests ? 'ofRequests' : 'ofRecords'),
+      format: (v) => pct(v),
+      axis: (v) => `${+(v * 100).toFixed(2)} %`,
+    }),
+    titled(requests ? 'success' : 'count', counted),
+    titled('errors', counted),
+    titled('max', valued),
+    titled('sum', { ...valued, unit: perWindow }),
+  ];
+  for (const name of frame.extra) known.push([ownColumn(name), { title: name, ...unitless }]);
   return known.filter(([id]) => frame.columns.has(id));
 }
 
@@ -62,19 +83,27 @@ interface JobChartsProps {
   until: number | null;
   /** Milliseconds that a point stands for. With it, the frame is a job's, and a point can be opened. */
   step?: number;
+  /** The query, if the frame is that of a SELECT. */
+  select?: string;
 }
 
-export function JobCharts({ frame: all, range, until, step }: JobChartsProps) {
+export function JobCharts({ frame: all, range, until, step, select }: JobChartsProps) {
   const frame = useMemo(() => withGaps(thin(all, pointsMax, step)), [all, step]);
   const [point, setPoint] = useState<Point | null>(null);
   const { table } = frame;
   const last = frame.xs[frame.xs.length - 1] ?? 0;
   const { span, since } = extentOf(frame.xs, range);
   const end = until !== null && until - last < range / 2 ? until : last;
-  const keyOf = (labels: Labels) => table.keys.map((key) => labels[key]).join(' · ') || table.table;
+  const job = channel('jobs').get<JobView>(`job/${table.job}`);
+  const subjectOf = (id: string, title: string) => ({
+    title,
+    expr: newestOf(metricOf(table, columnOf(table, id), job), frame.windowMs),
+    labels: table.keys.map(labelOf),
+    percent: id === 'error_rate',
+  });
   const pick = (id: string, i: number, k: number) => {
     const to = Math.round(frame.xs[i] * 1000);
-    const metric = table.metrics.findIndex((name) => `${table.table}_${name}` === metricOf(frame, id));
+    const metric = table.metrics.indexOf(columnOf(table, id));
     setPoint({ table, key: frame.keys[k], metric, from: (Math.ceil(to / step!) - 1) * step!, to });
   };
   return (
@@ -84,8 +113,8 @@ export function JobCharts({ frame: all, range, until, step }: JobChartsProps) {
           key={id}
           {...look}
           unit={joined(look.unit, since)}
-          expr={metricOf(frame, id)}
-          lineOf={(labels) => frame.labels.indexOf(keyOf(labels))}
+          shows={select ? { select } : [subjectOf(id, look.title)]}
+          lineOf={(labels) => frame.labels.indexOf(lineName(table, labels) || table.table)}
           xs={frame.xs}
           labels={frame.labels}
           columns={frame.columns.get(id)!}
@@ -114,7 +143,7 @@ export async function readLines(query: (stepMs: number) => string, range: number
   return linesOf((await readSeries(query, Math.min(to - 1, zoom.peek()?.from ?? to - range * 1000), to)).value);
 }
 
-type ClusterLook = Look & { metric: string } & ({ topics: TopicFigure } | { nodes: NodeFigure });
+type ClusterLook = Look & { metric: string; percent?: boolean } & ({ topics: TopicFigure } | { nodes: NodeFigure });
 
 /** The kept metrics up to where the page's own samples begin. */
 function ClusterChart({ look, history, range }: { look: ClusterLook; history: History; range: number }) {
@@ -127,24 +156,28 @@ function ClusterChart({ look, history, range }: { look: ClusterLook; history: Hi
     const lines = await readLines(query, range);
     return { ...align(lines), nodes: lines.map((l) => Number(l.metric.node)) };
   };
-  const { value: past, at } = useAnswer(JSON.stringify(zoom.value ?? range), ask, () => 60_000);
-  const older = past?.xs.filter((x) => x < (history.xs[0] ?? Infinity)) ?? [];
-  const before = (k: number) => older.map((_, i) => past!.columns[k]?.[i] ?? null);
-  const xs = [...older, ...history.xs];
+  const { value: past, error, at } = useAnswer(JSON.stringify(zoom.value ?? range), ask, () => 60_000);
+  // New arrays would make the chart draw itself again.
+  const { xs, columns } = useMemo(() => {
+    const older = past?.xs.filter((x) => x < (history.xs[0] ?? Infinity)) ?? [];
+    const before = (k: number) => older.map((_, i) => past!.columns[k]?.[i] ?? null);
+    const columns = byNode
+      ? history.ids.map((id) => [...before(past?.nodes.indexOf(id) ?? -1), ...history.ofNode(look.nodes, id)])
+      : [[...before(0), ...history.ofTopics(look.topics)]];
+    return { xs: [...older, ...history.xs], columns };
+  }, [past, history.xs[0], history.xs.at(-1)]);
   const { span, since } = extentOf(xs, range);
+  const subject = { title: look.title, expr: query(60_000), labels: byNode ? ['node'] : [], percent: look.percent };
   return (
-    <Chart
+    <LimitedChart
       {...look}
+      shows={[subject]}
       unit={joined(look.unit, since)}
       xs={xs}
       labels={byNode ? history.ids.map((id) => `${t('node')} ${id}`) : [t('topics')]}
-      columns={
-        byNode
-          ? history.ids.map((id) => [...before(past?.nodes.indexOf(id) ?? -1), ...history.ofNode(look.nodes, id)])
-          : [[...before(0), ...history.ofTopics(look.topics)]]
-      }
+      columns={columns}
       span={span}
-      note={!at || xs.length < 2 ? t('chartLoading') : ''}
+      note={xs.length > 1 ? '' : (error ?? t(at ? 'trendEmpty' : 'chartLoading'))}
     />
   );
 }
@@ -182,6 +215,7 @@ export function ClusterCharts({ count, history, range }: { count: number; histor
       title: t('cpu'),
       unit: t('byNode'),
       nodes: 'cpu_ratio',
+      percent: true,
       metric: 'process_cpu_seconds_total',
       format: (v) => pct(v, 1),
       axis: (v) => `${+(v * 100).toFixed(1)} %`,

@@ -3,8 +3,7 @@ import { duration, sentences } from '../fmt';
 import type { Incident, Problem } from '../headline';
 import { route } from '../router';
 import { nodeTime } from '../status';
-import { language, t } from '../strings';
-import { effectsZh } from '../strings/health';
+import { chinese, t } from '../strings';
 import type { MuteView, ProblemView } from '../types';
 import { Icon, Prose } from './bits';
 import { UnmuteButton, mayMute, muteText } from './mutes';
@@ -15,7 +14,7 @@ const alsoMax = 3;
 
 /** Empty for an alert, whose own summary says what users notice. */
 const effectText = ({ effect, headline }: Incident) =>
-  effect === 'alert' ? '' : (language.value === 'zh' && effectsZh[effect]) || headline;
+  effect === 'alert' ? '' : (chinese()?.effectsZh[effect] ?? headline);
 
 /** A longer headline is set smaller. */
 export const longHeadline = 70;

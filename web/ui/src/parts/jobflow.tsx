@@ -9,8 +9,9 @@ import { nodeTime } from '../status';
 import { repeat } from '../poll';
 import { t, word, type Key } from '../strings';
 import { Icon, Prose, type Level } from './bits';
-import { Chart, Swatch } from './chart';
+import { Swatch } from './chart';
 import { Failure } from './forms';
+import { LimitedChart } from './limits';
 
 export function FlowSentence({ flow, level }: { flow: JobFlow; level: Level }) {
   const key = flow.kind === 'window_open' && flow.span_ms === null ? 'flow_window_open_untimed' : `flow_${flow.kind}`;
@@ -51,15 +52,16 @@ const charts: [title: Key, lines: Key[], unit: Key | '', format: (v: number | nu
   ['jobLeftOutChart', ['late', 'dropped'], 'perSecond', plain],
 ];
 
-function queryFor(job: string, span: number) {
-  return Object.entries(metrics)
-    .map(([line, metric]) => {
-      const series = `weir_job_${metric}{job=${JSON.stringify(job)}}`;
-      const value = metric.endsWith('_total') ? `sum(rate(${series}[${Math.max(20, span / 100)}s]))` : `max(${series})`;
-      return `label_replace(${value}, "line", "${line}", "", "")`;
-    })
-    .join(' or ');
+function lineQuery(job: string, line: Key, windowS: number) {
+  const metric = metrics[line]!;
+  const series = `weir_job_${metric}{job=${JSON.stringify(job)}}`;
+  return metric.endsWith('_total') ? `sum(rate(${series}[${windowS}s]))` : `max(${series})`;
 }
+
+const queryFor = (job: string, span: number) =>
+  (Object.keys(metrics) as Key[])
+    .map((line) => `label_replace(${lineQuery(job, line, Math.max(20, span / 100))}, "line", "${line}", "", "")`)
+    .join(' or ');
 
 export function JobHistory({ job }: { job: string }) {
   const all = Object.keys(ranges) as (keyof typeof ranges)[];
@@ -95,7 +97,8 @@ export function JobHistory({ job }: { job: string }) {
           const none = { points: new Map() } as Line;
           const drawn = names.map((name) => lines.find((line) => line.metric.line === name) ?? none);
           return (
-            <Chart
+            <LimitedChart
+              shows={names.map((name) => ({ title: `${job}: ${t(name)}`, expr: lineQuery(job, name, 60) }))}
               key={title}
               title={t(title)}
               unit={unit && t(unit)}
@@ -116,7 +119,7 @@ export function JobHistory({ job }: { job: string }) {
                     </span>
                   ))}
               </p>
-            </Chart>
+            </LimitedChart>
           );
         })}
       </div>

@@ -1,6 +1,8 @@
 import { levelOf, nameOf, urgent, type Alert } from '../alerts';
 import { clock, compact, moment, num, pct, plain, timeUnits } from '../fmt';
-import { hasRequestLayout, ownColumn, type Frame } from '../frame';
+import { ownColumn, type Frame } from '../frame';
+import { hasLayout, isOfRequests } from '../layouts';
+import { lineName } from '../metrics';
 import { alertPoll } from '../poll';
 import { t } from '../strings';
 import { Icon, Panel } from './bits';
@@ -11,9 +13,10 @@ interface KeyColumn {
   id: string;
   title: string;
   format: Format;
-  total: (number | null)[] | null;
 }
 const percent: Format = (v) => pct(v).replace(' %', '');
+/** A number without a unit, in a narrow column. */
+const brief: Format = (v) => (v !== null && Math.abs(v) < 100 ? plain(+v.toPrecision(3)) : num(v));
 
 function toggle(label: string) {
   const next = new Set(hidden.value);
@@ -36,20 +39,19 @@ export function Legend({ label, k, alert }: { label: string; k: number; alert?: 
 /** The newest window by key, with the totals over all keys and a mark on those with an alert; a click on a key takes its line out of the charts. */
 export function KeyTable({ frame }: { frame: Frame }) {
   const end = frame.xs.length - 1;
-  const { totals } = frame;
-  const requests = hasRequestLayout(frame.table);
-  const ofRequests: KeyColumn[] = [
-    { id: 'throughput', title: timeUnits('/s'), format: num, total: totals.throughput },
-    { id: 'errors', title: t('errors'), format: compact, total: totals.errors },
-    { id: 'error_rate', title: '%', format: percent, total: totals.errorRate },
-    { id: 'avg', title: t('averageShort'), format: num, total: totals.avg },
-    { id: 'p95', title: 'p95', format: num, total: totals.p95 },
+  const known = hasLayout(frame.table);
+  const value = isOfRequests(frame.table) ? num : brief;
+  const ofRoles: KeyColumn[] = [
+    { id: 'throughput', title: timeUnits('/s'), format: num },
+    { id: 'errors', title: t('errors'), format: compact },
+    { id: 'error_rate', title: '%', format: percent },
+    { id: 'avg', title: t('averageShort'), format: value },
+    { id: 'p95', title: 'p95', format: value },
   ];
-  // Other columns have no total: a sum of averages or of maxima would mean nothing.
-  const own = frame.extra.map((name): KeyColumn => ({ id: ownColumn(name), title: name, format: plain, total: null }));
-  const columns = (requests ? ofRequests : own).filter(({ id }) => frame.columns.has(id));
+  const own = frame.extra.map((name): KeyColumn => ({ id: ownColumn(name), title: name, format: plain }));
+  const columns = (known ? ofRoles : own).filter(({ id }) => frame.columns.has(id));
   const alerts = alertPoll.answer.value ? urgent(alertPoll.answer.value) : [];
-  const alertOf = (label: string) => alerts.find((a) => frame.table.keys.map((k) => a.labels[k]).join(' · ') === label);
+  const alertOf = (label: string) => alerts.find((a) => lineName(frame.table, a.labels) === label);
   return (
     <Panel
       title={frame.table.keys.join(' · ') || frame.table.table}
@@ -58,9 +60,9 @@ export function KeyTable({ frame }: { frame: Frame }) {
           {t('lastWindow', { t: clock(frame.xs[end] * 1000) })}
         </span>
       }
-      class={requests ? 'keys' : 'keys own'}
+      class={known ? 'keys' : 'keys own'}
     >
-      <div class="scroll" tabIndex={requests ? undefined : 0}>
+      <div class="scroll" tabIndex={0}>
         <table>
           <thead>
             <tr>
@@ -69,7 +71,7 @@ export function KeyTable({ frame }: { frame: Frame }) {
               </th>
               {columns.map(({ id, title }) => (
                 <th key={id} class="n">
-                  {title.split(/(?<=_)/).flatMap((part) => [part, <wbr />])}
+                  {title}
                 </th>
               ))}
             </tr>
@@ -87,12 +89,12 @@ export function KeyTable({ frame }: { frame: Frame }) {
                 ))}
               </tr>
             ))}
-            {requests && frame.keyCount > 1 && (
+            {known && frame.keyCount > 1 && (
               <tr class="total">
                 <td>{t('allKeys', { n: frame.keyCount })}</td>
-                {columns.map(({ id, format, total }) => (
+                {columns.map(({ id, format }) => (
                   <td key={id} class="n">
-                    {format(total?.[end] ?? null)}
+                    {format(frame.totals.of.get(id)?.[end] ?? null)}
                   </td>
                 ))}
               </tr>
@@ -100,7 +102,7 @@ export function KeyTable({ frame }: { frame: Frame }) {
           </tbody>
         </table>
       </div>
-      {!requests && frame.keyCount > frame.labels.length && (
+      {!known && frame.keyCount > frame.labels.length && (
         <p class="muted">{t('largestOf', { n: frame.labels.length, all: frame.keyCount })}</p>
       )}
     </Panel>

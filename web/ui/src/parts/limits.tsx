@@ -1,9 +1,10 @@
-// A chart with the limits of the alert rules for its series.
+// A chart with the limits of the alert rules for its series, and the button for a new rule.
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { rulesOf, type Labels } from '../alerts';
 import { read } from '../request';
 import { rulesAbout, thresholdsOf, type Band } from '../limits';
 import { repeat, rulePoll, usePoll } from '../poll';
+import { useAlertOn, type Watchable } from './alerton';
 import { Chart, type ChartProps } from './chart';
 
 const bandsEveryMs = 15_000;
@@ -32,17 +33,29 @@ function useBands(ids: string, seconds: number): Band[] {
 }
 
 type Props = ChartProps & {
-  /** What the chart shows, as PromQL; empty: nothing that rules can judge. */
-  expr: string;
+  /** What the chart shows. Rules can judge only PromQL. */
+  shows: Watchable;
   /** Which line has these labels; -1: none. */
-  lineOf: (labels: Labels) => number;
+  lineOf?: (labels: Labels) => number;
+  /** It does not offer a new rule. */
+  watched?: boolean;
 };
 
-export function LimitedChart({ expr, lineOf, ...chart }: Props) {
+export function LimitedChart({ shows, lineOf = () => -1, watched, ...chart }: Props) {
   const groups = usePoll(rulePoll);
-  const rules = useMemo(() => (groups && expr ? rulesAbout(rulesOf(groups), expr) : []), [groups, expr]);
+  const exprs = Array.isArray(shows) ? shows.map((subject) => subject.expr) : [];
+  const rules = useMemo(
+    () => (groups ? exprs.flatMap((expr) => rulesAbout(rulesOf(groups), expr)) : []),
+    [groups, exprs.join('\n')],
+  );
   const detectors = rules.filter((r) => r.threshold === undefined).slice(0, detectorsMax);
   const bands = useBands(detectors.map((r) => r.id).join(' '), chart.span);
   const areas = bands.map(({ labels, points }) => ({ k: lineOf(labels), points })).filter(({ k }) => k >= 0);
-  return <Chart {...chart} limits={{ thresholds: thresholdsOf(rules), areas }} />;
+  const { button, dialog } = useAlertOn(watched ? undefined : shows);
+  return (
+    <>
+      <Chart {...chart} lastTool={button} limits={{ thresholds: thresholdsOf(rules), areas }} />
+      {dialog}
+    </>
+  );
 }

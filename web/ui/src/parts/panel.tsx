@@ -1,14 +1,15 @@
 // A pinned query on the wall: a chart, a figure or a table, whichever its result makes.
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { int, moment, plain, unknown } from '../fmt';
-import { frameOf, metricOf, shownKeysMax, thin, withGaps } from '../frame';
+import { int, moment, plain } from '../fmt';
+import { columnOf, frameOf, shownKeysMax, thin, withGaps } from '../frame';
 import { hasLabels } from '../limits';
+import { stylesOf } from '../linestyles';
 import { rangeMs } from '../ranges';
 import { useAnswer } from '../poll';
 import { readSeries, readTopics } from '../reads';
 import { api } from '../request';
-import { align, isNumber, linesOf, lookOfQuery, tableOf, type PromResult, type SqlResult } from '../results';
+import { align, linesOf, lookOfQuery, subjectOfQuery, tableOf, type PromResult, type SqlResult } from '../results';
 import { nodeTime } from '../status';
 import { rangeText, t } from '../strings';
 import { now } from '../time';
@@ -20,6 +21,7 @@ import { Failure, FormDialog } from './forms';
 import { Legend } from './keytable';
 import { LimitedChart } from './limits';
 import { PanelDialog, changePanel, type PanelView } from './pin';
+import { SqlRows } from './sqlrows';
 import { may } from '../login';
 
 type Lines = Pick<ChartProps, 'xs' | 'labels' | 'columns' | 'format'> & {
@@ -66,7 +68,7 @@ function linesOfRows(result: SqlResult, query: string): Lines | undefined {
   const { keys } = table.schema;
   const all = [...frame.columns].flatMap(([id, columns]) =>
     columns.map((values, k) => {
-      const column = keys.length && frame.columns.size === 1 ? '' : metricOf(frame, id).slice(1);
+      const column = keys.length && frame.columns.size === 1 ? '' : columnOf(frame.table, id);
       return { values, label: [keys.length && frame.labels[k], column].filter(Boolean).join(' · ') };
     }),
   );
@@ -75,49 +77,12 @@ function linesOfRows(result: SqlResult, query: string): Lines | undefined {
   return { xs: frame.xs, labels: drawn.map((l) => l.label), columns: drawn.map((l) => l.values), format: plain, count };
 }
 
-function Rows({ result: { columns, rows }, title }: { result: SqlResult; title: string }) {
-  const text = (v: unknown) =>
-    typeof v === 'number' && !Number.isInteger(v)
-      ? plain(v)
-      : v && typeof v === 'object'
-        ? JSON.stringify(v)
-        : String(v ?? unknown);
-  if (!rows.length) return <p class="muted">{t('noRows')}</p>;
-  const only = rows.length === 1 && columns.length === 1 ? rows[0][columns[0].name] : undefined;
-  if (typeof only === 'number') return <p class="figure">{Number.isInteger(only) ? int(only) : plain(only)}</p>;
-  return (
-    <div class="scroll tall" tabIndex={0} role="group" aria-label={title}>
-      <table>
-        <thead>
-          <tr>
-            {columns.map(({ name, type }) => (
-              <th key={name} class={isNumber(type) ? 'n' : ''}>
-                {name}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {rows.slice(0, rowsMax).map((row, i) => (
-            <tr key={i}>
-              {columns.map(({ name, type }) => (
-                <td key={name} class={isNumber(type) ? 'n' : ''}>
-                  {text(row[name])}
-                </td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
-  );
-}
-
 /** Says when the values were read, once newer ones are overdue. */
 const Age = ({ at, everyMs }: { at: number; everyMs: number }) =>
   now.value - at > everyMs + 10_000 ? <span class="dated"> {t('panelAsOf', { t: moment(at) })}</span> : null;
 
-export function PinnedPanel({ panel, wallRange }: { panel: PanelView; wallRange: string }) {
+function PinnedPanel(props: { panel: PanelView; wallRange: string; stylesOf: (labels: string[]) => number[] }) {
+  const { panel, wallRange } = props;
   const { title, query, language } = panel;
   const range = panel.range || wallRange;
   const key = JSON.stringify([language, query, range, language === 'promql' && zoom.value]);
@@ -160,19 +125,21 @@ export function PinnedPanel({ panel, wallRange }: { panel: PanelView; wallRange:
     // The event time of rows may be any.
     const end = rows ? lines.xs[lines.xs.length - 1] : value!.end / 1000;
     const { span, since } = extentOf(lines.xs, rows ? Infinity : rangeMs(range) / 1000, end);
+    const styles = props.stylesOf(lines.labels);
+    const series = lines.metrics?.map((metric) => ({ metric })) ?? [];
     shown = (
       <LimitedChart
         {...lines}
-        {...{ title, tools, span, end }}
+        {...{ title, tools, span, end, styles }}
         ownAxis={range !== wallRange || span > rangeMs(range) / 1000 + 60}
         unit={unit(rows ? '' : since)}
-        expr={rows ? '' : query}
+        shows={rows ? { select: query } : [subjectOfQuery(query, series, title)]}
         lineOf={(of) => lines.metrics!.findIndex((m) => hasLabels(m, of) && hasLabels(of, m))}
       >
         {lines.labels.length > 1 && (
           <div class="legends">
             {lines.labels.map((label, k) => (
-              <Legend key={label} label={label} k={k} />
+              <Legend key={label} label={label} k={styles[k]} />
             ))}
           </div>
         )}
@@ -186,7 +153,7 @@ export function PinnedPanel({ panel, wallRange }: { panel: PanelView; wallRange:
             <Failure text={t('panelFails', { why: error })} />
           </div>
         ) : rows ? (
-          <Rows result={rows} title={title} />
+          <SqlRows result={rows} title={title} rowsMax={rowsMax} />
         ) : value ? (
           <p class="muted">{t('noSeries')}</p>
         ) : (
@@ -212,5 +179,21 @@ export function PinnedPanel({ panel, wallRange }: { panel: PanelView; wallRange:
         </FormDialog>
       )}
     </div>
+  );
+}
+
+/** A line has the style that its name has among the job's `keys`, or else in the panels before its own. */
+export function PinnedPanels({ panels, wallRange, keys }: { panels: PanelView[]; wallRange: string; keys: string[] }) {
+  const [drawn] = useState(() => new Map<string, string[]>());
+  const stylesAt = (place: number) => (labels: string[]) => {
+    drawn.set(panels[place].id, labels);
+    return stylesOf(labels, [...keys, ...panels.slice(0, place).flatMap(({ id }) => drawn.get(id) ?? [])]);
+  };
+  return (
+    <>
+      {panels.map((panel, place) => (
+        <PinnedPanel key={panel.id} panel={panel} wallRange={wallRange} stylesOf={stylesAt(place)} />
+      ))}
+    </>
   );
 }

@@ -2,8 +2,7 @@
 import { bytes, int, moment, timeUnits } from '../fmt';
 import type { StepFigures } from '../jobdetails';
 import type { JobStepView, JobView } from '../types';
-import { language, phrase, t } from '../strings';
-import { planInChinese } from '../strings/phrases';
+import { chinese, phrase, t } from '../strings';
 
 type Inputs = JobView['inputs'];
 
@@ -24,9 +23,7 @@ const figuresOf = ({ keys, state_bytes, late, due_ms }: StepFigures) =>
 
 function keptText(keeps: string) {
   const [what, ttl] = keeps.split('with a TTL of ');
-  return ttl && language.value === 'zh'
-    ? phrase(what + 'for ever').replace('永久', `TTL ${timeUnits(ttl)}`)
-    : phrase(keeps);
+  return ttl && chinese() ? phrase(what + 'for ever').replace('永久', `TTL ${timeUnits(ttl)}`) : phrase(keeps);
 }
 
 export function Plan({ steps, from, figures }: { steps: JobStepView[]; from: Inputs; figures?: StepFigures[] }) {
@@ -41,7 +38,7 @@ export function Plan({ steps, from, figures }: { steps: JobStepView[]; from: Inp
     return (
       <li key={i}>
         {readers[i] > 1 && <span class="number">{i + 1}</span>}
-        <b>{title}</b> <span>{language.value === 'zh' ? planInChinese(details) : details}</span>
+        <b>{title}</b> <span>{chinese()?.planInChinese(details) ?? details}</span>
         {nodes.length > 0 && <small>{t(nodes.length === 1 ? 'onNode' : 'onNodes', { n: nodes.join(', ') })}</small>}
         {keeps && <small>{t('keeps', { what: keptText(keeps) })}</small>}
         {own && <small class="figures">{figuresOf(own)}</small>}

@@ -1,27 +1,15 @@
 // The problems that the server has found: what, since when, whom they block, and the next step.
-import { duration, fill, int, moment } from '../fmt';
+import { moment } from '../fmt';
 import { levelOfProblem } from '../headline';
 import { api, change } from '../request';
 import { nodeTime } from '../status';
-import { language, t, word } from '../strings';
-import { problemsZh } from '../strings/health';
+import { chinese, t, word } from '../strings';
 import type { ProblemView } from '../types';
 import { CopyButton, Icon, Prose } from './bits';
 import { Action, DirectButton } from './forms';
 import { MuteButton, UnmuteButton, mayMute, muteText } from './mutes';
 
-const counts = ['n', 'records', 'rows', 'late'];
-
-/** The server's message; in Chinese, a text made of its values. */
-export function problemText({ kind, message, values }: ProblemView): string {
-  if (language.value !== 'zh' || !(kind in problemsZh)) return message;
-  const shown = Object.entries(values).map(([name, value]) => [
-    name,
-    name.endsWith('_ms') ? duration(Number(value)) : counts.includes(name) ? int(Number(value)) : value,
-  ]);
-  const text = fill(problemsZh[kind], Object.fromEntries(shown));
-  return values.uncommitted ? text + t('lagUncommitted', { n: int(Number(values.uncommitted)) }) : text;
-}
+export const problemText = (problem: ProblemView) => chinese()?.problemInChinese(problem) ?? problem.message;
 
 /** Nothing for a problem whose button is a link: its sentence is that link. */
 function StepButton({ problem }: { problem: ProblemView }) {
@@ -49,12 +37,21 @@ export const ProblemActions = ({ problem, onlyMute }: { problem: ProblemView; on
   </>
 );
 
+/** The page Alerts shows all that this command prints. */
+const listsAlerts = 'weir alert ls';
+
 export const NextStep = ({ problem, acts }: { problem: ProblemView; acts: boolean }) => (
   <div class="step">
-    <div class="command">
-      <code>{problem.next}</code>
-      <CopyButton text={() => problem.next} />
-    </div>
+    {problem.next === listsAlerts ? (
+      <a class="control" href="/alerts">
+        {t('showAlerts')}
+      </a>
+    ) : (
+      <div class="command">
+        <code>{problem.next}</code>
+        <CopyButton text={() => problem.next} />
+      </div>
+    )}
     {acts && <ProblemActions problem={problem} />}
   </div>
 );

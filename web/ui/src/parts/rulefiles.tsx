@@ -11,14 +11,14 @@ import { Action, Failure, Field, FormDialog, useAction } from './forms';
 import { TestResult, testRules, testTimes, type RuleTestResult } from './ruletest';
 import { may } from '../login';
 
-interface RuleFile {
+export interface RuleFile {
   name: string;
   text: string;
   version: string;
-  rules?: unknown[];
+  rules?: { name: string }[];
 }
 const notifications = 'notifications';
-const absent = (name: string): RuleFile => ({ name, text: '', version: 'none' });
+export const absent = (name: string): RuleFile => ({ name, text: '', version: 'none' });
 const exampleRules = `groups:
 - name: example
   interval: 5s
@@ -36,7 +36,7 @@ receivers:
 `;
 
 /** The configuration of notifications comes last, also if there is none. */
-async function readFiles(): Promise<RuleFile[]> {
+export async function readFiles(): Promise<RuleFile[]> {
   const all = await read<{ files: RuleFile[]; notifications: string; notifications_version: string }>(
     '/v1/alerts/rules',
   );
@@ -44,12 +44,14 @@ async function readFiles(): Promise<RuleFile[]> {
   return [...all.files, { name: notifications, text: all.notifications, version: all.notifications_version }];
 }
 const readFile = async (name: string) => (await readFiles()).find((file) => file.name === name) ?? absent(name);
-const post = ({ name, version }: RuleFile, body: string, check: boolean) =>
+export const postRules = ({ name, version }: RuleFile, body: string, check: boolean) =>
   request<{ warnings?: string[] }>(api`/v1/alerts/rules?file=${name}&version=${version}&check=${String(check)}`, {
     method: 'POST',
     headers: { 'Content-Type': 'application/yaml' },
     body,
   });
+export const deleteRules = ({ name, version }: RuleFile) =>
+  change('DELETE', api`/v1/alerts/rules?file=${name}&version=${version}`);
 
 /** `known` changes when the rules in force do. */
 export function RuleFiles({ known }: { known: string }) {
@@ -65,8 +67,8 @@ export function RuleFiles({ known }: { known: string }) {
     void Promise.all([load(), rulePoll.ask(), alertPoll.ask()]);
   };
   if (edited) return <FileEditor opened={edited} close={changed} />;
-  const remove = async ({ name, version }: RuleFile) => {
-    await change('DELETE', api`/v1/alerts/rules?file=${name}&version=${version}`).finally(load);
+  const remove = async (file: RuleFile) => {
+    await deleteRules(file).finally(load);
     changed();
   };
   return (
@@ -139,12 +141,12 @@ function FileEditor({ opened, close }: { opened: RuleFile; close: (warnings?: st
   const test = () => attempt(async () => setResult(await testRules(text, seconds)));
   const review = () =>
     attempt(async () => {
-      await post({ ...opened, name, version: '' }, text, true);
+      await postRules({ ...opened, name, version: '' }, text, true);
       setReplaced(await readFile(name));
     });
   async function save() {
     try {
-      close((await post(replaced!, text, false)).warnings);
+      close((await postRules(replaced!, text, false)).warnings);
     } catch (thrown) {
       if ((thrown as Refusal).status === 409) setReplaced(await readFile(name));
       throw thrown;

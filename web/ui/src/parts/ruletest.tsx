@@ -1,5 +1,5 @@
 // Says when rules would have fired, before they are in force or after they have been edited.
-import { nameOf, otherLabels, sentenceOf, type Labels } from '../alerts';
+import { nameOf, otherLabels, sentenceOf, type Labels, type Rule } from '../alerts';
 import { duration, moment } from '../fmt';
 import { request } from '../request';
 import { t } from '../strings';
@@ -20,6 +20,7 @@ interface PastAlert {
   /** Missing if it was still firing at the end. */
   resolved_ms?: number;
 }
+type JudgedRule = Pick<Rule, 'name' | 'cannot_fire'>;
 export interface RuleTestResult {
   from_ms: number;
   to_ms: number;
@@ -28,6 +29,7 @@ export interface RuleTestResult {
   alerts: PastAlert[];
   /** Why rules could not be evaluated. */
   problems: string[];
+  rules?: JudgedRule[];
 }
 export const testRules = (rules: string, seconds: number) =>
   request<RuleTestResult>(`/v1/alerts/test/${seconds}`, {
@@ -35,6 +37,24 @@ export const testRules = (rules: string, seconds: number) =>
     headers: { 'Content-Type': 'application/yaml' },
     body: rules,
   });
+
+const rulesNamedMax = 5;
+export function CannotFire({ rules }: { rules: JudgedRule[] }) {
+  if (!rules.length) return null;
+  return (
+    <div class="notice">
+      {t('rulesCannotFire', { n: rules.length })}
+      <ul class="way">
+        {rules.slice(0, rulesNamedMax).map((rule, i) => (
+          <li key={i}>
+            <b>{rule.name}</b> <Prose text={rule.cannot_fire!} />
+          </li>
+        ))}
+      </ul>
+      {rules.length > rulesNamedMax && t('moreProblems', { n: rules.length - rulesNamedMax })}
+    </div>
+  );
+}
 
 export function TestResult({ result }: { result: RuleTestResult }) {
   const { from_ms, to_ms, count, alerts, problems } = result;
@@ -45,6 +65,7 @@ export function TestResult({ result }: { result: RuleTestResult }) {
           <Prose text={p} />
         </p>
       ))}
+      <CannotFire rules={result.rules?.filter((rule) => rule.cannot_fire) ?? []} />
       <p role="status">{t('wouldFire', { n: count, t: duration(to_ms - from_ms) })}</p>
       {count > 0 && (
         <DataTable

@@ -1,11 +1,13 @@
 // The row of figures on the wall: what the job's table has, filled up with what is known of the cluster.
-import { byteRate, compact, ms, pct, plain, rate, timeUnits } from '../fmt';
+import { byteRate, compact, duration, ms, pct, plain, rate, timeUnits } from '../fmt';
 import { ownColumn, type Frame } from '../frame';
 import type { History } from '../history';
+import { isOfRequests, type Role } from '../layouts';
 import type { Counts } from '../overview';
 import { t } from '../strings';
 import type { HealthView } from '../types';
 import { Spark } from './chart';
+import { titleOf } from './charts';
 
 type Trend = (number | null)[];
 interface TileProps {
@@ -67,28 +69,33 @@ function Tile({ label, text, note, trend, xs, good, ratio, live, short }: TilePr
 }
 
 const tilesMax = 6;
+type Format = (v: number | null) => string;
+const last = (trend: Trend) => trend[trend.length - 1] ?? null;
+const perSecond: Format = (v) => rate(v).replace('/', ' /');
+
+function jobTiles({ table, totals, xs, keyCount, extra, windowMs }: Frame): TileProps[] {
+  const requests = isOfRequests(table);
+  const tile = (id: string, format: Format, more: Omit<TileProps, 'text'>, trend = totals.of.get(id)): TileProps[] => {
+    const key = keyCount > 1 && totals.highest.get(id);
+    const note = key ? t(requests && id === 'p95' ? 'slowest' : 'highestKey', { s: key }) : undefined;
+    return trend ? [{ text: format(last(trend)), trend, xs, note, ...more }] : [];
+  };
+  // Less is better for a time, but not for an amount.
+  const valued = (role: Role) =>
+    tile(role, requests ? ms : plain, { label: titleOf(table, role), good: requests ? 'down' : undefined });
+  return [
+    ...tile('throughput', perSecond, { label: t(requests ? 'requestsPerSecond' : 'figure_count') }),
+    ...tile('success', pct, { label: t('successRate'), good: 'up', ratio: true }, totals.successRate),
+    ...tile('error_rate', pct, { label: t('errorRate'), good: 'down', ratio: true }),
+    ...(['avg', 'p95', 'max'] as const).flatMap(valued),
+    ...tile('sum', plain, { label: titleOf(table, 'sum'), note: t('perWindow', { w: duration(windowMs) }) }),
+    ...extra.flatMap((name) => tile(ownColumn(name), plain, { label: name })),
+  ];
+}
 
 export function Tiles(props: { frame: Frame | null; health?: HealthView; counts?: Counts; history: History }) {
   const { frame, health, counts, history } = props;
-  const tiles: TileProps[] = [];
-  const last = (trend: Trend) => trend[trend.length - 1] ?? null;
-  const perSecond = (v: number | null) => rate(v).replace('/', ' /');
-  if (frame) {
-    const { throughput, successRate, errorRate, avg, p95, slowest } = frame.totals;
-    const xs = frame.xs;
-    const add = (trend: Trend | null, format: (v: number | null) => string, more: Omit<TileProps, 'text'>) => {
-      if (trend) tiles.push({ text: format(last(trend)), trend, xs, ...more });
-    };
-    add(throughput, perSecond, { label: t('requestsPerSecond') });
-    add(successRate, pct, { label: t('successRate'), good: 'up', ratio: true });
-    add(errorRate, pct, { label: t('errorRate'), good: 'down', ratio: true });
-    add(avg, ms, { label: t('avgResponse'), good: 'down' });
-    const note = slowest && frame.keyCount > 1 ? t('slowest', { s: slowest }) : undefined;
-    add(p95, ms, { label: t('p95Response'), good: 'down', note });
-    // Sums over keys mean something for counts alone: other columns are told when there is one key.
-    if (frame.keyCount === 1)
-      for (const name of frame.extra) add(frame.columns.get(ownColumn(name))?.[0] ?? null, plain, { label: name });
-  }
+  const tiles = frame ? jobTiles(frame) : [];
   const { xs } = history;
   const records = last(history.ofTopics('records_in_rate'));
   const recordsNote =

@@ -6,9 +6,10 @@ import { navigate } from '../router';
 import { t } from '../strings';
 import type { TopicView } from '../types';
 import { Action, Field, FormDialog, Opens } from './forms';
+import { MonitorDialog } from './monitor';
 import { Figures, PreviewState, into, usePreview } from './preview';
 import { TopicUsers } from './topicusers';
-import { mayOn } from '../login';
+import { may, mayOn } from '../login';
 
 function settingsOf(lines: string): Record<string, string> {
   const settings: Record<string, string> = {};
@@ -108,6 +109,9 @@ export function TopicActions({ topic, onEmptied }: { topic: TopicView; onEmptied
   const path = api`/v1/topics/${name}`;
   return (
     <div class="title-actions">
+      {mayOn(topic, 'Read') && may('Alter weir:jobs') && (
+        <Opens primary label={t('monitorTopic')} dialog={(close) => <MonitorDialog topic={name} onClose={close} />} />
+      )}
       {!topic.copy && mayOn(topic, 'Alter') && (
         <Action
           label={t('addPartitions')}

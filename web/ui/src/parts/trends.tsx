@@ -7,8 +7,9 @@ import { align, lookOfQuery } from '../results';
 import { route, setQuery } from '../router';
 import { rangeText, t, type Key } from '../strings';
 import { resetZoom, zoom } from '../zoom';
-import { Chart, type ChartProps } from './chart';
+import type { ChartProps } from './chart';
 import { readLines } from './charts';
+import { LimitedChart } from './limits';
 import { TimeAxis } from './timeaxis';
 
 /** In the query, `[]` stands for a window that fits the step. */
@@ -22,7 +23,15 @@ function TrendChart({ trend: [title, query, unit, look], range }: { trend: Trend
   };
   const { value, error } = useAnswer(JSON.stringify([query, t(title), zoom.value ?? range]), ask, () => 10_000);
   return (
-    <Chart
+    <LimitedChart
+      shows={[
+        {
+          title: t(title),
+          expr: query.replace('[]', '[1m]'),
+          labels: title === 'lag' ? ['group'] : [],
+          percent: title === 'cpu',
+        },
+      ]}
       title={t(title)}
       unit={unit && t(unit)}
       {...lookOfQuery(query.replace(/\{.*\}/, ''))}

@@ -1,21 +1,4 @@
-export const en = {
-  clients: 'Clients',
-  clientLibrary: 'Library',
-  clientUses: 'Topics and groups',
-  clientWrites: 'writes',
-  clientReads: 'reads',
-  clientGroup: 'group',
-  clientErrors: 'Errors',
-  clientConnections: '{n|connection|connections}',
-  clientLastSeen: 'last seen {t}',
-  clientErrorCount: '{n|time|times}, last at {t}',
-  clientsFailing: 'Only with errors',
-  clientsMissing: 'The clients of nodes that do not respond are missing: {nodes}.',
-  clientsLeftOut: 'The list leaves out {n|quieter client|quieter clients}.',
-  clientsNone: 'No clients lately',
-  clientsHidden: 'No clients that you may see',
-  clientsNoneText: 'A producer or consumer appears here with its first request.',
-};
+import type { en } from '../en/clients';
 
 export const zh: Record<keyof typeof en, string> = {
   clients: '客户端',
@@ -28,6 +11,7 @@ export const zh: Record<keyof typeof en, string> = {
   clientConnections: '{n} 个连接',
   clientLastSeen: '最后活动于 {t}',
   clientErrorCount: '{n} 次，最近一次 {t}',
+  clientErrorOriginal: '节点的英文原文',
   clientsFailing: '仅显示出错的',
   clientsMissing: '节点 {nodes} 无响应，未列出其客户端。',
   clientsLeftOut: '另有 {n} 个较不活跃的客户端未列出。',

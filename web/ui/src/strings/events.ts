@@ -1,6 +1,7 @@
-// What an event's fields say, also in Chinese. The English sentence comes from the node (base/views/event_text.cc).
-import type { EventView } from './types';
-import { zh as drillsZh } from './strings/drills';
+// What an event's fields say, in Chinese. The English sentence comes from the node (base/views/event_text.cc).
+import type { EventView } from '../types';
+import { incidentTranslator, type Templates } from './incidents';
+import { zh as drillsZh } from './zh/drills';
 
 const topicsNamed = 3;
 const topicsKept = 20;
@@ -36,15 +37,20 @@ const subjectStates: Record<string, string> = {
   failed: '未通过',
 };
 
-/** It only says that replicas or leaders of internal topics have changed, or the like. Lists leave it out by default. */
-export const isInternalRoutine = (e: EventView) =>
-  /^(topic_|isr_|leader_change|replica_moved)/.test(e.kind) &&
-  e.topics.length > 0 &&
-  e.topics.every((name) => name.startsWith('__'));
+declare const DIAGNOSIS_TEMPLATES: Templates;
+const translateIncident = incidentTranslator(DIAGNOSIS_TEMPLATES);
+/** Lists ask for the same events again and again. */
+const translated = new WeakMap<EventView, string>();
+
+function reasonOf(e: EventView) {
+  if (e.kind !== 'problem' || !e.reason) return e.reason;
+  if (!translated.has(e)) translated.set(e, translateIncident(e.reason));
+  return translated.get(e);
+}
 
 /** Undefined if the page does not know such an event. */
-export function inChinese(e: EventView): string | undefined {
-  const outcome = (subjectStates[e.state] ?? e.state) + (e.reason ? `：${e.reason}` : '');
+export function eventInChinese(e: EventView): string | undefined {
+  const outcome = (subjectStates[e.state] ?? e.state) + (e.reason ? `：${reasonOf(e)}` : '');
   if (e.kind === 'problem') return `故障${outcome}`;
   if (e.kind === 'alert') return `告警 ${e.subject} ${outcome}`;
   if (e.kind === 'drill')

@@ -1,33 +1,4 @@
-export const en = {
-  history: 'History',
-  historyKind: 'Kind',
-  historyAll: 'All',
-  historyMore: 'These are the newest {n}. `weir history --until` shows older ones.',
-  historyPartial: 'The log of this history is out of reach, so this is only what this node knows.',
-  auditLog: 'Audit log',
-  auditScope:
-    'The audit log has every change made through this page or the HTTP API, and the commands for jobs, alerts and panels. What Kafka clients do to topics is among the events.',
-  auditAction: 'Action',
-  auditOutcome: 'Outcome',
-  auditFrom: 'From',
-  auditDone: 'done',
-  auditUnknown: 'unknown',
-  auditToken: 'HTTP with the token',
-  auditLocal: 'HTTP',
-  auditCommand: 'command',
-  auditNode: 'another node',
-  ev_replica_moved: 'Replica moved',
-  ev_topic_changed: 'Topic changed',
-  ev_quorum_lost: 'Quorum lost',
-  pageMoved: 'Node {from} stopped responding, so this page has moved to node {to}.',
-  pageSeeksNode: 'Node {n} does not respond. The page keeps trying, and moves as soon as it reaches another node.',
-  pageKeepsText: 'Node {n} does not respond. Moving would discard what you have typed; copy it first.',
-  pageMoveTo: 'Move to node {n}',
-  pageOpenNode: 'Open node {n}',
-  ev_problem: 'Problem',
-  ev_alert: 'Alert',
-  ev_drill: 'Drill',
-};
+import type { en } from '../en/history';
 
 export const zh: Record<keyof typeof en, string> = {
   history: '历史',

@@ -1,0 +1,15 @@
+export const en = {
+  mirrors: 'Mirrors',
+  mirror: 'Mirror',
+  mirrorSource: 'Source',
+  mirrorBehind: 'Behind',
+  mirrorLeft: 'Time left',
+  mirrorReady: 'ready to cut over',
+  phase_copying: 'copying',
+  phase_cutting: 'cutting over',
+  phase_cut: 'cut over',
+  phase_returning: 'moving back',
+  phase_returned: 'moved back',
+  copyMark: 'read-only · {mark}',
+  lastBackup: 'Last backup: {t}',
+};
