@@ -138,7 +138,7 @@ class LogTimeReader {
     if (const int64_t month = place_in("janfebmaraprmayjunjulaugsepoctnovdec"))
       return std::exchange(month_, month) == 0;
     // An abbreviation such as CST names several zones, so the time counts as one without a zone.
-    const bool names_zone = time_ms_ >= 0 && word.size() <= 5 && word.back() == 'T';
+    const bool names_zone = time_ms_ >= 0 && word.size() <= 5 && word.back() <= 'Z';
     return names_zone || place_in("montuewedthufrisatsun") > 0;
   }
 

@@ -31,18 +31,26 @@ void JobChanges::check_idle() {
 void JobChanges::check_waits() {
   if (waits_.empty() || !run_.running()) return;
   run_.runtime.arm_in(wait_timer_, kCheckWaitsEvery);
-  for (const auto& [input, wait] : waits_)
+  for (const auto& [input, wait] : waits_) {
+    if (run_.core_is_free() && WindowWait::is_stale(run_.core->watermark_ceiling(), look_at_windows(input)))
+      request({Change::Kind::ceiling});
     if (run_.core_is_free() && !overdue_partitions(input).empty()) request({Change::Kind::waited, input});
+  }
+}
+
+WindowWait::Look JobChanges::look_at_windows(size_t input) const {
+  const auto& partitions = run_.core->partitions(static_cast<int>(input));
+  WindowWait::Look look = run_.core->look_at_windows(static_cast<int>(input));
+  look.now = run_.runtime.now();
+  look.wall_ms = run_.runtime.wall_now();
+  look.has_read_all = true;
+  for (size_t p = 0; p < partitions.size(); ++p) look.has_read_all &= inputs_.is_at_end(input, p);
+  return look;
 }
 
 std::vector<std::pair<PartitionId, int64_t>> JobChanges::overdue_partitions(size_t input) {
   const auto& partitions = run_.core->partitions(static_cast<int>(input));
-  WindowWait::Look look = run_.core->look_at_windows(static_cast<int>(input));
-  look.now = run_.runtime.now();
-  look.wall_ms = run_.runtime.sure_now();
-  look.has_read_all = true;
-  for (size_t p = 0; p < partitions.size(); ++p) look.has_read_all &= inputs_.is_at_end(input, p);
-  const std::optional<int64_t> watermark = waits_.at(input).look(look);
+  const std::optional<int64_t> watermark = waits_.at(input).look(look_at_windows(input));
   std::vector<std::pair<PartitionId, int64_t>> out;
   for (size_t p = 0; watermark && p < partitions.size(); ++p) {
     const PartitionProgress& at = partitions[p];
@@ -206,6 +214,8 @@ bool JobChanges::apply(const Change& c) {
   } else if (c.kind == expiry) {
     expired_ms_ = follow_state_time();
     core.expire_state();
+  } else if (c.kind == ceiling) {
+    core.set_watermark_ceiling(WindowWait::ceiling_at(run_.runtime.wall_now()));
   } else if (c.kind == waited) {
     const auto overdue = overdue_partitions(c.input);  // records may have come meanwhile
     for (const auto& [p, watermark] : overdue) core.raise_watermark(static_cast<int>(c.input), p, watermark);

@@ -47,6 +47,7 @@ class JobChanges {
  private:
   void check_idle();
   void check_waits();
+  WindowWait::Look look_at_windows(size_t input) const;
   /// The partitions that windows no longer wait for, each with its new watermark.
   std::vector<std::pair<PartitionId, int64_t>> overdue_partitions(size_t input);
   void look_for_partitions();

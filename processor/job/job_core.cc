@@ -253,6 +253,9 @@ void JobCore::raise_watermark(int input, PartitionId partition, int64_t watermar
   p.event_time_watermark = std::max(p.event_time_watermark, watermark);
 }
 
+void JobCore::set_watermark_ceiling(int64_t ms) { intake_->rows().watermark_ceiling = ms; }
+int64_t JobCore::watermark_ceiling() const { return intake_->rows().watermark_ceiling; }
+
 bool JobCore::busy() const { return graph_->busy(); }
 
 Status JobCore::resume() {
@@ -349,6 +352,7 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
       out.u8(static_cast<uint8_t>(p.status));
       if (job_->inputs[i].table.source.max_wait_ms > 0) out.i64(p.offered_watermark);
     }
+    if (job_->inputs[i].table.source.max_wait_ms > 0) out.i64(watermark_ceiling());
   }
   if (journal_ && has_journal(*job_)) journal_->save(out);
   graph_->checkpoint(out);
@@ -374,6 +378,7 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
   if (in.count() != partitions_.size()) return bad;
   for (size_t i = 0; i < partitions_.size(); ++i) {
     std::vector<PartitionProgress>& partitions = partitions_[i];
+    const bool has_wait = (writer ? *writer : *job_).inputs[i].table.source.max_wait_ms > 0;
     uint64_t n = in.count(25);
     partitions.clear();
     for (uint64_t p = 0; p < n; ++p) {
@@ -384,9 +389,10 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
       uint8_t status = in.u8();
       if (status > 2) return bad;
       progress.status = static_cast<PartitionStatus>(status);
-      if ((writer ? *writer : *job_).inputs[i].table.source.max_wait_ms > 0) progress.offered_watermark = in.i64();
+      progress.offered_watermark = has_wait ? in.i64() : progress.event_time_watermark;
       partitions.push_back(progress);
     }
+    if (has_wait) set_watermark_ceiling(in.i64());
   }
   if (!writer && journal_ && has_journal(*job_)) journal_->load(in);
   if (writer && options_.journaled && has_journal(*writer)) Journal(writer->nodes.size()).load(in);

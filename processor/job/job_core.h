@@ -203,6 +203,10 @@ class JobCore {
   Status set_idle(int input, PartitionId partition, bool idle);
   /// Raises the watermark of a partition that a window no longer waits for. Fires no windows: advance() does.
   void raise_watermark(int input, PartitionId partition, int64_t watermark);
+  /// With 'scan.watermark.max-wait', records that lie beyond this time do not move a watermark. It follows the clock,
+  /// so a sender whose clock is ahead makes no record late. Like raise_watermark(), a change depends on time.
+  void set_watermark_ceiling(int64_t ms);
+  int64_t watermark_ceiling() const;
   /// True when every partition of every input has ended.
   bool ended() const;
   /// True when all rows have been emitted, too.

@@ -130,7 +130,7 @@ void PieceReader::set_aside_untimed(DecodedRows& rows) {
   std::vector<uint16_t> timed;
   rows.readable.each([&](size_t i) {
     if (!untimed[i]) return timed.push_back(static_cast<uint16_t>(i));
-    rows.unreadable.emplace_back(rows.offsets[i], "its time is missing, cannot be read or lies in the future");
+    rows.unreadable.emplace_back(rows.offsets[i], "its time is missing, unreadable or far from the present");
     ++rows.skipped;
   });
   rows.readable_rows = std::move(timed);

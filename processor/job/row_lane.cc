@@ -94,9 +94,16 @@ PartitionProgress RowLane::follow_watermark(int input, const DecodedRows& from, 
   size_t latest = 0;
   from.readable.each([&](size_t i) {
     watermark_before_[i] = w;
-    if (!from.watermark || from.watermark->null[i] || from.watermark->ints[i] < w) return;
-    const int64_t own = from.watermark->ints[i];
-    w = confirms ? std::max(w, std::min(own, std::exchange(offered, own))) : own;
+    if (!from.watermark || from.watermark->null[i]) return;
+    int64_t own = from.watermark->ints[i];
+    if (confirms) {
+      // A raised watermark lies beyond the last offer, and the records in between must still end the silence.
+      if (own < std::min(w, offered)) return;
+      own = std::min(own, std::exchange(offered, own));
+      if (own > watermark_ceiling) return;
+    }
+    if (own < w) return;
+    w = own;
     latest = i;
   });
   if (w > progress.event_time_watermark) progress.latest_first = progress.latest_last = from.offsets[latest];

@@ -46,6 +46,7 @@ class RowLane {
   int64_t rows_in = 0, rows_skipped = 0;
   int64_t rows_dropped = 0;  // see JobStats
   Misfits misfits;
+  int64_t watermark_ceiling = INT64_MAX;  // see JobCore::set_watermark_ceiling()
   NullColumns null_columns;
   ReadTrail trail;
   std::vector<LateRow> late;

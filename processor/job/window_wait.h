@@ -25,6 +25,14 @@ class WindowWait {
   };
   static constexpr Duration kLongSilence = std::chrono::minutes(1);
 
+  /// See JobCore::set_watermark_ceiling(). It is this far ahead of the clock, so that it need not move often.
+  static constexpr int64_t kCeilingLeadMs = 10'000;
+  static int64_t ceiling_at(WallMillis now) { return now + kCeilingLeadMs; }
+  /// Whether the ceiling has to follow the clock, because it holds records back or the clock has gone back.
+  static bool is_stale(int64_t ceiling, const Look& at) {
+    return (ceiling < at.wall_ms && ceiling < at.newest) || ceiling > ceiling_at(at.wall_ms) + kCeilingLeadMs;
+  }
+
   /// `is_new`: the job has never read a record.
   WindowWait(Duration wait, bool is_new) : wait_(wait), only_old_records_(is_new) {}
 

@@ -1,10 +1,12 @@
 #include "processor/sql/topic_sample.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_reader.h"
 #include "processor/sql/table_names.h"
@@ -19,6 +21,17 @@ bool is_one_object(std::string_view text) {
   JsonReader whole(text);
   return find_invalid_utf8(text) == std::string_view::npos && JsonReader(text).accept('{') && whole.skip_value() &&
          whole.at_end();
+}
+
+/// Whether numbers would lose something of these texts, as of the postal code 02134 or of the versions 1.1 and 1.10.
+bool looks_like_names(const SampledField& field) {
+  std::map<double, std::string_view> spellings;
+  return std::ranges::any_of(field.scalars, [&](const SampledField::Scalar& value) {
+    const std::string& text = value.text;
+    const std::optional<double> number = text.empty() || !is_digit(text.back()) ? std::nullopt : parse_double(text);
+    if (!number || *number == 0) return false;
+    return (text[0] == '0' && is_digit(text[1])) || spellings.try_emplace(*number, text).first->second != text;
+  });
 }
 
 /// Gives sampled fields their types for one query.
@@ -88,16 +101,18 @@ class FieldTypes {
     SampledKind kind = field.kind();
     const bool has_text = field.quoted + field.texts + field.placeholders > 0;
     if (kind == SampledKind::object && field.fields.empty()) kind = SampledKind::text;
-    if (kind == SampledKind::number && field.quoted >= field.numbers && !uses_.ordered.contains(name))
+    const bool is_ordered = uses_.ordered.contains(name);
+    if (kind == SampledKind::number && field.quoted >= field.numbers && !uses_.as_number.contains(name) &&
+        (!is_ordered || looks_like_names(field)))
       kind = SampledKind::text;
     if (has_text && uses_.as_text.contains(name)) kind = SampledKind::text;
-    if (kind == SampledKind::text && field.numbers + field.quoted > 0 && uses_.ordered.contains(name))
+    if (kind == SampledKind::text && field.numbers + field.quoted > 0 && is_ordered)
       notes.insert(
-          fmt::format("{0} is read as text, in which '9' comes after '10', because {1}. TRY_CAST({0} AS "
+          fmt::format("{0} is compared as text, in which '9' comes after '10', because {1}. TRY_CAST({0} AS "
                       "DOUBLE) gives its numbers.",
                       quoted_name(name),
-                      field.kind() == SampledKind::number ? "the query also treats it as text"
-                                                          : "too many of its values are not numbers"));
+                      uses_.as_text.contains(name) ? "the query also treats it as text"
+                                                   : "not all of its values seem to be numbers"));
     has_misfits |= field.misfits(kind) > 0;
     return kind;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/text/ascii.h"
 #include "base/text/base64.h"
 #include "processor/expr/date_time.h"
 #include "processor/expr/decimal.h"
@@ -112,8 +113,9 @@ bool JsonValues::store_string(std::string_view s, Vector& out, size_t row) {
       break;
     case TypeKind::float_:
     case TypeKind::double_: {
-      auto real = parse_double(trim_blanks(s));
-      if (!real) return false;
+      const std::string_view text = trim_blanks(s);
+      auto real = parse_double(text);
+      if (!real || (format_.exact_types && !is_digit(text.back()))) return false;  // such as NaN, or 5d
       out.reals[row] = out.type.kind == TypeKind::float_ ? static_cast<double>(static_cast<float>(*real)) : *real;
       out.null[row] = 0;
       return true;

@@ -18,8 +18,9 @@ namespace {
 
 using SampledRecords = std::vector<TopicSample::Record>;
 
-/// Less than the offset of any zone but UTC.
+/// It is less than an hour, so that UTC is not taken for the zone next to it.
 constexpr int64_t kShippingMsMax = 45 * 60'000;
+constexpr int64_t kNotableLagMs = 240'000;
 /// A record that is further behind its neighbours comes from a wrong clock.
 constexpr int64_t kDisorderMsMax = 600'000;
 
@@ -92,6 +93,15 @@ struct SampledTimes {
     return 2 * std::ranges::count_if(entries, is_local) > std::ssize(entries);
   }
 
+  /// The entry with the median time, which comes from no wrong clock.
+  const Entry& usual() const {
+    std::vector<const Entry*> sorted;
+    sorted.reserve(entries.size());
+    for (const Entry& e : entries) sorted.push_back(&e);
+    std::ranges::sort(sorted, {}, [](const Entry* e) { return e->time.ms; });
+    return *sorted[sorted.size() / 2];
+  }
+
   /// How long after their times the most recent records were written. A few wrong clocks do not change it.
   int64_t lag_ms(const TimeZone& zone) const {
     std::vector<int64_t> lags;
@@ -112,6 +122,7 @@ struct SampledTimes {
 struct TimedRecord {
   size_t record;
   int64_t time_ms;
+  int64_t offer_ms = time_ms;  // how far it would move the watermark, without the delay
 };
 
 /// How far each record is behind those before it in its partition, in ascending order. As in the job, a time counts
@@ -120,20 +131,19 @@ std::vector<int64_t> disorders_of(const std::vector<TimedRecord>& times, const S
   std::vector<int64_t> out;
   int64_t newest_ms = 0, last_ms = 0;
   size_t next = 0;
-  for (const auto& [record, time_ms] : times) {
+  for (const auto& [record, time_ms, offer_ms] : times) {
     for (; next <= record; ++next)
       if (records[next].begins_run) newest_ms = last_ms = 0;
     out.push_back(std::max<int64_t>(newest_ms - time_ms, 0));
-    newest_ms = std::max(newest_ms, std::min(last_ms, time_ms));
-    last_ms = time_ms;
+    newest_ms = std::max(newest_ms, std::min(last_ms, offer_ms));
+    last_ms = offer_ms;
   }
   std::ranges::sort(out);
   return out;
 }
 
 /// The delay of a watermark that waits for nearly all records.
-int64_t delay_s_for(const std::vector<TimedRecord>& times, const SampledRecords& records) {
-  const std::vector<int64_t> disorders = disorders_of(times, records);
+int64_t delay_s_for(const std::vector<int64_t>& disorders) {
   const auto usual = std::ranges::upper_bound(disorders, kDisorderMsMax) - disorders.begin();
   const int64_t longest_ms = usual == 0 ? 0 : disorders[static_cast<size_t>(usual - 1 - (usual + 80) / 100)];
   for (const int64_t delay_s : {5, 15, 30, 60, 120, 300})
@@ -154,6 +164,20 @@ int64_t batching_s_of(const std::vector<TimedRecord>& times, const SampledRecord
   }
   std::ranges::sort(held);
   return held.size() < 3 ? 0 : (held[held.size() * 3 / 4] + 999) / 1000;
+}
+
+/// How long after their times the records are usually written, if they come one after the other and not in one load.
+int64_t steady_lag_s_of(const std::vector<TimedRecord>& times, const SampledRecords& records) {
+  std::vector<int64_t> written, lags;
+  for (const auto& [record, time_ms, offer_ms] : times) {
+    written.push_back(records[record].timestamp_ms);
+    lags.push_back(written.back() - time_ms);
+  }
+  std::ranges::sort(written);
+  std::ranges::sort(lags);
+  const auto spread = [](const std::vector<int64_t>& all) { return all[all.size() * 3 / 4] - all[all.size() / 4]; };
+  if (times.empty() || spread(written) < std::max<int64_t>(spread(lags), 10'000)) return 0;
+  return std::clamp<int64_t>(lags[lags.size() * 3 / 4], 0, kMillisPerDay) / 1000;
 }
 
 const TimeZone& utc_zone() {
@@ -221,7 +245,7 @@ Status check_against_timestamps(const SampledTimes& times, const std::string& gi
                                 int64_t now_ms, LogClock& clock) {
   const int64_t lag_ms = times.lag_ms(zone);
   const bool is_ahead = lag_ms <= -kLogTimeAheadMsMax, fits = !is_ahead && lag_ms < kShippingMsMax;
-  const std::string& example = *times.entries.back().text;
+  const std::string& example = *times.usual().text;
   const std::string option = times.lack_a_zone() && !fits ? fitting_zone(times) : "";
   if (times.lack_a_zone() && given_zone.empty() && !fits)
     return bad_monitor(fmt::format(
@@ -229,8 +253,7 @@ Status check_against_timestamps(const SampledTimes& times, const std::string& gi
         distance_text(lag_ms),
         option.empty() ? "--zone with the zone in which they were written, such as --zone UTC or --zone Asia/Shanghai"
                        : option + ", or the zone of your senders if it is another"));
-  const SampledTimes::Entry& middle = times.entries[times.entries.size() / 2];
-  if (is_ahead && (!option.empty() || middle.time.instant(zone) > now_ms + kLogTimeAheadMsMax))
+  if (is_ahead && (!option.empty() || times.usual().time.instant(zone) > now_ms + kLogTimeAheadMsMax))
     return bad_monitor(fmt::format("the times in `{}`, such as \"{}\", are {}; {}", clock.field, example,
                                    distance_text(lag_ms),
                                    option.empty() ? "correct the senders' clocks, or name another field with --time"
@@ -241,9 +264,9 @@ Status check_against_timestamps(const SampledTimes& times, const std::string& gi
   clock.notes.push_back(fmt::format("The time is the field `{}`, such as \"{}\"{}.", clock.field, example, form));
   if (is_ahead)
     clock.notes.emplace_back("The records' own timestamps are far too old, so they cannot reveal a wrong clock.");
-  else if (!fits)
-    clock.notes.push_back(fmt::format("These times are {}{}. Alerts see only recent windows.", distance_text(lag_ms),
-                                      option.empty() ? "" : ", and would fit with " + option));
+  else if (lag_ms > kNotableLagMs)
+    clock.notes.push_back(fmt::format("These times are {}{}. Only the windows of new records raise alerts.",
+                                      distance_text(lag_ms), option.empty() ? "" : ", and would fit with " + option));
   if (!times.lack_a_zone() && !given_zone.empty())
     clock.notes.emplace_back("These times have their own zone, so --zone has no effect.");
   return {};
@@ -279,11 +302,13 @@ Result<LogClock> LogClock::find(const LogFields& fields, const SampledRecords& r
     TRY(check_against_timestamps(times, request.zone, *zone, now_ms, clock));
     for (const SampledTimes::Entry& e : times.entries) {
       const int64_t time_ms = e.time.instant(*zone, e.written_ms);
-      if (!clock.trusts_timestamps || time_ms <= e.written_ms + kLogTimeAheadMsMax)
+      if (!clock.trusts_timestamps)
         timed.push_back({e.record, time_ms});
+      else if (time_ms <= e.written_ms + kLogTimeAheadMsMax)
+        timed.push_back({e.record, time_ms, std::min(time_ms, e.written_ms)});
     }
     if (const int64_t without = fields.objects() - std::ssize(timed); without > 0)
-      clock.notes.push_back(fmt::format("Left out: {} whose time is missing, cannot be read or lies in the future.",
+      clock.notes.push_back(fmt::format("Left out: {} whose time is missing, unreadable or far from the present.",
                                         count_text(without, "sampled record")));
   } else {
     const auto& values = field->values->scalars;
@@ -292,7 +317,19 @@ Result<LogClock> LogClock::find(const LogFields& fields, const SampledRecords& r
                     "leave the option out",
                     field->name, values.empty() ? "" : ", but \"" + values[0].text + "\""));
   }
-  clock.delay_s = delay_s_for(timed, records);
+  // The job's watermark does not follow these.
+  const auto is_future = [now_ms](const TimedRecord& t) { return t.offer_ms > now_ms + 60'000; };
+  if (const size_t future = std::erase_if(timed, is_future); future > 0)
+    clock.notes.push_back(fmt::format("A sender's clock is ahead: {} will count only when that time has come.",
+                                      count_text(static_cast<int64_t>(future), "sampled record")));
+  const std::vector<int64_t> disorders = disorders_of(timed, records);
+  clock.delay_s = delay_s_for(disorders);
+  if (const ptrdiff_t late = disorders.end() - std::ranges::upper_bound(disorders, kDisorderMsMax); late > 0)
+    clock.notes.push_back(
+        fmt::format("Left out: {} whose time is over 10 minutes behind the others. If a sender's clock "
+                    "is behind, correct it.",
+                    count_text(late, "sampled record")));
+  clock.lag_s = steady_lag_s_of(timed, records);
   clock.wait_s += batching_s_of(timed, records);
   clock.notes.push_back(fmt::format("Records may be {} s out of order, and a window waits {} s for its last ones.",
                                     clock.delay_s, clock.wait_s));

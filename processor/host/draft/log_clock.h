@@ -14,6 +14,7 @@ struct LogClock {
   bool trusts_timestamps = true;  // so a time far after its record's timestamp is wrong
   int64_t delay_s = 0;            // how far out of order records may be
   int64_t wait_s = 10;            // how long a window that has ended waits for its last records
+  int64_t lag_s = 0;              // how late the sender always is
   std::vector<std::string> notes{};
 
   /// Takes the field that the request names, or else the one that looks most like the time of the events. Errors: the

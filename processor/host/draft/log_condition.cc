@@ -93,6 +93,30 @@ Status check_expression(const std::string& query) {
                   statements ? "this is more than a condition" : without_position(statements.error().detail)));
 }
 
+/// Errors: the query's texts are in the sample only in another case, so the condition would never hold.
+Status check_case(const std::string& query, const std::vector<std::string>& names, const LogFields& fields) {
+  TRY_ASSIGN(const std::vector<Token> tokens, tokenize(query));
+  Status other_case;
+  for (const Token& token : tokens) {
+    if (token.is("UPPER") || token.is("LOWER")) return {};
+    if (token.kind != TokenKind::string) continue;
+    for (const std::string& name : names) {
+      const LogFields::Field* field = fields.find(name);
+      if (!field || !field->values) continue;
+      const auto& values = field->values->scalars;
+      if (std::ranges::count(values, token.text, &SampledField::Scalar::text) > 0) return {};
+      const auto similar = std::ranges::find_if(values,
+                                                [&](const auto& v) { return equals_ignore_case(v.text, token.text); });
+      if (similar != values.end())
+        other_case = bad_monitor(
+            fmt::format("--error: `{}` is never '{}' in the sample, but '{}'; write that, or use "
+                        "LOWER({})",
+                        name, token.text, similar->text, name));
+    }
+  }
+  return other_case;
+}
+
 }  // namespace
 
 Result<std::string> condition_sql(const std::string& condition, LogFields& fields, std::vector<std::string>& notes) {
@@ -104,6 +128,7 @@ Result<std::string> condition_sql(const std::string& condition, LogFields& field
   }
   const std::string query = "SELECT 1 FROM t WHERE " + split.with(values);
   TRY(check_expression(query));
+  TRY(check_case(query, split.fields, fields));
   const ColumnUses uses = ColumnUses::of(query);
   for (const std::string& name : uses.named) {
     if (std::ranges::count(mentions, name) > 0) continue;
@@ -116,6 +141,7 @@ Result<std::string> condition_sql(const std::string& condition, LogFields& field
 
   for (size_t i = 0; i < mentions.size(); ++i) {
     const std::string& name = split.fields[i];
+    if (!fields.find(name) && fields.has_schema()) return fields.require(name, "--error").error();
     if (!fields.find(name)) {
       fields.assume(name);
       notes.push_back(fmt::format("No sampled record has the field `{}`, so it is NULL until one does.", name));

@@ -7,6 +7,7 @@
 
 #include "base/text/name_hint.h"
 #include "processor/host/draft/monitor_messages.h"
+#include "processor/sql/flink_script.h"
 #include "processor/sql/table_names.h"
 
 namespace weir::processor::host {
@@ -53,21 +54,37 @@ Result<const LogFields::Field*> LogFields::require(const std::string& name, std:
                                               : "did you mean `" + near + "`?"));
 }
 
+void LogFields::assume(const std::string& name) {
+  all_.push_back({name, {name}, nullptr});
+  std::vector<std::string> path;
+  for (size_t from = 0; from <= name.size(); from += path.back().size() + 1)
+    path.push_back(name.substr(from, name.find('.', from) - from));
+  if (path.size() > 1 && std::ranges::count(path, "") == 0) all_.push_back({name, path, nullptr});
+}
+
+std::string LogFields::declare(const Field& field) {
+  Declared* declared = &declared_;
+  std::string place;
+  for (auto step = field.path.begin(); step != field.path.end();) {
+    const auto part = std::ranges::find(declared->parts, *step, &Declared::name);
+    declared = part == declared->parts.end() ? &declared->parts.emplace_back(Declared{*step}) : &*part;
+    place += (place.empty() ? "" : ".") + quoted_name(*step);
+    // A ROW would fail the records in which this is not an object.
+    const auto outer = std::ranges::find(all_, std::vector(field.path.begin(), ++step), &Field::path);
+    const bool is_mixed = outer != all_.end() && outer->values &&
+                          outer->values->misfits(SampledField::Kind::object) > 0;
+    if (step == field.path.end() || !is_mixed || table_.has_schema()) continue;
+    const std::string path = fmt::format("$['{}']", fmt::join(step, field.path.end(), "']['"));
+    return fmt::format("JSON_VALUE({}, {})", place, sql_literal(path));
+  }
+  const bool needs_cast = table_.has_schema() && field.values && field.values->objects + field.values->arrays == 0;
+  return needs_cast ? "CAST(" + place + " AS STRING)" : place;
+}
+
 std::string LogFields::text_of(const std::string& name) {
   std::vector<std::string> places;
-  for (const Field& field : all_) {
-    if (field.name != name) continue;
-    Declared* declared = &declared_;
-    std::vector<std::string> steps;
-    for (const std::string& step : field.path) {
-      const auto part = std::ranges::find(declared->parts, step, &Declared::name);
-      declared = part == declared->parts.end() ? &declared->parts.emplace_back(Declared{step}) : &*part;
-      steps.push_back(quoted_name(step));
-    }
-    const std::string place = fmt::format("{}", fmt::join(steps, "."));
-    const bool needs_cast = table_.has_schema() && field.values && field.values->objects + field.values->arrays == 0;
-    places.push_back(needs_cast ? "CAST(" + place + " AS STRING)" : place);
-  }
+  for (const Field& field : all_)
+    if (field.name == name) places.push_back(declare(field));
   return places.size() == 1 ? places[0] : fmt::format("COALESCE({})", fmt::join(places, ", "));
 }
 

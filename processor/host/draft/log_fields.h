@@ -25,11 +25,12 @@ class LogFields {
   const std::vector<Field>& all() const { return all_; }
   /// How many records of the sample are JSON objects.
   int64_t objects() const { return objects_; }
+  bool has_schema() const { return table_.has_schema(); }
   const Field* find(std::string_view name) const;
   /// Errors: the sample lacks it; `option` is what has named it.
   Result<const Field*> require(const std::string& name, std::string_view option) const;
   /// Takes a field that only later records may have.
-  void assume(const std::string& name) { all_.push_back({name, {name}, nullptr}); }
+  void assume(const std::string& name);
 
   /// Expressions for the value of the field of this name. What is no number or no boolean gives NULL.
   std::string text_of(const std::string& name);
@@ -47,6 +48,8 @@ class LogFields {
     std::vector<Declared> parts{};
   };
   void add(const SampledField& object, const std::vector<std::string>& path);
+  /// Declares the field's columns, and returns the expression for its value.
+  std::string declare(const Field& field);
   static std::string type_of(const Declared& declared);
   std::string schema_type(const std::string& column) const;
 

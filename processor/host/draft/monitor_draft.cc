@@ -24,9 +24,10 @@ namespace {
 constexpr size_t kMonitorKeysMax = 8, kMonitorAlertsMax = 20, kConditionBytesMax = 2000;
 constexpr int64_t kRowDelayS = 10;  // more than a row takes from its closed window to the series
 constexpr int kPreviewRows = 10;
-constexpr std::string_view kResultColumns[] = {"window_start", "window_end", "window_time", "records",
-                                               "throughput",   "errors",     "error_rate",  "sum",
-                                               "avg",          "p95",        "max"};
+/// A key cannot have the name of another column, or of an alert's own label.
+constexpr std::string_view kTakenNames[] = {"window_start", "window_end", "window_time", "records",
+                                            "throughput",   "errors",     "error_rate",  "sum",
+                                            "avg",          "p95",        "max",         "alertname"};
 
 Status check_limits(const MonitorRequest& request) {
   if (request.window_ms < 1000 || request.window_ms > kMillisPerDay || request.window_ms % 1000 != 0)
@@ -87,7 +88,8 @@ class MonitorWriter {
     if (!request_.error.empty()) TRY(add_errors());
     if (!request_.value.empty()) TRY(add_value());
     TRY(write_scripts());
-    TRY_ASSIGN(draft_.rules, monitor_rules(request_, draft_, (clock_.delay_s + clock_.wait_s + kRowDelayS) * 1000));
+    TRY_ASSIGN(draft_.rules,
+               monitor_rules(request_, draft_, (clock_.lag_s + clock_.delay_s + clock_.wait_s + kRowDelayS) * 1000));
     return std::move(draft_);
   }
 
@@ -130,7 +132,7 @@ class MonitorWriter {
     if (values.kind() == SampledField::Kind::object && !values.fields.empty())
       return bad_monitor(fmt::format("--by: `{0}` is an object; name one of its fields, such as {0}.{1}", name,
                                      values.fields[0].name));
-    const std::string column = std::ranges::count(kResultColumns, name) > 0 ? "key_" + name : name;
+    const std::string column = std::ranges::count(kTakenNames, name) > 0 ? "key_" + name : name;
     if (std::ranges::count(keys_, quoted_name(column)) > 0) return {};
     keys_.push_back(quoted_name(column));
     const std::string value = fields_.text_of(name);

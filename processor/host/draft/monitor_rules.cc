@@ -75,18 +75,22 @@ Result<Threshold> parse_threshold(const std::string& alert, const MonitorDraft& 
 
 class RuleWriter {
  public:
+  /// A key named `severity` has to stay the label of that name, or the alerts of its values would become one.
+  explicit RuleWriter(const std::vector<std::string>& keys)
+      : labels_(std::ranges::count(keys, "severity") > 0 ? "" : "        labels: {severity: warning}\n") {}
+
   void add(std::string name, const std::string& expr, int64_t for_ms, const std::string& summary) {
     for (int n = 2; names_.contains(name); ++n)
       name = fmt::format("{}_{}", n == 2 ? name : name.substr(0, name.rfind('_')), n);
     names_.insert(name);
     text += fmt::format("      - alert: {}\n        expr: {}\n", name, expr);
     if (for_ms > 0) text += fmt::format("        for: {}\n", duration_text(for_ms));
-    text += fmt::format("        labels: {{severity: warning}}\n        annotations:\n          summary: {}\n",
-                        json_text(summary));
+    text += labels_ + fmt::format("        annotations:\n          summary: {}\n", json_text(summary));
   }
   std::string text;
 
  private:
+  std::string labels_;
   std::set<std::string> names_;
 };
 
@@ -96,7 +100,7 @@ Result<std::string> monitor_rules(const MonitorRequest& request, const MonitorDr
   if (request.alerts.empty()) return std::string();
   const int64_t row_gap_ms = request.window_ms + lateness_ms;  // between a window's end and the next row
   const std::string gap = duration_text(row_gap_ms), memory = duration_text(std::max(kRememberKeysMs, 3 * row_gap_ms));
-  RuleWriter rules;
+  RuleWriter rules(request.by);
   bool watches_silence = false;
   for (const std::string& alert : request.alerts) {
     TRY_ASSIGN(const Threshold t, parse_threshold(alert, draft));

@@ -35,9 +35,10 @@ TEST(LogTime, ReadsTimesWithAZone) {
 }
 
 TEST(LogTime, ReadsTimesWithoutAZone) {
-  expect_log_times(LogTime::Form::local, kLoggedMs,
-                   {"2024-05-06 07:08:09", "2024/05/06 07:08:09", "2024/5/6 - 7:08:09", "06.05.2024 07:08:09",
-                    "May  6 07:08:09", "May 6, 2024 7:08:09 AM", "2024-05-06 07:08:09 CST", "2024年5月6日 07:08:09"});
+  expect_log_times(
+      LogTime::Form::local, kLoggedMs,
+      {"2024-05-06 07:08:09", "2024/05/06 07:08:09", "2024/5/6 - 7:08:09", "06.05.2024 07:08:09", "May  6 07:08:09",
+       "May 6, 2024 7:08:09 AM", "2024-05-06 07:08:09 CST", "2024-05-06 07:08:09 MSK", "2024年5月6日 07:08:09"});
   expect_log_times(LogTime::Form::local, kLoggedMs + 120,
                    {"2024-05-06 07:08:09,12", "Mon May 06 07:08:09.120000 2024", "06-May-2024 07:08:09.120",
                     "06/May/2024:07:08:09.120", "06 May 2024 07:08:09.120"});

@@ -76,15 +76,41 @@ TEST(WindowWait, APartitionWithAClockInThePastHoldsNothingUp) {
   EXPECT_THAT(w.rows(), testing::Contains(testing::HasSubstr(R"("k":"k1","n":10)")).Times(2));
 }
 
-TEST(WindowWait, OneTimeFromTheFutureMakesNoRecordLateAlsoAcrossARestart) {
-  World w({{record(1000), record(kWorldStartMs + 3'000'000)}}, kWaitsBriefly);
+TEST(WindowWait, OneWrongTimeMakesNoRecordLateAlsoAcrossARestart) {
+  World w({{record(1000), record(kWorldStartMs + 9000)}}, kWaitsBriefly);
   w.start().savepoint([](const Status&) {});
   w.runtime.settle();
   w.start();
   w.arrive({record(2000), record(12'000), record(13'000)});
   EXPECT_EQ(records_counted(w), 2);
-  pass_time(w, 15s);
-  EXPECT_EQ(records_counted(w), 4);
+  EXPECT_EQ(w.info().stats.rows_late, 0);
+}
+
+TEST(WindowWait, ASenderWhoseClockIsAheadMakesNoRecordLate) {
+  World w({{}}, kWaitsBriefly);
+  w.start();
+  for (int64_t s = 0; s < 43; ++s) {
+    const std::string ahead = record(kWorldStartMs + 3'000'000 + s * 1000, 2);
+    w.arrive({ahead, ahead, record(kWorldStartMs + s * 1000), record(kWorldStartMs + s * 1000 + 1)});
+    pass_time(w, 1s);
+    if (s == 25) w.start();
+  }
+  EXPECT_EQ(w.info().stats.rows_late, 0);
+  EXPECT_EQ(records_counted(w), 80);
+}
+
+/// Windows have closed by the clock during the pause, and the watermark of the next records is below theirs.
+TEST(WindowWait, RecordsEndTheSilenceHoweverLongTheDelayOfTheirWatermark) {
+  World w({{record(1000), record(2000)}});
+  std::string script = counting("in", "out", kWaitsBriefly);
+  w.compiled = compile_job(script.replace(script.find("'1' SECOND"), 3, "'9'"));
+  w.start();
+  pass_time(w, 70s);
+  for (int64_t s = 10; s < 50; ++s) {
+    w.arrive({record(s * 1000)});
+    pass_time(w, 1s);
+  }
+  EXPECT_EQ(w.info().stats.rows_late, 0);
 }
 
 TEST(WindowWait, RecordsOnTheirWayAreWaitedFor) {

@@ -71,6 +71,23 @@ TEST(MonitorDraft, TakesNestedAndDottedNamesInAnyScript) {
                                          HasSubstr(R"("errors":2,)"))));
 }
 
+TEST(MonitorDraft, AFieldMayLieInWhatIsNotAlwaysAnObject) {
+  EXPECT_THAT(
+      monitored({.error = "error.code = 7"}, {R"({"error":{"code":7}})", R"({"error":"timeout"})", R"({"error":5})"}),
+      ElementsAre(testing::AllOf(HasSubstr(R"("records":3,)"), HasSubstr(R"("errors":1,)"))));
+  EXPECT_THAT(drafted({.error = "`err.type` IS NOT NULL"}, {R"({"n":1})"}).value().script,
+              HasSubstr("COALESCE(`err.type`, `err`.`type`) IS NOT NULL"));
+}
+
+TEST(MonitorDraft, RulesLookBackAsFarAsTheSenderLags) {
+  TopicSample sample;
+  for (int64_t s = 0; s < 300; ++s)
+    sample.add(fmt::format(R"({{"severity":"INFO","ts":{}}})", kShippedMs + s * 1000), kShippedMs + (s + 480) * 1000);
+  const MonitorRequest request{.topic = "t", .by = {"severity"}, .alerts = {"records > 9"}};
+  EXPECT_THAT(draft_monitor(request, sample, sample, kShippedMs + 800'000).value().rules,
+              testing::AllOf(HasSubstr("last_over_time(t_monitor_records[9m25s]) > 9"), Not(HasSubstr("severity"))));
+}
+
 TEST(MonitorDraft, EachMentionOfAFieldHasTheTypeOfItsUse) {
   const LogLines log = {R"({"status":"503","ok":false,"level":"error","error":{"code":7},"user-agent":"it's"})",
                         R"({"status":"99","ok":true,"level":"info","user-agent":"curl"})"};
@@ -82,6 +99,7 @@ TEST(MonitorDraft, EachMentionOfAFieldHasTheTypeOfItsUse) {
     EXPECT_THAT(monitored({.by = {}, .error = condition}, log), ElementsAre(HasSubstr(R"("errors":1,)"))) << condition;
   EXPECT_THAT(refusal({.error = "stauts >= 500"}, log), HasSubstr("did you mean `status`?"));
   EXPECT_THAT(refusal({.error = "level = fatal"}, log), HasSubstr("a text needs single quotes"));
+  EXPECT_THAT(refusal({.error = "level IN ('ERROR', 'FATAL')"}, log), HasSubstr("in the sample, but 'error'"));
   EXPECT_THAT(refusal({.error = "level >= 50"}, log), HasSubstr("`level` holds no numbers"));
   EXPECT_THAT(refusal({.error = "status >= '500'"}, log), HasSubstr("without quotes"));
   for (const char* condition :
@@ -116,6 +134,23 @@ TEST(MonitorDraft, WaitsAsLongAsRecordsAreOutOfOrder) {
     log.push_back(fmt::format(R"({{"ts":{}}})", kShippedMs - 200'000 + i * 1000 - (i % 10 == 0) * 25'000));
   log[105] = R"({"ts":1500000000000})";
   EXPECT_THAT(drafted({}, log).value().script, HasSubstr("- INTERVAL '30' SECOND"));
+}
+
+TEST(MonitorDraft, NamesWrongClocksAndDoesNotWaitForThem) {
+  TopicSample sample;
+  for (int64_t ms = kShippedMs - 100'000; ms < kShippedMs; ms += 1000) {
+    const auto add = [&](int64_t time_ms, int64_t written_ms) {
+      sample.add(fmt::format(R"({{"ts":{}}})", time_ms), written_ms);
+    };
+    for (int i = 0; i < 5; ++i) add(ms, ms);
+    for (int i = 0; i < 2; ++i) add(ms + 180'000, ms);
+    add(ms - 7'200'000, ms);
+    add(ms + 3'000'000, ms + 3'000'000);
+  }
+  EXPECT_THAT(draft_monitor({.topic = "t"}, sample, sample, kShippedMs).value().notes,
+              ElementsAre(HasSubstr("`ts`, such as \"17149792"), HasSubstr("ahead: 100 sampled records"),
+                          HasSubstr("100 sampled records whose time is over 10 minutes behind"),
+                          HasSubstr("5 s out of order")));
 }
 
 TEST(MonitorDraft, WaitsForASenderThatSendsOnceAMinute) {

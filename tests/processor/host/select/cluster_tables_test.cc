@@ -129,7 +129,7 @@ TEST(TopicsAsTables, AColumnHasTheTypeOfItsMajority) {
 }
 
 TEST(TopicsAsTables, NumbersInQuotesAreComparedByTheirSize) {
-  const TopicValues log = {R"({"s":"9.5"})", R"({"s":"10.5"})", R"({"s":"-"})", R"({"s":"-"})", R"({"s":""})"};
+  const TopicValues log = {R"({"s":"9.5"})", R"({"s":"10.5"})", R"({"s":"-"})", R"({"s":"NaN"})", R"({"s":"5d"})"};
   for (const char* query : {"SELECT s FROM t WHERE s > 10", "SELECT s FROM t WHERE s * 2 BETWEEN 20 AND 30",
                             "SELECT x AS s FROM (SELECT COALESCE(s, 0) AS x FROM t) WHERE x >= 10",
                             "WITH v (x) AS (SELECT s FROM t) SELECT x AS s FROM v WHERE ABS(x) > 10"})
@@ -144,7 +144,10 @@ TEST(TopicsAsTables, NumbersInQuotesStayTextUnlessTheirSizeMatters) {
   EXPECT_THAT(selected("SELECT s, zip FROM t WHERE s = '200' AND s LIKE '2%' AND zip > '001'", log),
               ElementsAre(R"({"s":"200","zip":"007"})"));
   EXPECT_THAT(selected("SELECT s FROM t WHERE s > '300'", log),
-              ElementsAre(R"({"s":"50"})", StartsWith("`s` is read as text")));
+              ElementsAre(R"({"s":"50"})", StartsWith("`s` is compared as text")));
+  for (const char* other : {R"({"v":"1.10"})", R"({"v":"02"})"})
+    EXPECT_THAT(selected("SELECT MIN(v) AS v FROM t", {R"({"v":"1.1"})", R"({"v":"2"})", other}),
+                testing::Contains(StartsWith("`v` is compared as text")));
   EXPECT_THAT(sampled_with("SELECT * FROM t", log).declarations(), HasSubstr("`s` STRING,  -- holds numbers"));
 }
 
