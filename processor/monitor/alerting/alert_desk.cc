@@ -422,7 +422,7 @@ AlertDesk::Decision AlertDesk::check_new_file(const std::string& file, int64_t n
 /// It comes after the rule's sources are on record, because it reads series that the rule does not.
 void AlertDesk::check_data(const ActiveGroup& group, ActiveRule& rule, bool alerts_changed, Expressions& expressions,
                            Decision& out) {
-  const bool is_new = group.time_ms - rule.first_checked_ms < kDataCheckMs;
+  const bool is_new = rule.data_checked_ms - rule.first_checked_ms < kDataCheckMs;
   const int64_t every_ms = !rule.missing ? kDataCheckMs : alerts_changed ? 0 : is_new ? kNewDataCheckMs : kDataCheckMs;
   if (rule.data_checked_ms != 0 && std::abs(group.time_ms - rule.data_checked_ms) < every_ms) return;
   // If it fails, what is on record stays.

@@ -255,9 +255,9 @@ TEST(Channels, ARecordIsKeptSmallEnoughForItsTopic) {
 }
 
 TEST(Channels, SecretsDoNotStandInTheFile) {
-  const std::string refused = mistake("slack_configs: [{api_url: 'https://hooks.slack.com/T0/SECRET'}]");
+  const std::string refused = mistake("slack_configs: [{api_url: 'https://hooks.slack.com/T0/hunter2'}]");
   EXPECT_NE(refused.find("`api_url_file` or `api_url_env`"), std::string::npos) << refused;
-  EXPECT_EQ(refused.find("SECRET"), std::string::npos);
+  EXPECT_EQ(refused.find("hunter2"), std::string::npos);
   EXPECT_EQ(mistake("slack_configs: [{api_url_env: WEIR_SECRET_SLACK}]"), "");
   EXPECT_NE(mistake("slack_configs: [{api_url_env: AWS_SECRET_ACCESS_KEY}]"), "");
   EXPECT_NE(mistake("slack_configs: [{api_url_file: /etc/shadow}]"), "");
