@@ -44,7 +44,7 @@ function Metric({ name, keys, windowMs }: { name: string; keys: string[]; window
 }
 
 function Result({ job, result: { table, keys, metrics, left_out } }: { job: string; result: JobResultView }) {
-  seriesVersion.value;
+  void seriesVersion.value; // `tables` is no signal
   const rows = [...tables.values()].find(({ schema }) => schema.job === job && schema.table === table);
   return (
     <div class="job-result">

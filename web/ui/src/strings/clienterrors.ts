@@ -1,6 +1,6 @@
-// Chinese for the errors that clients get: the cause and the remedy, by the error's name.
+// Chinese for the errors that clients get: the cause and the remedy, by the error's code, such as MESSAGE_TOO_LARGE.
 
-const explanations: [names: RegExp, text: string][] = [
+const explanations: [codes: RegExp, text: string][] = [
   [
     /AUTHORIZATION_FAILED|^DENIED/,
     '没有权限。请删除拒绝它的 ACL（`weir acl rm`）、授予权限（`weir acl allow`），或停止该客户端。',
@@ -47,5 +47,5 @@ const explanations: [names: RegExp, text: string][] = [
   [/UNSUPPORTED_VERSION/, '节点不支持该请求的版本。请升级客户端。'],
 ];
 
-export const clientErrorInChinese = (error: string) =>
-  explanations.find(([names]) => names.test(error))?.[1] ?? '请求被拒绝。请检查客户端的设置和它发送的内容。';
+export const clientErrorInChinese = (code: string) =>
+  explanations.find(([codes]) => codes.test(code))?.[1] ?? '请求被拒绝。请检查客户端的设置和它发送的内容。';
