@@ -10,6 +10,7 @@
 #include "processor/sql/file_table.h"
 #include "processor/sql/outside_options.h"
 #include "processor/sql/parser.h"
+#include "processor/sql/punctuation.h"
 #include "processor/sql/script_binder.h"
 #include "processor/sql/script_limits.h"
 #include "processor/sql/settings.h"
@@ -54,9 +55,10 @@ Result<CompiledJob> ScriptBinder::run(std::string_view script) {
 Result<CompiledJob> ScriptBinder::run(std::string_view script, const std::vector<ast::Statement>& statements) {
   job_.sql = script;
   Result<CompiledJob> job = bind_statements(statements);
-  if (job.code() != ErrorCode::unknown_column && job.code() != ErrorCode::nothing_to_run) return job;
-  Error error = job.error();
-  cause_ = std::exchange(error.code, ErrorCode::invalid_argument);
+  if (job) return job;
+  Error error = with_punctuation_advice(job.error(), script);
+  if (error.code == ErrorCode::unknown_column || error.code == ErrorCode::nothing_to_run)
+    cause_ = std::exchange(error.code, ErrorCode::invalid_argument);
   return error;
 }
 

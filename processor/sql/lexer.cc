@@ -9,6 +9,7 @@
 #include "base/text/utf8.h"
 #include "processor/plan/secret_options.h"
 #include "processor/sql/other_dialects.h"
+#include "processor/sql/punctuation.h"
 
 namespace weir::processor {
 
@@ -242,8 +243,11 @@ class Lexer {
       if (peek() == '-' || peek() == '+') t.text += peek(), advance();
       digits();
     }
-    if (at_word_start()) return sql_error(t.at, "`" + t.text + peek() + "` is neither a number nor a name");
-    return t;
+    if (!at_word_start()) return t;
+    const std::string_view rest = s_.substr(i_);
+    if (const std::string advice = punctuation_advice(rest); !advice.empty()) return sql_error(at_, advice);
+    t.text += rest.substr(0, std::max<size_t>(utf8_length(rest), 1));
+    return sql_error(t.at, "`" + t.text + "` is neither a number nor a name");
   }
 
   std::string_view s_;

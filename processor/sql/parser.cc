@@ -4,6 +4,7 @@
 
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/parser_impl.h"
+#include "processor/sql/punctuation.h"
 
 namespace weir::processor {
 
@@ -595,7 +596,9 @@ Result<Statement> Parser::set_option() {
 
 Result<std::vector<Statement>> parse_script(std::string_view script, Dialect dialect) {
   TRY_ASSIGN(std::vector<Token> tokens, tokenize(script));
-  return Parser(std::move(tokens), dialect).script();
+  Result<std::vector<Statement>> statements = Parser(std::move(tokens), dialect).script();
+  if (!statements) return with_punctuation_advice(statements.error(), script);
+  return statements;
 }
 
 Result<ScriptOptions> parse_options(std::string_view script) {
