@@ -6,16 +6,22 @@
 
 namespace weir::processor {
 
-/// Strings are copied into `texts`.
-inline void copy_value(const Vector& from, size_t row, Vector& to, size_t to_row, Arena& texts) {
+/// A string keeps pointing to the same bytes.
+inline void copy_value(const Vector& from, size_t row, Vector& to, size_t to_row) {
   to.null[to_row] = from.null[row];
   if (from.null[row] != 0) return;
   if (from.type.is_string())
-    to.strings[to_row] = texts.copy(from.strings[row]);
+    to.strings[to_row] = from.strings[row];
   else if (from.type.is_float())
     to.reals[to_row] = from.reals[row];
   else
     to.ints[to_row] = from.ints[row];
+}
+
+/// Strings are copied into `texts`.
+inline void copy_value(const Vector& from, size_t row, Vector& to, size_t to_row, Arena& texts) {
+  copy_value(from, row, to, to_row);
+  if (from.null[row] == 0 && from.type.is_string()) to.strings[to_row] = texts.copy(from.strings[row]);
 }
 
 /// Collects released rows for the next operator. Only columns that something reads have a vector.

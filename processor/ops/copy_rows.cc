@@ -3,23 +3,9 @@
 #include <algorithm>
 
 #include "processor/functions/user_function.h"
+#include "processor/ops/batch_builder.h"
 
 namespace weir::processor {
-
-namespace {
-
-void copy_value(const Vector& from, size_t i, Vector& to, size_t k) {
-  to.null[k] = from.null[i];
-  if (from.null[i]) return;
-  if (from.type.is_string())
-    to.strings[k] = from.strings[i];
-  else if (from.type.is_float())
-    to.reals[k] = from.reals[i];
-  else
-    to.ints[k] = from.ints[i];
-}
-
-}  // namespace
 
 CopyRows::CopyRows(const PlanNode& node, size_t inputs)
     : inputs_(inputs),
@@ -27,6 +13,7 @@ CopyRows::CopyRows(const PlanNode& node, size_t inputs)
       time_ms_(kBatchRows),
       key_hash_(kBatchRows),
       source_(kBatchRows),
+      record_(kBatchRows),
       taken_back_(kBatchRows) {
   for (size_t c = 0; c < inputs; ++c)
     if (node.needed[c]) kept_.push_back(c), columns_.emplace_back(node.types[c]);
@@ -82,6 +69,7 @@ void CopyRows::copy(size_t row, int64_t time_ms) {
   if (tells_late_) open_[row] = std::max(open_[row], 0) + 1;
   time_ms_[size_] = time_ms;
   source_[size_] = static_cast<uint16_t>(row);
+  record_[size_] = in_->record ? in_->record[row] : source_[size_];
   if (++size_ == kBatchRows) send();
 }
 
@@ -99,6 +87,7 @@ void CopyRows::send() {
   if (in_->key_hash) out.key_hash = key_hash_.data();
   if (in_->taken_back) out.taken_back = taken_back_.data();
   out.time_ms = time_ms_.data();
+  out.record = record_.data();
   size_ = 0;
   EvalContext copies;
   copies.zone = context_->zone;

@@ -41,6 +41,7 @@ class CopyRows : public Operator {
   std::vector<int64_t> watermark_before_, time_ms_;
   std::vector<uint64_t> key_hash_;
   std::vector<uint16_t> source_;  // by row: the row that it is a copy of
+  std::vector<uint16_t> record_;
   std::vector<uint8_t> taken_back_;
   size_t size_ = 0;
   EvalContext again_;

@@ -4,11 +4,11 @@
 
 namespace weir::processor {
 
-GivenWindowAggregate::GivenWindowAggregate(const WindowAggregateNode& node, int64_t state_bytes_max)
-    : window_(node.given),
-      input_(node),
-      groups_(node.aggregates, input_.keys(), state_bytes_max),
-      results_(groups_.aggregates(), input_.keys()),
+GivenWindowAggregate::GivenWindowAggregate(const PlanNode& node, int64_t state_bytes_max)
+    : window_(node.as<WindowAggregateNode>()->given),
+      input_(*node.as<WindowAggregateNode>()),
+      groups_(node.as<WindowAggregateNode>()->aggregates, input_.keys(), state_bytes_max),
+      results_(groups_.aggregates(), input_.keys(), make_null(node.types[kWindowTimeColumn])),
       lanes_(groups_.aggregates().order_matters()),
       states_(kBatchRows) {}
 

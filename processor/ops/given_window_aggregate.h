@@ -14,7 +14,7 @@ namespace weir::processor {
 /// function without GROUP BY.
 class GivenWindowAggregate : public Operator {
  public:
-  GivenWindowAggregate(const WindowAggregateNode& node, int64_t state_bytes_max);
+  GivenWindowAggregate(const PlanNode& node, int64_t state_bytes_max);
   ~GivenWindowAggregate() override;
 
   void prepare(int /*port*/, const RowBatch& rows, EvalContext& context) override { input_.take(rows, context); }

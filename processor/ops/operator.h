@@ -31,6 +31,7 @@ struct RowBatch {
   const uint64_t* key_hash = nullptr;         // by row: chooses the output's partition; null: the lane does
   const int64_t* time_ms = nullptr;           // by row: the end of its window
   const uint8_t* taken_back = nullptr;        // by row: 1 if it takes back an equal row before it; null: none does
+  const uint16_t* record = nullptr;           // by row: the row of the input's batch that it is a copy of; null: none
   std::vector<uint16_t>* late = nullptr;      // gets the rows that no open window takes
 };
 

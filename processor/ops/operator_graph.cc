@@ -5,6 +5,7 @@
 
 #include "base/util/check.h"
 #include "base/util/rng.h"
+#include "processor/aggregates/kernel.h"
 #include "processor/ops/calc.h"
 #include "processor/ops/count_window_aggregate.h"
 #include "processor/ops/first_rows.h"
@@ -16,6 +17,7 @@
 #include "processor/ops/lookup_join.h"
 #include "processor/ops/match_rows.h"
 #include "processor/ops/over_aggregate.h"
+#include "processor/ops/record_order.h"
 #include "processor/ops/running_aggregate.h"
 #include "processor/ops/session_aggregate.h"
 #include "processor/ops/session_clock.h"
@@ -65,7 +67,7 @@ std::unique_ptr<Operator> make_aggregate(const PlanNode& plan, int64_t state_byt
   const auto& node = *plan.as<WindowAggregateNode>();
   if (node.window.kind == WindowKind::session) return std::make_unique<SessionAggregate>(node, state_bytes_max);
   if (node.window.kind == WindowKind::rows) return std::make_unique<CountWindowAggregate>(node, state_bytes_max);
-  if (node.window.kind == WindowKind::given) return std::make_unique<GivenWindowAggregate>(node, state_bytes_max);
+  if (node.window.kind == WindowKind::given) return std::make_unique<GivenWindowAggregate>(plan, state_bytes_max);
   if (node.window.kind == WindowKind::none) return std::make_unique<RunningAggregate>(plan, state_bytes_max, disk);
   return std::make_unique<WindowAggregate>(node, state_bytes_max, disk);
 }
@@ -179,15 +181,46 @@ std::vector<bool> find_in_step(const std::vector<PlanNode>& nodes) {
   return out;
 }
 
+/// Whether the node gives its rows when the watermark reaches their event time.
+bool waits_for_event_time(const PlanNode& node) {
+  if (const auto* aggregate = node.as<WindowAggregateNode>()) return aggregate->window.kind != WindowKind::none;
+  if (const auto* rank = node.as<WindowRankNode>()) return rank->windowed;
+  if (const auto* first = node.as<FirstRowsNode>()) return first->time != nullptr;
+  return node.as<OverNode>() || node.as<MatchNode>() || node.as<WindowJoinNode>() || node.as<IntervalJoinNode>() ||
+         node.as<TemporalJoinNode>();
+}
+
+bool forms_sessions(const PlanNode& node) {
+  const auto* aggregate = node.as<WindowAggregateNode>();
+  return aggregate && aggregate->window.kind == WindowKind::session;
+}
+
+/// Whether the rows that an operator gives, or their order, can depend on the order within the lanes of its inputs.
+bool minds_order(const PlanNode& node) {
+  const auto* aggregate = node.as<WindowAggregateNode>();
+  if (!aggregate) return !keeps_lanes(node) && !node.as<TableJoinNode>();
+  return forms_sessions(node) || std::ranges::any_of(aggregate->aggregates, [](const AggregateCall& call) {
+           return call.kernel->order != RowOrder::none;
+         });
+}
+
 /// By node: how far behind the watermark the times of its rows may be. An interval join gives a pair when the watermark
 /// reaches the later of both rows, and the other one is older by up to its interval. What puts rows into order waits
-/// until it has passed them.
+/// until it has passed them. A row at the end of a session still extends it, but a step before the session releases
+/// that row only a millisecond after the session's last one; so the session waits that much longer.
 std::vector<int64_t> delays_of(const std::vector<PlanNode>& nodes) {
   std::vector<int64_t> before, behind;
+  std::vector<bool> released;  // by node: some of its rows have waited for their event time
   for (const PlanNode& node : nodes) {
     int64_t delay = 0;
-    for (int input : node.inputs) delay = std::max(delay, behind[static_cast<size_t>(input)]);
+    bool takes_released = false;
+    for (const int input : node.inputs) {
+      delay = std::max(delay, behind[static_cast<size_t>(input)]);
+      takes_released = takes_released || released[static_cast<size_t>(input)];
+    }
+    if (takes_released && forms_sessions(node)) ++delay;
     before.push_back(delay);
+    released.push_back(waits_for_event_time(node) || (takes_released && !node.as<ClockNode>()));
     if (const auto* join = node.as<IntervalJoinNode>())
       delay += std::max({int64_t{0}, -join->lower_ms, join->upper_ms}) + (join->takes_late ? 1 : 0);
     const auto* first = node.as<FirstRowsNode>();
@@ -202,9 +235,7 @@ std::vector<int64_t> delays_of(const std::vector<PlanNode>& nodes) {
 std::vector<bool> find_at_ease(const std::vector<PlanNode>& nodes) {
   std::vector<bool> to_sink(nodes.size(), true), out(nodes.size());  // to_sink: all its rows only pass calculations
   for (size_t n = nodes.size(); n-- > 0;) {
-    const auto* aggregate = nodes[n].as<WindowAggregateNode>();
-    out[n] = to_sink[n] &&
-             ((aggregate && aggregate->window.kind == WindowKind::session) || nodes[n].as<IntervalJoinNode>());
+    out[n] = to_sink[n] && (forms_sessions(nodes[n]) || nodes[n].as<IntervalJoinNode>());
     const bool passes = nodes[n].as<SinkNode>() || ((nodes[n].as<CalcNode>() || value_memory(nodes[n])) && to_sink[n]);
     for (int input : nodes[n].inputs)
       if (!passes) to_sink[static_cast<size_t>(input)] = false;
@@ -229,6 +260,7 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
       in_step_(find_in_step(job.nodes)) {
   const std::vector<bool> merged = find_merged(job.nodes);
   const auto shifts = union_lane_shifts(job);
+  const std::vector<bool> mixed = mixed_lanes(job);
   const std::vector<bool> undone = journal ? undo_steps(job) : std::vector<bool>(job.nodes.size());
   std::vector<Operator*> exits;  // by node: where its rows come out
   for (const PlanNode& node : job.nodes) {
@@ -263,7 +295,13 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
       op = std::move(sink);
     }
     for (size_t port = 0; port < node.inputs.size(); ++port) {
-      Operator* from = exits[static_cast<size_t>(node.inputs[port])];
+      const auto input = static_cast<size_t>(node.inputs[port]);
+      Operator* from = exits[input];
+      if (mixed[input] && minds_order(node)) {
+        auto order = std::make_unique<RecordOrder>(job.nodes[input]);
+        record_orders_.push_back(order.get());
+        from = &convert_after(*from, std::move(order));
+      }
       // A window function alone only passes the watermarks on.
       if (clock && !node.as<WindowAssignNode>()) from = &convert_after(*from, std::make_unique<ToClock>(*clock));
       from->connect(*op, static_cast<int>(port));
@@ -297,6 +335,11 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
 
 OperatorGraph::~OperatorGraph() = default;
 
+void OperatorGraph::batch(int input, const RowBatch& rows) {
+  scan(input).batch(0, rows);
+  for (RecordOrder* order : record_orders_) order->release(rows);
+}
+
 void OperatorGraph::prepare_passed(int filter, const RowBatch& rows, EvalContext& context) {
   context.watermark_before = rows.watermark_before;
   operators_[static_cast<size_t>(filter)]->prepare(Calc::kPassed, rows, context);
@@ -304,6 +347,7 @@ void OperatorGraph::prepare_passed(int filter, const RowBatch& rows, EvalContext
 
 void OperatorGraph::batch_passed(int filter, const RowBatch& rows) {
   operators_[static_cast<size_t>(filter)]->batch(Calc::kPassed, rows);
+  for (RecordOrder* order : record_orders_) order->release(rows);
 }
 
 void OperatorGraph::merge(int node, WindowAggregate& part, int64_t watermark_before) {

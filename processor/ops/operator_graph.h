@@ -14,6 +14,7 @@
 namespace weir::processor {
 
 class Journal;
+class RecordOrder;
 class StateTtl;
 class WindowAggregate;
 
@@ -33,7 +34,7 @@ class OperatorGraph {
 
   /// Rows of an input; see Operator.
   void prepare(int input, const RowBatch& rows, EvalContext& context) { scan(input).prepare(0, rows, context); }
-  void batch(int input, const RowBatch& rows) { scan(input).batch(0, rows); }
+  void batch(int input, const RowBatch& rows);
   /// The same for rows that have passed the WHERE of the node `filter`, see ScanPlan.
   void prepare_passed(int filter, const RowBatch& rows, EvalContext& context);
   void batch_passed(int filter, const RowBatch& rows);
@@ -127,7 +128,8 @@ class OperatorGraph {
   std::vector<int64_t> delays_;                        // by node: how far its watermark stays behind, see delays_of()
   std::vector<bool> at_ease_;                          // by node: nothing waits for its rows, see watermark()
   std::vector<bool> in_step_;                          // by node: it is flushed at each step of the watermark
-  std::vector<std::unique_ptr<Operator>> converters_;  // of the clocks; without state
+  std::vector<std::unique_ptr<Operator>> converters_;  // of the clocks, and `record_orders_`; without state
+  std::vector<RecordOrder*> record_orders_;
 };
 
 }  // namespace weir::processor

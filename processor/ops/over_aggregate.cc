@@ -84,6 +84,7 @@ void OverAggregate::watermark(int64_t w, EvalContext& context) {
   progress_.fired = w;
   while (!rows_.empty() && due() <= w && !context.failed) {
     const WindowRows::Window first = rows_.first();
+    forget(first.end - 2);  // what a late row finds must not depend on where the watermark has stopped before
     take(first, context);
     flush_rows(context);
     rows_.drop(first);

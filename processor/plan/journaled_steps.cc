@@ -22,11 +22,6 @@ struct RowFlow {
 constexpr int kLaneWayBit = 44;
 constexpr int64_t kLaneWaysMax = 512;
 
-bool keeps_lanes(const PlanNode& node) {
-  return node.as<CalcNode>() || node.as<UnionNode>() || node.as<UnnestNode>() || node.as<WindowAssignNode>() ||
-         node.as<ClockNode>() || node.as<SinkNode>() || value_memory(node);
-}
-
 /// `may_shift`: no step behind it takes a lane for a partition.
 RowFlow flow_behind(const PlanNode& node, const std::vector<RowFlow>& flows, bool may_shift) {
   RowFlow out;
@@ -135,6 +130,17 @@ std::vector<std::vector<int64_t>> union_lane_shifts(const CompiledJob& job) {
   std::vector<std::vector<int64_t>> shifts(job.nodes.size());
   if (job.dialect >= Dialect::v0_3) std::ranges::transform(row_flows(job), shifts.begin(), &RowFlow::shifts);
   return shifts;
+}
+
+bool keeps_lanes(const PlanNode& node) {
+  return node.as<CalcNode>() || node.as<UnionNode>() || node.as<UnnestNode>() || node.as<WindowAssignNode>() ||
+         node.as<ClockNode>() || node.as<SinkNode>() || value_memory(node);
+}
+
+std::vector<bool> mixed_lanes(const CompiledJob& job) {
+  std::vector<bool> mixed;
+  for (const RowFlow& flow : row_flows(job)) mixed.push_back(flow.mixed);
+  return mixed;
 }
 
 const ValueMemory* value_memory(const PlanNode& node) {

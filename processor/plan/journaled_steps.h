@@ -17,6 +17,10 @@ std::vector<bool> undo_steps(const CompiledJob& job);
 /// Returns, for each node and input, what a UNION ALL adds to the lanes of its rows; empty if nothing. Two ways from
 /// one partition take turns batch by batch, so only in lanes of their own is their order fixed.
 std::vector<std::vector<int64_t>> union_lane_shifts(const CompiledJob& job);
+/// Whether the node passes its rows on at once, in the lanes in which they came.
+bool keeps_lanes(const PlanNode& node);
+/// Marks the nodes in whose rows several ways from one partition share a lane.
+std::vector<bool> mixed_lanes(const CompiledJob& job);
 /// Null unless the node is a stamp or a lookup.
 const ValueMemory* value_memory(const PlanNode& node);
 /// They are not among the job's inputs.

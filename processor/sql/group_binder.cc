@@ -134,7 +134,10 @@ class GroupedScope : public Scope {
   Dialect dialect() const override { return relation_.dialect; }
 
   Result<ExprPtr> resolve(const ast::Expr& e) override {
-    if (e.over) return sql_error(e.over->at, "OVER beside GROUP BY is not supported; number the rows of a subquery");
+    if (e.over)
+      return sql_error(e.over->at,
+                       "OVER beside GROUP BY is not supported; group in a subquery, and use OVER in the query around "
+                       "it: SELECT …, f(…) OVER (…) FROM (SELECT … GROUP BY …)");
     if (e.kind == ExprKind::in && e.args[1]->kind == ExprKind::subquery) return in_subquery(e);
     if (e.kind == ExprKind::subquery && catalog_) return subquery(e, {&e});
     if (is_aggregate(e)) return aggregate(e);
@@ -437,6 +440,37 @@ bool has_assigned_windows(int node, const Catalog& catalog) {
   return catalog.node(node).as<WindowAssignNode>() != nullptr;
 }
 
+/// Whether WHERE, an aggregate or an expression in GROUP BY reads a column that the window function in FROM adds to
+/// the rows of `table`. If the table has such a name itself, the name means the table's column there.
+bool reads_window_of_rows(const ast::Select& select, const GroupBy& group_by, const Relation& table) {
+  if (std::ranges::any_of(table.columns, is_window_column, &Relation::Column::name)) return false;
+  const std::function<bool(const ast::Expr*, bool)> reads = [&](const ast::Expr* e, bool of_rows) {
+    if (!e) return false;
+    if (e->kind == ExprKind::column)
+      return of_rows && is_window_column(e->text) && (e->qualifier.empty() || e->qualifier == select.from.alias);
+    of_rows = of_rows || is_aggregate(*e);
+    return reads(e->filter.get(), of_rows) ||
+           std::ranges::any_of(e->args, [&](const ast::ExprPtr& a) { return reads(a.get(), of_rows); });
+  };
+  return reads(select.where.get(), true) || reads(select.having.get(), false) ||
+         std::ranges::any_of(select.items, [&](const auto& item) { return reads(item.expr.get(), false); }) ||
+         std::ranges::any_of(select.order_by, [&](const auto& key) { return reads(key.expr.get(), false); }) ||
+         std::ranges::any_of(group_by.columns,
+                             [&](const ast::Expr* e) { return reads(e, e->kind != ExprKind::column); });
+}
+
+/// Groups rows by the windows that they carry, if GROUP BY names them, and otherwise without windows.
+Relation by_given_windows(Relation in, const GroupBy& group_by, Catalog& catalog, WindowAggregateNode& node) {
+  if ((in.updating && !has_assigned_windows(in.node, catalog)) || !groups_by_window(group_by, in)) {
+    node.window.kind = WindowKind::none;
+    return in;
+  }
+  materialize(in, catalog);
+  node.window.kind = WindowKind::given;
+  node.given = {in.with(Role::window_start)->expr->column, in.with(Role::window_end)->expr->column};
+  return in;
+}
+
 /// The rows to group, and in `node` the windows to group them by.
 Result<Relation> grouped_source(const ast::Select& select, const GroupBy& group_by, Catalog& catalog,
                                 WindowAggregateNode& node, Type& time_type) {
@@ -446,17 +480,16 @@ Result<Relation> grouped_source(const ast::Select& select, const GroupBy& group_
   const bool given = from.window && assigns_windows(*from.window) && names_one_end(group_by);
   if (!from.window || !from.joins.empty() || given) {
     TRY_ASSIGN(Relation in, bind_from(from, select.where.get(), catalog));
-    if ((in.updating && !has_assigned_windows(in.node, catalog)) || !groups_by_window(group_by, in)) {
-      node.window.kind = WindowKind::none;
-      return in;
-    }
-    materialize(in, catalog);
-    node.window.kind = WindowKind::given;
-    node.given = {in.with(Role::window_start)->expr->column, in.with(Role::window_end)->expr->column};
-    return in;
+    return by_given_windows(std::move(in), group_by, catalog, node);
   }
   const ast::WindowCall& w = *from.window;
   TRY_ASSIGN(Relation in, catalog.relation(w.table));
+  if (assigns_windows(w) && reads_window_of_rows(select, group_by, in)) {
+    TRY_ASSIGN(in, assign_windows(w, std::move(in), catalog));
+    for (Relation::Column& c : in.columns) c.table = from.alias;
+    time_type = in.columns.back().expr->type;
+    return by_given_windows(std::move(in), group_by, catalog, node);
+  }
   for (Relation::Column& c : in.columns) c.table = from.alias;
   TRY_ASSIGN(node.window, bind_window(w));
   TRY_ASSIGN(const Relation::Column* time, time_column(w.time_column, in, catalog));

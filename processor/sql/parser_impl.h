@@ -89,6 +89,7 @@ class Parser {
   Status values(ast::From& item);
   Status joins(ast::From& left);
   Result<ast::WindowCall> window_call();
+  Result<ast::TableName> window_table(const std::string& function);
   // parser_match.cc
   /// MATCH_RECOGNIZE (…), or nothing.
   Status match_recognize(ast::From& item);
@@ -145,6 +146,7 @@ class Parser {
   ScriptOptions options_;
   std::map<std::string, DeclaredFunction> functions_;          // by name in upper case
   std::vector<std::pair<ast::Expr*, ast::Name>> named_overs_;  // calls with OVER name whose WINDOW is still to come
+  std::vector<ast::NamedQuery> window_tables_;                 // subqueries in window functions, until their query ends
   int depth_ = 0;  // of nested expressions; bounded, because scripts are untrusted
 };
 

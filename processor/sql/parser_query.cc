@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <charconv>
 #include <functional>
+#include <iterator>
 
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/parser_impl.h"
@@ -53,9 +54,12 @@ Result<std::unique_ptr<Select>> Parser::select() {
       with.push_back(std::move(query));
     } while (accept(","));
   }
+  const auto outer_tables = std::ssize(window_tables_);
   TRY_ASSIGN(auto out, simple_select());
-  out->with = std::move(with);
   TRY(set_operations(*out));
+  std::move(window_tables_.begin() + outer_tables, window_tables_.end(), std::back_inserter(with));
+  window_tables_.erase(window_tables_.begin() + outer_tables, window_tables_.end());
+  out->with = std::move(with);
   TRY(order_and_limit(*out));
   --depth_;
   return out;
@@ -370,8 +374,7 @@ Result<WindowCall> Parser::window_call() {
       take(), take();
     }
     if (!has_table) {
-      TRY(expect("TABLE", "and the table's name as the first argument of " + w.function.text));
-      TRY_ASSIGN(w.table, table_name("the table's name"));
+      TRY_ASSIGN(w.table, window_table(w.function.text));
       has_table = true;
       if (accept("PARTITION")) {
         TRY(expect("BY", "after PARTITION"));
@@ -397,6 +400,18 @@ Result<WindowCall> Parser::window_call() {
   if (!has_time) return unexpected("`,` and DESCRIPTOR(time column)");
   TRY(expect(")", "after the arguments of " + w.function.text));
   return w;
+}
+
+/// TABLE name, or a (SELECT …). That becomes a part of the query's WITH, and is named after its position.
+Result<TableName> Parser::window_table(const std::string& function) {
+  if (!at("(")) TRY(expect("TABLE", "and the table's name, or a (SELECT …), as the first argument of " + function));
+  if (!at("(")) return table_name("the table's name");
+  const Position start = take().at;
+  const Name name{"(SELECT …) at " + std::to_string(start.line) + ":" + std::to_string(start.column), start};
+  TRY_ASSIGN(auto query, select());
+  TRY(expect(")", "after the subquery"));
+  window_tables_.push_back({name, {}, std::move(query)});
+  return TableName{name, {}};
 }
 
 }  // namespace weir::processor

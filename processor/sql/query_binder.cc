@@ -199,7 +199,10 @@ Result<Relation> bind_item(const ast::From& from, Catalog& catalog) {
   if (from.unnest)
     return sql_error(from.at, "UNNEST stands behind the table that it reads: FROM t CROSS JOIN UNNEST(t.a) AS x(v)");
   if (!from.values.empty()) return bind_values(from, catalog);
-  if (from.window) return assign_windows(from, catalog);
+  if (from.window) {
+    TRY_ASSIGN(Relation in, catalog.relation(from.window->table));
+    return assign_windows(*from.window, std::move(in), catalog);
+  }
   if (from.subquery) return bind_select(*from.subquery, catalog);
   if (from.table) return catalog.relation(*from.table);
   Relation row = catalog.single_row();

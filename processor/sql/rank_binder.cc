@@ -114,7 +114,9 @@ Result<OverNode> bind_over_aggregate(const ast::Expr& call, Relation& in, Scope&
   }
   if (!node.time)
     return sql_error(over.at,
-                     call.text + " with OVER needs ORDER BY and the event time, ascending: the rows come in its order");
+                     call.text +
+                         " with OVER needs ORDER BY and the event time, ascending: the rows come in its order; "
+                         "order by the column of the WATERMARK, or by the window_time of a window's results");
   node.rows = over.rows || call.text == "ROW_NUMBER";
   if (!over.preceding) return node;
   const bool fits = over.preceding->kind == (over.rows ? ast::ExprKind::integer : ast::ExprKind::interval);

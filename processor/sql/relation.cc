@@ -75,9 +75,10 @@ Result<const Relation::Column*> RelationScope::find(const ast::Expr& e) const {
                            std::ranges::any_of(relation_.columns,
                                                [&](const Relation::Column& c) { return c.table == e.qualifier; });
   if (!table_known) return sql_error(e.at, "unknown table `" + e.qualifier + "` before `." + e.text + "`");
-  if (e.text == "window_start" || e.text == "window_end" || e.text == "window_time")
-    return sql_error(e.at,
-                     "`" + e.text + "` is not allowed here: it exists only after GROUP BY window_start, window_end");
+  if (is_window_column(e.text))
+    return sql_error(e.at, "`" + e.text +
+                               "` is not allowed here: only the rows of TABLE(TUMBLE(…)), HOP and CUMULATE have it "
+                               "before GROUP BY window_start, window_end; filter other windows with HAVING");
   const std::vector<std::string> names = relation_.names();
   return unknown_column_error(e.at, e.text, names.empty() ? "; the query has no FROM" : name_hint(e.text, names));
 }
@@ -105,6 +106,10 @@ Result<ExprPtr> SubqueryScope::resolve(const ast::Expr& e) {
   if (inner || (e.kind == ExprKind::column && inner_.has(e) && dialect() >= Dialect::v0_2)) return inner;
   Result<ExprPtr> outer = outer_.resolve(e);
   return outer ? outer : inner;
+}
+
+bool is_window_column(const std::string& name) {
+  return name == "window_start" || name == "window_end" || name == "window_time";
 }
 
 void conjuncts(const ast::Expr& e, std::vector<const ast::Expr*>& out) {

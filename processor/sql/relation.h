@@ -114,6 +114,8 @@ class SubqueryScope : public Scope {
   RelationScope inner_, outer_;
 };
 
+/// Whether a window function adds a column of this name.
+bool is_window_column(const std::string& name);
 /// Adds the parts of a AND b AND c.
 void conjuncts(const ast::Expr& e, std::vector<const ast::Expr*>& out);
 /// The node and all nodes that its rows come from.

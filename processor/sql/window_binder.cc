@@ -176,9 +176,7 @@ bool assigns_windows(const ast::WindowCall& w) {
   return w.function.text != "SESSION" && !w.function.text.ends_with("_ROWS");
 }
 
-Result<Relation> assign_windows(const ast::From& from, Catalog& catalog) {
-  const ast::WindowCall& w = *from.window;
-  TRY_ASSIGN(Relation in, catalog.relation(w.table));
+Result<Relation> assign_windows(const ast::WindowCall& w, Relation in, Catalog& catalog) {
   WindowAssignNode node;
   TRY_ASSIGN(node.window, bind_window(w));
   if (!assigns_windows(w))

@@ -19,8 +19,8 @@ Result<const Relation::Column*> time_column(const ast::Name& name, const Relatio
 ExprPtr window_time(const Relation::Column& time, Relation& in, Catalog& catalog);
 /// Whether the windows of a row follow from its time alone.
 bool assigns_windows(const ast::WindowCall& w);
-/// FROM TABLE(TUMBLE(…)) without GROUP BY: the rows with their windows.
-Result<Relation> assign_windows(const ast::From& from, Catalog& catalog);
+/// The rows of `in`, the table of TUMBLE(…) or the like, with their windows.
+Result<Relation> assign_windows(const ast::WindowCall& w, Relation in, Catalog& catalog);
 /// Lets changing rows reach a window in step with the watermark (ops/held_changes.h).
 void hold_changes(Relation& in, Catalog& catalog);
 
