@@ -59,6 +59,12 @@ struct BlockedRetention {
   WallMillis timestamp = -1;
   Offset due_below = 0;  // the records below were appended more than retention.ms ago
 };
+/// Retention has lately deleted records of a log whose timestamps were too old already when they were appended.
+struct EarlyExpiry {
+  int64_t records = 0;
+  WallMillis timestamp = -1;  // among those that were deleted last
+  MonoTime last_deletion{0};
+};
 /// The idempotent producers that the logs remember, counted once for each log.
 struct ProducerCounts {
   uint64_t known = 0;
@@ -187,6 +193,7 @@ class LogSet {
   virtual std::map<TopicPartition, CompactionFailure> compaction_failures() const { return {}; }
   virtual std::map<TopicPartition, LateCompaction> late_compactions() const { return {}; }
   virtual std::map<TopicPartition, BlockedRetention> blocked_retentions() const { return {}; }
+  virtual std::map<TopicPartition, EarlyExpiry> early_expiries() const { return {}; }
   /// As of each log's last tick.
   virtual ProducerCounts producer_counts() const { return {}; }
   /// None unless the log is compacted.

@@ -5,6 +5,7 @@
 #include "base/util/node_clock.h"
 #include "log/set/log_set_impl.h"
 #include "log/upkeep/blocked_retention.h"
+#include "log/upkeep/early_expiry.h"
 
 namespace weir::log {
 namespace {
@@ -13,6 +14,7 @@ constexpr size_t kQuietLogsATick = 256;  // at least; so many also have their fi
 constexpr size_t kTicksForAllLogs = 30;
 constexpr Duration kSlicePause = 2ms;
 constexpr Duration kFilesOpenFor = 10s;
+constexpr Duration kEarlyExpiryShownFor = 900s;  // three rounds of retention, by default
 
 }  // namespace
 
@@ -70,7 +72,17 @@ void LogSetImpl::tick_log(PartitionLogImpl& log) {
   if (log.has_ticked(round_)) return;
   const WallMillis now = runtime_.wall_now();
   log.limit_times(now, clock_is_settled());
+  const std::optional<ExpiredOnArrival> expired = find_expired_on_arrival(log);
   log.tick(now, round_);
+  if (expired && log.contents().start > expired->first_offset) {
+    EarlyExpiry& early = early_expiries_[log.topic_partition()];
+    early.records += std::min(log.contents().start, expired->end_offset) - expired->first_offset;
+    early.timestamp = expired->timestamp;
+    early.last_deletion = runtime_.now();
+  } else if (const auto early = early_expiries_.find(log.topic_partition());
+             early != early_expiries_.end() && runtime_.now() - early->second.last_deletion > kEarlyExpiryShownFor) {
+    early_expiries_.erase(early);
+  }
   producers_.look_at(log);
   if (const auto blocked = find_blocked_retention(log, runtime_))
     blocked_retentions_[log.topic_partition()] = *blocked;

@@ -236,6 +236,7 @@ Status LogSetImpl::end_log(const TopicPartition& tp, bool keep_files) {
   compactor_.forget(*log);
   producers_.remove(*log);
   blocked_retentions_.erase(tp);
+  early_expiries_.erase(tp);
   for (const std::string& cell :
        {compaction_cell(tp), loss_cell(tp), damage_cell(tp), MissingRecords::cell(tp), Returned::cell(tp)})
     clear_cell(cell);

@@ -60,6 +60,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   std::map<TopicPartition, CompactionFailure> compaction_failures() const override { return compactor_.failures(); }
   std::map<TopicPartition, LateCompaction> late_compactions() const override { return compactor_.late(); }
   std::map<TopicPartition, BlockedRetention> blocked_retentions() const override { return blocked_retentions_; }
+  std::map<TopicPartition, EarlyExpiry> early_expiries() const override { return early_expiries_; }
   ProducerCounts producer_counts() const override { return producers_.counts(); }
   ScrubCounts scrubbed() const override { return scrubber_.counts(); }
   uint64_t strays() const override { return strays_; }
@@ -208,6 +209,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   ProducerExpiry producers_{options_.producers_max};
   io::BackgroundWork snapshot_work_{runtime_};
   std::map<TopicPartition, BlockedRetention> blocked_retentions_;
+  std::map<TopicPartition, EarlyExpiry> early_expiries_;
   std::shared_ptr<SegmentRepair> repair_;
   std::map<TopicPartition, LogPtr> logs_;
   std::map<uint64_t, PartitionLogImpl*> by_number_;

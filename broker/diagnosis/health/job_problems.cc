@@ -1,6 +1,7 @@
 // The one judge of jobs. Their hosts only measure (base/views/job_progress.h).
 #include <algorithm>
 #include <map>
+#include <span>
 #include <utility>
 
 #include <fmt/format.h>
@@ -11,6 +12,7 @@
 #include "base/text/time_text.h"
 #include "base/text/url_text.h"
 #include "base/util/own_topics.h"
+#include "base/util/wrong_times.h"
 #include "base/views/partition_judge.h"
 #include "broker/diagnosis/health/problem_list.h"
 #include "broker/diagnosis/health/recurrence.h"
@@ -29,8 +31,6 @@ constexpr int64_t kLostRowsMin = 10, kAllLostMs = 3000, kManyLostMs = 10'000, kR
 constexpr int64_t kHandoverMs = 300'000, kFlinkSilentMs = 120'000;
 /// A backlog matters if it is so much work. A job is saturated if it computes for this share of the time.
 constexpr int64_t kJobBacklogMs = 5000, kBusyPercent = 80;
-/// Today's seconds end up between these times if they are read as milliseconds.
-constexpr int64_t kSecondsFromMs = 1'000'000'000, kSecondsToMs = 10'000'000'000;
 /// A filter that has passed this share of the records is not a rare one. It is named after so many missing rows.
 constexpr double kCommonShare = 0.4, kMissedRows = 10;
 
@@ -52,8 +52,22 @@ bool backlog_shrinks(const service::JobLoad& load) { return -load.growth * 10 > 
 
 std::string input_name(const JobInputView& in) { return fmt::format("{}-{}", in.topic, in.partition); }
 
+/// Names the record that has set the partition's watermark, as closely as the job knows it.
+std::string latest_record_of(const JobInputView& in) {
+  if (!in.latest_first) return input_name(in);
+  const Offset first = *in.latest_first, last = in.latest_last.value_or(first);
+  return first == last ? fmt::format("{} at offset {}", input_name(in), first)
+                       : fmt::format("{} at offsets {} to {}", input_name(in), first, last);
+}
+
 std::string command_to_read(const JobInputView& in, Offset from, Offset end) {
   return command_on(fmt::format("consume -p {} -o {} --to {}", in.partition, from, end), in.topic);
+}
+
+/// Makes the next step show the last records that the job has read from a partition.
+void offer_last_records(ProblemView& p, const JobInputView& in) {
+  constexpr Offset kShown = 10;
+  if (in.position > 0) p.next = command_to_read(in, std::max<Offset>(0, *in.position - kShown), *in.position);
 }
 
 std::string with_full_stop(std::string text) { return text.ends_with('.') ? std::move(text) : text + "."; }
@@ -118,11 +132,9 @@ class JobProblems {
 
   /// Makes the next step show the last records that the job has read, from any topic if `topic` is none of its own.
   void offer_newest_records(ProblemView& p, std::string_view topic = "") const {
-    constexpr Offset kShown = 10;
     const auto in = std::ranges::max_element(
         job_.inputs, {}, [topic](const JobInputView& i) { return std::pair(i.topic == topic, i.position); });
-    if (in != job_.inputs.end() && in->position > 0)
-      p.next = command_to_read(*in, std::max<Offset>(0, *in->position - kShown), *in->position);
+    if (in != job_.inputs.end()) offer_last_records(p, *in);
   }
 
   std::optional<Recurrence::Series> recurring(const std::vector<WallMillis>& times) const {
@@ -193,7 +205,7 @@ class JobProblems {
         age(t.skipped_last_ms) <= service::kLateStretchMs)
       offer_newest_records(add("job_skips_records", t.skipped_since_ms, {{{"rows", t.skipped_rows}}}));
     // A wrong time harms only a job that waits for its watermark.
-    if (-age(job_.watermark_ms) > service::kWatermarkSkewMs && (job_.due_ms || job_.late_rows > 0)) add_wrong_time();
+    if (job_.due_ms || job_.late_rows > 0) add_wrong_times();
     if (t.refused_ms && age(t.refused_ms) <= kRefusedMs)
       add("sink_refusing", std::nullopt, {{{"rows", job_.refused_rows.value_or(0)}}});
   }
@@ -215,20 +227,34 @@ class JobProblems {
     offer_newest_records(p);
   }
 
-  void add_wrong_time() {
-    const auto in = std::ranges::max_element(job_.inputs, {}, &JobInputView::watermark_ms);
-    const bool has_input = in != job_.inputs.end();
-    const Offset first = has_input ? in->latest_first.value_or(kNoOffset) : kNoOffset;
-    const Offset last = has_input ? in->latest_last.value_or(first) : first;
-    std::string record = has_input ? input_name(*in) : "its input";
-    if (first != kNoOffset)
-      record += first == last ? fmt::format(" at offset {}", first) : fmt::format(" at offsets {} to {}", first, last);
+  bool is_in_future(std::optional<WallMillis> watermark_ms) const {
+    return -age(watermark_ms) > service::kWatermarkSkewMs;
+  }
+
+  /// Each partition's own watermark decides which of its records are late, so one partition in the future is enough.
+  /// Only the clock tells that it is: in a backfill, a partition may rightly be far ahead of the others.
+  void add_wrong_times() {
+    constexpr size_t kNamedMax = 5;
+    std::vector<const JobInputView*> ahead;
+    for (const JobInputView& in : job_.inputs)
+      if (is_in_future(in.watermark_ms)) ahead.push_back(&in);
+    if (ahead.empty()) return;
+    std::ranges::stable_sort(ahead, std::ranges::greater(), &JobInputView::watermark_ms);
+    const JobInputView& worst = *ahead[0];
+    std::string records, offsets;
+    for (const JobInputView* in : std::span(ahead).first(std::min(ahead.size(), kNamedMax))) {
+      records += (records.empty() ? "" : ", ") + latest_record_of(*in);
+      if (in->topic == worst.topic && in->latest_first)
+        offsets += fmt::format("{}partition:{},offset:{}", offsets.empty() ? "" : ";", in->partition,
+                               in->latest_last.value_or(*in->latest_first) + 1);
+    }
+    if (ahead.size() > kNamedMax) records += fmt::format(" and {} more", ahead.size() - kNamedMax);
     ProblemView& p = add("job_watermark_ahead", std::nullopt,
-                         {{{"ahead_ms", -age(job_.watermark_ms)}, {"record", record}}});
-    if (first == kNoOffset) return;
-    p.message += fmt::format(" In 'scan.startup.specific-offsets', that is 'partition:{},offset:{}'.", in->partition,
-                             last + 1);
-    p.next = command_to_read(*in, first, last + 1);
+                         {{{"ahead_ms", -age(worst.watermark_ms)}, {"record", records}}});
+    if (!is_in_future(job_.watermark_ms) && job_.late_rows.value_or(0) == 0) p.severity = Severity::info;
+    if (!worst.latest_first) return;
+    p.message += fmt::format(" In 'scan.startup.specific-offsets', that is '{}'.", offsets);
+    p.next = command_to_read(worst, *worst.latest_first, worst.latest_last.value_or(*worst.latest_first) + 1);
   }
 
   void add_stalled_checkpoint() {
@@ -272,7 +298,7 @@ class JobProblems {
     return kind == WaitKind::file_check || kind == WaitKind::table_copy || kind == WaitKind::move;
   }
 
-  /// Whether a whole topic has no watermark, so that add_silent_partition() has nothing to compare it with.
+  /// Whether a whole topic has no watermark, so that add_slowest_partition() has nothing to compare it with.
   bool has_unheard_topic() const {
     std::map<std::string_view, bool> heard;
     for (const JobInputView& in : job_.inputs) heard[in.topic] |= in.watermark_ms.has_value();
@@ -282,7 +308,7 @@ class JobProblems {
   void add_wait(const service::JobWait& wait) {
     const std::optional<WallMillis> since = job_.trends.waiting_since_ms;
     if (since && age(since) < kJobWaitMs) return;
-    if (wait.kind == WaitKind::first_record && add_silent_partition()) return;
+    if (wait.kind == WaitKind::first_record && add_slowest_partition()) return;
     ProblemView& p = add("job_waiting", since, {{{"what", wait.text}}});
     if (is_harmless(wait.kind, age(since))) p.severity = Severity::info;
     if (wait.kind == WaitKind::topic || wait.kind == WaitKind::topics || wait.kind == WaitKind::topic_pattern)
@@ -339,7 +365,7 @@ class JobProblems {
       if (job_.watermark_ms && job_.lag == 0)
         add("job_quiet", job_.trends.input_ms, {{{"age_ms", age(job_.trends.input_ms)}}});
     } else if (job_.state == "running") {
-      add_silent_partition();
+      add_slowest_partition();
     }
     if (stretch_lasts(progress.emptied)) return add_emptied_column();
     if (!stretch_lasts(progress.silent)) return;
@@ -347,20 +373,36 @@ class JobProblems {
     if (stretch_lasts(progress.standing)) add_standing_time(*job_.due_ms);
   }
 
-  /// Names a partition whose silence holds the watermark back. It is a note until a window should have closed.
-  bool add_silent_partition() {
+  bool gets_records(const JobInputView& in) const {
+    return std::ranges::any_of(facts_.cluster.partitions, [&](const service::PartitionView& p) {
+      return p.partition == in.partition && p.topic == in.topic && p.records_in_rate > 0;
+    });
+  }
+
+  /// Names a partition that holds the watermark back, by its silence or by old times. It is a note until a window
+  /// should have closed.
+  bool add_slowest_partition() {
     const JobInputView* in = service::slowest_partition(job_);
-    if (!in || in->lag != 0 || !job_.due_ms) return false;
+    if (!in || !job_.due_ms) return false;
     std::optional<WallMillis> fastest;
     for (const JobInputView& other : job_.inputs)
-      if (other.topic == in->topic) fastest = std::max(fastest, other.watermark_ms);
+      if (other.topic == in->topic && !(in->watermark_ms && is_in_future(other.watermark_ms)))
+        fastest = std::max(fastest, other.watermark_ms);
     if (!fastest) return false;
     if (in->watermark_ms && (*fastest - service::kWatermarkSkewMs <= *in->watermark_ms ||
                              age(in->watermark_ms) <= service::kWatermarkSkewMs))
       return false;
-    ProblemView& p = add("job_held_by_partition", std::nullopt, {{{"partition", input_name(*in)}}});
-    if (*fastest - kOverdueMs < *job_.due_ms) p.severity = Severity::info;
+    const bool in_seconds = looks_like_seconds(in->watermark_ms.value_or(0)) && !looks_like_seconds(*fastest);
+    if (in->lag != 0 && !in_seconds) return false;
+    // An idle timeout does not help against a partition that is not idle.
+    const bool has_old_times = in_seconds || (in->watermark_ms && gets_records(*in));
+    ProblemView& p = has_old_times ? add("job_held_by_old_times", std::nullopt,
+                                         {{{"partition", input_name(*in)},
+                                           {"watermark", rfc3339(*in->watermark_ms / 1000 * 1000)}}})
+                                   : add("job_held_by_partition", std::nullopt, {{{"partition", input_name(*in)}}});
+    if (!in_seconds && *fastest - kOverdueMs < *job_.due_ms) p.severity = Severity::info;
     p.next = command_on("topic describe", in->topic);
+    if (has_old_times) offer_last_records(p, *in);
     return true;
   }
 
@@ -382,7 +424,7 @@ class JobProblems {
   void add_standing_time(int64_t due_ms) {
     const service::JobProgressView& progress = job_.progress;
     const int64_t at_ms = progress.standing_at_ms, for_ms = progress.standing.span_ms();
-    const bool in_seconds = at_ms >= kSecondsFromMs && at_ms < kSecondsToMs;
+    const bool in_seconds = looks_like_seconds(at_ms);
     const char* remedy = "Check the column of the table's WATERMARK, and the sender's clock.";
     if (std::ranges::any_of(job_.inputs, [&](const auto& in) { return in.topic != job_.inputs[0].topic; }))
       remedy = "Check its sender. If the topic may be silent, set 'scan.watermark.idle-timeout' on its table.";

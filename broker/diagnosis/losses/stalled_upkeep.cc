@@ -7,7 +7,11 @@
 #include <fmt/format.h>
 
 #include "base/service/first_findings.h"
+#include "base/text/counts.h"
 #include "base/text/duration.h"
+#include "base/text/time_text.h"
+#include "base/util/own_topics.h"
+#include "base/util/wrong_times.h"
 #include "broker/coordinators/group/group_coordinator.h"
 #include "broker/coordinators/share/share_coordinator.h"
 #include "broker/coordinators/txn/txn_coordinator.h"
@@ -55,6 +59,7 @@ std::vector<service::Finding> StalledUpkeep::look() {
   add_compactions(out);
   add_late_compactions(out);
   add_retentions(out);
+  add_early_expiries(out);
   return out;
 }
 
@@ -119,6 +124,33 @@ void StalledUpkeep::add_retentions(std::vector<service::Finding>& out) const {
                                 blocked.due_below)};
   };
   service::add_first_findings(all, kStalledLogsNamed, finding_of, out);
+}
+
+void StalledUpkeep::add_early_expiries(std::vector<service::Finding>& out) const {
+  std::map<std::string, log::EarlyExpiry> by_topic;
+  for (const auto& [tp, early] : node_.logs.early_expiries()) {
+    if (is_own_topic(tp.topic)) continue;
+    log::EarlyExpiry& sum = by_topic[tp.topic];
+    sum.records += early.records;
+    if (!looks_like_seconds(sum.timestamp)) sum.timestamp = early.timestamp;
+  }
+  const auto finding_of = [&](const auto& entry) -> service::Finding {
+    const auto& [topic, early] = entry;
+    const bool in_seconds = looks_like_seconds(early.timestamp);
+    const char* remedy = in_seconds ? "The producer seems to write seconds for milliseconds. Correct it"
+                                    : "To keep such records, raise the topic's retention.ms";
+    return {
+        .kind = "topic_expires_records",
+        .subject = topic,
+        .detail = fmt::format("Node {} has deleted {} of them, with timestamps such as {}. {}, or set "
+                              "message.timestamp.type=LogAppendTime on the topic.",
+                              node_.node_id(), grouped(early.records), rfc3339(early.timestamp / 1000 * 1000), remedy),
+        .severity = in_seconds ? service::Severity::warning : service::Severity::info,
+        .count = early.records,
+        .about = {.topic = topic},
+        .next = fmt::format("weir config describe topic {} --all", topic)};
+  };
+  service::add_first_findings(by_topic, kStalledLogsNamed, finding_of, out);
 }
 
 }  // namespace weir::broker

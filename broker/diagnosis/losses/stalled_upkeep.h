@@ -8,7 +8,7 @@
 namespace weir::broker {
 
 /// Finds the broker's own work that makes no progress: compaction, retention, and coordinators that load their
-/// partitions.
+/// partitions. It also finds retention that deletes records at once.
 class StalledUpkeep {
  public:
   explicit StalledUpkeep(Services& node) : node_(node) {}
@@ -23,6 +23,7 @@ class StalledUpkeep {
   void add_compactions(std::vector<service::Finding>& out) const;
   void add_late_compactions(std::vector<service::Finding>& out) const;
   void add_retentions(std::vector<service::Finding>& out) const;
+  void add_early_expiries(std::vector<service::Finding>& out) const;
 
   Services& node_;
   std::map<TopicPartition, Load> loads_;

@@ -77,6 +77,10 @@ void drop_late(Facts& f, int64_t rows, int64_t ago_ms) {
   job(f).trends.late_last_ms = kNow - ago_ms;
   job(f).trends.late_rows = job(f).trends.late_of_rows = rows;
 }
+void set_watermarks(Facts& f, WallMillis ms) {
+  job(f).watermark_ms = ms;
+  for (service::JobInputView& in : job(f).inputs) in.watermark_ms = ms;
+}
 void lag(Facts& f, int64_t for_ms) {
   job(f).lag = 70;
   job(f).lag_ms = 90'000;
@@ -333,9 +337,36 @@ TEST(Diagnosis, OfJobs) {
        [](Facts& f) { job(f).trends = {.skipped_since_ms = kNow - 5000, .skipped_last_ms = kNow, .skipped_rows = 19}; },
        {"warning job_skips_records j"}},
       {"a watermark of tomorrow",
-       [](Facts& f) { job(f).watermark_ms = kNow + 86'400'000; },
+       [](Facts& f) { set_watermarks(f, kNow + 86'400'000); },
        {"warning job_watermark_ahead j"}},
-      {"clocks differ a little", [](Facts& f) { job(f).watermark_ms = kNow + 5000; }, {}},
+      {"clocks differ a little", [](Facts& f) { set_watermarks(f, kNow + 5000); }, {}},
+      {"one partition is in the future, and has lost nothing yet",
+       [](Facts& f) { job(f).inputs[1].watermark_ms = kNow + 86'400'000; },
+       {"info job_watermark_ahead j"}},
+      {"one partition is far ahead in a backfill",
+       [](Facts& f) {
+         set_watermarks(f, kNow - 86'400'000);
+         job(f).inputs[0].lag = 500;
+         job(f).inputs[1].watermark_ms = kNow;
+         job(f).late_rows = 3;
+       },
+       {}},
+      {"one partition is in the future, and the others are not silent but old",
+       [](Facts& f) {
+         set_watermarks(f, kNow - 86'400'000);
+         job(f).inputs[1].watermark_ms = kNow + 86'400'000;
+         job(f).late_rows = 3;
+       },
+       {"warning job_watermark_ahead j"}},
+      {"one partition has seconds for milliseconds",
+       [](Facts& f) { job(f).watermark_ms = job(f).inputs[1].watermark_ms = kNow / 1000; },
+       {"warning job_held_by_old_times j"}},
+      {"one partition gets records, but no newer times",
+       [](Facts& f) {
+         job(f).watermark_ms = job(f).inputs[1].watermark_ms = kNow - 90'000;
+         f.cluster.partitions[1].records_in_rate = 2;
+       },
+       {"warning job_held_by_old_times j"}},
       {"one partition has fallen silent",
        [](Facts& f) { job(f).watermark_ms = job(f).inputs[1].watermark_ms = kNow - 90'000; },
        {"warning job_held_by_partition j"}},
@@ -350,6 +381,19 @@ TEST(Diagnosis, OfJobs) {
        },
        {"warning sink_warning j"}},
   });
+}
+
+TEST(Diagnosis, NamesEachRecordFromTheFutureWithItsTopicAndPartition) {
+  Facts f = fine();
+  job(f).late_rows = 2;
+  job(f).inputs[2].watermark_ms = kNow + 3'600'000;
+  job(f).inputs.push_back(
+      {.topic = "u", .partition = 7, .lag = 0, .watermark_ms = kNow + 86'400'000, .idle = true, .latest_first = 17});
+  ASSERT_EQ(summary(f), Texts{"warning job_watermark_ahead j"});
+  const ProblemView p = diagnose(f).problems[0];
+  EXPECT_NE(p.message.find("a wrong time in u-7 at offset 17, t-2."), std::string::npos) << p.message;
+  EXPECT_NE(p.message.find("'partition:7,offset:18'"), std::string::npos) << p.message;
+  EXPECT_EQ(p.next, "weir consume -p 7 -o 17 --to 18 u");
 }
 
 TEST(Diagnosis, OfGroupsAndFindings) {

@@ -283,5 +283,21 @@ TEST(LossLedger, TheLeaderNamesRetentionThatWaitsForTheFuture) {
   EXPECT_EQ(l.after(5s), "");
 }
 
+TEST(LossLedger, RecordsThatExpireAtOnceAreAWarningOnlyIfTheyHaveSecondsForMilliseconds) {
+  LossWorld l(1);
+  const WallMillis now = l.w.node_wall_now();
+  for (const auto& [topic, timestamp] : {std::pair("import", now - 86'400'000), std::pair("seconds", now / 1000)}) {
+    l.w.create(topic, 1, {{"retention.ms", "3600000"}});
+    wire::RecordBatchBuilder batch;
+    batch.append(timestamp, std::nullopt, as_bytes("21.5"));
+    ASSERT_EQ(l.w.produce(topic, batch.build()).error_code, 0);
+  }
+  ASSERT_EQ(l.after(40s), "topic_expires_records import 1;topic_expires_records seconds 1;");
+  service::Findings findings;
+  l.ledgers.at(0)->add_findings(findings);
+  EXPECT_EQ(findings.found.at(0).severity, service::Severity::info);
+  EXPECT_EQ(findings.found.at(1).severity, service::Severity::warning);
+}
+
 }  // namespace
 }  // namespace weir::broker

@@ -70,6 +70,7 @@ export const problemsZh: Record<string, string> = {
   job_waiting: '作业 {job} 正在等待：{what}。',
   job_held_by_partition:
     "{partition} 没有新记录，因此作业 {job} 无法关闭窗口。设置 'scan.watermark.idle-timeout' 可使其继续。",
+  job_held_by_old_times: '{partition} 的记录时间过旧（{watermark}），作业 {job} 的窗口无法关闭。请检查发送方。',
   job_saturated: '作业 {name} 已占满一个核心，仍落后输入。{why}',
   job_silent_in_flink: '作业 {job} 已移交 Flink {url}，但已有 {age_ms} 没有提交。请检查其作业 {id}。',
   flink_job_left_over: '作业 {name} 移交失败，遗留的 Flink 作业被拒绝写入。{why}',
@@ -132,6 +133,7 @@ export const problemsZh: Record<string, string> = {
   client_throttled: '{name} 受到配额限制。{why}',
   client_churn: '{name} 不断新建生产者或连接。{why}',
   not_advancing: '{name} 出现问题：{why}',
+  topic_expires_records: '{name} 的新记录因时间戳过旧被立即删除。{why}',
   job_without_output: '作业 {name} 在读取记录，却没有输出。{why}',
   resource_running_out: '资源即将耗尽：{why}',
   node_overloaded: '节点 {name} 反复停顿。请给它更多 CPU，或检查它的磁盘。{why}',
