@@ -125,6 +125,8 @@ export interface SqlResult {
   /** Records that gave no row. */
   skipped?: number;
   first_skipped?: string;
+  /** A sentence about values that count as NULL. */
+  misfits?: string;
   late?: number;
   assumed?: AssumedTable[];
 }

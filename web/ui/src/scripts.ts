@@ -23,6 +23,7 @@ export interface AssumedTable {
   sql: string;
   sampled: number;
   time_column: string;
+  notes?: string[];
 }
 
 /** A job that counts the records of a topic. */

@@ -316,6 +316,14 @@ function SqlAnswer({ result, text, range }: { result: SqlResult; text: string; r
           {result.first_skipped && <Prose text={t('firstSkipped', { what: result.first_skipped })} />}
         </p>
       )}
+      {[result.misfits, ...(result.assumed ?? []).flatMap((table) => table.notes ?? [])].map(
+        (note) =>
+          note && (
+            <p class="notice" key={note}>
+              <Prose text={note} />
+            </p>
+          ),
+      )}
       {!!result.late && <p class="notice">{t('recordsLate', { n: int(result.late) })}</p>}
       {result.rows.length ? (
         <Rows result={result} text={text} />
