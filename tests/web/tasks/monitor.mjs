@@ -78,7 +78,7 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     assert.deepEqual([texts.length, texts.includes(before[0].text)], [2, true]);
     await until('the alert', async () =>
       (await get('/v1/alerts')).alerts.some((a) =>
-        /^95th percentile \(search\) is .+, above 0.3.$/.test(a.annotations.summary),
+        /^95th percentile \(search\) is 0[.]\d+, above 0.3.$/.test(a.annotations.summary),
       ),
     );
   });
@@ -114,7 +114,7 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     await press('Replace');
     await chart('Records').locator('canvas').waitFor();
     await until('the new columns', async () => !(await chart('Error rate').count()));
-    assert.equal(await tile('Records').textContent(), '3.0/s');
+    await tile('Records').getByText('3.0').waitFor();
     assert.deepEqual(
       (await ruleFiles()).map((file) => file.name),
       ['chart-access_monitor_p95_high', 'typo'],

@@ -47,7 +47,7 @@ export function summaryParts({ title, labels = [], percent }: Subject, { thresho
   const values = labels.map((name) => `{{ index $labels ${JSON.stringify(name)} }}`).join(' · ');
   return {
     what: title.replace(/\{\{+/g, '{{ "$&" }}') + (values && ` (${values})`),
-    value: percent ? '{{ $value | humanizePercentage }}' : '{{ $value | humanize }}',
+    value: percent ? '{{ $value | humanizePercentage }}' : '{{ printf "%.6g" $value }}',
     limit: Number(threshold) + (percent ? '%' : ''),
   };
 }
