@@ -24,9 +24,10 @@ bool Admission::ask(Request& request, Sender& sender, MonoTime now) {
   const uint64_t start = std::max(lane.virtual_time, sender.lane == request.lane ? sender.finish : 0);
   request.finish = start + request.bytes;
   latest_finish_ = std::max(latest_finish_, request.finish);
-  // A request takes at most a quarter of what is left of the share, so that smaller ones still find room.
+  // A request takes at most a quarter of what is left of the share, so that smaller ones still find room. The share is
+  // not cut when other lanes become busy, because those that hold it by then would leave none.
   request.light = request.bytes <= kLightRequestBytes && request.finish - lane.virtual_time <= kLightShareMin &&
-                  lane.light_bytes + 4 * request.bytes <= std::max(allowance(lane) / 8, kLightShareMin);
+                  lane.light_bytes + 4 * request.bytes <= std::max<size_t>(lane.window.bytes() / 8, kLightShareMin);
   sender = {request.lane, request.finish};
   if (lane.line.empty() && has_room(lane)) {
     lane.virtual_time = request.finish;

@@ -99,6 +99,21 @@ TEST(Admission, ALaneThatFinishesNothingStaysSmallAndHoldsUpNoOther) {
   EXPECT_EQ(load.admission.full_lanes().front(), 1u);
 }
 
+TEST(Admission, AQuietSenderFindsRoomAfterAnotherLaneHasHalvedTheAllowance) {
+  Admission admission;
+  admission.set_bytes_max(1'200'000);
+  uint64_t requests = 0;
+  const auto begins = [&](Admission::Lane lane, size_t bytes) {
+    Admission::Request request{.id = ++requests, .lane = lane, .bytes = bytes};
+    Admission::Sender sender;
+    return admission.ask(request, sender, MonoTime{0});
+  };
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(begins(1, 8'000));
+  ASSERT_TRUE(begins(2, 8'000));
+  EXPECT_TRUE(begins(1, 200));
+  EXPECT_FALSE(begins(1, 8'000));
+}
+
 TEST(Admission, StaysWithinItsMemoryHoweverFastTheDisksAre) {
   AdmittedLoad load;
   load.admission.set_bytes_max(4'000'000);
