@@ -8,8 +8,9 @@ namespace weir::log {
 namespace {
 
 /// By ServiceClass. Each byte of a producer may be read for two followers, written by them, and flushed by all three
-/// nodes. Those classes get more than that takes, so that they catch up after falling behind.
-constexpr std::array<uint64_t, kServiceClasses> kWeights = {256, 128, 128, 64, 8, 4, 1};
+/// nodes. Those classes get more than that takes, so that they catch up after falling behind. While all classes wait,
+/// catching up keeps a fiftieth of the disk, also if the journal's own writes take a quarter of it.
+constexpr std::array<uint64_t, kServiceClasses> kWeights = {256, 128, 128, 64, 8, 6, 1};
 
 uint64_t weighted(ServiceClass service, uint64_t bytes) { return bytes / kWeights[static_cast<size_t>(service)]; }
 

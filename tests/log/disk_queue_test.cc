@@ -73,5 +73,14 @@ TEST(DiskQueue, KeepsTheDiskBusyAndItsQueueShortAndNoClassStarves) {
   }
 }
 
+TEST(DiskQueue, CatchingUpKeepsAFiftiethOfADiskOfWhichTheJournalTakesAQuarter) {
+  SplitMix64 random(1);
+  BusyDisk disk(6'000'000, {ServiceClass::in_sync, ServiceClass::flushing, ServiceClass::bulk,
+                            ServiceClass::catching_up, ServiceClass::upkeep});
+  disk.run(2s, random);
+  disk.run(100s, random);
+  EXPECT_GE(disk.served[static_cast<size_t>(ServiceClass::catching_up)] * 3 / 4, 600'000'000u / 50);
+}
+
 }  // namespace
 }  // namespace weir::log
