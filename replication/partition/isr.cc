@@ -74,15 +74,27 @@ bool IsrState::lags(const Follower& f, MonoTime now) const {
 
 bool IsrState::outruns_followers(MonoTime now) const {
   if (under_min_isr()) return false;  // nothing is committed, however fast the followers are
-  const Duration a_while = std::min<Duration>(1s, options_.lag_max / 4);
+  const auto has_stopped = [&](const Follower& f) {
+    return is_behind(f) && (f.silent || now - std::max(f.fetched_at, f.caught_up_at) > options_.lag_max / 2);
+  };
+  return now < outruns_until_ && std::ranges::none_of(followers_, has_stopped);
+}
+
+/// Only a leader that has not been held back for a while shows how fast it can write.
+void IsrState::compare_pace(MonoTime now) {
+  const Duration a_while = std::min<Duration>(500ms, options_.lag_max / 4);
+  const bool is_held_back = now < outruns_until_;
+  if (!is_held_back && now - outruns_until_ < a_while) return;
   bool outruns = false;
   for (const Follower& f : followers_) {
-    if (f.durable_end >= log_end_ || now - f.caught_up_at < a_while || !in_isr(f.id)) continue;
-    const bool keeps_half = 2 * (f.durable_end - f.caught_up_end) >= log_end_ - f.caught_up_end;
-    if (!keeps_half || now - f.fetched_at > 2 * a_while) return false;
+    if (now - f.caught_up_at < a_while || !is_behind(f)) continue;
+    const double seconds = std::chrono::duration<double>(now - f.caught_up_at).count();
+    const auto pace_to = [&](Offset end) { return static_cast<double>(end - f.caught_up_end) / seconds; };
+    if (!is_held_back) free_pace_ = pace_to(std::max(durable_, f.durable_end));
+    if (4 * pace_to(f.durable_end) <= free_pace_) return;
     outruns = true;
   }
-  return outruns;
+  if (outruns) outruns_until_ = now + options_.lag_max;
 }
 
 bool IsrState::joins(const Follower& f) const {
@@ -114,6 +126,7 @@ void IsrState::step(const OwnProgress& e, MonoTime now, IsrEffects& out) {
   }
   log_end_ = e.log_end;
   durable_ = e.durable;
+  compare_pace(now);
   advance(now, out);
   if (grew && std::any_of(followers_.begin(), followers_.end(), [](const Follower& f) { return f.silent; }))
     propose(now, out);
@@ -128,13 +141,14 @@ void IsrState::step(const FollowerFetched& e, MonoTime now, IsrEffects& out) {
     f->caught_up_end = log_end_;
   } else if (f->leader_end_at_fetch != kNoOffset && e.from >= f->leader_end_at_fetch) {
     f->caught_up_at = std::max(f->caught_up_at, f->fetched_at);
-    f->caught_up_end = f->leader_end_at_fetch;
+    f->caught_up_end = f->durable_end;
   }
   f->broker_epoch = e.broker_epoch;
   f->has_deleted = e.has_deleted;
   f->durable_end = e.from;
   f->leader_end_at_fetch = log_end_;
   f->fetched_at = now;
+  compare_pace(now);
   propose(now, out);
   advance(now, out);
 }

@@ -109,8 +109,9 @@ class IsrState {
   bool change_pending() const { return proposed_.has_value(); }
   bool is_replica(BrokerId id) const { return find(id) != nullptr; }
   bool under_min_isr() const;
-  /// Whether a member has been behind for a while, although all members copy at least half as fast as the log grows.
-  /// Then it is the load that would put it out, and not a fault.
+  /// Whether a member has been behind for a while, although all copy more than a quarter as fast as the leader writes
+  /// when nothing holds it back. Then it is the load that would put it out, and not a fault. That lasts for lag_max,
+  /// unless a member stops copying: a leader that was let go at once would leave them behind again.
   bool outruns_followers(MonoTime now) const;
   /// Every replica has the committed records below this offset, whether it is in sync or not. 0 until all have fetched.
   Offset replicated_offset() const;
@@ -130,7 +131,7 @@ class IsrState {
     Offset leader_end_at_fetch = kNoOffset;
     MonoTime fetched_at{INT64_MIN / 2};
     MonoTime caught_up_at{INT64_MIN / 2};
-    Offset caught_up_end = 0;            // the log end at that time
+    Offset caught_up_end = 0;            // its own end at that time
     MonoTime put_out_at{INT64_MIN / 2};  // by a committed change
   };
   const std::vector<Follower>& followers() const { return followers_; }
@@ -145,6 +146,8 @@ class IsrState {
   Follower* find(BrokerId id);
   const Follower* find(BrokerId id) const { return const_cast<IsrState*>(this)->find(id); }
   bool lags(const Follower& f, MonoTime now) const;
+  bool is_behind(const Follower& f) const { return f.durable_end < log_end_ && in_isr(f.id); }
+  void compare_pace(MonoTime now);
   bool joins(const Follower& f) const;
   size_t isr_wanted() const;
   bool waited_for(const Follower& f, MonoTime now) const;
@@ -169,6 +172,8 @@ class IsrState {
   MonoTime retry_at_ = MonoTime::max();   // when the proposal is sent again
   MonoTime propose_from_{INT64_MIN / 2};  // after a refusal: no new proposal before this
   Duration retry_in_{0};
+  MonoTime outruns_until_{INT64_MIN / 2};
+  double free_pace_ = 0;  // the leader's offsets per second before it was held back
 };
 
 }  // namespace weir::replication

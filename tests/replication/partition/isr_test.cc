@@ -48,25 +48,50 @@ struct Leader {
   IsrEffects out;
 };
 
-TEST(Isr, ALeaderOutrunsOnlyFollowersThatNearlyKeepUp) {
-  Leader l({1, 2, 3});
-  const auto run = [&](int64_t from_ms, int64_t to_ms, Offset third_per_ms) {
-    for (int64_t ms = from_ms; ms <= to_ms; ++ms) {
-      l.own(1000 + 10 * ms, 1000 + 10 * ms, ms);
-      l.fetch(2, 1000 + 10 * ms, ms);
-      l.fetch(3, std::max(l.state.followers()[1].durable_end, Offset{900}) + third_per_ms, ms);
+/// Node 2 keeps up with the leader. Node 3 copies at its own pace.
+struct RacingLeader : Leader {
+  RacingLeader() : Leader({1, 2, 3}) {}
+  /// Returns whether it outruns its followers in the end. Without a pace, node 3 does not fetch.
+  bool run(int64_t for_ms, Offset written_per_ms, std::optional<Offset> copied_per_ms) {
+    for (const int64_t until_ms = ms + for_ms; ms < until_ms;) {
+      const Offset end = state.log_end() + written_per_ms;
+      own(end, end, ++ms);
+      fetch(2, end, ms);
+      copied = std::min(end, copied + copied_per_ms.value_or(0));
+      if (copied_per_ms) fetch(3, copied, ms);
     }
-  };
-  run(1, 20, 8);
-  EXPECT_FALSE(l.state.outruns_followers(at(20))) << "it has not been behind for long";
-  run(21, 30, 8);
-  EXPECT_TRUE(l.state.outruns_followers(at(30)));
-  l.fetch(2, 1300, 90);
-  EXPECT_FALSE(l.state.outruns_followers(at(90))) << "it has stopped fetching";
-  l.own(5000, 5000, 91);
-  l.fetch(2, 5000, 91);
-  l.fetch(3, 1200, 91);
-  EXPECT_FALSE(l.state.outruns_followers(at(91))) << "it is too slow";
+    return state.outruns_followers(at(ms));
+  }
+  int64_t ms = 0;
+  Offset copied = 0;
+};
+
+TEST(Isr, ALeaderOutrunsOnlyFollowersThatCopyAQuarterAsFast) {
+  EXPECT_FALSE(RacingLeader().run(20, 10, 3)) << "it has not been behind for long";
+  EXPECT_TRUE(RacingLeader().run(30, 10, 3));
+  EXPECT_FALSE(RacingLeader().run(90, 10, 2)) << "it is too slow";
+  EXPECT_FALSE(RacingLeader().run(30, 10, std::nullopt));
+  EXPECT_FALSE(RacingLeader().run(90, 10, 10));
+}
+
+TEST(Isr, ALeaderStaysHeldBackAfterItsFollowersHaveCaughtUp) {
+  RacingLeader l;
+  ASSERT_TRUE(l.run(30, 10, 5));
+  EXPECT_TRUE(l.run(90, 5, 100));
+  EXPECT_FALSE(l.run(20, 5, 100)) << "nobody has been behind for lag_max";
+}
+
+TEST(Isr, ALeaderIsLetGoWhenAFollowerBecomesSlowOrStops) {
+  RacingLeader slow, stopped, silent;
+  for (RacingLeader* l : {&slow, &stopped, &silent}) ASSERT_TRUE(l->run(30, 100, 50));
+  EXPECT_TRUE(slow.run(200, 50, 50)) << "the load lasts";
+  slow.run(1, 0, 10'000);
+  slow.run(1, 500, 0);
+  EXPECT_FALSE(slow.run(110, 10, 10)) << "it keeps up only with a leader that waits for it";
+  EXPECT_TRUE(stopped.run(40, 0, std::nullopt));
+  EXPECT_FALSE(stopped.run(20, 0, std::nullopt));
+  silent.state.step(IsrState::FollowerSilent{3, true}, at(30), silent.out);
+  EXPECT_FALSE(silent.state.outruns_followers(at(30)));
 }
 
 TEST(Isr, NothingIsCommittedWhileThereAreEligibleLeadersWhateverTheOwnMinimum) {
