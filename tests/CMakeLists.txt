@@ -61,6 +61,9 @@ weir_seeds(some_mirror_seeds quick ${sim} --seed 500000 --runs 4 --mirror --minu
 weir_seeds(some_security_seeds quick ${sim} --seed 500001 --runs 4 --security --minutes 0.5)
 weir_seeds(some_flow_seeds quick ${sim} --seed 1 --runs 20 --flow)
 weir_seeds(some_overload_seeds quick ${sim} --seed 1 --runs 10 --overload)
+foreach(seed 14 86 105 184)  # a reader of old records, acks=1 with small and large batches, a slow replica
+  weir_seeds(overload_seed_${seed} quick ${sim} --seed ${seed} --overload)
+endforeach()
 weir_seeds(some_new_seeds long ${new_seeds} 0.1)
 weir_seeds(fixed_seeds full ${sim} --seed 500014 --runs 130)
 weir_seeds(mixed_seeds full ${sim} --seed 500006 --runs 40 --mix)

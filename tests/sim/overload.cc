@@ -102,6 +102,8 @@ ClusterOptions Overload::cluster_options() {
   o.config["weir.scrub.bytes.per.second"] = "0";
   o.config["weir.request.memory.bytes"] = world_.random().chance(1, 2) ? "2097152" : "67108864";
   o.config["socket.request.max.bytes"] = "2097152";
+  // Otherwise the slow replica may leave, and the flood rightly takes most of the fast disks.
+  if (shape_.fault == OverloadFault::slow_replica) o.config["min.insync.replicas"] = "3";
   const int threads = world_.random().chance(1, 4) ? 2 : 0;
   o.config["num.network.threads"] = std::to_string(options_.network_threads >= 0 ? options_.network_threads : threads);
   return o;
