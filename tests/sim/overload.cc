@@ -207,7 +207,8 @@ void Overload::check_memory(int machine) {
     world_.fail(fmt::format("memory: node {} holds {} bytes of requests, of {} allowed", machine + 1, requests,
                             node.memory->limit(MemoryPart::requests)));
   if (used.sum() > node.memory->budget().usable())
-    world_.fail(fmt::format("memory: node {} holds {} bytes, of {}", machine + 1, used.sum(), shape_.memory_bytes));
+    world_.fail(fmt::format("memory: node {} holds {} bytes, of {} usable", machine + 1, used.sum(),
+                            node.memory->budget().usable()));
 }
 
 int64_t Overload::upheaval() {
