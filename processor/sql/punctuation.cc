@@ -32,12 +32,13 @@ std::string ascii_lookalike(std::string_view character) {
   return "";
 }
 
-/// The advice for the first such sign in an unquoted name, with its position; "" if it has none.
+/// The advice for the first such sign in an unquoted name; "" if it has none.
 std::string advice_in_name(const Token& token) {
   if (token.kind != TokenKind::identifier || token.is_secret) return "";
   for (size_t i = 0; i < token.text.size(); ++i)
     if (const std::string advice = punctuation_advice(std::string_view(token.text).substr(i)); !advice.empty())
-      return fmt::format("; at {}:{}, {}", token.at.line, token.at.column + static_cast<int>(i), advice);
+      return token.text.size() == utf8_length(token.text) ? "; " + advice
+                                                          : fmt::format("; in {}, {}", token.shown(), advice);
   return "";
 }
 

@@ -19,8 +19,8 @@ TEST(Punctuation, ASignBehindANumberIsShownWhole) {
 
 TEST(Punctuation, AnErrorNamesTheSignInItsStatement) {
   const std::pair<std::string, std::string> mistakes[] = {
-      {"SELECT k，v FROM t", "at 2:9, `，` is not ASCII; write `,` instead"},
-      {"SELECT COUNT(*)， SUM(v) FROM t", "at 2:16, `，` is not ASCII; write `,` instead"},
+      {"SELECT k，v FROM t", "; in `k，v`, `，` is not ASCII; write `,` instead"},
+      {"SELECT COUNT(*)， SUM(v) FROM t", "; `，` is not ASCII; write `,` instead"},
       {"SELECT k FROM t；", "`；` is not ASCII; write `;` instead"},
       {"SELECT SUM（v) FROM t", "`（` is not ASCII; write `(` instead"},
       {"SELECT k FROM t WHERE v ≥ 1", "`≥` is not ASCII; write `>=` instead"}};
