@@ -13,8 +13,8 @@ weir_library(weir_jobs HOT host/run/job_bridge host/run/job_sink host/run/job_sc
 find_path(WEIR_PROTOZERO_INCLUDE protozero/pbf_reader.hpp REQUIRED)
 weir_library(weir_series HOT monitor/series monitor/promql DEPS weir_processor)
 find_library(WEIR_YAML yaml-cpp REQUIRED)
-weir_library(weir_monitor HOT monitor/ingest monitor/host monitor/results/result_series
-  WARM monitor/template monitor/alert monitor/alerting/alert_desk monitor/alerting/alert_driver monitor/alerting/*_expressions monitor/alerting/missing_data monitor/alerting/metric_catalog monitor/alerting/label_mismatch
+weir_library(weir_monitor HOT monitor/ingest monitor/host monitor/results/result_series monitor/results/result_topic
+  WARM monitor/results/result_search monitor/template monitor/alert monitor/alerting/alert_desk monitor/alerting/alert_driver monitor/alerting/*_expressions monitor/alerting/missing_data monitor/alerting/metric_catalog monitor/alerting/label_mismatch
        monitor/notify/notifier monitor/notify/inhibition monitor/notify/silences monitor/notify/alert_shares
   COLD monitor/template/default_templates monitor/template/lexer monitor/template/parser
        monitor/alerting monitor/notify monitor/results monitor/host/monitoring monitor/host/series_watch monitor/host/history_* monitor/alert/rule_file monitor/alert/yaml_* monitor/alert/http_fields

@@ -27,7 +27,7 @@ weir_test(weir_auth_tests THREADS DIRS base/auth broker/security/auth DEPS weir_
 weir_test(weir_health_tests DIRS broker/diagnosis/health DEPS weir_health)
 weir_test(weir_jobs_tests DIRS processor/host/jobs processor/host/homes processor/host/run processor/host/select processor/host/draft processor/host/handover DEPS weir_jobs weir_sim)
 weir_test(weir_local_tests DIRS broker/local broker/diagnosis/status broker/diagnosis/refusals broker/diagnosis/clients broker/diagnosis/losses broker/diagnosis/mutes broker/services/registry DEPS weir_sim)
-weir_test(weir_monitor_tests DIRS processor/monitor/ingest processor/monitor/host processor/monitor/alerting processor/monitor/results DEPS weir_monitor weir_sim weir_io_backends OPTIMIZE
+weir_test(weir_monitor_tests DIRS processor/monitor/ingest processor/monitor/host processor/monitor/alerting processor/monitor/results DEPS weir_monitor weir_web weir_sim weir_io_backends OPTIMIZE
   LONG AlertFailover.* AlertHost.Failovers*)
 weir_test(weir_events_tests DIRS broker/services/events DEPS weir_sim OPTIMIZE LONG EventStore.NoUpdateIsLost*)
 weir_test(weir_copier_tests DIRS broker/services/mirror DEPS weir_sim)

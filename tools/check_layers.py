@@ -111,7 +111,7 @@ MAY_USE = {
     "processor/monitor/notify": f"{MONITOR} processor/monitor/alert processor/monitor/template",
     "processor/monitor/host": SERIES_HOST,
     "processor/monitor/alerting": f"{SERIES_HOST} processor/monitor/notify",
-    "processor/monitor/results": f"{SERIES_HOST} processor/expr processor/job processor/host/*",  # the only bridge to SQL
+    "processor/monitor/results": f"{SERIES_HOST} processor processor/expr processor/plan processor/formats processor/sql processor/sinks/connectors processor/job processor/host/*",  # the only bridge to SQL
     "web/live": "base/io base/auth base/service base/views web/http",
     "web/http": "base/io base/auth base/tls base/metrics base/service base/views web/live",
     "web/api": "base/service",

@@ -4,9 +4,8 @@
 #include <tuple>
 
 #include "base/service/partitions.h"
-#include "processor/expr/flat_json.h"
+#include "processor/formats/result_reader.h"
 #include "processor/formats/schema_source.h"
-#include "processor/formats/table_writer.h"
 #include "processor/functions/user_function.h"
 #include "processor/job/piece_reader.h"
 #include "processor/ops/calc.h"
@@ -111,9 +110,9 @@ class WindowStep {
 
 class WindowSearch final : public TopicSearch {
  public:
-  /// `keys` has the columns of the output that are compared, and `key_columns` their places in it.
-  WindowSearch(std::shared_ptr<const CompiledJob> job, SoughtWindow window, const WindowTrace& trace, Table keys,
-               std::vector<size_t> key_columns)
+  /// `output` is a table of the job, and `key_columns` are those of its columns that are compared.
+  WindowSearch(std::shared_ptr<const CompiledJob> job, SoughtWindow window, const WindowTrace& trace,
+               const Table& output, std::vector<size_t> key_columns)
       : TopicSearch(job->inputs[static_cast<size_t>(trace.input)].table.topic, window.start_ms),
         job_(std::move(job)),
         window_(std::move(window)),
@@ -122,9 +121,11 @@ class WindowSearch final : public TopicSearch {
                 PieceReader::OnError::set_aside),
         input_time_(job_->inputs[static_cast<size_t>(trace.input)].table.time),
         time_(trace.time),
-        keys_(std::move(keys)),
+        output_(output),
         key_columns_(std::move(key_columns)),
-        key_writer_(keys_),
+        has_instants_(trace.time->type.is_instant()),
+        local_start_(local_time(window_.start_ms)),
+        local_end_(local_time(window_.end_ms)),
         caveats_(trace.caveats) {
     for (const CalcNode& calc : trace.to_window) to_window_.emplace_back(calc);
     for (const CalcNode& calc : trace.to_key) to_key_.emplace_back(calc);
@@ -138,6 +139,19 @@ class WindowSearch final : public TopicSearch {
     int64_t count = 0;
     std::map<std::tuple<WallMillis, PartitionId, Offset>, std::string> earliest;
   };
+
+  int64_t local_time(WallMillis instant) const { return job_->zone ? job_->zone->to_local(instant) : instant; }
+  WallMillis instant_of(int64_t event_time) const {
+    return has_instants_ ? event_time : window_instant(job_->zone.get(), event_time);
+  }
+  bool is_inside(int64_t event_time) const {
+    const int64_t local = has_instants_ ? local_time(event_time) : event_time;
+    return local >= local_start_ && local < local_end_;
+  }
+  bool closes_window(int64_t watermark) const {
+    const bool converts = has_instants_ && job_->zone && watermark != kNoWatermark;
+    return (converts ? job_->zone->passed(watermark) : watermark) >= local_end_ - 1;
+  }
 
   void read(PartitionId partition, const Buffer& batches, Partition& at) override {
     Piece piece{.partition = partition, .from = at.next, .end = at.end};
@@ -161,7 +175,7 @@ class WindowSearch final : public TopicSearch {
       watermark = std::max(watermark, decoded.watermark->ints[i]);
       if (at.first_ms) return;
       const auto row = static_cast<uint16_t>(i);
-      at.first_ms = input_time_.eval({decoded.reader.columns()}, {&row, 1}, context_).ints[i];
+      at.first_ms = instant_of(input_time_.eval({decoded.reader.columns()}, {&row, 1}, context_).ints[i]);
     });
     // The job has not counted a row on which an expression fails.
     Selection rows = decoded.readable;
@@ -179,33 +193,27 @@ class WindowSearch final : public TopicSearch {
     const Vector& time = time_.eval(columns, rows, context_);
     std::vector<uint16_t> inside;
     rows.each([&](size_t i) {
-      if (!time.null[i] && time.ints[i] >= window_.start_ms && time.ints[i] < window_.end_ms)
-        inside.push_back(static_cast<uint16_t>(i));
+      if (!time.null[i] && is_inside(time.ints[i])) inside.push_back(static_cast<uint16_t>(i));
     });
     if (inside.empty()) return !context_.failed;
     rows = {inside.data(), inside.size()};
     for (WindowStep& step : to_key_) step.apply(columns, rows, context_);
     if (context_.failed) return false;
-    std::vector<const Vector*> key;
-    key.reserve(key_columns_.size());
-    for (const size_t c : key_columns_) key.push_back(columns.at[c]);
     for (const size_t i : inside) {
-      if (!has_key(key, i)) continue;
-      Found& found = watermark_before_[i] >= window_.end_ms - 1 ? late_ : counted_;
+      if (!has_key(columns, i)) continue;
+      Found& found = closes_window(watermark_before_[i]) ? late_ : counted_;
       ++found.count;
-      found.earliest.try_emplace({time.ints[i], partition, decoded.offsets[i]});
+      found.earliest.try_emplace({instant_of(time.ints[i]), partition, decoded.offsets[i]});
       if (found.earliest.size() > window_.limit) found.earliest.erase(std::prev(found.earliest.end()));
     }
     return true;
   }
 
-  bool has_key(const std::vector<const Vector*>& key, size_t row) const {
-    std::string json;
-    key_writer_.append(json, key, row);
-    const auto fields = parse_flat_json(json);
-    return fields && std::ranges::all_of(*fields, [&](const JsonField& f) {
-             return window_.key.at(std::string(f.name)) == (f.kind == JsonField::Kind::null ? "NULL" : f.text);
-           });
+  bool has_key(const Columns& columns, size_t row) const {
+    return std::ranges::all_of(key_columns_, [&](size_t c) {
+      return window_.key.at(output_.columns[c].name) ==
+             result_key_text(output_, c, *columns.at[c], row).value_or("NULL");
+    });
   }
 
   /// As JSON, if a registry has its schema.
@@ -244,7 +252,7 @@ class WindowSearch final : public TopicSearch {
     bool closed = true;
     for (size_t p = 0; p < partitions().size(); ++p) {
       const auto watermark = watermarks_.find(static_cast<PartitionId>(p));
-      closed &= partitions()[p].done() || (watermark != watermarks_.end() && watermark->second >= window_.end_ms - 1);
+      closed &= partitions()[p].done() || (watermark != watermarks_.end() && closes_window(watermark->second));
     }
     if (closed) std::ranges::replace(caveats, std::string("end"), std::string("late_end"));
     if (std::ranges::any_of(partitions(), [](const Partition& p) { return p.begin > p.log_start; }))
@@ -259,9 +267,10 @@ class WindowSearch final : public TopicSearch {
   PieceReader reader_;
   std::vector<WindowStep> to_window_, to_key_;
   Evaluator input_time_, time_;  // before and behind to_window_
-  const Table keys_;
+  const Table& output_;
   const std::vector<size_t> key_columns_;
-  const TableWriter key_writer_;
+  const bool has_instants_;                // the event time is a TIMESTAMP_LTZ
+  const int64_t local_start_, local_end_;  // Windows follow the clock of the job's zone.
   std::vector<std::string> caveats_;
   EvalContext context_;
   std::map<PartitionId, int64_t> watermarks_;
@@ -282,22 +291,18 @@ Result<std::unique_ptr<TopicSearch>> search_window(std::shared_ptr<const Compile
     return Error(ErrorCode::not_found, "window", "the job writes no windows to a table `" + window.table + "`");
   TRY_ASSIGN(WindowTrace trace, trace_window(*job, *output));
 
-  Table keys;
-  if (const auto* json = std::get_if<JsonFormat>(&output->table.format))
-    keys.format = JsonFormat{.timestamps = json->timestamps, .plain_decimals = json->plain_decimals};
   std::vector<size_t> key_columns;
   const std::vector<TableColumn>& columns = output->table.columns;
   for (const auto& [name, value] : window.key) {
     const auto c = static_cast<size_t>(std::ranges::find(columns, name, &TableColumn::name) - columns.begin());
-    if (c == columns.size() || shape.roles[c] != ColumnRole::key)
+    if (std::ranges::count(shape.keys, c) == 0)
       return Error(ErrorCode::invalid_argument, "window", "`" + window.table + "` has no key column `" + name + "`");
     if (c >= trace.known.size() || !trace.known[c]) continue;
-    keys.columns.push_back(columns[c]);
     key_columns.push_back(c);
   }
   if (!trace.known.empty() && key_columns.size() < window.key.size()) trace.caveats.emplace_back("key");
   return std::unique_ptr<TopicSearch>(
-      std::make_unique<WindowSearch>(std::move(job), window, trace, std::move(keys), std::move(key_columns)));
+      std::make_unique<WindowSearch>(std::move(job), window, trace, output->table, std::move(key_columns)));
 }
 
 }  // namespace weir::processor

@@ -11,8 +11,9 @@ namespace weir::processor {
 /// A window of a job's output.
 struct SoughtWindow {
   std::string table;
-  WallMillis start_ms = 0, end_ms = 0;
-  /// Values of key columns of the table, as its JSON has them; "NULL" for null. Without any, every key matches.
+  WallMillis start_ms = 0, end_ms = 0;  // instants
+  /// Values of key columns of the table, as result_key_text() gives them; "NULL" for null. Without any, every key
+  /// matches.
   std::map<std::string, std::string> key{};
   size_t limit = 100;  // Each list has at most this many records.
 };

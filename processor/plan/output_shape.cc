@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 namespace weir::processor {
 
@@ -13,94 +14,130 @@ bool is_null_constant(const Expr& e) {
   return e.op == Op::literal && e.null;
 }
 
+bool is_any_number(Type type) { return type.is_numeric() || type.is_decimal(); }
+ColumnRole role_by_type(Type type) { return is_any_number(type) ? ColumnRole::value : ColumnRole::attribute; }
+bool is_window_bound(ColumnRole role) { return role >= ColumnRole::window_start && role <= ColumnRole::window_time; }
+
+/// Whether the expression gives the time of one of its columns, unmoved.
+bool keeps_time(const Expr& e) {
+  if (!e.type.is_any_timestamp() || (e.op != Op::column && e.op != Op::cast && e.op != Op::coalesce)) return false;
+  return std::ranges::all_of(e.args, [](const ExprPtr& arg) { return keeps_time(*arg); });
+}
+
 ColumnRole role_of(const Expr& e, const std::vector<ColumnRole>& inputs) {
   if (is_null_constant(e)) return ColumnRole::none;
   std::vector<int> reads;
   collect_columns(e, reads);
-  if (reads.empty()) return e.type.is_numeric() ? ColumnRole::value : ColumnRole::key;
-  // The roles are declared in ascending order: an expression over a key and an aggregate is a value.
+  if (reads.empty()) return role_by_type(e.type);
   auto role = ColumnRole::none;
-  for (int c : reads) role = std::max(role, inputs[static_cast<size_t>(c)]);
-  bool window = role == ColumnRole::window_start || role == ColumnRole::window_end;
-  if (window && !e.type.is_timestamp()) return ColumnRole::none;
-  return role;
+  for (const int c : reads) role = std::max(role, inputs[static_cast<size_t>(c)]);
+  return is_window_bound(role) && !keeps_time(e) ? ColumnRole::of_window : role;
 }
 
-/// Finds the roles of a node's columns, and the size of the windows that its rows come from.
-class Roles {
+/// Finds the roles of each node's columns, and the windows that its rows come from.
+class NodeShapes {
  public:
-  Roles(const CompiledJob& job, OutputShape& shape) : job_(job), shape_(shape) {}
+  explicit NodeShapes(const CompiledJob& job) : job_(job) {}
 
   /// Looks at each node once: with views that are used twice, the paths to it can be billions.
-  std::vector<ColumnRole> of(int index) {
-    const auto known = known_.find(index);
-    return known != known_.end() ? known->second : known_[index] = find(index);
+  const OutputShape& of(int index) {
+    if (!known_.contains(index)) known_.emplace(index, find(job_.nodes[static_cast<size_t>(index)]));
+    return known_.at(index);
   }
 
  private:
-  std::vector<ColumnRole> find(int index) {
-    const PlanNode& node = job_.nodes[static_cast<size_t>(index)];
-    std::vector<ColumnRole> inputs;  // of all inputs, one after the other
-    for (int input : node.inputs) {
-      std::vector<ColumnRole> more = of(input);
-      inputs.insert(inputs.end(), more.begin(), more.end());
+  OutputShape find(const PlanNode& node) {
+    OutputShape shape = of_inputs(node);
+    std::vector<ColumnRole>& roles = shape.roles;
+    if (const auto* scan = node.as<ScanNode>()) {
+      const ExprPtr& time = job_.inputs[static_cast<size_t>(scan->input)].table.time;
+      shape.has_instants = time && time->type.is_instant();
     }
-    if (const auto* w = node.as<WindowAggregateNode>()) return of_groups(*w, node.types.size());
+    if (node.as<ClockNode>()) shape.has_instants = true;
+    if (const auto* groups = node.as<WindowAggregateNode>()) add_groups(*groups, node.types.size(), shape);
     if (const auto* calc = node.as<CalcNode>(); calc && !calc->columns.empty()) {
-      std::vector<ColumnRole> roles;
+      const std::vector<ColumnRole> inputs = std::exchange(roles, {});
       for (const ExprPtr& e : calc->columns) roles.push_back(e ? role_of(*e, inputs) : ColumnRole::none);
-      return roles;
     }
-    if (const auto* w = node.as<WindowAssignNode>()) {
-      enter(w->window);
-      for (auto role : {ColumnRole::window_start, ColumnRole::window_end, ColumnRole::window_end})
-        inputs.push_back(role);
+    if (const auto* assign = node.as<WindowAssignNode>()) {
+      shape.windowed = true;
+      shape.window = assign->window;
+      roles.insert(roles.end(), {ColumnRole::window_start, ColumnRole::window_end, ColumnRole::window_time});
     }
-    if (node.as<WindowRankNode>()) inputs.push_back(ColumnRole::key);
-    if (node.as<UnnestNode>()) inputs.insert(inputs.end(), 3, ColumnRole::key);
-    if (const auto* over = node.as<OverNode>()) inputs.insert(inputs.end(), over->aggregates.size(), ColumnRole::value);
-    if (node.as<MatchNode>()) inputs.clear();
+    if (node.as<WindowRankNode>()) roles.push_back(ColumnRole::attribute);
+    if (node.as<UnnestNode>()) roles.insert(roles.end(), 3, ColumnRole::attribute);
+    if (const auto* over = node.as<OverNode>()) roles.insert(roles.end(), over->aggregates.size(), ColumnRole::value);
+    if (node.as<MatchNode>()) roles.clear();
     if (node.as<ScanNode>() || node.as<MatchNode>() || node.as<LookupNode>())
-      while (inputs.size() < node.types.size())
-        inputs.push_back(node.types[inputs.size()].is_numeric() ? ColumnRole::value : ColumnRole::key);
-    inputs.resize(node.types.size());  // UNION ALL has the columns of its first input
-    return inputs;
+      while (roles.size() < node.types.size()) roles.push_back(role_by_type(node.types[roles.size()]));
+    roles.resize(node.types.size());
+    return shape;
   }
 
-  std::vector<ColumnRole> of_groups(const WindowAggregateNode& w, size_t columns) {
-    enter(w.window);
-    std::vector<ColumnRole> roles(columns, ColumnRole::value);
-    roles[kWindowStartColumn] = ColumnRole::window_start;
-    roles[kWindowEndColumn] = roles[kWindowTimeColumn] = ColumnRole::window_end;
-    std::fill_n(roles.begin() + kFirstKeyColumn, w.keys.size(), ColumnRole::key);
-    return roles;
+  /// What the node gets: the columns of all inputs, one after the other, or united by UNION ALL.
+  OutputShape of_inputs(const PlanNode& node) {
+    if (node.inputs.empty()) return {};
+    OutputShape shape = of(node.inputs[0]);
+    for (size_t i = 1; i < node.inputs.size(); ++i) {
+      const OutputShape& more = of(node.inputs[i]);
+      if (more.windowed) shape.window = more.window;
+      shape.windowed = shape.windowed || more.windowed;
+      shape.tells_end = shape.tells_end && more.tells_end;
+      if (node.as<UnionNode>()) {
+        for (size_t c = 0; c < std::min(shape.roles.size(), more.roles.size()); ++c)
+          if (shape.roles[c] == ColumnRole::none) shape.roles[c] = more.roles[c];
+      } else {
+        shape.roles.insert(shape.roles.end(), more.roles.begin(), more.roles.end());
+      }
+    }
+    const auto* rank = node.as<WindowRankNode>();
+    const bool passes_on = node.as<SinkNode>() || node.as<CalcNode>() || node.as<StampNode>();
+    const bool ends_windows = node.as<WindowJoinNode>() || (rank && rank->windowed);
+    shape.by_window_end = shape.by_window_end && passes_on;
+    shape.tells_end = ends_windows || (shape.tells_end && (passes_on || node.as<UnionNode>()));
+    return shape;
   }
-  void enter(const WindowSpec& window) {
-    shape_.windowed = true;
-    if (window.kind != WindowKind::given) shape_.window_ms = window.size_ms;
+
+  static void add_groups(const WindowAggregateNode& groups, size_t columns, OutputShape& shape) {
+    const WindowKind kind = groups.window.kind;
+    const std::vector<ColumnRole> inputs = std::exchange(shape.roles, std::vector(columns, ColumnRole::value));
+    shape.roles[kWindowStartColumn] = ColumnRole::window_start;
+    shape.roles[kWindowEndColumn] = ColumnRole::window_end;
+    shape.roles[kWindowTimeColumn] = ColumnRole::window_time;
+    bool keeps_window = kind == WindowKind::given;
+    for (size_t k = 0; k < groups.keys.size(); ++k) {
+      // A GROUP BY that names only one bound of a window never closes, but its rows still belong to that window.
+      const ColumnRole role = kind == WindowKind::none ? role_of(*groups.keys[k], inputs) : ColumnRole::key;
+      shape.roles[kFirstKeyColumn + k] = is_window_bound(role) ? role : ColumnRole::key;
+      keeps_window = keeps_window || is_window_bound(role);
+    }
+    if (!keeps_window) shape.window = groups.window;
+    shape.windowed = true;
+    shape.tells_end = kind != WindowKind::none && kind != WindowKind::rows;
+    shape.by_window_end = shape.tells_end && !groups.early;
   }
 
   const CompiledJob& job_;
-  OutputShape& shape_;
-  std::map<int, std::vector<ColumnRole>> known_;
+  std::map<int, OutputShape> known_;
 };
-
-/// Whether the node only passes on what one GROUP BY gives when its windows close.
-bool has_closed_windows(const CompiledJob& job, int index) {
-  const PlanNode& node = job.nodes[static_cast<size_t>(index)];
-  if (node.as<SinkNode>() || node.as<CalcNode>() || node.as<StampNode>())
-    return has_closed_windows(job, node.inputs[0]);
-  const auto* groups = node.as<WindowAggregateNode>();
-  return groups && !groups->early && groups->window.kind != WindowKind::rows && groups->window.kind != WindowKind::none;
-}
 
 }  // namespace
 
 OutputShape shape_of(const CompiledJob& job, size_t output) {
-  OutputShape shape;
-  shape.roles = Roles(job, shape).of(job.outputs[output].node);
-  shape.by_window_end = has_closed_windows(job, job.outputs[output].node);
+  OutputShape shape = NodeShapes(job).of(job.outputs[output].node);
+  const std::vector<TableColumn>& columns = job.outputs[output].table.columns;
+  for (size_t c = 0; c < columns.size(); ++c) {
+    const ColumnRole role = shape.roles[c];
+    if (role == ColumnRole::key || role == ColumnRole::attribute) shape.keys.push_back(c);
+    if (role == ColumnRole::value && is_any_number(columns[c].type)) shape.numbers.push_back(c);
+    if (role == ColumnRole::window_start) shape.start_column = c;
+    if (role == ColumnRole::window_end || (role == ColumnRole::window_time && !shape.end_column)) shape.end_column = c;
+  }
   return shape;
+}
+
+int64_t window_instant(const TimeZone* zone, int64_t local_ms) {
+  return zone != nullptr ? std::min(zone->to_utc(local_ms), zone->passes_at(local_ms)) : local_ms;
 }
 
 }  // namespace weir::processor

@@ -9,6 +9,7 @@
 #include "base/util/time_marks.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
+#include "processor/plan/output_shape.h"
 
 namespace weir::processor {
 
@@ -44,8 +45,10 @@ Result<RowPoint> RowPoints::of(const OutputRow& row) {
   by_row_.try_emplace({row.lane, row.sequence});
   if (time) {
     TRY_ASSIGN(out.time, time_in(*time));
+  } else if (row.window_end_ms > 0) {
+    out.time = {window_instant(job_.local_windows && !job_.released ? job_.zone.get() : nullptr, row.window_end_ms), 0};
   } else {
-    out.time = row.window_end_ms > 0 ? FineTime{row.window_end_ms, 0} : time_of_writing(row, out);
+    out.time = time_of_writing(row, out);
   }
   return out;
 }

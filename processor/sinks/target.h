@@ -89,6 +89,7 @@ struct TargetJob {
   std::string cluster_id{};
   std::string spool_dir{};  // for files on their way to S3; empty: the system's temporary folder
   bool skip_lost = false;
+  bool local_windows = false;  // OutputRow::window_end_ms is a time in `zone`, and no instant
 };
 
 using MadeTarget = Result<std::unique_ptr<Target>>;

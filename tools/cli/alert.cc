@@ -16,7 +16,6 @@
 #include "processor/monitor/alerting/backtest.h"
 #include "processor/monitor/ingest/telemetry.h"
 #include "processor/monitor/notify/template_files.h"
-#include "processor/monitor/results/result_series.h"
 #include "processor/monitor/series/metric_record.h"
 #include "processor/monitor/series/record_reader.h"
 #include "processor/monitor/series/series_store.h"
@@ -28,6 +27,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/job_metrics.h"
+#include "tools/cli/job_samples.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/session.h"
@@ -306,17 +306,19 @@ Result<int64_t> load_samples(const AlertArgs& args, client::Client& client, int6
     }));
   const Result<JobListing> listing = JobClient(client).list(true);
   if (!listing) TRY(unless_denied(listing.error(), "the jobs"));
+  std::map<std::string, std::vector<processor::monitor::ResultTable>> results;  // by topic
   for (const JobDetails& job : listing ? listing->jobs : std::vector<JobDetails>()) {
     if (!job.script) continue;
     const auto compiled = processor::compile_stored(stored_text(*job.script));
     if (!compiled) continue;  // a newer version wrote it
     of_jobs.merge(metrics_of_job(job.name, job.created_ms, *compiled));
-    for (const processor::monitor::ResultTable& table : processor::monitor::ResultTable::of(*compiled)) {
-      if (std::find(args.topics.begin(), args.topics.end(), table.topic) != args.topics.end()) continue;
-      TRY(read(table.topic, [&](std::string_view json, int64_t timestamp) {
-        first = std::min(first, table.add(store, json, timestamp).value_or(INT64_MAX));
-      }));
-    }
+    for (auto& table : result_tables(client, *compiled, {job.name, job.id, job.created_ms}))
+      if (std::ranges::count(args.topics, table.topic) == 0) results[table.topic].push_back(table);
+  }
+  for (auto& [topic, tables] : results) {
+    const Result<int64_t> first_sample = add_result_samples(client, std::move(tables), from_ms, store);
+    if (!first_sample) TRY(unless_denied(first_sample.error(), "topic " + topic));
+    if (first_sample) first = std::min(first, *first_sample);
   }
   if (first == INT64_MAX) return failed("There are no metrics for that period.", ErrorCode::not_found);
   return first;

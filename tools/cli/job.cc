@@ -20,6 +20,7 @@
 #include "tools/cli/diagnosis_report.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
+#include "tools/cli/result_list.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
 
@@ -77,7 +78,11 @@ void write_json(JsonWriter& w, const JobDetails& job) {
   if (job.script) w.field("sql", job.script->text);
   if (job.owner) w.field("owner", *job.owner);
   if (job.handover) w.field("handover", *job.handover);
-  w.field("status", job.status).field("flow", job.flow).field("home", job.home).end_object();
+  w.field("status", job.status)
+      .field("flow", job.flow)
+      .field("home", job.home)
+      .field("results", job.results)
+      .end_object();
 }
 
 Status list(const JobArgs& args) {
@@ -226,6 +231,7 @@ Status show(const JobArgs& args) {
     if (!s->printed.empty()) fmt::print("\nThe last rows that it has printed:\n");
     for (const std::string& row : s->printed) fmt::print("{}\n", printable(row));
   }
+  if (!job.results.empty()) fmt::print("\n{}", result_list_text(job.results));
   const std::string script = job.script.value_or(processor::host::ShownScript()).text;
   fmt::print("\n{}{}", printable(script, "\n\t"), script.ends_with('\n') ? "" : "\n");
   return {};

@@ -10,12 +10,14 @@
 #include "base/text/shell_word.h"
 #include "base/util/clock.h"
 #include "processor/host/jobs/script_fields.h"
+#include "processor/monitor/results/result_views.h"
 #include "processor/plan/topic_set.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
 #include "tools/admin/client/versions.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
+#include "tools/cli/result_list.h"
 
 namespace weir::cli {
 namespace {
@@ -161,6 +163,9 @@ Status submit_job(const SubmitOptions& options, const std::string& script, const
   } else {
     fmt::print("Job {} is handed over. {}\n", printable(job.name), where_to_look(job));
   }
+  // The node may not have compiled the stored script yet. Then its topics of metrics are taken to be the default.
+  if (job.results.empty()) job.results = processor::monitor::describe_results(plan, {"metrics"});
+  if (!options.cluster.json) fmt::print("{}", result_list_text(job.results));
   return {};
 }
 

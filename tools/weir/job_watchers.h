@@ -1,5 +1,6 @@
 #pragma once
 #include <string>
+#include <vector>
 
 #include "processor/host/jobs/job_scripts.h"
 #include "processor/monitor/alerting/alert_host.h"
@@ -13,9 +14,12 @@ class JobWatchers final : public processor::host::JobWatcher {
   JobWatchers(processor::host::JobWatcher& results, processor::monitor::AlertHost& alerts)
       : results_(results), alerts_(alerts) {}
 
-  void on_job(const processor::host::JobDefinition& definition, const processor::CompiledJob& job) override {
-    results_.on_job(definition, job);
+  std::vector<service::JobResultView> on_job(const processor::host::JobDefinition& definition,
+                                             const processor::CompiledJob& job) override {
+    results_.file_access = file_access;
+    std::vector<service::JobResultView> views = results_.on_job(definition, job);
     alerts_.set_job_metrics(definition.name, cli::metrics_of_job(definition.name, definition.created_ms, job));
+    return views;
   }
   void on_job_gone(const std::string& name) override {
     results_.on_job_gone(name);

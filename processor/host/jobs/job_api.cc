@@ -501,6 +501,7 @@ JobDetails JobApi::details(const JobTable::Job& job, bool with_script, service::
   JobDetails out{d.name, d.id, d.paused, d.created_ms, d.revision, d.state_bytes_max};
   const service::JobScope scope = scripts_.scope(d);
   out.owner = scope.owner;
+  out.results = scripts_.results(d.name);
   if (const auto placement = table_.placement(d)) {
     const TopicPartition tp = partition_of_home(placement->home);
     const BrokerId leader = node_.leader(tp);

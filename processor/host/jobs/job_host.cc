@@ -35,7 +35,13 @@ JobHost::~JobHost() {
   threads_->settle();  // jobs that ended earlier may still be on them
 }
 
+void JobHost::set_watcher(JobWatcher& watcher) {
+  scripts_.watcher = &watcher;
+  watcher.file_access = file_access();
+}
+
 void JobHost::set_file_access(processor::FileAccess access) {
+  if (scripts_.watcher != nullptr) scripts_.watcher->file_access = access;
   scheduler_.file_access = std::move(access);
   store_.list_exempt_jobs();
 }
@@ -285,6 +291,7 @@ service::JobsView JobHost::view() {
     const auto* script = scripts_.find(name);
     if (!script || !*script) continue;
     v.plan = (**script)->steps;
+    v.results = scripts_.results(name);
     for (const processor::OutputPlan& output : (**script)->job->outputs)
       if (!output.is_insert()) v.left_out_topics.push_back(output.table.topic);
   }
@@ -309,6 +316,12 @@ JobHost::Scripts JobHost::scripts(const auth::Rights& rights) const {
     }
   }
   return out;
+}
+
+bool JobHost::shares_output(const std::string& job, const std::string& topic) const {
+  return std::ranges::any_of(table_.jobs(), [&](const auto& other) {
+    return other.first != job && std::ranges::count(scripts_.scope(other.second.definition).output_topics, topic) > 0;
+  });
 }
 
 const Result<ScriptPtr>* JobHost::script_of(const std::string& job, const auth::Rights& rights) const {

@@ -33,7 +33,7 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   ~JobHost() override;
 
   /// These are called before start(). Without file access, jobs get no secrets, and no list of exempt jobs is kept.
-  void set_watcher(JobWatcher& watcher) { scripts_.watcher = &watcher; }
+  void set_watcher(JobWatcher& watcher);
   void set_script_trial(ScriptTrial trial) { scripts_.trial = std::move(trial); }
   void set_judge(JobJudge judge) { api_.judge = std::move(judge); }
   void set_file_access(processor::FileAccess access);
@@ -59,6 +59,8 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   Scripts scripts(const auth::Rights& rights) const;
   /// Null if the user sees no such job, or its script has not been compiled yet.
   const Result<ScriptPtr>* script_of(const std::string& job, const auth::Rights& rights) const;
+  /// Whether another job writes to the topic, too.
+  bool shares_output(const std::string& job, const std::string& topic) const;
   /// Those of its owner. Precondition: the job exists.
   auth::Rights rights_of_job(const std::string& job) const {
     return service::rights_of(node_, table_.find(job)->definition.owner);

@@ -68,12 +68,13 @@ struct JobDetails {
   std::optional<std::string> owner;  // "User:alice"; none: the cluster
   std::optional<HomeDetails> home{};
   std::optional<service::JobHandoverView> handover{};
+  std::vector<service::JobResultView> results{};
   template <class V>
   void fields(V& v) const {
     v.field("name", name).field("id", id).field("paused", paused).field("created_ms", created_ms);
     v.field("revision", revision).field("state_bytes_max", state_bytes_max).field("status", status);
     v.field("script", script).field("flow", flow).field("owner", owner).field("home", home);
-    v.field("handover", handover);
+    v.field("handover", handover).field("results", results);
   }
 };
 

@@ -28,7 +28,7 @@ void JobScripts::follow(const JobTable& table) {
                 if (entry == entries_.end() || entry->second.script != number) return;
                 entry->second.result.emplace(script);
                 const Status shown = contain("job", [&] {
-                  if (script && watcher) watcher->on_job(definition, *(*script)->job);
+                  if (script && watcher) entry->second.results = watcher->on_job(definition, *(*script)->job);
                   return Status();
                 });
                 if (!shown) WEIR_WARN("job {}: its results are not shown: {}", name, shown.error().message());
@@ -45,6 +45,11 @@ void JobScripts::forget_error(const std::string& name) {
 const Result<ScriptPtr>* JobScripts::find(const std::string& name) const {
   const auto entry = entries_.find(name);
   return entry == entries_.end() || !entry->second.result ? nullptr : &*entry->second.result;
+}
+
+std::vector<service::JobResultView> JobScripts::results(const std::string& name) const {
+  const auto entry = entries_.find(name);
+  return entry == entries_.end() ? std::vector<service::JobResultView>() : entry->second.results;
 }
 
 service::JobScope JobScripts::scope(const JobDefinition& job) const {

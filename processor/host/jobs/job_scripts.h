@@ -5,10 +5,12 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "processor/host/jobs/job_table.h"
 #include "processor/host/jobs/tried_scripts.h"
 #include "processor/job/job_threads.h"
+#include "processor/sinks/file_access.h"
 
 namespace weir::processor::host {
 
@@ -16,9 +18,13 @@ namespace weir::processor::host {
 class JobWatcher {
  public:
   virtual ~JobWatcher() = default;
-  virtual void on_job(const JobDefinition& definition, const processor::CompiledJob& job) = 0;
+  /// Returns what becomes of the job's results.
+  virtual std::vector<service::JobResultView> on_job(const JobDefinition& definition,
+                                                     const processor::CompiledJob& job) = 0;
   /// It was dropped, or is about to be replaced.
   virtual void on_job_gone(const std::string& name) = 0;
+
+  FileAccess file_access;  // for the secrets of schema registries; the host sets it
 };
 
 /// The compiled scripts of the cluster's jobs. Lives on the event loop, and compiles one script at a time on a thread
@@ -41,6 +47,8 @@ class JobScripts {
   void forget_error(const std::string& name);
   /// Null until the job's script has been compiled.
   const Result<ScriptPtr>* find(const std::string& name) const;
+  /// What the watcher makes of its results. Empty until then.
+  std::vector<service::JobResultView> results(const std::string& name) const;
   /// The scope decides which users may see the job.
   service::JobScope scope(const JobDefinition& job) const;
   bool all_compiled() const {
@@ -58,6 +66,7 @@ class JobScripts {
     uint64_t script = 0;
     int64_t attempt = 0;
     std::optional<Result<ScriptPtr>> result;
+    std::vector<service::JobResultView> results{};
     bool compiled() const { return result && result->ok(); }
   };
   void compile(const std::string& stored, bool is_new, Done done);

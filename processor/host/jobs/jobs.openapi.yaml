@@ -308,6 +308,7 @@ components:
         status: {type: [object, 'null']}
         home: {type: [object, 'null'], description: 'The partition that has its state: `topic`, `partition`, its leader `node`, `pinned` and `moving`.'}
         handover: {type: [object, 'null'], description: 'Where the job went: `flink_url`, `flink_job`, `group` and `time_ms`.'}
+        results: {type: array, items: {type: object}, description: 'For each `table` with windows: its `keys`, its numeric `columns`, the names of their `metrics`, and sentences on what is `left_out`.'}
         flow:
           type: [object, 'null']
           description: |

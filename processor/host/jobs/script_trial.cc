@@ -14,9 +14,9 @@
 #include "base/text/base64.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
-#include "processor/host/jobs/job_output_columns.h"
 #include "processor/host/jobs/job_rights.h"
 #include "processor/plan/explain.h"
+#include "processor/plan/output_shape.h"
 #include "processor/plan/values.h"
 #include "processor/sql/obstacles.h"
 #include "processor/sql/parser.h"
@@ -69,7 +69,9 @@ Result<ScriptPtr> compile_and_explain(const std::string& stored) {
       script.fingerprint = processor::scan_fingerprint(job);
       for (size_t i = 0; i < job.inputs.size(); ++i) script.scans.push_back(processor::scan_plan(job, i));
     }
-    (void)series_outputs(job);  // the event loop will ask for them, so they are within the trial's limits
+    // The event loop will ask for the shapes, so they have to be within the trial's limits.
+    for (size_t o = 0; o < job.outputs.size(); ++o)
+      if (job.outputs[o].is_insert()) (void)shape_of(job, o);
     script.job = std::make_shared<const processor::CompiledJob>(std::move(job));
     return std::make_shared<const CompiledScript>(std::move(script));
   });

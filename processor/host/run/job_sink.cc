@@ -4,6 +4,8 @@
 #include "base/util/gather.h"
 #include "processor/formats/part_row.h"
 #include "processor/plan/file_options.h"
+#include "processor/plan/output_shape.h"
+#include "processor/sinks/connectors/point_role.h"
 #include "processor/sinks/files/part_target.h"
 #include "processor/sql/settings.h"
 
@@ -38,8 +40,11 @@ std::vector<OutputRow> packs_of_rows(std::span<const OutputRow> rows) {
 JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const processor::FileAccess& access,
                  const TargetJob& rules)
     : worker_(ends.worker), topics_(ends), from_savepoint_(!savepoint_of(job).empty()) {
-  for (const processor::OutputPlan& o : job.outputs) {
+  for (size_t output = 0; output < job.outputs.size(); ++output) {
+    const processor::OutputPlan& o = job.outputs[output];
     if (!o.table.outside) continue;
+    TargetJob own_rules = rules;
+    own_rules.local_windows = !shape_of(job, output).has_instants;
     const processor::RefusedRows refused = processor::refused_rows(*o.table.outside);
     Outside& out = targets_[o.table.topic];
     out.table = o.table.name;
@@ -49,7 +54,7 @@ JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const proce
     out.error_topic = refused.topic;
     out.thread = std::make_unique<processor::TargetThread>(
         "job " + job.name + ", table " + o.table.name,
-        [table = o.table, access, rules] {
+        [table = with_keys_as_tags(job, output), access, rules = std::move(own_rules)] {
           return writes_part_files(table) ? make_part_target(table, access, rules) : make_target(table, access, rules);
         },
         set_aside(out, refused));

@@ -241,4 +241,14 @@ std::shared_ptr<const CompiledJob> Registries::connected(CompiledJob job) const 
   return std::make_shared<const CompiledJob>(std::move(job));
 }
 
+std::shared_ptr<const CompiledJob> Registries::for_reading(CompiledJob job) const {
+  for (OutputPlan& output : job.outputs) {
+    Table& table = output.table;
+    if (RegistryOptions* of_value = registry_of(table.format)) of_value->registers = false;
+    if (RegistryOptions* of_key = table.key_format ? registry_of(*table.key_format) : nullptr)
+      of_key->registers = false;
+  }
+  return connected(std::move(job));
+}
+
 }  // namespace weir::processor::host

@@ -26,6 +26,8 @@ struct Registries {
   std::shared_ptr<SchemaSource> source(const RegistryOptions& options, const std::string& default_subject) const;
   /// Gives each format of the plan its source.
   std::shared_ptr<const CompiledJob> connected(CompiledJob job) const;
+  /// The same for a look at the job's topics, which never registers a schema.
+  std::shared_ptr<const CompiledJob> for_reading(CompiledJob job) const;
 };
 
 }  // namespace weir::processor::host

@@ -203,7 +203,13 @@ Status KeptSeries::open_archive() {
   return {};
 }
 
+bool KeptSeries::ends_at(const service::ReadPartition& target, Offset offset) const {
+  const auto read = note_.progress.find(target);
+  return read != note_.progress.end() && read->second.next == offset;
+}
+
 void KeptSeries::forget(const Uuid& topic) {
+  note_.jobs.erase(topic);
   store_->forget_source(source_of(topic));
   std::erase_if(note_.progress, [&](const auto& p) { return p.first.topic_id == topic; });
   std::erase_if(note_.gaps, [&](const SeriesNote::Gap& gap) { return gap.target.topic_id == topic; });

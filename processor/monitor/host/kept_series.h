@@ -44,6 +44,10 @@ class KeptSeries {
   void note_deleted(const service::ReadPartition& target, Offset end, WallMillis now);
   /// Between the two: the record at `offset` is from this time, so a gap that ends there is no younger.
   void date_gap(const service::ReadPartition& target, Offset offset, WallMillis written_ms);
+  /// Between the two: whether the store has the partition's records up to this offset, and no others.
+  bool ends_at(const service::ReadPartition& target, Offset offset) const;
+  /// The jobs whose results the store has of a topic.
+  JobSuccession& jobs_of(const Uuid& topic) { return note_.jobs[topic]; }
   /// Drops the series of a topic that was deleted.
   void forget(const Uuid& topic);
 

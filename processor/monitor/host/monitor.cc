@@ -12,7 +12,7 @@ namespace weir::processor::monitor {
 namespace {
 
 constexpr Duration kRoomWarningInterval = std::chrono::minutes(10), kHistoryWarningInterval = std::chrono::seconds(30);
-constexpr Duration kHistoryPoll = std::chrono::milliseconds(20);
+constexpr Duration kHistoryPoll = std::chrono::milliseconds(20), kTopicRetryPause = std::chrono::seconds(5);
 
 std::string still_loading(const std::string& why) { return "the history of the metrics is being loaded: " + why; }
 
@@ -51,6 +51,7 @@ Monitor::~Monitor() {
 void Monitor::stop() {
   lifetime_.end();
   node_.runtime.disarm(history_wait_);
+  node_.runtime.disarm(retry_);
   queries_.stop();
   feed_.stop();
   partitions_->close();
@@ -129,6 +130,7 @@ void Monitor::add_table(const service::SeriesTable& table) {
 
 void Monitor::remove_job(const std::string& name, const std::vector<std::string>& result_topics) {
   runtime().post([jobs = jobs_, name] { jobs->erase(name); });
+  std::erase_if(obstacles_, [this](const auto& obstacle) { return !meaning_of(obstacle.first).rows; });
   if (!result_topics.empty()) tell_sink([name](service::SeriesSink& sink) { sink.drop(name); });
   for (const std::string& topic : result_topics)
     if (const Replay::Meaning left = meaning_of(topic); !left.rows)
@@ -162,13 +164,50 @@ void Monitor::take(RecordFeed::Records records, std::shared_ptr<const void> done
     read_ = std::move(read);
     readers_.call();
   });
-  runtime().post([on_taken, &here = runtime(), &shard = node_.runtime, series = series_, replay = replay_, sink = sink_,
-                  meaning = std::move(meaning), records = std::move(records), done = std::move(done)] {
-    std::vector<service::SeriesRow> rows = replay->add(records, meaning, here.wall_now());
+  const auto on_done = lifetime_.guard(
+      [this](const std::string& topic, const Replay::Added& added) { on_added(topic, added); });
+  runtime().post([on_taken, on_done, &here = runtime(), &shard = node_.runtime, series = series_, replay = replay_,
+                  sink = sink_, meaning = std::move(meaning), records = std::move(records), done = std::move(done)] {
+    Replay::Added added = replay->add(records, meaning, here.wall_now());
+    std::vector<service::SeriesRow> rows = std::exchange(added.shown.rows, {});
     if (sink && !rows.empty()) sink->rows(std::move(rows));
+    if (meaning.rows && !records.batches.empty())
+      shard.post(std::bind_front(on_done, records.target.tp.topic, std::move(added)));
     shard.post(
         std::bind_front(on_taken, series->store().usage(), replay->take_read(), series->gaps(), series->failure()));
   });
+}
+
+void Monitor::on_added(const std::string& topic, const Replay::Added& added) {
+  if (!meaning_of(topic).rows) return;  // its job has just been dropped
+  if (!added.obstacle.empty()) {
+    feed_.forget(topic);
+    if (obstacles_.insert_or_assign(topic, added.obstacle).second)
+      WEIR_WARN("metrics: the results in topic {} cannot be read yet: {}", topic, added.obstacle);
+    if (!retry_.armed()) node_.runtime.arm_in(retry_, kTopicRetryPause);
+  } else if (feed_.follows(topic)) {
+    obstacles_.erase(topic);
+  }
+  if (added.shown.replaces) show_again(topic);
+}
+
+void Monitor::retry_topics() {
+  for (const auto& [topic, why] : obstacles_)
+    if (files_loaded_ && !feed_.follows(topic)) follow(topic);
+}
+
+/// Empties the dashboard of the job that writes to the topic, and gives it the newest rows again.
+void Monitor::show_again(const std::string& topic) {
+  if (results_ == nullptr || !sink_) return;
+  const std::vector<service::SeriesTable> tables = results_->tables();
+  const auto replaced = std::ranges::find(tables, topic, &service::SeriesTable::topic);
+  if (replaced == tables.end()) return;
+  tell_sink([job = replaced->job](service::SeriesSink& sink) { sink.drop(job); });
+  for (const service::SeriesTable& table : tables) {
+    if (table.job != replaced->job) continue;
+    tell_sink([table](service::SeriesSink& sink) { sink.table(table); });
+    feed_.show(table.topic, true);
+  }
 }
 
 /// The function is called on the monitor thread.
@@ -233,8 +272,8 @@ void Monitor::on_usage(const processor::SeriesUsage& usage) {
   next_warning_ = node_.runtime.now() + kRoomWarningInterval;
   WEIR_WARN(
       "new series are left out of queries and alerts: there are already {}, or one metric or column of a job has as "
-      "many as it may have (docs/monitoring.md, Limits). Remove labels with many different values, such as ids, or "
-      "raise weir.series.memory.bytes and weir.memory.bytes",
+      "many as it may have (docs/monitoring.md, Limits). Remove labels with many different values, such as ids. "
+      "Raising weir.series.memory.bytes and weir.memory.bytes helps only with the limit on their memory",
       usage.series);
 }
 

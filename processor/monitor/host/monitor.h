@@ -47,6 +47,8 @@ class Monitor {
   const processor::SeriesUsage& usage() const { return usage_; }
   const processor::SeriesLimits& limits() const { return options_.limits; }
   std::vector<RecordFeed::Trouble> troubles() const { return feed_.troubles(); }
+  /// By topic: why its results cannot be read at present.
+  const std::map<std::string, std::string>& obstacles() const { return obstacles_; }
   /// Recent copies: see KeptSeries.
   const std::vector<SeriesNote::Gap>& gaps() const { return gaps_; }
   const std::string& save_failure() const { return save_failure_; }
@@ -110,6 +112,9 @@ class Monitor {
   /// Calls the dashboard's sink from the monitor thread, so in order with the rows.
   void tell_sink(std::function<void(service::SeriesSink&)> tell);
   void take(RecordFeed::Records records, std::shared_ptr<const void> done);
+  void on_added(const std::string& topic, const Replay::Added& added);
+  void show_again(const std::string& topic);
+  void retry_topics();
   void on_usage(const processor::SeriesUsage& usage);
   std::function<void()> damage_handler();
   void load();
@@ -138,6 +143,8 @@ class Monitor {
   Offset jobs_end_ = kNoOffset;
   bool asking_jobs_end_ = false;
   io::Timer history_wait_{[this] { wait_for_history(); }};
+  std::map<std::string, std::string> obstacles_;
+  io::Timer retry_{[this] { retry_topics(); }};
   std::vector<KeptSeries::Progress> progress_;  // before the start
   const ResultSource* results_ = nullptr;
   std::shared_ptr<service::SeriesSink> sink_;

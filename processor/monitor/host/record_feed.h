@@ -44,6 +44,7 @@ class RecordFeed {
   /// Whether the dashboard gets the rows of a topic that is followed. If so, it gets the newest ones again.
   void show(const std::string& topic, bool shown);
   void forget(const std::string& topic);
+  bool follows(const std::string& topic) const { return topics_.contains(topic); }
   void stop();
   /// What is missing of the records that the topics had when they were first read, as a sentence for users. Empty if
   /// all have been handed over.

@@ -39,8 +39,7 @@ std::vector<KeptSeries::Progress> Replay::load(WallMillis now) {
   return progress;
 }
 
-std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, const Meaning& meaning,
-                                            WallMillis now) {
+Replay::Added Replay::add(const RecordFeed::Records& records, const Meaning& meaning, WallMillis now) {
   const auto succeeded = [&](Offset first, Offset end, const Status& done) {
     if (done) return true;
     ++failures_;
@@ -51,9 +50,11 @@ std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, 
     return false;
   };
   const bool for_series = records.from != RecordFeed::kNone;
-  std::vector<service::SeriesRow> shown;
+  Added added;
   read_ = {records.target.tp, for_series ? records.next : 0};
   if (for_series) succeeded(records.from, records.next, scope_->attempt([&] { series_->begin(records.target, now); }));
+  if (for_series && meaning.rows && !meaning.metrics)
+    meaning.rows->begin(series_->jobs_of(records.target.topic_id), series_->ends_at(records.target, records.from));
   series_->note_deleted(records.target, records.deleted_before, now);
   for (const Buffer& bytes : records.batches) {
     wire::BatchIterator batches(bytes);
@@ -63,11 +64,12 @@ std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, 
         series_->date_gap(records.target, records.from, batch->max_timestamp() + 1);
       const auto before = series_->store().outcomes();
       const Status done = attempt_batch(records.target, batch->base_offset(),
-                                        [&] { add_batch(*batch, records, meaning, now, shown); });
+                                        [&] { add_batch(*batch, records, meaning, now, added); });
       if (!succeeded(batch->base_offset(), batch->end_offset(), done)) {
         series_->store().count_malformed();
         read_.failed.push_back(batch->base_offset());
       }
+      if (!added.obstacle.empty()) return added;
       if (batch->base_offset() < records.live_from) continue;
       // Every other outcome is a loss. add_batch() decides on old samples.
       for (size_t i = 0; i < before.size(); ++i)
@@ -81,7 +83,7 @@ std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, 
     succeeded(records.from, records.next, scope_->attempt([&] {
       series_->added({records.target, meaning.hash(), records.next}, now);
     }));
-  return shown;
+  return added;
 }
 
 Status Replay::attempt_batch(const service::ReadPartition& target, Offset base_offset,
@@ -108,7 +110,7 @@ std::shared_ptr<service::FaultScope> Replay::make_scope(std::string name, std::s
 }
 
 void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,
-                       WallMillis now, std::vector<service::SeriesRow>& shown) {
+                       WallMillis now, Added& added) {
   constexpr size_t kDecompressedMax = 64 << 20;
   SeriesStore& store = series_->store();
   const RecordWriter writer = records.target.tp.topic == kMetricsTopic ? RecordWriter::node : RecordWriter::anybody;
@@ -123,11 +125,11 @@ void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Rec
     store.count_malformed();
     return;
   }
+  JobSuccession& stored_jobs = series_->jobs_of(records.target.topic_id);
   while (const auto record = opened->next()) {
-    if (!record->value) continue;
-    const std::string_view json = as_string(*record->value);
     const bool is_new = record->offset >= records.from, is_shown = record->offset >= records.shown_from;
-    if (is_new && meaning.metrics) {
+    if (is_new && meaning.metrics && record->value) {
+      const std::string_view json = as_string(*record->value);
       const SampleOutcome outcome = add_record(store, json, record->timestamp, writer);
       if (outcome != SampleOutcome::added) read_.left_out.emplace_back(record->offset, outcome);
       Offset& lost_before = read_.lost_before[static_cast<size_t>(outcome)];
@@ -136,8 +138,12 @@ void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Rec
         lost_before = batch.end_offset();
     }
     const bool has_samples = is_new && !meaning.metrics;
-    if (meaning.rows && (has_samples || is_shown))
-      meaning.rows->read(json, record->timestamp, has_samples ? &store : nullptr, is_shown ? &shown : nullptr);
+    if (!meaning.rows || (!has_samples && !is_shown)) continue;
+    const Status read = meaning.rows->read(
+        *record, {has_samples ? &store : nullptr, &stored_jobs, is_shown ? &added.shown : nullptr});
+    if (read || meaning.metrics) continue;
+    added.obstacle = read.error().detail;
+    return;
   }
 }
 

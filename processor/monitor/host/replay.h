@@ -19,8 +19,8 @@ class Replay {
  public:
   /// What the records of a topic are.
   struct Meaning {
-    bool metrics = false;                   // then the rows are only shown
-    std::shared_ptr<const RowReader> rows;  // null unless jobs write to it
+    bool metrics = false;             // then the rows are only shown
+    std::shared_ptr<RowReader> rows;  // null unless jobs write to it
     /// Stands for how the records become samples.
     uint64_t hash() const;
   };
@@ -35,8 +35,11 @@ class Replay {
 
   /// See KeptSeries::load().
   std::vector<KeptSeries::Progress> load(WallMillis now);
-  /// Returns the rows for the dashboard.
-  std::vector<service::SeriesRow> add(const RecordFeed::Records& records, const Meaning& meaning, WallMillis now);
+  struct Added {
+    ShownRows shown;
+    std::string obstacle;  // why some of the records have to be read again later; empty: none have
+  };
+  Added add(const RecordFeed::Records& records, const Meaning& meaning, WallMillis now);
   /// What the last add() did with records of metrics.
   RecordsRead take_read() { return std::move(read_); }
 
@@ -45,7 +48,7 @@ class Replay {
   std::shared_ptr<service::FaultScope> make_scope(std::string name, std::string line) const;
   Status attempt_batch(const service::ReadPartition& target, Offset base_offset, const std::function<void()>& work);
   void add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,
-                 WallMillis now, std::vector<service::SeriesRow>& shown);
+                 WallMillis now, Added& added);
 
   io::Runtime& loop_;
   const std::shared_ptr<KeptSeries> series_;

@@ -12,13 +12,18 @@ std::string noted_target(const service::ReadPartition& target) {
   return fmt::format("{} {} {}", target.tp.topic, target.tp.partition, target.topic_id.to_string());
 }
 
-service::ReadPartition read_noted_target(std::istream& in) {
-  TopicPartition tp;
+Uuid read_noted_id(std::istream& in) {
   std::string id;
-  in >> tp.topic >> tp.partition >> id;
+  in >> id;
   const auto parsed = Uuid::parse(id);
   if (!parsed) in.setstate(std::ios::failbit);
-  return {tp, parsed ? *parsed : Uuid()};
+  return parsed ? *parsed : Uuid();
+}
+
+service::ReadPartition read_noted_target(std::istream& in) {
+  TopicPartition tp;
+  in >> tp.topic >> tp.partition;
+  return {tp, read_noted_id(in)};
 }
 
 bool lies_within(const SeriesNote::Gap& gap, const std::vector<SeriesNote::Gap>& others) {
@@ -44,6 +49,9 @@ Result<SeriesNote> SeriesNote::parse(const std::string& text) {
       Gap gap{read_noted_target(in)};
       in >> gap.from >> gap.end >> gap.until_ms;
       out.gaps.push_back(gap);
+    } else if (kind == "+job") {
+      JobSuccession::Job& job = out.jobs[read_noted_id(in)].jobs.emplace_back();
+      in >> job.id >> job.began_ms >> job.after_ms;
     } else if (kind == "+topic") {
       out.topics.push_back(line.substr(std::min(line.size(), kind.size() + 1)));
     } else if (kind == "+keeps") {
@@ -62,6 +70,9 @@ std::string SeriesNote::text() const {
   std::string out;
   for (const auto& [target, p] : progress) out += fmt::format("{} {} {}\n", noted_target(target), p.meaning, p.next);
   for (const Gap& gap : gaps) out += gap.line();
+  for (const auto& [topic_id, succession] : jobs)
+    for (const JobSuccession::Job& job : succession.jobs)
+      out += fmt::format("+job {} {} {} {}\n", topic_id.to_string(), job.id, job.began_ms, job.after_ms);
   for (const std::string& topic : topics) out += "+topic " + topic + "\n";
   return out +
          fmt::format("+keeps {} {} {} {} {}\n", retention_ms, disk_bytes_max, disk_bytes, oldest_ms, cut_before_ms);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/service/partitions.h"
+#include "processor/monitor/host/job_succession.h"
 
 namespace weir::processor::monitor {
 
@@ -35,7 +36,8 @@ struct SeriesNote {
 
   std::map<service::ReadPartition, Progress> progress;
   std::vector<Gap> gaps;
-  std::vector<std::string> topics;  // These topics hold metrics.
+  std::map<Uuid, JobSuccession> jobs;  // by the id of a topic of results
+  std::vector<std::string> topics;     // These topics hold metrics.
   int64_t retention_ms = 0;
   uint64_t disk_bytes_max = 0, disk_bytes = 0;
   WallMillis oldest_ms = 0, cut_before_ms = 0;  // see SeriesStore

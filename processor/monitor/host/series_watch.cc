@@ -25,6 +25,20 @@ constexpr std::array kHistoryCuts = {
     "Their room on disk is full. Raise weir.series.disk.bytes, or lower weir.series.retention.ms."};
 static_assert(kHistoryCuts.size() == static_cast<size_t>(HistoryCut::count));
 
+/// The rest of a sentence about a record. `of_metrics`: it is in a topic of metrics, and not the result of a job.
+std::string why_lost(SampleOutcome outcome, bool of_metrics, bool column_is_full) {
+  const std::string_view general = refusal_text(outcome);
+  if (outcome == SampleOutcome::malformed)
+    return of_metrics ? fmt::format("{}; send JSON with a `name` and a number as its `value`", general)
+                      : "cannot be read back in the format of its job's table; check that its schema is still "
+                        "registered, or write JSON";
+  if (outcome != SampleOutcome::too_many || !column_is_full) return std::string(general);
+  return fmt::format(
+      "begins a series for which there is no room; one column of a job may have {} series, and no setting raises "
+      "that. Leave keys with many different values, such as ids, out of its GROUP BY",
+      SeriesStore::kColumnSeriesMax);
+}
+
 }  // namespace
 
 SeriesWatch::SeriesWatch(const service::Node& node, Monitor& monitor)
@@ -49,19 +63,17 @@ void SeriesWatch::on_read(const RecordsRead& read) {
     const auto topic = read.lost_before[i] > 0 ? node_.topic(name) : std::nullopt;
     if (!topic) continue;
     const auto outcome = static_cast<SampleOutcome>(i);
-    losses_.note(
-        {"samples_lost",
-         name,
-         fmt::format("{}/{}/{}", topic->id.to_string(), read.tp.partition, kSampleOutcomes[i]),
-         read.lost_before[i],
-         0,
-         fmt::format(
-             "A record in the batch that ends at offset {} of partition {} {}{}.", read.lost_before[i] - 1,
-             read.tp.partition, refusal_text(outcome),
-             outcome == SampleOutcome::malformed ? "; send JSON with a `name` and a number as its `value`" : ""),
-         severity_for(name),
-         {.topic = name}},
-        node_.runtime.wall_now());
+    losses_.note({"samples_lost",
+                  name,
+                  fmt::format("{}/{}/{}", topic->id.to_string(), read.tp.partition, kSampleOutcomes[i]),
+                  read.lost_before[i],
+                  0,
+                  fmt::format("A record in the batch that ends at offset {} of partition {} {}.",
+                              read.lost_before[i] - 1, read.tp.partition,
+                              why_lost(outcome, has_metrics(name), monitor_.usage().full_columns.contains(name))),
+                  severity_for(name),
+                  {.topic = name}},
+                 node_.runtime.wall_now());
   }
   if (!has_metrics(name) || name == kMetricsTopic || !monitor_.caught_up()) return;
   const MonoTime now = node_.runtime.now();
@@ -157,6 +169,12 @@ void SeriesWatch::add_findings(service::Findings& out) const {
                     "just started, send fewer samples or simplify costly rules.",
                     node_.node_id(), topic),
         severity_for(topic));
+  for (const auto& [topic, why] : monitor_.obstacles())
+    add(topic, "Reading the results in ",
+        fmt::format("Node {} cannot read the results in {}, so its charts, queries and alerts lack them: {}. Check the "
+                    "schema registry, and that the job's owner may read the subject.",
+                    node_.node_id(), topic, why),
+        service::Severity::warning);
   // With ACLs, not everybody may know the metric's name.
   if (contested_.count > 0)
     out.found.push_back({"series_contested", "metrics",

@@ -6,58 +6,95 @@
 
 namespace weir::processor::monitor {
 
+ResultSearch::ResultSearch(ResultTable table, const Range& range, bool shared)
+    : TopicSearch(table.topic, range.from_ms + 1),
+      table_(std::move(table)),
+      range_(range),
+      shared_(shared),
+      reader_(table_.reader()) {
+  jobs_.set_current(table_.job.id, table_.job.created_ms);
+}
+
 void ResultSearch::Sum::add(std::optional<double> value) {
   if (!value) return;
   sum += *value;
   max = count++ == 0 ? *value : std::max(max, *value);
 }
 
+void ResultSearch::Step::add_up(size_t kept) {
+  for (; open.size() > kept; open.erase(open.begin())) {
+    const auto& [window, numbers] = *open.begin();
+    total.sums.resize(numbers.size());
+    for (size_t m = 0; m < numbers.size(); ++m) total.sums[m].add(numbers[m]);
+    ++total.windows;
+    if (window.first < total.end_ms) continue;
+    total.end_ms = window.first;
+    total.start_ms = window.second;
+  }
+}
+
 void ResultSearch::read(PartitionId /*partition*/, const Buffer& batches, Partition& at) {
   const auto take_record = [&](const wire::RecordView& record) {
-    const auto row = record.value ? ResultRow::parse(as_string(*record.value), record.timestamp) : std::nullopt;
-    if (!row) return;
-    const WallMillis end_ms = table_.columns.window_of(row->fields, row->written_ms).end_ms;
-    if (!at.first_ms) at.first_ms = end_ms;
-    // A job that was replaced writes its windows once more, so a short rest of the topic is read, too.
-    at.enough = table_.columns.by_window_end && end_ms > to_ms_ && at.end - record.offset > kLookBack;
-    if (end_ms >= from_ms() && end_ms <= to_ms_) add(table_.shown(*row));
+    const ResultRow* row = reader_->read(record);
+    if (row == nullptr) return;
+    if (!at.first_ms) at.first_ms = row->end_ms;
+    // After the rows of another job, this one may write the same windows again.
+    at.enough = reader_->shape().by_window_end && !shared_ && row->writer == table_.job.id &&
+                row->end_ms > range_.to_ms && at.end - record.offset > kLookBack;
+    const JobSuccession::Verdict verdict = shared_ ? JobSuccession::Verdict() : table_.admit(jobs_, *row);
+    if (verdict.replaces()) erase(verdict.after_ms, verdict.until_ms);
+    if (verdict.counts && row->end_ms >= from_ms() && row->end_ms <= range_.to_ms) add(*row);
   };
   service::each_record(batches.bytes(), at.next, take_record, [](const auto&, const Error&) {});
 }
 
-void ResultSearch::add(service::SeriesRow row) {
-  const int64_t keys_max = kRowsMax / ((to_ms_ - from_ms()) / step_ms_ + 1);
-  if (std::ssize(keys_) >= keys_max && !keys_.contains(row.keys)) {
+void ResultSearch::add(const ResultRow& row) {
+  constexpr size_t kWindowBytes = 100;  // besides its numbers
+  service::SeriesRow shown = table_.shown(row);
+  const int64_t keys_max = kRowsMax / ((range_.to_ms - from_ms()) / range_.step_ms + 1);
+  if (std::ssize(keys_) >= keys_max && !keys_.contains(shown.keys)) {
     keys_left_out_ = true;
     return;
   }
-  auto& steps = keys_[std::exchange(row.keys, {})];
-  const auto [at, is_new] = steps.try_emplace((row.window_end_ms - from_ms()) / step_ms_);
-  Step& step = at->second;
-  if (is_new) {
-    step = {std::move(row), std::vector<Sum>(table_.columns.metrics.size())};
-  } else if (row.window_end_ms == step.last.window_end_ms && row.window_start_ms == step.last.window_start_ms) {
-    step.last = std::move(row);
-  } else {
-    if (row.window_end_ms > step.last.window_end_ms) std::swap(row, step.last);
-    for (size_t m = 0; m < row.metrics.size(); ++m) step.earlier[m].add(row.metrics[m]);
-    ++step.windows;
+  auto& open = keys_[std::move(shown.keys)][(row.end_ms - from_ms()) / range_.step_ms].open;
+  if (row.deleted) {
+    open.erase({row.end_ms, row.start_ms});
+    return;
   }
+  if (open.insert_or_assign({row.end_ms, row.start_ms}, std::move(shown.metrics)).second)
+    open_bytes_ += kWindowBytes + row.numbers.size() * sizeof(Numbers::value_type);
+  if (open_bytes_ < kOpenBytesMax) return;
+  for (auto& [key, steps] : keys_)
+    for (auto& [number, step] : steps) step.add_up(1);
+  open_bytes_ = 0;
+}
+
+void ResultSearch::erase(WallMillis after_ms, WallMillis until_ms) {
+  const auto is_replaced = [&](WallMillis end_ms) { return end_ms > after_ms && end_ms <= until_ms; };
+  for (auto& [key, steps] : keys_) {
+    for (auto& [number, step] : steps) {
+      std::erase_if(step.open, [&](const auto& window) { return is_replaced(window.first.first); });
+      if (is_replaced(step.total.end_ms)) step.total = {};
+    }
+    std::erase_if(steps, [](const auto& step) { return step.second.open.empty() && step.second.total.windows == 0; });
+  }
+  std::erase_if(keys_, [](const auto& key) { return key.second.empty(); });
+  if (keys_.empty()) keys_left_out_ = false;
 }
 
 void ResultSearch::write(JsonWriter& out, std::vector<std::string>& caveats) {
-  out.field("keys", table_.columns.keys).field("metrics", table_.columns.metrics).key("rows").begin_array();
-  for (const auto& [key, steps] : keys_) {
-    for (const auto& [number, step] : steps) {
-      std::vector<std::optional<double>> means, maxima;
-      for (size_t m = 0; m < step.earlier.size(); ++m) {
-        Sum all = step.earlier[m];
-        all.add(step.last.metrics[m]);
+  out.field("keys", table_.keys).field("metrics", table_.metrics).key("rows").begin_array();
+  for (auto& [key, steps] : keys_) {
+    for (auto& [number, step] : steps) {
+      step.add_up(0);
+      if (step.total.windows == 0) continue;
+      Numbers means, maxima;
+      for (const Sum& all : step.total.sums) {
         means.push_back(all.count > 0 ? std::optional(all.sum / static_cast<double>(all.count)) : std::nullopt);
         maxima.push_back(all.count > 0 ? std::optional(all.max) : std::nullopt);
       }
-      out.begin_object().field("key", key).field("start_ms", step.last.window_start_ms);
-      out.field("end_ms", step.last.window_end_ms).field("windows", step.windows);
+      out.begin_object().field("key", key).field("start_ms", step.total.start_ms);
+      out.field("end_ms", step.total.end_ms).field("windows", step.total.windows);
       out.field("mean", means).field("max", maxima).end_object();
     }
   }

@@ -1,6 +1,9 @@
 #pragma once
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "processor/job/topic_search.h"
@@ -8,8 +11,9 @@
 
 namespace weir::processor::monitor {
 
-/// The rows of a job whose windows end in (from_ms, to_ms], from its output topic. The windows of a key that end in
-/// the same step become one row, so that the result stays small for any range.
+/// The rows of a job whose windows end in (from_ms, to_ms], from its output topic. Each window counts once, with its
+/// newest row. The windows of a key that end in the same step become one row, so that the result stays small for any
+/// range.
 ///
 /// The result has `keys`, `metrics` and `rows`: [{"key":[…],"start_ms","end_ms","windows","mean":[…],"max":[…]}], by
 /// key and time. The times are those of the step's last window.
@@ -18,29 +22,48 @@ class ResultSearch final : public TopicSearch {
   /// Keys for whose steps there might be no room are left out, with the caveat "keys".
   static constexpr int64_t kRowsMax = 50'000, kStepsMax = 2000;
 
-  /// Precondition: the range has 1 to kStepsMax steps.
-  ResultSearch(ResultTable table, WallMillis from_ms, WallMillis to_ms, int64_t step_ms)
-      : TopicSearch(table.topic, from_ms + 1), table_(std::move(table)), to_ms_(to_ms), step_ms_(step_ms) {}
+  struct Range {
+    WallMillis from_ms = 0, to_ms = 0;
+    int64_t step_ms = 0;
+  };
+  /// `shared`: other jobs write to the topic, too, so this one replaces none. Precondition: the range has 1 to
+  /// kStepsMax steps.
+  ResultSearch(ResultTable table, const Range& range, bool shared = false);
 
  private:
+  /// Windows are kept one by one, so that a later row can replace them, until they take this much memory.
+  static constexpr size_t kOpenBytesMax = 32 << 20;
+
+  using Numbers = std::vector<std::optional<double>>;
   struct Sum {
     double sum = 0, max = 0;
     int64_t count = 0;
     void add(std::optional<double> value);
   };
+  /// Windows that have been added up. They can only be replaced together.
+  struct Total {
+    std::vector<Sum> sums;  // by metric
+    int64_t windows = 0;
+    WallMillis start_ms = 0, end_ms = INT64_MIN;  // The last window has these.
+  };
   struct Step {
-    service::SeriesRow last;   // a row of the same window replaces it
-    std::vector<Sum> earlier;  // by metric
-    int64_t windows = 1;
+    std::map<std::pair<WallMillis, WallMillis>, Numbers> open;  // by end and start
+    Total total;
+    /// Adds all open windows but the last `kept` to the total.
+    void add_up(size_t kept);
   };
   void read(PartitionId partition, const Buffer& batches, Partition& at) override;
-  void add(service::SeriesRow row);
+  void add(const ResultRow& row);
+  void erase(WallMillis after_ms, WallMillis until_ms);
   void write(JsonWriter& out, std::vector<std::string>& caveats) override;
 
   const ResultTable table_;
-  const WallMillis to_ms_;
-  const int64_t step_ms_;
+  const Range range_;
+  const bool shared_;
+  const std::unique_ptr<ResultReader> reader_;
+  JobSuccession jobs_;
   std::map<std::vector<std::string>, std::map<int64_t, Step>> keys_;
+  size_t open_bytes_ = 0;
   bool keys_left_out_ = false;
 };
 

@@ -83,6 +83,8 @@ SeriesUsage SeriesStore::usage() const {
                   samples_,        replaced_,      replaced_metric_,
                   advice_,         cut_at_age_ms_, oldest_ms()};
   out.samples[static_cast<size_t>(SampleOutcome::too_new)] += samples_set_aside_;
+  for (const uint64_t source : full_columns_)
+    if (topics_.contains(source)) out.full_columns.insert(topics_.at(source));
   return out;
 }
 
@@ -96,6 +98,7 @@ void SeriesStore::forget_source(uint64_t source) {
   for (const auto& series : by_id_)
     if (series && series->source == source) remove(*series);
   topics_.erase(source);
+  full_columns_.erase(source);
 }
 
 void SeriesStore::keep_apart(Labels& labels, std::string_view topic) const {

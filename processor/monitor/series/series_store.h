@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -72,7 +73,8 @@ struct SeriesUsage {
   /// By reason: the least age at which a sample was dropped; 0: none was.
   using Cuts = std::array<int64_t, static_cast<size_t>(HistoryCut::count)>;
   Cuts cut_at_age_ms{};
-  int64_t oldest_ms = INT64_MAX;  // see SeriesStore::oldest_ms()
+  int64_t oldest_ms = INT64_MAX;         // see SeriesStore::oldest_ms()
+  std::set<std::string> full_columns{};  // the topics of jobs that have met SeriesStore::kColumnSeriesMax
   uint64_t count(SampleOutcome outcome) const { return samples[static_cast<size_t>(outcome)]; }
 };
 
@@ -89,6 +91,8 @@ class SeriesStore final : public SeriesSource {
   static constexpr int64_t kFutureMs = 10 * 60'000;  // how far a sample may be ahead of the clock
   /// A sample may arrive after up to this many later ones of its series.
   static constexpr size_t kUnorderedMax = 16;
+  /// Live series of one column of a job. A job with a row per user must leave room for the metrics of others.
+  static constexpr size_t kColumnSeriesMax = 10'000;
 
   explicit SeriesStore(SeriesLimits limits) : limits_(limits) {}
   /// Whether a series may have these labels.
@@ -123,6 +127,9 @@ class SeriesStore final : public SeriesSource {
   void use_reserve(bool used) { uses_reserve_ = used; }
   /// Forgets all series that came from a source.
   void forget_source(uint64_t source);
+  /// Removes the samples in (after_ms, until_ms] from all series of the present source, so that others can take their
+  /// place.
+  void erase_samples(int64_t after_ms, int64_t until_ms);
 
   /// `labels` as in series.h, after keep_apart(). A new series is refused if its metric has, from this source,
   /// `metric_series_max` already; by default, the limits alone decide.
@@ -287,6 +294,8 @@ class SeriesStore final : public SeriesSource {
   bool revive(Stored& series, int64_t time_ms, size_t metric_series_max);
   bool has_place(std::string_view metric, size_t share, size_t metric_series_max);
   bool free_label_bytes(size_t bytes, const Stored* keep);
+  Stored* first_to_give_way(const Stored* keep) const;
+  void set_source(Stored& series, uint64_t source);
   void end_quiet(int64_t before_ms);
   void list(Stored& series, bool live, int64_t time_ms);
   void unlist(Stored& series);
@@ -299,10 +308,14 @@ class SeriesStore final : public SeriesSource {
   int64_t archived_from_ms(const Stored& series) const;
   Status archive_series(Stored& series);
 
+  // series_store_rewrite.cc
+  std::optional<std::vector<Sample>> tail_from(const Stored& series, int64_t from_ms, size_t bytes_max) const;
+  Status replace_tail(Stored& series, int64_t first_ms, std::span<const Sample> samples);
+  Status unpack_from(Stored& series, int64_t first_ms);
+
   // series_store_clock.cc
   void make_way(Stored& series, int64_t time_ms);
   bool set_aside(Stored& series);
-  Status unpack_from(Stored& series, int64_t first_ms);
   void bring_back(Stored& series, int64_t time_ms);
   void forget_set_aside(SeriesId id);
 
@@ -326,7 +339,8 @@ class SeriesStore final : public SeriesSource {
   std::map<SeriesId, SampleBlock> set_aside_;  // samples that lay ahead when the clock had gone back
   uint64_t samples_set_aside_ = 0;
   uint64_t source_ = 0, created_ = 0;
-  std::map<uint64_t, std::string> topics_;  // by source
+  std::map<uint64_t, std::string> topics_;       // by source
+  std::map<uint64_t, size_t> series_of_source_;  // live or ended
   std::unique_ptr<SeriesArchive> archive_;
   mutable Status archive_status_;
   SeriesId next_saved_ = 0;
@@ -335,6 +349,7 @@ class SeriesStore final : public SeriesSource {
   uint64_t replaced_ = 0;
   bool updates_expected_ = false, uses_reserve_ = false;
   std::string replaced_metric_, advice_;
+  std::set<uint64_t> full_columns_;  // sources
 };
 
 }  // namespace weir::processor

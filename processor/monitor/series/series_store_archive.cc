@@ -14,7 +14,7 @@ Status SeriesStore::load(const std::function<void()>& progressed) {
     if (!accepts(head.labels) || label_bytes() + brought + cost_of(labels, 0) > with_reserve(limits_.bytes_max / 2))
       return count_cut(HistoryCut::labels_full, head.latest.count() > 0 ? head.latest.last_ms() : head.blocks.last_ms);
     Stored& series = create(head.labels, brought + cost_of(labels, kRecentMax));
-    series.source = head.source;
+    set_source(series, head.source);
     series.first_seen_ms = head.first_seen_ms;
     series.archived = head.blocks;
     series.latest = {head.blocks.last_ms, head.last_value};

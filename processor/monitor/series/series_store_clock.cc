@@ -1,6 +1,5 @@
 // Samples that lie ahead because the clock has gone back. They would keep all new samples of their series out.
 #include <algorithm>
-#include <bit>
 #include <span>
 #include <utility>
 
@@ -33,39 +32,18 @@ void SeriesStore::make_way(Stored& series, int64_t time_ms) {
 
 /// Takes the samples that are later than the clock out of the series. False if it keeps them.
 bool SeriesStore::set_aside(Stored& series) {
-  const auto packed = copy(series.id, {latest_ms_, INT64_MAX}, latest_ms_, kSetAsideBytesMax);
-  if (!packed || packed->more) return false;
-  std::vector<Sample> tail;
-  for (const SampleBlock& block : packed->blocks)
-    block.read(tail.empty() ? block.first_ms() : tail.back().time_ms + 1, block.last_ms(), tail);
-  tail.insert(tail.end(), series.recent.begin(), series.recent.end());
-  const auto ahead = std::ranges::upper_bound(tail, latest_ms_, {}, &Sample::time_ms);
-  if (ahead == tail.end() || covered_ms({ahead, tail.end()}, kQuietMs) > kSetAsideMsMax) return false;
-  if (!packed->blocks.empty() && !unpack_from(series, tail.front().time_ms)) return false;
+  const auto tail = tail_from(series, latest_ms_, kSetAsideBytesMax);
+  if (!tail) return false;
+  const auto ahead = std::ranges::upper_bound(*tail, latest_ms_, {}, &Sample::time_ms);
+  if (ahead == tail->end() || covered_ms({ahead, tail->end()}, kQuietMs) > kSetAsideMsMax) return false;
+  if (!replace_tail(series, tail->front().time_ms, {tail->begin(), ahead})) return false;
 
   SampleBlockWriter kept;
-  for (const Sample& sample : std::span(ahead, tail.end())) kept.append(sample);
+  for (const Sample& sample : std::span(ahead, tail->end())) kept.append(sample);
   samples_set_aside_ += kept.block().count();
   forget_set_aside(series.id);
   block_bytes_ += set_aside_.emplace(series.id, kept.finish()).first->second.bytes();
-
-  series.recent.clear();
-  series.latest = {series.packed_to_ms, std::bit_cast<double>(kStaleBits)};
-  series.changed = true;
-  for (const Sample& sample : std::span(tail.begin(), ahead)) insert(series, sample);
-  list(series, series.live, series.latest.time_ms);
-  if (archive_) (void)archive_series(series);  // the next round of saving reports a failure
   return true;
-}
-
-/// Removes the blocks from the one that begins at `first_ms` on.
-Status SeriesStore::unpack_from(Stored& series, int64_t first_ms) {
-  if (archive_ && series.archived.last_ms >= first_ms) TRY(archive_->remove_blocks(series.archived, first_ms));
-  block_bytes_ -= std::exchange(series.open, {}).block().bytes();
-  while (!series.blocks.empty() && series.blocks.back().last_ms() >= first_ms) drop_last_block(series);
-  series.packed_to_ms = std::max(series.archived.last_ms,
-                                 series.blocks.empty() ? INT64_MIN : series.blocks.back().last_ms());
-  return {};
 }
 
 /// If the series leaps over the samples that were set aside, they were right, and the clock was behind.

@@ -39,6 +39,7 @@ SeriesStore::Stored& SeriesStore::create(const Labels& labels, size_t share) {
   series.share = static_cast<uint32_t>(share);
   series.serial = created_++;
   series.source = source_;
+  ++series_of_source_[source_];
   series.hash = hash_labels(labels);
   index_.add(series.id, labels, series.labels);
   by_hash_.emplace(series.hash, &series);
@@ -69,8 +70,10 @@ bool SeriesStore::has_place(std::string_view metric, size_t share, size_t metric
   };
   // Here, series end only with a sweep. Otherwise a job that reads history would make a series of each row.
   const std::map<uint64_t, size_t>& by_source = usage().series_by_source;
-  if (const auto own = by_source.find(source_); own != by_source.end() && own->second >= metric_series_max)
+  if (const auto own = by_source.find(source_); own != by_source.end() && own->second >= metric_series_max) {
+    full_columns_.insert(source_);
     return false;
+  }
   if (!fits(usage())) end_quiet(now_ms_ - kQuietMs);
   return fits(usage());
 }
@@ -99,14 +102,32 @@ bool SeriesStore::free_label_bytes(size_t bytes, const Stored* keep) {
   const size_t bytes_max = with_reserve(std::min(limits_.bytes_max / 2, spare_label_bytes_));
   while (label_bytes() + bytes > bytes_max) {
     end_quiet(now_ms_ - kQuietMs);
-    auto first = ended_.begin();
-    if (first != ended_.end() && by_id_[first->second].get() == keep) ++first;
-    if (first == ended_.end()) return false;
+    Stored* first = first_to_give_way(keep);
+    if (first == nullptr) return false;
     if (label_bytes() + bytes <= bytes_max) break;
-    count_cut(HistoryCut::labels_full, by_id_[first->second]->latest.time_ms);
-    remove(*by_id_[first->second]);
+    count_cut(HistoryCut::labels_full, first->latest.time_ms);
+    remove(*first);
   }
   return true;
+}
+
+/// The series that ended first. Those of a topic with few series do not give way to a topic with more: the series of a
+/// job with hourly windows have ended most of the time, and another job's keys would push them out.
+SeriesStore::Stored* SeriesStore::first_to_give_way(const Stored* keep) const {
+  constexpr size_t kFewSeries = 1000;
+  const auto count_of = [this](uint64_t source) {
+    const auto found = series_of_source_.find(source);
+    return found == series_of_source_.end() ? 0 : found->second;
+  };
+  const size_t protected_below = std::min(kFewSeries, count_of(source_));
+  for (const auto& [time_ms, id] : ended_)
+    if (Stored* series = by_id_[id].get(); series != keep && count_of(series->source) >= protected_below) return series;
+  return nullptr;
+}
+
+void SeriesStore::set_source(Stored& series, uint64_t source) {
+  --series_of_source_[std::exchange(series.source, source)];
+  ++series_of_source_[source];
 }
 
 /// Ends the series whose latest sample is earlier.
@@ -148,7 +169,8 @@ void SeriesStore::unlist(Stored& series) {
 }
 
 void SeriesStore::note_first_sample(Stored& series) {
-  const uint64_t admitted_from = std::exchange(series.source, source_);
+  const uint64_t admitted_from = series.source;
+  set_source(series, source_);
   series.first_seen_ms = arrived_ms_;
   const auto found = metrics_.find(LabelIndex::value_of(series.labels, kMetricName));
   if (found == metrics_.end()) return;
@@ -162,6 +184,7 @@ void SeriesStore::note_first_sample(Stored& series) {
 
 void SeriesStore::remove(Stored& series) {
   const SeriesId id = series.id;
+  if (--series_of_source_[series.source] == 0) series_of_source_.erase(series.source);
   if (archive_) (void)archive_->remove_head(LabelIndex::labels_of(series.labels));
   while (!series.blocks.empty()) drop_first_block(series);
   block_bytes_ -= series.open.block().bytes();

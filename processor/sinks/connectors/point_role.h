@@ -4,12 +4,20 @@
 
 #include "base/text/ascii.h"
 #include "processor/expr/type.h"
-#include "processor/plan/outside_table.h"
+#include "processor/plan/plan.h"
 
 namespace weir::processor {
 
 /// What a column is to the points of a table in InfluxDB or Prometheus.
 enum class PointRole : uint8_t { tag, value, time, none };
+
+inline bool takes_points(const OutsideTable& table) {
+  return table.connector == "influxdb" || table.connector == "prometheus";
+}
+
+/// The table of an output. If it takes points and has no option `tags`, that names its STRINGs and the keys of its
+/// GROUP BY, because rows that differ only in a field would overwrite each other.
+Table with_keys_as_tags(const CompiledJob& job, size_t output);
 
 /// The options `tags` and `time` name columns. By default, STRINGs are tags. Other event times are left out, and so is
 /// all that Prometheus cannot store.

@@ -60,28 +60,29 @@ OutsideConnector http_connector() {
 }
 
 OutsideConnector influxdb_connector() {
-  return {
-      .name = "influxdb",
-      .text = "points in line protocol: numbers and BOOLEANs are fields. A point that comes again replaces itself",
-      .options = {{.name = "url",
-                   .text = "the server, `http://HOST:8086`, perhaps with a path; [more](#influxdb)",
-                   .required = true},
-                  {.name = "bucket", .text = "the bucket, or the database of InfluxDB 1", .required = true},
-                  {.name = "org", .text = "the organization"},
-                  {.name = "measurement", .text = "default: the table's name"},
-                  {.name = "tags", .text = "the columns that are tags: `'service;host'` (default: all STRINGs)"},
-                  {.name = "time",
-                   .text = "the column with the time (default: the end of the window, or else the time of writing)"},
-                  {.name = "integers",
-                   .text = "the type of the fields of integer columns: `integer` (the default) or `float`",
-                   .values = {"integer", "float"}},
-                  {.name = "line-breaks",
-                   .text = "`keep` (the default), or `space`: each becomes a space",
-                   .values = {"keep", "space"}}},
-      .refusal = points_refusal,
-      .typed_rows = for_all_options,
-      .takes_requests = true,
-      .may_refuse_rows = true};
+  return {.name = "influxdb",
+          .text = "points in line protocol: numbers and BOOLEANs are fields. A point that comes again replaces itself",
+          .options =
+              {{.name = "url",
+                .text = "the server, `http://HOST:8086`, perhaps with a path; [more](#influxdb)",
+                .required = true},
+               {.name = "bucket", .text = "the bucket, or the database of InfluxDB 1", .required = true},
+               {.name = "org", .text = "the organization"},
+               {.name = "measurement", .text = "default: the table's name"},
+               {.name = "tags",
+                .text = "the columns that are tags: `'service;host'` (default: all STRINGs, and the keys of GROUP BY)"},
+               {.name = "time",
+                .text = "the column with the time (default: the end of the window, or else the time of writing)"},
+               {.name = "integers",
+                .text = "the type of the fields of integer columns: `integer` (the default) or `float`",
+                .values = {"integer", "float"}},
+               {.name = "line-breaks",
+                .text = "`keep` (the default), or `space`: each becomes a space",
+                .values = {"keep", "space"}}},
+          .refusal = points_refusal,
+          .typed_rows = for_all_options,
+          .takes_requests = true,
+          .may_refuse_rows = true};
 }
 
 OutsideConnector prometheus_connector() {
@@ -90,10 +91,12 @@ OutsideConnector prometheus_connector() {
       .text =
           "series of Prometheus, or of whatever takes its remote-write requests: `TABLE_COLUMN` for each number. See "
           "[below](#prometheus) for the order of samples",
-      .options = {{.name = "url", .text = "`http://HOST:9090/api/v1/write`", .required = true},
-                  {.name = "tags", .text = "the columns that are labels: `'service;host'` (default: all STRINGs)"},
-                  {.name = "time",
-                   .text = "the column with the time (default: the end of the window, or else the time of writing)"}},
+      .options =
+          {{.name = "url", .text = "`http://HOST:9090/api/v1/write`", .required = true},
+           {.name = "tags",
+            .text = "the columns that are labels: `'service;host'` (default: all STRINGs, and the keys of GROUP BY)"},
+           {.name = "time",
+            .text = "the column with the time (default: the end of the window, or else the time of writing)"}},
       .refusal = points_refusal,
       .typed_rows = for_all_options,
       .takes_requests = true,

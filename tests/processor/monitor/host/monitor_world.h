@@ -52,12 +52,15 @@ class MonitorWorld {
   void produce(const std::string& topic, const std::vector<std::string>& records, PartitionId partition = 0) {
     wire::RecordBatchBuilder batch({.compression = wire::Compression::lz4});
     for (const std::string& r : records) batch.append(nodes.node_wall_now(), std::nullopt, as_bytes(r));
+    produce_batch(topic, batch.build(), partition);
+  }
+  void produce_batch(const std::string& topic, Buffer batch, PartitionId partition = 0) {
     wire::ProduceRequest request;
     request.acks = -1;
     request.timeout_ms = 5000;
     auto& data = request.topic_data.emplace_back();
     data.name = topic;
-    data.partition_data.push_back({partition, BufferChain{batch.build()}});
+    data.partition_data.push_back({partition, BufferChain{std::move(batch)}});
     auto response = nodes.call<wire::ProduceResponse>(request, 9);
     EXPECT_EQ(response.responses.at(0).partition_responses.at(0).error_code, 0);
   }

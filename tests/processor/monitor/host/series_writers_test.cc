@@ -1,4 +1,5 @@
 #include "processor/monitor/host/series_writers.h"
+#include "processor/expr/flat_json.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -68,10 +69,20 @@ class WrittenSeries {
   void add_row(const std::string& table, const std::string& topic, const std::string& fields) {
     read_from(topic);
     store->arrive_at(INT64_MAX);
-    ResultTable results{topic, table, topic, {}};
-    results.columns.keys = {"k", "node", kMetricName, kSourcesLabel};
-    results.columns.metrics = {"n", "partitions"};
-    results.add(*store, "{" + fields + "}", now);
+    ResultTable results{{topic}, table, topic};
+    ResultRow row{now, now};
+    const std::string json = "{" + fields + "}";
+    const auto parsed = parse_flat_json(json);
+    for (const JsonField& field : *parsed) {
+      if (field.name == "n" || field.name == "partitions") {
+        results.metrics.emplace_back(field.name);
+        row.numbers.emplace_back(std::stod(std::string(field.text)));
+      } else {
+        results.keys.emplace_back(field.name);
+        row.keys.emplace_back(field.text);
+      }
+    }
+    results.add(*store, row);
   }
   /// As the cluster's rules see them.
   std::vector<Series> select(const std::vector<LabelMatcher>& matchers = {}) const {

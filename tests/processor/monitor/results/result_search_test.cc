@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/processor/job/searched_log.h"
+#include "tests/processor/monitor/results/written_results.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -13,8 +14,11 @@ std::string result_row(const std::string& room, int second, const std::string& t
 }
 
 ResultSearch room_search(WallMillis from_ms, WallMillis to_ms, int64_t step_ms) {
-  const host::OutputColumns columns{"", "e", 1000, true, {"room"}, {"temp"}};
-  return {{"job", "rooms", "rooms", columns}, from_ms, to_ms, step_ms};
+  const auto plan = connected_plan(std::string(kCalls) + R"(
+    CREATE TABLE rooms (e TIMESTAMP(3), room STRING, temp DOUBLE) WITH ('connector' = 'kafka', 'topic' = 'rooms', 'format' = 'json');
+    INSERT INTO rooms SELECT window_end, host, MAX(x) FROM TABLE(TUMBLE(TABLE calls, DESCRIPTOR(et), INTERVAL '1' SECOND))
+      GROUP BY window_start, window_end, host;)");
+  return {ResultTable::of(plan, {"job", "1"}).at(0), {from_ms, to_ms, step_ms}};
 }
 
 TEST(ResultSearch, WindowsOfAStepBecomeOneRowAndARepeatedOneReplacesTheFirst) {
