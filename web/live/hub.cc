@@ -1,6 +1,7 @@
 #include "web/live/hub.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <variant>
 
@@ -45,12 +46,7 @@ struct Hub::Inbox final : SeriesSink {
     bool wake = false;
     {
       std::lock_guard lock(mutex);
-      if (weight_sum + weight > kInboxRowsMax) {  // the web thread is far behind: drop the queued rows, but not tables
-                                                  // and removed jobs
-        std::erase_if(messages, [](const Message& m) { return std::holds_alternative<std::vector<SeriesRow>>(m); });
-        weight_sum = messages.size();
-        lost = true;
-      }
+      if (weight_sum + weight > kInboxRowsMax) drop_largest_job();
       weight_sum += weight;
       messages.push_back(std::move(message));
       wake = !std::exchange(woken, true);
@@ -59,6 +55,22 @@ struct Hub::Inbox final : SeriesSink {
       loop->post([hub = hub] {
         if (auto alive = hub.lock()) alive->drain_series();
       });
+  }
+
+  /// The web thread is far behind. Drops the queued rows of the job that has the most, but no tables or removed jobs.
+  void drop_largest_job() {
+    std::map<std::string, size_t> rows_of_job;
+    for (const Message& message : messages)
+      if (const auto* some = std::get_if<std::vector<SeriesRow>>(&message))
+        rows_of_job[some->front().job] += some->size();
+    const auto largest = std::ranges::max_element(rows_of_job, {}, [](const auto& job) { return job.second; });
+    if (largest == rows_of_job.end()) return;
+    std::erase_if(messages, [&](const Message& message) {
+      const auto* some = std::get_if<std::vector<SeriesRow>>(&message);
+      return some != nullptr && some->front().job == largest->first;
+    });
+    weight_sum -= largest->second;
+    lost = true;
   }
 
   std::shared_ptr<Loop> loop;

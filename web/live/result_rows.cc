@@ -11,7 +11,8 @@
 namespace weir::web {
 namespace {
 constexpr size_t kDeltaBytesMax = 8 * 1024 * 1024;
-constexpr size_t kSeriesBytes = 300;  // what a series takes besides its rows
+constexpr size_t kSeriesBytes = 300;         // what a series takes besides its rows
+constexpr int64_t kClocksDifferMs = 60'000;  // A window that begins later than this from now is in the future.
 
 /// Start of the range: `range_ms` before the end of the newest window, without overflow for any event time.
 int64_t range_start(int64_t newest_end_ms, int64_t range_ms) {
@@ -32,12 +33,14 @@ std::shared_ptr<const JobOutputs> readable_outputs(const JobsView& jobs, Sight& 
   return out;
 }
 
-ResultRows::ResultRows(uint64_t first_seq, size_t rows_per_key_max, size_t bytes_max, size_t deltas_max)
+ResultRows::ResultRows(uint64_t first_seq, size_t rows_per_key_max, size_t bytes_max, size_t deltas_max,
+                       std::function<WallMillis()> clock)
     : seq_(first_seq),
       oldest_resume_(first_seq),
       rows_per_key_max_(rows_per_key_max),
       bytes_max_(bytes_max),
-      deltas_max_(deltas_max) {}
+      deltas_max_(deltas_max),
+      clock_(std::move(clock)) {}
 
 ResultRows::Table* ResultRows::find(const std::string& job, const std::string& table) {
   for (auto& [index, candidate] : tables_) {
@@ -51,8 +54,7 @@ void ResultRows::table(SeriesTable schema) {
   if (table) {
     const auto parts = [](const SeriesTable& t) { return std::tie(t.topic, t.keys, t.metrics); };
     if (parts(table->schema) == parts(schema)) return;
-    forget(*table);  // the old rows no longer fit
-    tables_.erase(table->index);
+    tables_.erase(table->index);  // the old rows no longer fit
   }
   const int64_t index = next_table_++;
   table = &tables_[index];
@@ -76,14 +78,16 @@ void ResultRows::rows(std::vector<SeriesRow> rows) {
 
 void ResultRows::put(Table& table, SeriesRow in) {
   auto& series = table.series[in.keys];
-  if (series.rows.empty()) series.keys = in.keys, bytes_ += kSeriesBytes;
+  if (series.rows.empty()) {
+    series.keys = in.keys;
+    table.bytes += kSeriesBytes;
+  }
   Row row{in.window_start_ms, in.window_end_ms, next_order_++, {}, std::move(in.exact)};
   row.metrics.reserve(in.metrics.size());
   for (const auto& metric : in.metrics)
     row.metrics.push_back(metric.value_or(std::numeric_limits<double>::quiet_NaN()));
   change({table.index, table.schema.job, std::make_shared<const std::string>(row_json(table, series, row)),
           Change::Kind::row});
-  table.newest_end_ms = std::max(table.newest_end_ms, row.end_ms);
 
   auto before = [](const Row& a, const Row& b) {
     return std::tie(a.end_ms, a.start_ms) < std::tie(b.end_ms, b.start_ms);
@@ -94,46 +98,80 @@ void ResultRows::put(Table& table, SeriesRow in) {
     *at = std::move(row);
     return;
   }
-  arrivals_.push_back({table.index, std::move(in.keys), row.start_ms, row.end_ms, row.order});
+  table.arrivals.push_back({std::move(in.keys), row.order});
   series.rows.insert(at, std::move(row));
-  bytes_ += row_bytes(table, series.keys);
-  ++row_count_;
+  table.bytes += row_bytes(table, series.keys);
+  ++table.row_count;
   if (series.rows.size() > rows_per_key_max_) {  // several go at once, as the others have to move
     const size_t n = 1 + rows_per_key_max_ / 16;
     series.rows.erase(series.rows.begin(), series.rows.begin() + static_cast<ptrdiff_t>(n));
-    bytes_ -= n * row_bytes(table, series.keys);
-    row_count_ -= n;
+    table.bytes -= n * row_bytes(table, series.keys);
+    table.row_count -= n;
+    tidy_arrivals(table);
   }
 }
 
+size_t ResultRows::bytes() const {
+  size_t sum = 0;
+  for (const auto& [index, table] : tables_) sum += table.bytes;
+  return sum;
+}
+
 void ResultRows::evict() {
-  auto drop_oldest = [&] {
-    Arrival oldest = std::move(arrivals_.front());
-    arrivals_.pop_front();
-    auto table = tables_.find(oldest.table);
-    if (table == tables_.end()) return;
-    auto series = table->second.series.find(oldest.keys);
-    if (series == table->second.series.end()) return;
-    auto& rows = series->second.rows;
-    auto row = std::find_if(rows.begin(), rows.end(), [&](const Row& r) { return r.order == oldest.order; });
-    if (row == rows.end()) return;  // already removed by the limit per key
-    rows.erase(row);
-    bytes_ -= row_bytes(table->second, oldest.keys);
-    --row_count_;
-    if (rows.empty()) table->second.series.erase(series), bytes_ -= kSeriesBytes;
+  constexpr size_t kBytesAtOnce = 16 << 10;  // Finding the largest job looks at all tables.
+  for (size_t used = bytes(); used > bytes_max_; used = bytes()) {
+    Table& table = largest_table();
+    const size_t goal = table.bytes - std::min({table.bytes, used - bytes_max_, kBytesAtOnce});
+    while (table.bytes > goal) drop_first_arrival(table);
+  }
+}
+
+/// The largest table of the job that takes the most memory. Precondition: there is a table.
+ResultRows::Table& ResultRows::largest_table() {
+  std::map<std::string_view, size_t> job_bytes;
+  for (const auto& [index, table] : tables_) job_bytes[table.schema.job] += table.bytes;
+  const auto size = [&](const auto& entry) {
+    return std::pair(job_bytes[entry.second.schema.job], entry.second.bytes);
   };
-  while (bytes_ > bytes_max_ && !arrivals_.empty()) drop_oldest();
-  // From time to time, remove arrivals whose row is gone, so that the list stays as bounded as the rows are.
-  if (arrivals_.size() < 2 * row_count_ + 1024) return;
-  auto is_gone = [&](const Arrival& a) {
-    auto table = tables_.find(a.table);
-    if (table == tables_.end()) return true;
-    auto series = table->second.series.find(a.keys);
-    if (series == table->second.series.end()) return true;
-    return std::none_of(series->second.rows.begin(), series->second.rows.end(),
-                        [&](const Row& r) { return r.order == a.order; });
-  };
-  std::erase_if(arrivals_, is_gone);
+  return std::ranges::max_element(tables_, {}, size)->second;
+}
+
+void ResultRows::drop_first_arrival(Table& table) {
+  const Arrival first = std::move(table.arrivals.front());
+  table.arrivals.pop_front();
+  const auto series = table.series.find(first.keys);
+  if (series == table.series.end()) return;
+  std::vector<Row>& rows = series->second.rows;
+  const auto row = std::ranges::find(rows, first.order, &Row::order);
+  if (row == rows.end()) return;  // already removed by the limit per key
+  rows.erase(row);
+  table.bytes -= row_bytes(table, first.keys);
+  --table.row_count;
+  if (!rows.empty()) return;
+  table.series.erase(series);
+  table.bytes -= kSeriesBytes;
+}
+
+/// From time to time, removes arrivals whose row is gone, so that the list stays as bounded as the rows are.
+void ResultRows::tidy_arrivals(Table& table) {
+  if (table.arrivals.size() < 2 * table.row_count + 1024) return;
+  std::erase_if(table.arrivals, [&](const Arrival& arrival) {
+    const auto series = table.series.find(arrival.keys);
+    return series == table.series.end() || std::ranges::count(series->second.rows, arrival.order, &Row::order) == 0;
+  });
+}
+
+/// The latest start of the windows that count as present or past.
+int64_t ResultRows::present_until(const Table& table) const {
+  const int64_t until_ms = clock_() + kClocksDifferMs;
+  const auto has_some = [&](const auto& series) { return !rows_until(series.second, until_ms).empty(); };
+  return std::ranges::any_of(table.series, has_some) ? until_ms : INT64_MAX;
+}
+
+std::span<const ResultRows::Row> ResultRows::rows_until(const Series& series, int64_t start_ms) {
+  std::span<const Row> rows = series.rows;
+  while (!rows.empty() && rows.back().start_ms > start_ms) rows = rows.first(rows.size() - 1);
+  return rows;
 }
 
 void ResultRows::drop(const std::string& job) {
@@ -143,7 +181,6 @@ void ResultRows::drop(const std::string& job) {
       ++it;
       continue;
     }
-    forget(it->second);
     it = tables_.erase(it);
     any = true;
   }
@@ -151,13 +188,6 @@ void ResultRows::drop(const std::string& job) {
   JsonWriter w;
   w.value(job);
   change({0, job, std::make_shared<const std::string>(w.take()), Change::Kind::drop});
-}
-
-void ResultRows::forget(const Table& table) {
-  for (const auto& [keys, series] : table.series) {
-    bytes_ -= kSeriesBytes + series.rows.size() * row_bytes(table, keys);
-    row_count_ -= series.rows.size();
-  }
 }
 
 void ResultRows::mark_gap() { gap_ = true; }
@@ -217,9 +247,14 @@ void ResultRows::write_content(JsonWriter& w, const SubscriptionFilter& filter) 
   w.end_array().key("rows").begin_array();
   for (const auto& [index, table] : tables_) {
     if (!passes(table.schema, filter)) continue;
-    int64_t from = filter.range_ms ? range_start(table.newest_end_ms, *filter.range_ms) : INT64_MIN;
+    const int64_t until_ms = filter.range_ms ? present_until(table) : INT64_MAX;
+    int64_t newest_end_ms = INT64_MIN;
+    for (const auto& [keys, series] : table.series)
+      if (const auto rows = rows_until(series, until_ms); !rows.empty())
+        newest_end_ms = std::max(newest_end_ms, rows.back().end_ms);
+    const int64_t from = filter.range_ms ? range_start(newest_end_ms, *filter.range_ms) : INT64_MIN;
     for (const auto& [keys, series] : table.series) {
-      for (const auto& row : series.rows) {
+      for (const auto& row : rows_until(series, until_ms)) {
         if (row.end_ms > from) w.raw(row_json(table, series, row));
       }
     }
@@ -287,25 +322,25 @@ std::string ResultRows::dashboard(std::string_view alerts, const SubscriptionFil
   auto each = [&](auto&& visit) {
     for (const auto& [index, table] : tables_) {
       if (!passes(table.schema, filter)) continue;
+      const int64_t until_ms = present_until(table);
       for (const auto& [keys, series] : table.series) {
+        const std::span<const Row> rows = rows_until(series, until_ms);
         for (size_t m = 0; m < table.schema.metrics.size(); ++m) {
-          if (!series.rows.empty()) visit(table, series, m);
+          if (!rows.empty()) visit(name_of(table, series, m), rows, m);
         }
       }
     }
   };
   JsonWriter w;
   w.begin_object().key("current_metrics").begin_object();
-  each([&](const Table& table, const Series& series, size_t m) {
-    w.key(name_of(table, series, m));
-    write_metric(w, series.rows.back(), m);
+  each([&](const std::string& name, std::span<const Row> rows, size_t m) {
+    w.key(name);
+    write_metric(w, rows.back(), m);
   });
   w.end_object().key("trends").begin_object();
-  each([&](const Table& table, const Series& series, size_t m) {
-    w.key(name_of(table, series, m)).begin_array();
-    const size_t count = series.rows.size();
-    for (size_t i = count - std::min(count, kTrendValues); i < count; ++i) {
-      const Row& row = series.rows[i];
+  each([&](const std::string& name, std::span<const Row> rows, size_t m) {
+    w.key(name).begin_array();
+    for (const Row& row : rows.last(std::min(rows.size(), kTrendValues))) {
       w.begin_object().field("timestamp", row.end_ms).key("value");
       write_metric(w, row, m);
       w.end_object();

@@ -1,12 +1,15 @@
 #pragma once
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/text/json_writer.h"
+#include "base/util/clock.h"
 #include "base/views/sight.h"
 #include "web/live/channel.h"
 #include "web/live/views.h"
@@ -17,11 +20,15 @@ namespace weir::web {
 std::shared_ptr<const JobOutputs> readable_outputs(const JobsView& jobs, Sight& sight);
 
 /// The result rows of jobs, kept for the charts of pages that open later, and the "series" channel for them. Bounded in
-/// rows per key and in bytes (the row that arrived first is evicted first). Lives on the web thread. Pure: no clock, no
-/// socket.
+/// rows per key and in bytes: the job that takes the most memory loses the rows that arrived first. Lives on the web
+/// thread.
+///
+/// Windows that begin in the future come from a wrong clock. They are left out of ranges and of the newest values,
+/// unless a table has no others.
 class ResultRows {
  public:
-  ResultRows(uint64_t first_seq, size_t rows_per_key_max, size_t bytes_max, size_t deltas_max);
+  ResultRows(uint64_t first_seq, size_t rows_per_key_max, size_t bytes_max, size_t deltas_max,
+             std::function<WallMillis()> clock = wall_clock_ms);
 
   void table(SeriesTable table);
   /// Rows of a table that was never announced, or with another number of columns, are counted and ignored.
@@ -43,7 +50,7 @@ class ResultRows {
   /// GET /v1/dashboard: the newest value of each metric, its last ten values, and `alerts`, a JSON array.
   std::string dashboard(std::string_view alerts, const SubscriptionFilter& filter = {}) const;
 
-  size_t bytes() const { return bytes_; }
+  size_t bytes() const;
   uint64_t rows_rejected() const { return rows_rejected_; }
 
  private:
@@ -57,17 +64,16 @@ class ResultRows {
     std::vector<std::string> keys;
     std::vector<Row> rows;  // by (end, start)
   };
+  struct Arrival {  // to find the row that arrived first
+    std::vector<std::string> keys;
+    uint64_t order;
+  };
   struct Table {
     int64_t index = 0;  // its number on the wire
     SeriesTable schema;
     std::map<std::vector<std::string>, Series> series;
-    int64_t newest_end_ms = INT64_MIN;
-  };
-  struct Arrival {  // to find the row that arrived first
-    int64_t table;
-    std::vector<std::string> keys;
-    int64_t start_ms, end_ms;
-    uint64_t order;
+    std::deque<Arrival> arrivals;
+    size_t bytes = 0, row_count = 0;
   };
   struct Change {
     int64_t table;
@@ -84,10 +90,14 @@ class ResultRows {
   Table* find(const std::string& job, const std::string& table);
   void put(Table& table, SeriesRow row);
   void evict();
-  void forget(const Table& table);
+  Table& largest_table();
+  static void drop_first_arrival(Table& table);
+  static void tidy_arrivals(Table& table);
+  int64_t present_until(const Table& table) const;
   void change(Change change);
   bool shows(const Change& change, const SubscriptionFilter& filter) const;
   static size_t row_bytes(const Table& table, const std::vector<std::string>& keys);
+  static std::span<const Row> rows_until(const Series& series, int64_t start_ms);
   static std::string table_json(const Table& table);
   static void write_metric(JsonWriter& w, const Row& row, size_t metric);
   static std::string row_json(const Table& table, const Series& series, const Row& row);
@@ -97,10 +107,10 @@ class ResultRows {
   size_t rows_per_key_max_, bytes_max_, deltas_max_;
   int64_t next_table_ = 1;
   uint64_t next_order_ = 1;
-  size_t bytes_ = 0, row_count_ = 0, delta_bytes_ = 0;
+  std::function<WallMillis()> clock_;
+  size_t delta_bytes_ = 0;
   uint64_t rows_rejected_ = 0;
   std::map<int64_t, Table> tables_;
-  std::deque<Arrival> arrivals_;
   std::vector<Change> open_;
   bool gap_ = false;
   std::deque<Delta> deltas_;

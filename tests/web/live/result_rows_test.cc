@@ -63,6 +63,28 @@ TEST(ResultRows, BoundedPerKeyAndInBytes) {
   EXPECT_EQ(store.document({}).find("\"once\""), std::string::npos);
 }
 
+TEST(ResultRows, OneJobsKeysNeverPushOutAnothers) {
+  ResultRows store(0, 10, 100'000, 10);
+  store.table(sample_table());
+  store.table(sample_table("hourly"));
+  store.rows({sample_row("once", 0, 1, "hourly")});
+  for (int i = 0; i < 2000; ++i) store.rows({sample_row("key" + std::to_string(i), 0, i)});
+  EXPECT_LE(store.bytes(), 100'000u);
+  EXPECT_NE(store.document({}).find("\"once\""), std::string::npos);
+  EXPECT_NE(store.document({}).find("\"key1999\""), std::string::npos);
+}
+
+TEST(ResultRows, AWindowOfTheFutureIsNotTheNewest) {
+  constexpr int64_t kYearMs = 31'536'000'000;
+  ResultRows store(0, 100, 1 << 20, 10, [] { return 5000; });
+  store.table(sample_table());
+  store.rows({sample_row("a", kYearMs, 9)});
+  EXPECT_NE(store.dashboard("[]").find(R"(a.requests":9)"), std::string::npos) << "there is nothing else to show";
+  store.rows({sample_row("a", 1000, 7)});
+  EXPECT_NE(store.dashboard("[]").find(R"(a.requests":7)"), std::string::npos);
+  EXPECT_TRUE(store.document({"", "", 30'000}).ends_with(R"("rows":[[1,["a"],1000,2000,[7,null]]]})"));
+}
+
 TEST(ResultRows, RangeAndJobFilter) {
   ResultRows store(0, 100, 1 << 20, 10);
   store.table(sample_table());
