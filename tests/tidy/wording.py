@@ -47,6 +47,8 @@ EXCEPTIONS = {
     ("broker/api/screen.h", "message"): "Kafka's protocol has only the message for the name of a colliding topic",
     ("processor/state/checkpoint_version.h", "failure"): "older releases have stored only these words",
     ("processor/sql/diagnostic.cc", "detail"): PLACE,
+    ("web/ui/src/strings/incidents.ts", "message"): REWRITES,
+    ("web/ui/src/strings/incidents.ts", "reason"): REWRITES,
     ("web/ui/src/completion.ts", "error"): PLACE,
 }
 
