@@ -113,7 +113,7 @@ struct SampledTimes {
     const auto from = static_cast<size_t>(usual - lags.begin());
     const int64_t recent_ms = lags[from + (lags.size() - from + 2) / 5];
     const int64_t median_ms = lags[lags.size() / 2];
-    return std::abs(median_ms) < kLogTimeAheadMsMax ? median_ms : recent_ms;
+    return std::abs(median_ms) < kLogTimeAheadMsMax ? std::max(recent_ms, std::min<int64_t>(median_ms, 0)) : recent_ms;
   }
 
   std::vector<Entry> entries;

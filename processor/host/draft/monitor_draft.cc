@@ -40,17 +40,10 @@ Status check_limits(const MonitorRequest& request) {
   return {};
 }
 
-/// As the beginning of a metric's name.
-std::string metric_prefix(std::string name) {
-  std::ranges::replace_if(
-      name, [](unsigned char c) { return std::isalnum(c) == 0; }, '_');
-  return name;
-}
-
 Result<std::string> monitor_name(const MonitorRequest& request) {
   static const RE2 kName(R"([A-Za-z][\w.-]{0,199})");
   if (request.name.empty()) {
-    const std::string stem = metric_prefix(request.topic.substr(0, 180)) + "_monitor";
+    const std::string stem = series_name(request.topic.substr(0, 180)) + "_monitor";
     return RE2::FullMatch(stem, kName) ? stem : "topic_" + stem;
   }
   if (!RE2::FullMatch(request.name, kName))
@@ -88,8 +81,8 @@ class MonitorWriter {
     if (!request_.error.empty()) TRY(add_errors());
     if (!request_.value.empty()) TRY(add_value());
     TRY(write_scripts());
-    TRY_ASSIGN(draft_.rules,
-               monitor_rules(request_, draft_, (clock_.lag_s + clock_.delay_s + clock_.wait_s + kRowDelayS) * 1000));
+    TRY_ASSIGN(draft_.rules, monitor_rules(request_, draft_, keys_,
+                                           (clock_.lag_s + clock_.delay_s + clock_.wait_s + kRowDelayS) * 1000));
     return std::move(draft_);
   }
 
@@ -133,10 +126,10 @@ class MonitorWriter {
       return bad_monitor(fmt::format("--by: `{0}` is an object; name one of its fields, such as {0}.{1}", name,
                                      values.fields[0].name));
     const std::string column = std::ranges::count(kTakenNames, name) > 0 ? "key_" + name : name;
-    if (std::ranges::count(keys_, quoted_name(column)) > 0) return {};
-    keys_.push_back(quoted_name(column));
-    const std::string value = fields_.text_of(name);
-    selected_.push_back(value == keys_.back() ? value : value + " AS " + keys_.back());
+    if (std::ranges::count(keys_, column) > 0) return {};
+    keys_.push_back(column);
+    const std::string value = fields_.text_of(name), quoted = quoted_name(column);
+    selected_.push_back(value == quoted ? value : value + " AS " + quoted);
     const int64_t distinct = distinct_values(values), without = fields_.objects() - values.values();
     std::string note = fmt::format("The key `{}` has {} in the sample", column, count_text(distinct, "value"));
     if (without > 0) note += fmt::format(", and is NULL in {}", count_text(without, "record"));
@@ -154,7 +147,7 @@ class MonitorWriter {
 
   void add_figure(const std::string& column, const std::string& expression) {
     draft_.columns.push_back(column);
-    draft_.metrics.push_back(metric_prefix(draft_.name) + "_" + column);
+    draft_.metrics.push_back(series_name(draft_.name) + "_" + column);
     figures_.push_back(expression + " AS " +
                        (column == "sum" || column == "avg" || column == "max" ? quoted_name(column) : column));
   }
@@ -230,10 +223,12 @@ class MonitorWriter {
   }
 
   std::string query() const {
+    std::vector<std::string> keys;
+    std::ranges::transform(keys_, std::back_inserter(keys), quoted_name);
     return fmt::format(
         "SELECT window_start, window_end{0}{1}\nFROM TABLE(TUMBLE(TABLE `{2}_events`, DESCRIPTOR({3}), {4}))\n"
         "GROUP BY window_start, window_end{0}",
-        each_after(", ", keys_), each_after(",\n  ", figures_), draft_.name, fields_.free_name("event_time"),
+        each_after(", ", keys), each_after(",\n  ", figures_), draft_.name, fields_.free_name("event_time"),
         interval(request_.window_ms / 1000));
   }
 
@@ -272,7 +267,7 @@ class MonitorWriter {
   LogFields fields_;
   LogClock clock_;
   MonitorDraft draft_;
-  std::vector<std::string> keys_;      // the result's, in backticks
+  std::vector<std::string> keys_;      // the result's
   std::vector<std::string> selected_;  // the view's columns after the time
   std::vector<std::string> figures_;   // the result's numbers
 };

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <set>
+#include <map>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -30,6 +30,10 @@ struct Threshold {
     return (op[0] == '<' ? x < value : x > value) || (op.size() == 2 && x == value);
   }
   std::string text() const { return fmt::format("{} {}", op, value); }
+  std::string rule_name() const {
+    if (op == "==" || op == "!=") return metric;
+    return metric + (op[0] == '>' ? "_high" : "_low");
+  }
   /// A window without records has no row, although its count is zero.
   bool holds_in_silence() const { return (column == "records" || column == "throughput") && holds_for(0); }
 };
@@ -80,9 +84,7 @@ class RuleWriter {
       : labels_(std::ranges::count(keys, "severity") > 0 ? "" : "        labels: {severity: warning}\n") {}
 
   void add(std::string name, const std::string& expr, int64_t for_ms, const std::string& summary) {
-    for (int n = 2; names_.contains(name); ++n)
-      name = fmt::format("{}_{}", n == 2 ? name : name.substr(0, name.rfind('_')), n);
-    names_.insert(name);
+    if (const int uses = ++uses_[name]; uses > 1) name += fmt::format("_{}", uses);
     text += fmt::format("      - alert: {}\n        expr: {}\n", name, expr);
     if (for_ms > 0) text += fmt::format("        for: {}\n", duration_text(for_ms));
     text += labels_ + fmt::format("        annotations:\n          summary: {}\n", json_text(summary));
@@ -91,16 +93,26 @@ class RuleWriter {
 
  private:
   std::string labels_;
-  std::set<std::string> names_;
+  std::map<std::string, int> uses_;  // by the name of a rule
 };
 
 }  // namespace
 
-Result<std::string> monitor_rules(const MonitorRequest& request, const MonitorDraft& draft, int64_t lateness_ms) {
+std::string series_name(std::string name) {
+  std::ranges::replace_if(
+      name, [](unsigned char c) { return std::isalnum(c) == 0; }, '_');
+  return is_digit(name[0]) ? "_" + name : name;
+}
+
+Result<std::string> monitor_rules(const MonitorRequest& request, const MonitorDraft& draft,
+                                  const std::vector<std::string>& keys, int64_t lateness_ms) {
   if (request.alerts.empty()) return std::string();
   const int64_t row_gap_ms = request.window_ms + lateness_ms;  // between a window's end and the next row
   const std::string gap = duration_text(row_gap_ms), memory = duration_text(std::max(kRememberKeysMs, 3 * row_gap_ms));
-  RuleWriter rules(request.by);
+  std::string subject = request.topic;
+  for (size_t k = 0; k < keys.size(); ++k)
+    subject += fmt::format("{} {{{{ $labels.{} }}}}", k == 0 ? " for" : ",", series_name(keys[k]));
+  RuleWriter rules(keys);
   bool watches_silence = false;
   for (const std::string& alert : request.alerts) {
     TRY_ASSIGN(const Threshold t, parse_threshold(alert, draft));
@@ -109,11 +121,8 @@ Result<std::string> monitor_rules(const MonitorRequest& request, const MonitorDr
                                                           (t.column == "records" && t.op[0] == '<' && !t.holds_for(1)));
     if (only_in_silence) continue;
     const std::string last = row_gap_ms < kLookBackMs ? t.metric : fmt::format("last_over_time({}[{}])", t.metric, gap);
-    rules.add(t.metric + (t.op[0] == '>'   ? "_high"
-                          : t.op[0] == '<' ? "_low"
-                                           : ""),
-              last + " " + t.text(), 0,
-              fmt::format("{} of {} is {{{{ printf \"%.4g\" $value }}}} ({})", t.column, request.topic, t.text()));
+    rules.add(t.rule_name(), last + " " + t.text(), 0,
+              fmt::format("{} of {} is {{{{ printf \"%.4g\" $value }}}} ({})", t.column, subject, t.text()));
   }
   if (watches_silence) {
     const std::string& records = draft.metrics[0];
@@ -122,7 +131,7 @@ Result<std::string> monitor_rules(const MonitorRequest& request, const MonitorDr
         "      # second one a topic that has long been silent.\n";
     rules.add(records + "_stopped",
               fmt::format("0 * (last_over_time({0}[{1}]) unless last_over_time({0}[{2}]))", records, memory, gap),
-              10'000, fmt::format("Records of {} have stopped coming", request.topic));
+              10'000, fmt::format("Records of {} have stopped coming", subject));
     rules.add(records + "_absent", fmt::format("absent_over_time({}[{}])", records, memory), row_gap_ms,
               fmt::format("No record has come to {} for {}", request.topic, memory));
   }

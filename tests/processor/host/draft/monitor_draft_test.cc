@@ -85,7 +85,8 @@ TEST(MonitorDraft, RulesLookBackAsFarAsTheSenderLags) {
     sample.add(fmt::format(R"({{"severity":"INFO","ts":{}}})", kShippedMs + s * 1000), kShippedMs + (s + 480) * 1000);
   const MonitorRequest request{.topic = "t", .by = {"severity"}, .alerts = {"records > 9"}};
   EXPECT_THAT(draft_monitor(request, sample, sample, kShippedMs + 800'000).value().rules,
-              testing::AllOf(HasSubstr("last_over_time(t_monitor_records[9m25s]) > 9"), Not(HasSubstr("severity"))));
+              testing::AllOf(HasSubstr("last_over_time(t_monitor_records[9m25s]) > 9"), Not(HasSubstr("severity:")),
+                             HasSubstr("records of t for {{ $labels.severity }} is")));
 }
 
 TEST(MonitorDraft, EachMentionOfAFieldHasTheTypeOfItsUse) {
