@@ -238,6 +238,7 @@ class Reader:
             assert told and abs(float(told[1]) / value - 1) < 0.011, (name, text)
         wall = self.get("/v1/dashboard")
         assert {alert["metric"]: alert["severity"] for alert in wall["alerts"]} == {rule[0]: rule[3] for rule in RULES}, wall["alerts"]
+        assert "samples_lost" not in self.weir("health", "--json", check=False)
         assert wall["trends"]["metrics_5m.pay.requests.error_rate"][-1]["value"] == 0.3
 
 

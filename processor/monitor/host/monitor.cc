@@ -98,6 +98,7 @@ void Monitor::follow(const std::string& topic) {
 Replay::Meaning Monitor::meaning_of(const std::string& topic) const {
   Replay::Meaning out{std::find(options_.topics.begin(), options_.topics.end(), topic) != options_.topics.end(), {}};
   if (results_) out.rows = results_->reader_of(topic);
+  out.feeds_job = out.metrics && (told_of_jobs_ || job_inputs_.contains(topic));
   return out;
 }
 
@@ -118,6 +119,8 @@ SeriesFilter Monitor::series_filter(const auth::Rights& rights, std::shared_ptr<
 }
 
 void Monitor::add_job(const std::string& name, service::JobScope scope) {
+  for (const std::string& topic : scope.input_topics)
+    if (std::ranges::count(options_.topics, topic) > 0) job_inputs_.insert(topic);
   runtime().post([jobs = jobs_, name, scope = std::move(scope)] { (*jobs)[name] = scope; });
 }
 

@@ -146,6 +146,8 @@ class Monitor {
   std::map<std::string, std::string> obstacles_;
   io::Timer retry_{[this] { retry_topics(); }};
   std::vector<KeptSeries::Progress> progress_;  // before the start
+  /// These topics of metrics are read by a job, or were. They stay, because an edited job is gone for a moment.
+  std::set<std::string> job_inputs_;
   const ResultSource* results_ = nullptr;
   std::shared_ptr<service::SeriesSink> sink_;
   Listeners readers_;

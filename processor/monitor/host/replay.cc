@@ -22,6 +22,11 @@ int64_t arrival_of(const wire::RecordBatchView& batch, const RecordFeed::Records
   return store.is_too_old(written_ms - kHourMs) ? 0 : written_ms;
 }
 
+bool is_object_without_value(std::string_view json) {
+  const auto lacks = [json](std::string_view field) { return json.find(field) == std::string_view::npos; };
+  return json.starts_with('{') && lacks("\"value\"") && lacks("\"delta\"");
+}
+
 }  // namespace
 
 uint64_t Replay::Meaning::hash() const { return rows && !metrics ? rows->hash() : hash_labels({}); }
@@ -128,7 +133,8 @@ void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Rec
   JobSuccession& stored_jobs = series_->jobs_of(records.target.topic_id);
   while (const auto record = opened->next()) {
     const bool is_new = record->offset >= records.from, is_shown = record->offset >= records.shown_from;
-    if (is_new && meaning.metrics && record->value) {
+    const bool is_input = meaning.feeds_job && record->value && is_object_without_value(as_string(*record->value));
+    if (is_new && !is_input && meaning.metrics && record->value) {
       const std::string_view json = as_string(*record->value);
       const SampleOutcome outcome = add_record(store, json, record->timestamp, writer);
       if (outcome != SampleOutcome::added) read_.left_out.emplace_back(record->offset, outcome);

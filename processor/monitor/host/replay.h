@@ -21,6 +21,8 @@ class Replay {
   struct Meaning {
     bool metrics = false;             // then the rows are only shown
     std::shared_ptr<RowReader> rows;  // null unless jobs write to it
+    /// A job may read this topic of metrics, so a record without a value is its input, and not a lost sample.
+    bool feeds_job = false;
     /// Stands for how the records become samples.
     uint64_t hash() const;
   };
