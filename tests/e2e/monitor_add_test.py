@@ -185,6 +185,7 @@ def replacing():
         assert "replaced" not in node.add(*first).stdout
         wait_for("all records in the series", 60, lambda: total() == [len(node.events)], every=0.5)
         wait_for("the alerts on silence", 60, lambda: node.firing() == [("web_records_stopped", "api"), ("web_records_stopped", "web")], every=0.5)
+        assert "WITHOUT DATA" not in node.weir("alert", "ls").stdout
         node.send("other", LOGS["caddy"][0])
         assert "is not a monitor of other" in node.add("other", "--name", "web", check=False).stdout
 

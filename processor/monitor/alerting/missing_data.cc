@@ -14,6 +14,7 @@
 #include "processor/monitor/alert/alert_labels.h"
 #include "processor/monitor/alerting/label_mismatch.h"
 #include "processor/monitor/promql/functions.h"
+#include "processor/monitor/promql/query.h"
 #include "processor/monitor/series/reserved_series.h"
 
 namespace weir::processor::monitor {
@@ -145,7 +146,9 @@ class DataSearch {
     const auto matching = source_.find(s.matchers, 0, time_ms_);
     if (!matching) return {};
     if (!matching->empty()) {
-      if (catalog_.of_jobs.contains(s.name) && (is_catching_up(s.name) || is_current(s, kJobRhythmMs))) return {};
+      if (catalog_.of_jobs.contains(s.name) &&
+          (is_catching_up(s.name) || is_in_reach(s) || is_current(s, kJobRhythmMs)))
+        return {};
       return MissingData{.why = "the samples of `" + text + "` have stopped", .stopped = true, .metric = s.name};
     }
     const std::string no_match = "no series matches `" + text + "`";
@@ -183,6 +186,15 @@ class DataSearch {
 
   bool is_current(const promql::Selector& s, int64_t rhythm_ms) const {
     return has_current_series(s, source_, {time_ms_ - reach_ms_ - rhythm_ms, time_ms_});
+  }
+
+  /// A job's samples lie at the ends of its windows, and come as much later as its records or its watermark.
+  bool is_in_reach(const promql::Selector& s) const {
+    const SampleTimes times{time_ms_ - std::max(reach_ms_, promql::kLookbackMs), time_ms_};
+    const auto stop_at_first = [](Series& series) -> Status {
+      return series.samples.empty() ? Status() : Status(ErrorCode::already_exists);
+    };
+    return !source_.each(s.matchers, times, kRhythmSamplesMax, stop_at_first);
   }
 
   bool is_catching_up(const std::string& metric) const {
