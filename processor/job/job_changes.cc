@@ -42,7 +42,7 @@ WindowWait::Look JobChanges::look_at_windows(size_t input) const {
   const auto& partitions = run_.core->partitions(static_cast<int>(input));
   WindowWait::Look look = run_.core->look_at_windows(static_cast<int>(input));
   look.now = run_.runtime.now();
-  look.wall_ms = run_.runtime.wall_now();
+  look.wall_ms = run_.core->event_time_at(run_.runtime.wall_now());
   look.has_read_all = true;
   for (size_t p = 0; p < partitions.size(); ++p) look.has_read_all &= inputs_.is_at_end(input, p);
   return look;
@@ -215,7 +215,7 @@ bool JobChanges::apply(const Change& c) {
     expired_ms_ = follow_state_time();
     core.expire_state();
   } else if (c.kind == ceiling) {
-    core.set_watermark_ceiling(WindowWait::ceiling_at(run_.runtime.wall_now()));
+    core.set_watermark_ceiling(WindowWait::ceiling_at(core.event_time_at(run_.runtime.wall_now())));
   } else if (c.kind == waited) {
     const auto overdue = overdue_partitions(c.input);  // records may have come meanwhile
     for (const auto& [p, watermark] : overdue) core.raise_watermark(static_cast<int>(c.input), p, watermark);

@@ -11,6 +11,7 @@
 #include "processor/ops/journal.h"
 #include "processor/ops/operator_graph.h"
 #include "processor/ops/state_ttl.h"
+#include "processor/plan/event_time.h"
 #include "processor/plan/journaled_steps.h"
 #include "processor/source.h"
 #include "processor/sql/dialect.h"
@@ -255,6 +256,11 @@ void JobCore::raise_watermark(int input, PartitionId partition, int64_t watermar
 
 void JobCore::set_watermark_ceiling(int64_t ms) { intake_->rows().watermark_ceiling = ms; }
 int64_t JobCore::watermark_ceiling() const { return intake_->rows().watermark_ceiling; }
+
+int64_t JobCore::event_time_at(WallMillis instant) const {
+  const TimeZone* zone = event_time_zone(*job_);
+  return zone ? zone->to_local(instant) : instant;
+}
 
 bool JobCore::busy() const { return graph_->busy(); }
 

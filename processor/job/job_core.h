@@ -207,6 +207,8 @@ class JobCore {
   /// so a sender whose clock is ahead makes no record late. Like raise_watermark(), a change depends on time.
   void set_watermark_ceiling(int64_t ms);
   int64_t watermark_ceiling() const;
+  /// The event time of a record that is right at this instant.
+  int64_t event_time_at(WallMillis instant) const;
   /// True when every partition of every input has ended.
   bool ended() const;
   /// True when all rows have been emitted, too.

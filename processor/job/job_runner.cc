@@ -6,7 +6,9 @@
 #include "base/util/check.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
+#include "processor/expr/time_range.h"
 #include "processor/job/state_meaning.h"
+#include "processor/plan/event_time.h"
 #include "processor/plan/refused_rows.h"
 
 namespace weir::processor {
@@ -265,6 +267,18 @@ void JobRunner::drop(std::function<void()> done) {
   store_.remove(id, [done = std::move(done)](const Status&) { done(); });
 }
 
+/// Those who look at a job compare its event times with the clock.
+static void make_instants(const TimeZone& zone, JobInfo& info) {
+  const auto convert = [&zone](int64_t& time_ms) {
+    if (is_valid_time(time_ms)) time_ms = zone.to_utc(time_ms);
+  };
+  for (StepStats& step : info.steps) convert(step.due);
+  for (JobInputInfo& input : info.inputs) {
+    convert(input.event_time_watermark_ms);
+    for (auto& partition : input.partitions) convert(partition.progress.event_time_watermark);
+  }
+}
+
 JobInfo JobRunner::info() const {
   JobInfo out = info_;
   out.state = over_ ? JobState::starting : state_;
@@ -283,6 +297,7 @@ JobInfo JobRunner::info() const {
   if (const auto& column = out.stats.emptied; column && column->index < job->inputs[column->input].table.columns.size())
     out.emptied_column = job->inputs[column->input].table.columns[column->index].name;
   inputs_.add_to(out);
+  if (const TimeZone* zone = event_time_zone(*job); zone && !core->has_clock()) make_instants(*zone, out);
   if (state_ != JobState::running && state_ != JobState::starting) out.wait.reset();
   outputs_.add_to(out);
   for (size_t o = 0; o < out.outputs.size(); ++o)

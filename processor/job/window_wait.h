@@ -17,7 +17,7 @@ class WindowWait {
  public:
   struct Look {
     MonoTime now;
-    WallMillis wall_ms = 0;
+    WallMillis wall_ms = 0;       // as an event time
     int64_t highest = INT64_MIN;  // watermark of a partition
     int64_t newest = INT64_MIN;   // watermark of a record; see PartitionProgress::offered_watermark
     int64_t due = INT64_MAX;      // the watermark at which the next window closes

@@ -2,6 +2,12 @@
 
 namespace weir::processor {
 
+const TimeZone* event_time_zone(const CompiledJob& job) {
+  for (const InputPlan& input : job.inputs)
+    if (input.table.time && input.table.time->type.is_instant()) return nullptr;
+  return job.zone.get();
+}
+
 bool is_event_time(const CompiledJob& job, int node, const Expr& e) {
   const PlanNode& from = job.nodes[static_cast<size_t>(node)];
   if (const auto* scan = from.as<ScanNode>()) {

@@ -137,7 +137,7 @@ Status LiveQuery::end_wait(size_t input) {
   const auto number = static_cast<int>(input);
   processor::WindowWait::Look look = core_.look_at_windows(number);
   look.now = mono_clock();
-  look.wall_ms = wall_clock_ms();
+  look.wall_ms = core_.event_time_at(wall_clock_ms());
   look.has_read_all = in.consumer.at_end();
   const std::optional<int64_t> watermark = in.wait->look(look);
   if (!watermark) return {};

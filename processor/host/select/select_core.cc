@@ -16,13 +16,13 @@ Status SelectCore::begin(const std::vector<TopicBounds>& topics, WallMillis now)
     job_.set_partitions(static_cast<int>(i), partitions);
   }
   job_.set_clock(now);
-  job_.set_watermark_ceiling(WindowWait::ceiling_at(now));
+  job_.set_watermark_ceiling(WindowWait::ceiling_at(job_.event_time_at(now)));
   return job_.advance();
 }
 
 Result<std::vector<OutputRow>> SelectCore::step(WallMillis now) {
   if (job_.busy()) TRY(job_.resume());
-  job_.set_watermark_ceiling(WindowWait::ceiling_at(now));
+  job_.set_watermark_ceiling(WindowWait::ceiling_at(job_.event_time_at(now)));
   if (job_.has_clock() && !job_.busy()) {
     job_.set_clock(job_.ended() ? kEndOfInput : now);
     TRY(job_.advance());

@@ -113,6 +113,20 @@ TEST(WindowWait, RecordsEndTheSilenceHoweverLongTheDelayOfTheirWatermark) {
   EXPECT_EQ(w.info().stats.rows_late, 0);
 }
 
+TEST(WindowWait, LocalTimesAreComparedWithTheClockOfTheirZone) {
+  World w({{record(kWorldStartMs + 1000), record(kWorldStartMs + 2000)}});
+  std::string script = "SET 'table.local-time-zone' = 'Asia/Shanghai';" + counting("in", "out", kWaitsBriefly);
+  const std::string instant = "TO_TIMESTAMP_LTZ(ts, 3)";
+  w.compiled = compile_job(
+      script.replace(script.find(instant), instant.size(), "CAST(" + instant + " AS TIMESTAMP(3))"));
+  w.start();
+  EXPECT_EQ(w.info().inputs[0].event_time_watermark_ms, kWorldStartMs) << "the diagnosis gets an instant";
+  pass_time(w, 12s);
+  EXPECT_EQ(records_counted(w), 0);
+  pass_time(w, 2s);
+  EXPECT_EQ(records_counted(w), 2);
+}
+
 TEST(WindowWait, RecordsOnTheirWayAreWaitedFor) {
   World w({{record(1000), record(30'000), record(31'000)}, {record(2000)}}, kWaitsBriefly);
   w.host = std::make_unique<Process>(w);
