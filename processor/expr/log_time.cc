@@ -15,13 +15,14 @@ constexpr int64_t kLeastEpoch = 100'000'000;  // in each unit; a thousand times 
 constexpr int64_t kLeastLogTimeMs = 1000 * kLeastEpoch;
 constexpr size_t kLogTimeBytesMax = 100;
 
-std::optional<int64_t> epoch_ms(std::string_view text) {
+/// 0 if the text is not a number.
+int64_t epoch_ms(std::string_view text) {
   uint64_t whole = 0;
   size_t at = 0;
   for (; at < text.size() && at < 19 && is_digit(text[at]); ++at) whole = whole * 10 + (text[at] - '0');
   if (at < text.size()) {
     const std::optional<double> real = text[at] == '.' && is_digit(text.back()) ? parse_double(text) : std::nullopt;
-    if (!real || *real >= 1e19) return std::nullopt;
+    if (!real || *real >= 1e19) return 0;
     // The error of a double must not move .123 into the millisecond before it.
     if (*real < 1e11) return static_cast<int64_t>(*real * 1000 + 0.0005);
     whole = static_cast<uint64_t>(*real);
@@ -36,7 +37,7 @@ class LogTimeReader {
  public:
   explicit LogTimeReader(std::string_view text) : at_(text.data()), end_(text.data() + text.size()) {}
 
-  std::optional<LogTime> read(std::optional<int64_t> near_ms) {
+  std::optional<LogTime> read(int64_t near_ms) {
     read_iso_start();
     // What follows a whole time, such as the name of its zone, adds nothing.
     while (at_ < end_ && !(has_offset_ && date_count_ + (month_ > 0) == 3))
@@ -149,7 +150,7 @@ class LogTimeReader {
     return true;
   }
 
-  std::optional<int64_t> find_day(std::optional<int64_t> near_ms) const {
+  std::optional<int64_t> find_day(int64_t near_ms) const {
     const auto day_of = [](int64_t year, int64_t month, int64_t day) -> std::optional<int64_t> {
       if (month < 1 || month > 12 || day < 1 || (day > 28 && day > days_in_month(year, month))) return std::nullopt;
       return days_of(year, month, day);
@@ -160,8 +161,8 @@ class LogTimeReader {
       return day_of(third.value, second.value, first.value);
     if (month_ > 0 && date_count_ == 2 && second.digits == 4) return day_of(second.value, month_, first.value);
     if (month_ > 0 && date_count_ == 2 && first.digits == 4) return day_of(first.value, month_, second.value);
-    if (month_ == 0 || date_count_ != 1 || !near_ms) return std::nullopt;
-    const int64_t latest = floor_div(*near_ms, kMillisPerDay) + 1, year = date_of(latest).year;
+    if (month_ == 0 || date_count_ != 1 || near_ms == LogTime::kNoTimestamp) return std::nullopt;
+    const int64_t latest = floor_div(near_ms, kMillisPerDay) + 1, year = date_of(latest).year;
     const std::optional<int64_t> day = day_of(year, month_, first.value);
     return day && *day <= latest ? day : day_of(year - 1, month_, first.value);
   }
@@ -178,24 +179,22 @@ class LogTimeReader {
 
 }  // namespace
 
-std::optional<LogTime> LogTime::parse(std::string_view text, std::optional<int64_t> near_ms) {
+std::optional<LogTime> LogTime::parse(std::string_view text, int64_t near_ms) {
   if (text.size() < 9 || text.size() > kLogTimeBytesMax) return std::nullopt;
-  std::optional<LogTime> time;
   // No date begins like 17000 or 1.700.
-  const bool is_number = is_digit(text[0]) && is_digit(text[2]) && is_digit(text[3]) && is_digit(text[4]) &&
-                         (is_digit(text[1]) || text[1] == '.');
-  if (!is_number) {
-    time = LogTimeReader(text).read(near_ms);
-  } else if (const std::optional<int64_t> ms = epoch_ms(text)) {
-    time = {Form::epoch, *ms};
+  if (is_digit(text[4]) && is_digit(text[0]) && is_digit(text[2]) && is_digit(text[3]) &&
+      (is_digit(text[1]) || text[1] == '.')) {
+    const int64_t ms = epoch_ms(text);
+    return ms >= kLeastLogTimeMs ? std::optional(LogTime{Form::epoch, ms}) : std::nullopt;
   }
+  const std::optional<LogTime> time = LogTimeReader(text).read(near_ms);
   return time && time->ms >= kLeastLogTimeMs ? time : std::nullopt;
 }
 
-int64_t LogTime::instant(const TimeZone& zone, std::optional<int64_t> near_ms) const {
+int64_t LogTime::instant(const TimeZone& zone, int64_t near_ms) const {
   if (form != Form::local || zone.is_utc()) return ms;
   const int64_t later = zone.to_utc(ms, TimeZone::Repeated::last);
-  return near_ms && later > *near_ms + kLogTimeAheadMsMax ? zone.to_utc(ms, TimeZone::Repeated::first) : later;
+  return later - kLogTimeAheadMsMax > near_ms ? zone.to_utc(ms, TimeZone::Repeated::first) : later;
 }
 
 }  // namespace weir::processor

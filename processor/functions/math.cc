@@ -41,11 +41,37 @@ double keep_real_places(double v, int64_t places, bool round) {
   return *parse_double(std::to_string(v < 0 ? -whole : whole) + "e" + std::to_string(-places));
 }
 
-std::optional<double> log_number(std::string_view text) {
+/// NaN if the text is not a number.
+double log_number(std::string_view text) {
+  // Most have a few digits and perhaps a point. Both numbers are then exact, and so is the rounding of their quotient.
+  constexpr size_t kExactBytesMax = 15;
+  int64_t digits = 0, divisor = 0;
+  size_t at = 0;
+  for (; at < std::min(text.size(), kExactBytesMax); ++at) {
+    if (is_digit(text[at])) {
+      digits = digits * 10 + (text[at] - '0');
+      divisor *= 10;
+    } else if (text[at] == '.' && divisor == 0 && at + 1 < text.size()) {
+      divisor = 1;
+    } else {
+      break;
+    }
+  }
+  if (at > 0 && at == text.size())
+    return static_cast<double>(digits) / static_cast<double>(std::max<int64_t>(divisor, 1));
   text = trim_blanks(text);
   // Java would also read 5d, which in a log means five days.
-  const std::optional<double> number = !text.empty() && is_digit(text.back()) ? parse_double(text) : std::nullopt;
-  return number && std::isfinite(*number) ? number : std::nullopt;
+  return !text.empty() && is_digit(text.back()) ? parse_double(text).value_or(NAN) : NAN;
+}
+
+/// A monitor calls this for each record, so it does without each_row().
+void log_numbers(FunctionCall& call) {
+  const Vector& texts = *call.in[0];
+  call.rows.each([&](size_t i) {
+    const double number = texts.null[i] ? NAN : log_number(texts.strings[i]);
+    call.out.reals[i] = number;
+    call.out.null[i] = !std::isfinite(number);
+  });
 }
 
 /// The same as in release 0.2.0, where adding `half` (0.5 or 0) may itself round up.
@@ -274,8 +300,8 @@ const std::vector<Function>& math_functions() {
       {.name = "LOG_NUMBER",
        .parameters = "STRING",
        .result = kDouble,
-       .eval = each_row<log_number>,
-       .text = "Reads a number from a field of a log; NULL if the text is no finite number. Not in Flink.",
+       .eval = log_numbers,
+       .text = "Reads a number from a field of a log; NULL if the text is not a finite number. Not in Flink.",
        .examples = {{"LOG_NUMBER('0.25')", "0.25"}, {"LOG_NUMBER('NaN')", "NULL"}}},
       real("LOG10", each_row<of_library<std::log10>>, "Logarithm to base 10.", {"LOG10(1000)", "3.0"}),
       real("LOG2", each_row<log2_of>, "Logarithm to base 2.", {"LOG2(8)", "3.0"}),

@@ -330,16 +330,33 @@ std::optional<int64_t> to_timestamp_in_zone(Row& row, Text s, Text format, Text 
 
 std::optional<int64_t> valid_millis(int64_t ms) { return is_valid_time(ms) ? std::optional(ms) : std::nullopt; }
 
-std::optional<int64_t> log_time(Row& row, Text s, Text zone, std::optional<int64_t> written) {
-  const std::optional<LogTime> time = LogTime::parse(s, written);
-  if (!time) return std::nullopt;
-  int64_t ms = time->ms;
-  if (time->form == LogTime::Form::local) {
-    const auto* z = row.compiled<TimeZone>(1, zone);
-    if (!z) return std::nullopt;
-    ms = time->instant(*z, written);
-  }
-  return written && ms > *written + kLogTimeAheadMsMax ? std::nullopt : valid_millis(ms);
+/// A monitor calls this twice for each record, so it does without each_row(). Neighbours often have the same text.
+void log_times(FunctionCall& call) {
+  const Vector &texts = *call.in[0], &zones = *call.in[1];
+  const Vector* timestamps = call.in.size() > 2 ? call.in[2] : nullptr;
+  Row row(call);
+  Text last_text;
+  int64_t last_day = 0;  // The day of the record's timestamp may give the year.
+  std::optional<LogTime> time;
+  call.rows.each([&](size_t i) {
+    call.out.null[i] = 1;
+    if (texts.null[i] || zones.null[i] || (timestamps && timestamps->null[i])) return;
+    const int64_t written = timestamps ? timestamps->ints[i] : LogTime::kNoTimestamp;
+    if (texts.strings[i] != last_text || written / kMillisPerDay != last_day) {
+      last_text = texts.strings[i];
+      last_day = written / kMillisPerDay;
+      time = LogTime::parse(last_text, written);
+    }
+    if (!time) return;
+    int64_t ms = time->ms;
+    if (time->form == LogTime::Form::local) {
+      const auto* zone = row.compiled<TimeZone>(1, zones.strings[i]);
+      if (!zone) return;
+      ms = time->instant(*zone, written);
+    }
+    call.out.ints[i] = ms;
+    call.out.null[i] = ms - kLogTimeAheadMsMax > written || !is_valid_time(ms);
+  });
 }
 
 std::optional<int64_t> epoch_to_time(int64_t v, std::optional<int64_t> precision) {
@@ -499,7 +516,7 @@ const std::vector<Function>& time_functions() {
       {.name = "LOG_TIME",
        .parameters = "STRING, STRING [, TIMESTAMP]",
        .result = kTimestampLtz3,
-       .eval = each_row<log_time>,
+       .eval = log_times,
        .check = [](const CallSite& site) { return check_zone(site, 1); },
        .text =
            "Reads [a time as logs have it](logs.md#times), or an epoch in any unit; NULL if the text is neither. The "

@@ -375,12 +375,28 @@ struct JsonDecoder::Impl {
   }
 
   [[gnu::always_inline]] const char* read_text(const char* p, const char* stop, Vector& out, size_t row) {
+    if (is_digit(*p)) return read_number_as_text(p, out, row);
     const char* special = find_special(p + 1, stop);
     if (*p != '"' || special >= stop || *special != '"') [[unlikely]]
       return read_any(p, out, row);
     out.strings[row] = {p + 1, static_cast<size_t>(special - p - 1)};
     out.null[row] = 0;
     return special + 1;
+  }
+
+  /// A monitor reads all its numbers so.
+  const char* read_number_as_text(const char* start, Vector& out, size_t row) {
+    const auto after_digits = [](const char* p) {
+      const int n = leading_digits(load(p));
+      return p + (n < 8 ? n : n + leading_digits(load(p + 8)));
+    };
+    const char* const point = after_digits(start);
+    const char* const p = *point == '.' ? after_digits(point + 1) : point;
+    const bool is_plain = (*start != '0' || point == start + 1) && p != point + 1 && (*p == ',' || *p == '}');
+    if (!is_plain || p >= end) return read_any(start, out, row);
+    out.strings[row] = {start, static_cast<size_t>(p - start)};
+    out.null[row] = 0;
+    return p;
   }
 
   [[gnu::always_inline]] const char* read_integer(const char* start, Vector& out, size_t row) {

@@ -15,11 +15,11 @@ namespace {
 std::string why_left_out(const TableColumn& column, ColumnRole role) {
   const bool is_number = column.type.is_numeric() || column.type.is_decimal();
   if (role == ColumnRole::none)
-    return fmt::format("`{}` is no metric, because the INSERT never fills it.", column.name);
+    return fmt::format("`{}` is not a metric, because the INSERT never fills it.", column.name);
   if (role == ColumnRole::of_window && is_number)
-    return fmt::format("`{}` is no metric, because it only describes the window.", column.name);
+    return fmt::format("`{}` is not a metric, because it only describes the window.", column.name);
   if (role != ColumnRole::value || is_number) return {};
-  return fmt::format("`{}` is no metric, because it is {}; CAST it to a number, or add it to GROUP BY for a label.",
+  return fmt::format("`{}` is not a metric, because it is {}; CAST it to a number, or add it to GROUP BY for a label.",
                      column.name, type_name(column.type));
 }
 
@@ -32,9 +32,9 @@ void describe_outside(const Table& table, const OutputShape& shape, service::Job
     const TableColumn& column = table.columns[c];
     const PointRole role = point_role(*table.outside, column.name, column.type);
     if (shape.roles[c] == ColumnRole::key && role != PointRole::tag && role != PointRole::time)
-      view.left_out.push_back(
-          fmt::format("The key `{}` is no tag, so rows that differ only in it overwrite each other; add it to 'tags'.",
-                      column.name));
+      view.left_out.push_back(fmt::format(
+          "The key `{}` is not a tag, so rows that differ only in it overwrite each other; add it to 'tags'.",
+          column.name));
   }
 }
 
@@ -74,7 +74,7 @@ std::vector<service::JobResultView> describe_results(const CompiledJob& job,
       describe_outside(table, shape, view);
     else if (std::ranges::count(metric_topics, table.topic) > 0)
       view.left_out.push_back(
-          fmt::format("The columns of `{}` are no metrics, because each record of topic `{}` is one sample.",
+          fmt::format("The columns of `{}` are not metrics, because each record of topic `{}` is one sample.",
                       table.name, table.topic));
     else
       describe_columns(table, shape, view);

@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <random>
+
 #include <fmt/format.h>
 
 #include "processor/job/job_core.h"
@@ -60,6 +62,17 @@ TEST(MonitorDraft, GivesAllFiguresOfADirtyLog) {
                   R"(left out: {"a":1})",
                   testing::MatchesRegex(R"(07:08:10","host":"a","records":4,"throughput":0.4,"errors":1,)"
                                         R"("error_rate":0.25,"sum":20.0,"avg":10.0,"p95":[0-9.]+,"max":10.5\})")));
+}
+
+TEST(MonitorDraft, ReadsEveryNumberAsStrtodDoes) {
+  std::mt19937_64 random(3);
+  for (int i = 0; i < 60; ++i) {
+    std::string number = std::to_string(random() >> random() % 64);
+    if (i % 3 > 0) number += "." + std::to_string(random() >> random() % 64);
+    const std::string row = monitored({.value = "v"},
+                                      {fmt::format(R"({{"v":{0}{1}{0}}})", i % 2 ? "\"" : "", number)})[0];
+    EXPECT_EQ(std::stod(row.substr(row.find("\"max\":") + 6)), std::stod(number)) << number;
+  }
 }
 
 TEST(MonitorDraft, TakesNestedAndDottedNamesInAnyScript) {

@@ -205,7 +205,7 @@ TEST(ResultViews, NameTheMetricsAndWhatIsLeftOut) {
   EXPECT_EQ(view.keys, std::vector<std::string>{"code"});
   EXPECT_EQ(view.metrics, std::vector<std::string>{"o_error_rate"});
   ASSERT_EQ(view.left_out.size(), 1u);
-  EXPECT_TRUE(view.left_out[0].starts_with("`worst` is no metric, because it is STRING")) << view.left_out[0];
+  EXPECT_TRUE(view.left_out[0].starts_with("`worst` is not a metric, because it is STRING")) << view.left_out[0];
   EXPECT_TRUE(described("n BIGINT", json + "'metrics'", "COUNT(*)").metrics.empty());
 }
 
@@ -213,7 +213,7 @@ TEST(ResultViews, KeysAreTagsOfPointsUnlessTheTableNamesOthers) {
   const std::string influx = "'connector' = 'influxdb', 'url' = 'http://127.0.0.1:1', 'bucket' = 'b'";
   EXPECT_EQ(described("worst STRING, n BIGINT", influx, "MAX(host), COUNT(*)").left_out.size(), 1u);
   const auto other = described("worst STRING, n BIGINT", influx + ", 'tags' = 'worst'", "MAX(host), COUNT(*)");
-  EXPECT_TRUE(other.left_out.back().starts_with("The key `code` is no tag")) << other.left_out.back();
+  EXPECT_TRUE(other.left_out.back().starts_with("The key `code` is not a tag")) << other.left_out.back();
 }
 
 }  // namespace
