@@ -277,7 +277,6 @@ export interface JobResultView {
   metrics: string[];
   left_out: string[];
 }
-
 export interface JobView {
   name: string;
   state: string;
