@@ -43,11 +43,13 @@ LOGS = {
     "journald": (lambda e: {"__REALTIME_TIMESTAMP": str(e.ms * 1000), "__MONOTONIC_TIMESTAMP": "8123456789", "_SYSTEMD_UNIT": e.key,
                             "PRIORITY": "3" if e.failed else "6", "CPU_USAGE_NSEC": None if e.value is None else str(e.value)},
                  "--by _SYSTEMD_UNIT --value CPU_USAGE_NSEC", "PRIORITY <= 3"),
-    "caddy": (lambda e: {"level": "info", "ts": e.ms / 1000, "request": {"host": e.key, "headers": {"Accept": ["*/*"]}}, "duration": e.value, "status": status(e)},
+    "caddy": (lambda e: {"level": "info", "ts": e.ms / 1000, "request": {"host": e.key, "headers": {"Accept": ["*/*"]}},
+                         "duration": e.value, "status": status(e)},
               "--by request.host --value duration", "status >= 500"),
     "ecs": (lambda e: {"@timestamp": iso(e.ms), "log.level": "ERROR" if e.failed else "INFO", "service.name": e.key, "event": {"duration": e.value}},
             "--by service.name --value event.duration", "log.level = 'ERROR'"),
-    "pino": (lambda e: {"level": 50 if e.failed else 30, "time": e.ms, "hostname": e.key, "responseTime": e.value, **({"err": {"type": "E"}} if e.failed else {})},
+    "pino": (lambda e: {"level": 50 if e.failed else 30, "time": e.ms, "hostname": e.key, "responseTime": e.value,
+                        **({"err": {"type": "E"}} if e.failed else {})},
              "--by hostname --value responseTime", "err IS NOT NULL"),
     "python": (lambda e: {"asctime": clock(e.ms, "Asia/Shanghai").strftime("%Y-%m-%d %H:%M:%S,%f")[:-3], "级别": "错误" if e.failed else "信息", "服务": e.key,
                           "耗时": e.value},
@@ -116,7 +118,8 @@ class Node:
 
     def firing(self):
         alerts = json.loads(get(self.cluster, 1, "/api/v1/alerts"))["data"]["alerts"]
-        return sorted((a["labels"]["alertname"], *(v for k, v in a["labels"].items() if k not in ("alertname", "severity"))) for a in alerts if a["state"] == "firing")
+        return sorted((a["labels"]["alertname"], *(v for k, v in a["labels"].items() if k not in ("alertname", "severity")))
+                      for a in alerts if a["state"] == "firing")
 
     def job(self, name):
         return next(job for job in json.loads(get(self.cluster, 1, "/v1/jobs"))["jobs"] if job["name"] == name)
@@ -192,7 +195,8 @@ def replacing():
         said = node.add("access", "--name", "web", "--by", "status", "--window", "20s")
         assert "is replaced" in said.stdout and sorted(os.listdir(folder)) == ["web.sql", "web.sql.old", "web.yaml.old"], (said, os.listdir(folder))
         wait_for("the new job's last row", 60, lambda: sum(r["records"] for r in node.rows("web") if "status" in r) == len(node.events), every=0.5)
-        wait_for("each record once in the series", 30, lambda: total() == [len(node.events)] and node.promql("count(web_records{status='200'})", node.start_ms + 60_000))
+        wait_for("the new series", 30, lambda: node.promql("count(web_records{status='200'})", node.start_ms + 60_000))
+        wait_for("each record once in the series", 30, lambda: total() == [len(node.events)])
         history = json.loads(get(cluster, 1, f"/v1/jobs/web/results?from_ms={node.start_ms}&to_ms={node.start_ms + 60_000}&step_ms=60000"))
         assert round(sum(r["mean"][0] * r["windows"] for r in history["rows"])) == len(node.events), history
         wait_for("the end of the alerts", 30, lambda: node.firing() == [])

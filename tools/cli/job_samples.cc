@@ -63,7 +63,7 @@ Result<int64_t> add_result_samples(client::Client& client, std::vector<processor
     return read.ok();
   };
   TRY(manage::RecordSearch(client, query, unused).run(take, [] {}));
-  TRY(read);
+  if (!read) return read.error();
   return reader.first_end_ms();
 }
 

@@ -32,7 +32,7 @@ Result<TopicSample> decoded_sample(const SelectHost::Found& found) {
         if (row.output == 0) out.add(row.value, r.timestamp);
     });
   }
-  TRY(status);
+  if (!status) return status.error();
   return out;
 }
 

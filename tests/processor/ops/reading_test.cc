@@ -96,11 +96,11 @@ TEST(Reading, NoPairOfStepsDependsOnTheBatches) {
       "SELECT v, SUM(v) " + range + " FROM a",
       "SELECT v, LAG(v) OVER (PARTITION BY k ORDER BY et) FROM a",
       "SELECT v FROM a QUALIFY ROW_NUMBER() OVER (PARTITION BY k, et ORDER BY et) = 1",
-      "SELECT LAST_VALUE(v) FROM TABLE(TUMBLE(TABLE a, DESCRIPTOR(et), INTERVAL '2' SECOND)) GROUP BY window_start, "
-      "window_end, k",
+      ("SELECT LAST_VALUE(v) FROM TABLE(TUMBLE(TABLE a, DESCRIPTOR(et), INTERVAL '2' SECOND)) GROUP BY window_start, "
+       "window_end, k"),
       "SELECT l.v AS l, r.v AS r FROM a l JOIN a r ON l.k = r.k AND l.et BETWEEN r.et AND r.et + INTERVAL '1' SECOND",
-      "SELECT * FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY et MEASURES x.v AS xv, y.v AS yv PATTERN (x y) DEFINE "
-      "y AS y.v < x.v)"};
+      ("SELECT * FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY et MEASURES x.v AS xv, y.v AS yv PATTERN (x y) DEFINE "
+       "y AS y.v < x.v)")};
   uint64_t seed = 0;
   for (const std::string& first : firsts) {
     for (const std::string& second : seconds) {

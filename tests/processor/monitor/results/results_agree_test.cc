@@ -127,8 +127,8 @@ class AgreeingResults {
         kafka + "'canal-json'",
         kafka + "'debezium-avro-confluent'",
         "'connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json'",
-        "'connector' = 'upsert-kafka', 'key.format' = 'csv', 'value.format' = 'avro', 'value.fields-include' = "
-        "'EXCEPT_KEY'"};
+        ("'connector' = 'upsert-kafka', 'key.format' = 'csv', 'value.format' = 'avro', 'value.fields-include' = "
+         "'EXCEPT_KEY'")};
     const std::vector<std::string> zones = {"UTC", "Asia/Shanghai", "America/New_York"};
     setting_ = {zones[seed % zones.size()], formats[seed % formats.size()], random_() % 2 == 0};
     first_ms_ = kSummerTimeBegins - (setting_.crosses_change ? 20 : 600) * kOneMinute;
