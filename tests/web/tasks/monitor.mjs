@@ -101,6 +101,7 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     await page.getByRole('button', { name: 'Save …' }).click();
     await press('Save');
     await page.locator('tr', { hasText: 'Typo' }).locator('.tag.warn', { hasText: 'cannot fire' }).waitFor();
+    await page.evaluate(() => scrollTo(0, 0)); // or the header covers a part of the banner
     await look('cannot-fire');
   });
 
