@@ -17,9 +17,11 @@ inline constexpr WeirVersion kLevel0_2 = 2;
 inline constexpr WeirVersion kLevel0_3 = 3;
 /// Release 0.4.0: a mirror's pattern may leave topics out. Older releases refuse the log directory from this level on.
 inline constexpr WeirVersion kLevel0_4 = 4;
+/// Release 0.5.0: the metadata holds each partition's history; the SQL that a monitor of a log needs.
+inline constexpr WeirVersion kLevel0_5 = 5;
 
 /// The highest level that this program understands. It works at every lower one, too.
-inline constexpr WeirVersion kNewestLevel = kLevel0_4;
+inline constexpr WeirVersion kNewestLevel = kLevel0_5;
 
 /// The next step for a user whose request needs a higher level than the cluster has.
 inline constexpr const char* kLevelAdvice =
