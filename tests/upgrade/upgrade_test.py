@@ -12,7 +12,7 @@ from node import eventually, running
 
 HERE = Path(__file__).resolve().parent
 WEIR = Path(os.environ.get("WEIR_BIN", HERE.parents[1] / "build/release/weir"))
-NEWEST_LEVEL = 4
+NEWEST_LEVEL = 5
 
 
 class Checks(unittest.TestCase):
