@@ -234,6 +234,8 @@ struct TopicView {
   std::optional<int32_t> min_insync_replicas;
   std::vector<std::string> denied{};  // the operations on it that the user lacks: "Read", "AlterConfigs", …
   std::optional<std::string> copy{};  // weir.copy, while it takes no writes: "mirror:NAME", "back:NAME", "restore:ID"
+  // Only for the diagnosis.
+  int32_t fewest_replicas = 0;  // that one of its partitions has, or will have after its move
 
   template <class V>
   void fields(V& v) const {
