@@ -16,19 +16,20 @@
 
 namespace weir::service {
 
-/// A partition of the topic with this id; with a zero id, of whichever topic has the name.
+/// A partition of the topic with this id; with a zero id, of whichever topic has the name. It is read as by a
+/// read_committed consumer: the last stable offset takes the place of the high watermark, and the batches of aborted
+/// transactions are empty.
 struct ReadPartition {
   ReadPartition(TopicPartition p, Uuid id = {}) : tp(std::move(p)), topic_id(id) {}
-  /// Read as by a read_committed consumer: the last stable offset takes the place of the high watermark, and the
-  /// batches of aborted transactions are empty.
-  static ReadPartition committed_only(TopicPartition p, Uuid id) {
-    ReadPartition partition(std::move(p), id);
-    partition.read_committed = true;
-    return partition;
+  /// With the records of open and aborted transactions. This is for readers that only locate records, and pass on none.
+  ReadPartition with_uncommitted() const {
+    ReadPartition all = *this;
+    all.read_committed = false;
+    return all;
   }
   TopicPartition tp;
   Uuid topic_id;
-  bool read_committed = false;
+  bool read_committed = true;
   bool may_skip = false;  // the reader skips what it cannot keep up with, so the tail cache need not keep it
   auto operator<=>(const ReadPartition&) const = default;
 };
@@ -65,6 +66,9 @@ class Partitions {
 
   /// `timestamp` -1: no search by timestamp. Errors: unknown_topic_or_partition; retriable ones while leadership moves.
   virtual void bounds(const TopicPartition& tp, WallMillis timestamp, std::function<void(Result<Bounds>)> done) = 0;
+  /// The same as a reader finds them: the last stable offset takes the place of the high watermark.
+  virtual void readable_bounds(const TopicPartition& tp, WallMillis timestamp,
+                               std::function<void(Result<Bounds>)> done) = 0;
   /// The offsets that a group has committed for a topic, by partition; -1 where it has none. Errors: as for bounds(),
   /// and a retriable one while a transaction is about to change them.
   virtual void committed(const std::string& group, const std::string& topic,

@@ -202,6 +202,8 @@ void produce_one(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& 
   if (body.acks < -1 || body.acks > 1) return fail(ErrorCode::invalid_required_acks);
   if (is_closed_topic(known->name))
     return fail(ErrorCode::invalid_topic_exception, "clients may not write to internal topics");
+  if (transactional && is_own_topic(known->name))
+    return fail(ErrorCode::invalid_topic_exception, "Weir's own topics take no transactions");
   const auto* image = known->partition(data.index);
   if (!image) return fail(ErrorCode::unknown_topic_or_partition);
   replication::Partition* partition = node.replicas.find(known->id, data.index);

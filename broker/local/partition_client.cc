@@ -7,6 +7,7 @@
 #include "base/service/node_memory.h"
 #include "base/util/check.h"
 #include "base/util/gather.h"
+#include "base/util/own_topics.h"
 #include "base/wire/aborted_filter.h"
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/list_offsets.h"
@@ -31,9 +32,14 @@ bool may_retry(ErrorCode code) {
          code == ErrorCode::unknown_topic_id;
 }
 
+/// Weir's own topics take no transactions, so they stay readable when damage has put the outcomes of those in doubt.
+bool minds_transactions(const service::ReadPartition& target) {
+  return target.read_committed && !is_own_topic(target.tp.topic);
+}
+
 Offset readable_end(const replication::Partition& partition, const service::ReadPartition& target) {
   using enum replication::Isolation;
-  return partition.readable_end(target.read_committed ? read_committed : read_uncommitted);
+  return partition.readable_end(minds_transactions(target) ? read_committed : read_uncommitted);
 }
 
 template <class Transactions>
@@ -98,7 +104,7 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
     request.max_bytes = node_.peers.request_bytes(leader_, Lane::read, 16 << 20);
     request.session_id = 0;
     request.session_epoch = -1;
-    request.isolation_level = reads_.front()->target.read_committed;
+    request.isolation_level = minds_transactions(reads_.front()->target) ? 1 : 0;
     std::vector<std::shared_ptr<Read>> asked;
     // A request may name a partition only once, so a second read of the same one waits for the next request.
     std::set<TopicPartition> taken;
@@ -154,7 +160,7 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
       } else if (!data->records || chain_size(*data->records) == 0) {
         reads_.push_back(read);
       } else {
-        Batches out{*data->records, read->target.read_committed ? data->last_stable_offset : data->high_watermark,
+        Batches out{*data->records, minds_transactions(read->target) ? data->last_stable_offset : data->high_watermark,
                     data->log_start_offset};
         if (data->aborted_transactions) empty_aborted(out.buffers, *data->aborted_transactions);
         read->finish(std::move(out));
@@ -210,13 +216,14 @@ void PartitionClient::close() {
   waiting_.clear();  // removes them from the partitions' lists of watchers
 }
 
-void PartitionClient::bounds(const TopicPartition& tp, WallMillis timestamp, std::function<void(Result<Bounds>)> done) {
+void PartitionClient::bounds_of(const Target& target, WallMillis timestamp, std::function<void(Result<Bounds>)> done) {
+  const TopicPartition& tp = target.tp;
   const auto* image = node_.image().partition(tp);
   if (!image) return done(ErrorCode::unknown_topic_or_partition);
   replication::Partition* partition = node_.replicas.find(tp);
   if (partition && partition->leads()) {
     if (!partition->high_watermark_known()) return done(ErrorCode::offset_not_available);
-    Bounds b{partition->log_start_offset(), partition->high_watermark(), kNoOffset};
+    Bounds b{partition->log_start_offset(), readable_end(*partition, target), kNoOffset};
     if (timestamp < 0) return done(b);
     return partition->log().offset_for_timestamp(timestamp, b.high_watermark,
                                                  [b, done = std::move(done)](Result<log::TimestampOffset> at) mutable {
@@ -231,6 +238,7 @@ void PartitionClient::bounds(const TopicPartition& tp, WallMillis timestamp, std
   const auto ask = [&](size_t i, auto answered) {
     wire::ListOffsetsRequest request;
     request.replica_id = -1;
+    request.isolation_level = minds_transactions(target) ? 1 : 0;
     request.topics.push_back({tp.topic, {{tp.partition, -1, wanted[i]}}});
     replication::call<wire::ListOffsetsResponse>(
         node_.peers, image->leader, Lane::append, request, kListOffsetsVersion, kCallTimeout,
@@ -264,7 +272,7 @@ void PartitionClient::start_read(const std::shared_ptr<Read>& r) {
   if (here && (partition->leads() || options_.from_any_replica)) return read_local(r, *partition);
   BrokerId leader = (*topic)->partitions[static_cast<size_t>(r->tp.partition)].leader;
   if (leader == kNoBroker || leader == node_.node_id()) return retry_read(r);
-  auto& poller = pollers_[{leader, r->target.read_committed}];
+  auto& poller = pollers_[{leader, minds_transactions(r->target)}];
   if (!poller) poller = std::make_shared<Poller>(node_, leader, options_.poll_wait, lifetime_.watch());
   poller->add(r);
 }
@@ -283,7 +291,7 @@ void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Pa
     if (!result) return may_retry(result.code()) ? retry_read(r) : r->finish(result.error());
     if (result->batches.empty()) return retry_read(r);
     out.buffers = std::move(result->batches);
-    if (r->target.read_committed) {
+    if (minds_transactions(r->target)) {
       // The log may have changed during the read, and forgotten transactions that the read covers.
       replication::Partition* now = node_.replicas.find(r->tp);
       if (!now || !find(r->target) || now->log_start_offset() > r->from || now->log_end_offset() < result->next_offset)

@@ -21,7 +21,13 @@ class PartitionClient final : public service::Partitions {
   explicit PartitionClient(Services& node, service::PartitionsOptions options = {});
   ~PartitionClient() override;
 
-  void bounds(const TopicPartition& tp, WallMillis timestamp, std::function<void(Result<Bounds>)> done) override;
+  void bounds(const TopicPartition& tp, WallMillis timestamp, std::function<void(Result<Bounds>)> done) override {
+    bounds_of(Target(tp).with_uncommitted(), timestamp, std::move(done));
+  }
+  void readable_bounds(const TopicPartition& tp, WallMillis timestamp,
+                       std::function<void(Result<Bounds>)> done) override {
+    bounds_of(tp, timestamp, std::move(done));
+  }
   void committed(const std::string& group, const std::string& topic,
                  std::function<void(Result<std::vector<Offset>>)> done) override;
   void read(const Target& target, Offset from, size_t bytes_max, std::function<void(Result<Batches>)> done) override {
@@ -38,6 +44,7 @@ class PartitionClient final : public service::Partitions {
   struct Append;
   class Poller;
   void after(Duration delay, std::function<void()> task);
+  void bounds_of(const Target& target, WallMillis timestamp, std::function<void(Result<Bounds>)> done);
   void start_read(const std::shared_ptr<Read>& r);
   void read_local(const std::shared_ptr<Read>& r, replication::Partition& partition);
   void retry_read(const std::shared_ptr<Read>& r);
@@ -49,7 +56,7 @@ class PartitionClient final : public service::Partitions {
   broker::Services& node_;
   const service::PartitionsOptions options_;
   Lifetime lifetime_;
-  std::map<std::pair<BrokerId, bool>, std::shared_ptr<Poller>> pollers_;  // by leader and read_committed
+  std::map<std::pair<BrokerId, bool>, std::shared_ptr<Poller>> pollers_;  // by leader and isolation
   std::list<std::unique_ptr<io::Timer>> timers_;                          // for retries
   std::set<std::shared_ptr<Read>> waiting_;                               // until a local partition moves
   SharedReads shared_;

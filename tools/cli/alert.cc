@@ -263,9 +263,9 @@ Status read_since(client::Client& client, const std::string& name, int64_t from_
   for (size_t i = 0; i < (*topic)->partitions.size(); ++i) {
     const TopicPartition tp{name, static_cast<PartitionId>(i)};
     TRY_ASSIGN(auto start, client.list_offsets({tp}, from_ms));
-    TRY_ASSIGN(auto end, client.list_offsets({tp}, -1));
+    TRY_ASSIGN(auto end, client.list_offsets({tp}, -1, true));
     if (start[tp] < 0) continue;
-    client::Consumer consumer(client, {.partition_bytes_max = 8 << 20, .read_committed = false});
+    client::Consumer consumer(client, {.partition_bytes_max = 8 << 20});
     consumer.assign(tp, start[tp]);
     while (consumer.positions().at(tp).next < end[tp]) {
       auto count = consumer.poll([&](const TopicPartition&, const wire::RecordView& r) {

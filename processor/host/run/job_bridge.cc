@@ -272,16 +272,17 @@ BridgeSource::BridgeSource(BridgeEnds ends, ScannedJob job)
 void BridgeSource::fetch(const std::string& topic, const Uuid& id, PartitionId partition, Offset from, size_t bytes_max,
                          FetchDone done) {
   auto back = on_worker<Result<Batches>>(ends_, lifetime_, std::move(done));
-  on_shard(ends_, [ends = ends_, target = service::ReadPartition::committed_only({topic, partition}, id), from,
-                   bytes_max, back] { read_batches(ends, target, from, bytes_max, back); });
+  on_shard(ends_, [ends = ends_, target = service::ReadPartition({topic, partition}, id), from, bytes_max, back] {
+    read_batches(ends, target, from, bytes_max, back);
+  });
 }
 
 void BridgeSource::scan(const Scan& scan, const std::string& topic, const Uuid& id, PartitionId partition, Offset from,
                         size_t bytes_max, FetchDone done) {
   if (!scans_) return fetch(topic, id, partition, from, bytes_max, std::move(done));
   auto back = on_worker<Result<Batches>>(ends_, lifetime_, std::move(done));
-  on_shard(ends_, [scans = scans_, scan, target = service::ReadPartition::committed_only({topic, partition}, id), from,
-                   bytes_max, back] { scans->read(scan, target, from, bytes_max, back); });
+  on_shard(ends_, [scans = scans_, scan, target = service::ReadPartition({topic, partition}, id), from, bytes_max,
+                   back] { scans->read(scan, target, from, bytes_max, back); });
 }
 
 namespace {
@@ -364,11 +365,12 @@ void scan(const BufferChain& bytes, const std::string& job_header, processor::Wr
   });
 }
 
-/// Searches [from, until) of one output partition, all of it committed, for the job's rows.
+/// Searches [from, until) of one output partition, all of it replicated, for the job's rows. A job writes no
+/// transactions, and those of other producers must not hold the search up.
 struct Scan : std::enable_shared_from_this<Scan> {
-  Scan(BridgeEnds e, service::ReadPartition t, std::string h, Offset f, Offset u,
+  Scan(BridgeEnds e, const service::ReadPartition& t, std::string h, Offset f, Offset u,
        std::function<void(Result<processor::WrittenRows>)> d)
-      : ends(e), target(std::move(t)), header(std::move(h)), from(f), until(u), done(std::move(d)) {}
+      : ends(e), target(t.with_uncommitted()), header(std::move(h)), from(f), until(u), done(std::move(d)) {}
   void step() {
     if (from >= until) return done(written);
     ends.partitions.read(target, from, kScanBytes, [self = shared_from_this()](Result<service::ReadBatches> r) {

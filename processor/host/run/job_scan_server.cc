@@ -20,7 +20,7 @@ constexpr size_t kOrderBytes = 1 << 20;     // what one batch may take
 constexpr size_t kBulkBytes = 256 << 10;
 
 service::ReadPartition scan_target(const wire::WeirScanRequest::Scan& asked) {
-  return service::ReadPartition::committed_only({asked.topic, asked.partition}, asked.topic_id);
+  return {{asked.topic, asked.partition}, asked.topic_id};
 }
 
 }  // namespace

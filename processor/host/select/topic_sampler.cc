@@ -37,7 +37,6 @@ void read_sample(service::Node& node, service::Partitions& partitions, const std
   const auto read = [&partitions, topic, done](const Result<std::vector<service::Bounds>>& bounds) {
     if (!bounds) return done(bounds.error());
     const std::vector<SamplePlace> places = sample_places(*bounds);
-    // Uncommitted records count, too: a read of committed ones would wait for an open transaction.
     const auto read_one = [&](size_t i, const auto& answered) {
       const auto take = [answered, from = places[i].from](Result<service::ReadBatches> batches) {
         if (batches) return answered(SampledBatches{std::move(batches->buffers), from});
@@ -49,7 +48,7 @@ void read_sample(service::Node& node, service::Partitions& partitions, const std
     gather<SampledBatches>(places.size(), read_one, done);
   };
   const auto ask_bounds = [&](size_t p, const auto& answered) {
-    partitions.bounds({topic, static_cast<PartitionId>(p)}, -1, answered);
+    partitions.readable_bounds({topic, static_cast<PartitionId>(p)}, -1, answered);
   };
   gather<service::Bounds>(found->partitions, ask_bounds, read);
 }

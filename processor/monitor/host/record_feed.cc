@@ -157,7 +157,7 @@ void RecordFeed::begin(const ReaderPtr& reader) {
   // A reader that continues skips only what is surely too old.
   const WallMillis now = reader->next == kNoOffset ? node_.runtime.wall_now() : node_.runtime.sure_now();
   const WallMillis since = std::max<WallMillis>(0, now - history_ms_);
-  partitions_->bounds(reader->target.tp, since, [this, reader](Result<service::Bounds> bounds) {
+  partitions_->readable_bounds(reader->target.tp, since, [this, reader](Result<service::Bounds> bounds) {
     if (!reader->active) return;
     if (!bounds) return try_later(*reader, bounds.error());
     const Offset first = bounds->timestamp_offset == kNoOffset ? bounds->high_watermark : bounds->timestamp_offset;
@@ -225,14 +225,15 @@ void RecordFeed::start_rows(const ReaderPtr& reader) {
 
 /// Goes on with the newest rows: what a page could not show in time is skipped.
 void RecordFeed::skip_rows(const ReaderPtr& reader) {
-  partitions_->bounds(reader->target.tp, -1, [this, reader, rows = reader->rows](Result<service::Bounds> bounds) {
-    if (reader->rows != rows) return;
-    if (!bounds) return node_.runtime.arm_in(rows->pause, kRowPause);
-    const Offset newest = std::max(bounds->log_start_offset, bounds->high_watermark - kBacklogRows);
-    rows->flooded = rows->next > 0 && newest - rows->next > kFloodRows;
-    if (rows->next < newest || rows->next > bounds->high_watermark) rows->next = newest;
-    read_rows(reader);
-  });
+  partitions_->readable_bounds(
+      reader->target.tp, -1, [this, reader, rows = reader->rows](Result<service::Bounds> bounds) {
+        if (reader->rows != rows) return;
+        if (!bounds) return node_.runtime.arm_in(rows->pause, kRowPause);
+        const Offset newest = std::max(bounds->log_start_offset, bounds->high_watermark - kBacklogRows);
+        rows->flooded = rows->next > 0 && newest - rows->next > kFloodRows;
+        if (rows->next < newest || rows->next > bounds->high_watermark) rows->next = newest;
+        read_rows(reader);
+      });
 }
 
 void RecordFeed::read_rows(const ReaderPtr& reader) {

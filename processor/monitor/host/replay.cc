@@ -64,7 +64,7 @@ Replay::Added Replay::add(const RecordFeed::Records& records, const Meaning& mea
   for (const Buffer& bytes : records.batches) {
     wire::BatchIterator batches(bytes);
     while (const auto batch = batches.next()) {
-      if (batch->is_control()) continue;
+      if (batch->is_control() || batch->records_count() == 0) continue;
       if (for_series && batch->base_offset() <= records.from && records.from < records.live_from)
         series_->date_gap(records.target, records.from, batch->max_timestamp() + 1);
       const auto before = series_->store().outcomes();

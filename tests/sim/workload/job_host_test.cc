@@ -154,10 +154,9 @@ TEST_F(JobHostTest, NothingCountsAsCommittedWhileDamageLeavesTransactionsInDoubt
   ASSERT_TRUE(led("in").log().transactions_suspect());
 
   broker::PartitionClient partitions(cluster_.node(0)->services());
-  const service::ReadPartition all({"in", 0}, led("in").topic_id());
-  const auto committed = service::ReadPartition::committed_only(all.tp, all.topic_id);
+  const service::ReadPartition committed({"in", 0}, led("in").topic_id());
   bool read_all = false, read_committed = false;
-  partitions.read(all, 0, 1 << 20, [&](const auto& r) { read_all = r.ok(); });
+  partitions.read(committed.with_uncommitted(), 0, 1 << 20, [&](const auto& r) { read_all = r.ok(); });
   partitions.read(committed, 0, 1 << 20, [&](const auto& r) { read_committed = r.ok(); });
   world_.run_for(5s);
   EXPECT_TRUE(read_all);
