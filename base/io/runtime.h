@@ -64,12 +64,14 @@ class Runtime {
   virtual Random& random() = 0;
   /// The monotonic time at the start of this turn.
   virtual MonoTime now() const = 0;
-  /// The time of day. It ignores a clock that is wrong for moments, or on a few nodes. It can still jump either way.
+  /// The best known time of day, for stamps, signatures and certificates. It can jump either way.
   virtual WallMillis wall_now() const = 0;
+  /// wall_now(), but a step forward counts only once it has lasted. Windows close and alerts fire by this one.
+  WallMillis lasting_now() const;
   /// A time that has surely come: wall_now(), or an earlier time while the clock is in doubt. Whatever is deleted or
   /// expires by the time of day goes by this one. Never store it.
   WallMillis sure_now() const;
-  /// Where both come from (base/util/node_clock.h).
+  /// Where all three come from (base/util/node_clock.h).
   virtual NodeClock& clock() const;
 
   /// Runs `task` at the end of this turn.
