@@ -15,6 +15,7 @@
 #include "base/util/topic_partition.h"
 #include "base/util/types.h"
 #include "base/util/uuid.h"
+#include "base/wire/topic_history.h"
 #include "replication/metadata/shared_map.h"
 
 namespace weir::replication {
@@ -33,6 +34,7 @@ struct PartitionImage {
   /// No replica that was known to have all committed records was left at `unclean_epoch`. In the records, this is
   /// LeaderRecoveryState, which older releases ignore.
   bool lossy = false;
+  LeaderEpoch loss_epoch = 0;  // The last election that was lossy began this epoch. Kept from level 5 on.
   bool in_sync(BrokerId id) const { return std::find(isr.begin(), isr.end(), id) != isr.end(); }
   bool in_elr(BrokerId id) const { return std::find(elr.begin(), elr.end(), id) != elr.end(); }
   /// Whether the replica has all committed records, unless it is in doubt.
@@ -50,6 +52,7 @@ struct TopicImage {
   std::string name;
   Uuid id;
   std::vector<PartitionImage> partitions;  // index = partition
+  std::string restored_from{};             // The mark of the restore that has filled it. Kept from level 5 on.
   bool operator==(const TopicImage&) const = default;
 
   /// Returns null if the topic has no such partition.
@@ -103,6 +106,8 @@ struct MetadataImage {
   ProducerId producer_id_floor = 0;  // lower ids are no longer handed out, even from a block that a node holds
   /// The ids of the topics that were deleted last, oldest first: the proof that their logs may be erased. Never null.
   std::shared_ptr<const std::deque<Uuid>> deleted_ids = std::make_shared<const std::deque<Uuid>>();
+  /// What is known of those that were deleted from level 5 on (history.h).
+  SharedMap<Uuid, std::shared_ptr<const wire::TopicHistory>> deleted;
   // Never null. A table that has changed has another address.
   std::shared_ptr<const auth::AclTable> acls = std::make_shared<const auth::AclTable>();
   std::shared_ptr<const auth::UserTable> users = std::make_shared<const auth::UserTable>();
