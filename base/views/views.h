@@ -426,7 +426,7 @@ struct BacklogView {
   int64_t age_ms = 0;   // of the oldest record
   std::string cause{};  // says more about "behind" and "stopped"; may be empty
   // Only for the diagnosis.
-  int64_t times = 0;                    // that members were replaced
+  int64_t times = 0;                    // that members were replaced, or that a stuck reader went back
   int64_t records = 0, partitions = 0;  // that are overdue
   std::vector<Place> places{};          // the first of those partitions
 
