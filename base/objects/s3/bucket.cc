@@ -59,7 +59,8 @@ std::string s3_advice(const Refusal& refusal) {
 }  // namespace
 
 Result<Bucket> Bucket::open(const std::string& target) {
-  TRY_ASSIGN(Place place, place_of(target, [](const char* name) { return std::getenv(name); }));
+  TRY_ASSIGN(Place place, place_of(
+                              target, [](const char* name) { return std::getenv(name); }, read_region));
   Bucket bucket(std::move(place),
                 [http = std::make_shared<HttpClient>()](HttpRequest r) { return http->send(std::move(r)); });
   TRY(bucket.keys_.check());

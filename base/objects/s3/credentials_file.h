@@ -16,6 +16,8 @@ struct Profile {
 Result<Keys> parse_profile(const Profile& profile, std::string_view bytes);
 /// Blocks. Errors: invalid_argument.
 Result<Keys> read_profile(const Profile& profile);
+/// Blocks. Empty if the profile names no region or cannot be read, because the keys may come from elsewhere.
+std::string read_region(const Profile& profile);
 
 /// The next step for somebody who has no keys.
 inline constexpr const char* kWaysToGiveKeys =

@@ -36,6 +36,10 @@ class AwsVariables {
   }
   /// `name` is the variable of one service, which goes before that of all services.
   std::string endpoint(const char* name) const { return value(name, value("AWS_ENDPOINT_URL")); }
+  Profile profile() const {
+    return {path("AWS_SHARED_CREDENTIALS_FILE", at_home("/.aws/credentials")),
+            value("AWS_PROFILE", value("AWS_DEFAULT_PROFILE", "default"))};
+  }
 
  private:
   const Variables& variables_;
@@ -67,14 +71,14 @@ Result<KeyOrigin> key_origin_of(const AwsVariables& aws, const std::string& regi
     return KeyOrigin(WebIdentity{token_file, role, aws.value("AWS_ROLE_SESSION_NAME", "weir"), sts});
   }
 
-  const std::string file = aws.path("AWS_SHARED_CREDENTIALS_FILE", aws.at_home("/.aws/credentials"));
-  if (file.empty()) return bad_place(fmt::format("there are no keys for S3: {}", kWaysToGiveKeys));
-  return KeyOrigin(Profile{file, aws.value("AWS_PROFILE", aws.value("AWS_DEFAULT_PROFILE", "default"))});
+  if (aws.profile().file.empty()) return bad_place(fmt::format("there are no keys for S3: {}", kWaysToGiveKeys));
+  return KeyOrigin(aws.profile());
 }
 
 }  // namespace
 
-Result<Place> place_of(const std::string& target, const Variables& variables) {
+Result<Place> place_of(const std::string& target, const Variables& variables,
+                       const std::function<std::string(const Profile&)>& region_of) {
   const AwsVariables aws(variables);
   Place place;
   if (RE2::PartialMatch(target, "^s3://[^/]*:.*@"))
@@ -84,8 +88,11 @@ Result<Place> place_of(const std::string& target, const Variables& variables) {
     return bad_place("write the target as s3://BUCKET/PREFIX, with a prefix of at most 512 bytes and without // or ..");
   if (!place.prefix.empty()) place.prefix += '/';
   place.ca_file = aws.value("AWS_CA_BUNDLE");
-  place.region = aws.value("AWS_REGION", aws.value("AWS_DEFAULT_REGION", "us-east-1"));
-  if (!RE2::FullMatch(place.region, R"([\w-]+)")) return bad_place("set AWS_REGION to a name such as eu-west-1");
+  place.region = aws.value("AWS_REGION", aws.value("AWS_DEFAULT_REGION"));
+  if (place.region.empty() && region_of && !aws.profile().file.empty()) place.region = region_of(aws.profile());
+  if (place.region.empty()) place.region = "us-east-1";
+  if (!RE2::FullMatch(place.region, R"([\w-]+)"))
+    return bad_place("set AWS_REGION, or `region` in the credentials file, to a name such as eu-west-1");
   TRY_ASSIGN(place.keys, key_origin_of(aws, place.region));
   const std::string endpoint = aws.endpoint("AWS_ENDPOINT_URL_S3");
   // Amazon's certificate does not cover a bucket with dots.

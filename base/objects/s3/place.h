@@ -19,8 +19,10 @@ struct Place {
 /// Gives the value of a variable of the environment, or null if it is not set.
 using Variables = std::function<const char*(const char*)>;
 
-/// Reads s3://BUCKET/PREFIX and the AWS_* variables, but no file. Only the variables choose servers and keys.
-Result<Place> place_of(const std::string& target, const Variables& variables);
+/// Reads s3://BUCKET/PREFIX and the AWS_* variables, but no file. Only the variables choose servers and keys. If they
+/// name no region, it is that of their profile, as in botocore.
+Result<Place> place_of(const std::string& target, const Variables& variables,
+                       const std::function<std::string(const Profile&)>& region_of = nullptr);
 /// The files in which Weir or Amazon's tools would look for keys, whether or not they exist.
 std::vector<std::string> key_files(const Variables& variables);
 

@@ -1,6 +1,10 @@
 #include "base/objects/s3/credentials_file.h"
 
 #include <gmock/gmock.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
 
 #include "tests/base/text/damaged.h"
 
@@ -32,6 +36,25 @@ TEST(CredentialsFile, IsReadAsPeopleSaveIt) {
            "[lake]\naws_access_key_id = old\n[other]\n" + kLake})
     EXPECT_EQ(lake_keys(bytes), "id s/+#; t==") << bytes;
   EXPECT_EQ(lake_keys("[default]\naws_session_token=t\n[lake]\naws_access_key_id=i\naws_secret_access_key=s"), "i s ");
+}
+
+TEST(CredentialsFile, AnIndentedLineContinuesTheSettingAboveIt) {
+  for (const char* more :
+       {"note = first line\n  second line\n\n\tthird: line\n", "s3 =\n  role_arn = r\n",
+        "s3 =\n  aws_access_key_id = nested\n", "credential_process = get-keys\n  # why\n  --profile lake\n"})
+    EXPECT_EQ(lake_keys(kLake + more), "id s/+#; t==") << more;
+  EXPECT_EQ(lake_keys("[lake]\naws_access_key_id = i\n  output = json\n  aws_secret_access_key = s"), "i s ");
+  for (const char* rest : {"  SECRET", "  SECRET=", "  SECRET=="})
+    EXPECT_THAT(lake_keys(kLake + rest), AllOf(HasSubstr("on one line"), Not(HasSubstr("SECRET"))));
+}
+
+TEST(CredentialsFile, HasARegionThatNoNestedSettingReplaces) {
+  const std::string file = testing::TempDir() + "weir-credentials-" + std::to_string(::getpid());
+  std::ofstream(file) << "[lake]\nregion = eu-west-1\ns3 =\n  region = other\n[bare]\n";
+  EXPECT_EQ(read_region({file, "lake"}), "eu-west-1");
+  EXPECT_EQ(read_region({file, "bare"}) + read_region({file, "absent"}), "");
+  std::filesystem::remove(file);
+  EXPECT_EQ(read_region({file, "lake"}), "");
 }
 
 TEST(CredentialsFile, MistakesAreNamedButNotQuoted) {

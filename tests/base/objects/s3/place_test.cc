@@ -54,6 +54,20 @@ TEST_F(S3Variables, TheTokenGoesToTheEndpointOfStsOnly) {
   EXPECT_THAT(origin(), HasSubstr("AWS_ENDPOINT_URL_STS as https://HOST:PORT"));
 }
 
+TEST_F(S3Variables, TheProfileGivesTheRegionUnlessAVariableDoes) {
+  const auto region = [&] {
+    return place_of("s3://b", lookup, [](const Profile& p) { return p.name == "lake" ? "eu-west-1" : ""; })->region;
+  };
+  set["HOME"] = "/home/a";
+  EXPECT_EQ(region(), "us-east-1");
+  set["AWS_PROFILE"] = "lake";
+  EXPECT_EQ(region(), "eu-west-1");
+  set["AWS_ACCESS_KEY_ID"] = set["AWS_SECRET_ACCESS_KEY"] = "key";
+  EXPECT_EQ(region(), "eu-west-1");
+  set["AWS_DEFAULT_REGION"] = "eu-north-1";
+  EXPECT_EQ(region(), "eu-north-1");
+}
+
 TEST_F(S3Variables, KeyFilesHaveTheNamesUnderWhichTheyAreRead) {
   set.insert({{"HOME", "/h"}, {"AWS_SHARED_CREDENTIALS_FILE", "~/keys\r"}, {"AWS_WEB_IDENTITY_TOKEN_FILE", "/token "}});
   EXPECT_THAT(key_files(lookup),
