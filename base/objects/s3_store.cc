@@ -9,6 +9,7 @@
 #include "base/util/check.h"
 #include "base/util/clock.h"
 #include "base/util/diag.h"
+#include "base/util/jitter.h"
 
 namespace weir::objects {
 namespace {
@@ -124,10 +125,11 @@ class S3Store final : public DraftStore {
     auto result = call();
     // Until the server has answered, a wrong address or key is likelier than an outage.
     const int64_t deadline_ms = mono_clock_ms() + (buckets_[0].reached() ? 60'000 : 2'000);
-    for (int64_t pause_ms = 10; retries_ && !result && error_is_retriable(result.code()); pause_ms *= 2) {
+    for (int64_t pause_ms = 10; retries_ && !result && error_is_retriable(result.code());
+         pause_ms = std::min(2 * pause_ms, kPauseMsMax)) {
       const int64_t left_ms = deadline_ms - mono_clock_ms();
       if (left_ms <= 0) break;
-      std::this_thread::sleep_for(std::chrono::milliseconds(std::min({pause_ms, kPauseMsMax, left_ms})));
+      std::this_thread::sleep_for(jittered(std::chrono::milliseconds(std::min(pause_ms, left_ms))));
       result = call();
     }
     return result;

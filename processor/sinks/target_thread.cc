@@ -16,6 +16,7 @@
 #include "base/service/fault_scope.h"
 #include "base/text/printable.h"
 #include "base/util/diag.h"
+#include "base/util/jitter.h"
 #include "processor/plan/refused_rows.h"
 
 namespace weir::processor {
@@ -108,7 +109,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   Status wait_out(const Error& error) {
     if (!error_is_retriable(error.code) || closed()) return error;
     set_problem(error.detail.empty() ? error.message() : error.where + (": " + printable_error(error.detail)));
-    std::chrono::milliseconds time = pause;
+    std::chrono::milliseconds time = jittered(pause);
     // A request that timed out was a pause already, and what it waited for may be free at any moment.
     if (error.code != ErrorCode::request_timed_out) pause = std::min(pause * 2, kPauseMax);
     if (target) time = std::max<std::chrono::milliseconds>(time, std::min(target->retry_after(), kRetryAfterMax));

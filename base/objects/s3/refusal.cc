@@ -19,6 +19,8 @@ constexpr std::string_view kPassingCodes[] = {
     // The request was disturbed.
     "BadDigest", "IDPCommunicationError", "InternalError", "OperationAborted", "PriorRequestNotComplete",
     "RequestTimeout", "RequestTimeoutException",
+    // The clock may be set right at any moment.
+    "RequestTimeTooSkewed",
     // The client is throttled.
     "BandwidthLimitExceeded", "LimitExceededException", "RequestLimitExceeded", "RequestThrottled",
     "RequestThrottledException", "SlowDown", "ThrottledException", "Throttling", "ThrottlingException",

@@ -65,6 +65,7 @@ TEST(Bucket, EveryCallMayBeRepeatedWhereAmazonSaysSo) {
   for (const char* code : {"RequestTimeout", "BadDigest", "Throttling", "SlowDown"}) expect(true, 400, code);
   for (const char* code : {"OperationAborted", "ConditionalRequestConflict"}) expect(true, 409, code);
   expect(true, 200, "InternalError");
+  expect(true, 403, "RequestTimeTooSkewed");
   for (const unsigned status : {301U, 400U, 403U, 404U, 405U, 501U}) expect(false, status, "");
   expect(false, 403, "AccessDenied");
   expect(false, 409, "InvalidBucketState");
