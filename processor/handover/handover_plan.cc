@@ -8,7 +8,7 @@
 #include "processor/ops/session_clock.h"
 #include "processor/plan/journaled_steps.h"
 #include "processor/plan/values.h"
-#include "processor/sql/lexer.h"
+#include "processor/sql/newer_sql.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/passwords.h"
 
@@ -65,10 +65,8 @@ std::vector<PassedSteps> find_passed_steps(const CompiledJob& job) {
 
 Status check_steps_for_flink(const CompiledJob& job) {
   if (declares_functions(job.sql)) return handover_refusal("the script declares functions, which Flink does not have");
-  if (const auto tokens = tokenize(job.sql))
-    for (const Token& t : *tokens)
-      if (t.is("LOG_TIME") || t.is("LOG_NUMBER"))
-        return handover_refusal("Flink has no function " + t.upper, kChangeScript);
+  if (const std::string name = log_function_in(job.sql); !name.empty())
+    return handover_refusal("Flink has no function " + name, kChangeScript);
   if (job.released && !job.warnings.empty())
     return handover_refusal("the release that started the job ignored parts of its script, which Flink would follow",
                             kChangeScript);

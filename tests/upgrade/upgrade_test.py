@@ -13,6 +13,10 @@ from node import eventually, running
 HERE = Path(__file__).resolve().parent
 WEIR = Path(os.environ.get("WEIR_BIN", HERE.parents[1] / "build/release/weir"))
 NEWEST_LEVEL = 5
+LOG_SCRIPT = """
+CREATE TABLE lines (s STRING) WITH ('connector' = 'kafka', 'topic' = 'kept', 'format' = 'raw');
+CREATE TABLE numbers (n DOUBLE) WITH ('connector' = 'kafka', 'topic' = 'numbers', 'format' = 'json');
+INSERT INTO numbers SELECT LOG_NUMBER(s) FROM lines"""
 
 
 class Checks(unittest.TestCase):
@@ -88,8 +92,13 @@ class Upgrade(Checks):
                 node.weir("backup", "create", f"{folder}/backup")
                 plan = subprocess.run([WEIR, "restore", f"{folder}/backup", "--dry-run", "-b", node.address], capture_output=True, text=True, check=False)
                 self.assertIn("The cluster is at weir.version 3", plan.stderr)
+            with running(WEIR, data, level_max=4) as node:
+                self.assert_eventually(node.level, 4)
+                with self.assertRaisesRegex(RuntimeError, "LOG_NUMBER needs weir.version 5"):
+                    node.weir("sql", "-e", LOG_SCRIPT)
             with running(WEIR, data) as node:
                 self.assert_eventually(node.level, NEWEST_LEVEL)
+                node.weir("sql", "-e", LOG_SCRIPT)
             before = {path: path.stat().st_mtime_ns for path in data.rglob("*")}
             command = [WEIR, "server", data.with_suffix(".properties"), "--set", "weir.version.max=3"]
             refused = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)

@@ -12,6 +12,7 @@
 #include "processor/host/jobs/script_fields.h"
 #include "processor/monitor/results/result_views.h"
 #include "processor/plan/topic_set.h"
+#include "processor/sql/newer_sql.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
 #include "tools/admin/client/versions.h"
@@ -26,6 +27,7 @@ namespace {
 Result<processor::Dialect> dialect_for(client::Client& client, const std::string& script,
                                        const processor::CompiledJob& plan) {
   TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
+  TRY(processor::check_level_of_script(script, level));
   const processor::Dialect dialect = processor::host::dialect_at(level);
   if (plan.dialect <= dialect) return plan.dialect;
   const auto older = processor::compile_stored(script, dialect);

@@ -1,0 +1,52 @@
+#include "processor/sql/newer_sql.h"
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+#include "base/text/ascii.h"
+#include "processor/sql/lexer.h"
+#include "processor/sql/table_options.h"
+
+namespace weir::processor {
+namespace {
+
+/// A list in parentheses may also follow the name of a table.
+bool precedes_a_table(const Token& token) {
+  return std::ranges::any_of(std::vector{"TABLE", "VIEW", "INTO", "OVERWRITE", "EXISTS", "WITH", "."},
+                             [&](const char* word) { return token.is(word); });
+}
+
+bool sets_max_wait(std::string_view script) {
+  const auto tokens = tokenize(script);
+  const auto is_option = [](const Token& key, const Token& next) {
+    return key.kind == TokenKind::string && key.text == kMaxWait && next.is("=");
+  };
+  return tokens && std::ranges::adjacent_find(*tokens, is_option) != tokens->end();
+}
+
+}  // namespace
+
+std::string log_function_in(std::string_view script) {
+  const auto tokens = tokenize(script);
+  if (!tokens) return "";
+  std::set<std::string> declared;
+  for (size_t i = 1; i + 1 < tokens->size(); ++i) {
+    const Token &before = (*tokens)[i - 1], &token = (*tokens)[i], &next = (*tokens)[i + 1];
+    const std::string name = token.kind == TokenKind::string ? "" : ascii_upper(token.text);
+    if (name != "LOG_TIME" && name != "LOG_NUMBER") continue;
+    if (before.is("FUNCTION") || (before.is("EXISTS") && i >= 4 && (*tokens)[i - 4].is("FUNCTION")))
+      declared.insert(name);
+    if (next.is("(") && !precedes_a_table(before) && !declared.contains(name)) return name;
+  }
+  return "";
+}
+
+Status check_level_of_script(std::string_view script, WeirVersion level) {
+  if (level >= kLevel0_5) return {};
+  const std::string what = sets_max_wait(script) ? "'" + std::string(kMaxWait) + "'" : log_function_in(script);
+  if (what.empty()) return {};
+  return Error::complete(ErrorCode::unsupported_version, "job", what + " needs weir.version 5: " + kLevelAdvice);
+}
+
+}  // namespace weir::processor

@@ -1,0 +1,16 @@
+#pragma once
+#include <string>
+#include <string_view>
+
+#include "base/util/result.h"
+#include "base/util/version_levels.h"
+
+/// SQL that was added after the newest dialect. It changes no earlier result, so it needs only a level of the cluster.
+namespace weir::processor {
+
+/// LOG_TIME or LOG_NUMBER if the script calls that function, and does not declare it; otherwise empty.
+std::string log_function_in(std::string_view script);
+/// Whether every node of a cluster at this level can run the script as a job. Errors: unsupported_version.
+Status check_level_of_script(std::string_view script, WeirVersion level);
+
+}  // namespace weir::processor
