@@ -52,6 +52,10 @@ EXITS = (
     (re.compile(r"\bnet\(\)\.close\("), ("broker/net/listener.cc", "broker/net/peer_client.cc", "broker/security/connection_gate.cc")),
     (re.compile(r'\bhttp::response<|"HTTP/1\.1 '), ("web/http/http_session.cc", "web/http/server.cc")),
 )
+# Commands read no number or time by themselves. The exceptions read what a node or the environment says.
+OWN_PARSING = re.compile(r"\b(ato[ilf]+|sto(i|l|ll|ul|ull|d)|strto[a-z]+|from_chars|sscanf|parse_duration|parse_time)\(")
+COMMANDS = ("tools/cli/", "tools/command/", "tools/loadgen/loadgen.cc")
+PARSING_EXCEPTIONS = tuple(f"tools/cli/{name}.cc" for name in ("alert", "cluster", "demo/loopback_http", "demo/settings", "info", "topic_report"))
 # The labels of metrics. `error` is the name of a code, `subject` that of a problem, and `waiting_for` is JobWait::summary().
 LABELS = {"api", "backend", "error", "group", "job", "kind", "mirror", "outcome", "partition", "phase", "quota", "receiver", "replica", "resource",
           "part", "severity", "state", "subject", "topic", "version", "voter", "waiting_for"}
@@ -111,6 +115,8 @@ def text_rules():
                     yield path, number, rule
             if path.startswith(("broker/", "web/")) and any(p.search(code) and not path.startswith(homes) for p, homes in EXITS):
                 yield path, number, "respond through the handler's reply, or close with Connection::refuse(), so that it is counted"
+            if OWN_PARSING.search(code) and path.startswith(COMMANDS) and path not in PARSING_EXCEPTIONS:
+                yield path, number, "read the times and numbers of the command line with base/text/typed_values.h"
             if NOT_FINISHED.search(line):
                 yield path, number, "finish it: no note of work left to do stays in the code"
 

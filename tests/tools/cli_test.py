@@ -269,6 +269,13 @@ def test_groups():
         check(offsets(), [7, 0])
         check(weir.json("group", "describe", "g")["offsets"][0]["lag"], 23)
         check(weir.run("group", "describe", "g").splitlines()[2].split()[2], "7")  # the place that release 0.3.0 gave it
+        for when in ("", 3600, 1798728451, 20270102, 1798728451000000):
+            weir.run("group", "seek", "g", "--to-time", when, "--yes", code=2)
+            weir.run("topic", "truncate", "t", "--before", when, "--yes", code=2)
+        weir.run("group", "seek", "g", "--shift-by", "", "--yes", code=2)
+        has(weir.run("consume", "t", "-e", "-o", "@1798728451", code=2), "1798728451000")
+        has(weir.run("history", "--since", 1798728451, code=2), "1798728451000")
+        check(offsets(), [7, 0])
         weir.run("group", "seek", "g", "--to-earliest", "--yes")
         check(offsets(), [0, 0])
         check([g["group"] for g in weir.json("group", "ls")], ["g"])

@@ -416,19 +416,21 @@ void add_alert(Command& app) {
   acknowledged->add_option("--by", &args->by, "Author to record");
   auto* tested = add(cmd, "test", "Show when the rules of a file would have fired", [args] { return test(*args); });
   tested->add_option("FILE", &args->file, "A rule file")->required();
-  tested->add_option("--over", &args->over, "How far back to look, such as 7d")->show_default();
+  takes_duration(tested->add_option("--over", &args->over, "How far back to look, such as 7d"))->show_default();
   tested->add_option("--topic", &args->topics, "Topics that hold the metrics")->show_default();
   auto* raised = add(cmd, "raise", "Raise an alert by hand, for example to try out a receiver",
                      [args] { return raise(*args); });
   raised->add_option("LABELS", &args->labels, "Labels, such as 'alertname=Test, severity=critical'")->required();
   raised->add_option("--summary", &args->summary, "Summary that the receivers get");
-  raised->add_option("--for", &args->raised_for, "How long the alert fires, such as 90s or 1h")->show_default();
+  takes_duration(raised->add_option("--for", &args->raised_for, "How long the alert fires, such as 90s or 1h"))
+      ->show_default();
 
   auto* silence = cmd->add_subcommand("silence", "Mute alerts for a time");
   auto* added = add(silence, "add", "Mute the alerts that match", [args] { return add_silence(*args); });
   added->add_option("MATCHERS", &args->matchers, "Label matchers, such as 'alertname=\"Slow\", host=~\"db.*\"'")
       ->required();
-  added->add_option("--for", &args->duration, "How long the silence lasts, such as 30m or 1d")->show_default();
+  takes_duration(added->add_option("--for", &args->duration, "How long the silence lasts, such as 30m or 1d"))
+      ->show_default();
   added->add_option("--comment", &args->comment, "Reason for the silence");
   added->add_option("--by", &args->by, "Author to record");
   add(silence, "ls", "List the silences", [args] {

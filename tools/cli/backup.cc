@@ -166,21 +166,6 @@ Status run_backup_prune(const BackupArgs& args, backup::Repository& repository, 
   return {};
 }
 
-/// A number counts milliseconds. One that looks like another way to write a time is refused.
-Result<WallMillis> parse_until(const std::string& text) {
-  TRY_ASSIGN(const WallMillis time, parse_time_ms(text));
-  if (text.find_first_not_of("0123456789") != std::string::npos) return time;
-  const size_t digits = text.size();
-  if (digits == 10)  // from `date +%s`
-    return usage(fmt::format("--until {0} is in 1970, because it counts milliseconds; give {0}000, or a date", text));
-  const bool like_date = text.starts_with("20") && (digits == 8 || digits == 12 || digits == 14);
-  const bool too_fine = text.starts_with('1') && (digits == 16 || digits == 19);
-  if (!like_date && !too_fine) return time;
-  return usage(fmt::format(
-      "--until {} would count milliseconds since 1970, but looks like {}; give a time such as 2026-01-31T12:00:00Z",
-      text, like_date ? "a date" : "a finer unit"));
-}
-
 Result<backup::Renames> parse_renames(const std::vector<std::string>& pairs) {
   constexpr size_t kNameBytesMax = 249;
   backup::Renames renames;
@@ -226,7 +211,7 @@ Result<backup::RestoreOptions> restore_options(const BackupArgs& args) {
     if (const Status valid = config::validate(*info, value); !valid) return usage("--config: " + valid.error().detail);
   }
   if (!args.until.empty()) {
-    TRY_ASSIGN(options.until, parse_until(args.until));
+    TRY_ASSIGN(options.until, parse_time_ms(args.until));
   }
   return options;
 }
@@ -270,6 +255,7 @@ Command* add_backup_command(Command& parent, const char* name, const char* help,
 
 void add_backup_throttle(Command& command, BackupArgs& args) {
   command.add_option("--throttle", &args.throttle, "Bytes per second to read, such as 50MiB")
+      ->not_empty()
       ->value_name("RATE")
       ->show_default();
 }
@@ -296,11 +282,10 @@ void add_backup(Command& app) {
   Command* prune = add_backup_command(*cmd, "prune", "Remove old backups; needs no cluster", args, run_backup_prune);
   prune->details("Without options: --keep 7 --older-than 7d. Only --backup removes the newest backup of a cluster.");
   prune->add_option("--keep", &args->keep, "Keep this many of each cluster's newest backups")->range(1, 1'000'000);
-  prune->add_option("--older-than", &args->older_than, "Remove only backups that are older than this, such as 30d")
-      ->value_name("AGE")
-      ->check([](const std::string& age) {
-        return age.find_first_not_of("0123456789") == age.npos ? "it needs a unit, as in 30d" : "";
-      });
+  takes_duration(
+      prune->add_option("--older-than", &args->older_than, "Remove only backups that are older than this, such as 30d"),
+      typed::BareDuration::refused)
+      ->value_name("AGE");
   prune->add_option("--backup", &args->numbers, "Instead: remove the backups with these numbers, separated by commas")
       ->one_value_each()
       ->separator(',')
@@ -316,10 +301,10 @@ void add_restore(Command& app) {
                                     args, run_restore);
   cmd->details("It overwrites nothing. If it is interrupted, the same command continues it.");
   cmd->add_option("--topics", &args->topics, copy::kTopicPatternHelp)->value_name("PATTERN")->check(refuse_empty_value);
-  cmd->add_option("--until", &args->until,
-                  "Only records up to this time: 2026-01-31T12:00:00Z, 2h (ago), or milliseconds since 1970")
-      ->value_name("TIME")
-      ->check(refuse_empty_value);
+  takes_moment(
+      cmd->add_option("--until", &args->until,
+                      "Only records up to this time: 2026-01-31T12:00:00Z, 2h (ago), or milliseconds since 1970"))
+      ->value_name("TIME");
   cmd->add_option("--backup", &args->number, "The backup's number (default: the newest that has the topics)");
   cmd->add_option("-c,--config", &args->settings, "A setting for every restored topic, such as retention.ms=-1")
       ->value_name("KEY=VALUE")

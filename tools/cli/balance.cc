@@ -287,6 +287,7 @@ void add_move_options(Command& command, const std::shared_ptr<MoveArgs>& args) {
       .add_option("--throttle", &args->throttle,
                   "Bytes per second that each node may copy, such as 200MiB, or `off`; also applies to moves under way")
       ->value_name("RATE")
+      ->not_empty()
       ->show_default("50MiB");
   command.add_flag("--no-wait", &args->no_wait, "Return once the moves have started")->excludes("--dry-run");
   command.add_flag("-y,--yes", &args->yes, "Do not ask for confirmation");

@@ -87,6 +87,7 @@ void add_config(Command& app) {
     auto* sub = cmd->add_subcommand(name, help);
     sub->add_option("TYPE", &args->type, "topic, broker or group")->required();
     sub->add_option("NAME", &args->name, "Name of the topic or group, id of the broker, or `default` for all brokers")
+        ->not_empty()
         ->required();
     if (pairs) sub->add_option(pairs, &args->pairs, "One or more settings")->required();
     add_cluster_options(*sub, args->cluster);

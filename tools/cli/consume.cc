@@ -195,6 +195,13 @@ Status run(ConsumeArgs args) {
   return status ? printed : status;
 }
 
+/// As in ListOffsets, @-1 is the end and @-2 the start.
+std::string bound_problem(const std::string& text) {
+  if (!text.starts_with('@') || text == "@-1" || text == "@-2") return "";
+  const auto time = parse_time_ms(text.substr(1));
+  return time ? "" : time.error().detail;
+}
+
 }  // namespace
 
 void add_consume(Command& app) {
@@ -210,8 +217,12 @@ void add_consume(Command& app) {
          "-o,--offset,--from", &args->from,
          "Where to begin: start, end, an offset, -N (the last N records of each partition), an age such as 5m or 1h, "
          "or @TIME")
+      ->not_empty()
+      ->check(bound_problem)
       ->show_default();
-  cmd->add_option("--to", &args->to, "Stop before this offset, age or @TIME, or at the end of the topic");
+  cmd->add_option("--to", &args->to, "Stop before this offset, age or @TIME, or at the end of the topic")
+      ->not_empty()
+      ->check(bound_problem);
   cmd->add_option("--order", &args->order,
                   "Merge the partitions by time: oldest first, or newest first and without waiting for new records")
       ->choices({"oldest", "newest"});

@@ -245,16 +245,18 @@ void add_drill(Command& app, const Lab& lab, const cluster::StoreAdmin& store_ad
   r->add_flag("--fresh-topic", &args->fresh_topic,
               "Write to a new topic and delete it afterwards (default with --bootstrap)")
       ->excludes("--topic");
-  r->add_option(
-       "--duration", &args->duration,
-       "How long to repeat the fault; it is injected at least once. With --bootstrap: how long to watch (default: 5m)")
+  takes_duration(r->add_option("--duration", &args->duration,
+                               "How long to repeat the fault; it is injected at least once. With --bootstrap: how long "
+                               "to watch (default: 5m)"))
       ->value_name("TIME")
       ->show_default();
-  r->add_option("--hold", &args->hold, "How long each fault lasts, at most 1h (default: as `weir drill ls` says)")
+  takes_duration(
+      r->add_option("--hold", &args->hold, "How long each fault lasts, at most 1h (default: as `weir drill ls` says)"))
       ->value_name("TIME");
   r->add_option("--node", &args->run.node,
                 "Node to hit (default: the one that leads the most partitions, then the others)");
-  r->add_option("--recovery", &args->recovery, "How long the cluster may take to recover (with --bootstrap: 1m)")
+  takes_duration(
+      r->add_option("--recovery", &args->recovery, "How long the cluster may take to recover (with --bootstrap: 1m)"))
       ->value_name("TIME")
       ->show_default();
   r->add_option("--report", &args->report, "Also write the report to this file, as JSON");

@@ -158,7 +158,8 @@ void add_drill_runs(Command& drill) {
   set_action(*runs, [args] { return list_runs(*args); });
 
   Command* show = add("show", "Print the report of a past or running drill");
-  show->add_option("RUN", &args->run, "Id of a run, or a file written by --report (default: the newest run)");
+  show->add_option("RUN", &args->run, "Id of a run, or a file written by --report (default: the newest run)")
+      ->not_empty();
   show->add_flag("--wait", &args->wait, "Wait until the drill is over, and exit with 1 unless it passed");
   show->on_run([args] {
     const auto report = show_run(*args, false);
@@ -166,14 +167,16 @@ void add_drill_runs(Command& drill) {
   });
 
   Command* compare = add("compare", "Print the figures of two drills side by side");
-  compare->add_option("RUN", &args->run,
-                      "Id of a run, or a file written by --report (default: the run before the newest)");
-  compare->add_option("OTHER", &args->other, "Run or file for the second column (default: the newest run)");
+  compare
+      ->add_option("RUN", &args->run, "Id of a run, or a file written by --report (default: the run before the newest)")
+      ->not_empty();
+  compare->add_option("OTHER", &args->other, "Run or file for the second column (default: the newest run)")
+      ->not_empty();
   set_action(*compare, [args] { return compare_runs(*args); });
 
   Command* stop = add("stop",
                       "End the running drill of a local cluster early, wait until it is over, and print its report");
-  stop->add_option("RUN", &args->run, "Id of the run (default: the newest)");
+  stop->add_option("RUN", &args->run, "Id of the run (default: the newest)")->not_empty();
   set_action(*stop, [args]() -> Status {
     TRY(show_run(*args, true));
     return {};

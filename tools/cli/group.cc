@@ -252,9 +252,10 @@ void add_group(Command& app) {
   s->add_flag("--to-latest,--to-end", &args->to_latest, "Move to the end of the log");
   s->add_option("--to-offset", &args->reset.offset, "Move to this offset")->range(0, INT64_MAX);
   s->add_option("--shift-by", &args->reset.shift, "Move by this many records; backwards if negative");
-  s->add_option("--to-time,--to-datetime", &args->reset.time,
-                "Move to the first record at or after a time: 5m for five minutes ago, 2026-01-31T12:00:00Z, or ms "
-                "since 1970")
+  takes_moment(
+      s->add_option("--to-time,--to-datetime", &args->reset.time,
+                    "Move to the first record at or after a time: 5m for five minutes ago, 2026-01-31T12:00:00Z, or ms "
+                    "since 1970"))
       ->value_name("TIME");
   add_consent_options(*s, args->consent);
 }

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "base/text/duration.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "tools/admin/client/route_call.h"
@@ -26,8 +25,6 @@ struct HealthArgs {
   std::string kind, subject;  // These name a loss.
 };
 
-std::optional<int64_t> health_wait_ms(const std::string& text) { return parse_duration(text, DurationStyle::command); }
-
 /// Keeps the client for the next attempt, unless it has failed.
 Result<Diagnosis> try_diagnosis(const ClusterOptions& options, std::optional<client::Client>& client) {
   if (!client) {
@@ -40,7 +37,8 @@ Result<Diagnosis> try_diagnosis(const ClusterOptions& options, std::optional<cli
 }
 
 int show_health(const HealthArgs& args) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(*health_wait_ms(args.wait));
+  const int64_t wait_ms = *parse_duration_ms(args.wait);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(wait_ms);
   std::optional<client::Client> client;
   Result<Diagnosis> diagnosis = try_diagnosis(args.cluster, client);
   const auto is_final = [&] {
@@ -49,8 +47,7 @@ int show_health(const HealthArgs& args) {
     const auto passes = [](const auto& p) {
       return p.severity == "info" || p.kind == "listener_open" || p.kind == "login_without_users";
     };
-    return diagnosis->status == "ok" ||
-           (*health_wait_ms(args.wait) > 0 && std::ranges::all_of(diagnosis->problems, passes));
+    return diagnosis->status == "ok" || (wait_ms > 0 && std::ranges::all_of(diagnosis->problems, passes));
   };
   const auto is_refused = [&] {
     return auth::is_denial(diagnosis.code()) || diagnosis.code() == ErrorCode::sasl_authentication_failed;
@@ -107,11 +104,9 @@ void add_health(Command& app) {
   args->cluster.timeout_s = 2;  // a frozen node must not delay the answer for long
   add_cluster_options(*cmd, args->cluster);
   cmd->option("--timeout")->help("How long to wait for a node before the next one is asked: seconds, or 5m");
-  cmd->add_option("--wait", &args->wait, "Wait up to this long until the cluster is healthy: seconds, or 5m or 1h")
-      ->value_name("TIME")
-      ->check([](const std::string& text) {
-        return health_wait_ms(text) ? "" : "expected seconds, or a time such as 5m or 1h";
-      });
+  takes_duration(
+      cmd->add_option("--wait", &args->wait, "Wait up to this long until the cluster is healthy: seconds, or 5m or 1h"))
+      ->value_name("TIME");
   cmd->details(
       "Exit code 0: the status is ok; 1: it is warning or critical; 3: no node can be reached.\n"
       "With --wait, the exit code is also 0 if the only warning is a listener without authentication.");

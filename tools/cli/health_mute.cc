@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 
 #include "base/text/counts.h"
-#include "base/text/duration.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/name_hint.h"
@@ -27,8 +26,6 @@ struct MuteArgs {
   std::string kind, subject, time;
 };
 
-std::optional<int64_t> mute_time_ms(const std::string& text) { return parse_duration(text, DurationStyle::command); }
-
 /// The options that name the cluster may also stand before the verb.
 void inherit_cluster(ClusterOptions& own, const ClusterOptions& of_health) {
   if (own.bootstrap.empty() && own.dir.empty()) {
@@ -42,7 +39,11 @@ void inherit_cluster(ClusterOptions& own, const ClusterOptions& of_health) {
 Result<std::string> call_mute_route(client::Client& client, const char* path, const MuteArgs& args) {
   JsonWriter body;
   body.begin_object().field("kind", args.kind).field("subject", args.subject);
-  if (!args.time.empty()) body.field("for_ms", mute_time_ms(args.time));
+  if (!args.time.empty()) {
+    TRY_ASSIGN(const int64_t for_ms, parse_duration_ms(args.time));
+    if (for_ms == 0) return usage("--for must be above 0; without it, the mute has no end");
+    body.field("for_ms", for_ms);
+  }
   return client::call_route(client, "", {"POST", path, "", body.end_object().take()});
 }
 
@@ -103,12 +104,9 @@ void add_health_mutes(Command& health, const std::shared_ptr<ClusterOptions>& of
     });
     return sub;
   };
-  add("mute", "Say that a problem is meant, so that it counts only if it gets worse", mute_problem)
-      ->add_option("--for", &args->time, "End the mute after this time: seconds, or 30m, 2h or 7d")
-      ->value_name("TIME")
-      ->check([](const std::string& text) {
-        return mute_time_ms(text).value_or(0) > 0 ? "" : "expected seconds, or a time such as 30m, 2h or 7d";
-      });
+  Command* mute = add("mute", "Say that a problem is meant, so that it counts only if it gets worse", mute_problem);
+  takes_duration(mute->add_option("--for", &args->time, "End the mute after this time: seconds, or 30m, 2h or 7d"))
+      ->value_name("TIME");
   add("unmute", "End a mute, so that its problem counts again", unmute_problem);
 }
 

@@ -41,13 +41,11 @@ struct HistoryListing {
   }
 };
 
-/// A duration before the present, or a time. A plain number is a time only if it is too large to be meant as seconds.
-Result<int64_t> moment_of(const char* option, const std::string& text) {
-  const auto time = parse_time_ms(text), ago = parse_duration_ms(text);
-  if (time && (!ago || *time > 100'000'000'000)) return std::max<int64_t>(*time, 0);
-  if (ago) return std::max<int64_t>(wall_clock_ms() - *ago, 0);
-  return usage(
-      fmt::format("{}: '{}' is neither a duration such as 1h nor a time such as 2026-01-31T12:00:00Z", option, text));
+/// A plain number is a time only if it is too large to be meant as seconds before the present.
+Result<int64_t> moment_of(const std::string& text) {
+  if (typed::whole_number(text).value_or(INT64_MAX) > typed::kUsualTimeMsMin) return parse_time_ms(text);
+  TRY_ASSIGN(const int64_t ago_ms, parse_duration_ms(text));
+  return std::max<int64_t>(wall_clock_ms() - ago_ms, 0);
 }
 
 std::string outcome_of(const HistoryListing::Action& action) {
@@ -71,10 +69,10 @@ void print_history(const HistoryListing& listing, bool actions) {
 Status show_history(const HistoryArgs& args) {
   int64_t from_ms = 0, to_ms = INT64_MAX;
   if (!args.since.empty()) {
-    TRY_ASSIGN(from_ms, moment_of("--since", args.since));
+    TRY_ASSIGN(from_ms, moment_of(args.since));
   }
   if (!args.until.empty()) {
-    TRY_ASSIGN(to_ms, moment_of("--until", args.until));
+    TRY_ASSIGN(to_ms, moment_of(args.until));
   }
   if (from_ms > to_ms) return usage("--since is later than --until");
   TRY_ASSIGN(client::Client client, connect(args.cluster));
@@ -97,9 +95,10 @@ void add_history(Command& app) {
   c->add_flag(
       "--actions", &args->actions,
       "Show the audit log: changes through the dashboard and HTTP, changes of rights, denials and failed logins");
-  c->add_option("--since", &args->since, "Leave out events before this time: a duration such as 1h, or a time in UTC")
+  takes_moment(c->add_option("--since", &args->since,
+                             "Leave out events before this time: a duration such as 1h, or a time in UTC"))
       ->value_name("WHEN");
-  c->add_option("--until", &args->until, "Leave out events after this time")->value_name("WHEN");
+  takes_moment(c->add_option("--until", &args->until, "Leave out events after this time"))->value_name("WHEN");
   c->add_option("-n,--limit", &args->limit, "How many of the newest lines to show")->show_default()->range(1, 10'000);
   add_cluster_options(*c, args->cluster);
   set_action(*c, [args] { return show_history(*args); });

@@ -435,8 +435,7 @@ void add_job(Command& app) {
   add("savepoints", "List the savepoints", false, [args] { return list_savepoints(*args); });
   auto* move = add("move", "Move a job with its state to another node", true, [args] { return move_job(*args); });
   move->add_option("--to", &args->to_node, "Node to keep the job on (default: the cluster chooses, now and later)")
-      ->value_name("NODE")
-      ->check([](const std::string& text) { return std::string(text.empty() ? "a value is missing" : ""); });
+      ->value_name("NODE");
   move->add_flag("--no-wait", &args->no_wait, "Return without waiting");
   add("pause", "Checkpoint a job and pause it", true, [args] {
     return change_state(*args, true);
@@ -454,7 +453,8 @@ void add_job(Command& app) {
   resume
       ->add_option("--state-bytes-max", &args->state_bytes_max,
                    "Memory for the state of each step, such as 4gb, in place of the script's weir.job.state.bytes.max")
-      ->value_name("SIZE");
+      ->value_name("SIZE")
+      ->not_empty();
   resume->add_flag("--skip-lost", &args->resume.skip_lost,
                    "Continue with what is left when records are gone (retention, a recreated topic); windows that "
                    "have no rows yet are computed without them");

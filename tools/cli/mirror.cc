@@ -170,7 +170,8 @@ void add_mirror(Command& app) {
   start
       ->add_option("--rate", &args->rate,
                    "Bytes per second for the whole mirror, such as 50MiB, or `off` (default: off)")
-      ->value_name("SIZE");
+      ->value_name("SIZE")
+      ->not_empty();
   start->details(
       "It returns once the topics exist and all nodes have reached the source; the copying continues.\n"
       "The credentials, with the key and trust stores, are read here and stored in the cluster.\n"

@@ -16,7 +16,9 @@
 #include "base/util/own_topics.h"
 #include "processor/host/draft/monitor_messages.h"
 #include "processor/sql/binder.h"
+#include "processor/sql/newer_sql.h"
 #include "processor/sql/script_limits.h"
+#include "tools/admin/client/versions.h"
 #include "tools/cli/alert_files.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
@@ -141,6 +143,8 @@ Status monitor_topic(MonitorAddArgs args) {
   TRY_ASSIGN(args.request.window_ms, parse_duration_ms(args.window));
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(const MonitorDraft draft, ask_for_draft(client, args.request));
+  TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
+  TRY(processor::check_level_of_script(draft.script, level));
   RunningMonitor running(client, draft);
   TRY(running.look(args.request.topic));
   const bool json = args.cluster.json;
@@ -192,7 +196,9 @@ void add_monitor_add(Command& monitor) {
       ->value_name("FIELD");
   cmd->add_option("--zone", &request.zone, "Time zone of times that have none, such as Asia/Shanghai")
       ->value_name("ZONE");
-  cmd->add_option("--window", &args->window, "Length of a window, such as 10s")->value_name("TIME")->show_default();
+  takes_duration(cmd->add_option("--window", &args->window, "Length of a window, such as 10s"))
+      ->value_name("TIME")
+      ->show_default();
   cmd->add_option("--name", &request.name, "Name of the job, its result topic and its rules (default: TOPIC_monitor)")
       ->value_name("NAME");
   cmd->add_option("--to", &args->dir, "Directory for the files NAME.sql and NAME.yaml")

@@ -117,7 +117,8 @@ void add_panel(Command& app) {
     sub->add_option("--range", &args->range,
                     "Time that the query covers, such as 15m; `all` for a whole topic; by default `wall`, the range "
                     "that the wall shows")
-        ->value_name("TIME");
+        ->value_name("TIME")
+        ->not_empty();
     sub->add_option("--language", &args->language, "Language of the query (default: inferred from its first word)")
         ->choices({"promql", "sql"});
   };

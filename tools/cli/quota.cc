@@ -184,12 +184,11 @@ Status run_quota_removal(QuotaArgs args) {
 void add_quota(Command& app) {
   auto* cmd = app.add_subcommand("quota", "Limit the rates of users, client ids and addresses");
   auto args = std::make_shared<QuotaArgs>();
-  const auto not_empty = [](const std::string& text) { return text.empty() ? "a value is missing" : ""; };
   const auto add = [&](const char* name, const char* help, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
     for (size_t i = 0; i < kQuotaEntityTypes.size(); ++i) {
       const QuotaEntityType& entity_type = kQuotaEntityTypes[i];
-      sub->add_option(entity_type.options, &args->names[i], entity_type.help)->check(not_empty);
+      sub->add_option(entity_type.options, &args->names[i], entity_type.help)->not_empty();
       sub->add_flag(entity_type.default_options, &args->defaults[i], entity_type.default_help)
           ->excludes(first_option(entity_type.options));
     }
@@ -206,7 +205,7 @@ void add_quota(Command& app) {
   rm->add_option("QUOTA", &args->by_key, "Kafka's names of limits, such as producer_byte_rate")->separator(',');
   for (size_t i = 0; i < kQuotaKinds.size(); ++i) {
     const QuotaKind& kind = kQuotaKinds[i];
-    set->add_option(kind.options, &args->values[i], kind.help)->value_name(kind.value)->check(not_empty);
+    set->add_option(kind.options, &args->values[i], kind.help)->value_name(kind.value)->not_empty();
     rm->add_flag(kind.options, &args->kinds[i], fmt::format("Only {}", kind.key));
   }
   rm->add_flag("--if-exists", &args->if_exists, "Succeed if there is no such quota");

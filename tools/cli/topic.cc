@@ -247,13 +247,11 @@ void add_topic(Command& app) {
   t->add_option("-p,--partition,--partitions", &args->truncation.partitions, "Only these partitions, such as 0,2")
       ->separator(',')
       ->one_value_each();
-  const auto not_empty = [](const std::string& text) { return std::string(text.empty() ? "a value is missing" : ""); };
-  t->add_option("--before", &args->truncation.before,
-                "Only the records before the first one of this time: 1h for an hour ago, or 2026-01-31T12:00:00Z")
-      ->value_name("TIME")
-      ->check(not_empty);
+  takes_moment(
+      t->add_option("--before", &args->truncation.before,
+                    "Only the records before the first one of this time: 1h for an hour ago, or 2026-01-31T12:00:00Z"))
+      ->value_name("TIME");
   t->add_option("--before-offset", &args->truncation.before_offset, "Only the records before this offset")
-      ->check(not_empty)
       ->excludes("--before");
   add_consent_options(*t, args->consent);
   auto* p = add("add-partitions", "Raise the number of partitions; keys may move to other partitions", true,

@@ -1,13 +1,9 @@
 #include "tools/command/command.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <stdexcept>
 
 #include <fmt/format.h>
-
-#include "base/text/duration.h"
-#include "base/text/printable.h"
 
 namespace weir::command {
 namespace {
@@ -88,6 +84,11 @@ Option* Option::non_negative() {
   return this;
 }
 
+Option* Option::not_empty() {
+  declared_.not_empty = true;
+  return this;
+}
+
 Option* Option::choices(std::vector<std::string> values) {
   declared_.choices = std::move(values);
   return this;
@@ -114,6 +115,12 @@ bool Option::is_list() const {
   const Variable& variable = declared_.variable;
   return std::holds_alternative<std::vector<int>*>(variable) ||
          std::holds_alternative<std::vector<std::string>*>(variable);
+}
+
+bool Option::is_number() const {
+  const Variable& variable = declared_.variable;
+  return !is_flag() && !std::holds_alternative<std::string*>(variable) &&
+         !std::holds_alternative<std::vector<std::string>*>(variable);
 }
 
 void Option::set_given(bool given) {
@@ -200,14 +207,26 @@ std::vector<std::string> parts_of(std::string_view text, char separator) {
 Option* takes_time(Option* option, int64_t unit_ms) {
   const bool whole = !std::holds_alternative<double*>(option->declared().variable);
   return option->value_name("TIME")->rewrite([unit_ms, whole](std::string& text) -> std::string {
-    char* end = nullptr;
-    (void)std::strtod(text.c_str(), &end);
-    if (*end == '\0') return "";
-    const auto ms = parse_duration(text);
-    if (!ms) return fmt::format("`{}` is not a time; expected a number, or 90s, 5m, 1h or 1h30m", printable(text));
-    text = whole ? std::to_string((*ms + unit_ms - 1) / unit_ms)
+    if (typed::real_number(text)) return "";
+    const auto ms = typed::duration_ms(text);
+    if (!ms) return ms.error().detail;
+    text = whole ? std::to_string(*ms / unit_ms + (*ms % unit_ms != 0 ? 1 : 0))
                  : fmt::format("{}", static_cast<double>(*ms) / static_cast<double>(unit_ms));
     return "";
+  });
+}
+
+Option* takes_duration(Option* option, typed::BareDuration bare) {
+  return option->not_empty()->check([bare](const std::string& text) {
+    const auto ms = typed::duration_ms(text, bare);
+    return ms ? "" : ms.error().detail;
+  });
+}
+
+Option* takes_moment(Option* option) {
+  return option->not_empty()->check([](const std::string& text) {
+    const auto ms = typed::moment_ms(text, 0);
+    return ms ? "" : ms.error().detail;
   });
 }
 

@@ -9,6 +9,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/text/typed_values.h"
+
 /// Declares a program's commands and options as plain data. parse.cc is the only source that sees the parser library.
 namespace weir::command {
 
@@ -23,7 +25,7 @@ class Option {
     std::string names, help;
     Variable variable;
     std::string default_text, value_name, heading;
-    bool required = false, one_value_each = false, positive = false, non_negative = false;
+    bool required = false, one_value_each = false, positive = false, non_negative = false, not_empty = false;
     char separator = '\0';
     std::optional<std::pair<int64_t, int64_t>> range;
     std::optional<std::pair<double, double>> real_range;
@@ -51,6 +53,8 @@ class Option {
   Option* real_range(double min, double max);
   Option* positive();
   Option* non_negative();
+  /// An unset variable of a script must not stand for a default. A number is never empty.
+  Option* not_empty();
   Option* choices(std::vector<std::string> values);
   /// `problem` returns what is wrong with a value, or an empty string.
   Option* check(std::function<std::string(const std::string&)> problem);
@@ -68,6 +72,9 @@ class Option {
   bool is_positional() const { return !declared_.names.starts_with('-'); }
   bool is_flag() const { return std::holds_alternative<bool*>(declared_.variable); }
   bool is_list() const;
+  /// Whether its variable holds one or more numbers.
+  bool is_number() const;
+  bool refuses_empty() const { return declared_.not_empty || is_number(); }
   /// Whether the command line has this option.
   bool given() const { return given_; }
   void set_given(bool given);
@@ -165,6 +172,9 @@ std::vector<std::string> parts_of(std::string_view text, char separator);
 
 /// Lets an option whose number counts `unit_ms` also take "90s", "5m" or "1h". A whole number is rounded up.
 Option* takes_time(Option* option, int64_t unit_ms = 1000);
+/// These check a text that the command will read with base/text/typed_values.h.
+Option* takes_duration(Option* option, typed::BareDuration bare = typed::BareDuration::seconds);
+Option* takes_moment(Option* option);
 
 /// Parses the command line into the options' targets and runs the command that it names. Returns that command's exit
 /// code; 0 after --help or --version, 2 after a usage error, 1 after an exception. Without a `version`, the program has

@@ -3,7 +3,6 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <exception>
 
 #include <fmt/format.h>
@@ -34,25 +33,60 @@ CLI::Option* bind_variable(CLI::App& app, const Option::Declaration& declared) {
       declared.variable);
 }
 
-/// What is wrong with a value, or an empty string. The parser's own messages would name its types and their limits.
-std::string value_problem(const Option& option, const std::string& text) {
+/// Writes a whole number in plain digits. Returns false if the text is not one from `min` to `max`.
+template <class T>
+bool read_whole(std::string& text, T min, T max) {
+  const std::optional<T> number = typed::whole_number<T>(text);
+  if (!number || *number < min || *number > max) return false;
+  text = std::to_string(*number);
+  return true;
+}
+
+std::string read_whole_number(const Option::Declaration& declared, std::string& text) {
+  const Variable& variable = declared.variable;
+  if (std::holds_alternative<uint64_t*>(variable) && !declared.range && read_whole<uint64_t>(text, 1, UINT64_MAX))
+    return "";
+  const bool is_long = std::holds_alternative<int64_t*>(variable) || std::holds_alternative<uint64_t*>(variable) ||
+                       std::holds_alternative<std::optional<int64_t>*>(variable);
+  std::pair<int64_t, int64_t> widest{is_long ? INT64_MIN : INT32_MIN, is_long ? INT64_MAX : INT32_MAX};
+  if (declared.non_negative || std::holds_alternative<uint64_t*>(variable)) widest.first = 0;
+  if (declared.positive) widest.first = 1;
+  const auto [min, max] = declared.range.value_or(widest);
+  if (read_whole(text, min, max)) return "";
+  const bool is_too_large = typed::real_number(text).value_or(0) > static_cast<double>(max);
+  if (is_too_large || max < widest.second)
+    return fmt::format("`{}` is not a whole number from {} to {}", text, min, max);
+  return fmt::format("`{}` is not a whole number{}", text, min >= 0 ? fmt::format(" of at least {}", min) : "");
+}
+
+std::string read_real_number(const Option::Declaration& declared, std::string& text) {
+  const std::optional<double> number = typed::real_number(text);
+  if (const auto& range = declared.real_range; range && !(number >= range->first && number <= range->second))
+    return fmt::format("`{}` is not a number from {} to {}", text, range->first, range->second);
+  if (declared.positive && !(number > 0.0)) return fmt::format("`{}` is not a number above 0", text);
+  if (declared.non_negative && !(number >= 0.0)) return fmt::format("`{}` is not a number of at least 0", text);
+  if (!number) return fmt::format("`{}` is not a number", text);
+  text = fmt::format("{}", *number);
+  return "";
+}
+
+/// Returns what is wrong with a value, or an empty string. It leaves a number in a form that CLI11 cannot misread: that
+/// library takes an empty text for 0, and 010 for 8.
+std::string read_value(const Option& option, std::string& text) {
   const Option::Declaration& declared = option.declared();
+  if (text.empty() && option.refuses_empty()) return "a value is missing; it must not be empty";
+  if (declared.rewrite)
+    if (std::string problem = declared.rewrite(text); !problem.empty()) return problem;
+  if (option.is_number()) {
+    const auto read = std::holds_alternative<double*>(declared.variable) ? read_real_number : read_whole_number;
+    if (std::string problem = read(declared, text); !problem.empty()) return problem;
+  }
   if (!declared.choices.empty() && std::ranges::count(declared.choices, text) == 0) {
     const std::string near = likely_meant(text, declared.choices);
     return fmt::format("`{}` is not one of {}{}", text, fmt::join(declared.choices, ", "),
                        near.empty() ? "" : fmt::format("; did you mean `{}`?", near));
   }
-  if (std::string value = text;
-      declared.range && !CLI::Range(declared.range->first, declared.range->second)(value).empty()) {
-    const auto [min, max] = *declared.range;
-    return max == INT64_MAX ? fmt::format("`{}` is not a whole number of at least {}", text, min)
-                            : fmt::format("`{}` is not a whole number from {} to {}", text, min, max);
-  }
-  if (!declared.positive && !declared.non_negative) return "";
-  char* end = nullptr;
-  const double number = std::strtod(text.c_str(), &end);
-  if (!text.empty() && *end == '\0' && (declared.positive ? number > 0 : number >= 0)) return "";
-  return fmt::format("`{}` is not a number {}", text, declared.positive ? "above 0" : "of at least 0");
+  return declared.check ? declared.check(text) : "";
 }
 
 CLI::Option* declare_option(CLI::App& app, const Option& source) {
@@ -61,10 +95,7 @@ CLI::Option* declare_option(CLI::App& app, const Option& source) {
   if (declared.required) option->required();
   if (declared.separator != '\0') option->delimiter(declared.separator);
   if (declared.one_value_each) option->allow_extra_args(false);
-  if (declared.real_range) option->check(CLI::Range(declared.real_range->first, declared.real_range->second));
-  option->check([&source](const std::string& text) { return value_problem(source, text); });
-  if (declared.check) option->check(declared.check);
-  if (declared.rewrite) option->transform(CLI::Validator(declared.rewrite, ""));
+  option->transform(CLI::Validator([&source](std::string& text) { return read_value(source, text); }, ""));
   for (const std::string& name : declared.excludes) option->excludes(app.get_option(name));
   for (const std::string& name : declared.needs) option->needs(app.get_option(name));
   return option;

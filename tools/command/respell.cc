@@ -212,6 +212,11 @@ class Respeller {
 
   void take_declared(const Option& option, const std::string& word, const TypedOption& typed) {
     note_given(option, typed.name);
+    // After "--name=", the parser would take the next word for the value.
+    if (typed.attached == "" && option.refuses_empty()) {
+      out_.words.insert(out_.words.end(), {typed.name, ""});
+      return;
+    }
     out_.words.push_back(option.is_flag() && typed.is_short() ? typed.name : word);
     if (option.is_flag()) {
       split_flags(typed);

@@ -4,12 +4,18 @@
 
 #include <fmt/format.h>
 
-#include "base/text/duration.h"
 #include "tools/command/command.h"
 #include "tools/loadgen/feed.h"
 
 namespace weir::loadgen {
 namespace {
+
+/// The number in "TOPIC:PARTITIONS", or 1 for a topic alone.
+std::optional<int> partitions_in(const std::string& text) {
+  const size_t colon = text.find(':');
+  const auto count = colon == std::string::npos ? 1 : typed::whole_number(text.substr(colon + 1));
+  return count >= -1 && count <= INT32_MAX ? std::optional(static_cast<int>(*count)) : std::nullopt;
+}
 
 struct Options {
   FeedOptions feed;
@@ -34,8 +40,7 @@ Result<Tally> run(Options& options) {
     if (!error_is_retriable(node.code()) || !patience.pause()) return node.error();
   }
   for (const std::string& wanted : options.create) {
-    const size_t colon = wanted.find(':');
-    TRY(create_topic(client, wanted.substr(0, colon), colon == std::string::npos ? 1 : std::atoi(&wanted[colon + 1])));
+    TRY(create_topic(client, wanted.substr(0, wanted.find(':')), *partitions_in(wanted)));
   }
   if (options.only_create) return Tally{};
   if (!options.quiet) {
@@ -50,12 +55,6 @@ Result<Tally> run(Options& options) {
   return t;
 }
 
-/// Lets an option in seconds take "5m", too. Other words are left to its parser.
-std::string in_seconds(std::string& text) {
-  if (const auto ms = parse_duration(text)) text = fmt::format("{}", static_cast<double>(*ms) / 1000);
-  return "";
-}
-
 void add_options(command::Command& app, Options& options) {
   TrafficOptions& traffic = options.feed.traffic;
   app.add_option("-b,--brokers", &options.brokers, "HOST:PORT,… of any nodes")->show_default();
@@ -64,22 +63,22 @@ void add_options(command::Command& app, Options& options) {
   app.add_option("--rate", &traffic.rate, "Events per second, averaged over a day")
       ->show_default()
       ->real_range(0.001, 1e9);
-  app.add_option("--seconds", &options.feed.seconds, "How long to run: seconds, or 5m (default: until a signal)")
-      ->rewrite(in_seconds)
+  takes_time(
+      app.add_option("--seconds", &options.feed.seconds, "How long to run: seconds, or 5m (default: until a signal)"))
       ->real_range(0.001, 1e9);
   app.add_option("--seed", &traffic.seed, "Seed of all random choices")->show_default();
-  app.add_option("--day", &traffic.day_s, "Seconds of one day, in which traffic rises and falls")
-      ->rewrite(in_seconds)
+  takes_time(app.add_option("--day", &traffic.day_s, "Seconds of one day, in which traffic rises and falls"))
       ->show_default()
       ->real_range(0.001, 1e9);
   app.add_option("--fail", &traffic.failing, "A service that fails for half a minute")
       ->choices(Traffic::service_names());
-  app.add_option("--fail-at", &traffic.fail_at_s, "Seconds until it fails")
-      ->rewrite(in_seconds)
+  takes_time(app.add_option("--fail-at", &traffic.fail_at_s, "Seconds until it fails"))
       ->real_range(0, 1e9)
       ->needs("--fail");
   app.add_flag("-q,--quiet", &options.quiet, "Print no progress on stderr");
-  app.add_option("--create", &options.create, "TOPIC:PARTITIONS to create first; repeatable")->one_value_each();
+  app.add_option("--create", &options.create, "TOPIC:PARTITIONS to create first; repeatable")
+      ->one_value_each()
+      ->check([](const std::string& text) { return partitions_in(text) ? "" : "expected TOPIC or TOPIC:PARTITIONS"; });
   app.add_flag("--only-create", &options.only_create, "Create topics and send nothing");
 }
 

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -88,6 +89,17 @@ void expect_portable_names(const Command& command) {
 
 // CLI11 2.4 (Debian 13) refuses such a name even for a positional argument, and then no command starts.
 TEST(Commands, NamesHaveNoSeparators) { expect_portable_names(all_commands({})); }
+
+void expect_checked_quantities(const Command& command) {
+  const std::set<std::string> quantities{"AGE", "RATE", "SIZE", "TIME", "WHEN"};
+  for (const command::Option& option : command.options()) {
+    EXPECT_TRUE(option.refuses_empty() || !quantities.contains(option.declared().value_name))
+        << command.name() << " " << option.declared().names << " needs takes_duration(), takes_moment() or not_empty()";
+  }
+  for (const Command& sub : command.subcommands()) expect_checked_quantities(sub);
+}
+
+TEST(Commands, NoTimeOrSizeMayBeEmpty) { expect_checked_quantities(all_commands({})); }
 
 void expect_command_config(Command& command) {
   const auto takes = [&](const std::string& name) {

@@ -75,6 +75,25 @@ TEST_F(ParsedCommand, ErrorsShowTheWordsAsTheyWereTyped) {
   EXPECT_THAT(said({"top", "sub", "x", "--token=secret"}), testing::Not(HasSubstr("secret")));
 }
 
+TEST_F(ParsedCommand, ANumberIsDecimalAndNeverEmpty) {
+  int64_t offset = 7;
+  std::optional<int> node;
+  double rate = 1;
+  sub->add_option("--offset", &offset, "");
+  sub->add_option("--node", &node, "");
+  sub->add_option("--rate", &rate, "");
+  ASSERT_EQ(run_words({"top", "sub", "x", "--offset", "00000000000000000100", "--node=-08", "--rate", "1e-3"}), 11);
+  EXPECT_EQ(offset, 100);
+  EXPECT_EQ(node, -8);
+  EXPECT_EQ(rate, 0.001);
+  for (const char* option : {"--offset", "--node", "--rate", "-p"}) {
+    for (const char* bad : {"", " ", "nan", "5m"}) EXPECT_EQ(run_words({"top", "sub", "x", option, bad}), 2) << option;
+  }
+  EXPECT_EQ(run_words({"top", "sub", "--offset=", "5", "x"}), 2);
+  EXPECT_EQ(run_words({"top", "sub", "x", "--offset", "9223372036854775808"}), 2);
+  EXPECT_EQ(run_words({"top", "sub", "x", "--node", "2147483648"}), 2);
+}
+
 TEST_F(ParsedCommand, UsageErrorsRunNothing) {
   EXPECT_EQ(run_words({}), 2);
   EXPECT_EQ(run_words({"top", "sup"}), 2);

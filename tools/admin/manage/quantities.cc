@@ -1,15 +1,11 @@
 #include "tools/admin/manage/quantities.h"
 
-#include <algorithm>
-#include <charconv>
-#include <chrono>
 #include <ctime>
 #include <iterator>
 
 #include <fmt/format.h>
 
-#include "base/text/duration.h"
-#include "base/text/time_text.h"
+#include "base/text/typed_values.h"
 #include "base/util/clock.h"
 #include "tools/admin/manage/errors.h"
 
@@ -29,25 +25,13 @@ std::string format_time(int64_t wall_ms) {
 }
 
 Result<int64_t> parse_duration_ms(const std::string& text) {
-  if (const auto ms = parse_duration(text, DurationStyle::command)) return *ms;
-  return usage(fmt::format("`{}` is not a duration; expected 250ms, 90s, 5m, 2h or 7d", text));
+  const auto ms = typed::duration_ms(text);
+  return ms ? ms : usage(ms.error().detail);
 }
 
 Result<int64_t> parse_time_ms(const std::string& text) {
-  int64_t ms = 0;
-  auto [rest, code] = std::from_chars(text.data(), text.data() + text.size(), ms);
-  if (code == std::errc() && rest == text.data() + text.size()) return ms;
-  if (const auto time = parse_time(text)) return *time;
-  if (text == "now") return wall_clock_ms();
-  std::string_view ago = text;
-  if (ago.ends_with(" ago"))
-    ago.remove_suffix(4);
-  else if (ago.starts_with('-'))
-    ago.remove_prefix(1);
-  if (const auto age = parse_duration(ago)) return std::max<int64_t>(0, wall_clock_ms() - *age);
-  return usage(fmt::format(
-      "`{}` is not a time; expected 5m or 1h for that long ago, 2026-01-31T12:00:00Z, or milliseconds since 1970",
-      text));
+  const auto ms = typed::moment_ms(text, wall_clock_ms());
+  return ms ? ms : usage(ms.error().detail);
 }
 
 std::string size_text(int64_t bytes) {

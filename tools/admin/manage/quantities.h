@@ -14,10 +14,8 @@ using weir::grouped;
 
 /// "2026-01-31 12:00:00.000", UTC.
 std::string format_time(int64_t wall_ms);
-/// "90", "90s", "5m", "2h", "7d" or "250ms", in milliseconds. Errors: invalid_argument.
+/// Both read as base/text/typed_values.h does, and give milliseconds. Errors: invalid_argument.
 Result<int64_t> parse_duration_ms(const std::string& text);
-/// Milliseconds since 1970, or "2026-01-31", "2026-01-31T12:00:00Z", "2026-01-31 12:00:00.000" (UTC), or "now", or
-/// a time before now: "5m", "-5m" or "5m ago". Errors: invalid_argument.
 Result<int64_t> parse_time_ms(const std::string& text);
 /// "1.5 MiB".
 std::string size_text(int64_t bytes);

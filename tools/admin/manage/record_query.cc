@@ -45,7 +45,7 @@ Result<RecordBound> RecordBound::parse(std::string_view option, const std::strin
     if (number == -1 || number == -2) return RecordBound{number == -1 ? Kind::end : Kind::start};
     return RecordBound{Kind::time, std::max<int64_t>(number, 0)};
   }
-  if (const auto time = parse_time_ms(std::string(rest))) return RecordBound{Kind::time, std::max<int64_t>(*time, 0)};
+  if (const auto time = parse_time_ms(std::string(rest))) return RecordBound{Kind::time, *time};
   return usage(
       fmt::format("{} {}: expected start, end, an offset, -N for the last N, an age such as 5m or 1h, or @TIME such as "
                   "@2026-01-31T12:00:00Z",

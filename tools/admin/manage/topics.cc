@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/typed_values.h"
 #include "base/util/own_topics.h"
 #include "base/wire/messages/create_partitions.h"
 #include "base/wire/messages/create_topics.h"
@@ -68,6 +69,16 @@ Result<Offsets> offsets_at(client::Client& client, const Offsets& ends, const st
   TRY_ASSIGN(const int64_t time_ms, parse_time_ms(time));
   std::vector<TopicPartition> partitions;
   for (const auto& [tp, end] : ends) partitions.push_back(tp);
+  if (time_ms > 0 && time_ms < typed::kUsualTimeMsMin && typed::whole_number(time)) {
+    // Only records that are as old show that such a number is meant as a timestamp.
+    TRY_ASSIGN(const Offsets oldest, client.list_offsets(partitions, 0));
+    TRY_ASSIGN(const Offsets usual, client.list_offsets(partitions, typed::kUsualTimeMsMin));
+    if (oldest == usual)
+      return usage(
+          fmt::format("`{}` would count milliseconds since 1970, but no record is that old; give a unit for a "
+                      "time ago, as in 5m or 1h, or a time such as 2026-01-31T12:00:00Z",
+                      time));
+  }
   TRY_ASSIGN(Offsets found, client.list_offsets(partitions, time_ms));
   for (auto& [tp, offset] : found)
     if (offset < 0) offset = ends.at(tp);

@@ -80,9 +80,6 @@ Result<Truncation> plan_truncation(client::Client& client, const std::string& to
   TRY_ASSIGN(Offsets end, client.list_offsets(partitions, -1));
   Offsets before = end;
   if (!request.before.empty()) {
-    // A negative time has a special meaning in ListOffsets: -1 would delete everything.
-    if (const auto time_ms = parse_time_ms(request.before); time_ms && *time_ms < 0)
-      return usage(fmt::format("`{}` is before 1970", request.before));
     TRY_ASSIGN(before, offsets_at(client, end, request.before));
   }
   for (const DeletedRange& range : request.cuts.value_or(std::vector<DeletedRange>())) {
