@@ -135,8 +135,8 @@ Status validate_produced(Buffer& batches, const LogConfig& config, Origin origin
 Status validate_produced(Buffer& batches, const LogConfig& config, Origin origin, WallMillis now,
                          const NodeClock& clock, size_t& expansion_left) {
   Status valid = validate_produced(batches, config, origin, now, expansion_left);
-  const auto stepped_ms = valid.code() == ErrorCode::invalid_timestamp ? clock.stepped_ms() : std::nullopt;
-  return stepped_ms ? validate_produced(batches, config, origin, *stepped_ms, expansion_left) : valid;
+  const auto other_ms = valid.code() == ErrorCode::invalid_timestamp ? clock.other_ms() : std::nullopt;
+  return other_ms ? validate_produced(batches, config, origin, *other_ms, expansion_left) : valid;
 }
 
 Result<Buffer> in_topic_codec(Buffer batches, const LogConfig& config) {

@@ -24,7 +24,7 @@ inline constexpr size_t kDecompressedMax = 128u << 20;
 /// request_timed_out, which clients retry. So many small bombs cannot add up to a long stall.
 Status validate_produced(Buffer& batches, const LogConfig& config, PartitionLog::Origin origin, WallMillis now,
                          size_t& expansion_left);
-/// The same, but timestamps may also fit a step of the system's clock that `now` has not followed yet.
+/// The same, but timestamps may also fit the other side of a step of the clock that has not lasted yet.
 Status validate_produced(Buffer& batches, const LogConfig& config, PartitionLog::Origin origin, WallMillis now,
                          const NodeClock& clock, size_t& expansion_left);
 /// The batches in the codec of `config`, if that names one. Precondition: validate_produced() has accepted them.

@@ -8,6 +8,8 @@ namespace weir::io {
 
 NodeClock& Runtime::clock() const { return NodeClock::of_process(); }
 
+WallMillis Runtime::lasting_now() const { return clock().without_lead(wall_now()); }
+
 WallMillis Runtime::sure_now() const {
   // The clock may jump between these calls, so the larger of two doubts counts.
   const int64_t doubt_ms = clock().doubt_ms();

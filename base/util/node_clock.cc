@@ -42,16 +42,49 @@ NodeClock& NodeClock::of_process() {
 
 WallMillis wall_clock_ms() { return NodeClock::of_process().now(); }
 
-WallMillis NodeClock::now() const {
-  const Reading reading = read_();
-  if (!started_) return reading.system_ms;
+WallMillis NodeClock::lasting_at(const Reading& reading) const {
   return outvoted_ ? reading.steady_ms + offset_ : time_at(reading, offset_);
 }
 
-std::optional<WallMillis> NodeClock::stepped_ms() const {
+WallMillis NodeClock::best_at(const Reading& reading) const {
+  const int64_t system = reading.system_ms - reading.steady_ms;
+  const int64_t agreed = std::min<int64_t>(std::max<int64_t>(system, offset_min_), offset_max_);
+  const WallMillis lasting_ms = lasting_at(reading);
+  return reading.steady_ms + agreed >= lasting_ms + kStepMs ? time_at(reading, agreed) : lasting_ms;
+}
+
+WallMillis NodeClock::now() const {
   const Reading reading = read_();
-  if (!started_ || !differ(reading.system_ms, reading.steady_ms + own_)) return std::nullopt;
-  return reading.system_ms;
+  return started_ ? best_at(reading) : reading.system_ms;
+}
+
+WallMillis NodeClock::without_lead(WallMillis now_ms) const {
+  return started_ ? std::min(now_ms, lasting_at(read_())) : now_ms;
+}
+
+int64_t NodeClock::lead_ms() const {
+  if (!started_) return 0;
+  const Reading reading = read_();
+  const WallMillis best_ms = best_at(reading);
+  return std::max<int64_t>(best_ms - lasting_at(reading), 0);
+}
+
+int64_t NodeClock::doubt_ms() const {
+  const int64_t lead = lead_ms();  // first, because decide() turns a lead into doubt before it ends the lead
+  return lead + doubt_ms_;
+}
+
+std::optional<WallMillis> NodeClock::other_ms() const {
+  if (!started_) return std::nullopt;
+  const Reading reading = read_();
+  if (const WallMillis lasting_ms = lasting_at(reading); best_at(reading) > lasting_ms) return lasting_ms;
+  return differ(reading.system_ms, reading.steady_ms + own_) ? std::optional(reading.system_ms) : std::nullopt;
+}
+
+int64_t NodeClock::unfollowed_step_ms() const {
+  if (!started_) return 0;
+  const Reading reading = read_();
+  return reading.system_ms - time_at(reading, own_);
 }
 
 WallMillis NodeClock::own_ms() const {
@@ -60,6 +93,7 @@ WallMillis NodeClock::own_ms() const {
 }
 
 void NodeClock::start(bool has_peers) {
+  started_ = false;
   const Reading reading = read_();
   own_ = reading.system_ms - reading.steady_ms;
   offset_ = own_.load();
@@ -81,7 +115,21 @@ void NodeClock::recall(WallMillis last_run_ms) {
   decide(steady_ms);
 }
 
-void NodeClock::hear(BrokerId node, int64_t ahead_ms) { others_[node] = {own_ + ahead_ms, read_().steady_ms}; }
+void NodeClock::hear(BrokerId node, int64_t ahead_ms, int64_t step_ms) {
+  others_[node] = {own_ + ahead_ms, read_().steady_ms, step_ms};
+  bound_by_others();
+}
+
+/// With one more clock among them, the middle lies between these two.
+void NodeClock::bound_by_others() {
+  std::vector<int64_t> clocks;
+  clocks.reserve(others_.size());
+  for (const auto& [id, other] : others_) clocks.push_back(other.offset + other.step_ms);
+  std::ranges::sort(clocks);
+  const size_t half = clocks.size() / 2;
+  offset_min_ = half > 0 ? clocks[half - 1] : INT64_MIN;
+  offset_max_ = half > 0 ? clocks[clocks.size() - half] : INT64_MAX;
+}
 
 void NodeClock::tick() {
   if (!started_) return;
@@ -108,6 +156,7 @@ void NodeClock::follow_system(const Reading& reading) {
 void NodeClock::decide(int64_t steady_ms) {
   std::erase_if(others_, [&](const auto& other) { return steady_ms - other.second.steady_ms > kOthersKeptMs; });
   std::erase_if(earlier_, [&](const Offset& earlier) { return earlier.steady_ms <= steady_ms; });
+  bound_by_others();
 
   // With an even number of clocks, any time between the two middle ones has as many for it as against it.
   std::vector<int64_t> clocks{own_};
@@ -132,6 +181,10 @@ void NodeClock::decide(int64_t steady_ms) {
   offset_ = offset;
   outvoted_ = outvoted;
   doubt_ms_ = doubt_ms;
+  if (lead_ms() == 0) return;
+  // It will be a jump, too, if the step is taken back.
+  jumped_until_ = steady_ms + kDoubtMs;
+  jumped_ = true;
 }
 
 int64_t NodeClock::sure_offset(int64_t steady_ms) const {

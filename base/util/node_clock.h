@@ -9,17 +9,20 @@
 
 namespace weir {
 
-/// A node's time of day, and how far it can be trusted. It is the system's wall clock, with two exceptions:
+/// A node's time of day, and how far it can be trusted. Doubt delays only what cannot be undone, so there are three
+/// times:
 ///
-/// - A step of the wall clock counts only once it has lasted. Until then, the time goes on with the steady clock.
-/// - If most nodes agree on another time, theirs counts.
-///
-/// So the time jumps only if most clocks stay at a new time. That time may be wrong, too, and may be taken back.
+/// - The lasting time is the system's wall clock, with two exceptions. A step counts only once it has lasted; until
+/// then,
+///   the time goes on with the steady clock. And if most nodes agree on another time, theirs counts.
+/// - The best known time, now(), takes a step forward at once, unless most nodes are against it. It waits with a step
+///   back, because a stamp that is too early gets its record deleted.
+/// - The sure time, doubt_ms() before now(), is the latest one that nothing speaks against.
 class NodeClock {
  public:
   /// Smaller steps, and smaller differences between nodes, are taken as they are.
   static constexpr int64_t kStepMs = 5'000;
-  /// How long a step must last before the time follows it.
+  /// How long a step must last before the lasting time follows it.
   static constexpr int64_t kFollowMs = 30'000;
   /// How long the time stays in doubt after it has jumped.
   static constexpr int64_t kDoubtMs = 60'000;
@@ -36,13 +39,15 @@ class NodeClock {
   // From any thread.
 
   WallMillis now() const;
+  /// The lasting time at `now_ms`, which now() has just returned.
+  WallMillis without_lead(WallMillis now_ms) const;
   /// Returns by how much now() may be too late; 0 while the clock is trusted. See Runtime::sure_now().
-  int64_t doubt_ms() const { return doubt_ms_; }
+  int64_t doubt_ms() const;
   /// Whether now() has jumped, in either direction, within kDoubtMs.
-  bool has_just_jumped() const { return jumped_; }
+  bool has_just_jumped() const { return lead_ms() > 0 || jumped_; }
 
-  /// The system's time, while it has made a step that the time has not followed yet. It may be the right one.
-  std::optional<WallMillis> stepped_ms() const;
+  /// While a step has not lasted yet, the time on its other side. That one may be right instead of now().
+  std::optional<WallMillis> other_ms() const;
 
   // On the node's event loop.
 
@@ -51,23 +56,29 @@ class NodeClock {
   /// `last_run_ms` is the last sure time that the node has stored. If that is long ago, the time since then is in doubt
   /// for kDoubtMs: the machine may have started with a wrong clock.
   void recall(WallMillis last_run_ms);
-  /// The clock of `node` is `ahead_ms` ahead of own_ms().
-  void hear(BrokerId node, int64_t ahead_ms);
+  /// The clock of `node` is `ahead_ms` ahead of own_ms(), apart from its unfollowed_step_ms().
+  void hear(BrokerId node, int64_t ahead_ms, int64_t step_ms = 0);
   /// Looks at the clocks. Call it about every second.
   void tick();
-  /// The time by this machine's clock alone, which is what nodes tell each other.
+  /// The lasting time by this machine's clock alone, which is what nodes tell each other.
   WallMillis own_ms() const;
-  /// A step of the system's clock that the time has not followed yet, or 0.
-  int64_t unfollowed_step_ms() const { return step_ ? step_->offset - own_ : 0; }
-  /// That step, or one that the time has followed within kDoubtMs; otherwise 0.
-  int64_t recent_step_ms() const { return step_ ? unfollowed_step_ms() : followed_step_ms_; }
+  /// A step of the system's clock that own_ms() has not followed yet, or 0. It does not wait for tick().
+  int64_t unfollowed_step_ms() const;
+  /// Such a step as of the last tick(), or one that own_ms() has followed within kDoubtMs; otherwise 0.
+  int64_t recent_step_ms() const { return step_ ? step_->offset - own_ : followed_step_ms_; }
 
  private:
   /// A time of day, as its distance from the steady clock.
   struct Offset {
     int64_t offset = 0;
     int64_t steady_ms = 0;  // when it began, was heard, or lapses
+    int64_t step_ms = 0;    // that another node has not followed yet
   };
+  WallMillis lasting_at(const Reading& reading) const;
+  WallMillis best_at(const Reading& reading) const;
+  /// By how much now() is ahead of the lasting time.
+  int64_t lead_ms() const;
+  void bound_by_others();
   void follow_system(const Reading& reading);
   void decide(int64_t steady_ms);
   /// The latest time that nothing speaks against.
@@ -75,7 +86,9 @@ class NodeClock {
 
   std::function<Reading()> read_;
   std::atomic<bool> started_ = false, jumped_ = false, outvoted_ = false;
-  std::atomic<int64_t> offset_ = 0, doubt_ms_ = 0;
+  std::atomic<int64_t> offset_ = 0, doubt_ms_ = 0;  // both belong to the lasting time
+  /// With their steps, the other nodes outvote a system's clock whose offset is outside of these.
+  std::atomic<int64_t> offset_min_ = INT64_MIN, offset_max_ = INT64_MAX;
 
   std::atomic<int64_t> own_ = 0;
   std::optional<Offset> step_;

@@ -8,6 +8,7 @@ WEIR_API(WeirNodeView, weir_node_view) {
   if (body.only_time) {
     response.node_id = request.node.node_id();
     response.time_ms = request.node.runtime.clock().own_ms();
+    response.step_ms = request.node.runtime.clock().unfollowed_step_ms();
   } else if (request.node.node_view) {
     response = request.node.node_view(body);
   } else {

@@ -31,10 +31,14 @@ void ClockWatch::tick() {
   }
   others.erase(node_.node_id());
   std::erase_if(next_request_, [&](const auto& entry) { return !others.contains(entry.first); });
-  for (const BrokerId other : others)
-    if (node_.runtime.now() >= next_request_[other]) ask(other);
-
   NodeClock& clock = node_.runtime.clock();
+  // Around a step, the others decide which time this node stamps with.
+  const bool hurries = clock.other_ms() || clock.has_just_jumped();
+  for (const BrokerId other : others) {
+    const MonoTime next = next_request_[other];
+    if (node_.runtime.now() >= next || (hurries && next != MonoTime::max())) ask(other);
+  }
+
   clock.tick();
   const std::optional<std::string> step = clock_step_text(clock);
   if (std::exchange(was_in_doubt_, step.has_value()) == step.has_value()) return;
@@ -53,7 +57,8 @@ void ClockWatch::ask(BrokerId other) {
     const bool heard = state && state->error_code == 0 && state->node_id == other && state->time_ms > 0;
     const MonoTime now = node_.runtime.now();
     next_request_[other] = now + (state ? kAskForTimeEvery : kAskForTimeAgain);
-    if (heard) node_.runtime.clock().hear(other, clock_ahead_ms(node_.runtime, state->time_ms, now - asked_at));
+    if (!heard) return;
+    node_.runtime.clock().hear(other, clock_ahead_ms(node_.runtime, state->time_ms, now - asked_at), state->step_ms);
   };
   replication::call<wire::WeirNodeViewResponse>(node_.peers, other, replication::Lane::view,
                                                 Request{.wanted = Request::kDamage, .only_time = true}, 0,

@@ -30,8 +30,8 @@ size_t largest_batch_bytes(ConstBytes batches) {
 /// The time to store for what is removed some time after `now`. Around a step of the clock, either of two times may be
 /// right. The later one removes nothing early, and limit_times() sets it back if it was wrong.
 WallMillis time_to_count_from(WallMillis now, const NodeClock& clock) {
-  const int64_t other_ms = clock.unfollowed_step_ms() != 0 ? clock.unfollowed_step_ms() : -clock.recent_step_ms();
-  return now + std::max<int64_t>(other_ms, 0);
+  if (clock.recent_step_ms() == 0) return now;
+  return std::max(now, clock.other_ms().value_or(now - clock.recent_step_ms()));
 }
 
 }  // namespace

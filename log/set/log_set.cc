@@ -582,7 +582,7 @@ void LogSetImpl::tick() {
   std::erase_if(retired_, [](const LogPtr& log) { return !log->store().busy() && log.use_count() == 1; });
   huge_pages::trim();
   if (memory_only()) return;
-  if (runtime_.clock().doubt_ms() == 0) cells_.set_number(kSureTimeCell, runtime_.wall_now());
+  if (runtime_.clock().doubt_ms() == 0) cells_.set_number(kSureTimeCell, runtime_.sure_now());
   restore_reserve();
   if (cache_.expire(runtime_.now(), evictor())) give_back_memory();
   try_again();

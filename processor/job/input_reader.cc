@@ -344,7 +344,7 @@ void InputReader::on_fetched(size_t i, size_t p, Result<Source::Batches> result)
     return result.code() == ErrorCode::offset_out_of_range ? find_what_is_left(i, p) : run_.fail(result.error());
   }
   if (!has_several(i)) topics_[i].missing = false;
-  in.fetched_ms = run_.runtime.wall_now();
+  in.fetched_ms = run_.runtime.lasting_now();
   in.high_watermark = result->high_watermark;
   in.scanned_by = result->scanned_by;
   if (in.fork) end_at_fork(in, *result);
@@ -420,7 +420,7 @@ bool InputReader::must_wait(size_t i, size_t p) const {
 /// Lets the core have what was fetched: at once, or when it is as old as 'scan.delay' demands.
 void InputReader::offer(size_t i, size_t p) {
   Partition& in = topics_[i].parts[p];
-  const WallMillis now = run_.runtime.wall_now();
+  const WallMillis now = run_.runtime.lasting_now();
   pull_back(in.fetched_ms, now);
   in.due_ms = std::min(in.due_ms, in.fetched_ms + table(i).source.delay_ms);
   if (const int64_t wait_ms = in.due_ms - now; wait_ms > 0) {
@@ -476,7 +476,7 @@ std::vector<FetchedBatches> InputReader::take_aged(size_t i, size_t p) {
   const int64_t delay_ms = table(i).source.delay_ms;
   std::vector<FetchedBatches> held = std::exchange(in.held, {});
   if (delay_ms == 0) return held;
-  const WallMillis now = run_.runtime.wall_now();
+  const WallMillis now = run_.runtime.lasting_now();
   std::vector<FetchedBatches> aged;
   in.due_ms = 0;
   for (FetchedBatches& f : held) {
@@ -615,7 +615,7 @@ int64_t InputReader::lag() const {
 
 int64_t InputReader::lag(size_t i, size_t p) const {
   const Partition& in = topics_[i].parts[p];
-  if (in.due_ms > run_.runtime.wall_now()) return 0;  // all records that are old enough have been read
+  if (in.due_ms > run_.runtime.lasting_now()) return 0;  // all records that are old enough have been read
   const PartitionProgress& at = progress(i, p);
   return std::max<int64_t>(0, (at.end_offset >= 0 ? at.end_offset : in.high_watermark) - at.next_offset);
 }

@@ -42,7 +42,7 @@ WindowWait::Look JobChanges::look_at_windows(size_t input) const {
   const auto& partitions = run_.core->partitions(static_cast<int>(input));
   WindowWait::Look look = run_.core->look_at_windows(static_cast<int>(input));
   look.now = run_.runtime.now();
-  look.wall_ms = run_.core->event_time_at(run_.runtime.wall_now());
+  look.wall_ms = run_.core->event_time_at(run_.runtime.lasting_now());
   look.has_read_all = true;
   for (size_t p = 0; p < partitions.size(); ++p) look.has_read_all &= inputs_.is_at_end(input, p);
   return look;
@@ -78,7 +78,7 @@ void JobChanges::look_for_partitions() {
 
 void JobChanges::begin() {
   began_ = run_.runtime.now();
-  began_ms_ = run_.core->resume_state_time(run_.runtime.wall_now(), run_.runtime.sure_now());
+  began_ms_ = run_.core->resume_state_time(run_.runtime.lasting_now(), run_.runtime.sure_now());
   follow_state_time();
   for (size_t i = 0; i < run_.job->inputs.size(); ++i)
     if (const int64_t wait_ms = run_.job->inputs[i].table.source.max_wait_ms; wait_ms > 0)
@@ -90,13 +90,13 @@ int64_t JobChanges::follow_state_time() {
   const int64_t time_ms = began_ms_ + (run_.runtime.now() - began_) / std::chrono::milliseconds(1);
   if (!run_.core->has_ttl()) return time_ms;
   run_.core->set_state_time(time_ms);
-  run_.unsaved |= run_.core->follow_wall(run_.runtime.wall_now());
+  run_.unsaved |= run_.core->follow_wall(run_.runtime.lasting_now());
   return time_ms;
 }
 
 /// A clock that is ahead by less than a window waits instead, because that window would be written twice.
 bool JobChanges::clock_goes_back() const {
-  const int64_t clock = run_.core->clock(), now = run_.runtime.wall_now();
+  const int64_t clock = run_.core->clock(), now = run_.runtime.lasting_now();
   return !run_.core->ended() && lies_ahead(clock, now) && clock - now > run_.core->clock_span_ms();
 }
 
@@ -104,7 +104,7 @@ bool JobChanges::clock_goes_back() const {
 int64_t JobChanges::next_clock() const {
   const JobCore& core = *run_.core;
   if (core.ended()) return kEndOfInput;
-  if (!clock_goes_back() || core.clock_due() == kEndOfInput) return run_.runtime.wall_now();
+  if (!clock_goes_back() || core.clock_due() == kEndOfInput) return run_.runtime.lasting_now();
   return std::max(core.clock(), core.clock_due()) + core.clock_span_ms();
 }
 
@@ -112,7 +112,7 @@ void JobChanges::follow_clock() {
   JobCore& core = *run_.core;
   follow_state_time();
   if (!core.has_clock() || core.busy()) return;
-  const WallMillis now = run_.runtime.wall_now();
+  const WallMillis now = run_.runtime.lasting_now();
   if (clock_goes_back() && core.clock_due() == kEndOfInput) core.rewind_clock(now);
   core.set_clock(std::min(now, core.clock_due() - 1));
 }
@@ -120,7 +120,7 @@ void JobChanges::follow_clock() {
 void JobChanges::watch_clock() {
   watch_expiry();
   if (!run_.core->has_clock() || !run_.core_is_free() || run_.core->finished()) return;
-  const int64_t due = run_.core->clock_due(), now = run_.runtime.wall_now();
+  const int64_t due = run_.core->clock_due(), now = run_.runtime.lasting_now();
   if (run_.core->ended() || due <= now) return request({Change::Kind::clock});
   if (due == kEndOfInput) return;
   if (clock_goes_back()) return request({Change::Kind::clock});
@@ -215,7 +215,7 @@ bool JobChanges::apply(const Change& c) {
     expired_ms_ = follow_state_time();
     core.expire_state();
   } else if (c.kind == ceiling) {
-    core.set_watermark_ceiling(WindowWait::ceiling_at(core.event_time_at(run_.runtime.wall_now())));
+    core.set_watermark_ceiling(WindowWait::ceiling_at(core.event_time_at(run_.runtime.lasting_now())));
   } else if (c.kind == waited) {
     const auto overdue = overdue_partitions(c.input);  // records may have come meanwhile
     for (const auto& [p, watermark] : overdue) core.raise_watermark(static_cast<int>(c.input), p, watermark);
@@ -244,7 +244,7 @@ bool JobChanges::end_barrier() {
 void JobChanges::add_to(JobInfo& info) const {
   const JobCore& core = *run_.core;
   if (!run_.running() || !core.has_clock() || core.ended()) return;
-  if (!lies_ahead(core.clock(), run_.runtime.wall_now()) || clock_goes_back()) return;
+  if (!lies_ahead(core.clock(), run_.runtime.lasting_now()) || clock_goes_back()) return;
   const std::string text = "The node's clock has gone back, so the job's processing time stands still until " +
                            rfc3339(core.clock() / 1000 * 1000) + ". Its windows close after that.";
   info.warnings.insert(info.warnings.begin(), {.kind = service::WarningKind::job, .text = text});

@@ -32,7 +32,7 @@ JobRunner::JobRunner(io::Runtime& on, std::string job_id, std::shared_ptr<const 
   options.core.around.clock = [this] { return runtime.wall_now(); };
   options.core.around.seed = host_;
   core = std::make_unique<JobCore>(job, options.core);
-  if (core->has_ttl()) core->set_state_time(runtime.wall_now());
+  if (core->has_ttl()) core->set_state_time(runtime.lasting_now());
   for (const std::string& warning : job->warnings) warn(warning);
   info_.id = id, info_.name = job->name, info_.sql = job->sql;
   info_.keeps_late = std::ranges::any_of(job->inputs, [](const InputPlan& in) { return !in.late_topic.empty(); }) &&
@@ -132,9 +132,9 @@ void JobRunner::on_records() {
   if (const Duration wait = std::exchange(checkpoint_wait_, {}); wait > Duration{} && checkpoints_.writing())
     return runtime.arm_in(checkpoint_wait_timer_, wait);
   const InputReader::Round round = inputs_.take_round();
-  const WallMillis began_ms = runtime.wall_now();  // now() stands still during a turn
+  const WallMillis began_ms = runtime.lasting_now();  // now() stands still during a turn
   process(round);
-  const int64_t took_ms = std::max<int64_t>(runtime.wall_now() - began_ms, 0);
+  const int64_t took_ms = std::max<int64_t>(runtime.lasting_now() - began_ms, 0);
   info_.busy_ms += took_ms;
   checkpoint_wait_ = std::chrono::milliseconds(std::min(took_ms / kRoundPerWait, kWaitMsMax));
 }

@@ -126,7 +126,7 @@ void JobStart::describe_input(size_t i) {
                                         topic);
       if (!first) return run_.fail(first.error());
       run_.core->set_partitions(static_cast<int>(i), *first);
-      run_.core->set_watermark_ceiling(WindowWait::ceiling_at(run_.core->event_time_at(run_.runtime.wall_now())));
+      run_.core->set_watermark_ceiling(WindowWait::ceiling_at(run_.core->event_time_at(run_.runtime.lasting_now())));
       inputs_.fit_core();
     } else if (inputs_.is_recreated(i, topic.id)) {
       // New partitions of the same topic are left to JobChanges: they must not change rows that were written without.

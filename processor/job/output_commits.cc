@@ -61,17 +61,17 @@ int64_t OutputCommits::watermark(const Output& output) const {
 }
 
 bool OutputCommits::is_due() const {
-  if (lies_ahead(prepared_ms_, run_.runtime.wall_now())) return true;  // then so do the outputs' times
+  if (lies_ahead(prepared_ms_, run_.runtime.lasting_now())) return true;  // then so do the outputs' times
   return std::ranges::any_of(outputs_, [this](const Output& out) {
-    return out.prepared.due_ms <= run_.runtime.wall_now() || out.rows != run_.core->rows(static_cast<int>(out.index)) ||
-           out.watermark != watermark(out);
+    return out.prepared.due_ms <= run_.runtime.lasting_now() ||
+           out.rows != run_.core->rows(static_cast<int>(out.index)) || out.watermark != watermark(out);
   });
 }
 
 void OutputCommits::prepare(bool closes, bool last, const std::function<void()>& done) {
   awaited_ = outputs_.size();
   if (empty()) return done();
-  prepared_ms_ = run_.runtime.wall_now();
+  prepared_ms_ = run_.runtime.lasting_now();
   for (Output& out : outputs_) {
     out.rows = run_.core->rows(static_cast<int>(out.index));
     out.watermark = watermark(out);

@@ -35,7 +35,7 @@ ValuesSource::ValuesSource(io::Runtime& runtime, Source& others, const CompiledJ
 }
 
 void ValuesSource::describe_generated(Generated& topic, Described done) {
-  WallMillis now = runtime_.wall_now() + topic.shift_ms;
+  WallMillis now = runtime_.lasting_now() + topic.shift_ms;
   if (topic.id.is_zero()) {
     if (known_id_) topic.id = known_id_(topic.input);
     // The runner takes the first answer for the most that earlier hosts can have read.
@@ -51,7 +51,7 @@ void ValuesSource::describe_generated(Generated& topic, Described done) {
 void ValuesSource::fetch_generated(Generated& topic, const Uuid& id, Offset from, size_t bytes_max, FetchDone done) {
   const GeneratedRecords records(*topic.table, id);
   // When the clock jumps, records go on at their rate: they neither wait for their time nor make up for years.
-  const WallMillis wall = runtime_.wall_now(), next_ms = records.time_of(from);
+  const WallMillis wall = runtime_.lasting_now(), next_ms = records.time_of(from);
   if (next_ms > wall + topic.shift_ms + kAheadWaitMsMax ||
       (runtime_.clock().has_just_jumped() && lies_ahead(wall + topic.shift_ms, next_ms)))
     topic.shift_ms = next_ms - wall;

@@ -13,7 +13,6 @@
 #include "base/http/reply_limits.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
-#include "base/util/node_clock.h"
 
 namespace weir::broker {
 namespace {
@@ -172,9 +171,7 @@ Result<Bearer> check_claims(std::string_view json, const ClaimRules& rules, Wall
   if (!expires) return bad_token("it has no expiry time (exp)");
   if (now_ms - rules.skew_ms >= in_ms(*expires) || *expires < std::max(issued, not_before))
     return bad_token("it has expired");
-  // A step forward that the node has not followed yet may be right.
-  const WallMillis latest_ms = std::max(now_ms, NodeClock::of_process().stepped_ms().value_or(now_ms));
-  if (not_before && latest_ms + rules.skew_ms < in_ms(*not_before)) return bad_token("it is not valid yet (nbf)");
+  if (not_before && now_ms + rules.skew_ms < in_ms(*not_before)) return bad_token("it is not valid yet (nbf)");
   if (!rules.issuer.empty() && issuer != rules.issuer)
     return bad_token("its issuer is not that of sasl.oauthbearer.expected.issuer");
   if (audience) audiences = std::vector{*audience};

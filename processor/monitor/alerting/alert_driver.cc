@@ -83,7 +83,7 @@ AlertDriver::AlertDriver(AlertHost& host)
       monitor_(host.monitor_),
       runtime_(monitor_.runtime()),
       started_(node_.runtime.now()),
-      started_ms_(node_.runtime.wall_now()),
+      started_ms_(node_.runtime.lasting_now()),
       options_(rule_options()),
       desk_(PromqlExpressions::check, options_),
       // On simulated time, the real clock must decide nothing.
@@ -127,7 +127,7 @@ void AlertDriver::set_external_url(const std::string& url) {
 
 void AlertDriver::set_defaults(const RuleDefaults& defaults) {
   options_.defaults = defaults;
-  desk_.set_defaults(defaults, runtime_.wall_now());
+  desk_.set_defaults(defaults, runtime_.lasting_now());
   schedule();
 }
 
@@ -188,7 +188,7 @@ void AlertDriver::decide(const std::function<AlertDesk::Decision()>& step) {
   set_owner(decision.notifications, desk_.config_owner());
   if (!decision.records.empty() || !decision.notifications.empty() || !decision.lost.empty())
     on_loop([term = term_, d = std::move(decision)](AlertHost& host) mutable { host.commit(term, std::move(d)); });
-  write_series(desk_.recorded().take_unwritten(runtime_.wall_now()));
+  write_series(desk_.recorded().take_unwritten(runtime_.lasting_now()));
 }
 
 ClockDoubt AlertDriver::clock_doubt() const {
@@ -196,7 +196,7 @@ ClockDoubt AlertDriver::clock_doubt() const {
 }
 
 int64_t AlertDriver::follow_clock() {
-  const int64_t now = runtime_.wall_now();  // first, because the doubt about a jump is there before it
+  const int64_t now = runtime_.lasting_now();  // first, because the doubt about a jump is there before it
   if (term_ != 0) decide([&] { return desk_.follow_clock(now, clock_doubt()); });
   return now;
 }
@@ -252,7 +252,7 @@ void AlertDriver::lead(uint64_t term) {
   term_ = term;
   if (!node_.safe_mode)
     WEIR_INFO("alerts: this node evaluates {} rule files and sends the notifications", desk_.files().size());
-  decide([&] { return desk_.take_over(runtime_.wall_now()); });
+  decide([&] { return desk_.take_over(runtime_.lasting_now()); });
   for (const auto& [key, json] : std::exchange(requests_, {})) {
     // A stored request may be the reason for safe mode.
     if (node_.safe_mode && !waiting_.contains(key))
@@ -260,7 +260,7 @@ void AlertDriver::lead(uint64_t term) {
     else if (term_ != 0)
       carry_out(key, json);
   }
-  tell_findings(runtime_.wall_now());
+  tell_findings(runtime_.lasting_now());
   schedule();
 }
 
@@ -273,7 +273,7 @@ void AlertDriver::call(ApiCall call, const Done& done) {
   if (RuleTests::is_for(call)) return tests_.handle(call, desk_, done);
   ApiReply reply;
   const Status answered = guard("alert call", nullptr, done,
-                                [&] { reply = answer(call, desk_, PromqlExpressions::check, runtime_.wall_now()); });
+                                [&] { reply = answer(call, desk_, PromqlExpressions::check, runtime_.lasting_now()); });
   if (!answered) return done(refusal(answered.error()));
   if (reply.request) {
     for (Alert& reported : reply.request->alerts) {
@@ -289,7 +289,7 @@ void AlertDriver::advise(const auth::Rights& rights, ApiReply reply, const Done&
   const auto catalog = std::make_shared<MetricCatalog>(
       MetricCatalog::of(monitor_.kept()->store(), job_metrics_, rights));
   catalog->recorded = recorded_metrics(shared->rules);
-  const auto compare = [shared, catalog, now = runtime_.wall_now()](const SeriesSource* source) {
+  const auto compare = [shared, catalog, now = runtime_.lasting_now()](const SeriesSource* source) {
     // A file that is applied learns of its lasting differences from the health of its rules.
     shared->advice = rule_advice(shared->rules, source, now, !shared->request);
     PromqlExpressions expressions;
@@ -457,20 +457,20 @@ void AlertDriver::finished(uint64_t term, const std::string& receiver, const Out
   if (term == kSentDirectly) {
     WEIR_WARN("alerts: an incident is missing from {}, so this node notifies `{}` by itself: {}", kAlertsTopic,
               receiver, outcome.problem.empty() ? "delivered" : outcome.problem);
-    return incidents_.finished(outcome, runtime_.wall_now());
+    return incidents_.finished(outcome, runtime_.lasting_now());
   }
   if (term != term_) return;
   auto& count = figures_.notifications[receiver];
   if (!outcome.retrying) ++(outcome.problem.empty() ? count.delivered : count.failed);
   if (!outcome.problem.empty())
     WEIR_WARN("alerts: a notification was not delivered: {} ({})", outcome.problem, outcome.channel);
-  decide([&] { return desk_.notifier().finished(outcome, runtime_.wall_now()); });
+  decide([&] { return desk_.notifier().finished(outcome, runtime_.lasting_now()); });
   schedule();
 }
 
 void AlertDriver::schedule() {
   if (term_ == 0 || node_.safe_mode) return;
-  const int64_t now = runtime_.wall_now();
+  const int64_t now = runtime_.lasting_now();
   int64_t next = desk_.notifier().next_ms();
   if (const int64_t due = desk_.next_evaluation_ms(); due != INT64_MAX)
     next = std::min(next, explain_at_ ? now + kMissingPollMs : due + kArrivalMs);
@@ -529,7 +529,7 @@ AlertDesk::Decision AlertDriver::evaluate(const SeriesStore& source, int64_t now
   if (due > now - kArrivalMs) return out;
   OwnedExpressions owned(node_, monitor_, expressions_, source, desk_.recorded(), options_.recorded_topic,
                          job_metrics_);
-  append(out, desk_.evaluate(now - kArrivalMs, owned, [this] { return runtime_.wall_now(); }));
+  append(out, desk_.evaluate(now - kArrivalMs, owned, [this] { return runtime_.lasting_now(); }));
   return out;
 }
 
@@ -552,7 +552,7 @@ void AlertDriver::write_series(MetricWriter& writer, Metrics metrics) {
   if (metrics.empty()) return;
   std::vector<Series> markers;
   for (const MetricRecord& m : metrics)
-    if (is_stale(m.sample.value) && m.sample.time_ms > runtime_.wall_now() - promql::kLookbackMs)
+    if (is_stale(m.sample.value) && m.sample.time_ms > runtime_.lasting_now() - promql::kLookbackMs)
       markers.push_back({m.labels, {m.sample}});
   const auto on_written = [term = term_, markers = std::move(markers), recorded = &writer == &host_.writer_](
                               AlertDriver& d, const Status& written) {

@@ -46,8 +46,10 @@ WallMillis KeptSeries::sure_ms(WallMillis now) const {
 }
 
 void KeptSeries::advance(WallMillis now) {
-  const WallMillis stepped = options_.runtime != nullptr ? options_.runtime->clock().stepped_ms().value_or(now) : now;
-  store_->advance(now, std::min(sure_ms(now), stepped), std::max(now, stepped));
+  const NodeClock* clock = options_.runtime != nullptr ? &options_.runtime->clock() : nullptr;
+  const WallMillis other = clock != nullptr ? clock->other_ms().value_or(now) : now;
+  store_->advance(clock != nullptr ? clock->without_lead(now) : now, std::min(sure_ms(now), other),
+                  std::max(now, other));
   if (const service::NodeMemory* memory = options_.memory)
     store_->fit_into(memory->limit(MemoryPart::samples), memory->is_tight() ? sure_bytes() : SIZE_MAX);
 }

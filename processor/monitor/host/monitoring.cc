@@ -45,8 +45,7 @@ bool keeps_series(const config::BrokerConfig& config) { return !config.weir_http
 SampleStore absent_store(io::Runtime& monitor_thread) {
   const auto judge = [&monitor_thread](const MetricRecord& r) {
     if (is_node_figure(r.labels)) return SampleVerdict{SampleOutcome::reserved};
-    const WallMillis latest_ms = std::max(monitor_thread.wall_now(), monitor_thread.clock().stepped_ms().value_or(0));
-    const bool ahead = r.sample.time_ms > latest_ms + SeriesStore::kFutureMs;
+    const bool ahead = r.sample.time_ms > monitor_thread.wall_now() + SeriesStore::kFutureMs;
     return SampleVerdict{ahead ? SampleOutcome::too_new : SampleOutcome::added};
   };
   return {judge, [] { return Status(); }, nullptr};

@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <deque>
 #include <map>
+#include <vector>
 
 #include "base/util/rng.h"
 
@@ -15,8 +18,9 @@ constexpr int64_t kDayMs = 86'400'000;
 struct ClockScene {
   explicit ClockScene(int64_t error = 0, bool has_peers = false) : error_ms(error) { clock.start(has_peers); }
   WallMillis truth() const { return 1'800'000'000'000 + steady_ms; }
-  int64_t off_ms() const { return clock.now() - truth(); }
-  int64_t sure_off_ms() const { return off_ms() - clock.doubt_ms(); }
+  int64_t off_ms() const { return clock.without_lead(clock.now()) - truth(); }
+  int64_t stamp_off_ms() const { return clock.now() - truth(); }
+  int64_t sure_off_ms() const { return stamp_off_ms() - clock.doubt_ms(); }
   void pass(int seconds) {
     for (int i = 0; i < seconds; ++i) {
       steady_ms += 1000;
@@ -30,19 +34,22 @@ struct ClockScene {
   NodeClock clock{[this] { return NodeClock::Reading{truth() + error_ms, steady_ms}; }};
 };
 
-TEST(NodeClock, IgnoresAStepThatIsTakenBack) {
+TEST(NodeClock, OnlyStampsFollowAStepThatIsTakenBack) {
   for (const int64_t step : {kDayMs, -kDayMs, int64_t{6000}}) {
     ClockScene s;
     s.error_ms = step;
     EXPECT_EQ(s.off_ms(), 0) << "even before the next tick";
+    EXPECT_EQ(s.stamp_off_ms(), std::max<int64_t>(step, 0));
+    EXPECT_EQ(s.sure_off_ms(), 0);
     s.pass(29);
     EXPECT_EQ(s.off_ms(), 0);
     EXPECT_EQ(s.clock.recent_step_ms(), step);
     s.error_ms = 0;
     s.pass(1);
     EXPECT_EQ(s.sure_off_ms(), 0);
+    EXPECT_EQ(s.stamp_off_ms(), 0);
     EXPECT_EQ(s.clock.recent_step_ms(), 0);
-    EXPECT_FALSE(s.clock.has_just_jumped());
+    EXPECT_EQ(s.clock.has_just_jumped(), step > 0);
   }
 }
 
@@ -143,6 +150,92 @@ TEST(NodeClock, NeverTrustsATimeThatWasWrongForLessThanAMinuteAndAHalf) {
       }
       ASSERT_EQ(s.sure_off_ms(), 0) << "seed " << seed;
     }
+  }
+}
+
+/// Machines whose nodes ask each other for the time every second. The model knows the true time.
+class ClockModel {
+ public:
+  explicit ClockModel(uint64_t seed) : random_(seed), errors_ms_(1 + random_.below(5)) {
+    for (const int64_t& error_ms : errors_ms_) {
+      clocks_.emplace_back([this, &error_ms] { return NodeClock::Reading{truth() + error_ms, steady_ms_}; });
+      clocks_.back().start(errors_ms_.size() > 1);
+    }
+    pass(2, {.stamps_right = true, .lasting_right = true});
+  }
+
+  void any_episode() {
+    const uint64_t kind = random_.below(3);
+    if (kind == 0) wake();
+    if (kind == 1) err_briefly();
+    if (kind == 2) err_on_a_minority();
+    pass(140, {});
+    for (const NodeClock& clock : clocks_) ASSERT_EQ(clock.doubt_ms(), 0) << "all doubt ends";
+  }
+
+ private:
+  struct Promised {
+    bool stamps_right = true, lasting_right = true;
+  };
+  WallMillis truth() const { return 1'800'000'000'000 + steady_ms_ + slept_ms_; }
+  int64_t any_step() { return int64_t{6000} << random_.below(22); }
+  int64_t any_error() { return random_.chance(1, 2) ? any_step() : -any_step(); }
+
+  /// All machines have slept, and their wall clocks are set right.
+  void wake() {
+    const WallMillis before = truth();
+    slept_ms_ += any_step();
+    for (const NodeClock& clock : clocks_) {
+      ASSERT_EQ(clock.now() - clock.doubt_ms(), before) << "nothing is deleted by a new time";
+      ASSERT_TRUE(clocks_.size() > 2 || clock.now() == truth()) << "there is nobody to ask first";
+    }
+    pass(32, {.lasting_right = false});
+  }
+  /// If most clocks are ahead, nothing can tell that from waking.
+  void err_briefly() {
+    const size_t count = 1 + random_.below(clocks_.size());
+    const int64_t error_ms = any_error();
+    std::fill_n(errors_ms_.begin(), count, error_ms);
+    pass(1 + random_.below(28), {.stamps_right = error_ms < 0 || 2 * count < clocks_.size()});
+    std::ranges::fill(errors_ms_, 0);
+  }
+  void err_on_a_minority() {
+    for (size_t i = 0; 2 * (i + 1) < clocks_.size(); ++i) errors_ms_[i] = any_error();
+    pass(1 + random_.below(200), {});
+    std::ranges::fill(errors_ms_, 0);
+  }
+
+  void pass(uint64_t seconds, Promised promised) {
+    for (; seconds > 0 && !testing::Test::HasFailure(); --seconds) {
+      steady_ms_ += 1000;
+      for (NodeClock& clock : clocks_) {
+        BrokerId id = 0;
+        for (const NodeClock& other : clocks_) {
+          if (&other != &clock) clock.hear(id, other.own_ms() - clock.own_ms(), other.unfollowed_step_ms());
+          ++id;
+        }
+        clock.tick();
+        const WallMillis now = clock.now();
+        ASSERT_LE(now - clock.doubt_ms(), truth()) << "nothing is deleted early";
+        ASSERT_GE(now, truth()) << "no stamp is too early";
+        ASSERT_LE(clock.without_lead(now), truth()) << "no window closes early";
+        ASSERT_TRUE(!promised.stamps_right || now == truth()) << now - truth();
+        ASSERT_TRUE(!promised.lasting_right || clock.without_lead(now) == truth());
+      }
+    }
+  }
+
+  SplitMix64 random_;
+  int64_t steady_ms_ = 5000, slept_ms_ = 0;
+  std::vector<int64_t> errors_ms_;
+  std::deque<NodeClock> clocks_;
+};
+
+TEST(NodeClock, DoubtDelaysOnlyWhatCannotBeUndone) {
+  for (uint64_t seed = 0; seed < 40 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(testing::Message() << "seed " << seed);
+    ClockModel model(seed);
+    for (int episode = 0; episode < 4; ++episode) model.any_episode();
   }
 }
 

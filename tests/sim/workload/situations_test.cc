@@ -183,6 +183,18 @@ TEST_F(WrongClock, OnBothFollowersForOverAMinuteErasesNothing) {
   EXPECT_TRUE(keeps_all_copies(120s));
 }
 
+TEST_F(WrongClock, AStepIsStampedWithOnceMostNodesHaveIt) {
+  const auto lead_of = [&](int machine) {
+    return std::chrono::milliseconds(node(machine).runtime.wall_now() - node(machine).runtime.lasting_now());
+  };
+  cluster.machine(third).step_wall(kMonth);
+  EXPECT_FALSE(world.run_until([&] { return lead_of(third) > 1s; }, 10s));
+  for (const int machine : {second, controller}) cluster.machine(machine).step_wall(kMonth);
+  world.run_for(1500ms);
+  for (int machine = 0; machine < 3; ++machine) EXPECT_GT(lead_of(machine), kMonth - 1s);
+  EXPECT_TRUE(keeps_all_copies(20s));
+}
+
 TEST_F(WrongClock, AtTheStartOfAllNodesErasesNothing) {
   for (int machine = 0; machine < 3; ++machine) cluster.kill(machine);  // before their first checkpoint
   step_all(kMonth);

@@ -11,6 +11,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "base/text/shortened.h"
+#include "base/util/node_clock.h"
 
 namespace weir::mirror {
 namespace {
@@ -53,7 +54,8 @@ std::vector<Revocation> stored_revocations(const State& state, WallMillis now) {
   if (!state.notes.contains(kRevokedKey)) return {};
   auto stored = JsonFields::parse<Revocations>(state.notes.at(kRevokedKey));
   if (!stored) return {};
-  std::erase_if(stored->all, [&](const Revocation& r) { return r.time_ms < now - kRevocationKeptMs; });
+  const WallMillis sure_ms = now - NodeClock::of_process().doubt_ms();
+  std::erase_if(stored->all, [&](const Revocation& r) { return r.time_ms < sure_ms - kRevocationKeptMs; });
   return stored->all;
 }
 
