@@ -4,12 +4,16 @@
 
 #include <algorithm>
 #include <atomic>
+#include <map>
+#include <set>
 
 #include <fmt/format.h>
 #include <xxhash.h>
 
 #include "base/util/check.h"
+#include "base/util/clock.h"
 #include "base/util/contain.h"
+#include "base/util/node_clock.h"
 #include "base/util/rng.h"
 #include "processor/sinks/files/part_writer.h"
 
@@ -26,6 +30,14 @@ std::string name_of_this_machine() {
   utsname names{};
   ::uname(&names);
   return names.nodename;
+}
+
+/// Where a host with this folder keeps its copy of a draft. That follows from the file's name, so that others can find
+/// it.
+std::string path_of_copy(const std::string& folder, const PartDraft& draft) {
+  const std::string file = draft.name.substr(draft.partition().size());
+  const size_t start = file.find('-') + 1;
+  return folder + "." + file.substr(start, file.rfind('.') - start);
 }
 
 /// Publishes the drafts that a durable checkpoint names as closed, and no others.
@@ -97,6 +109,7 @@ class PartTarget final : public Target {
   Status publish() override {
     // While a checkpoint names drafts, their folder tells the next host that it sees the same disk.
     if (closes_ && ready_.empty()) store_->tidy(setup_.folder);
+    batches_.discard(std::exchange(left_, {}));  // first, for the reason that discard_rivals() gives
     TRY(batches_.publish(ready_));
     for (const PartDraft& draft : ready_)
       if (draft.state == PartDraft::State::missing)
@@ -143,8 +156,7 @@ class PartTarget final : public Target {
     const std::string output = job_.cluster_id + "/" + host.output;
     tag_ = fmt::format("{:012x}", XXH3_64bits(output.data(), output.size()) >> 16);
     const std::string run = fmt::format("{}-{:012x}", tag_, system_random_seed() >> 16);
-    // A `*` of DuckDB matches hidden names, so drafts lie at another depth than part files.
-    setup_.folder = kDraftFolderStart + run + (levels_ == 1 ? "/.drafts/" : "/");
+    setup_.folder = draft_folder(kDraftFolderStart + run);
     setup_.name_start = kPartFileStart + run + "-";
     batches_.stop_with(stop_ = host.stop);
     writer_.emplace(setup_, *store_, batches_);
@@ -156,14 +168,16 @@ class PartTarget final : public Target {
   Status recover(PartNote& note) {
     using enum PartDraft::State;
     const bool own = note.folder.starts_with(kDraftFolderStart + tag_);
+    if (own) TRY(discard_rivals(note));
     TRY(batches_.publish(note.drafts));
+    other_folders_.reset();
     TRY_ASSIGN(const auto found, store_->open(setup_.folder, kDraftFolderStart + tag_, kPartFileStart + tag_));
     left_.clear();
     for (const objects::Draft& draft : found) left_.push_back({draft});
     std::erase_if(note.drafts, [](const PartDraft& draft) { return draft.state == published; });
     for (size_t left = note.drafts.size(); left > 0; --left, copy_.reset()) {
       const PartDraft& draft = note.drafts.back();
-      Status taken = draft.state == open ? copy(draft, own) : Status(ErrorCode::not_found);
+      Status taken = draft.state == open ? copy(draft, note, own) : Status(ErrorCode::not_found);
       if (taken.code() == ErrorCode::not_found) taken = do_without(draft, note, own);
       if (taken.code() == ErrorCode::not_found) {
         std::rotate(note.drafts.begin(), note.drafts.end() - 1, note.drafts.end());
@@ -186,30 +200,78 @@ class PartTarget final : public Target {
     return {};
   }
 
-  /// The draft of another job is published as it is, under a name that this other job does not use.
-  Status copy(const PartDraft& from, bool own) {
+  /// Earlier hosts may have begun uploads under the name of a draft that the note has. Once a file has that name, the
+  /// store leaves all its uploads alone.
+  Status discard_rivals(const PartNote& note) {
+    std::map<std::string, std::string> uploads;
+    for (const PartDraft& draft : note.drafts)
+      if (!draft.upload_id.empty()) uploads[draft.name] = draft.upload_id;
+    if (uploads.empty()) return {};
+    TRY_ASSIGN(const auto found, store_->open(setup_.folder, kDraftFolderStart + tag_, kPartFileStart + tag_));
+    std::vector<PartDraft> rivals;
+    for (const objects::Draft& draft : found)
+      if (uploads.contains(draft.name) && uploads[draft.name] != draft.upload_id) rivals.push_back({draft});
+    batches_.discard(rivals);
+    return {};
+  }
+
+  /// A job's own draft keeps the name of its file, because a backup may know it by that name. The draft of another job
+  /// is published as it is, under a name that this other job does not use.
+  Status copy(const PartDraft& from, const PartNote& note, bool own) {
     if (!copy_) copy_ = writer_->new_draft(from.partition(), from.opened_ms);
     PartDraft& to = *copy_;
     to.rows = from.rows;
+    TRY_ASSIGN(const bool is_published, store_->exists(0, from.name));
+    if (own && !is_published && to.bytes == 0) {
+      to.name = from.name;
+      to.path = path_of_copy(setup_.folder, from);
+    }
     if (!own) {
       to.name = from.name;
       to.name.insert(std::min(to.name.rfind('.'), to.name.size()), "-" + std::to_string(from.bytes));
       to.state = PartDraft::State::closed;
-      for (const std::string& name : {from.name, to.name}) {
-        TRY_ASSIGN(const bool published, store_->exists(0, name));
-        if (published) return {};
-      }
+      TRY_ASSIGN(const bool is_copied, store_->exists(0, to.name));
+      if (is_published || is_copied) return {};
     }
-    while (to.bytes < from.bytes) {
-      if (stop_.stop_requested()) return ErrorCode::cancelled;
-      TRY_ASSIGN(const std::string bytes, store_->read(from, to.bytes));
-      if (bytes.empty() || std::ssize(bytes) > from.bytes - to.bytes) return ErrorCode::not_found;
-      TRY(store_->append(to, bytes));
-      to.bytes += std::ssize(bytes);
-    }
+    Status read = read_into(to, from);
+    if (!own && read.code() == ErrorCode::not_found) read = read_later_copy(to, from, note);
+    TRY(read);
     writer_->adopt(std::move(to), clock_());
     return {};
   }
+
+  /// A later copy may have grown, so only `from.bytes` count.
+  Status read_into(PartDraft& to, const PartDraft& from) {
+    while (to.bytes < from.bytes) {
+      if (stop_.stop_requested()) return ErrorCode::cancelled;
+      TRY_ASSIGN(std::string bytes, store_->read(from, to.bytes));
+      if (bytes.empty()) return ErrorCode::not_found;
+      bytes.resize(std::min(bytes.size(), static_cast<size_t>(from.bytes - to.bytes)));
+      TRY(store_->append(to, bytes));
+      to.bytes += std::ssize(bytes);
+    }
+    return {};
+  }
+
+  /// After the backup or savepoint, a later host of the other job may have taken the draft into its own folder.
+  Status read_later_copy(PartDraft& to, const PartDraft& from, const PartNote& note) {
+    if (!other_folders_) {
+      const std::string start = note.folder.substr(0, note.folder.rfind('-'));
+      TRY_ASSIGN(const auto found, store_->open(setup_.folder, start, kPartFileStart + tag_));
+      other_folders_.emplace();
+      for (const objects::Draft& draft : found)
+        if (!draft.path.empty()) other_folders_->insert(draft_folder(draft.path.substr(0, draft.path.find('/'))));
+    }
+    PartDraft later = from;
+    for (const std::string& folder : *other_folders_) {
+      later.path = path_of_copy(folder, from);
+      if (Status read = read_into(to, later); read.code() != ErrorCode::not_found) return read;
+    }
+    return ErrorCode::not_found;
+  }
+
+  /// A `*` of DuckDB matches hidden names, so drafts lie at another depth than part files.
+  std::string draft_folder(const std::string& top) const { return top + (levels_ == 1 ? "/.drafts/" : "/"); }
 
   /// Neither the draft nor its file is there. Errors: not_found if the job has to wait for one of them.
   Status do_without(const PartDraft& draft, const PartNote& note, bool own) {
@@ -257,9 +319,10 @@ class PartTarget final : public Target {
   std::stop_token stop_;
   std::string tag_, last_file_;
   std::optional<PartWriter> writer_;
-  std::optional<PartNote> earlier_;  // until it is recovered
-  std::optional<PartDraft> copy_;    // This is a copy of the earlier note's last draft.
-  std::vector<PartDraft> left_;      // to be removed
+  std::optional<PartNote> earlier_;                     // until it is recovered
+  std::optional<PartDraft> copy_;                       // This is a copy of the earlier note's last draft.
+  std::optional<std::set<std::string>> other_folders_;  // where the job of the earlier note has drafts
+  std::vector<PartDraft> left_;                         // to be removed
   // What the last barrier has left for publish():
   std::vector<PartDraft> ready_;
   std::vector<std::string> committed_;
@@ -289,12 +352,14 @@ MadeTarget make_part_target_on(std::unique_ptr<objects::DraftStore> store, const
 MadeTarget make_part_target(const Table& table, const FileAccess& access, const TargetJob& job) {
   TRY(target_setup(table, access, job));
   const std::string &path = table.outside->option("path"), url = s3_url(path);
+  // A success file cannot be taken back.
+  const auto clock = [] { return NodeClock::of_process().without_lead(wall_clock_ms()); };
   if (url.empty())
-    return make_part_target_on(objects::make_folder_store(local_path(path), access.confinement()), table, job);
+    return make_part_target_on(objects::make_folder_store(local_path(path), access.confinement()), table, job, clock);
   TRY(access.check_s3(url));
   TRY_ASSIGN(auto store,
              objects::open_store(url, {.retries = false, .workers = kS3Workers, .spool_dir = job.spool_dir}));
-  return make_part_target_on(std::move(store), table, job);
+  return make_part_target_on(std::move(store), table, job, clock);
 }
 
 }  // namespace weir::processor

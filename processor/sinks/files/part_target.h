@@ -1,7 +1,6 @@
 #pragma once
 #include <functional>
 
-#include "base/util/clock.h"
 #include "processor/sinks/files/part_note.h"
 #include "processor/sinks/target.h"
 
@@ -11,6 +10,6 @@ namespace weir::processor {
 /// Errors: those of make_target().
 MadeTarget make_part_target(const Table& table, const FileAccess& access, const TargetJob& job);
 MadeTarget make_part_target_on(std::unique_ptr<objects::DraftStore> store, const Table& table, const TargetJob& job,
-                               std::function<WallMillis()> clock = wall_clock_ms);
+                               std::function<WallMillis()> clock);
 
 }  // namespace weir::processor

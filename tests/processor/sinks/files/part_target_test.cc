@@ -338,6 +338,37 @@ TEST_P(PartTargets, WaitAfterARestoreForTheFilesThatWereUnpublishedAtTheBackup) 
   }
 }
 
+TEST_P(PartTargets, FindAfterARestoreTheRowsThatLaterHostsHaveTakenOver) {
+  for (const bool published : {false, true}) {
+    Host host = start();
+    write(host, 0);
+    checkpoint(host);
+    const std::string backup = note_;
+    for (const int row : {1, 2}) {
+      host = start();
+      write(host, row);
+      checkpoint(host, {.closes = published && row == 2});
+    }
+    note_ = backup;
+    checkpoint(start("job.restored/0"));
+    EXPECT_EQ(visible(), (published ? Rows{0, 1, 2} : Rows{0}));
+    remove("");
+    note_.clear();
+  }
+}
+
+TEST_P(PartTargets, LeaveNoUploadOfAnEarlierHostUnderTheNameOfAFile) {
+  const Host first = start();
+  write(first, 0);
+  checkpoint(first);
+  ASSERT_TRUE(first->prepare({.closes = true}).ok());
+  const Host second = start();
+  note_ = second->prepare({.closes = true}).value().note.bytes;
+  checkpoint(start());
+  EXPECT_EQ(visible(), Rows{0});
+  EXPECT_TRUE(s3_.uploads.empty());
+}
+
 TEST_P(PartTargets, ContinueFilesOfSeveralParts) {
   const std::string large(6 << 20, 'x');
   Host host = start();
