@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "base/util/rng.h"
@@ -156,7 +158,10 @@ TEST(NodeClock, NeverTrustsATimeThatWasWrongForLessThanAMinuteAndAHalf) {
 /// Machines whose nodes ask each other for the time every second. The model knows the true time.
 class ClockModel {
  public:
-  explicit ClockModel(uint64_t seed) : random_(seed), errors_ms_(1 + random_.below(5)) {
+  /// Deliberate bugs: each uses one of the three times for another.
+  enum class Mistake : uint8_t { none, stamps_wait, windows_hurry, deletions_hurry };
+
+  ClockModel(uint64_t seed, Mistake mistake) : mistake_(mistake), random_(seed), errors_ms_(1 + random_.below(5)) {
     for (const int64_t& error_ms : errors_ms_) {
       clocks_.emplace_back([this, &error_ms] { return NodeClock::Reading{truth() + error_ms, steady_ms_}; });
       clocks_.back().start(errors_ms_.size() > 1);
@@ -170,8 +175,10 @@ class ClockModel {
     if (kind == 1) err_briefly();
     if (kind == 2) err_on_a_minority();
     pass(140, {});
-    for (const NodeClock& clock : clocks_) ASSERT_EQ(clock.doubt_ms(), 0) << "all doubt ends";
+    for (const NodeClock& clock : clocks_) demand(clock.doubt_ms() == 0, "all doubt ends");
   }
+  /// The first rule that was broken; empty if none.
+  const std::string& broken() const { return broken_; }
 
  private:
   struct Promised {
@@ -186,8 +193,8 @@ class ClockModel {
     const WallMillis before = truth();
     slept_ms_ += any_step();
     for (const NodeClock& clock : clocks_) {
-      ASSERT_EQ(clock.now() - clock.doubt_ms(), before) << "nothing is deleted by a new time";
-      ASSERT_TRUE(clocks_.size() > 2 || clock.now() == truth()) << "there is nobody to ask first";
+      demand(clock.now() - clock.doubt_ms() == before, "nothing is deleted by a new time");
+      demand(clocks_.size() > 2 || clock.now() == truth(), "a node that cannot be outvoted does not wait");
     }
     pass(32, {.lasting_right = false});
   }
@@ -206,7 +213,7 @@ class ClockModel {
   }
 
   void pass(uint64_t seconds, Promised promised) {
-    for (; seconds > 0 && !testing::Test::HasFailure(); --seconds) {
+    for (; seconds > 0; --seconds) {
       steady_ms_ += 1000;
       for (NodeClock& clock : clocks_) {
         BrokerId id = 0;
@@ -215,28 +222,53 @@ class ClockModel {
           ++id;
         }
         clock.tick();
-        const WallMillis now = clock.now();
-        ASSERT_LE(now - clock.doubt_ms(), truth()) << "nothing is deleted early";
-        ASSERT_GE(now, truth()) << "no stamp is too early";
-        ASSERT_LE(clock.without_lead(now), truth()) << "no window closes early";
-        ASSERT_TRUE(!promised.stamps_right || now == truth()) << now - truth();
-        ASSERT_TRUE(!promised.lasting_right || clock.without_lead(now) == truth());
+        check(clock, promised);
       }
     }
   }
+  void check(const NodeClock& clock, Promised promised) {
+    const WallMillis best = clock.now(), lasting = clock.without_lead(best);
+    const WallMillis stamp = mistake_ == Mistake::stamps_wait ? lasting : best;
+    const WallMillis window = mistake_ == Mistake::windows_hurry ? best : lasting;
+    const WallMillis deletion = mistake_ == Mistake::deletions_hurry ? best : best - clock.doubt_ms();
+    demand(deletion <= truth(), "nothing is deleted early");
+    demand(window <= truth(), "no window closes early");
+    demand(stamp >= truth(), "no stamp is too early");
+    demand(!promised.stamps_right || stamp == truth(), "stamps are right");
+    demand(!promised.lasting_right || window == truth(), "windows close on time");
+  }
+  void demand(bool holds, const char* rule) {
+    if (!holds && broken_.empty()) broken_ = rule;
+  }
 
+  const Mistake mistake_;
+  std::string broken_;
   SplitMix64 random_;
   int64_t steady_ms_ = 5000, slept_ms_ = 0;
   std::vector<int64_t> errors_ms_;
   std::deque<NodeClock> clocks_;
 };
 
-TEST(NodeClock, DoubtDelaysOnlyWhatCannotBeUndone) {
-  for (uint64_t seed = 0; seed < 40 && !HasFailure(); ++seed) {
-    SCOPED_TRACE(testing::Message() << "seed " << seed);
-    ClockModel model(seed);
+std::set<std::string> broken_clock_rules(ClockModel::Mistake mistake, uint64_t seeds) {
+  std::set<std::string> broken;
+  for (uint64_t seed = 0; seed < seeds; ++seed) {
+    ClockModel model(seed, mistake);
     for (int episode = 0; episode < 4; ++episode) model.any_episode();
+    broken.insert(model.broken());
   }
+  broken.erase("");
+  return broken;
+}
+
+TEST(NodeClock, DoubtDelaysOnlyWhatCannotBeUndone) {
+  EXPECT_EQ(broken_clock_rules(ClockModel::Mistake::none, 60), std::set<std::string>());
+}
+
+TEST(NodeClock, TheModelNoticesAWrongChoiceOfTime) {
+  using enum ClockModel::Mistake;
+  EXPECT_EQ(broken_clock_rules(stamps_wait, 12), std::set<std::string>{"no stamp is too early"});
+  EXPECT_EQ(broken_clock_rules(windows_hurry, 12), std::set<std::string>{"no window closes early"});
+  EXPECT_EQ(broken_clock_rules(deletions_hurry, 12), std::set<std::string>{"nothing is deleted early"});
 }
 
 }  // namespace
