@@ -122,6 +122,7 @@ int run_seeds(const SimArgs& args) {
                           .mirror = args.mirror,
                           .flow = args.flow,
                           .overload = args.overload,
+                          .disasters = args.disasters,
                           .network_threads = args.network_threads};
   if (args.seed == "now") {
     first.seed = static_cast<uint64_t>(::time(nullptr)) * 1000;

@@ -1,10 +1,10 @@
 #include "tests/sim/sim_cluster.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
-#include "broker/setup/log_dir.h"
 #include "processor/host/jobs/job_host.h"
 #include "tests/sim/loop_thread.h"
 #include "tests/sim/sim_runtime.h"
@@ -19,6 +19,10 @@ SimCluster::SimCluster(SimWorld& world, ClusterOptions options) : world_(world),
   for (int i = 0; i < options_.nodes + options_.controllers; ++i) {
     Member m;
     m.machine = &world_.add_node(host(i, options_.letter));
+    if (i < options_.initial_controllers) m.formatted.emplace();
+    for (int v = 0; m.formatted && v < options_.initial_controllers; ++v)
+      m.formatted->push_back(
+          {v + 1, Uuid::from_random(1, static_cast<uint64_t>(v)), {host(v, options_.letter), kControllerPort}});
     members_.push_back(std::move(m));
   }
 }
@@ -112,14 +116,17 @@ Status SimCluster::open(Member& m, int i, SimRuntime& runtime, bool safe_mode) {
     TRY_ASSIGN(auto voter, broker::parse_voter(text));
     options.voters.push_back(voter);
   }
-  options.dynamic_voters = options_.initial_controllers > 0;
-  const auto initial_directory = [](int v) { return Uuid::from_random(1, static_cast<uint64_t>(v)); };
-  for (int v = 0; i < options_.initial_controllers && v < options_.initial_controllers; ++v)
-    options.voters.push_back({v + 1, initial_directory(v), {host(v, options_.letter), kControllerPort}});
+  options.dynamic_voters = options.voters.empty();
+  if (options.dynamic_voters && m.formatted) options.voters = *m.formatted;
+  options.readmit_voter = std::exchange(m.admitted, false);
+  m.gave_up.clear();
+  options.on_foreign_metadata = [&m](const Error& why) { m.gave_up = why.detail; };
   auto meta = broker::read_meta_properties(runtime.disk(), kLogDir);
   if (!meta && meta.code() == ErrorCode::not_found) {
     Uuid directory = Uuid::from_random(runtime.random().next(), runtime.random().next());
-    broker::MetaProperties fresh{id(), i + 1, i < options_.initial_controllers ? initial_directory(i) : directory};
+    for (const replication::Voter& voter : m.formatted.value_or(std::vector<replication::Voter>()))
+      if (voter.id == i + 1) directory = voter.directory_id;
+    broker::MetaProperties fresh{id(), i + 1, directory};
     TRY(broker::format_log_dir(runtime.disk(), kLogDir, fresh, {}));
     meta = fresh;
   }
@@ -182,6 +189,12 @@ void SimCluster::kill(int i) {
 void SimCluster::power_off(int i) {
   machine(i).power_off();
   bury(members_[static_cast<size_t>(i)]);
+}
+
+void SimCluster::replace_disk(int i, broker::InitialVoters voters) {
+  power_off(i);
+  machine(i).fs().wipe();
+  members_[static_cast<size_t>(i)].formatted = std::move(voters);
 }
 
 void SimCluster::stop(int i) {

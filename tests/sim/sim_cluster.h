@@ -8,6 +8,7 @@
 #include "base/service/service.h"
 #include "broker/local/local_node.h"
 #include "broker/node.h"
+#include "broker/setup/log_dir.h"
 #include "tests/sim/sim_node.h"
 #include "tests/sim/sim_world.h"
 
@@ -77,6 +78,12 @@ class SimCluster {
   void check_services();
   /// Overrides a setting of machine i from its next start on.
   void configure(int i, const std::string& key, const std::string& value) { options_.machine_config[i][key] = value; }
+  /// Machine i loses power and gets an empty disk, which is formatted with these voters.
+  void replace_disk(int i, broker::InitialVoters voters = {});
+  /// `weir quorum admit`: counts for the next start of node i.
+  void admit(int i) { members_[static_cast<size_t>(i)].admitted = true; }
+  /// Why the process of node i would have exited by itself; empty if it would not.
+  const std::string& gave_up(int i) const { return members_[static_cast<size_t>(i)].gave_up; }
   /// The error of the last failed start.
   const std::string& start_error() const { return start_error_; }
 
@@ -94,6 +101,9 @@ class SimCluster {
     std::vector<std::unique_ptr<service::Service>> services;
     std::shared_ptr<void> companion;
     uint64_t life = 0;
+    broker::InitialVoters formatted;
+    bool admitted = false;
+    std::string gave_up;
     std::shared_ptr<bool> stopped;  // set once stop() was called; true when the node is done
   };
   /// Destroys what is left of a process that ended.

@@ -341,6 +341,11 @@ SimFs::Names SimFs::image(bool copies) {
 
 void SimFs::freeze_image() { frozen_ = std::make_unique<Names>(image(true)); }
 
+void SimFs::roll_back(Snapshot snapshot) {
+  frozen_ = std::make_unique<Names>(std::move(snapshot));
+  lose_power();
+}
+
 void SimFs::lose_power() {
   names_ = frozen_ ? std::move(*frozen_) : image(false);
   frozen_.reset();

@@ -75,6 +75,11 @@ class SimFs {
   Status rot(const std::string& path, FilePos pos, uint8_t mask);
   /// A new, empty disk.
   void wipe();
+  /// A snapshot of the volume holds what a power cut would leave now.
+  using Snapshot = std::map<std::string, std::shared_ptr<SimFile>>;
+  Snapshot take_snapshot() { return image(true); }
+  /// Precondition: the machine is off.
+  void roll_back(Snapshot snapshot);
 
   Bottleneck device;                   // carries all asynchronous operations
   uint64_t reads = 0, bytes_read = 0;  // requested by all reads

@@ -12,6 +12,7 @@
 #include "base/util/own_topics.h"
 #include "broker/context/internal_topics.h"
 #include "tests/sim/checkers.h"
+#include "tests/sim/disasters.h"
 #include "tests/sim/flow.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/nemesis.h"
@@ -433,9 +434,10 @@ Result<SimulationReport> simulate(SimulationOptions options) {
     return Error(ErrorCode::invalid_argument, "controllers", "--voters needs nodes with both roles; leave one out");
   if (options.compaction && options.faults == "all") faults |= fault_bit("away");
   TRY(set_mutation(options.mutation));
-  if (!options.flow && !options.overload) return Simulation(options, faults).run();
+  if (!options.flow && !options.overload && !options.disasters) return Simulation(options, faults).run();
   SimWorld world(options.seed, options.flow ? flow_profile(options.seed) : SimProfile());
   const TimedLog log(world);
+  if (options.disasters) return simulate_disasters(world);
   return options.flow ? simulate_flow(options, world) : simulate_overload(options, world);
 }
 
@@ -455,6 +457,7 @@ std::string replay_command(const SimulationOptions& o) {
   if (o.voters) text += " --voters";
   if (o.flow) text += " --flow";
   if (o.overload) text += " --overload";
+  if (o.disasters) text += " --disasters";
   if (o.network_threads >= 0) text += fmt::format(" --network-threads {}", o.network_threads);
   if (!o.mutation.empty()) text += " --mutate " + o.mutation;
   return text;

@@ -52,11 +52,14 @@ void add_sim(Command& app, const Lab& lab) {
   auto* overload = cmd->add_flag("--overload", &args->overload,
                                  "Offer up to ten times what the disks take, then add one fault; check goodput, "
                                  "memory and the order of service");
+  auto* disasters = cmd->add_flag("--disasters", &args->disasters,
+                                  "Lose machines, set disks back, and change voters and addresses, with the mistakes "
+                                  "that operators make; check that no empty node wins and that the cluster recovers");
   overload->excludes("--flow");
+  disasters->excludes("--flow")->excludes("--overload");
   for (const char* other : {"--nodes", "--controllers", "--minutes", "--faults", "--job", "--alerts", "--events",
                             "--security", "--voters", "--coordinators", "--compaction", "--mirror", "--mix"}) {
-    flow->excludes(other);
-    overload->excludes(other);
+    for (auto* scenario : {flow, overload, disasters}) scenario->excludes(other);
   }
   cmd->add_option("--mutate", &args->mutation, "Turn a deliberate bug on (see --list)");
   cmd->add_flag("--list", &args->list, "List faults and mutations");

@@ -1,0 +1,11 @@
+#pragma once
+#include "tests/sim/sim_world.h"
+#include "tests/sim/simulation.h"
+
+namespace weir::sim {
+
+/// One run of SimulationOptions::disasters: machines are lost, disks are set back, and voters and addresses change,
+/// while clients keep running. An operator follows docs/lost-machines.md, often after a mistake.
+SimulationReport simulate_disasters(SimWorld& world);
+
+}  // namespace weir::sim
