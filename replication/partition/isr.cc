@@ -136,17 +136,19 @@ void IsrState::step(const FollowerFetched& e, MonoTime now, IsrEffects& out) {
   Follower* f = find(e.follower);
   CHECK(f != nullptr, "a fetch of who is no replica", e.follower);
   CHECK(e.from <= log_end_, "a follower is ahead of the leader", e.follower, e.from, log_end_);
-  if (e.from >= log_end_) {
-    f->caught_up_at = std::max(f->caught_up_at, now);
-    f->caught_up_end = log_end_;
-  } else if (f->leader_end_at_fetch != kNoOffset && e.from >= f->leader_end_at_fetch) {
-    f->caught_up_at = std::max(f->caught_up_at, f->fetched_at);
-    f->caught_up_end = f->durable_end;
+  const Mark fetch{.at = now, .leader_end = log_end_, .own_end = e.from};
+  if (e.from >= log_end_) f->mark = fetch;
+  const bool reached_mark = f->mark && e.from >= f->mark->leader_end;
+  if (reached_mark && f->mark->at >= f->caught_up_at) {
+    f->caught_up_at = f->mark->at;
+    f->caught_up_end = f->mark->own_end;
   }
+  // Under load, a member may need several fetches for what the leader had at one. Others must get it in one, because
+  // the high watermark waits for them once they have caught up.
+  if (reached_mark || !f->mark || !in_isr(f->id)) f->mark = fetch;
   f->broker_epoch = e.broker_epoch;
   f->has_deleted = e.has_deleted;
   f->durable_end = e.from;
-  f->leader_end_at_fetch = log_end_;
   f->fetched_at = now;
   compare_pace(now);
   propose(now, out);

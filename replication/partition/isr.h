@@ -120,6 +120,12 @@ class IsrState {
   /// When the next Tick is due at the latest, in addition to the regular ones.
   std::optional<MonoTime> wake_at(MonoTime now) const;
 
+  /// How things stood at a fetch. A follower that reaches `leader_end` was caught up at that time.
+  struct Mark {
+    MonoTime at;
+    Offset leader_end = 0;
+    Offset own_end = 0;
+  };
   struct Follower {
     BrokerId id = kNoBroker;
     BrokerEpoch broker_epoch = -1;      // of its last fetch
@@ -128,7 +134,7 @@ class IsrState {
     bool silent = false;
     bool has_deleted = false;  // see FollowerFetched
     Offset durable_end = kNoOffset;
-    Offset leader_end_at_fetch = kNoOffset;
+    std::optional<Mark> mark;
     MonoTime fetched_at{INT64_MIN / 2};
     MonoTime caught_up_at{INT64_MIN / 2};
     Offset caught_up_end = 0;            // its own end at that time

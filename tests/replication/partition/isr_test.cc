@@ -76,22 +76,22 @@ TEST(Isr, ALeaderOutrunsOnlyFollowersThatCopyAQuarterAsFast) {
 
 TEST(Isr, ALeaderStaysHeldBackAfterItsFollowersHaveCaughtUp) {
   RacingLeader l;
-  ASSERT_TRUE(l.run(30, 10, 5));
+  ASSERT_TRUE(l.run(60, 10, 5));
   EXPECT_TRUE(l.run(90, 5, 100));
   EXPECT_FALSE(l.run(20, 5, 100)) << "nobody has been behind for lag_max";
 }
 
 TEST(Isr, ALeaderIsLetGoWhenAFollowerBecomesSlowOrStops) {
   RacingLeader slow, stopped, silent;
-  for (RacingLeader* l : {&slow, &stopped, &silent}) ASSERT_TRUE(l->run(30, 100, 50));
+  for (RacingLeader* l : {&slow, &stopped, &silent}) ASSERT_TRUE(l->run(60, 100, 50));
   EXPECT_TRUE(slow.run(200, 50, 50)) << "the load lasts";
   slow.run(1, 0, 10'000);
   slow.run(1, 500, 0);
   EXPECT_FALSE(slow.run(110, 10, 10)) << "it keeps up only with a leader that waits for it";
   EXPECT_TRUE(stopped.run(40, 0, std::nullopt));
   EXPECT_FALSE(stopped.run(20, 0, std::nullopt));
-  silent.state.step(IsrState::FollowerSilent{3, true}, at(30), silent.out);
-  EXPECT_FALSE(silent.state.outruns_followers(at(30)));
+  silent.state.step(IsrState::FollowerSilent{3, true}, at(60), silent.out);
+  EXPECT_FALSE(silent.state.outruns_followers(at(60)));
 }
 
 TEST(Isr, NothingIsCommittedWhileThereAreEligibleLeadersWhateverTheOwnMinimum) {
@@ -263,6 +263,16 @@ TEST(Isr, FollowerUnderConstantLoadIsCaughtUpThoughNeverAtTheEnd) {
   for (int i = 1; i <= 50; ++i) {
     l.own(i * 10, i * 10, i * 10);
     l.fetch(2, i * 10 - 10, i * 10 + 5);  // always what the end was at its fetch before
+    l.tick(i * 10 + 6);
+  }
+  EXPECT_TRUE(l.proposed().empty());
+}
+
+TEST(Isr, AMemberThatIsAlwaysThreeResponsesBehindStays) {
+  Leader l({1, 2});
+  for (int i = 1; i <= 50; ++i) {
+    l.own(i * 10 + 30, i * 10 + 30, i * 10);
+    l.fetch(2, i * 10, i * 10 + 5);
     l.tick(i * 10 + 6);
   }
   EXPECT_TRUE(l.proposed().empty());
