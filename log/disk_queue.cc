@@ -12,6 +12,10 @@ namespace {
 /// catching up keeps a fiftieth of the disk, also if the journal's own writes take a quarter of it.
 constexpr std::array<uint64_t, kServiceClasses> kWeights = {256, 128, 128, 64, 8, 6, 1};
 
+/// Producers keep few operations under way, and seldom wait for a turn. The weights alone would let catching up take
+/// the disk between any two of them.
+constexpr int64_t kBytesPerByteCaughtUp = 8;
+
 uint64_t weighted(ServiceClass service, uint64_t bytes) { return bytes / kWeights[static_cast<size_t>(service)]; }
 
 }  // namespace
@@ -20,7 +24,13 @@ bool DiskQueue::has_own_room(ServiceClass service) const {
   return service <= ServiceClass::light && of(service).under_way < window_.bytes() / 4;
 }
 
+bool DiskQueue::holds_new_records() const {
+  return of(ServiceClass::in_sync).under_way + of(ServiceClass::flushing).under_way + of(ServiceClass::bulk).under_way >
+         0;
+}
+
 bool DiskQueue::is_open(ServiceClass service) const {
+  if (service == ServiceClass::catching_up && bytes_before_catching_up_ > 0 && holds_new_records()) return false;
   if (window_.under_way() < window_.bytes()) return true;
   // However large an operation is, the disk should not have to wait for the next one.
   if (entry_bytes_ < window_.bytes()) return operations_ < 2;
@@ -68,6 +78,9 @@ void DiskQueue::began(Work work, ServiceClass service, uint64_t bytes, MonoTime 
   // Bytes that went without a turn are not held against a class for long.
   of(service).served = std::min(of(service).served, served_ + weighted(service, window_.bytes())) +
                        weighted(service, bytes);
+  const auto counted = static_cast<int64_t>(bytes);
+  bytes_before_catching_up_ = service == ServiceClass::catching_up ? kBytesPerByteCaughtUp * counted
+                                                                   : bytes_before_catching_up_ - counted;
   of(service).under_way += bytes;
   operations_ += work == Work::operation ? 1 : 0;
   entry_bytes_ += work == Work::entry ? bytes : 0;
@@ -84,6 +97,7 @@ void DiskQueue::ended(Work work, ServiceClass service, uint64_t bytes, MonoTime 
 
 void DiskQueue::cancel(ServiceClass service, uint64_t bytes, MonoTime now) {
   of(service).served -= std::min(of(service).served, weighted(service, bytes));
+  if (service != ServiceClass::catching_up) bytes_before_catching_up_ += static_cast<int64_t>(bytes);
   ended(Work::operation, service, bytes, now, now);
 }
 

@@ -13,7 +13,8 @@ namespace weir::log {
 ///
 /// A disk serves its queue roughly in order, so the order of service holds only for what it has not got yet. It gets a
 /// window of about kQueueTime. The classes that wait share the window by weights, which fall with their order, so none
-/// starves. Control and light work also have room of their own, beyond the window.
+/// starves. Control and light work also have room of their own, beyond the window. While the disk holds new
+/// records, catching up gets at most a ninth of the bytes, even if nothing else waits.
 class DiskQueue {
  public:
   static constexpr Duration kQueueTime = 30ms;
@@ -57,6 +58,7 @@ class DiskQueue {
   Class& of(ServiceClass service) { return classes_[static_cast<size_t>(service)]; }
   const Class& of(ServiceClass service) const { return classes_[static_cast<size_t>(service)]; }
   bool has_own_room(ServiceClass service) const;
+  bool holds_new_records() const;
   bool is_open(ServiceClass service) const;
 
   TimedWindow window_{{.least_bytes = 2 * kStepBytesMin,
@@ -67,6 +69,7 @@ class DiskQueue {
   std::array<Class, kServiceClasses> classes_;
   uint64_t served_ = 0;  // what the class with the last turn had got before it
   uint64_t entry_bytes_ = 0;
+  int64_t bytes_before_catching_up_ = 0;
   size_t operations_ = 0;
 };
 

@@ -73,6 +73,26 @@ TEST(DiskQueue, KeepsTheDiskBusyAndItsQueueShortAndNoClassStarves) {
   }
 }
 
+TEST(DiskQueue, CatchingUpDoesNotAlternateWithAProducerThatNeverWaits) {
+  constexpr uint64_t kBytes = 100'000;
+  const MonoTime now{0};
+  DiskQueue queue;
+  int reads = 0;
+  queue.wait(ServiceClass::catching_up);
+  for (int write = 0; write < 80; ++write) {
+    queue.began(DiskQueue::Work::entry, ServiceClass::bulk, kBytes, now);
+    if (queue.next()) {
+      ++reads;
+      queue.began(DiskQueue::Work::operation, ServiceClass::catching_up, kBytes, now);
+      queue.ended(DiskQueue::Work::operation, ServiceClass::catching_up, kBytes, now, now);
+      queue.wait(ServiceClass::catching_up);
+    }
+    queue.ended(DiskQueue::Work::entry, ServiceClass::bulk, kBytes, now, now);
+  }
+  EXPECT_EQ(reads, 10);
+  EXPECT_TRUE(queue.next()) << "a disk without new records is free for it";
+}
+
 TEST(DiskQueue, CatchingUpKeepsAFiftiethOfADiskOfWhichTheJournalTakesAQuarter) {
   SplitMix64 random(1);
   BusyDisk disk(6'000'000, {ServiceClass::in_sync, ServiceClass::flushing, ServiceClass::bulk,

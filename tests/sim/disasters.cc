@@ -142,9 +142,9 @@ void Disasters::configure(int i, const Machines& voters) {
   const std::string list = fmt::format("{}", fmt::join(addresses, ","));
   cluster_.configure(i, "controller.quorum.voters", recorded_ ? "" : list);
   cluster_.configure(i, "controller.quorum.bootstrap.servers", recorded_ ? list : "");
-  cluster_.configure(
-      i, "listeners",
-      fmt::format("PLAINTEXT://{0}:{1},CONTROLLER://{0}:{2}", SimCluster::host(i), SimCluster::kPort, controller_port_));
+  cluster_.configure(i, "listeners",
+                     fmt::format("PLAINTEXT://{0}:{1},CONTROLLER://{0}:{2}", SimCluster::host(i), SimCluster::kPort,
+                                 controller_port_));
 }
 
 void Disasters::configure_all() {
