@@ -12,6 +12,7 @@ struct Faults {
   bool ack_before_isr = false;           // leader.cc: acks=all is answered when the leader's own disk has the batch
   bool vote_not_durable = false;         // quorum_driver.cc: a vote is sent, but its cell is never written
   bool loss_forgotten = false;           // quorum_state.h: a voter that lost records votes by what is left of its log
+  bool empty_log_wins = false;           // quorum_state.cc: a majority is enough to elect an empty log
   bool loss_concerns_node = false;       // brokers.cc: a loss in one log counts for all logs of its node
   bool doubt_ignored = false;            // brokers.cc: a node whose journal ends in damage leads by itself
   bool stale_leader_not_fenced = false;  // quorum_state.cc: BeginQuorumEpoch of an older epoch is obeyed

@@ -25,7 +25,7 @@ constexpr size_t kDeliverBytes = 1 << 20;
 constexpr uint64_t kSegmentBytesMin = 64 << 10;
 constexpr Duration kProbeTimeout{200'000'000};
 constexpr Duration kStopPatience{300'000'000};
-constexpr Duration kFoundingPause{500'000'000};  // a leader's retry, and the back-off of its connection
+constexpr Duration kFoundingPause{1'300'000'000};  // a candidate's longest round, and the back-off of its connection
 constexpr Duration kCommitPatience{5'000'000'000};
 
 // "quorum-state": version (u8), epoch, voted for, leader (i32 each), little-endian. Version 2 marks a joining voter,
@@ -43,6 +43,13 @@ Result<ElectionCell> decode_cell(const std::vector<uint8_t>& b) {
   if (b.size() != 13 || b[0] < 1 || b[0] > 2) return Error(ErrorCode::malformed, "quorum-state cell");
   return ElectionCell{load_le<int32_t>(b.data() + 1), load_le<int32_t>(b.data() + 5), load_le<int32_t>(b.data() + 9),
                       b[0] == 2};
+}
+
+std::vector<io::Endpoint> configured_addresses(const QuorumDriverOptions& options) {
+  std::vector<io::Endpoint> all = options.bootstrap_servers;
+  for (const Voter& voter : options.voters.all())
+    if (std::ranges::count(all, voter.endpoint) == 0) all.push_back(voter.endpoint);
+  return all;
 }
 
 }  // namespace
@@ -89,10 +96,11 @@ QuorumDriver::QuorumDriver(io::Runtime& runtime, log::LogSet& logs, Transport& t
       stop_timer_([this] {
         if (auto done = std::exchange(stopped_, nullptr)) done();
       }),
-      watch_(
-          runtime, transport,
-          {.self = [this] { return identity(); }, .voters = [this]() -> const VoterSet& { return state_->voters(); }}) {
-}
+      watch_(runtime, transport, configured_addresses(options_),
+             {.self = [this] { return identity(); },
+              .voters = [this]() -> const VoterSet& { return state_->voters(); },
+              .are_recorded = [this] { return state_->history().end() > 0; },
+              .on_moved = [this] { set_endpoints(); }}) {}
 
 QuorumDriver::~QuorumDriver() {
   lifetime_.end();
@@ -127,9 +135,12 @@ Status QuorumDriver::start() {
                      "Put back a copy of the directory from before, or "
                      "stop this node, empty the directory and let it catch up from a majority of healthy voters");
   }
+  // In these set-ups, a node that is not asked for its vote may have the metadata: a voter that was added later, a
+  // broker, or the survivor that a list of two leaves out.
+  const bool listens_first = options_.dynamic_voters || !options_.is_broker || options_.voters.size() == 2;
   QuorumTiming timing{.fetch_timeout = options_.timing.fetch_timeout,
                       .election_timeout = options_.timing.election_timeout,
-                      .founding_pause = options_.dynamic_voters ? kFoundingPause : Duration{0},
+                      .founding_pause = listens_first ? kFoundingPause : Duration{0},
                       .leeway = &runtime_.leeway()};
   TRY_ASSIGN(VoterHistory voters, load_voters());
   std::optional<io::Endpoint> unchecked;
@@ -153,15 +164,15 @@ Status QuorumDriver::start() {
           ErrorCode::not_found, "quorum",
           fmt::format("this node lost metadata records, and no other controller has them: its log ends at {} "
                       "and reached {} before. Put back a copy of its log directory. To go on with the metadata "
-                      "that is left, and lose the topics that it lacks, run `weir quorum admit -c` with the "
+                      "that is left, and lose the topics that it lacks, run `weir quorum admit -c FILE` with the "
                       "node's server.properties and start it again",
                       log_->log_end_offset(), had.offset));
     if (lacks && !options_.readmit)
       WEIR_ERROR(
           "quorum: this node lost metadata records: its log ends at {} and reached {} before. Until it has them again "
           "it neither campaigns nor votes for a node that has fewer: start the nodes that have them. If no node has "
-          "them any more, stop a majority of the controllers, run `weir quorum admit -c` with the server.properties of "
-          "each, and start them again",
+          "them any more, stop a majority of the controllers, run `weir quorum admit -c FILE` with the "
+          "server.properties of each, and start them again",
           log_->log_end_offset(), had.offset);
   }
   // An empty log does not tell whether this controller was made a voter.
@@ -177,7 +188,7 @@ Status QuorumDriver::start() {
   if (options_.readmit && (lacks || state_->cell().joining)) {
     WEIR_WARN("quorum: this node votes again although its metadata log ends at {}, as an operator decided",
               log_->log_end_offset());
-    state_->readmit(out);
+    state_->readmit(runtime_.now(), out);
   } else if (options_.readmit && !left_others) {
     WEIR_WARN("quorum: `weir quorum admit` had no effect, because this node has lost no metadata");
   }
@@ -288,7 +299,7 @@ void QuorumDriver::tick() {
   carry_out(out);
   if (!state_->leads()) return;
   tell_voters();
-  update_own_endpoint();
+  update_own_record();
   look_for_rivals();
   watch_commits();
 }
@@ -495,7 +506,7 @@ void QuorumDriver::fetched(BrokerId from, LeaderEpoch epoch, Offset offset, Resu
   if (!from_leader || storage_failed_ || log_->log_end_offset() < p.high_watermark) return;
   if (offset != kNoOffset && p.high_watermark > 0) check_voters_agree();
   tell_voters();
-  update_own_endpoint();
+  update_own_record();
 }
 
 void QuorumDriver::apply_fetch(const wire::FetchResponse::PartitionData& p, Offset offset, QuorumEffects& out) {

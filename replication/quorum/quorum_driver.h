@@ -61,7 +61,8 @@ struct QuorumDriverOptions {
   Uuid directory_id;
   Uuid incarnation_id;
   bool is_controller = true;  // process.roles: this node may become a voter
-  VoterSet voters;            // the initial ones (VoterHistory)
+  bool is_broker = true;
+  VoterSet voters;  // the initial ones (VoterHistory)
   bool dynamic_voters = false;
   std::vector<io::Endpoint> bootstrap_servers;
   std::optional<io::Endpoint> endpoint;  // of this node's controller listener, if its host is configured
@@ -222,6 +223,7 @@ class QuorumDriver : private log::LogListener {
   // quorum_identity.cc
   void check_own_address(const io::Endpoint& at);
   bool leads_alone() const;
+  bool is_rival(BrokerId candidate) const;
   Status check_no_rival() const;
   /// Whether the operator has let this node leave the other voters.
   Result<bool> check_static_voters();
@@ -263,7 +265,7 @@ class QuorumDriver : private log::LogListener {
   bool has_moved() const;
   std::string peer_name(BrokerId peer) const;
   void tell_voters();
-  void update_own_endpoint();
+  void update_own_record();
   void change_voters(const DecideVoters& decide, bool await_commit, std::function<void(Status)> done);
   void change_voters_if_reachable(const Voter& voter, DecideVoters decide, bool await_commit,
                                   std::function<void(Status)> done);

@@ -1,3 +1,4 @@
+#include <sstream>
 #include <utility>
 
 #include <fmt/format.h>
@@ -25,8 +26,8 @@ constexpr const char* kJoinInstead =
 
 Error second_cluster() {
   return {ErrorCode::invalid_config, "quorum",
-          fmt::format("this node is set up as the only controller of a cluster of its own, but another cluster with "
-                      "the same id is running. {}",
+          fmt::format("this node's list of voters makes it found a cluster of its own, but another cluster with the "
+                      "same id is running. {}",
                       kJoinInstead)};
 }
 
@@ -73,28 +74,40 @@ bool QuorumDriver::leads_alone() const {
   return state_->leads() && state_->is_only_voter() && state_->history().end() <= kFoundingRecords;
 }
 
+/// Whether `candidate`, which has records and takes this node for a voter, must have them from another cluster.
+bool QuorumDriver::is_rival(BrokerId candidate) const {
+  const bool is_new = founded_at_ && runtime_.now() - *founded_at_ <= kNewCluster;
+  const bool is_stranger = !state_->history().dynamic() && !state_->voters().contains(candidate) &&
+                           !state_->progress().find(candidate);
+  return leads_alone() || (state_->leads() && is_new && is_stranger);
+}
+
 Status QuorumDriver::check_no_rival() const {
   return logs_.read_cell(kRivalCell).empty() ? Status() : Status(second_cluster());
 }
 
-/// Static voters come from a file at each start. A node that became the only one would commit without the others.
+/// Static voters come from a file at each start. If it drops half of them, the rest and the dropped ones could both
+/// commit.
 Result<bool> QuorumDriver::check_static_voters() {
   if (state_->history().dynamic()) return false;
   std::string others;
   for (const Voter& v : options_.voters.all())
     if (v.id != options_.node_id) others += fmt::format("{}{}", others.empty() ? "" : ", ", v.id);
-  const std::vector<uint8_t> before = logs_.read_cell(kOtherVotersCell);
-  if (as_string(before) == others || options_.voters.size() == 0) return false;
-  if (state_->is_only_voter() && log_->log_end_offset() > 0 && !options_.readmit)
-    return Error(
-        ErrorCode::invalid_config, "quorum",
-        fmt::format("this node's metadata comes from a cluster with other voters ({}), but its settings make it "
-                    "the only one, which would split the cluster. Name all voters in controller.quorum.voters. "
-                    "If the others are gone for good, run `weir quorum admit -c` with this node's "
-                    "server.properties",
-                    as_string(before)));
+  const std::string before(as_string(logs_.read_cell(kOtherVotersCell)));
+  if (before == others || options_.voters.size() == 0) return false;
+  size_t kept = 1, dropped = 0;
+  std::istringstream ids(before);
+  for (BrokerId id = kNoBroker; ids >> id; ids.ignore()) ++(options_.voters.contains(id) ? kept : dropped);
+  const bool splits = state_->is_voter() && dropped >= kept && kept >= options_.voters.majority();
+  if (splits && log_->log_end_offset() > 0 && !options_.readmit)
+    return Error(ErrorCode::invalid_config, "quorum",
+                 fmt::format("this node's metadata comes from a cluster with other voters ({}), but its settings leave "
+                             "out so many of them that the cluster could split. Name all voters in "
+                             "controller.quorum.voters. If the others are gone for good, run `weir quorum admit -c "
+                             "FILE` with this node's server.properties",
+                             before));
   logs_.write_cell(kOtherVotersCell, as_bytes(others), [](const Status&) {});
-  return state_->is_only_voter();
+  return splits;
 }
 
 /// A cluster that was down when this one was founded, or that was founded at the same time, shows only later.

@@ -148,8 +148,8 @@ void QuorumDriver::handle(const wire::VoteRequest& request, Reply<wire::VoteResp
   }
   wire::VoteResponse::PartitionData a;
   QuorumEffects out;
-  if (request.cluster_id && request.voter_id == options_.node_id && p->last_offset > 0 && leads_alone())
-    on_rival(p->replica_id);
+  const bool has_records = request.cluster_id && p->last_offset > 0;
+  if (has_records && request.voter_id == options_.node_id && is_rival(p->replica_id)) on_rival(p->replica_id);
   if (!is_addressed(request.voter_id, p->voter_directory_id)) {
     a.error_code = number(ErrorCode::invalid_voter_key);
   } else if (!may_be_voter(p->replica_id, p->voter_directory_id)) {
@@ -166,6 +166,7 @@ void QuorumDriver::handle(const wire::VoteRequest& request, Reply<wire::VoteResp
     if (answer.fenced) a.error_code = number(ErrorCode::fenced_leader_epoch);
     if (answer.refused) a.error_code = number(ErrorCode::invalid_request);
   }
+  if (has_records && !a.vote_granted) state_->on_records_elsewhere(p->replica_id);
   a.leader_id = state_->leader();
   a.leader_epoch = state_->cell().epoch;
   r.topics.push_back({kMetadataTopic, {a}});
@@ -197,6 +198,8 @@ void QuorumDriver::handle(const wire::BeginQuorumEpochRequest& request, Reply<wi
     a.error_code = number(ErrorCode::invalid_voter_key);
   } else if (!joins && !may_be_voter(p->leader_id, p->voter_directory_id)) {
     a.error_code = number(ErrorCode::inconsistent_voter_set);
+    if (request.cluster_id) state_->on_records_elsewhere(p->leader_id);
+    if (request.cluster_id && request.voter_id == options_.node_id && is_rival(p->leader_id)) on_rival(p->leader_id);
   } else {
     a.error_code = number(state_->on_begin_epoch(p->leader_id, p->leader_epoch, runtime_.now(), out));
     if (const auto& at = request.leader_endpoints; a.error_code == 0 && !at.empty()) {

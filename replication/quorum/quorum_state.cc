@@ -45,8 +45,8 @@ void QuorumState::start(ElectionCell cell, Offset high_watermark, LogEnd had, Mo
   role_ = QuorumRole::unattached;
   out.leader_changed = true;
   bootstrap_turn_ = random_.below(voters().size() + local_.bootstrap_servers);
-  found_at_ = now + timing_.founding_wait;
-  listens_until_ = now + timing_.founding_pause;
+  started_at_ = now;
+  doubt_if_admitted(now);
   address_unchecked_ = local_.address_unchecked;
   if (!may_lead()) return;
   if (is_only_voter() && !incomplete() && !holds_back(now)) return become_prospective(now, out);
@@ -83,11 +83,23 @@ LeaderEpoch QuorumState::distant_epoch() {
   return cell_.epoch + 1 + static_cast<LeaderEpoch>(distance);
 }
 
-void QuorumState::readmit(QuorumEffects& out) {
-  CHECK(role_ == QuorumRole::unattached, "a voter is re-admitted at its start", role_name());
+/// A node that is no voter could never make the others follow its leap, so it waits until one asks for its vote.
+void QuorumState::readmit(MonoTime now, QuorumEffects& out) {
+  admission_waits_ = true;
+  if (may_lead()) take_admission(now, out);
+}
+
+void QuorumState::take_admission(MonoTime now, QuorumEffects& out) {
+  if (!std::exchange(admission_waits_, false)) return;
   had_ = {};
-  set_cell({distant_epoch(), kNoBroker, kNoBroker}, out);
+  become_unattached(distant_epoch(), now, out);
   admit(out);
+  doubt_if_admitted(now);
+}
+
+/// Until a leader has written a record after an admission, a majority does not prove that a log has all there is.
+void QuorumState::doubt_if_admitted(MonoTime now) {
+  if (!doubt_ && cell_.epoch - log_.last_epoch() >= kAdmissionLeap) doubt_last_write(now + timing_.silent_wait);
 }
 
 /// Requires that a majority without this node has committed a record that is newer than this log directory. Then no
@@ -108,8 +120,17 @@ void QuorumState::records_seen(BrokerId holder, LogEnd end) {
       "quorum: this node's metadata log is new, but node {} has {} records of the cluster's metadata. An earlier "
       "directory of this node may have held more, so it does not vote until it has caught up with a leader. If no "
       "leader is elected, start the nodes that are missing; if their directories are lost for good, stop this node, "
-      "run `weir quorum admit -c` with its server.properties, and start it again",
+      "run `weir quorum admit -c FILE` with its server.properties, and start it again",
       holder, end.offset);
+}
+
+void QuorumState::on_records_elsewhere(BrokerId holder) {
+  if (!is_empty() || !is_voter() || std::exchange(records_seen_, true)) return;
+  WEIR_WARN(
+      "quorum: this node's metadata log is new, but node {} has the metadata of a cluster with this id, so no new "
+      "cluster is founded. If no leader is elected, check that all nodes name the same controllers, and see "
+      "docs/lost-machines.md",
+      holder);
 }
 
 void QuorumState::leave_role(QuorumEffects& out) {
@@ -173,8 +194,7 @@ void QuorumState::become_candidate(MonoTime now, QuorumEffects& out) {
   }
   role_ = QuorumRole::candidate;
   // Voters may have been added to the only one that this node knows of.
-  const bool others_absent = joining() &&
-                             (tally_.granted().size() < voters().size() || (is_only_voter() && history_.dynamic()));
+  const bool others_absent = joining() && is_only_voter() && history_.dynamic();
   set_cell({others_absent ? distant_epoch() : cell_.epoch + 1, self_, kNoBroker}, out);
   out.leader_changed = true;
   reset_tally();
@@ -228,9 +248,19 @@ bool QuorumState::may_grant(const VoteAsk& ask, MonoTime now) const {
          (cell_.leader == kNoBroker && (cell_.voted_for == kNoBroker || cell_.voted_for == ask.candidate));
 }
 
+/// Whether the pre-votes make this node a candidate. An empty log needs those of all voters: nothing tells a new
+/// cluster from one whose only copy is on the voter that is missing.
+bool QuorumState::may_stand(MonoTime now) const {
+  if (!tally_.won(voters())) return false;
+  const bool founds_safely = tally_.granted().size() == voters().size() && !records_seen_;
+  if (is_empty() && !founds_safely && !faults().empty_log_wins) return false;
+  return !doubt_ || doubt_->allows(log_end(), cell_.epoch + 1, voters(), now);
+}
+
 VoteAnswer QuorumState::on_vote(const VoteAsk& ask, MonoTime now, QuorumEffects& out) {
   if (!may_ask(ask.epoch, cell_.epoch)) return {.refused = true, .epoch = cell_.epoch, .leader = leader()};
-  if (doubt_) doubt_->heard(ask);
+  take_admission(now, out);
+  if (doubt_) doubt_->heard(ask, now);
   if (ask.epoch < cell_.epoch) return {.fenced = true, .epoch = cell_.epoch, .leader = leader()};
   if (ask.epoch > cell_.epoch) become_unattached(ask.epoch, now, out);
   records_seen(ask.candidate, ask.log);
@@ -261,7 +291,7 @@ void QuorumState::on_vote_answer(BrokerId from, const VoteAsk& ask, const VoteAn
   tally_.count(from, answer.granted);
   if (tally_.won(voters())) {
     if (!ask.pre_vote) return become_leader(now, out);
-    if ((!joining() || may_found(now)) && may_stand(now)) return become_candidate(now, out);
+    if (may_stand(now)) return become_candidate(now, out);
     return;  // on_tick() decides at the end of the round
   }
   if (role_ == QuorumRole::prospective && cell_.leader != kNoBroker && !answer.granted) {
@@ -361,11 +391,7 @@ bool QuorumState::displaces_voter(const FetchAsk& ask, MonoTime now) const {
 }
 
 FetchVerdict QuorumState::on_fetch(const FetchAsk& ask, MonoTime now, QuorumEffects& out) {
-  if (founding() && ask.replica >= 0 && ask.offset > 0 && !std::exchange(observer_has_records_, true))
-    WEIR_WARN(
-        "quorum: this node's metadata log is new, but node {} has records of the cluster's metadata, so no new cluster "
-        "is founded while a voter is missing. Start all controllers; if they are lost, see docs/operations.md",
-        ask.replica);
+  if (ask.replica >= 0 && ask.offset > 0) on_records_elsewhere(ask.replica);
   if (ErrorCode error = check_fetch(ask.replica, ask.epoch); error != ErrorCode::none) return {.error = error};
   if (ask.offset < 0) return {.error = ErrorCode::invalid_request};
   const bool tracked = ask.replica != kNoBroker && !displaces_voter(ask, now);
@@ -398,6 +424,7 @@ bool QuorumState::on_fetch_answer(BrokerId from, LeaderEpoch epoch, const FetchA
     follow_again(now, out);  // the bootstrap server is the leader
   if (epoch != cell_.epoch || role_ != QuorumRole::follower || cell_.leader != from) return false;
   heard_in_epoch_ = true;
+  admission_waits_ = false;
   failed_fetches_ = 0;
   // Short hold-ups of this node show what to expect of the leader. A freeze does not.
   if (timing_.leeway->deadline(heard_from_leader_, 0s) > heard_from_leader_ + timing_.fetch_timeout)
@@ -522,8 +549,7 @@ void QuorumState::on_tick(MonoTime now, QuorumEffects& out) {
     wake_at_ = now + kStartDelay;
     return;
   }
-  if (campaigns && role_ == QuorumRole::prospective && !round_over_ && tally_.won(voters()) && may_found(now) &&
-      may_stand(now))
+  if (campaigns && role_ == QuorumRole::prospective && !round_over_ && may_stand(now))
     return become_candidate(now, out);  // the wait for silent voters is over
   if (campaigns && !incomplete()) return become_prospective(now, out);
   wake_at_ = campaigns ? now + election_timeout() : MonoTime::max();
@@ -615,6 +641,12 @@ void QuorumState::explain_rounds() const {
   }
   WEIR_WARN("quorum: no leader yet: {} of {} votes are needed; granted by [{}], rejected by [{}], no answer from [{}]",
             voters().majority(), voters().size(), granted, rejected, silent);
+  if (is_empty() && !silent.empty())
+    WEIR_WARN(
+        "quorum: this node's metadata log is empty, so it waits for all voters: [{}] may have the cluster's metadata. "
+        "Start them. If this is a new cluster that must begin without them, leave them out of its list of voters. "
+        "After a loss of machines, see docs/lost-machines.md",
+        silent);
 }
 
 void QuorumState::check_invariants() const {

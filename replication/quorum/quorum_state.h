@@ -94,10 +94,9 @@ struct QuorumTiming {
   Duration election_timeout{500'000'000};
   Duration begin_epoch_retry{200'000'000};
   Duration rank_delay{25'000'000};  // between the campaigns of voters that see the same leader die
-  /// How long the founder of a cluster waits for voters that do not answer: one of them may hold the cluster's metadata
-  /// and still be starting.
-  Duration founding_wait{3'000'000'000};
-  /// How long an only voter listens before it founds a cluster: a leader that has it as a voter calls within this time.
+  /// How long a voter that may lack records waits for nodes that are silent, but may only be starting.
+  Duration silent_wait{3'000'000'000};
+  /// How long a voter listens before it founds a cluster: a running node that knows its address calls within this time.
   Duration founding_pause{0};
   const io::Leeway* leeway = &io::Leeway::none();
 };
@@ -114,7 +113,7 @@ class QuorumState {
   void start(ElectionCell cell, Offset high_watermark, LogEnd had, MonoTime now, QuorumEffects& out);
 
   /// See VoteDoubt. The doubt ends when this node leads, or has caught up with a leader.
-  void doubt_last_write(MonoTime until) { doubt_.emplace(self_, until); }
+  void doubt_last_write(MonoTime until) { doubt_.emplace(self_, until, timing_.silent_wait); }
   bool in_doubt() const { return doubt_.has_value(); }
 
   VoteAnswer on_vote(const VoteAsk& ask, MonoTime now, QuorumEffects& out);
@@ -125,6 +124,9 @@ class QuorumState {
                          QuorumEffects& out);
   /// Another node reported the leader of `epoch` (-1: it does not know).
   void on_leader_heard(BrokerId leader, LeaderEpoch epoch, MonoTime now, QuorumEffects& out);
+
+  /// A request of `holder` shows that a cluster with this id has records, so an empty log founds none.
+  void on_records_elsewhere(BrokerId holder);
 
   FetchVerdict on_fetch(const FetchAsk& ask, MonoTime now, QuorumEffects& out);
   /// A replica asks for a part of a snapshot. Errors: those of FetchVerdict.
@@ -179,7 +181,7 @@ class QuorumState {
   /// A joining voter that does not know yet where the leader's log ends.
   bool seeks_end() const { return joining() && leader_end_ == kNoOffset; }
   /// Explicit re-admission of a voter with an empty log: the operator vouches that the records it lacks are lost.
-  void readmit(QuorumEffects& out);
+  void readmit(MonoTime now, QuorumEffects& out);
   const VoterSet& voters() const { return history_.latest(); }
   const VoterHistory& history() const { return history_; }
   /// A replica that has not fetched since then is presumably not running.
@@ -226,30 +228,27 @@ class QuorumState {
   std::optional<LogEnd> snapshot_for(const FetchAsk& ask) const;
   bool displaces_voter(const FetchAsk& ask, MonoTime now) const;
   bool may_grant(const VoteAsk& ask, MonoTime now) const;
-  bool may_stand(MonoTime now) const { return !doubt_ || doubt_->allows(log_end(), cell_.epoch + 1, voters(), now); }
+  bool may_stand(MonoTime now) const;
+  void take_admission(MonoTime now, QuorumEffects& out);
+  void doubt_if_admitted(MonoTime now);
   void admit(QuorumEffects& out);
   void admit_if_caught_up(QuorumEffects& out);
   void records_seen(BrokerId holder, LogEnd end);
   LeaderEpoch distant_epoch();
   void explain_rounds() const;
-  /// No voter that answered holds records, so electing a leader with an empty log loses none. If an observer holds
-  /// some, a silent voter presumably does, too.
-  bool may_found(MonoTime now) const {
-    return tally_.granted().size() == voters().size() ||
-           (!tally_.any_rejected() && !observer_has_records_ && now >= found_at_);
-  }
   /// The log end that a candidate needs to get this node's vote. Raft relies on voters to keep what they acknowledged:
   /// one that lost records votes as if it still had them, and does not campaign until it has them again.
   LogEnd promised_end() const { return faults().loss_forgotten ? log_end() : std::max(log_end(), had_); }
   /// A joining voter with an empty log that knows of no node with records. An only voter that has heard of an epoch
   /// knows that its cluster has grown.
   bool founding() const {
-    return cell_.joining && log_end() == LogEnd{} && !records_seen_ && !(is_only_voter() && cell_.epoch > 0);
+    return cell_.joining && is_empty() && !records_seen_ && !(is_only_voter() && cell_.epoch > 0);
   }
-  /// So it asks each of its bootstrap servers once before it founds a cluster.
+  /// So an only voter asks each of its bootstrap servers once before it founds a cluster.
   bool looks_for_cluster(MonoTime now) const {
-    const bool unsure = failed_fetches_ < local_.bootstrap_servers || now < listens_until_;
-    return founding() && is_only_voter() && unsure && now < found_at_;
+    const bool unasked = is_only_voter() && failed_fetches_ < local_.bootstrap_servers &&
+                         now < started_at_ + timing_.silent_wait;
+    return founding() && (unasked || now < started_at_ + timing_.founding_pause);
   }
   bool holds_back(MonoTime now) const { return address_unchecked_ || looks_for_cluster(now); }
   /// The leader has been silent for so long that another voter may consider it gone.
@@ -257,6 +256,7 @@ class QuorumState {
     return now >= timing_.leeway->deadline(heard_from_leader_, silence_.limit() / 2);
   }
   LogEnd log_end() const { return {log_.last_epoch(), log_.end_offset()}; }
+  bool is_empty() const { return log_end() == LogEnd{}; }
   Duration election_timeout() { return timing_.election_timeout + draw(timing_.election_timeout); }
   Duration draw(Duration below) {
     return Duration{static_cast<int64_t>(random_.below(static_cast<uint64_t>(below.count())))};
@@ -285,10 +285,9 @@ class QuorumState {
   bool disk_was_behind_ = false;              // follower: no fetch was sent for a while, because our disk was busy
   Offset leader_high_watermark_ = kNoOffset;  // follower: the highest reported in this role
   Offset leader_end_ = kNoOffset;             // joining follower: where the leader's log ended when we first reached it
-  bool records_seen_ = false;                 // joining: another node has records
-  MonoTime found_at_;                         // joining: when the wait for silent voters ends
-  MonoTime listens_until_;                    // joining: see QuorumTiming::founding_pause
-  bool observer_has_records_ = false;         // joining: one fetched from the middle of a log
+  bool records_seen_ = false;                 // empty or joining: another node has records
+  MonoTime started_at_;
+  bool admission_waits_ = false;  // see readmit()
   bool address_unchecked_ = false;
   bool heard_in_epoch_ = false;  // follower: the leader has responded in this epoch
   bool leader_gone_ = false;     // follower, prospective: the leader's process is known to be gone

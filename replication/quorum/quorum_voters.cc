@@ -137,6 +137,7 @@ Result<Offset> QuorumDriver::append_control(wire::RecordBatchBuilder batch, cons
 // --- where the others are
 
 const io::Endpoint* QuorumDriver::endpoint_of(BrokerId node) const {
+  if (const io::Endpoint* found = watch_.found_at(node)) return found;
   const Voter* voter = state_->voters().find(node);
   const bool leader = node != kNoBroker && node == state_->cell().leader;
   // A log that is behind may lack the leader, or have its former address. Static addresses may differ between nodes.
@@ -191,17 +192,21 @@ void QuorumDriver::tell_voters() {
   if (state_->voters().contains(options_.node_id))
     WEIR_ERROR(
         "quorum: this node does not vote, because voter {0} had another log directory. Run `weir quorum remove {0}`, "
-        "and then `weir quorum add -c` with this node's server.properties",
+        "and then `weir quorum add -c FILE` with this node's server.properties",
         options_.node_id);
   else if (options_.is_controller)
-    WEIR_WARN("quorum: this controller does not vote; `weir quorum add -c` with its server.properties changes that");
+    WEIR_WARN(
+        "quorum: this controller does not vote; `weir quorum add -c FILE` with its server.properties changes that");
 }
 
-/// Has this voter's endpoint recorded if its configuration has changed. Only another node can check it, so a leader
-/// waits until it follows, unless it is alone.
-void QuorumDriver::update_own_endpoint() {
-  if (!has_moved() || runtime_.now() < next_move_) return;
-  const Voter self{options_.node_id, options_.directory_id, *options_.endpoint};
+/// Has this voter's endpoint recorded if its configuration has changed, and its directory if it was down when the
+/// voters were first recorded. Only another node can check them, so a leader waits until it follows, unless it is
+/// alone.
+void QuorumDriver::update_own_record() {
+  if (state_->history().end() == 0 || !state_->is_voter() || runtime_.now() < next_move_) return;
+  const Voter& recorded = *state_->voters().find(options_.node_id);
+  const Voter self{options_.node_id, options_.directory_id, options_.endpoint.value_or(recorded.endpoint)};
+  if (self == recorded) return;
   if (state_->is_only_voter() && state_->leads())
     change_voters([this, self] { return move_voter(*state_, self); }, false, [](const Status&) {});
   if (state_->leads()) return;

@@ -1,36 +1,45 @@
 #pragma once
 #include <algorithm>
-#include <set>
+#include <map>
 
 #include "replication/quorum/election.h"
 #include "replication/quorum/voter_set.h"
 
 namespace weir::replication {
 
-/// Restrains a voter whose last write may have been lost after it was acknowledged (log/format.md §2): a record that it
-/// helped to commit, or its vote. Another voter has that record, or was the candidate. Without a leader, all voters ask
-/// for votes, so this one waits until it has heard each of them, and then supports only the longest log in a new epoch.
+/// Restrains a voter that may have lost what it acknowledged: a record that it helped to commit, or its vote. Its last
+/// write is in doubt (log/format.md §2), or an operator has admitted it. Another voter has that record, or was the
+/// candidate. Without a leader, all voters ask for votes, so this one waits until it has heard each of them, and then
+/// supports only the longest log in a new epoch.
 class VoteDoubt {
  public:
-  /// From `until` on, it no longer waits for absent voters.
-  VoteDoubt(BrokerId self, MonoTime until) : heard_{self}, until_(until) {}
+  /// From `until` on, it no longer waits for voters that have been silent for `silence`.
+  VoteDoubt(BrokerId self, MonoTime until, Duration silence) : self_(self), until_(until), silence_(silence) {}
 
-  void heard(const VoteAsk& ask) {
-    if (!heard_.insert(ask.candidate).second) return;
-    longest_ = std::max(longest_, ask.log);
-    epoch_ = std::max(epoch_, ask.epoch);
+  void heard(const VoteAsk& ask, MonoTime now) {
+    heard_.try_emplace(ask.candidate, Heard{ask, now}).first->second.last = now;
   }
   /// Whether it may support a candidate with this log in `epoch`; that includes itself.
   bool allows(LogEnd candidate, LeaderEpoch epoch, const VoterSet& voters, MonoTime now) const {
-    const bool all_heard = std::ranges::all_of(voters.all(), [&](const Voter& v) { return heard_.contains(v.id); });
-    return now >= until_ || (all_heard && candidate >= longest_ && epoch > epoch_);
+    const auto is_heard = [&](const Voter& v) { return v.id == self_ || heard_.contains(v.id); };
+    if (now < until_ && !std::ranges::all_of(voters.all(), is_heard)) return false;
+    return std::ranges::none_of(heard_, [&](const auto& voter) {
+      const auto& [first, last] = voter.second;
+      if (now < until_) return candidate < first.log || epoch <= first.epoch;
+      return candidate < first.log && now - last < silence_;
+    });
   }
 
  private:
-  std::set<BrokerId> heard_;
+  struct Heard {
+    VoteAsk first;
+    MonoTime last;
+  };
+
+  BrokerId self_;
   MonoTime until_;
-  LogEnd longest_;
-  LeaderEpoch epoch_ = kNoLeaderEpoch;
+  Duration silence_;
+  std::map<BrokerId, Heard> heard_;
 };
 
 }  // namespace weir::replication

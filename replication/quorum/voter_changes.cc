@@ -88,7 +88,7 @@ Result<VoterSet> remove_voter(const QuorumState& quorum, BrokerId id, const Uuid
 Result<VoterSet> move_voter(const QuorumState& quorum, const Voter& voter) {
   TRY(check_changeable(quorum));
   TRY(check_member(quorum, voter.id, voter.directory_id));
-  return quorum.voters().with({voter.id, quorum.voters().find(voter.id)->directory_id, voter.endpoint});
+  return quorum.voters().with(voter);
 }
 
 Result<VoterSet> identify_voters(const QuorumState& quorum, MonoTime now) {
@@ -99,12 +99,10 @@ Result<VoterSet> identify_voters(const QuorumState& quorum, MonoTime now) {
       return voter_error(ErrorCode::invalid_request,
                          fmt::format("the others cannot reach voter {} at {}; correct controller.quorum.voters", v.id,
                                      v.endpoint.to_string()));
-    if (!takes_part(quorum, v, now))
-      return voter_error(ErrorCode::request_timed_out,
-                         fmt::format("voter {} is not running, or still catching up; the upgrade needs all", v.id));
+    if (!takes_part(quorum, v, now)) continue;
     v.directory_id = v.id == quorum.self().id ? quorum.self().directory_id : quorum.progress().find(v)->directory_id;
   }
-  return VoterSet(std::move(voters));
+  return if_available(quorum, VoterSet(std::move(voters)), now);
 }
 
 }  // namespace weir::replication

@@ -15,9 +15,10 @@ inline bool is_dialable(const std::string& host) { return !host.empty() && host 
 Result<VoterSet> add_voter(const QuorumState& quorum, const Voter& voter, MonoTime now);
 /// Errors: voter_not_found.
 Result<VoterSet> remove_voter(const QuorumState& quorum, BrokerId id, const Uuid& directory_id, MonoTime now);
-/// Gives a voter another endpoint. Errors: voter_not_found.
+/// Gives a voter another endpoint, and a directory id if it has none. Errors: voter_not_found.
 Result<VoterSet> move_voter(const QuorumState& quorum, const Voter& voter);
-/// The upgrade to kraft.version 1: the static set, with the directories from which its voters fetch.
+/// The upgrade to kraft.version 1: the static set, with the directories from which its voters fetch. A voter that is
+/// down gets none, so that it can be removed; if it returns instead, it reports its own.
 Result<VoterSet> identify_voters(const QuorumState& quorum, MonoTime now);
 
 }  // namespace weir::replication

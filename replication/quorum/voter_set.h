@@ -12,7 +12,7 @@ namespace weir::replication {
 inline bool other_directory(const Uuid& a, const Uuid& b) { return !a.is_zero() && !b.is_zero() && a != b; }
 
 /// One member of the metadata quorum and where its peers reach it. The directory id is zero in a static voter set
-/// (kraft.version 0).
+/// (kraft.version 0), and for a voter that has been down since the set was recorded.
 struct Voter {
   BrokerId id = kNoBroker;
   Uuid directory_id;

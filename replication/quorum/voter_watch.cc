@@ -11,17 +11,38 @@ namespace weir::replication {
 namespace {
 
 constexpr Duration kWatchRound = std::chrono::seconds(1);
-constexpr int kRoundsCutOff = 3;  // more than a node needs to learn of an election
+constexpr int kRoundsCutOff = 3;                      // more than a node needs to learn of an election
+constexpr BrokerId kFirstConfigured = INT32_MIN + 2;  // the Transport's names for the configured addresses
+
+bool is_that_voter(const NodeIdentity& found, const Voter& voter, const NodeIdentity& self) {
+  return found.cluster_id == self.cluster_id && voter.is(found.node_id, found.directory_id);
+}
 
 }  // namespace
 
-std::optional<VoterProblem> judge_voter(const Voter& voter, const NodeIdentity* found, const NodeIdentity& self) {
+/// Without a leader, a recorded voter can only be replaced by a node that has its directory id.
+std::string VoterWatch::stand_in_advice() const {
+  if (!hooks_.are_recorded() || hooks_.self().leader_id != kNoBroker) return "";
+  std::string list;
+  for (const Voter& v : hooks_.voters().all()) {
+    const Uuid directory = v.directory_id.is_zero() ? Uuid::from_random(1, static_cast<uint64_t>(v.id))
+                                                    : v.directory_id;
+    list += fmt::format("{}{}@{}:{}", list.empty() ? "" : ",", v.id, v.endpoint.to_string(), directory.to_string());
+  }
+  return fmt::format(
+      ". If a majority is lost for good, format with --initial-controllers {} as docs/lost-machines.md says", list);
+}
+
+std::optional<VoterProblem> VoterWatch::problem_of(const Voter& voter, const NodeIdentity* found) const {
+  const NodeIdentity self = hooks_.self();
   const std::string at = voter.endpoint.to_string();
   const auto problem = [&](const char* kind, std::string text) {
     return VoterProblem{voter.id, kind, std::move(text)};
   };
   if (found == nullptr)
-    return problem("down", fmt::format("it does not respond at {}. Start it, or correct that address", at));
+    return problem("down", fmt::format("it does not respond at {}. Start it, or name its new address in "
+                                       "controller.quorum.voters or controller.quorum.bootstrap.servers{}",
+                                       at, stand_in_advice()));
   if (found->incarnation_id.is_zero()) return std::nullopt;
   if (found->cluster_id != self.cluster_id)
     return problem("other_cluster",
@@ -34,18 +55,18 @@ std::optional<VoterProblem> judge_voter(const Voter& voter, const NodeIdentity* 
   if (!voter.is(found->node_id, found->directory_id)) {
     const std::string
         next = self.leader_id == kNoBroker
-                   ? "Start the other controllers. If they do not form a majority, format it again with "
-                     "--initial-controllers, naming all voters with the directory ids that they had, and run `weir "
-                     "quorum admit`"
-                   : fmt::format("Run `weir quorum remove {}`, then `weir quorum add -c` with its server.properties",
-                                 voter.id);
+                   ? "Start the other controllers" + stand_in_advice()
+                   : fmt::format(
+                         "Run `weir quorum remove {}`, then `weir quorum add -c FILE` with its server.properties",
+                         voter.id);
     return problem("other_directory",
                    fmt::format("it no longer has the log directory {}. {}", voter.directory_id.to_string(), next));
   }
   if (found->lacks_metadata)
     return problem("lacks_metadata",
                    "its log directory is new or lost records, and it has not caught up with a leader. Start the other "
-                   "controllers; if no majority has the metadata any more, see `weir quorum admit --help`");
+                   "controllers; if no majority has the metadata any more, admit one with `weir quorum admit -c "
+                   "FILE`, as docs/lost-machines.md says");
   if (self.leader_id != kNoBroker && found->leader_id != self.leader_id)
     return problem("apart", fmt::format("it does not follow the leader, node {}. Check that it reaches that node's "
                                         "controller listener, and that both are configured with the same voters",
@@ -53,8 +74,12 @@ std::optional<VoterProblem> judge_voter(const Voter& voter, const NodeIdentity* 
   return std::nullopt;
 }
 
-VoterWatch::VoterWatch(io::Runtime& runtime, Transport& transport, Hooks hooks)
-    : runtime_(runtime), transport_(transport), hooks_(std::move(hooks)), timer_([this] { look(); }) {}
+VoterWatch::VoterWatch(io::Runtime& runtime, Transport& transport, std::vector<io::Endpoint> configured, Hooks hooks)
+    : runtime_(runtime),
+      transport_(transport),
+      configured_(std::move(configured)),
+      hooks_(std::move(hooks)),
+      timer_([this] { look(); }) {}
 
 void VoterWatch::start() { runtime_.arm_in(timer_, kWatchRound); }
 
@@ -86,6 +111,11 @@ std::vector<Uuid> VoterWatch::reached() const {
   for (const auto& [id, watched] : watched_)
     if (watched.last_process && !watched.found) out.push_back(*watched.last_process);
   return out;
+}
+
+const io::Endpoint* VoterWatch::found_at(BrokerId id) const {
+  const auto watched = watched_.find(id);
+  return watched == watched_.end() ? nullptr : watched->second.found_at;
 }
 
 void VoterWatch::add_to(QuorumStanding& standing) const {
@@ -121,9 +151,9 @@ void VoterWatch::look() {
     if (voter.id == self.node_id) {
       judge(voter.id, &self);
     } else if (!std::exchange(watched_[voter.id].asked, true)) {
-      ask(voter.id, [this, id = voter.id](const NodeIdentity* found) {
+      ask(voter.id, [this, id = voter.id, asked_at = found_at(voter.id)](const NodeIdentity* found) {
         watched_[id].asked = false;
-        if (timer_.armed()) judge(id, found);
+        if (timer_.armed() && asked_at == found_at(id)) judge(id, found);
       });
     }
   }
@@ -145,7 +175,10 @@ void VoterWatch::judge(BrokerId id, const NodeIdentity* found) {
   if (voter == nullptr) return;
   Watched& watched = watched_[id];
   const NodeIdentity self = hooks_.self();
-  const std::optional<VoterProblem> problem = judge_voter(*voter, found, self);
+  const std::optional<VoterProblem> problem = problem_of(*voter, found);
+  watched.absent = problem && (found == nullptr || !is_that_voter(*found, *voter, self));
+  if (watched.absent && std::exchange(watched.found_at, nullptr)) hooks_.on_moved();
+  if (watched.absent && self.leader_id == kNoBroker && hooks_.are_recorded()) search();
   watched.reaches_us = !problem && (found->reaches.empty() || !hooks_.voters().contains(self.node_id) ||
                                     std::ranges::count(found->reaches, self.incarnation_id) > 0);
   const bool ahead = !problem && found->leader_id != kNoBroker && self.leader_id == kNoBroker;
@@ -155,6 +188,27 @@ void VoterWatch::judge(BrokerId id, const NodeIdentity* found) {
     if (std::exchange(watched.lasting, std::nullopt)) WEIR_INFO("quorum: node {} can vote again", id);
   } else if (problem == before && std::exchange(watched.lasting, problem) != problem) {
     WEIR_WARN("quorum: node {} cannot vote: {}", id, problem->text);
+  }
+}
+
+void VoterWatch::search() {
+  if (searches_ > 0) return;
+  searches_ = configured_.size();
+  BrokerId name = kFirstConfigured;
+  for (const io::Endpoint& at : configured_) {
+    const auto answered = [this, &at](Result<NodeIdentity> found) {
+      --searches_;
+      const Voter* voter = found ? hooks_.voters().find(found->node_id) : nullptr;
+      if (voter == nullptr || voter->endpoint == at || !is_that_voter(*found, *voter, hooks_.self())) return;
+      Watched& watched = watched_[voter->id];
+      if (!std::exchange(watched.absent, false)) return;
+      WEIR_INFO("quorum: voter {} responds at {}, and not at its recorded address {}", voter->id, at.to_string(),
+                voter->endpoint.to_string());
+      watched.found_at = &at;
+      hooks_.on_moved();
+    };
+    transport_.set_endpoint(name, at);
+    ask_identity(transport_, name++, Lane::identity, kWatchRound, lifetime_.guard(answered));
   }
 }
 

@@ -44,6 +44,8 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return faults().snapshot_without_acls; }},
       {"loss-forgotten", "a voter that lost records votes by what it has left",
        +[]() -> bool& { return faults().loss_forgotten; }},
+      {"empty-log-wins", "a majority of the voters is enough to elect one whose log is empty",
+       +[]() -> bool& { return faults().empty_log_wins; }},
       {"ready-out-of-sync", "a restarted node lets the next one stop before its replicas are in sync",
        +[]() -> bool& { return faults().ready_out_of_sync; }},
       {"ack-before-sync", "durable is told before the journal's write ended",

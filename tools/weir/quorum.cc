@@ -187,8 +187,8 @@ Status admit(const std::string& file, bool yes) {
               yes));
   TRY(runtime->disk().write_file_atomic(broker::admission_file(dir), {}));
   fmt::print(
-      "Node {} will vote at its next start, even though it lacks metadata. Admit more controllers if a majority still "
-      "cannot vote.\n",
+      "Node {} will vote at its next start, even though it lacks metadata. Start the controllers that still have it, "
+      "too. Admit more controllers if a majority still cannot vote.\n",
       meta.node_id);
   return {};
 }

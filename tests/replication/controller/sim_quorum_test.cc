@@ -310,11 +310,14 @@ TEST(SimQuorum, ANodeThatKnowsMoreThanItsLeaderSaysSoAndLeaves) {
   const BrokerId whole = c.leader(), one = whole % 3 + 1, two = one % 3 + 1;
   ASSERT_EQ(c.call<wire::CreateTopicsResponse>(whole, create("t", 6, 3), 7)->topics[0].error_code, 0);
   c.world().run_for(Millis(50));  // a follower hears late what is committed, a leader writes it down
-  c.kill(whole);
-  for (BrokerId id : {one, two}) c.replace_disk(id);
-  for (BrokerId id : {one, two}) c.start(id);
-  ASSERT_TRUE(c.until([&] { return c.settled(); })) << "without the third they are a new cluster";
+  c.kill(whole, true);
+  auto old_disk = c[whole].machine->fs().take_snapshot();
+  for (BrokerId id : {one, two, whole}) c.replace_disk(id);
+  c.start_all();
+  ASSERT_TRUE(c.until([&] { return c.settled(); })) << "three empty disks are a new cluster";
   EXPECT_TRUE(said.empty());
+  c.kill(whole, true);
+  c[whole].machine->fs().roll_back(std::move(old_disk));
   c.start(whole);
   ASSERT_TRUE(c.until([&] { return !said.empty(); }));
   EXPECT_NE(said.find("keeps its metadata"), std::string::npos) << said;

@@ -138,7 +138,7 @@ TEST_F(Identities, EveryNodeKnowsWhichVotersCannotVote) {
   c().kill(one);
   change([](QuorumNodeOptions& o) { o.readmit_voter = true; });
   c().start(one);
-  c().world().run_for(seconds(3));
+  c().world().run_for(seconds(6));
   EXPECT_EQ(problems(4), "");
 }
 
@@ -219,6 +219,37 @@ TEST_F(Identities, TwoEmptiedVotersFoundNoClusterWhileABrokerKnowsTheOldOne) {
   for (BrokerId id : {1, 2}) c().start(id);
   EXPECT_FALSE(c().until([&] { return c().leader() != kNoBroker; }));
   EXPECT_TRUE(none_ended());
+}
+
+TEST_F(Identities, EmptiedControllersFoundNoClusterBesideARunningBroker) {
+  begin();
+  for (BrokerId id : {1, 2, 3}) c().replace_disk(id);
+  change([](QuorumNodeOptions& o) { o.is_broker = false; });
+  for (BrokerId id : {1, 2, 3}) c().start(id);
+  EXPECT_FALSE(c().until([&] { return c().leader() != kNoBroker; }));
+  EXPECT_TRUE(none_ended());
+}
+
+TEST_F(Identities, NewVotersFoundNoClusterBesideOneWhoseListLacksThem) {
+  const auto first_voters = [](size_t count) { return [count](QuorumNodeOptions& o) { o.voters.resize(count); }; };
+  change(first_voters(1));
+  c().start(1);
+  ASSERT_TRUE(c().until([&] { return c().leader() == 1; }));
+  change(first_voters(3));
+  for (BrokerId id : {2, 3}) c().start(id);
+  EXPECT_FALSE(c().until([&] { return c()[2].node->is_leader() || c()[3].node->is_leader(); }));
+  EXPECT_EQ(c().leader(), 1);
+}
+
+TEST(StaticVoters, AListThatCouldSplitTheClusterIsRefused) {
+  SimCluster c(5, 1, false);
+  c.start_all();
+  ASSERT_TRUE(c.until([&] { return c.settled(); }));
+  c.kill(1);
+  c.tweak = [](QuorumNodeOptions& o) { o.voters.resize(2); };
+  EXPECT_EQ(c.try_start(1).code(), ErrorCode::invalid_config) << "nodes 3 to 5 are still a majority of five";
+  c.tweak = [](QuorumNodeOptions& o) { o.voters.resize(3); };
+  EXPECT_TRUE(c.try_start(1).ok());
 }
 
 TEST(QuorumLeader, WarnsWhileItCommitsNothing) {

@@ -76,13 +76,24 @@ TEST(QuorumState, ANewLeaderIsCaughtUpWithAgain) {
 
 TEST(QuorumState, AnEmptiedVoterThatIsReadmittedVotes) {
   Joining n;
-  n.s.readmit(n.out);
+  n.s.readmit(n.now, n.out);
   EXPECT_TRUE(n.take().persist);
   EXPECT_FALSE(n.s.cell().joining);
   // The next leader's epoch is none that the lost nodes may have used.
   EXPECT_GT(n.s.cell().epoch, 5);
   EXPECT_TRUE(n.vote(5, 3, {4, 3}, false).fenced);
+  EXPECT_FALSE(n.vote(n.s.cell().epoch, 3, {4, 3}, true).granted) << "node 2 may be starting, with a longer log";
+  n.now = n.now + QuorumTiming{}.silent_wait;
   EXPECT_TRUE(n.vote(n.s.cell().epoch + 1, 3, {4, 3}, false).granted);
+}
+
+TEST(QuorumState, AnAdmittedVoterSupportsTheLongestLogAlsoAfterARestart) {
+  One n({{1, 0}}, 5, {1 + kAdmissionLeap, kNoBroker, kNoBroker});
+  n.now = n.now + QuorumTiming{}.silent_wait;
+  EXPECT_TRUE(n.vote(n.s.cell().epoch, 2, {1, 9}, true).granted);
+  EXPECT_FALSE(n.vote(n.s.cell().epoch, 3, {1, 5}, true).granted);
+  n.win();
+  EXPECT_FALSE(n.s.leads());
 }
 
 TEST(QuorumState, FetchesOfAJoiningVoterCommitNothing) {
@@ -134,27 +145,28 @@ TEST(QuorumState, EmptyVotersFoundAClusterWhenAllAgree) {
   EXPECT_FALSE(voter.s.cell().joining);
 }
 
-TEST(QuorumState, EmptyVotersWaitForASilentOneBeforeTheyFound) {
-  auto founded_after = [](bool rejected) -> std::optional<Duration> {
-    Joining n;
-    const MonoTime began = n.now;
-    while (n.now - began < Duration{20'000'000'000}) {
-      n.tick();
-      if (n.s.role() == QuorumRole::candidate) {
-        EXPECT_GT(n.s.cell().epoch, 1) << "the silent one may hold records of epoch 1";
-        return n.now - began;
+TEST(QuorumState, AnEmptyLogIsNeverElectedByAMereMajority) {
+  for (const bool admitted : {false, true}) {
+    for (const bool rejected : {false, true}) {
+      Joining n;
+      if (admitted) n.s.readmit(n.now, n.out);
+      for (const MonoTime began = n.now; n.now - began < 60s;) {
+        n.tick();
+        const VoteAsk ask = n.out.votes.back().ask;
+        n.s.on_vote_answer(2, ask, {.granted = true, .epoch = ask.epoch}, n.now, n.out);
+        if (rejected) n.s.on_vote_answer(3, ask, {.granted = false, .epoch = ask.epoch}, n.now, n.out);
+        ASSERT_EQ(n.s.role(), QuorumRole::prospective) << admitted << rejected;
       }
-      const VoteAsk ask = n.out.votes.back().ask;
-      n.s.on_vote_answer(2, ask, {.granted = true}, n.now, n.out);
-      if (rejected) n.s.on_vote_answer(3, ask, {.granted = false}, n.now, n.out);
     }
-    return std::nullopt;
-  };
-  const auto alone = founded_after(false);
-  ASSERT_TRUE(alone);
-  EXPECT_GE(*alone, Duration{3'000'000'000});
-  EXPECT_LT(*alone, Duration{5'000'000'000});
-  EXPECT_FALSE(founded_after(true)) << "a voter that rejects an empty log has records";
+  }
+}
+
+TEST(QuorumState, EmptyVotersFoundNothingWhileAnotherNodeHasRecords) {
+  Joining n;
+  n.tick();
+  n.s.on_fetch({.replica = 7, .epoch = 0, .offset = 40, .last_epoch = 2}, n.now, n.out);
+  n.grant_pre_votes();
+  EXPECT_EQ(n.s.role(), QuorumRole::prospective);
 }
 
 /// The records that it lost may have added other voters.

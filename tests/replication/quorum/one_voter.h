@@ -43,9 +43,15 @@ struct One {
   VoteAnswer vote(LeaderEpoch epoch, BrokerId candidate, LogEnd end, bool pre) {
     return s.on_vote({.epoch = epoch, .candidate = candidate, .log = end, .pre_vote = pre}, now, out);
   }
+  /// All voters grant the pre-vote, as an empty log requires.
+  void grant_pre_votes() {
+    const VoteAsk ask = out.votes.back().ask;
+    for (const Voter& v : s.voters().all())
+      s.on_vote_answer(v.id, ask, {.granted = true, .epoch = ask.epoch}, now, out);
+  }
   void win(BrokerId voter = 2) {
-    tick();  // pre-vote
-    s.on_vote_answer(voter, out.votes.back().ask, {.granted = true, .epoch = s.cell().epoch}, now, out);
+    tick();
+    grant_pre_votes();
     s.on_vote_answer(voter, out.votes.back().ask, {.granted = true, .epoch = s.cell().epoch}, now, out);
     if (!s.leads()) return;
     log.entries.push_back({s.cell().epoch, 0});

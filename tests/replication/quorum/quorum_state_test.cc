@@ -65,6 +65,15 @@ TEST(QuorumState, AVoterInDoubtLeadsWithoutAnAbsentOneOnlyAfterTheWait) {
   EXPECT_FALSE(n.s.in_doubt());
 }
 
+TEST(QuorumState, AVoterInDoubtPassesOverALongerLogOnlyOnceThatVoterIsSilent) {
+  One n;
+  n.s.doubt_last_write(n.now);
+  EXPECT_TRUE(n.vote(1, 2, {1, 5}, true).granted);
+  EXPECT_FALSE(n.vote(1, 3, {1, 4}, true).granted);
+  n.now = n.now + QuorumTiming{}.silent_wait;
+  EXPECT_TRUE(n.vote(1, 3, {1, 4}, true).granted);
+}
+
 TEST(QuorumState, AVoteOfAnOlderEpochIsFenced) {
   One n({}, 3, {5, kNoBroker, kNoBroker});
   VoteAnswer a = n.vote(4, 2, {9, 9}, false);
@@ -289,7 +298,7 @@ TEST(QuorumState, TheCheckpointedHighWatermarkIsCappedAtTheLogEnd) {
 }
 
 TEST(QuorumState, OnlyVotesOfTheCurrentRoundAndOfVotersCount) {
-  One n({}, 5);
+  One n({{0, 0}}, 5);
   n.tick();
   const VoteAsk pre = n.out.votes.back().ask;
   auto answer = [&](BrokerId from, const VoteAsk& ask, LeaderEpoch epoch) {
@@ -328,7 +337,7 @@ TEST(QuorumState, AVoterWithALeaderOrACandidacyOfItsOwnVotesForNobodyElseInThatE
 
   One candidate;
   candidate.tick();
-  candidate.s.on_vote_answer(2, candidate.out.votes.back().ask, {.granted = true}, candidate.now, candidate.out);
+  candidate.grant_pre_votes();
   ASSERT_EQ(candidate.s.role(), QuorumRole::candidate);
   EXPECT_FALSE(candidate.vote(1, 3, {9, 9}, false).granted);
   EXPECT_TRUE(candidate.vote(1, 3, {9, 9}, true).granted);
@@ -518,7 +527,7 @@ TEST(QuorumState, ALateGrantDoesNotMakeAFollowerACandidate) {
 TEST(QuorumState, ANewerEpochInAnAnswerEndsACandidacy) {
   One n;
   n.tick();
-  n.s.on_vote_answer(2, n.out.votes.back().ask, {.granted = true}, n.now, n.out);
+  n.grant_pre_votes();
   ASSERT_EQ(n.s.role(), QuorumRole::candidate);
   const VoteAsk ask = n.out.votes.back().ask;
   n.s.on_vote_answer(3, ask, {.fenced = true, .epoch = 7}, n.now, n.out);
@@ -601,7 +610,7 @@ TEST(QuorumState, ALostRoundIsFollowedByAnother) {
   n.take();
   n.tick();
   ASSERT_EQ(n.out.votes.size(), 2u);
-  n.s.on_vote_answer(2, n.out.votes.back().ask, {.granted = true}, n.now, n.out);
+  n.grant_pre_votes();
   EXPECT_EQ(n.s.role(), QuorumRole::candidate);
 }
 
@@ -721,7 +730,7 @@ TEST(QuorumState, AVoterGivesItsCandidateAWholeElectionTimeout) {
   EXPECT_GE(n.s.wake_at() - n.now, QuorumTiming{}.election_timeout);
   One candidate;
   candidate.tick();
-  candidate.s.on_vote_answer(2, candidate.out.votes.back().ask, {.granted = true}, candidate.now, candidate.out);
+  candidate.grant_pre_votes();
   ASSERT_EQ(candidate.s.role(), QuorumRole::candidate);
   EXPECT_GE(candidate.s.wake_at() - candidate.now, QuorumTiming{}.election_timeout);
 }

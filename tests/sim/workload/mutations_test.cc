@@ -21,6 +21,7 @@ struct Case {
   bool mirror = false;
   bool flow = false;
   bool overload = false;
+  bool disasters = false;
 };
 
 Case of_coordinators(const char* mutation) { return {mutation, "all", 1, 20, false, true}; }
@@ -51,7 +52,8 @@ TEST_P(Mutated, IsCaught) {
                               .security = c.security,
                               .mirror = c.mirror,
                               .flow = c.flow,
-                              .overload = c.overload};
+                              .overload = c.overload,
+                              .disasters = c.disasters};
     auto broken = simulate_isolated(options);
     ASSERT_TRUE(broken.ok()) << broken.error().message();
     if (broken->ok) continue;
@@ -98,6 +100,7 @@ INSTANTIATE_TEST_SUITE_P(
         of_flow("owed-below-watermark"), of_flow("served-keeps-its-turn"), of_flow("read-before-fit", 96),
         of_overload("admit-everything"), of_overload("one-lane", 5), of_overload("one-class"),
         of_overload("no-least-shares"), Case{"ready-out-of-sync", "kill,slow", 1, 40},
+        Case{.mutation = "empty-log-wins", .faults = "all", .first_seed = 1, .runs = 20, .disasters = true},
         Case{.mutation = "copy-resumes-at-end", .faults = "kill", .first_seed = 1, .runs = 3, .mirror = true},
         Case{.mutation = "snapshot-without-acls", .faults = "kill", .first_seed = 1, .runs = 7, .security = true}),
     [](const auto& info) {
