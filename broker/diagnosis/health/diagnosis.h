@@ -11,6 +11,7 @@ struct Facts {
   service::Findings findings;  // Every node contributes its own.
   bool starting = false;       // this node has not joined its cluster yet
   std::vector<service::MuteView> mutes{};
+  bool is_local = false;  // `weir cluster` runs the nodes
 };
 
 /// What is wrong, worst first. Pure. Facts that are missing are problems, too.

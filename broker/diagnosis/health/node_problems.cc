@@ -21,12 +21,6 @@ ProblemView& add_of_node(ProblemList& out, std::string_view kind, BrokerId node,
   return out.add(kind, std::to_string(node), {"/cluster", std::move(next)}, std::move(values));
 }
 
-/// Several nodes on the loopback address are what `weir cluster up` starts.
-bool is_local_cluster(const service::ClusterView& cluster) {
-  return cluster.nodes.size() > 1 &&
-         std::ranges::all_of(cluster.nodes, [](const NodeView& n) { return n.host == "127.0.0.1"; });
-}
-
 /// Whether the voter's node follows the quorum from another log directory, and so without a vote (KIP-853). An observer
 /// stays listed for a while after its last fetch: the more recent of the two is the running one.
 bool is_replaced(const service::QuorumVoterView& voter, const service::QuorumView& quorum) {
@@ -38,8 +32,7 @@ bool is_replaced(const service::QuorumVoterView& voter, const service::QuorumVie
 void add_quorum_problems(const Facts& f, ProblemList& out) {
   const service::QuorumView& quorum = f.cluster.quorum;
   if (is_lost(quorum)) {
-    ProblemView& p = out.add("quorum_lost", "quorum",
-                             {"/cluster", is_local_cluster(f.cluster) ? "weir cluster ps" : "weir info"});
+    ProblemView& p = out.add("quorum_lost", "quorum", {"/cluster", f.is_local ? "weir cluster ps" : "weir info"});
     for (const service::JobView& job : f.jobs.jobs)
       if (is_at_work(job)) p.blocks.push_back({"job", job.name});
   } else if (!quorum.leader) {
@@ -118,7 +111,7 @@ std::string nodes_text(const std::set<BrokerId>& nodes) {
 }
 
 std::string look_at_log(const Facts& f, BrokerId node) {
-  return is_local_cluster(f.cluster) ? fmt::format("weir cluster logs {} --tail 50", node) : "weir history --since 1h";
+  return f.is_local ? fmt::format("weir cluster logs {} --tail 50", node) : "weir history --since 1h";
 }
 
 void add_node_problems(const Facts& f, ProblemList& out) {
@@ -130,7 +123,7 @@ void add_node_problems(const Facts& f, ProblemList& out) {
   add_clock_problems(f, out);
   add_slow_problems(f, out);
   add_recurring_problems(f, out);
-  const bool local = is_local_cluster(f.cluster);
+  const bool local = f.is_local;
   for (const NodeView& node : f.cluster.nodes) {
     if (!node.alive) {
       ProblemView& p = add_of_node(out, "node_down", node.id,

@@ -80,6 +80,7 @@ service::DiagnosisView problems_seen(const Facts& facts, const service::Diagnosi
   Facts seen{sight.of(facts.cluster), sight.of(facts.groups), sight.of(facts.jobs), {}, facts.starting};
   seen.cluster.nodes = facts.cluster.nodes;
   seen.mutes = facts.mutes;
+  seen.is_local = facts.is_local;
   // These findings name only nodes. Their problems get the partitions from the view.
   for (const service::Finding& found : facts.findings.found)
     if (found.kind == "partitions_stalled" || found.kind == "replicas_stalled") seen.findings.found.push_back(found);

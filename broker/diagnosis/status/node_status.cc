@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "base/text/json_writer.h"
@@ -61,6 +62,16 @@ std::string loads_json(const service::ClusterView& view, const service::Sight& s
   return out.end_array().end_object().take();
 }
 
+/// `weir cluster` keeps each node's log directory beside its settings and the cluster's id (tools/cluster/README.md).
+bool is_local_cluster(io::Disk& disk, const config::BrokerConfig& config) {
+  const auto is_beside = [&](const std::string& name) {
+    const auto exists = disk.exists(std::filesystem::path(log_dir_of(config)).parent_path() / name);
+    return exists && *exists;
+  };
+  return !log_dir_of(config).empty() && is_beside("cluster.id") &&
+         is_beside(fmt::format("node-{}.properties", config.node_id));
+}
+
 }  // namespace
 
 NodeStatus::NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceList& services, bool safe_mode)
@@ -68,6 +79,7 @@ NodeStatus::NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceL
       node_(node),
       services_(services),
       safe_mode_(safe_mode),
+      is_local_(is_local_cluster(runtime.disk(), node.services().config)),
       own_(node),
       lists_(node.services()),
       states_(node.services(), lists_, [this] { return local_state(); }),
@@ -221,6 +233,7 @@ void NodeStatus::diagnose(const HealthWatch::Done& done) {
 
 std::function<health::Facts()> NodeStatus::prepare_facts(const ClusterSnapshot& cluster) {
   health::Facts begun{outline(cluster), {}, jobs_view(), {}, !ready_};
+  begun.is_local = is_local_;
   if (mutes_) begun.mutes = mutes_();
   return [this, cluster, facts = std::move(begun)]() mutable {
     views_.fill(facts.cluster, cluster, ClusterViews::Partitions::notable);

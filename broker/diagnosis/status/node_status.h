@@ -71,6 +71,7 @@ class NodeStatus final : public service::Backend {
   Node& node_;
   const service::ServiceList& services_;
   const bool safe_mode_;
+  const bool is_local_;
   std::atomic<bool> ready_{false};
   std::string http_url_;
   std::function<std::vector<service::EventView>()> recent_events_;

@@ -39,7 +39,7 @@ export const problemsZh: Record<string, string> = {
   node_silent: '节点 {node} 无响应。',
   voter_cannot_vote: '节点 {node} 无法投票：{why}。',
   voter_replaced:
-    '节点 {node} 的日志目录已更换，不再参与投票。请先将其移出投票者，再用它的 server.properties 运行 `weir quorum add -c`。',
+    '节点 {node} 的日志目录已更换，不再参与投票。请先将其移出投票者，再用它的 server.properties 运行 `weir quorum add -c FILE`。',
   partitions_under_replicated: '{of} 个分区中有 {n} 个副本不足（{names}）：缺少 {nodes}。',
   disk_full: '节点 {node} 的磁盘已用 {percent} %。',
   replicas_damaged: '节点 {node} 上有记录损坏（{names}），正在向其他节点请求。若持续不恢复，请查看其日志。',
