@@ -1,6 +1,6 @@
 """`weir drill`: short drills pass, a deliberate bug is found, and a drill that cannot make its fault says why.
 
-    drill_test.py [-k kill|overload|pause|bug|ls|bootstrap|routes]"""
+    drill_test.py [-k kill|lost_majority|overload|pause|bug|ls|bootstrap|routes]"""
 import itertools
 import json
 import os
@@ -57,6 +57,16 @@ def test_kill():
     assert_clean(report, "kill")
     assert "Drill kill: passed." in text and "is killed" in text, text
     say(f"unavailable {report['unavailable_ms']}")
+
+
+def test_lost_majority():
+    """lost-majority --dir: two temporary nodes are replaced, nothing is lost, and the cluster only keeps the report."""
+    with Cluster(3) as cluster:
+        before = ask(cluster, "cluster", "ps")
+        report, _ = drill("lost-majority", "--dir", cluster.dir, "--duration", "0", "--hold", "1s")
+        assert len(report["rounds"][0]["victims"]) == 2, report["rounds"]
+        assert ask(cluster, "drill", "show")["outcome"] == "passed"
+        assert [node["pid"] for node in ask(cluster, "cluster", "ps")] == [node["pid"] for node in before]
 
 
 def test_overload():
@@ -240,5 +250,5 @@ def test_ls():
 
 
 if __name__ == "__main__":
-    main([test_ls, test_kill, test_overload, test_pause_on_a_running_cluster, test_bootstrap, test_routes,
+    main([test_ls, test_kill, test_lost_majority, test_overload, test_pause_on_a_running_cluster, test_bootstrap, test_routes,
           test_directories_lost_one_after_the_other, test_a_deliberate_bug_is_found])

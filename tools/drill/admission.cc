@@ -18,7 +18,7 @@ Status check_options(const DrillOptions& options) {
     return usage(fmt::format("there is no drill {}; `weir drill ls` lists them", options.name.substr(0, 100)));
   int nodes = kind->nodes;
   if (!options.dir.empty()) {
-    if (kind->needs != Needs::nothing || !options.mutation.empty()) {
+    if (!kind->takes_dir() || !options.mutation.empty()) {
       return usage(fmt::format("{} runs only on a cluster that it starts for itself; leave --dir out",
                                options.mutation.empty() ? options.name : "--mutate"));
     }

@@ -310,15 +310,17 @@ class Drill {
 
   /// The nodes to hit: usually the one that leads the most partitions among those hit least often.
   std::vector<int> choose_victims(const std::vector<BrokerId>& leaders) {
-    const std::vector<int> nodes = stage_.cluster->nodes();
+    std::vector<int> nodes = stage_.cluster->nodes();
     if (options_.node) return {*options_.node};
     if (kind_->victims == Victims::all) return nodes;
     if (kind_->victims == Victims::none) return {};
     if (kind_->needs == Needs::small_disk) return {1};
     auto worth = [&](int node) { return std::pair(-hits_[node], std::ranges::count(leaders, node)); };
-    const int victim = *std::ranges::max_element(nodes, {}, worth);
-    ++hits_[victim];
-    return {victim};
+    std::ranges::stable_sort(nodes, std::greater(), worth);
+    nodes.resize(kind_->victims == Victims::majority ? nodes.size() / 2 + 1 : 1);
+    std::ranges::sort(nodes);
+    for (const int victim : nodes) ++hits_[victim];
+    return nodes;
   }
 
   Status cause_faults() {
@@ -492,13 +494,15 @@ Result<Report> run_drill(const DrillOptions& options, const KeptRun* kept) {
   TRY(check_options(options));
   if (!options.bootstrap.empty()) return Drill(options, nullptr, {}, kept).run();
   const FaultKind* kind = find_fault_kind(options.name);
-  if (!options.dir.empty()) {
+  if (!options.dir.empty() && kind->needs == Needs::nothing) {
     cluster::LocalCluster cluster(options.dir);
     return Drill(options, kind, {.cluster = &cluster}, kept).run();
   }
   if (options.progress) options.progress(fmt::format("starting {} nodes", kind->nodes));
   TRY_ASSIGN(auto own, OwnCluster::start(*kind, options.mutation, options.store_admin));
   DrillOptions as_admin = options;
+  as_admin.dir.clear();
+  as_admin.security.reset();
   if (options.store_admin) {
     TRY_ASSIGN(const auto config, client::CommandConfig::read(own->dir() / cluster::kClientFile));
     as_admin.security = config.security;

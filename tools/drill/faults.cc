@@ -5,6 +5,9 @@
 #include <fstream>
 #include <random>
 
+#include <fmt/ranges.h>
+
+#include "base/io/child_process.h"
 #include "tools/drill/flood.h"
 
 namespace weir::drill {
@@ -81,6 +84,29 @@ class LostDirectory : public Kill {
       if (code) return Error::complete(ErrorCode::io_error, "drill", code.message());
     }
     return {};
+  }
+};
+
+/// Ends by the steps of docs/lost-machines.md.
+class LostMajority : public LostDirectory {
+ public:
+  using LostDirectory::LostDirectory;
+  Status end() override {
+    const cluster::LocalCluster& cluster = *stage_.cluster;
+    for (int node : victims_)
+      TRY(type(
+          {"weir", "format", "-c", cluster.file(node, ".properties"), "--cluster-id=" + cluster.stored_cluster_id()}));
+    TRY(type({"weir", "quorum", "admit", "-c", cluster.file(victims_.at(0), ".properties"), "--yes"}));
+    return start_all();
+  }
+
+ private:
+  static Status type(const std::vector<std::string>& words) {
+    constexpr int kNowhere = SpawnOptions::kDevNull;
+    TRY_ASSIGN(const pid_t child,
+               spawn(words, {.program = own_program(), .input = kNowhere, .output = kNowhere, .errors = kNowhere}));
+    if (wait_for_exit(child) == 0) return {};
+    return Error::complete(ErrorCode::io_error, "drill", fmt::format("`{}` failed", fmt::join(words, " ")));
   }
 };
 
@@ -268,6 +294,13 @@ const std::vector<FaultKind>& fault_kinds() {
        .record = "node {} is killed and loses its data",
        .needs = Needs::own_cluster,
        .make = make_node_fault<LostDirectory>},
+      {.name = "lost-majority",
+       .what = "two of three nodes lose their disks; after 3 s they are replaced by the steps of the manual",
+       .record = "nodes {} are killed and lose their data",
+       .victims = Victims::majority,
+       .needs = Needs::spare_cluster,
+       .hold = 3s,
+       .make = make_node_fault<LostMajority>},
       {.name = "corrupt-tail",
        .what = "a node is killed, and the end of its partitions' files is noise",
        .record = "node {} is killed, its files end in noise",

@@ -30,10 +30,11 @@ class Fault {
   virtual Status end() = 0;
 };
 
-enum class Victims { one, all, none };
+enum class Victims { one, majority, all, none };
 enum class Needs {
   nothing,
-  own_cluster,  // it destroys data, or does more harm than a shared cluster should suffer
+  own_cluster,    // it destroys data, or does more harm than a shared cluster should suffer
+  spare_cluster,  // likewise, but a running cluster may start it and keep its report
   relay,
   small_disk,
 };
@@ -51,6 +52,8 @@ struct FaultKind {
   bool every_node = false;  // each node is a victim at least once
   bool floods = false;
 
+  /// Whether it may be started with the directory of a running cluster, and so from its dashboard.
+  bool takes_dir() const { return needs == Needs::nothing || needs == Needs::spare_cluster; }
   bool takes_victim() const { return victims == Victims::one && needs != Needs::small_disk; }
 };
 const std::vector<FaultKind>& fault_kinds();

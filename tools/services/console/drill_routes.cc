@@ -53,7 +53,7 @@ struct DrillSite {
     w.field("nodes", why.empty() ? cluster::LocalCluster(dir).nodes() : std::vector<int>());
     w.key("faults").begin_array();
     for (const drill::FaultKind& kind : drill::fault_kinds()) {
-      if (kind.needs != drill::Needs::nothing) continue;
+      if (!kind.takes_dir()) continue;
       w.begin_object().field("name", kind.name).field("what", kind.what).field("takes_node", kind.takes_victim());
       w.field("hold_ms", int64_t{kind.hold.count()}).end_object();
     }
@@ -67,7 +67,7 @@ struct DrillSite {
   Result<service::Reply> start(const service::Request& request) const {
     TRY_ASSIGN(const WantedDrill wanted, JsonFields::parse<WantedDrill>(request.body, JsonFields::Check::names));
     const drill::FaultKind* kind = drill::find_fault_kind(wanted.fault);
-    if (kind == nullptr || kind->needs != drill::Needs::nothing)
+    if (kind == nullptr || !kind->takes_dir())
       return manage::usage("'fault' must be one of the faults that GET /v1/drills lists");
     TRY_ASSIGN(const int64_t duration_ms, manage::parse_duration_ms(wanted.duration.value_or("0")));
     if (duration_ms > kDrillDurationMsMax) return manage::usage("a fault can be repeated for at most 1h");

@@ -43,6 +43,8 @@ const useRun = (id: string) =>
 
 function StartDialog({ list, close }: { list: DrillList; close: () => void }) {
   const [fault, setFault] = useState(list.faults[0]);
+  const onSpare = fault.name === 'lost-majority';
+  const unchosen = fault.takes_node && fault.name !== 'rolling' ? 'drillBusiest' : 'drillAllNodes';
   const start = async (v: Record<string, string>) => {
     const [hold, duration] = [v.hold, v.duration].map((text) => text.trim() || undefined);
     const run = await change<Run>('POST', '/v1/drills', {
@@ -67,9 +69,7 @@ function StartDialog({ list, close }: { list: DrillList; close: () => void }) {
       <div class="form-row" key={fault.name}>
         <Field label={t('drillVictim')}>
           <select name="node" disabled={!fault.takes_node}>
-            <option value="">
-              {t(fault.takes_node && fault.name !== 'rolling' ? 'drillBusiest' : 'drillAllNodes')}
-            </option>
+            <option value="">{t(onSpare ? 'drillSpareNodes' : unchosen)}</option>
             {list.nodes.map((n) => (
               <option key={n} value={n}>{`${t('node')} ${n}`}</option>
             ))}
@@ -82,7 +82,7 @@ function StartDialog({ list, close }: { list: DrillList; close: () => void }) {
           <input class="field" name="duration" placeholder={t('drillOnce')} />
         </Field>
       </div>
-      <p class="notice">{t('drillWarning')}</p>
+      <p class="notice">{t(onSpare ? 'drillOnSpare' : 'drillWarning')}</p>
     </FormDialog>
   );
 }
