@@ -5,6 +5,7 @@
 #include "broker/api/key_reload.h"
 #include "broker/api/letter_owner.h"
 #include "replication/controller/refusals.h"
+#include "replication/metadata/history.h"
 
 /// Requests that only the active controller can decide. A client may send them to any broker, which forwards them; from
 /// another node they are served here or refused, so that no request is forwarded in circles.
@@ -80,6 +81,8 @@ WEIR_API(AlterConfigs, alter_configs) {
 }
 WEIR_API(WeirCopyTopics, weir_copy_topics) {
   if (!body.only_wait) return forward(request, std::move(body), std::move(reply));
+  if (body.wants_histories)
+    return reply({.has_histories = true, .histories = replication::all_histories(request.image())});
   request.node.metadata_waiter.wait(
       request.node.replicas.image(),
       [body = std::move(body)](const replication::MetadataImage& image) { return replication::shows(image, body); }, 2s,

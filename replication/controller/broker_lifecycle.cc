@@ -88,6 +88,7 @@ void BrokerLifecycle::beat() {
   r.want_shut_down = shut_down_ != nullptr;
   r.internal_topics = options_.internal_topics;
   if (options_.log_extents) r.log_extents = options_.log_extents();
+  if (options_.deleted_ends) r.deleted_ends = options_.deleted_ends();
   if (!can_write_) r.offline_log_dirs = options_.registration.log_dirs;
   if (!can_write_ && r.offline_log_dirs.empty()) r.offline_log_dirs = {kLostDirectory};
   // If this fails, the channel has retried for a whole session, and we may be fenced by now: the next one will tell.

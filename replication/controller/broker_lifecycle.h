@@ -30,7 +30,8 @@ class BrokerLifecycle {
     Duration session_timeout;
     std::vector<wire::BrokerHeartbeatRequest::InternalTopic> internal_topics{};
     std::function<void()> on_duplicate{};  // the controller has found another process running as this broker
-    std::function<std::vector<wire::BrokerHeartbeatRequest::LogExtent>()> log_extents{};  // for each heartbeat
+    std::function<std::vector<wire::BrokerHeartbeatRequest::LogExtent>()> log_extents{};    // for each heartbeat
+    std::function<std::vector<wire::BrokerHeartbeatRequest::DeletedEnd>()> deleted_ends{};  // likewise
   };
   BrokerLifecycle(io::Runtime& runtime, Options options, Channel channel);
 

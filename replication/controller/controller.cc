@@ -7,6 +7,7 @@
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "base/util/own_topics.h"
+#include "replication/controller/deleted_ends.h"
 #include "replication/controller/internal_topic_growth.h"
 #include "replication/controller/metadata_loss.h"
 #include "replication/controller/planned_moves.h"
@@ -211,6 +212,9 @@ void Controller::handle(const wire::BrokerHeartbeatRequest& r, RequestContext,
   if (!active()) return;
   if (const MetadataRecords records = log_comparison_.on_heartbeat(context(), r, runtime_.now()); !records.empty())
     change(records, fmt::format("logs that were in doubt have been compared, {} partitions change", records.size()));
+  if (!active()) return;
+  if (const MetadataRecords records = record_deleted_ends(term_->state.image(), r); !records.empty())
+    change(records, fmt::format("broker {} has told where {} deleted topics ended", r.broker_id, records.size()));
   if (active() && !session_timer_.armed()) arm_sessions();
 }
 

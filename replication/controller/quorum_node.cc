@@ -13,6 +13,7 @@
 #include "replication/controller/broker_lifecycle.h"
 #include "replication/controller/controller.h"
 #include "replication/controller/controller_channel.h"
+#include "replication/controller/deleted_ends.h"
 #include "replication/controller/log_reports.h"
 #include "replication/controller/metadata_loss.h"
 #include "replication/faults.h"
@@ -78,6 +79,7 @@ class Node final : public QuorumNode, private QuorumListener {
         channel_(runtime, transport, options_.node_id,
                  [this] { return started_ && driver_.trusts_leaders() ? driver_.state().leader() : kNoBroker; }),
         log_reports_(logs, options_.node_id),
+        deleted_ends_(logs, options_.node_id),
         lifecycle_(runtime, lifecycle_options(), lifecycle_channel()),
         stop_timer_([this] { leave_quorum(); }),
         last_out_timer_([this] { last_out(); }),
@@ -329,7 +331,8 @@ class Node final : public QuorumNode, private QuorumListener {
             [this] {
               report_returned_logs();
               return log_reports_.extents(*image());
-            }};
+            },
+            [this] { return deleted_ends_.to_report(*image()); }};
   }
   void report_returned_logs() {
     const auto request = log_reports_.returned_logs(*image(), lifecycle_.epoch());
@@ -547,6 +550,7 @@ class Node final : public QuorumNode, private QuorumListener {
   Controller controller_;
   ControllerChannel channel_;
   LogReports log_reports_;
+  DeletedEnds deleted_ends_;
   BrokerLifecycle lifecycle_;
   io::Timer stop_timer_;
   io::Timer last_out_timer_;

@@ -1,6 +1,8 @@
 #include "replication/metadata/image_builder.h"
 
 #include "base/util/check.h"
+#include "base/util/copy_mark.h"
+#include "replication/metadata/history.h"
 #include "replication/metadata/security_records.h"
 
 namespace weir::replication {
@@ -33,6 +35,7 @@ void ImageBuilder::become(const MetadataImage& loaded) {
   fresh_deleted_ids_.reset();
   fresh_tables_ = {};
   image_.deleted_ids = loaded.deleted_ids;
+  image_.deleted = loaded.deleted;
   image_.topics = loaded.topics;
   image_.topics_by_id = loaded.topics_by_id;
   image_.unsettled = loaded.unsettled;
@@ -91,6 +94,7 @@ void ImageBuilder::apply(const wire::TopicRecord& r) {
   auto topic = std::make_shared<TopicImage>();
   topic->name = r.name;
   topic->id = r.topic_id;
+  topic->restored_from = r.restored_from;
   image_.topics[r.name] = topic;
   image_.unsettled.erase(r.name);
   image_.topics_by_id[r.topic_id] = topic;
@@ -98,9 +102,19 @@ void ImageBuilder::apply(const wire::TopicRecord& r) {
   changed_topics_.insert(r.name);
 }
 
+void ImageBuilder::remember_deleted(wire::TopicHistory history, const wire::RemoveTopicRecord& r) {
+  if (!r.partitions.empty()) history.partitions = r.partitions;
+  if (!history.partitions.empty())
+    image_.deleted[r.topic_id] = std::make_shared<wire::TopicHistory>(std::move(history));
+}
+
 void ImageBuilder::apply(const wire::RemoveTopicRecord& r) {
   auto it = image_.topics_by_id.find(r.topic_id);
-  if (it == image_.topics_by_id.end()) return;
+  if (it == image_.topics_by_id.end()) {
+    if (image_.deleted.contains(r.topic_id)) remember_deleted(*image_.deleted.at(r.topic_id), r);
+    return;
+  }
+  if (keeps_histories(image_)) remember_deleted(history_at_deletion(*it->second), r);
   std::string name = it->second->name;
   image_.topics_by_id.erase(r.topic_id);
   image_.unsettled.erase(name);
@@ -111,7 +125,10 @@ void ImageBuilder::apply(const wire::RemoveTopicRecord& r) {
   if (!fresh_deleted_ids_)
     image_.deleted_ids = fresh_deleted_ids_ = std::make_shared<std::deque<Uuid>>(*image_.deleted_ids);
   fresh_deleted_ids_->push_back(r.topic_id);
-  if (fresh_deleted_ids_->size() > kDeletedTopicsMax) fresh_deleted_ids_->pop_front();
+  if (fresh_deleted_ids_->size() > kDeletedTopicsMax) {
+    image_.deleted.erase(fresh_deleted_ids_->front());
+    fresh_deleted_ids_->pop_front();
+  }
   // A topic's configs are removed with it (Kafka: ReplicationControlManager.replay(RemoveTopicRecord)).
   if (image_.configs.erase({ConfigType::topic, name})) changed_configs_.insert({ConfigType::topic, name});
 }
@@ -134,6 +151,7 @@ void ImageBuilder::apply(const wire::PartitionRecord& r) {
   p.partition_epoch = r.partition_epoch;
   p.unclean_epoch = r.unclean_epoch;
   p.lossy = r.leader_recovery_state == 1;
+  p.loss_epoch = r.loss_epoch;
   count_unsettled(*topic, was_settled, p);
 }
 
@@ -146,6 +164,7 @@ void ImageBuilder::apply(const wire::PartitionChangeRecord& r) {
   if (lossy || (r.leader >= 0 && r.leader != p.leader && (!p.eligible(r.leader) || p.in_doubt(r.leader)))) {
     p.unclean_epoch = p.leader_epoch + 1;
     p.lossy = lossy;
+    if (lossy && keeps_histories(image_)) p.loss_epoch = p.unclean_epoch;
   }
   if (r.isr) p.isr = *r.isr;
   if (r.replicas) p.replicas = *r.replicas;
@@ -170,6 +189,11 @@ void ImageBuilder::count_unsettled(const TopicImage& topic, bool was_settled, co
 
 void ImageBuilder::apply(const wire::ConfigRecord& r) {
   auto type = static_cast<ConfigType>(r.resource_type);
+  if (type == ConfigType::topic && r.name == kCopySetting && !r.value && keeps_histories(image_)) {
+    const TopicImage* released = image_.topic(r.resource_name);
+    std::string mark = image_.copy_mark(r.resource_name);
+    if (released && mark.starts_with(kRestoreMark)) edit_topic(Uuid(released->id))->restored_from = std::move(mark);
+  }
   auto& slot = image_.configs[{type, r.resource_name}];
   auto copy = slot ? std::make_shared<ConfigMap>(*slot) : std::make_shared<ConfigMap>();
   if (r.value)

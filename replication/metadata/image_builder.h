@@ -57,6 +57,7 @@ class ImageBuilder {
   void apply(const wire::EndTransactionRecord&) {}
   void apply(const wire::AbortTransactionRecord&) {}
 
+  void remember_deleted(wire::TopicHistory history, const wire::RemoveTopicRecord& r);
   TopicImage* edit_topic(const Uuid& id);
   void count_unsettled(const TopicImage& topic, bool was_settled, const PartitionImage& now);
   BrokerImage* edit_broker(BrokerId id, BrokerEpoch epoch);

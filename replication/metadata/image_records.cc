@@ -32,15 +32,16 @@ void add(const TopicImage& topic, MetadataRecords& out) {
   wire::TopicRecord t;
   t.name = topic.name;
   t.topic_id = topic.id;
+  t.restored_from = topic.restored_from;
   out.emplace_back(std::move(t));
 }
 
 /// A deleted topic is created and removed again, which every reader of Kafka's format understands.
-void add_deleted(const Uuid& id, MetadataRecords& out) {
-  add(TopicImage{std::string(kOwnTopicPrefix) + "deleted", id, {}}, out);
-  wire::RemoveTopicRecord r;
-  r.topic_id = id;
-  out.emplace_back(r);
+void add_deleted(const MetadataImage& image, const Uuid& id, MetadataRecords& out) {
+  const wire::TopicHistory unknown{.name = std::string(kOwnTopicPrefix) + "deleted"};
+  const wire::TopicHistory& history = image.deleted.contains(id) ? *image.deleted.at(id) : unknown;
+  add(TopicImage{history.name, id, {}}, out);
+  out.emplace_back(wire::RemoveTopicRecord{id, history.partitions});
 }
 
 }  // namespace
@@ -60,6 +61,7 @@ wire::PartitionRecord partition_record(const TopicImage& topic, size_t i) {
   r.leader_epoch = p.leader_epoch;
   r.partition_epoch = p.partition_epoch;
   r.unclean_epoch = p.unclean_epoch;
+  r.loss_epoch = p.loss_epoch;
   r.leader_recovery_state = p.lossy ? 1 : 0;
   r.directories.assign(p.replicas.size(), Uuid{});
   return r;
@@ -92,9 +94,9 @@ MetadataRecords ImageRecords::brokers_and_features() const {
 MetadataRecords ImageRecords::next(size_t least) {
   MetadataRecords out;
   if (!std::exchange(begun_, true)) out = brokers_and_features();
-  // Before the topics, one of which may have the name that stands in for theirs.
+  // Before the topics, which may have the same names.
   const auto& deleted = *image_->deleted_ids;
-  for (; out.size() < least && deleted_ < deleted.size(); ++deleted_) add_deleted(deleted[deleted_], out);
+  for (; out.size() < least && deleted_ < deleted.size(); ++deleted_) add_deleted(*image_, deleted[deleted_], out);
   while (out.size() < least && topic_ != image_->topics.end()) {
     const TopicImage& topic = *topic_->second;
     if (partition_ == 0) add(topic, out);

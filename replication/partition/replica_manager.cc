@@ -1,11 +1,13 @@
 #include "replication/partition/replica_manager.h"
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <unordered_map>
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
+#include "replication/metadata/history.h"
 #include "replication/partition/fetcher.h"
 #include "replication/partition/follower_watch.h"
 #include "replication/partition/repair_driver.h"
@@ -343,6 +345,11 @@ void ShardReplicas::remove(const TopicPartition& tp) {
   const bool deleted = topic == nullptr && image_->was_deleted(id);
   const bool moved = topic != nullptr && image_->partition(tp) != nullptr && !lost_metadata();
   const bool empty = log->log_start_offset() == log->log_end_offset();
+  if (awaits_end(*image_, id, tp.partition, options_.node_id)) {
+    std::array<uint8_t, sizeof(Offset)> end{};
+    store_be(end.data(), log->log_end_offset());
+    logs_.write_cell(end_cell(id, tp.partition), end, [](const Status&) {});
+  }
   const Status removed = deleted || moved || empty ? logs_.remove(tp) : logs_.set_aside(tp);
   if (removed.code() == ErrorCode::operation_not_attempted)
     incomplete_ = true;

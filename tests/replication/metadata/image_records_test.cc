@@ -5,6 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "base/util/rng.h"
+#include "base/util/version_levels.h"
+#include "replication/metadata/history.h"
 #include "replication/metadata/publisher.h"
 
 namespace weir::replication {
@@ -21,6 +23,7 @@ void expect_same(const MetadataImage& a, const MetadataImage& b) {
   EXPECT_EQ(a.features, b.features);
   EXPECT_TRUE(*a.acls == *b.acls && *a.users == *b.users && *a.quotas == *b.quotas);
   EXPECT_EQ(a.next_producer_id, b.next_producer_id);
+  EXPECT_TRUE(all_histories(a) == all_histories(b));
 }
 
 /// The image of its own snapshot, through the bytes of the records.
@@ -95,6 +98,7 @@ class History {
     const uint64_t n = next_topic_++;
     r.name = "t" + std::to_string(n % 50);
     r.topic_id = Uuid::from_random(1, n);
+    if (n % 3 == 0) r.restored_from = "restore:1-2";
     return r;
   }
   wire::PartitionRecord filled(wire::PartitionRecord r) {
@@ -119,10 +123,12 @@ class History {
     r.eligible_leader_replicas = maybe_ids();
     r.last_known_elr = maybe_ids();
     r.leader = static_cast<BrokerId>(below(4)) - 2;
+    if (below(3) == 0) r.leader_recovery_state = 1;
     return r;
   }
   wire::RemoveTopicRecord filled(wire::RemoveTopicRecord r) {
     r.topic_id = topic_id();
+    if (below(2)) r.partitions = {{.reporter = 1, .end = static_cast<Offset>(below(9))}};
     return r;
   }
   wire::ConfigRecord filled(wire::ConfigRecord r) {
@@ -201,6 +207,7 @@ TEST(ImageRecords, RebuildTheImageOfAnyHistory) {
     SCOPED_TRACE(seed);
     History history(seed);
     ImageBuilder builder("c");
+    if (seed % 2 == 0) builder.replay(wire::FeatureLevelRecord{kWeirVersionFeature, kLevel0_5});
     for (uint64_t i = 0; i < seed; ++i) builder.replay(history.any());
     expect_same(builder.state(), rebuilt(builder.state(), 1 + seed % 7));
     if (HasFailure()) return;
