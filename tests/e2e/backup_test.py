@@ -12,7 +12,7 @@ from typing import Any
 
 import wire
 from catalog_test import TOKEN, committed, registry
-from harness import WEIR, Cluster, main, wait_for
+from harness import WEIR, Cluster, main, run, wait_for
 from secured import SecuredCluster
 
 STORED = Path(__file__).parent.parent / "tools/admin/backup/stored"
@@ -212,6 +212,51 @@ def lost_cluster_test() -> None:
                 await_rows(first + 50)
 
 
+def next_offset(cluster: Cluster, topic: str) -> int:
+    write(cluster, topic, range(1))
+    return int(records(cluster, topic, "%o")[-1])
+
+
+def histories_test() -> None:
+    """A deletion, a damaged batch and a lost log, each with the timer's commands after it."""
+    with Cluster(1) as cluster:
+        target = Path(cluster.dir) / "backups"
+        weir(cluster, "topic", "create", "orders", "logs", "-p", 1, "-c", "retention.ms=86400000")
+        write(cluster, "orders", range(100))
+        weir(cluster, "backup", "create", target)
+        write(cluster, "orders", range(50))
+        weir(cluster, "topic", "delete", "orders", "--yes")
+        weir(cluster, "restore", target, "--topics", "orders", "-c", "orders:retention.ms=-1")
+        assert next_offset(cluster, "orders") == 150, "no offset is given out twice"
+        assert "typo" in weir(cluster, "restore", target, "-c", "typo:retention.ms=-1", "--skip-existing", code=1)
+        assert "before the colon" in weir(cluster, "restore", target, "-c", ":retention.ms=-1", code=2)
+
+        for letter in "abc":
+            write(cluster, "logs", range(5), letter)
+        run([WEIR, "cluster", "stop", 1, "--dir", cluster.dir])
+        segment, = Path(cluster.dir).glob("**/logs-0/*.log")
+        segment.write_bytes(segment.read_bytes().replace(b"bbbb", b"bbxb", 1))
+        cluster.start(1)
+        assert "lacks the last records of logs-0" in weir(cluster, "backup", "create", target, code=1)
+        assert "logs-0" in weir(cluster, "backup", "verify", target, code=1) and "partial" in weir(cluster, "backup", "ls", target)
+        assert "logs-0 from offset 5 on" in weir(cluster, "restore", target, "--topics", "logs", "--rename", "logs=read", code=1)
+        weir(cluster, "topic", "delete", "logs", "--yes")
+
+        run([WEIR, "cluster", "stop", 1, "--dir", cluster.dir])
+        for segment in Path(cluster.dir).glob("**/orders-0/*.log"):
+            segment.unlink()
+        cluster.start(1)
+        write(cluster, "orders", range(200), "y")
+        assert "orders-0 that backup 2 has" in str(document(cluster, "backup", "create", target)["warnings"])
+        assert document(cluster, "backup", "prune", target, "--keep", 1)["kept"] == [2, 3]
+        weir(cluster, "topic", "delete", "orders", "--yes")
+        assert "backup 2 has some" in weir(cluster, "restore", target, "--topics", "orders", code=1)
+        weir(cluster, "restore", target, "--topics", "orders", "--backup", 2)
+        assert len(records(cluster, "orders")) == 101
+        weir(cluster, "backup", "create", target)
+        assert document(cluster, "backup", "prune", target, "--keep", 1)["kept"] == [4]
+
+
 def compaction_test() -> None:
     """While the command stands still, values that it has not read make way for values above its cut."""
     with Cluster(1, settings={"log.cleaner.backoff.ms": 100}) as cluster:
@@ -269,4 +314,4 @@ def retention_and_until_test() -> None:
 
 if __name__ == "__main__":
     main([stored_backup_test, conflicts_test, rights_test, acls_come_first_test, single_topic_test,
-          lost_cluster_test, compaction_test, retention_and_until_test])
+          lost_cluster_test, histories_test, compaction_test, retention_and_until_test])

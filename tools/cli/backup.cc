@@ -7,8 +7,9 @@
 #include "base/text/printable.h"
 #include "tools/admin/backup/create.h"
 #include "tools/admin/backup/damage.h"
+#include "tools/admin/backup/history.h"
 #include "tools/admin/backup/prune.h"
-#include "tools/admin/backup/restore.h"
+#include "tools/admin/backup/restore_plan.h"
 #include "tools/admin/backup/verify.h"
 #include "tools/admin/copy/exposure.h"
 #include "tools/admin/manage/moves.h"
@@ -60,6 +61,13 @@ Status run_on_repository(const BackupArgs& args, BackupAction action) {
   return status;
 }
 
+Error unread_error(const backup::BackupSummary& made) {
+  return failed(fmt::format(
+      "backup {} lacks the last records of {}, because they are damaged or have no leader. All other partitions are "
+      "whole. `weir health` names the cause and the next step",
+      made.number, backup::some_names(made.unread())));
+}
+
 Status run_backup_create(const BackupArgs& args, backup::Repository& repository, BackupOutput& out) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(const backup::BackupSummary made, backup::create_backup(client, repository, saved_states, args.full));
@@ -70,7 +78,7 @@ Status run_backup_create(const BackupArgs& args, backup::Repository& repository,
                          size_text(repository.written_bytes()));
   if (repository.numbers().size() == 1)
     out.text += "It is not encrypted, and holds secrets: users' keys, and the passwords of jobs and receivers.\n";
-  return {};
+  return made.unread().empty() ? Status() : unread_error(made);
 }
 
 Status check_backups(const BackupArgs& args, backup::Repository& repository, BackupOutput& out, backup::Depth depth) {
@@ -81,7 +89,10 @@ Status check_backups(const BackupArgs& args, backup::Repository& repository, Bac
   std::map<std::string, std::vector<int64_t>> affected;
   std::vector<backup::Blob> damaged;
   for (const backup::BackupSummary& one : backups) {
-    const char* state = !one.problems.empty() ? "damaged" : depth == backup::Depth::contents ? "verified" : "complete";
+    const char* state = !one.problems.empty()              ? "damaged"
+                        : !one.unread().empty()            ? "partial"
+                        : depth == backup::Depth::contents ? "verified"
+                                                           : "complete";
     const auto cell = [&](const std::string& text) { return one.time_ms > 0 ? text : "-"; };
     table.add({std::to_string(one.number), cell(format_time(one.time_ms)), cell(one.cluster_id),
                cell(grouped(one.topics)), cell(size_text(one.bytes)), state});
@@ -96,7 +107,14 @@ Status check_backups(const BackupArgs& args, backup::Repository& repository, Bac
         fmt::format("backup{} {}: {}", numbers.size() > 1 ? "s" : "", fmt::join(numbers, ", "), problem));
   out.json.field("backups", backups).field("problems", problems);
   out.text = table.empty() ? "There are no backups in this target.\n" : table.text();
-  if (problems.empty()) return {};
+  if (!backups.empty()) {
+    for (const auto& [number, names] : backup::lost_partitions(backups.back().breaks, repository.numbers()))
+      repository.watcher().warn(
+          fmt::format("backup {} lacks records of {} that the cluster had lost; backup {} has them",
+                      backups.back().number, backup::some_names(names), number));
+  }
+  const bool is_partial = depth == backup::Depth::contents && !backups.empty() && !backups.back().unread().empty();
+  if (problems.empty()) return is_partial ? unread_error(backups.back()) : Status();
   return failed(fmt::format("{}\n`weir backup create TARGET --full` makes a backup that builds on no earlier one.",
                             fmt::join(problems, "\n")));
 }
@@ -186,6 +204,30 @@ Result<backup::Renames> parse_renames(const std::vector<std::string>& pairs) {
   return renames;
 }
 
+/// The value of --config. No name of a topic or a setting has a colon.
+Status add_restore_setting(const std::string& text, backup::RestoreOptions& options) {
+  const size_t colon = text.substr(0, text.find('=')).find(':');
+  const bool names_topics = colon != std::string::npos;
+  TRY_ASSIGN(SettingValues typed, parse_settings({names_topics ? text.substr(colon + 1) : text}));
+  TRY_ASSIGN(const SettingValues plain, plain_settings(std::move(typed)));
+  const auto& [key, value] = *plain.begin();
+  const config::KeyInfo* info = config::find_topic_key(key);
+  if (!info) {
+    const auto nearest = config::nearest_topic_key(key);
+    return usage(fmt::format("--config: topics have no setting `{}`{}", key,
+                             nearest ? "; did you mean `" + *nearest + "`?" : ""));
+  }
+  if (const Status valid = config::validate(*info, value); !valid) return usage("--config: " + valid.error().detail);
+  if (!names_topics) options.settings[key] = value;
+  for (size_t from = 0; names_topics && from <= colon;) {
+    const size_t end = std::min(colon, text.find(',', from));
+    if (end == from) return usage(fmt::format("--config {} lacks the name of a topic before the colon", text));
+    options.topic_settings[text.substr(from, end - from)][key] = value;
+    from = end + 1;
+  }
+  return {};
+}
+
 Result<backup::RestoreOptions> restore_options(const BackupArgs& args) {
   backup::RestoreOptions options{.number = args.number,
                                  .accepted = {args.accepted.begin(), args.accepted.end()},
@@ -199,17 +241,7 @@ Result<backup::RestoreOptions> restore_options(const BackupArgs& args) {
       return usage(fmt::format("--accept takes {}, not `{}`", fmt::join(backup::kRestoreKinds, ", "), kind));
   TRY_ASSIGN(options.topics, copy::TopicPattern::parse(args.topics));
   TRY_ASSIGN(options.renames, parse_renames(args.renames));
-  TRY_ASSIGN(SettingValues settings, parse_settings(args.settings));
-  TRY_ASSIGN(options.settings, plain_settings(std::move(settings)));
-  for (const auto& [key, value] : options.settings) {
-    const config::KeyInfo* info = config::find_topic_key(key);
-    if (!info) {
-      const auto nearest = config::nearest_topic_key(key);
-      return usage(fmt::format("--config: topics have no setting `{}`{}", key,
-                               nearest ? "; did you mean `" + *nearest + "`?" : ""));
-    }
-    if (const Status valid = config::validate(*info, value); !valid) return usage("--config: " + valid.error().detail);
-  }
+  for (const std::string& text : args.settings) TRY(add_restore_setting(text, options));
   if (!args.until.empty()) {
     TRY_ASSIGN(options.until, parse_time_ms(args.until));
   }
@@ -306,8 +338,9 @@ void add_restore(Command& app) {
                       "Only records up to this time: 2026-01-31T12:00:00Z, 2h (ago), or milliseconds since 1970"))
       ->value_name("TIME");
   cmd->add_option("--backup", &args->number, "The backup's number (default: the newest that has the topics)");
-  cmd->add_option("-c,--config", &args->settings, "A setting for every restored topic, such as retention.ms=-1")
-      ->value_name("KEY=VALUE")
+  cmd->add_option("-c,--config", &args->settings,
+                  "A setting for the named topics, or else for all, such as orders,clicks:retention.ms=-1")
+      ->value_name("[TOPICS:]KEY=VALUE")
       ->one_value_each();
   cmd->add_option("--rename", &args->renames, "Restore the topic OLD under the name NEW")
       ->value_name("OLD=NEW")

@@ -13,3 +13,4 @@ extern "C" const std::array<bool, 64> kWeirSwitchesOff{};
 #include "processor/host/faults.h"
 #include "processor/monitor/alert/faults.h"
 #include "replication/faults.h"
+#include "tools/admin/copy/faults.h"

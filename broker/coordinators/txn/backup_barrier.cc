@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/util/gather.h"
+#include "base/util/own_topics.h"
 #include "broker/context/faults.h"
 #include "broker/coordinators/txn/txn_coordinator.h"
 #include "replication/call.h"
@@ -81,7 +82,7 @@ BackupBarrier::Response BackupBarrier::answer(const Request& request) {
   if (done && request.step == Request::kFreezeHere) {
     node_.replicas.set_frozen(!faults().cut_without_freeze);
     node_.runtime.arm_in(lease_, step_limit(request));
-    done = list_led(out);
+    done = list_led(request, out);
   }
   if (request.step == Request::kReleaseHere && held_for_ == request.id) release();
   if (done) return out;
@@ -91,7 +92,7 @@ BackupBarrier::Response BackupBarrier::answer(const Request& request) {
 Status BackupBarrier::hold(const Request& request) {
   if (!held_for_) {
     Response unused;
-    TRY(list_led(unused));  // no transaction should wait for a point that cannot succeed
+    TRY(list_led(request, unused));  // no transaction should wait for a point that cannot succeed
     held_for_ = request.id;
     coordinators_changed_ = false;
     node_.runtime.arm_in(lease_, std::chrono::milliseconds(request.lease_ms));
@@ -112,11 +113,15 @@ Status BackupBarrier::check_held(const Request& request) const {
   return {};
 }
 
-Status BackupBarrier::list_led(Response& out) const {
+Status BackupBarrier::list_led(const Request& request, Response& out) const {
   for (const auto& [name, topic] : node_.image().topics) {
     for (PartitionId p = 0; p < std::ssize(topic->partitions); ++p) {
       const BrokerId leader = topic->partitions[static_cast<size_t>(p)].leader;
       if (leader != node_.node_id() && node_.image().alive(leader)) continue;
+      if (request.allows_leaderless && !node_.image().alive(leader) && !is_internal_topic(name)) {
+        out.partitions.push_back({.topic = name, .topic_id = topic->id, .partition = p, .end = kNoOffset});
+        continue;
+      }
       const replication::Partition* led = node_.replicas.find(topic->id, p);
       if (!led || !led->leads() || !led->high_watermark_known())
         return Error(ErrorCode::leader_not_available, "backup",

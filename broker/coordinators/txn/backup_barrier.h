@@ -35,7 +35,7 @@ class BackupBarrier {
   Response answer(const Request& request);
   Status hold(const Request& request);
   Status check_held(const Request& request) const;
-  Status list_led(Response& out) const;
+  Status list_led(const Request& request, Response& out) const;
   void release();
 
   Services& node_;

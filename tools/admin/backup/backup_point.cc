@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/auth/scram.h"
+#include "base/util/clock.h"
 #include "base/util/copy_mark.h"
 #include "base/util/own_topics.h"
 #include "tools/admin/backup/own_logs.h"
@@ -17,7 +18,7 @@ namespace {
 using BarrierRequest = wire::WeirBackupRequest;
 
 constexpr int32_t kFirstLeaseMs = 2000;
-constexpr int kPointPatienceMs = 60'000, kPointPauseMsMax = 2000;
+constexpr int kPointPatienceMs = 60'000, kPointPauseMsMax = 2000, kLeaderPatienceMs = 30'000;
 
 Result<wire::WeirBackupResponse> ask_for_point(client::Client& client, const BarrierRequest& request) {
   TRY_ASSIGN(client::Connection * node, client.any());
@@ -59,7 +60,7 @@ Status add_topics(client::Client& client, BackupPoint& point, const wire::WeirBa
   TRY_ASSIGN(copy::Topics described, copy::read_topics(client, {}, unread));
   std::optional<std::set<Uuid>> present;
   for (const auto& p : ends.partitions) {
-    if (p.partition != 0) continue;
+    if (p.partition != 0 || point.catalog.topics.contains(p.topic)) continue;
     if (is_internal_topic(p.topic)) {
       point.catalog.internal_topic_ids.push_back(p.topic_id.to_string());
       continue;
@@ -85,13 +86,16 @@ Status add_topics(client::Client& client, BackupPoint& point, const wire::WeirBa
 void add_ranges(BackupPoint& point, const wire::WeirBackupResponse& ends) {
   for (const auto& p : ends.partitions) {
     const auto topic = point.catalog.topics.find(p.topic);
-    if (topic == point.catalog.topics.end()) continue;
+    // Every node lists a partition without a leader.
+    if (topic == point.catalog.topics.end() || point.partitions.contains({p.topic, p.partition})) continue;
     ++topic->second.partitions;
     point.partitions[{p.topic, p.partition}] = {p.start, p.last_stable, p.end, p.leader_epoch};
   }
   for (auto& [name, group] : point.catalog.groups) {
     std::erase_if(group.offsets, [&](const auto& offset) { return !point.partitions.contains(offset.first); });
-    for (auto& [tp, position] : group.offsets) position.offset = std::min(position.offset, point.partitions.at(tp).end);
+    for (auto& [tp, position] : group.offsets)
+      if (point.partitions.at(tp).has_leader())
+        position.offset = std::min(position.offset, point.partitions.at(tp).end);
   }
   std::vector<std::string> mirrored;
   for (const auto& [name, topic] : point.catalog.topics)
@@ -103,7 +107,7 @@ void add_ranges(BackupPoint& point, const wire::WeirBackupResponse& ends) {
          "it is still being copied, so a transaction may have reached only some of its partitions"});
 }
 
-Result<BackupPoint> try_point(client::Client& client, OwnLogs& logs, int32_t lease_ms) {
+Result<BackupPoint> try_point(client::Client& client, OwnLogs& logs, int32_t lease_ms, bool allows_leaderless) {
   BackupPoint point;
   TRY(logs.catch_up(client));
   // A trial, so that no transaction waits for connections, or for a point that will fail.
@@ -112,9 +116,9 @@ Result<BackupPoint> try_point(client::Client& client, OwnLogs& logs, int32_t lea
   TRY(complete_for_now(trial));
 
   const auto id = load_be<int64_t>(as_bytes(auth::secret_bytes(8)).data());
-  TRY(ask_for_point(client, {BarrierRequest::kHold, id, lease_ms}));
+  TRY(ask_for_point(client, {BarrierRequest::kHold, id, lease_ms, 0, allows_leaderless}));
   auto groups = copy::read_groups(client, {.known = &known}, point.notes);
-  TRY_ASSIGN(const auto taken, ask_for_point(client, {BarrierRequest::kCut, id, lease_ms}));
+  TRY_ASSIGN(const auto taken, ask_for_point(client, {BarrierRequest::kCut, id, lease_ms, 0, allows_leaderless}));
   TRY_ASSIGN(point.catalog.groups, std::move(groups));
   point.time_ms = taken.time_ms;
   point.next_producer_id = taken.next_producer_id;
@@ -128,11 +132,14 @@ Result<BackupPoint> try_point(client::Client& client, OwnLogs& logs, int32_t lea
   return point;
 }
 
-Result<BackupPoint> take_point_patiently(client::Client& client, OwnLogs& logs) {
+Result<BackupPoint> take_point_patiently(client::Client& client, OwnLogs& logs, Leaderless leaderless) {
   client::Patience patience(std::max(kPointPatienceMs, client.options().retry_ms), kPointPauseMsMax,
                             client.options().stop);
+  const int64_t awaited_until_ms = mono_clock_ms() + kLeaderPatienceMs;
   for (int32_t lease_ms = kFirstLeaseMs;; client.forget_leaders()) {
-    Result<BackupPoint> point = try_point(client, logs, lease_ms);
+    if (leaderless == Leaderless::is_awaited && mono_clock_ms() >= awaited_until_ms)
+      leaderless = Leaderless::is_passed_over;
+    Result<BackupPoint> point = try_point(client, logs, lease_ms, leaderless == Leaderless::is_passed_over);
     if (point || !error_is_retriable(point.code())) return point;
     if (!patience.pause()) {
       return manage::failed("no consistent state could be read: " + manage::explain(point.error()) +
@@ -169,11 +176,11 @@ Result<std::vector<wire::UserScramCredentialRecord>> read_credentials(client::Cl
   return std::move(response.users);
 }
 
-Result<BackupPoint> take_point(client::Client& client, service::MakeSavedStates services) {
+Result<BackupPoint> take_point(client::Client& client, service::MakeSavedStates services, Leaderless leaderless) {
   TRY_ASSIGN(const auto credentials, read_credentials(client));
   const auto logs = std::make_shared<OwnLogs>(services());
   TRY(logs->catch_up(client));  // little is then left to read after the point, when a log may shrink at any time
-  TRY_ASSIGN(BackupPoint point, take_point_patiently(client, *logs));
+  TRY_ASSIGN(BackupPoint point, take_point_patiently(client, *logs, leaderless));
   // A schema is registered before its records are written, so a later list lacks none.
   const schema::RegistryClient registry(client::registry_transport(client.options()));
   TRY_ASSIGN(point.catalog.schemas, copy::read_schemas(registry, point.notes));

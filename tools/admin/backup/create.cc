@@ -11,8 +11,11 @@
 #include "base/util/flatten.h"
 #include "base/util/own_topics.h"
 #include "base/wire/messages/fetch.h"
-#include "tools/admin/backup/recorder.h"
+#include "tools/admin/backup/history.h"
+#include "tools/admin/backup/restore_plan.h"
 #include "tools/admin/client/route_call.h"
+#include "tools/admin/copy/copies.h"
+#include "tools/admin/copy/faults.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"
 
@@ -58,23 +61,32 @@ void leave_out_restores(BackupPoint& point) {
 /// point needs, another point is taken. Little is left to read then.
 class BackupRun {
  public:
-  BackupRun(client::Client& client, Repository& repository, std::string cluster_id, Manifest base, KnownDamage damage)
+  BackupRun(client::Client& client, Repository& repository, std::string cluster_id, OpenBackup earlier, Manifest base,
+            KnownDamage damage)
       : client_(client),
         repository_(repository),
         cluster_id_(std::move(cluster_id)),
+        earlier_(std::move(earlier)),
         damage_(std::move(damage)),
         recorder_(repository, std::move(base), Recorder::kPackBytes, damage_) {}
 
-  Status read(service::MakeSavedStates services) {
+  Status read(service::MakeSavedStates services, Leaderless leaderless) {
     client::Patience pauses(INT32_MAX);
     for (int points = 0; points < kPointsMax; ++points, pauses.pause()) {
       TRY(repository_.advance("Taking a cut", 0, 0, 0));
-      TRY_ASSIGN(point_, take_point(client_, services));
+      TRY_ASSIGN(point_, take_point(client_, services, leaderless));
+      TRY(read_recorded_histories());
       leave_out_restores(point_);
       TRY(recorder_.aim_at(point_));
       setbacks_.clear();
       done_ = total_ = 0;
-      for (const auto& [tp, range] : point_.partitions) total_ += left_in(tp);
+      unread_.clear();
+      is_last_point_ = points == kPointsMax - 1;
+      for (const auto& [tp, range] : point_.partitions) {
+        total_ += left_in(tp);
+        if (!range.has_leader()) unread_.insert(tp);
+      }
+      if (!unread_.empty()) leaderless = Leaderless::is_passed_over;
       TRY(read_partitions(true));
       if (setbacks_.empty()) TRY(read_partitions(false));
       if (setbacks_.empty()) {
@@ -92,6 +104,7 @@ class BackupRun {
   Result<BackupSummary> finish(bool full) {
     TRY_ASSIGN(Manifest manifest, snapshot());
     manifest.next_producer_id = point_.next_producer_id;
+    record_breaks(manifest);
     manifest.catalog = copy::catalog_json(point_.catalog);
     TRY(point_.own.save([&](std::string_view piece) -> Status {
       const Blob& blob = manifest.own_state.emplace_back(Blob::of(piece));
@@ -119,10 +132,61 @@ class BackupRun {
                                              manage::count_text(std::ssize(point_.deleted), "topic"),
                                              *point_.deleted.begin()));
     for (const copy::Note& note : point_.notes) repository_.watcher().warn(note.line());
-    return BackupSummary::of(manifest);
+    BackupSummary summary = BackupSummary::of(manifest);
+    summary.breaks = std::move(*point_.catalog.breaks);
+    const auto lost = lost_partitions(summary.breaks, repository_.numbers());
+    if (const auto news = lost.find(earlier_.manifest.number); news != lost.end())
+      repository_.watcher().warn(fmt::format(
+          "the cluster lacks records of {} that backup {} has, and nobody has deleted them. That backup is not pruned",
+          some_names(news->second), news->first));
+    return summary;
   }
 
  private:
+  Status read_recorded_histories() {
+    TRY_ASSIGN(auto histories, copy::read_histories(client_));
+    if (!histories) return {};
+    if (!evidence_.topics) evidence_.topics.emplace();
+    for (wire::TopicHistory& history : *histories) (*evidence_.topics)[Uuid(history.id)] = std::move(history);
+    return {};
+  }
+
+  void record_breaks(const Manifest& manifest) {
+    evidence_.deleted = point_.deleted;
+    copy::Breaks breaks = continue_history(earlier_, {manifest, point_.catalog}, evidence_, repository_.numbers());
+    for (const TopicPartition& tp : unread_) {
+      if (!point_.partitions.contains(tp)) continue;
+      const SavedPartition& saved = manifest.partitions.at(tp);
+      Offset end = std::max(saved.end, point_.partitions.at(tp).end);
+      for (const auto& [name, group] : point_.catalog.groups)
+        if (group.offsets.contains(tp)) end = std::max(end, group.offsets.at(tp).offset);
+      breaks.push_back({.kind = copy::Break::Kind::unread, .tp = tp, .topic_id = saved.topic_id, .end = end});
+    }
+    point_.catalog.breaks = std::move(breaks);
+  }
+
+  /// Every way of reading a partition passes the last batch of the backup before.
+  void compare_with_earlier(const TopicPartition& tp, const Recorder::Fetched& fetched) {
+    const copy::Topic& topic = point_.catalog.topics.at(tp.topic);
+    const auto found = earlier_.manifest.partitions.find(tp);
+    if (found == earlier_.manifest.partitions.end() || found->second.topic_id != topic.id) return;
+    const manage::SettingValues& values = topic.settings.contains("cleanup.policy") ? topic.settings : topic.inherited;
+    const bool is_compacted = values.contains("cleanup.policy") && values.at("cleanup.policy") != "delete" &&
+                              !evidence_.has_loss(topic.id, tp.partition, found->second.leader_epoch);
+    if (contradicts(found->second, *recorder_.next_fetch(tp), fetched, is_compacted)) evidence_.diverged.insert(tp);
+  }
+
+  /// A replica that is in sync may still repair a storage error.
+  bool is_lasting_damage(ErrorCode code) const {
+    return !copy::faults().damage_ends_backup &&
+           (code == ErrorCode::corrupt_message || (code == ErrorCode::kafka_storage_error && is_last_point_));
+  }
+
+  Status pass_damage(const TopicPartition& tp) {
+    if (!recorder_.pass_damage(tp)) unread_.insert(tp);
+    return {};
+  }
+
   int64_t left_in(const TopicPartition& tp) const {
     const Offset end = point_.partitions.at(tp).end;
     return end - recorder_.next_fetch(tp).value_or(end);
@@ -214,7 +278,7 @@ class BackupRun {
         if (!unread.contains(tp)) continue;
         if (data.records) bytes += chain_size(*data.records);
         TRY(take(tp, data));
-        if (data.error_code != 0 || !recorder_.next_fetch(tp)) unread.erase(tp);
+        if ((data.error_code != 0 && setbacks_.contains(tp.topic)) || !recorder_.next_fetch(tp)) unread.erase(tp);
       }
     }
     unsaved_bytes_ += bytes;
@@ -230,12 +294,15 @@ class BackupRun {
       outrun_by("retention", tp);
       return {};
     }
+    if (is_lasting_damage(served.code())) return pass_damage(tp);
     if (!served) return set_back_by(served.error(), tp.topic);
     const Buffer batches = data.records ? flatten(*data.records) : Buffer();
     const int64_t left = left_in(tp);
-    TRY_ASSIGN(const bool holds,
-               recorder_.take(tp, {batches, data.compacted_offset, data.compacting_offset, data.purged_offset}));
-    if (!holds) outrun_by("compaction", tp);
+    const Recorder::Fetched fetched{batches, data.compacted_offset, data.compacting_offset, data.purged_offset};
+    compare_with_earlier(tp, fetched);
+    const Result<bool> holds = recorder_.take(tp, fetched);
+    if (!holds) return is_lasting_damage(holds.code()) ? pass_damage(tp) : holds.error();
+    if (!*holds) outrun_by("compaction", tp);
     const int64_t read = left - left_in(tp);
     (read >= 0 ? done_ : total_) += std::abs(read);
     return {};
@@ -249,7 +316,9 @@ class BackupRun {
   }
 
   Status save_unfinished() {
-    TRY_ASSIGN(const Manifest manifest, snapshot());
+    TRY_ASSIGN(Manifest manifest, snapshot());
+    // The run that continues this one must find the break, too.
+    for (const TopicPartition& tp : evidence_.diverged) manifest.partitions.erase(tp);
     const std::string bytes = encode_manifest(manifest);
     TRY(repository_.store().put(kUnfinishedObject, bytes));
     save_after_bytes_ = std::max<int64_t>(save_after_bytes_, 100 * std::ssize(bytes));
@@ -261,9 +330,13 @@ class BackupRun {
   client::Client& client_;
   Repository& repository_;
   const std::string cluster_id_;
+  const OpenBackup earlier_;  // Its history is continued.
   const KnownDamage damage_;
   Recorder recorder_;
   BackupPoint point_;
+  Evidence evidence_;
+  std::set<TopicPartition> unread_;  // These are damaged or have no leader, and end before the point.
+  bool is_last_point_ = false;
   std::map<std::string, std::string> setbacks_;  // by topic: why it cannot reach this point
   std::set<std::string> fleeting_;               // topics that have outrun the reader, and are read first from then on
   int64_t done_ = 0, total_ = 0;                 // offsets
@@ -284,9 +357,12 @@ Result<BackupSummary> create_backup(client::Client& client, Repository& reposito
   }
   TRY_ASSIGN(Manifest base, full ? Manifest() : base_of_increment(repository, cluster_id));
   TRY_ASSIGN(KnownDamage damage, full ? KnownDamage() : KnownDamage::read(repository));
-  BackupRun run(client, repository, cluster_id, std::move(base), std::move(damage));
-  TRY(run.read(services));
+  TRY_ASSIGN(OpenBackup earlier, predecessor_of(repository, cluster_id));
+  BackupRun run(client, repository, cluster_id, std::move(earlier), std::move(base), std::move(damage));
+  // A partition without a leader keeps the records of the backup before, which --full does not build on.
+  TRY(run.read(services, full ? Leaderless::fails : Leaderless::is_awaited));
   TRY_ASSIGN(BackupSummary summary, run.finish(full));
+  if (!summary.unread().empty()) return summary;  // The alert on the age of the last backup must fire.
   const auto told = client::call_route(
       client, kMirrorsTopic,
       {.method = "POST", .path = "/v1/backups/last", .body = fmt::format(R"({{"time_ms":{}}})", summary.time_ms)});

@@ -14,6 +14,9 @@ namespace weir::backup {
 
 inline constexpr size_t kObjectBytesMax = size_t{1} << 30;
 
+/// The mark of a restore is `restore:NUMBER-TIME`, after its backup. This follows if it ends at an earlier time.
+inline constexpr const char* kUntilInMark = "-until-";
+
 /// An object that is named after its content.
 struct Blob {
   std::string sha256{};  // 32 bytes

@@ -6,6 +6,7 @@
 #include "base/util/check.h"
 #include "base/util/clock.h"
 #include "tools/admin/backup/damage.h"
+#include "tools/admin/backup/history.h"
 #include "tools/admin/backup/own_pieces.h"
 #include "tools/admin/backup/verify.h"
 #include "tools/admin/manage/errors.h"
@@ -23,11 +24,10 @@ Result<PruneFacts::Backup> facts_of_backup(Repository& repository, int64_t numbe
   if (const auto stored = repository.objects().find(manifest_name(number)); stored != repository.objects().end())
     backup.stored_ms = stored->second.modified;
   for (const auto& [tp, saved] : manifest->partitions) {
-    backup.topics[saved.topic_id] += saved.end;
+    backup.topics.insert(saved.topic_id);
     backup.has_records |= !saved.extents.empty() && tp.topic != "metrics";
   }
-  if (auto catalog = catalog_of(*manifest)) {
-    backup.internal_topic_ids = std::move(catalog->internal_topic_ids);
+  if (const auto catalog = catalog_of(*manifest)) {
     for (const auto& [name, subject] : catalog->schemas)
       if (!subject.versions.empty()) backup.names.insert("subject/" + name);
   } else {
@@ -53,6 +53,23 @@ Status add_own_names(Repository& repository, PruneFacts::Backup& backup) {
   return {};
 }
 
+Status add_losses(Repository& repository, PruneFacts& facts) {
+  std::set<std::string> clusters;
+  for (auto backup = facts.backups.rbegin(); backup != facts.backups.rend(); ++backup) {
+    if (!backup->has_manifest || clusters.contains(backup->cluster_id)) continue;
+    TRY_ASSIGN(const Manifest manifest, repository.manifest(backup->number));
+    const auto breaks = history_of(repository, manifest);
+    if (is_damage(breaks.code())) continue;
+    if (!breaks) return breaks.error();
+    clusters.insert(backup->cluster_id);
+    // The first backup of a cluster continues that of another, whose own backups are judged by themselves.
+    const int64_t first = std::ranges::find(facts.backups, backup->cluster_id, &PruneFacts::Backup::cluster_id)->number;
+    for (const copy::Break& at : *breaks)
+      if (at.is_open_loss() && at.backup >= first) facts.losses.push_back(at);
+  }
+  return {};
+}
+
 /// Reads the backups that a plan relies on, until it relies on none that was not read.
 Result<PrunePlan> gather_and_plan_prune(Repository& repository, const PruneOptions& options,
                                         const KnownDamage& damage) {
@@ -66,7 +83,8 @@ Result<PrunePlan> gather_and_plan_prune(Repository& repository, const PruneOptio
       TRY_ASSIGN(facts.backups.emplace_back(), facts_of_backup(repository, number, damage));
     }
   }
-  if (options.numbers.empty() && spans_a_loss(facts)) {
+  if (options.numbers.empty()) TRY(add_losses(repository, facts));
+  if (spans_a_loss(facts)) {
     for (PruneFacts::Backup& backup : facts.backups)
       if (backup.has_manifest) TRY(add_own_names(repository, backup));
   }

@@ -1,6 +1,7 @@
 #include "tools/admin/backup/prune_plan.h"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/format.h>
 
@@ -10,36 +11,50 @@ namespace weir::backup {
 namespace {
 
 using FoundBackup = PruneFacts::Backup;
-/// The backups of a cluster between two losses of its disks, the newest first. A restore continues the history.
+/// The backups of a cluster between two losses, the newest first. A restore of what was lost continues the history.
 using BackupHistory = std::vector<const FoundBackup*>;
 
-/// Whether the cluster has kept its disks between the two. Its id does not tell, and neither do the names of topics.
-bool has_same_disks(const FoundBackup& newer, const FoundBackup& older) {
-  if (newer.internal_topic_ids.empty() || older.internal_topic_ids.empty())
-    return std::ranges::any_of(older.topics, [&](const auto& topic) { return newer.topics.contains(topic.first); });
-  return std::ranges::find_first_of(newer.internal_topic_ids, older.internal_topic_ids) !=
-         newer.internal_topic_ids.end();
+/// The losses after which the history lacks something that the next older backup has.
+copy::Breaks losses_between(const FoundBackup& older, const BackupHistory& history, const PruneFacts& facts) {
+  const auto has_its_names = [&](const FoundBackup* newer) { return std::ranges::includes(newer->names, older.names); };
+  copy::Breaks losses;
+  for (const copy::Break& at : facts.losses) {
+    if (at.backup < older.number || at.backup >= history.back()->number) continue;
+    if (at.is_of_cluster() ? std::ranges::none_of(history, has_its_names) : older.topics.contains(at.topic_id))
+      losses.push_back(at);
+  }
+  return losses;
 }
 
-bool has_all_of(const FoundBackup& newer, const FoundBackup& older) {
-  return std::ranges::includes(newer.names, older.names) && std::ranges::all_of(older.topics, [&](const auto& topic) {
-           const auto same = newer.topics.find(topic.first);
-           return same != newer.topics.end() && same->second >= topic.second;
-         });
+std::string why_it_stays(int64_t number, const copy::Breaks& losses, const PruneFacts& facts) {
+  const bool has_lost_all = std::ranges::any_of(
+      facts.losses, [&](const copy::Break& at) { return at.is_of_cluster() && at.backup == losses.front().backup; });
+  if (has_lost_all) {
+    return fmt::format(
+        "backup {0} stays, because the cluster seems to have lost its data after it. Restore it with `weir restore "
+        "--backup {0}`, or remove it with `weir backup prune --backup {0}`",
+        number);
+  }
+  return fmt::format(
+      "backup {0} stays, because the cluster has lost records of {1}{2} after it. Restore them with `weir restore "
+      "--backup {0} --topics {3} --rename {3}=NEW`, or remove it with `weir backup prune --backup {0}`",
+      number, losses.front().tp.to_string(), losses.size() > 1 ? fmt::format(" and {} more", losses.size() - 1) : "",
+      losses.front().tp.topic);
 }
 
-std::vector<BackupHistory> histories_of(const std::vector<FoundBackup>& backups) {
+std::vector<BackupHistory> histories_of(const PruneFacts& facts, copy::Review& review) {
   std::vector<BackupHistory> histories;
-  for (auto older = backups.rbegin(); older != backups.rend(); ++older) {
+  std::map<std::string, size_t> oldest;  // by cluster id
+  for (auto older = facts.backups.rbegin(); older != facts.backups.rend(); ++older) {
     if (!older->has_manifest) continue;
-    const auto continues_it = [&](const BackupHistory& history) {
-      return history.front()->cluster_id == older->cluster_id &&
-             std::any_of(history.rbegin(), history.rend(), [&](const FoundBackup* newer) {
-               return has_same_disks(*newer, *older) || has_all_of(*newer, *older);
-             });
-    };
-    const auto known = std::ranges::find_if(histories, continues_it);
-    (known == histories.end() ? histories.emplace_back() : *known).push_back(&*older);
+    const auto [place, is_new] = oldest.try_emplace(older->cluster_id);
+    const copy::Breaks losses = is_new ? copy::Breaks() : losses_between(*older, histories[place->second], facts);
+    if (!losses.empty()) review.warnings.push_back(why_it_stays(older->number, losses, facts));
+    if (is_new || !losses.empty()) {
+      place->second = histories.size();
+      histories.emplace_back();
+    }
+    histories[place->second].push_back(&*older);
   }
   return histories;
 }
@@ -82,18 +97,6 @@ void choose_by_rule(const BackupHistory& history, const PruneFacts& facts, const
     if (!backup->was_read) plan.unread.push_back(backup->number);
 }
 
-void choose_by_rule(const PruneFacts& facts, const PruneOptions& options, PrunePlan& plan) {
-  std::set<std::string> clusters;
-  for (const BackupHistory& history : histories_of(facts.backups)) {
-    choose_by_rule(history, facts, options, plan);
-    if (clusters.insert(history.front()->cluster_id).second) continue;
-    plan.review.warnings.push_back(fmt::format(
-        "backup {0} stays, because the cluster seems to have lost its data after it. Restore it with `weir restore "
-        "--backup {0}`, or remove it with `weir backup prune --backup {0}`",
-        history.front()->number));
-  }
-}
-
 void review_damage(const FoundBackup& backup, bool is_newest_by_rule, copy::Review& review) {
   if (!backup.has_manifest) {
     review.object(
@@ -112,17 +115,14 @@ void review_damage(const FoundBackup& backup, bool is_newest_by_rule, copy::Revi
 
 }  // namespace
 
-bool spans_a_loss(const PruneFacts& facts) {
-  const auto is_break = [](const FoundBackup& older, const FoundBackup& newer) {
-    return !has_same_disks(newer, older);
-  };
-  return std::ranges::adjacent_find(facts.backups, is_break) != facts.backups.end();
-}
+bool spans_a_loss(const PruneFacts& facts) { return std::ranges::any_of(facts.losses, &copy::Break::is_of_cluster); }
 
 PrunePlan plan_prune(const PruneFacts& facts, const PruneOptions& options) {
   PrunePlan plan{.removed = options.numbers};
   const bool by_rule = options.numbers.empty();
-  if (by_rule) choose_by_rule(facts, options, plan);
+  if (by_rule) {
+    for (const BackupHistory& history : histories_of(facts, plan.review)) choose_by_rule(history, facts, options, plan);
+  }
   const std::set<int64_t> removed(plan.removed.begin(), plan.removed.end());
   plan.removed.assign(removed.begin(), removed.end());
   for (const FoundBackup& backup : facts.backups) {

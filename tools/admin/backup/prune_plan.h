@@ -1,5 +1,4 @@
 #pragma once
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -7,6 +6,7 @@
 
 #include "base/util/types.h"
 #include "base/util/uuid.h"
+#include "tools/admin/copy/breaks.h"
 #include "tools/admin/copy/review.h"
 
 /// Decides which backups go. No I/O and no clock.
@@ -31,12 +31,12 @@ struct PruneFacts {
     WallMillis time_ms = 0;    // by the cluster's clock
     WallMillis stored_ms = 0;  // by the store's
     std::string cluster_id{};
-    std::vector<std::string> internal_topic_ids{};  // release 0.3.0 did not store them
-    std::map<Uuid, uint64_t> topics{};              // the sum of the end offsets of each
-    bool has_records = false;                       // apart from the cluster's own metrics
-    std::set<std::string> names{};                  // Names the subjects, jobs, users and rules, each with its kind.
+    std::set<Uuid> topics{};
+    bool has_records = false;       // apart from the cluster's own metrics
+    std::set<std::string> names{};  // Names the subjects, jobs, users and rules, each with its kind.
   };
   std::vector<Backup> backups{};  // by rising number
+  copy::Breaks losses{};          // the open ones, as the newest backup of each cluster has them
   WallMillis now_ms = 0, store_now_ms = 0;
 };
 
@@ -46,7 +46,7 @@ struct PrunePlan {
   std::vector<int64_t> unread{};
   copy::Review review{};
 };
-/// Whether the backups are of different disks. Only then does the plan look at their `names`.
+/// Whether a cluster has lost its disks between two backups. Only then does the plan look at their `names`.
 bool spans_a_loss(const PruneFacts& facts);
 PrunePlan plan_prune(const PruneFacts& facts, const PruneOptions& options);
 

@@ -3,18 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "base/util/era.h"
-#include "base/wire/record_batch.h"
-#include "tools/admin/manage/errors.h"
 
 namespace weir::backup {
 namespace {
-
-std::string_view fingerprint_of(const wire::RecordBatchView& batch) {
-  return as_string(batch.bytes().first(wire::batch_layout::kAttributes));
-}
 
 /// Each backup adds an extent to a partition that gets a trickle of records. Reading it again joins them.
 bool is_scattered(const SavedPartition& saved) {
@@ -30,6 +22,10 @@ bool may_continue(const SavedPartition& saved, const BackupPoint::Range& range) 
 }
 
 }  // namespace
+
+std::string_view fingerprint_of(const wire::RecordBatchView& batch) {
+  return as_string(batch.bytes().first(wire::batch_layout::kAttributes));
+}
 
 Recorder::Recorder(Repository& repository, Manifest base, size_t pack_bytes, const KnownDamage& damage)
     : repository_(repository),
@@ -58,11 +54,16 @@ Status Recorder::aim_at(const BackupPoint& point) {
   for (const auto& [tp, range] : point.partitions) {
     SavedPartition& saved = manifest_.partitions[tp];
     Reading& reading = readings_[tp];
+    const Uuid& id = point.catalog.topics.at(tp.topic).id;
+    if (!range.has_leader()) {
+      if (saved.topic_id != id) saved = {id};
+      reading = {.range = {saved.start, saved.end, saved.end, saved.leader_epoch}, .confirmed = true};
+      continue;
+    }
     reading.range = range;
     reading.confirmed = reading.confirmed && saved.leader_epoch == range.leader_epoch;
     saved.start = std::max(saved.start, range.start);
     std::erase_if(saved.extents, [&](const Extent& extent) { return extent.end <= saved.start; });
-    const Uuid& id = point.catalog.topics.at(tp.topic).id;
     if (std::exchange(saved.topic_id, id) != id || saved.extents.empty() || !may_continue(saved, range)) restart(tp);
     saved.leader_epoch = range.leader_epoch;
   }
@@ -128,13 +129,19 @@ Result<bool> Recorder::take(const TopicPartition& tp, const Fetched& fetched) {
     extent.end = saved.end;
     if (batch->max_timestamp() >= 0) extent.oldest_ms = std::min(extent.oldest_ms, batch->max_timestamp());
   }
-  if (!batches.status() || (batch && !batch->crc_matches()))
-    return manage::failed(
-        fmt::format("{} has a damaged batch at offset {}; see `weir health`", tp.to_string(), saved.end));
+  if (!batches.status() || (batch && !batch->crc_matches())) return ErrorCode::corrupt_message;
   if (batch) saved.end = reading.range.end;  // a gap may lie before the point
   if (open_bytes_ >= pack_bytes_) TRY(write_pack());
   // A value may have made way for one above the point, or for one that a restore would abort.
   return fetched.compacting <= reading.range.last_stable;
+}
+
+bool Recorder::pass_damage(const TopicPartition& tp) {
+  Reading& reading = readings_.at(tp);
+  reading.inherited = false;
+  if (!std::exchange(reading.confirmed, true)) return true;
+  reading.range.end = manifest_.partitions.at(tp).end;
+  return false;
 }
 
 Status Recorder::write_pack() {

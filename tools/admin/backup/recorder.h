@@ -3,11 +3,15 @@
 #include <optional>
 #include <string>
 
+#include "base/wire/record_batch.h"
 #include "tools/admin/backup/backup_point.h"
 #include "tools/admin/backup/damage.h"
 #include "tools/admin/backup/repository.h"
 
 namespace weir::backup {
+
+/// What SavedPartition::last_batch keeps of a batch.
+std::string_view fingerprint_of(const wire::RecordBatchView& batch);
 
 /// Brings the partitions of an earlier manifest up to a point. It decides what of them still holds, says what to fetch,
 /// and writes the batches into packs (format.md, "Increments").
@@ -30,8 +34,12 @@ class Recorder {
   Status forget(const std::string& topic);
   /// None if the partition has reached the point.
   std::optional<Offset> next_fetch(const TopicPartition& tp) const;
-  /// False if compaction has removed something that this point needs; a later point does not need it.
+  /// False if compaction has removed something that this point needs; a later point does not need it. Errors:
+  /// corrupt_message for a damaged batch; those before it are kept.
   Result<bool> take(const TopicPartition& tp, const Fetched& fetched);
+  /// The next batch is damaged. Returns true if it was stored before, so that the reading continues behind it.
+  /// Otherwise the partition ends there for this point.
+  bool pass_damage(const TopicPartition& tp);
   /// Rewrites the packs of which less than half is in use, so that a few records do not keep many others in the
   /// repository. False if one was damaged: its partitions are then to be read again, for a later point.
   Result<bool> repack();

@@ -99,6 +99,13 @@ BackupSummary BackupSummary::of(const Manifest& manifest) {
   return summary;
 }
 
+std::vector<std::string> BackupSummary::unread() const {
+  std::vector<std::string> names;
+  for (const copy::Break& at : breaks)
+    if (at.kind == copy::Break::Kind::unread) names.push_back(at.tp.to_string());
+  return names;
+}
+
 Status Repository::scan() {
   // In the reverse order of writing, so that a backup that is being created does not look incomplete.
   const auto bytes = store_.get(kIndexObject, kUncheckedBytesMax);

@@ -34,11 +34,14 @@ struct BackupSummary {
   int64_t topics = 0, partitions = 0, bytes = 0;
   std::vector<std::string> problems{};
   std::vector<Blob> damaged{};  // those that the problems are about
+  copy::Breaks breaks{};
 
   static BackupSummary of(const Manifest& manifest);
+  /// The names of the partitions that the cluster could not serve to their ends.
+  std::vector<std::string> unread() const;
   void fields(auto& v) const {
     v.field("backup", number).field("time_ms", time_ms).field("cluster_id", cluster_id).field("topics", topics);
-    v.field("partitions", partitions).field("bytes", bytes).field("problems", problems);
+    v.field("partitions", partitions).field("bytes", bytes).field("problems", problems).field("unread", unread());
   }
 };
 

@@ -1,5 +1,7 @@
 #include "tools/admin/backup/restore.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "tools/admin/backup/restore_act.h"
@@ -20,6 +22,11 @@ Result<RestorePlan> gather_and_plan(client::Client& client, Repository& reposito
         fmt::format("The cluster is at weir.version {}. Under a node older than 0.4.0, a new schema may get an id that "
                     "producers have cached, and jobs may repeat or drop records. Upgrade all nodes first.",
                     level));
+  if (level < kLevel0_5 && std::ranges::any_of(facts.groups, [](const auto& group) { return group.second.active; }))
+    facts.warnings.push_back(fmt::format(
+        "The cluster is at weir.version {}, so it does not know where a deleted topic ended. Restart the consumers "
+        "that have read beyond the backup.",
+        level));
   RestorePlan first = plan_restore(facts, options);
   if (!first.review.allows() && !options.dry_run) return first;
   TRY_ASSIGN(facts.contents, gather_contents(repository, first, options));
@@ -45,6 +52,12 @@ Error restore_refusal(const copy::Review& review) {
 }
 
 }  // namespace
+
+void RestoreOptions::apply_settings(const std::string& topic, manage::SettingValues& values) const {
+  for (const auto& [key, value] : settings) values[key] = value;
+  if (!topic_settings.contains(topic)) return;
+  for (const auto& [key, value] : topic_settings.at(topic)) values[key] = value;
+}
 
 Result<Restored> restore_backup(client::Client& client, Repository& repository, service::MakeSavedStates services,
                                 const RestoreOptions& options) {

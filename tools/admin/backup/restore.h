@@ -35,7 +35,8 @@ struct RestoreOptions {
   /// Unless it selects all, only these topics are restored, with their groups' offsets, schemas and ACLs.
   copy::TopicPattern topics{};
   std::optional<WallMillis> until{};
-  manage::SettingValues settings{};  // replace those of every topic
+  manage::SettingValues settings{};                               // replace those of every topic
+  std::map<std::string, manage::SettingValues> topic_settings{};  // replace those in turn, by the topic's new name
   Renames renames{};
   std::set<std::string> accepted{};  // among kRestoreKinds
   bool skip_existing = false;
@@ -48,6 +49,8 @@ struct RestoreOptions {
   bool dry_run = false;
 
   bool is_whole() const { return topics.is_all(); }
+  /// Puts the given settings into those of a topic.
+  void apply_settings(const std::string& topic, manage::SettingValues& values) const;
 };
 struct Restored {
   int64_t number = 0;

@@ -96,8 +96,7 @@ class RestoreAct {
     copy::Notes foreseen;
     TRY(begin(topics_to_create(plan_, options_, destination, foreseen)));
     copy::Topics wanted = plan_.begun;
-    for (auto& [name, topic] : wanted)
-      for (const auto& [key, value] : options_.settings) topic.settings[key] = value;
+    for (auto& [name, topic] : wanted) options_.apply_settings(name, topic.settings);
     TRY(report(copy::apply_settings(client_, plan_.begun, wanted, notes_)));
     return write_records();
   }
@@ -169,6 +168,7 @@ class RestoreAct {
   /// A consumer that has outlived the topic may have committed its old position by now.
   Result<PartitionOffsets> reached_by_readers() {
     PartitionOffsets reached = plan_.reached;
+    for (const auto& [tp, end] : plan_.given_ends) reached[tp] = std::max(reached[tp], end);
     copy::Notes unused;
     const auto is_restored = [this](const std::string& topic) { return plan_.catalog.topics.contains(topic); };
     TRY_ASSIGN(const copy::Groups groups, copy::read_groups(client_, {is_restored}, unused));

@@ -1,156 +1,176 @@
 #include "tools/admin/backup/restore_choice.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/util/topic_lineage.h"
+#include "tools/admin/backup/history.h"
 #include "tools/admin/backup/restore_plan.h"
+#include "tools/admin/copy/faults.h"
 #include "tools/admin/manage/errors.h"
 
 namespace weir::backup {
 namespace {
 
-std::vector<std::string> patterns_missing_in(const Manifest& manifest, const copy::TopicPattern& pattern) {
-  std::set<std::string> topics;
-  for (const auto& [tp, saved] : manifest.partitions) topics.insert(tp.topic);
-  return pattern.unmatched(topics);
-}
+/// What a backup has of one topic.
+struct TopicInBackup {
+  int64_t backup = 0, records = 0;  // Each offset counts as a record.
+  Uuid id{};
+  std::vector<Offset> ends{};
+};
+using TopicsInBackup = std::map<std::string, TopicInBackup>;
 
-/// Senders of metrics fill their topic in any cluster, so it counts only if it is named.
-std::set<std::string> topics_with_records(const Manifest& manifest, const copy::TopicPattern& pattern) {
-  std::set<std::string> topics;
-  for (const auto& [tp, saved] : manifest.partitions)
-    if (!saved.extents.empty() && pattern.matches(tp.topic) && (tp.topic != "metrics" || pattern.names(tp.topic)))
-      topics.insert(tp.topic);
+TopicsInBackup chosen_topics_in(const Manifest& manifest, const copy::TopicPattern& pattern) {
+  TopicsInBackup topics;
+  for (const auto& [tp, saved] : manifest.partitions) {
+    if (!pattern.matches(tp.topic)) continue;
+    TopicInBackup& topic = topics[tp.topic];
+    topic.backup = manifest.number;
+    topic.id = saved.topic_id;
+    topic.ends.push_back(saved.end);
+    if (!saved.extents.empty()) topic.records += saved.end - std::max(saved.start, saved.extents.front().base);
+  }
   return topics;
 }
 
-bool is_same_in_both(const std::string& topic, const Manifest& a, const Manifest& b) {
-  const auto in_a = a.partitions.find({topic, 0}), in_b = b.partitions.find({topic, 0});
-  return in_a != a.partitions.end() && in_b != b.partitions.end() &&
-         same_lineage(in_a->second.topic_id, in_b->second.topic_id);
+std::vector<std::string> patterns_missing_in(const TopicsInBackup& topics, const copy::TopicPattern& pattern) {
+  std::set<std::string> names;
+  for (const auto& [name, topic] : topics) names.insert(name);
+  return pattern.unmatched(names);
 }
 
-/// After a loss, clients create their topics again, and a timer backs up what is yet to be filled.
-Status doubt_empty(Repository& repository, const Manifest& chosen, const copy::TopicPattern& pattern) {
-  const std::set<std::string> filled = topics_with_records(chosen, pattern);
-  const auto is_doubted = [&](const std::string& topic) {
-    return filled.empty() || (pattern.names(topic) && !filled.contains(topic));
-  };
-  if (!filled.empty() &&
-      std::ranges::none_of(chosen.partitions, [&](auto& entry) { return is_doubted(entry.first.topic); }))
-    return {};
-  for (auto at = repository.numbers().rbegin(); at != repository.numbers().rend(); ++at) {
-    if (*at >= chosen.number) continue;
-    const auto earlier = repository.manifest(*at);
-    if (!earlier && chosen.partitions.empty()) return earlier.error();
-    if (!earlier) continue;
-    if (chosen.partitions.empty() && !earlier->partitions.empty())
-      return manage::failed(fmt::format(
-          "backup {} is the newest, but has no topics; backup {} is the last with some. Choose one with --backup",
-          chosen.number, *at));
-    std::set<std::string> had = topics_with_records(*earlier, pattern);
-    std::erase_if(had, [&](const std::string& topic) { return !is_doubted(topic); });
-    if (had.empty()) continue;
-    // In a topic that is still the same, the records were deleted in the ordinary way.
-    std::erase_if(had, [&](const std::string& topic) { return is_same_in_both(topic, chosen, *earlier); });
-    if (had.empty()) return {};
-    return manage::failed(
-        fmt::format("backup {} has no records of {}, but backup {} has some from before the topic was deleted or lost. "
-                    "Choose one with --backup",
-                    chosen.number, some_names({had.begin(), had.end()}), *at));
+/// Senders of metrics fill their topic in any cluster, so it counts only if it is named.
+bool is_meant(const std::string& topic, const copy::TopicPattern& pattern) {
+  return !topic.empty() && pattern.matches(topic) && (topic != "metrics" || pattern.names(topic));
+}
+
+Error ask_to_choose(const std::string& why) { return manage::failed(why + ". Choose one with --backup"); }
+
+/// One backup serves all topics only if no later one has more of any.
+Status check_serves_all(const Manifest& chosen, const TopicsInBackup& latest, const copy::TopicPattern& pattern) {
+  const TopicsInBackup own = chosen_topics_in(chosen, pattern);
+  std::map<int64_t, std::vector<std::string>> by_backup;
+  for (const auto& [name, topic] : latest) {
+    const bool is_same = own.contains(name) && own.at(name).id == topic.id && own.at(name).ends == topic.ends;
+    by_backup[is_same ? chosen.number : topic.backup].push_back(name);
   }
-  return {};
+  if (by_backup.size() == 1 || copy::faults().one_backup_for_all) return {};
+  std::vector<std::string> parts;
+  parts.reserve(by_backup.size());
+  for (const auto& [number, names] : by_backup)
+    parts.push_back(fmt::format("backup {} has {}", number, some_names(names)));
+  return ask_to_choose(
+      fmt::format("no single backup has the last state of all these topics, so each needs a restore of its own: {}",
+                  fmt::join(parts, "; ")));
 }
 
-/// A producer has created a deleted topic again, and a timer has backed up the new one. A user who restores that
-/// next to itself is likely to mean the deleted one.
-Status doubt_recreated(Repository& repository, const Manifest& chosen, const RestoreOptions& options,
-                       const copy::Topics& present, std::vector<std::string>& warnings) {
-  std::set<std::string> named = topics_with_records(chosen, options.topics);
-  std::erase_if(named, [&](auto& topic) { return !options.topics.names(topic) && !options.renames.contains(topic); });
-  for (auto at = repository.numbers().rbegin(); !named.empty() && at != repository.numbers().rend(); ++at) {
-    if (*at >= chosen.number) continue;
-    const auto earlier = repository.manifest(*at);
-    if (!earlier) continue;
-    for (const std::string& topic : topics_with_records(*earlier, options.topics)) {
-      if (is_same_in_both(topic, chosen, *earlier) || named.erase(topic) == 0) continue;
+/// A topic is often missed only after the next backup.
+Result<Manifest> newest_with_topics(Repository& repository, Manifest chosen, const copy::Breaks& breaks,
+                                    const RestoreOptions& options, std::vector<std::string>& warnings) {
+  const copy::TopicPattern& pattern = options.topics;
+  const int64_t newest = chosen.number;
+  TopicsInBackup latest = chosen_topics_in(chosen, pattern);
+  const auto missing = [&] {
+    std::vector<std::string> names = patterns_missing_in(latest, pattern);
+    for (const copy::Break& at : breaks) {
+      if (at.records > 0 && is_meant(at.tp.topic, pattern) && !latest.contains(at.tp.topic) &&
+          std::ranges::count(names, at.tp.topic) == 0)
+        names.push_back(at.tp.topic);
+    }
+    return names;
+  };
+  const std::string lack = fmt::format("no topic in backup {} matches {}", newest, some_names(missing()));
+  for (auto at = repository.numbers().rbegin() + 1; at != repository.numbers().rend(); ++at) {
+    if (options.number || missing().empty()) break;
+    TRY_ASSIGN(Manifest earlier, repository.manifest(*at));
+    if (earlier.cluster_id != chosen.cluster_id) continue;
+    const size_t known = latest.size();
+    latest.merge(chosen_topics_in(earlier, pattern));
+    if (latest.size() > known) chosen = std::move(earlier);
+  }
+  if (!patterns_missing_in(latest, pattern).empty())
+    return manage::failed(fmt::format("{}; `weir backup ls TARGET --backup {}` lists its topics", lack, newest));
+  if (chosen.number == newest) return chosen;
+  TRY(check_serves_all(chosen, latest, pattern));
+  warnings.push_back(fmt::format("{}, so backup {} is used", lack, chosen.number));
+  return chosen;
+}
+
+/// Decides whether the user may mean a backup from before a break. Clients create a missing topic again, and a timer
+/// backs up what they write.
+class BreakDoubts {
+ public:
+  BreakDoubts(const Manifest& chosen, const RestoreOptions& options, const copy::Topics& present)
+      : chosen_(chosen), options_(options), present_(present), topics_(chosen_topics_in(chosen, options.topics)) {
+    for (const auto& [name, topic] : topics_) has_records_ |= topic.records > 0 && is_meant(name, options.topics);
+  }
+
+  Status judge(const copy::Breaks& breaks, const std::vector<int64_t>& numbers,
+               std::vector<std::string>& warnings) const {
+    // The newest break comes first. Its partitions count together.
+    std::map<std::pair<int64_t, std::string>, copy::Break, std::greater<>> by_topic;
+    for (const copy::Break& at : breaks) {
+      const int64_t last = last_backup_before(at, numbers);
+      if (last == 0 || at.is_of_cluster() || at.kind == Kind::unread) continue;
+      if (chosen_.partitions.empty())
+        return ask_to_choose(fmt::format("backup {} is the newest, but has no topics; backup {} is the last with some",
+                                         chosen_.number, last_backup_before(last_with_topics(breaks), numbers)));
+      if (at.records == 0 || !is_meant(at.tp.topic, options_.topics)) continue;
+      const auto [sum, is_new] = by_topic.try_emplace({last, at.tp.topic}, at);
+      if (!is_new) sum->second.records += at.records;
+      if (at.kind == Kind::loss) sum->second.kind = at.kind;
+    }
+    std::map<std::pair<int64_t, Verdict>, std::vector<std::string>, std::greater<>> doubts;
+    for (const auto& [key, at] : by_topic) doubts[{key.first, verdict_on(at)}].push_back(key.second);
+    for (auto& [key, names] : doubts) {
+      const auto [last, verdict] = key;
+      if (verdict == Verdict::none) continue;
+      std::ranges::sort(names);
+      const bool is_empty = std::ranges::all_of(names, [this](const auto& name) { return records_of(name) == 0; });
       std::string text = fmt::format(
-          "backup {} has {} as it was created again; backup {} has the records from before it was deleted or lost",
-          chosen.number, topic, *at);
-      if (options.renames.contains(topic) && present.contains(topic) &&
-          same_lineage(present.at(topic).id, chosen.partitions.at({topic, 0}).topic_id))
-        return manage::failed(text + ". Choose one with --backup");
+          "backup {} {} records of {}, but backup {} has some from before a loss, a deletion or a truncation",
+          chosen_.number, is_empty ? "has no" : "lacks earlier", some_names(names), last);
+      if (verdict == Verdict::refuse) return ask_to_choose(text);
       warnings.push_back(std::move(text));
     }
-  }
-  return {};
-}
-
-std::vector<std::string> internal_topic_ids_in(const Manifest& manifest) {
-  const auto catalog = catalog_of(manifest);
-  return catalog ? catalog->internal_topic_ids : std::vector<std::string>();
-}
-
-uint64_t sum_of_end_offsets(const Manifest& manifest, const std::set<std::string>& topics) {
-  uint64_t sum = 0;
-  for (const auto& [tp, saved] : manifest.partitions)
-    if (topics.contains(tp.topic)) sum += saved.end;
-  return sum;
-}
-
-/// A cluster has lost its disks, clients have written to the empty one, and a timer has backed that up. Once later
-/// backups have outgrown the lost ones, the new beginning counts as intended.
-Status doubt_new_history(Repository& repository, const Manifest& chosen, std::vector<std::string>& warnings) {
-  const std::vector<std::string> ids = internal_topic_ids_in(chosen);
-  bool is_first = true;  // No earlier backup has the same history.
-  for (auto at = repository.numbers().rbegin(); at != repository.numbers().rend(); ++at) {
-    if (*at >= chosen.number) continue;
-    const auto earlier = repository.manifest(*at);
-    if (!earlier) continue;
-    std::set<std::string> lost = topics_with_records(*earlier, {});
-    if (lost.empty()) continue;
-    const bool keeps_some = std::erase_if(lost, [&](auto& t) { return is_same_in_both(t, chosen, *earlier); }) > 0;
-    const std::vector<std::string> earlier_ids = internal_topic_ids_in(*earlier);
-    const bool has_ids = !ids.empty() && !earlier_ids.empty();
-    if (has_ids ? std::ranges::find_first_of(ids, earlier_ids) != ids.end() : keeps_some) {
-      is_first = false;
-      continue;
-    }
-    const bool is_successor = (has_ids && earlier->cluster_id == chosen.cluster_id) ||
-                              std::ranges::any_of(lost, [&](auto& t) {
-                                return chosen.partitions.contains({t, 0});
-                              });
-    if (lost.empty() || !is_successor) return {};
-    std::string text = fmt::format("backup {} is of a cluster that has begun anew; backup {} has earlier records of {}",
-                                   chosen.number, *at, some_names({lost.begin(), lost.end()}));
-    const bool is_smaller = sum_of_end_offsets(chosen, topics_with_records(chosen, {})) <
-                            sum_of_end_offsets(*earlier, lost);
-    if (!keeps_some && (is_first || is_smaller)) return manage::failed(text + ". Choose one with --backup");
-    warnings.push_back(std::move(text));
     return {};
   }
-  return {};
-}
 
-Result<Manifest> newest_with_topics(Repository& repository, const RestoreOptions& options,
-                                    std::vector<std::string>& warnings) {
-  TRY_ASSIGN(Manifest chosen, repository.manifest(options.number.value_or(repository.numbers().back())));
-  const auto missing = patterns_missing_in(chosen, options.topics);
-  if (missing.empty()) return chosen;
-  const std::string lack = fmt::format("no topic in backup {} matches {}", chosen.number, some_names(missing));
-  // A topic is often missed only after the next backup.
-  for (auto at = repository.numbers().rbegin() + 1; !options.number && at != repository.numbers().rend(); ++at) {
-    TRY_ASSIGN(Manifest earlier, repository.manifest(*at));
-    if (earlier.cluster_id != chosen.cluster_id || !patterns_missing_in(earlier, options.topics).empty()) continue;
-    warnings.push_back(fmt::format("{}, so backup {} is used", lack, *at));
-    return earlier;
+ private:
+  using Kind = copy::Break::Kind;
+  enum class Verdict : uint8_t { none, warn, refuse };
+
+  static copy::Break last_with_topics(const copy::Breaks& breaks) {
+    return std::ranges::max(breaks, {}, [](const copy::Break& at) { return at.is_of_cluster() ? 0 : at.backup; });
   }
-  return manage::failed(fmt::format("{}; `weir backup ls TARGET --backup {}` lists its topics", lack, chosen.number));
-}
+  int64_t records_of(const std::string& topic) const { return topics_.contains(topic) ? topics_.at(topic).records : 0; }
+
+  /// Only a loss is never intended. The other breaks are in doubt if the user asks for that topic.
+  Verdict verdict_on(const copy::Break& at) const {
+    const std::string& name = at.tp.topic;
+    if (at.kind == Kind::loss) return at.restored ? Verdict::warn : Verdict::refuse;
+    if (at.kind == Kind::deletion && !at.restored && !has_records_) return Verdict::refuse;
+    const bool is_renamed = options_.renames.contains(name);
+    if (!topics_.contains(name) || (options_.is_whole() && !is_renamed)) return Verdict::none;
+    if (at.restored) return Verdict::warn;
+    const bool is_beside_itself = is_renamed && present_.contains(name) &&
+                                  same_lineage(present_.at(name).id, topics_.at(name).id);
+    const bool is_smaller = records_of(name) < at.records;
+    const bool refuses = at.kind == Kind::deletion ? is_beside_itself || is_smaller : is_beside_itself && is_smaller;
+    return refuses ? Verdict::refuse : Verdict::warn;
+  }
+
+  const Manifest& chosen_;
+  const RestoreOptions& options_;
+  const copy::Topics& present_;
+  const TopicsInBackup topics_;
+  bool has_records_ = false;
+};
 
 }  // namespace
 
@@ -159,11 +179,16 @@ Result<Manifest> choose_backup(Repository& repository, const RestoreOptions& opt
   if (!repository.index_status() && !options.number && !options.salvage) return repository.index_status().error();
   if (!repository.index_status()) warnings.push_back(repository.index_status().error().detail);
   if (repository.numbers().empty()) return manage::failed("no backup in this target is complete");
-  TRY_ASSIGN(Manifest chosen, newest_with_topics(repository, options, warnings));
-  if (options.number) return chosen;
-  TRY(doubt_empty(repository, chosen, options.topics));
-  TRY(doubt_recreated(repository, chosen, options, present, warnings));
-  if (options.is_whole()) TRY(doubt_new_history(repository, chosen, warnings));
+  TRY_ASSIGN(Manifest chosen, repository.manifest(options.number.value_or(repository.numbers().back())));
+  if (options.number) return newest_with_topics(repository, std::move(chosen), {}, options, warnings);
+  TRY_ASSIGN(copy::Breaks breaks, history_of(repository, chosen));
+  if (!options.is_whole()) {
+    TRY_ASSIGN(chosen, newest_with_topics(repository, std::move(chosen), breaks, options, warnings));
+  }
+  if (chosen.number != repository.numbers().back()) {
+    TRY_ASSIGN(breaks, history_of(repository, chosen));
+  }
+  TRY(BreakDoubts(chosen, options, present).judge(breaks, repository.numbers(), warnings));
   const auto at = std::ranges::find(repository.numbers(), chosen.number);
   if (!options.until || at == repository.numbers().begin()) return chosen;
   if (const auto earlier = repository.manifest(*std::prev(at)); earlier && earlier->time_ms >= *options.until)

@@ -26,6 +26,14 @@ struct BackupContents {
   std::map<TopicPartition, std::map<Offset, ExtentTimes>> times{};  // by the extent's base offset
 };
 
+/// An earlier life of a partition, as a backup or the cluster's metadata remembers it.
+struct GivenOffsets {
+  TopicPartition tp;
+  Uuid topic_id;
+  Offset end = kNoOffset;  // The offsets below it were given out. kNoOffset: its leader has not told.
+  bool is_last = false;    // No later topic of this name is known there.
+};
+
 /// All that the plan of a restore depends on.
 struct RestoreFacts {
   WallMillis now_ms = 0;
@@ -38,6 +46,7 @@ struct RestoreFacts {
   /// The highest numbers that the old cluster is known to have given out. Later backups count, too.
   copy::SourceNumbers highest{};
   schema::SchemaId highest_schema_id = 0;
+  std::vector<GivenOffsets> given{};  // The cluster adds to these.
 
   // The cluster.
   std::string cluster_id{};

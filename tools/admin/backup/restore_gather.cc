@@ -6,6 +6,7 @@
 #include "base/util/check.h"
 #include "base/util/clock.h"
 #include "base/util/own_topics.h"
+#include "tools/admin/backup/history.h"
 #include "tools/admin/backup/own_logs.h"
 #include "tools/admin/backup/restore_choice.h"
 #include "tools/admin/client/registry_transport.h"
@@ -33,6 +34,38 @@ void stay_above(const Manifest& manifest, RestoreFacts& facts) {
     highest.leader_epoch = std::max(highest.leader_epoch, saved.leader_epoch);
   if (const auto catalog = catalog_of(manifest))
     facts.highest_schema_id = std::max(facts.highest_schema_id, copy::highest_schema_id(catalog->schemas));
+}
+
+/// A backup whose history cannot be read must not keep another from being restored.
+void add_given_offsets(Repository& repository, const Manifest& manifest, RestoreFacts& facts) {
+  for (const auto& [tp, saved] : manifest.partitions) facts.given.push_back({tp, saved.topic_id, saved.end, true});
+  if (const auto breaks = history_of(repository, manifest))
+    for (const copy::Break& at : *breaks) facts.given.push_back({at.tp, at.topic_id, at.end});
+}
+
+/// A leader tells the end of a deleted partition with its next heartbeat.
+Status gather_deleted_ends(client::Client& client, const RestoreOptions& options, RestoreFacts& facts) {
+  const auto is_needed = [&](const std::string& name) {
+    return (facts.catalog.topics.contains(name) && options.topics.matches(name) && !options.renames.contains(name)) ||
+           std::ranges::count(options.renames, name, &Renames::value_type::second) > 0;
+  };
+  const auto is_awaited = [](const GivenOffsets& given) { return given.is_last && given.end < 0; };
+  std::vector<GivenOffsets> ends;
+  client::Patience patience(kStatusPatienceMs, 200, client.options().stop);
+  do {
+    TRY_ASSIGN(const auto histories, copy::read_histories(client));
+    if (!histories) return {};
+    ends.clear();
+    std::set<std::string> seen;
+    for (auto topic = histories->rbegin(); topic != histories->rend(); ++topic) {
+      if (!topic->deleted || !is_needed(topic->name)) continue;
+      const bool is_last = seen.insert(topic->name).second;
+      for (PartitionId p = 0; const wire::PartitionHistory& partition : topic->partitions)
+        ends.push_back({{topic->name, p++}, topic->id, partition.end, is_last});
+    }
+  } while (std::ranges::any_of(ends, is_awaited) && patience.pause());
+  facts.given.insert(facts.given.end(), ends.begin(), ends.end());
+  return {};
 }
 
 /// An earlier restore of this backup may have given out ids that no backup knows. So each restore begins higher than
@@ -144,8 +177,14 @@ Result<RestoreFacts> gather_restore(client::Client& client, Repository& reposito
   TRY_ASSIGN(facts.catalog, catalog_of(facts.manifest));
   // Clients remember the numbers of later backups, too.
   stay_above(facts.manifest, facts);
-  if (facts.manifest.number != repository.numbers().back()) {
-    if (const auto newest = repository.manifest(repository.numbers().back())) stay_above(*newest, facts);
+  add_given_offsets(repository, facts.manifest, facts);
+  // The newest has the history of all between. It may be damaged, which is a reason to restore another.
+  for (auto at = repository.numbers().rbegin(); *at != facts.manifest.number; ++at) {
+    const auto newest = repository.manifest(*at);
+    if (!newest) continue;
+    stay_above(*newest, facts);
+    add_given_offsets(repository, *newest, facts);
+    break;
   }
   facts.highest_schema_id = above_earlier_restores(facts.highest_schema_id, facts.now_ms - facts.manifest.time_ms);
   CHECK(facts.highest.producer_id >= facts.manifest.next_producer_id, "no producer id is given out twice");
@@ -158,6 +197,7 @@ Result<RestoreFacts> gather_restore(client::Client& client, Repository& reposito
 
   copy::Notes unused;  // the plan finds out what it lacks
   TRY(gather_identity(client, facts));
+  TRY(gather_deleted_ends(client, options, facts));
   TRY(gather_topic_settings(client, options, facts));
   TRY(gather_destination(client, entries, facts));
   TRY_ASSIGN(facts.access, copy::read_access(client, unused));

@@ -161,6 +161,7 @@ RestorePlan plan_restore(const RestoreFacts& facts, const RestoreOptions& option
   plan_restored_schemas(facts, options, plan);
   plan_restored_rights(facts, options, plan);
   plan_restored_records(facts, options, plan);
+  plan_restored_offsets(facts, options, plan);
   plan_restored_groups(facts, options, plan);
   plan_restored_jobs(facts, options, plan);
   describe_restore_steps(options, plan);
@@ -173,7 +174,7 @@ std::vector<copy::NewCopy> topics_to_create(const RestorePlan& plan, const Resto
   std::vector<copy::NewCopy> topics;
   for (const auto& [name, original] : plan.catalog.topics) {
     copy::Topic topic = copy::adapt_topic(name, original, destination, notes);
-    for (const auto& [key, value] : options.settings) topic.settings[key] = value;
+    options.apply_settings(name, topic.settings);
     topics.push_back(
         {name, original.id, original.partitions, static_cast<int16_t>(topic.replication_factor), topic.settings});
   }

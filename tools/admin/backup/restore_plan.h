@@ -36,6 +36,8 @@ struct RestorePlan {
   service::AlteredTopics altered{};
   /// How far the jobs that continue have read. No new record gets a lower offset.
   PartitionOffsets reached{};
+  /// The offsets below these were given out before, so no new record gets one of them either.
+  PartitionOffsets given_ends{};
   /// The kinds and names of the jobs and savepoints that the review says are left out.
   std::set<std::pair<std::string, std::string>> left_out{};
   /// Whether only the records can tell if retention would delete some.
@@ -58,6 +60,8 @@ void plan_restored_topics(const RestoreFacts& facts, const RestoreOptions& optio
 void plan_restored_rights(const RestoreFacts& facts, const RestoreOptions& options, RestorePlan& plan);
 /// What damage, --until and retention leave of the records.
 void plan_restored_records(const RestoreFacts& facts, const RestoreOptions& options, RestorePlan& plan);
+/// Where new records begin, and what the backup could not read.
+void plan_restored_offsets(const RestoreFacts& facts, const RestoreOptions& options, RestorePlan& plan);
 /// Whether the cluster's jobs continue, and which of the backup's are left out.
 void plan_restored_jobs(const RestoreFacts& facts, const RestoreOptions& options, RestorePlan& plan);
 

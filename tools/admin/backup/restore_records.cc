@@ -181,6 +181,10 @@ std::map<Offset, ExtentTimes> times_of_extents(const BackupContents& contents, c
   return times;
 }
 
+std::string option_that_lifts(const std::string& key, const std::set<std::string>& topics) {
+  return fmt::format("--config {}:{}=-1", fmt::join(topics, ","), key);
+}
+
 /// A busy topic loses its oldest records all the time, so only the loss of most of them is an objection.
 void judge_retention(const RestoreFacts& facts, const RestoreOptions& options, RestorePlan& plan) {
   copy::Notes notes;
@@ -201,14 +205,14 @@ void judge_retention(const RestoreFacts& facts, const RestoreOptions& options, R
       (loss.deleted > loss.records / 2 ? emptied : shortened)[key].insert(topic.name);
   }
   for (const auto& [key, topics] : emptied)
-    plan.review.object(fmt::format("Retention would delete all or most restored records of {0} at once, because of "
-                                   "{1}. To keep them, restore with --config {1}=-1.",
-                                   names_of_set(topics), key),
+    plan.review.object(fmt::format("Retention would delete all or most restored records of {} at once, because of "
+                                   "{}. To keep them, restore with {}. That ends the limit until you set it again.",
+                                   names_of_set(topics), key, option_that_lifts(key, topics)),
                        copy::accept_option(kExpiredRecords));
   for (const auto& [key, topics] : shortened)
     plan.review.warnings.push_back(
-        fmt::format("retention will delete the oldest restored records of {0} at once; --config {1}=-1 keeps them",
-                    names_of_set(topics), key));
+        fmt::format("retention will delete the oldest restored records of {} at once; {} keeps them",
+                    names_of_set(topics), option_that_lifts(key, topics)));
   if (!old.empty())
     plan.review.warnings.push_back(fmt::format(
         "some records of {} are older than retention.ms. They stay as long as a younger record shares their segment",

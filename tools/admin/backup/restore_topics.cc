@@ -14,7 +14,7 @@ namespace {
 /// A run continues only the topics that it would fill with the same records.
 std::string restore_mark_of(const Manifest& manifest, const RestoreOptions& options) {
   std::string mark = fmt::format("{}{}-{}", kRestoreMark, manifest.number, manifest.time_ms), renames;
-  if (options.until) mark += fmt::format("-until-{}", *options.until);
+  if (options.until) mark += fmt::format("{}{}", kUntilInMark, *options.until);
   for (const auto& [from, to] : options.renames) renames += fmt::format("{}={},", from, to);
   return renames.empty() ? mark : fmt::format("{}-renamed-{:08x}", mark, crc32c(as_bytes(renames)));
 }
@@ -59,6 +59,13 @@ class RestoredTopics {
       if (name == old_name) continue;
       plan_.catalog.topics[name].id = {};
       plan_.altered[topic.id] = service::Altered::by_choice;
+    }
+    for (const auto& [name, settings] : options_.topic_settings) {
+      if (!old_names_.contains(name))
+        plan_.review.object(fmt::format(
+            "--config names {}, which is not among the topics to restore from backup {}. Give the name that it has "
+            "after the restore.",
+            name, facts_.manifest.number));
     }
   }
 

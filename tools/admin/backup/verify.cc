@@ -28,9 +28,9 @@ class BackupChecker {
     if (!manifest && !concerns_object(manifest.code())) return manifest.error();
     if (!manifest) return BackupSummary{.number = number, .problems = {manifest.error().detail}};
     BackupSummary summary = BackupSummary::of(*manifest);
-    if (depth_ == Depth::contents) {
-      if (const auto catalog = catalog_of(*manifest); !catalog) summary.problems.push_back(catalog.error().detail);
-    }
+    auto catalog = catalog_of(*manifest);
+    if (catalog && catalog->breaks) summary.breaks = std::move(*catalog->breaks);
+    if (!catalog && depth_ == Depth::contents) summary.problems.push_back(catalog.error().detail);
     for (const Blob& piece : manifest->own_state) TRY(check(piece, {}, summary));
     const auto contents = contents_of_packs(*manifest);
     for (size_t i = 0; i < contents.size(); ++i) TRY(check(manifest->packs[i], contents[i], summary));

@@ -9,6 +9,7 @@
 #include "base/auth/acl.h"
 #include "base/auth/quota.h"
 #include "base/schema/registry_client.h"
+#include "tools/admin/copy/breaks.h"
 #include "tools/admin/copy/topic_pattern.h"
 #include "tools/admin/manage/settings.h"
 #include "tools/admin/manage/survey.h"
@@ -183,6 +184,7 @@ struct Catalog {
   Schemas schemas{};
   /// No copy has these, so they tell a cluster from one that has lost its disks and kept its id.
   std::vector<std::string> internal_topic_ids{};
+  std::optional<Breaks> breaks{};  // Only backups have them, from release 0.5.0 on.
 };
 /// The form is specified in README.md. Backups hold it, so it may only be added to.
 std::string catalog_json(const Catalog& catalog);

@@ -104,6 +104,16 @@ struct SubjectForm {
   }
 };
 
+struct BreakForm {
+  std::string kind, topic_id;
+  Break at;
+  void fields(auto& v) const {
+    v.field("kind", kind).field("topic", at.tp.topic).field("partition", at.tp.partition).field("topic_id", topic_id);
+    v.field("backup", at.backup).field("backup_ms", at.backup_ms).field("end", at.end).field("records", at.records);
+    v.field("restored", at.restored);
+  }
+};
+
 struct CatalogForm {
   std::vector<TopicForm> topics;
   std::optional<std::vector<AclForm>> acls;
@@ -112,6 +122,7 @@ struct CatalogForm {
   std::vector<SubjectForm> subjects;
   std::optional<bool> open_by_default;
   std::vector<std::string> internal_topic_ids;
+  std::optional<std::vector<BreakForm>> breaks;
   void fields(auto& v) const {
     v.field("topics", topics)
         .field("acls", acls)
@@ -119,7 +130,7 @@ struct CatalogForm {
         .field("groups", groups)
         .field("subjects", subjects)
         .field("open_by_default", open_by_default);
-    v.field("internal_topic_ids", internal_topic_ids);
+    v.field("internal_topic_ids", internal_topic_ids).field("breaks", breaks);
   }
 };
 
@@ -130,6 +141,11 @@ std::string catalog_json(const Catalog& catalog) {
   for (const auto& [name, topic] : catalog.topics) form.topics.push_back({name, topic.id.to_string(), topic});
   form.open_by_default = catalog.access.open_by_default;
   form.internal_topic_ids = catalog.internal_topic_ids;
+  if (catalog.breaks) {
+    form.breaks.emplace();
+    for (const Break& at : *catalog.breaks)
+      form.breaks->push_back({Break::kKindNames.at(static_cast<size_t>(at.kind)), at.topic_id.to_string(), at});
+  }
   if (catalog.access.acls) {
     form.acls.emplace();
     for (const auth::Acl& a : *catalog.access.acls) {
@@ -175,6 +191,20 @@ Result<Catalog> parse_catalog(std::string_view json) {
   }
   out.access.open_by_default = form->open_by_default;
   out.internal_topic_ids = std::move(form->internal_topic_ids);
+  if (form->breaks) {
+    out.breaks.emplace();
+    for (BreakForm& entry : *form->breaks) {
+      const auto id = Uuid::parse(entry.topic_id);
+      if (!id || entry.at.tp.partition < 0 || entry.at.end < 0 || entry.at.records < 0 ||
+          entry.at.records > entry.at.end)
+        return damaged("a break lacks its topic id or offsets");
+      entry.at.topic_id = *id;
+      // A kind of a later release counts as a loss, which is the most careful reading.
+      for (size_t kind = 0; kind < Break::kKindNames.size(); ++kind)
+        if (entry.kind == Break::kKindNames[kind]) entry.at.kind = static_cast<Break::Kind>(kind);
+      out.breaks->push_back(std::move(entry.at));
+    }
+  }
   if (form->acls) {
     out.access.acls.emplace();
     for (const AclForm& a : *form->acls) {

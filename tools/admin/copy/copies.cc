@@ -2,6 +2,7 @@
 
 #include <span>
 
+#include "base/auth/rights.h"
 #include "base/util/flatten.h"
 #include "base/wire/record_batch.h"
 
@@ -194,6 +195,12 @@ Status release_copies(client::Client& client, const std::string& mark, const std
   for (const CopyState& state : states)
     if (state.mark == mark) source.producer_id = std::max(source.producer_id, state.highest_producer_id);
   return change_marks(client, {CopyTopics::kRelease, mark, {}, source.producer_id, source.leader_epoch}, topics);
+}
+
+Result<std::optional<std::vector<wire::TopicHistory>>> read_histories(client::Client& client) {
+  auto response = request_copy_change(client, {.only_wait = true, .wants_histories = true});
+  if (!response && !auth::is_denial(response.code())) return response.error();
+  return response && response->has_histories ? std::optional(std::move(response->histories)) : std::nullopt;
 }
 
 Result<std::vector<CopyState>> copy_states(client::Client& client, const std::vector<TopicPartition>& partitions) {

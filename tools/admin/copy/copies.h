@@ -1,5 +1,6 @@
 #pragma once
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,10 @@ struct SourceNumbers {
 /// are still open are aborted, and new producers get ids above the source's. At most 100,000 partitions.
 Status release_copies(client::Client& client, const std::string& mark, const std::vector<std::string>& topics,
                       SourceNumbers source = {});
+
+/// What the metadata remembers of deleted, restored and damaged topics (replication/metadata/history.h). Unset if the
+/// node that answers is older than release 0.5.0, or if the user lacks the right.
+Result<std::optional<std::vector<wire::TopicHistory>>> read_histories(client::Client& client);
 
 /// The fields are those of replication::CopyStep (replication/partition/copy.h).
 using CopyStep = wire::WeirCopyRecordsRequest::Partition;

@@ -92,6 +92,25 @@ TEST_F(BackupRecorder, ANewLeaderMustConfirmWhatWasRead) {
   EXPECT_EQ(finish(), "aXYZ");
 }
 
+TEST_F(BackupRecorder, DamageEndsAPartitionUnlessItsBatchIsStored) {
+  back_up("ab");
+  log = "a?cde";
+  begin();
+  EXPECT_TRUE(recorder->pass_damage(tp));
+  EXPECT_TRUE(fetch(tp));
+  EXPECT_FALSE(recorder->pass_damage(tp));
+  EXPECT_EQ(finish(), "abc");
+}
+
+TEST_F(BackupRecorder, APartitionWithoutALeaderKeepsItsRecords) {
+  back_up("abcd");
+  begin();
+  range = {.end = kNoOffset};
+  ASSERT_TRUE(recorder->aim_at(point));
+  EXPECT_EQ(finish(), "abcd");
+  EXPECT_EQ(back_up("???de"), "abcde");
+}
+
 TEST_F(BackupRecorder, AMissingOrShortPackIsReadAgain) {
   back_up("abcd");
   store.objects.erase(stored.packs[0].name());

@@ -7,8 +7,6 @@
 #include "base/util/topic_lineage.h"
 #include "base/wire/record_batch.h"
 #include "processor/host/jobs/saved_jobs.h"
-#include "tests/tools/admin/backup/memory_store.h"
-#include "tools/admin/backup/restore_choice.h"
 
 namespace weir::backup {
 namespace {
@@ -171,7 +169,13 @@ TEST_F(PlannedRestore, TellsATakenNameFromAFinishedOrBegunRestore) {
 TEST_F(PlannedRestore, RefusesWhatRetentionWouldDeleteAtOnce) {
   facts.now_ms += 8 * kDayMs;
   EXPECT_EQ(objections(), Options{"--accept expired-records"});
-  EXPECT_TRUE(plan.may_expire && says("--config retention.ms=-1"));
+  EXPECT_TRUE(plan.may_expire && says("--config orders,other:retention.ms=-1"));
+  options.topic_settings["orders"] = {{"retention.ms", "-1"}};
+  EXPECT_EQ(objections(), Options{"--accept expired-records"});
+  EXPECT_TRUE(says("--config other:retention.ms=-1"));
+  options.topic_settings = {{"orders", {{"retention.ms", "-1"}}}, {"other", {{"retention.ms", "-1"}}}, {"typo", {}}};
+  EXPECT_EQ(objections(), Options{""});
+  options.topic_settings.clear();
   // A younger record keeps its segment.
   for (const char* topic : {"orders", "other"}) facts.contents->times[{topic, 0}][0] = {kWrittenMs, facts.now_ms};
   EXPECT_EQ(objections(), Options());
@@ -246,6 +250,30 @@ TEST_F(PlannedRestore, AJobContinuesOrIsObjectedTo) {
   EXPECT_EQ(objections(), Options());
 }
 
+TEST_F(PlannedRestore, GivesNoOffsetOutTwice) {
+  const TopicPartition tp{"orders", 0};
+  const Uuid stranger = Uuid::from_random(5, 6);
+  facts.given = {{tp, next_in_lineage(orders_id), 150}, {tp, stranger, 900}};
+  EXPECT_EQ(objections(), Options());
+  EXPECT_EQ(plan.given_ends.at(tp), 150) << "consumers have left an earlier topic of that name";
+  facts.given[1].is_last = true;
+  EXPECT_EQ(objections(), Options());
+  EXPECT_EQ(plan.given_ends.at(tp), 900);
+  facts.given = {{tp, orders_id, kNoOffset, true}};
+  EXPECT_EQ(objections(), Options());
+  EXPECT_TRUE(warns("No node has told where orders-0 ended"));
+  facts.groups["billing"].active = true;
+  EXPECT_EQ(objections(), Options{"--accept repeated-records"});
+}
+
+TEST_F(PlannedRestore, ObjectsOnlyToTheTopicsThatTheBackupCouldNotRead) {
+  facts.catalog.breaks = {{.kind = copy::Break::Kind::unread, .tp = {"other", 0}, .end = 300}};
+  EXPECT_EQ(objections(), Options{"--accept missing-records"});
+  EXPECT_TRUE(says("other-0 from offset 100 on"));
+  choose("orders");
+  EXPECT_EQ(objections(), Options());
+}
+
 TEST_F(PlannedRestore, DamageNeedsSalvage) {
   facts.contents->damage = {"data/0a.weir is missing"};
   facts.contents->salvage.scan({"orders", 0}, {}, {{0, 100}});
@@ -292,67 +320,6 @@ TEST_F(PlannedRestore, NobodyGainsARightByANewName) {
   facts.access = {};
   facts.cluster_id = "another";
   EXPECT_EQ(objections(), Options{"--allow-public"}) << "without an authorizer";
-}
-
-/// Backups that have only the topic `orders`.
-struct ChosenBackup : testing::Test {
-  void back_up(const Uuid& id, Offset end, const char* disks) {
-    copy::Catalog catalog{.topics = {{"orders", {id, 1, 1}}}, .internal_topic_ids = {disks}};
-    numbers.push_back(std::ssize(numbers) + 1);
-    const Manifest manifest{.number = numbers.back(),
-                            .cluster_id = "old",
-                            .catalog = copy::catalog_json(catalog),
-                            .packs = {Blob::of(std::string(1000, 'x'))},
-                            .partitions = {{{"orders", 0}, {id, 0, end, 0, 0, 0, "", {{0, 0, 1000, 0, end, 1}}}}}};
-    store.objects[manifest_name(manifest.number)] = encode_manifest(manifest);
-    store.objects[kIndexObject] = encode_index(numbers);
-  }
-  /// The backup's number, or 0 if the user must choose.
-  int64_t choice() {
-    Repository repository(store);
-    EXPECT_TRUE(repository.scan_existing().ok());
-    warnings.clear();
-    const auto chosen = choose_backup(repository, options, present, warnings);
-    if (chosen) return chosen->number;
-    EXPECT_TRUE(chosen.error().detail.ends_with("Choose one with --backup")) << chosen.error().detail;
-    return 0;
-  }
-
-  const Uuid first_id = Uuid::from_random(11, 22), second_id = Uuid::from_random(33, 44);
-  MemoryStore store;
-  std::vector<int64_t> numbers;
-  RestoreOptions options;
-  copy::Topics present;
-  std::vector<std::string> warnings;
-};
-
-TEST_F(ChosenBackup, IsNotThatOfATopicWhichAProducerHasCreatedAgain) {
-  back_up(first_id, 1000, "disks");
-  back_up(second_id, 1, "disks");
-  back_up(second_id, 2, "disks");
-  EXPECT_EQ(choice(), 3) << "a whole restore of the same history";
-  options.topics = copy::TopicPattern::parse("orders").value();
-  EXPECT_EQ(choice(), 3);
-  EXPECT_EQ(warnings.size(), 1U);
-  options.renames = {{"orders", "restored"}};
-  present["orders"].id = second_id;
-  EXPECT_EQ(choice(), 0);
-  options.number = 1;
-  EXPECT_EQ(choice(), 1);
-}
-
-TEST_F(ChosenBackup, IsNotThatOfAClusterWhichHasJustLostItsDisks) {
-  back_up(first_id, 1000, "first disks");
-  for (const Offset end : {1, 2}) {
-    back_up(second_id, end, "second disks");
-    EXPECT_EQ(choice(), 0) << end;
-  }
-  back_up(second_id, 5000, "second disks");
-  EXPECT_EQ(choice(), 4);
-  EXPECT_EQ(warnings.size(), 1U);
-  back_up(second_id, 5000, "third disks");
-  EXPECT_EQ(choice(), 5) << "a cluster that was restored";
-  EXPECT_TRUE(warnings.empty());
 }
 
 }  // namespace
