@@ -7,6 +7,7 @@
 
 #include "base/text/json_writer.h"
 #include "base/util/check.h"
+#include "base/util/topic_lineage.h"
 #include "tools/admin/client/producer.h"
 #include "tools/admin/copy/bulk_requests.h"
 #include "tools/admin/copy/copies.h"
@@ -18,6 +19,15 @@
 
 namespace weir::mirror {
 namespace {
+
+/// A topic that was restored since the cutover is as old as its original.
+bool is_resident(const ResidentsNote& residents, const copy::Topic& topic) {
+  return std::ranges::any_of(residents.topics, [&](int64_t hash) {
+    Uuid original = topic.id;
+    store_be(original.bytes.data(), hash);
+    return same_lineage(original, topic.id);
+  });
+}
 
 class WayBack : public TaskRun {
  public:
@@ -147,7 +157,7 @@ class WayBack : public TaskRun {
     std::set<std::string> known, left;
     for (const auto& [topic, here] : all) {
       const bool is_free = !phase(topic) && here.mark.empty() && !task.of_another_mirror(topic);
-      const bool is_new = has_moved && covers(topic) && !std::ranges::binary_search(residents.topics, id_hash(here));
+      const bool is_new = has_moved && covers(topic) && !is_resident(residents, here);
       if (chosen.matches(topic) && (phase(topic) == Phase::cut || phase(topic) == Phase::returning ||
                                     (is_free && (is_new || chosen.names(topic))))) {
         ours_[topic] = here;

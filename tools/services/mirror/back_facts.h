@@ -18,6 +18,7 @@ struct BackFacts {
     Offset cut = 0, start = 0;          // here
     RecordSurvey pending{};             // from `at` on
     std::string foreign_change{};       // see PartitionReturn
+    Offset reused_from = kNoOffset;     // After a loss here, new records got the offsets from this one to `at`.
     int32_t replicas = 0, in_sync = 0;  // at the source; 0 if the partition is not there yet
   };
   struct Topic {
@@ -25,6 +26,7 @@ struct BackFacts {
     copy::Topic there{};                                 // if the source lacks it, as it would create it
     bool exists = true;                                  // at the source
     bool deleted_there = false, recreated_here = false;  // since the cutover
+    bool refilled_here = false;                          // created again, by a restore of another topic
     bool resumed = false;                                // an interrupted run has left it read-only
     WallMillis cut_ms = 0;                               // for a new topic, the mirror's first cutover
     /// The source has refused to create the topic or its new partitions.

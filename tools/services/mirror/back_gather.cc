@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 
 #include "base/text/json_fields.h"
+#include "base/util/era.h"
+#include "base/util/topic_lineage.h"
 #include "base/wire/messages/alter_share_group_offsets.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/describe_groups.h"
@@ -15,7 +17,9 @@
 #include "tools/admin/client/producer.h"
 #include "tools/admin/client/registry_transport.h"
 #include "tools/admin/copy/bulk_requests.h"
+#include "tools/admin/copy/copies.h"
 #include "tools/admin/copy/exposure.h"
+#include "tools/admin/copy/faults.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/services/mirror/back_plan.h"
 
@@ -33,6 +37,18 @@ BackFacts::Source traits_of(const client::Connection& node) {
           .caps_min_isr = node.has_api(wire::ProduceRequest::kApiKey, 10),
           .alters_settings = node.has_api(wire::IncrementalAlterConfigsRequest::kApiKey),
           .sets_share_offsets = node.has_api(wire::AlterShareGroupOffsetsRequest::kApiKey)};
+}
+
+/// A topic that was deleted and restored has its records at their old offsets, and new ones above all that it gave out.
+bool continues_topic(const std::string& earlier_id, const Uuid& id) {
+  const auto earlier = Uuid::parse(earlier_id);
+  return earlier && (copy::faults().restored_topic_is_new ? *earlier == id : same_lineage(*earlier, id));
+}
+
+/// The records from the start of its era on were written here, so that start lies below the cut only after a loss.
+Offset reused_from(const copy::CopyState& state, const BackFacts::Partition& partition) {
+  if (state.era_start >= 0 && state.era_start < partition.cut) return state.era_start;
+  return state.log_end < partition.at.here ? state.log_end : kNoOffset;
 }
 
 bool lacks_replicas_that_may_return(const BackFacts& facts) {
@@ -238,7 +254,7 @@ Result<ReturnJob> BackGatherer::job_of(const TopicPartition& tp, const copy::Top
     progress.at = {run_.cut_of(tp), run_.cut_of(tp)};
     progress.landmarks = {progress.at};
   }
-  if (std::exchange(progress.topic_id, here.id.to_string()) != here.id.to_string()) {
+  if (!continues_topic(std::exchange(progress.topic_id, here.id.to_string()), here.id)) {
     progress.at.here = 0;
     progress.landmarks = {progress.at};
     for (ReturnProgress::Batch& batch : progress.sent) batch.end = 0;
@@ -252,7 +268,7 @@ Status BackGatherer::read_partitions(BackFacts& facts) {
   manage::Offsets known_there;
   for (auto& [name, topic] : facts.topics) {
     TRY_ASSIGN(const auto cut, read_note<CutoverNote>(task_.state(), cut_key(name)));
-    topic.recreated_here = !cut.topic_id.empty() && cut.topic_id != topic.here.id.to_string();
+    topic.recreated_here = !cut.topic_id.empty() && !continues_topic(cut.topic_id, topic.here.id);
     for (PartitionId partition = 0; partition < topic.here.partitions; ++partition) {
       partitions.push_back({name, partition});
       TRY_ASSIGN(jobs.emplace_back(), job_of(partitions.back(), topic.here));
@@ -283,6 +299,14 @@ Status BackGatherer::read_partitions(BackFacts& facts) {
                         .foreign_change = partition.foreign_change()};
     unread[job.tp] = surveys_.try_emplace(job.tp, RecordSurvey{.end = job.progress.at.here}).first->second.end;
     total += std::max<int64_t>(0, ends[job.tp] - unread[job.tp]);
+  }
+
+  TRY_ASSIGN(const auto states, copy::copy_states(task_.local(), partitions));
+  for (size_t i = 0; i < states.size(); ++i) {
+    facts_of(partitions[i]).reused_from = reused_from(states[i], facts_of(partitions[i]));
+    BackFacts::Topic& topic = facts.topics.at(partitions[i].topic);
+    topic.refilled_here |= topic.recreated_here && era_of(states[i].leader_epoch) > 0 &&
+                           !copy::faults().restored_topic_is_new;
   }
 
   TRY(here.expect(unread));

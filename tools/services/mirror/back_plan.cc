@@ -110,7 +110,20 @@ class BackPlanner {
                                  name),
                      "--force");
     }
-    if (topic.recreated_here) {
+    for (size_t i = 0; i < topic.partitions.size(); ++i) {
+      const BackFacts::Partition& partition = topic.partitions[i];
+      if (partition.reused_from < 0) continue;
+      review_.object(fmt::format("{}-{} has lost records here, and gives out the offsets from {} on again. Its records "
+                                 "below offset {} cannot go back; `weir consume` reads them.",
+                                 name, i, partition.reused_from, partition.at.here),
+                     copy::accept_option("deleted-records"));
+    }
+    if (topic.refilled_here) {
+      review_.object(fmt::format("Topic {} was deleted here, and filled by a restore of another topic. All its records "
+                                 "would follow those that the source has, which may be the same.",
+                                 name),
+                     copy::accept_option("repeated-records"));
+    } else if (topic.recreated_here) {
       review_.warnings.push_back(fmt::format(
           "Topic {} was deleted and created again here. Its records follow those that the source has.", name));
     }

@@ -204,6 +204,9 @@ class Verification : public TaskRun {
     if (!cut) return {};
 
     TRY_ASSIGN(const auto progress, read_note<ReturnProgress>(task.state(), return_key(tp)));
+    if (returned && compared.equal > 0 && progress.written > 0 && progress.landmarks.front().here < wanted)
+      return differs(tp, progress.landmarks.front().here,
+                     "records from before the cut went back, so the source has them twice");
     if (returned)
       return progress.written == 0 ? Status() : verify_returned(tp, source, here, progress, allowed.compacted);
     if (phase(tp.topic) == Phase::returning || !progress.sent.empty()) {
