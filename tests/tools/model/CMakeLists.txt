@@ -1,7 +1,8 @@
 # The commands that move and restore data, in seeded histories on simulated clusters. README.md explains it.
 weir_test(weir_model_tests DIRS . DEPS weir_cli weir_local weir_sim OPTIMIZE LONG Model.SeedsKeepTheRule
   NO_ASAN "ASan cannot follow the switches between the stacks of fibers"
-  SOURCES application.cc backup_history.cc blocking_socket.cc fibers.cc move_history.cc requests.cc scene.cc site.cc system_calls.cc)
+  SOURCES application.cc backup_commands.cc backup_history.cc blocking_socket.cc fibers.cc machines.cc move_history.cc requests.cc
+          running_consumer.cc scene.cc site.cc system_calls.cc)
 if(NOT TARGET weir_model_tests)
   return()
 endif()

@@ -62,6 +62,13 @@ std::vector<std::string> Application::topics() const {
   return all;
 }
 
+std::vector<std::string> Application::values() const {
+  Values all;
+  for (const Partition& partition : partitions_)
+    all.insert(all.end(), partition.values.begin() + static_cast<ptrdiff_t>(partition.trimmed), partition.values.end());
+  return all;
+}
+
 Status Application::install() {
   reads_at_ = home_;
   partitions_.assign(1 + random_->below(2), {});

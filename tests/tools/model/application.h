@@ -27,6 +27,8 @@ class Application {
   const std::string& name() const { return name_; }
   std::string events() const { return name_ + ".events"; }
   std::vector<std::string> topics() const;
+  /// The events that have not been trimmed.
+  std::vector<std::string> values() const;
   Site& home() const { return *home_; }
   bool reads_elsewhere() const { return reads_at_ != home_; }
   bool has_job() const { return job_rows_.has_value(); }

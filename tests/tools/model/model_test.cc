@@ -5,11 +5,13 @@
 #include <cstdlib>
 #include <map>
 #include <string>
+#include <tuple>
 
 #include <fmt/format.h>
 
 #include "base/util/diag.h"
 #include "tests/tools/model/scene.h"
+#include "tools/admin/copy/faults.h"
 #include "tools/admin/manage/errors.h"
 
 namespace weir::model {
@@ -71,6 +73,25 @@ TEST(Model, SeedsKeepTheRule) {
        {"mirror start", "mirror cutover", "mirror back", "mirror stop", "backup create", "backup prune", "restore"}) {
     fmt::print("{:5} times exit code 0: weir {}\n", successes[command], command);
     EXPECT_TRUE(successes[command] > 0 || last - first < 20) << command;
+  }
+}
+
+/// The search begins at a seed that caught the bug when this was written, and goes on if the histories have changed.
+TEST(Model, CatchesDeliberateBugs) {
+  using copy::Faults;
+  for (const auto& [name, bug, first_seed] : {std::tuple("offsets_given_again", &Faults::offsets_given_again, 6U),
+                                              std::tuple("only_disks_get_lost", &Faults::only_disks_get_lost, 2U),
+                                              std::tuple("one_backup_for_all", &Faults::one_backup_for_all, 14U),
+                                              std::tuple("restored_topic_is_new", &Faults::restored_topic_is_new, 20U),
+                                              std::tuple("damage_ends_backup", &Faults::damage_ends_backup, 3U)}) {
+    copy::faults().*bug = true;
+    Status verdict;
+    unsigned seed = first_seed;
+    while ((verdict = play_seed(seed).verdict) && seed < first_seed + 100) ++seed;
+    copy::faults().*bug = false;
+    ASSERT_FALSE(verdict.ok()) << name << " is not caught";
+    fmt::print("{} is caught by seed {}: {:.200}\n", name, seed, manage::explain(verdict.error()));
+    EXPECT_TRUE(play_seed(seed).verdict.ok()) << "seed " << seed << " fails without " << name << ", too";
   }
 }
 

@@ -8,7 +8,8 @@
 
 #include <fmt/format.h>
 
-#include "tests/tools/model/scene.h"
+#include "tests/tools/model/backup_commands.h"
+#include "tests/tools/model/running_consumer.h"
 #include "tools/admin/manage/acls.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/cli/mirror_task.h"
@@ -77,6 +78,7 @@ class MoveHistory {
     add(is_sound && !has_cut, 1, &MoveHistory::lose_the_source);
     add(has_cut, 1, &MoveHistory::write_late);
     add(has_cut, 2, &MoveHistory::revoke_at_source);
+    add(has_cut && !returned_, 2, &MoveHistory::restore_a_topic);
     return steps;
   }
 
@@ -102,9 +104,18 @@ class MoveHistory {
 
   /// A refusal is a false alarm unless something has happened that may justify it.
   Result<bool> attempt(const Command& command) {
-    if (may_refuse_) return scene_.run(command);
-    TRY(scene_.must(command));
-    return true;
+    TRY_ASSIGN(const bool succeeded, scene_.run(command));
+    if (succeeded) return true;
+    may_refuse_ |= std::ranges::any_of(group_moves_ms_, [this](int64_t ms) { return was_killed_just_after(ms); });
+    if (may_refuse_) return false;
+    return false_alarm(command).error();
+  }
+
+  /// Until a sync round has stored that a group has moved, a restart hides which side has committed last.
+  bool was_killed_just_after(int64_t ms) const {
+    constexpr int64_t kSyncRoundMs = 3000;
+    const auto killed = scene_.weir_killed_ms.lower_bound(ms);
+    return killed != scene_.weir_killed_ms.end() && *killed < ms + kSyncRoundMs;
   }
 
   Status start() {
@@ -242,7 +253,7 @@ class MoveHistory {
     TRY(scene_.check_all());
     over_ = !on(weir_).empty();
     if (over_) return {};
-    if (returned_ || gives_up) TRY(empty_weir());
+    TRY(empty_weir());
     return start();
   }
 
@@ -251,6 +262,7 @@ class MoveHistory {
     TRY(copy_afresh());
     TRY_ASSIGN(const auto acls, manage::list_acls(weir_.client()));
     returned_ = may_refuse_ = false;
+    group_moves_ms_.clear();
     return acls.empty() ? Status() : manage::delete_acls(weir_.client(), acls);
   }
 
@@ -317,6 +329,7 @@ class MoveHistory {
     scene_.note(fmt::format("the group {} moves to the copy", application.name()));
     TRY(await_copy(application));
     application.move_group_to(weir_);
+    group_moves_ms_.push_back(mono_clock_ms());
     return application.consume(2);
   }
 
@@ -358,6 +371,26 @@ class MoveHistory {
       scene_.sleep(15s);
   }
 
+  /// With a target of its own.
+  Status restore_a_topic() {
+    Application& application = one_on(weir_);
+    TRY(application.produce());
+    int64_t number = 0;
+    TRY(scene_.must(create_command(scene_, number)));
+    const Application saved = application;
+    if (scene_.random.chance(1, 2)) TRY(application.produce());
+    RunningConsumer consumer(application);
+    TRY(consumer.poll());
+    scene_.note(application.events() + " is deleted by mistake");
+    TRY(remove_topics(weir_.client(), {application.events()}));
+    application.rewind_events(saved);
+    TRY(scene_.must(restore_command(scene_, application.events())));
+    scene_.store.objects.clear();
+    TRY(consumer.resume());
+    TRY(application.produce());
+    return consumer.poll();
+  }
+
   Status revoke_at_source() {
     Application& application = one_on(weir_);
     scene_.note(fmt::format("the ACLs of {} are removed at the source", application.name()));
@@ -368,6 +401,7 @@ class MoveHistory {
 
   Scene& scene_;
   Site &source_, &weir_;
+  std::vector<int64_t> group_moves_ms_;  // when groups have moved to the copy
   bool may_refuse_ = false;
   bool all_cut_ = false;              // so `stop` tells the operator to retire the source
   bool returned_ = false;             // `back` has succeeded

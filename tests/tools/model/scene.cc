@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/clock.h"
 #include "tools/admin/manage/errors.h"
 
 namespace weir::model {
@@ -72,6 +73,7 @@ Status Scene::crash_a_node() {
   note(fmt::format("node {} of {} is killed, and starts again", node + 1, site.name()));
   site.kill(node);
   ++crashes;
+  if (&site == &weir) weir_killed_ms.insert(mono_clock_ms());
   sleep(std::chrono::milliseconds(random.below(1000)));
   return site.start();
 }

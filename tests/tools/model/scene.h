@@ -68,7 +68,8 @@ class Scene {
   SplitMix64 random;
   Site source, weir;
   bool source_may_crash = false;
-  int crashes = 0;  // Nodes have crashed this often so far.
+  int crashes = 0;                   // Nodes have crashed this often so far.
+  std::set<int64_t> weir_killed_ms;  // by the monotonic clock
   std::vector<Application> applications;
   backup::MemoryStore store;
 

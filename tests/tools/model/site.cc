@@ -79,6 +79,13 @@ Status Site::start() {
   return {};
 }
 
+Status Site::stop(int node) {
+  cluster_.stop(node);
+  for (client::Patience patience(60'000, 100); cluster_.up(node); cluster_.reap())
+    if (!patience.pause()) return manage::failed(fmt::format("node {} of {} does not stop", node + 1, name_));
+  return {};
+}
+
 void Site::kill_all() {
   for (int i = 0; i < nodes(); ++i) kill(i);
 }

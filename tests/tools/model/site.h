@@ -15,6 +15,7 @@ class Site {
 
   const std::string& name() const { return name_; }
   int nodes() const { return cluster_.size(); }
+  sim::SimCluster& cluster() { return cluster_; }
   std::string address() const;
   client::ClientOptions client_options() const;
   /// For applications and checks. It is replaced when nodes start.
@@ -26,6 +27,8 @@ class Site {
   /// Starts the nodes that are down, and waits until all serve.
   Status start();
   void kill(int node) { cluster_.kill(node); }
+  /// Returns when the node has closed its logs.
+  Status stop(int node);
   void kill_all();
   /// Kills all nodes and empties their disks. The cluster keeps its id, as it does in a container.
   void wipe();
