@@ -23,8 +23,8 @@ bool completes_reassignment(const PartitionImage& p, const std::vector<BrokerId>
 /// The eligible leader replicas beside this ISR. A leader commits nothing while there are any, so they keep having all
 /// that is committed. In assignment order.
 std::vector<BrokerId> eligible_replicas(const PartitionImage& now, const std::vector<BrokerId>& replicas,
-                                        const std::vector<BrokerId>& isr, const PartitionPlan& plan) {
-  if (isr.size() >= std::min(plan.min_isr, replicas.size())) return {};
+                                        const std::vector<BrokerId>& isr, size_t min_isr, const PartitionPlan& plan) {
+  if (isr.size() >= min_isr) return {};
   std::vector<BrokerId> elr = without(replicas, isr);
   std::erase_if(elr, [&](BrokerId id) { return id == plan.incomplete || !now.eligible(id); });
   return elr;
@@ -80,12 +80,14 @@ std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now
     leader = serves(now.leader) ? now.leader : first != now.replicas.end() ? *first : kNoBroker;
   }
   const std::vector<BrokerId> replicas = completes ? without(now.replicas, now.removing_replicas) : now.replicas;
-  std::vector<BrokerId> elr = eligible_replicas(now, replicas, isr, plan);
+  // As for the leader, the replicas that a move adds count only when it has ended.
+  const size_t min_isr = std::min(plan.min_isr, replicas.size() - (completes ? 0 : now.adding_replicas.size()));
+  std::vector<BrokerId> elr = eligible_replicas(now, replicas, isr, min_isr, plan);
   const auto first = std::ranges::find_if(elr, [&](BrokerId id) { return trusted(id) && plan.may_lead(id); });
   if (leader == kNoBroker && first != elr.end()) {
     leader = *first;
     isr = {leader};
-    elr = eligible_replicas(now, replicas, isr, plan);
+    elr = eligible_replicas(now, replicas, isr, min_isr, plan);
   }
   const auto eligible = [&](BrokerId id) { return holds(isr, id) || holds(elr, id); };
   wire::PartitionChangeRecord r;

@@ -17,6 +17,8 @@ bool contains(const std::vector<BrokerId>& ids, BrokerId id) {
   return std::find(ids.begin(), ids.end(), id) != ids.end();
 }
 
+size_t factor_of(const PartitionImage& image) { return image.replicas.size() - image.adding_replicas.size(); }
+
 }  // namespace
 
 IsrState::IsrState(IsrOptions options, const Start& start, MonoTime now)
@@ -24,6 +26,7 @@ IsrState::IsrState(IsrOptions options, const Start& start, MonoTime now)
       leader_epoch_(start.image.leader_epoch),
       partition_epoch_(start.image.partition_epoch),
       replicas_(start.image.replicas),
+      replication_factor_(factor_of(start.image)),
       isr_(start.image.isr),
       elr_(start.image.elr),
       epoch_start_(start.log_end),
@@ -51,8 +54,9 @@ bool IsrState::in_isr(BrokerId id) const { return contains(isr_, id); }
 bool IsrState::in_elr(BrokerId id) const { return contains(elr_, id); }
 bool IsrState::in_maximal_isr(BrokerId id) const { return in_isr(id) || (proposed_ && contains(*proposed_, id)); }
 
+/// Unlike in Kafka, a partition with fewer replicas than the minimum keeps taking writes while it gets new ones.
 size_t IsrState::isr_wanted() const {
-  return std::min(static_cast<size_t>(std::max(options_.min_insync_replicas, 1)), replicas_.size());
+  return std::min(static_cast<size_t>(std::max(options_.min_insync_replicas, 1)), replication_factor_);
 }
 
 bool IsrState::under_min_isr() const { return isr_.size() < isr_wanted() || !elr_.empty(); }
@@ -227,7 +231,8 @@ void IsrState::step(const ImageSeen& e, MonoTime now, IsrEffects& out) {
 
 void IsrState::adopt(const PartitionImage& image, MonoTime now, IsrEffects& out) {
   partition_epoch_ = image.partition_epoch;
-  if (!image.replicas.empty() && replicas_ != image.replicas) {  // AlterPartition's response has none
+  if (!image.replicas.empty()) {  // AlterPartition's response has none
+    replication_factor_ = factor_of(image);
     replicas_ = image.replicas;
     std::erase_if(followers_, [&](const Follower& f) { return !contains(replicas_, f.id); });
     for (BrokerId id : replicas_) {

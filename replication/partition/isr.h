@@ -167,6 +167,7 @@ class IsrState {
   LeaderEpoch leader_epoch_;
   PartitionEpoch partition_epoch_;
   std::vector<BrokerId> replicas_;
+  size_t replication_factor_;                      // without the replicas that a move adds
   std::vector<BrokerId> isr_;                      // committed
   std::vector<BrokerId> elr_;                      // as in the metadata
   std::optional<std::vector<BrokerId>> proposed_;  // sent to the controller, outcome unknown

@@ -111,6 +111,46 @@ TEST(PlanChange, ALeaderStaysWhileItMayAndElseTheFirstReplicaInSyncLeads) {
   EXPECT_EQ(planned({.isr = {2, 3}, .may_lead = all, .prefer_first = true})->leader, -2);
 }
 
+TEST(PlanChange, NoRuleElectsAReplicaInDoubtWithoutAComparisonOfLogs) {
+  const auto only = [](Ids ids) { return [ids](BrokerId id) { return std::ranges::count(ids, id) > 0; }; };
+  const auto leader = [](const PartitionImage& now, const PartitionPlan& plan) {
+    const auto record = plan_change(now, {}, 0, plan);
+    return record && record->leader != -2 ? record->leader : now.leader;
+  };
+  const PartitionImage eligible{.replicas = {1, 2, 3}, .isr = {3}, .elr = {1, 2}, .last_known_elr = {1}};
+  const PartitionImage in_sync{.replicas = {1, 2, 3}, .isr = {1, 2, 3}, .last_known_elr = {1}};
+  for (const PartitionImage& now : {eligible, in_sync}) {
+    EXPECT_EQ(leader(now, {.may_lead = only({1, 2}), .min_isr = 3}), 2);
+    EXPECT_EQ(leader(now, {.may_lead = only({1}), .min_isr = 3}), kNoBroker);
+    EXPECT_EQ(leader(now, {.may_lead = only({1}), .unclean = true, .min_isr = 3}), kNoBroker);
+    EXPECT_EQ(leader(now, {.may_lead = only({}), .may_serve = only({1}), .min_isr = 3}), kNoBroker);
+    EXPECT_EQ(leader(now, {.may_lead = only({2}), .doubtful = 2, .min_isr = 3}), kNoBroker);
+    EXPECT_EQ(leader(now, {.may_lead = only({1}), .cleared = {1}, .min_isr = 3}), 1);
+  }
+  EXPECT_EQ(leader(eligible, {.may_lead = only({2}), .incomplete = 2, .min_isr = 3}), kNoBroker);
+}
+
+TEST(PlanChange, AReplicaInDoubtCompletesNoMove) {
+  const PartitionImage now{.replicas = {2, 1},
+                           .isr = {1, 2},
+                           .last_known_elr = {2},
+                           .adding_replicas = {2},
+                           .removing_replicas = {1},
+                           .leader = 1};
+  const auto all = [](BrokerId) { return true; };
+  EXPECT_FALSE(plan_change(now, {}, 0, {.may_lead = all}));
+  EXPECT_EQ(plan_change(now, {}, 0, {.may_lead = all, .cleared = {2}})->replicas, Ids{2});
+}
+
+TEST(PlanChange, ANewReplicaThatFallsBehindDoesNotStopASmallPartition) {
+  const PartitionImage now{.replicas = {1, 2, 3}, .isr = {1, 2}, .leader = 1};
+  PartitionImage growing = now;
+  growing.adding_replicas = {2, 3};
+  const PartitionPlan plan{.isr = {1}, .may_lead = [](BrokerId) { return true; }, .min_isr = 2};
+  EXPECT_EQ(plan_change(now, {}, 0, plan)->eligible_leader_replicas, Ids{2});
+  EXPECT_FALSE(plan_change(growing, {}, 0, plan)->eligible_leader_replicas);
+}
+
 TEST(PlanChange, AnUncleanElectionIsTheLastResort) {
   const PartitionImage now{.replicas = {1, 2, 3}, .isr = {3, 2}, .leader = 3};
   auto but = [](BrokerId without) { return [without](BrokerId id) { return id != without; }; };

@@ -356,6 +356,18 @@ TEST(Isr, ReplicaThatCatchesUpIsWaitedForOnlyAMoment) {
   EXPECT_EQ(l.state.high_watermark(), 30);
 }
 
+TEST(Isr, TheReplicasThatAMoveAddsCountForTheMinimumOnlyWhenItHasEnded) {
+  PartitionImage growing = image({1});
+  growing.adding_replicas = {2, 3};
+  IsrState state({.self = 1, .min_insync_replicas = 2}, {growing, 0, 0, 0}, at(0));
+  IsrEffects out;
+  state.step(IsrState::OwnProgress{10, 10}, at(1), out);
+  EXPECT_FALSE(state.under_min_isr());
+  EXPECT_EQ(state.high_watermark(), 10);
+  state.step(IsrState::ImageSeen{image({1}, 2)}, at(2), out);
+  EXPECT_TRUE(state.under_min_isr());
+}
+
 TEST(Isr, ANewLeaderGivesItsMembersTheWholeLagTime) {
   IsrState state({.self = 1, .lag_max = 100ms, .join_wait_max = 10ms, .min_insync_replicas = 9},
                  {image({1, 2, 3}), 5, 5, 9}, at(1000));
