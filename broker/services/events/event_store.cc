@@ -14,6 +14,7 @@
 #include "broker/coordinators/coordinator_runtime.h"
 #include "broker/services/events/event_headers.h"
 #include "broker/services/events/event_index.h"
+#include "log/txn_marker.h"
 
 namespace weir::broker {
 namespace {
@@ -26,6 +27,8 @@ constexpr Duration kAppendTimeout = std::chrono::seconds(10);
 /// An index stays for this long after its last use. Otherwise, partitions whose indexes do not fit into memory together
 /// would be read over and over. One for which there is no room is tried again after the same time.
 constexpr Duration kInUse = std::chrono::minutes(1);
+/// An index with an open transaction follows its log also without requests, because compaction removes markers.
+constexpr Duration kFollowEvery = std::chrono::seconds(1);
 
 wire::WeirEventsResponse failure(const Error& error) {
   wire::WeirEventsResponse out;
@@ -87,13 +90,16 @@ class EventStore::Part final : public CoordinatorRuntime {
     while (loaded() && !reading_) {
       if (no_room_until_) return refuse_waiting(no_room());
       const Offset missing = log_end_offset() - next_offset();
+      if (missing <= 0) index_.settle_below(partition().last_stable_offset());
+      const bool follows = index_.has_open_transactions();
+      if (follows && !follow_.armed()) node().runtime.arm_in(follow_, kFollowEvery);
       if (missing > kTailMax) {
         // The index is being made, or much has been written since it was last used. Others share the connection that
         // the request came on, so it must not wait.
         refuse_waiting(Error(
             ErrorCode::coordinator_load_in_progress, "events",
             "the index of " + tp_.to_string() + " is being made, " + std::to_string(missing) + " records are left"));
-      } else if (waiting_.empty()) {
+      } else if (waiting_.empty() && !(follows && missing > 0)) {
         return;
       }
       if (missing > 0) {
@@ -109,14 +115,25 @@ class EventStore::Part final : public CoordinatorRuntime {
   void replay(const CoordinatorRecord&) override {}  // replay_batches() takes its place
   void replay_batches(const Buffer& batches) override {
     if (!indexed_) return;
-    const auto add = [this](const wire::RecordView& r) {
-      if (r.key) index_.add(hash(*r.key), id_of(r), r.offset);
+    indexed_ = store_.subject_->attempt([&] {
+      wire::BatchIterator all(batches);
+      while (const auto batch = all.next()) index_batch(*batch);
+    });
+  }
+  void index_batch(const wire::RecordBatchView& batch) {
+    if (batch.is_control()) {
+      if (const auto marker = log::read_txn_marker(log::BatchHeader(batch.bytes().data())))
+        index_.end_transaction(batch.producer_id(), marker->commit);
+      return;
+    }
+    const auto transaction = batch.is_transactional() ? std::optional(batch.producer_id()) : std::nullopt;
+    const auto add = [&](const wire::RecordView& r) {
+      if (r.key) index_.add(hash(*r.key), id_of(r), r.offset, transaction);
     };
-    const auto skip = [this](const wire::RecordBatchView& batch, const Error& why) {
+    service::each_record(batch.bytes(), next_offset(), add, [&](const wire::RecordBatchView&, const Error& why) {
       WEIR_ERROR("{}: the events of the batch at offset {} are skipped: {}", tp_.to_string(), batch.base_offset(),
                  why.message());
-    };
-    indexed_ = store_.subject_->attempt([&] { service::each_record(batches, next_offset(), add, skip); });
+    });
   }
 
   void on_read(const Status& read) {
@@ -162,6 +179,10 @@ class EventStore::Part final : public CoordinatorRuntime {
                        reply({.version = outcome->base_offset + count - 1});
                      });
     }
+    if (verdict.kind == EventIndex::Verdict::Kind::undecided)
+      return r.reply(failure({ErrorCode::concurrent_transactions, "events",
+                              "an open transaction has events of this entity, so its version is not known yet. Try "
+                              "again; `weir transaction ls` shows the transaction"}));
     wire::WeirEventsResponse response{.version = verdict.version};
     response.repeated = verdict.kind == EventIndex::Verdict::Kind::repeated;
     if (!response.repeated) response.error_code = error_number(ErrorCode::invalid_update_version);
@@ -181,7 +202,7 @@ class EventStore::Part final : public CoordinatorRuntime {
     // A new leader may not know yet that acknowledged events are committed.
     if (!partition().high_watermark_known()) return r.reply(failure(Error(ErrorCode::offset_not_available)));
     const EventIndex::Hash entity = hash(as_bytes(r.request.key));
-    const EventIndex::Range log{partition().log_start_offset(), high_watermark()};
+    const EventIndex::Range log = index_.readable(entity, {partition().log_start_offset(), high_watermark()});
     auto page = index_.find(entity, r.request.after, static_cast<size_t>(std::max(0, r.request.max_events)),
                             r.request.newest, log);
     auto reading = std::make_shared<Reading>();
@@ -238,6 +259,7 @@ class EventStore::Part final : public CoordinatorRuntime {
   std::optional<MonoTime> no_room_until_;
   bool reading_ = false;
   Error closed_by_{ErrorCode::not_leader_or_follower};
+  io::Timer follow_{guard([this] { pump(); })};
 };
 
 EventStore::EventStore(broker::Services& node, EventStoreOptions options)

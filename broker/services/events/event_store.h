@@ -22,15 +22,17 @@ struct EventStoreOptions {
 /// The leader decides whether an append may follow a version, in the same turn in which it appends: no other record can
 /// come between, whoever writes it. For this it keeps an index of the partition in memory (event_index.h), which it
 /// reads from the log at the first request, up to the log's end. The decision counts only if the batch is committed: a
-/// deposed leader that decides on an old state cannot commit it.
+/// deposed leader that decides on an old state cannot commit it. That is why the index is not built from the
+/// committed reader of base/service/partitions.h; it follows the markers of transactions itself.
 class EventStore final : public EventService, public service::Service {
  public:
   explicit EventStore(broker::Services& node, EventStoreOptions options = {});
   ~EventStore() override;
 
-  /// Errors of the response: invalid_update_version, if the entity has another version than expected; not_leader_or_
-  /// follower, coordinator_load_in_progress and other retriable ones; limit_reached, if the index does not fit into
-  /// memory; those of an append, such as message_too_large; unknown_server_error after an exception.
+  /// Errors of the response: invalid_update_version, if the entity has another version than expected;
+  /// concurrent_transactions, not_leader_or_follower, coordinator_load_in_progress and other retriable ones;
+  /// limit_reached, if the index does not fit into memory; those of an append, such as message_too_large;
+  /// unknown_server_error after an exception.
   void handle(wire::WeirEventsRequest request, Reply reply) override;
   void stop(std::function<void()> done) override;
 

@@ -24,6 +24,38 @@ void expect(const EventIndex::Verdict& v, Kind kind, Offset version) {
   EXPECT_EQ(v.version, version);
 }
 
+TEST(EventIndex, AnOpenTransactionHoldsUpOnlyWhatDependsOnIt) {
+  EventIndex i = index();
+  i.add(kCart, 13, 20, 7);
+  i.add(kCart, 14, 21);
+  EXPECT_EQ(i.readable(kCart, kLog).end, 20);
+  EXPECT_EQ(i.readable(kOther, kLog).end, kLog.end);
+  for (const Offset expected : {5, 8, 20, 21}) EXPECT_EQ(i.decide(kCart, expected, {15}, kLog).kind, Kind::undecided);
+  EXPECT_EQ(i.decide(kCart, 8, {13}, kLog).kind, Kind::undecided);
+  EXPECT_EQ(i.decide(kCart, EventIndex::kAnyVersion, {15}, kLog).kind, Kind::append);
+  expect(i.decide(kCart, EventIndex::kAnyVersion, {14}, kLog), Kind::repeated, 21);
+  expect(i.decide(kCart, 5, {12}, kLog), Kind::repeated, 8);
+  expect(i.decide(kOther, 4, {15}, kLog), Kind::append, 4);
+}
+
+TEST(EventIndex, OnlyTheEventsOfACommittedTransactionStay) {
+  EventIndex i = index();
+  i.add(kCart, 13, 20, 7);
+  i.add(kCart, 14, 21, 8);
+  i.add(kOther, 15, 22, 9);
+  const size_t bytes = i.bytes();
+  i.add(99, 16, 23, 7);
+  i.end_transaction(7, false);
+  i.end_transaction(8, true);
+  EXPECT_LT(i.bytes(), bytes);
+  EXPECT_EQ(i.find(kCart, 5, 9, false, i.readable(kCart, kLog)).offsets, (std::vector<Offset>{8, 21}));
+  EXPECT_EQ(i.version(99, kLog), EventIndex::kNoEvents);
+  i.settle_below(22);
+  EXPECT_TRUE(i.has_open_transactions());
+  i.settle_below(23);
+  expect(i.decide(kOther, 22, {17}, kLog), Kind::append, 22);
+}
+
 TEST(EventIndex, AppendsOnlyBehindTheExpectedVersion) {
   const EventIndex i = index();
   expect(i.decide(kCart, 8, {13}, kLog), Kind::append, 8);

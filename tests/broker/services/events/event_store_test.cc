@@ -8,6 +8,7 @@
 #include "base/util/crc32c.h"
 #include "base/wire/record_batch.h"
 #include "broker/services/events/event_headers.h"
+#include "log/txn_marker.h"
 #include "replication/partition/copy.h"
 #include "tests/broker/services/events/event_world.h"
 
@@ -153,6 +154,40 @@ TEST(EventStore, AConflictIsReportedOnlyWhenItsEventIsCommitted) {
   });
   ASSERT_TRUE(w.world.run_until([&] { return committed.has_value(); }, 60s));
   EXPECT_EQ(committed, 1);
+}
+
+TEST(EventStore, AnEventOfATransactionCountsOnlyOnceThatIsCommitted) {
+  for (const bool commit : {false, true}) {
+    EventWorld w;
+    EventWorld::Process& p = *w.processes.at(0);
+    const auto write = [&](Buffer batch) {
+      p.node.replicas.find({"orders", 0})
+          ->produce(std::move(batch), -1, 5s, log::PartitionLog::Origin::coordinator,
+                    [](const auto& outcome) { EXPECT_TRUE(outcome.ok()); });
+      w.world.run_for(1s);
+    };
+    const auto ask = [&](const wire::WeirEventsRequest& request) {
+      std::optional<Result<wire::WeirEventsResponse>> response;
+      p.client.call(request, [&](Result<wire::WeirEventsResponse> r) { response = std::move(r); });
+      w.world.run_until([&] { return response.has_value(); }, 60s);
+      return response.value();
+    };
+    write(event("1", "placed").front());
+    wire::RecordBatchBuilder paid({.producer_id = 7, .producer_epoch = 0, .transactional = true});
+    paid.append(0, as_bytes(kKey), as_bytes("paid"));
+    write(paid.build());
+    auto cancel = to_read(0);
+    cancel.expected_version = 0;
+    cancel.append = event("2", "cancelled");
+    EXPECT_EQ(events_of(*ask(to_read(9))).size(), 1U);
+    EXPECT_EQ(ask(cancel).code(), ErrorCode::concurrent_transactions);
+
+    write(log::make_txn_marker(7, 0, {.commit = commit}, 0));
+    EXPECT_EQ(ask(cancel)->error_code != 0, commit) << "a conflict";
+    const std::vector<Found> found = events_of(*ask(to_read(9)));
+    ASSERT_EQ(found.size(), 2U);
+    EXPECT_EQ(found[1].data, commit ? "paid" : "cancelled");
+  }
 }
 
 TEST(EventStore, ABatchThatCannotBeReadIsReportedAndSkipped) {
