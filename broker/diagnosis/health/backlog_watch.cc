@@ -46,7 +46,10 @@ bool waits_for_transaction(const GroupOffsetView& o, Offset position) {
 }
 
 void add_place(BacklogView& to, const GroupOffsetView& o, const ReadProgress& p) {
-  if (to.places.size() < kPlacesMax) to.places.push_back({o.topic, o.partition, p.position()});
+  const Circling& circling = p.circling();
+  if (to.places.empty() && circling.is_circle()) to.times = circling.returns();
+  if (to.places.size() < kPlacesMax)
+    to.places.push_back({o.topic, o.partition, circling.is_circle() ? circling.top() : p.position()});
   ++to.partitions;
 }
 

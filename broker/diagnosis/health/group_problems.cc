@@ -120,7 +120,8 @@ class GroupProblem {
     const bool rebalances = group_.state.ends_with("Rebalance");
     const std::string why = fmt::format(
         "{}, with {} waiting. {} See the consumer's log.", partitions_of(b, true), count_text(b.records, "record"),
-        rebalances                                           ? "A rebalance is waiting for a member."
+        rebalances    ? "A rebalance is waiting for a member."
+        : b.times > 0 ? "Its consumer keeps going back to earlier records, and does not get past that one."
         : std::ranges::any_of(group_.offsets, fetches_ahead) ? "Later records were fetched, but not committed."
                                                              : "Its consumer does not get past that record.");
     ProblemView& p = add("group_stuck", {{{"name", group_.group_id}, {"why", why}, {"n", b.partitions}}});

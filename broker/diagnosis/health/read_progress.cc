@@ -42,7 +42,11 @@ bool ReadProgress::look(const service::GroupView& group, const service::GroupOff
   end_ = *o.log_end;
   assigned_ = !o.member_id.empty();
   fetches_known_ = o.fetches_known;
-  move_to(position_in(o, position_), o.log_start.value_or(0), is_ill);
+  const Offset to = position_in(o, position_);
+  circling_.look(position_, to, now);
+  const bool was_reset_by_command = to < position_ && group.members.empty() && group.departure;
+  if (to == end_ || was_reset_by_command) circling_ = {};
+  move_to(to, o.log_start.value_or(0), is_ill);
   fetches_ahead_ = o.committed && o.fetched > position_;
 
   if (o.committed <= end_ || (ahead_ && ahead_->position <= end_)) ahead_.reset();
@@ -65,7 +69,8 @@ bool ReadProgress::look(const service::GroupView& group, const service::GroupOff
 
 void ReadProgress::move_to(Offset to, Offset log_start, bool is_ill) {
   const Offset from = std::exchange(position_, to);
-  const bool has_moved = to > std::max(from, log_start);  // retention moves a group, too
+  // Retention moves a group, too.
+  const bool has_moved = to > std::max(from, log_start) && !circling_.is_circle();
   if (has_moved) {
     const bool was_away = !assigned_ && stood_ms() > 2 * limit_ms();
     if (stood_ms() >= longest_stand_ms_ || now_ - paused_at_ > kPauseRememberedMs) {
@@ -77,7 +82,12 @@ void ReadProgress::move_to(Offset to, Offset log_start, bool is_ill) {
     moved_ms_ = stands_since_ = now_;
     if (was_away) restart();
   }
-  if (to < from) restart();
+  if (circling_.is_circle()) {
+    stands_since_ = circling_.since();
+    moved_ms_ = 0;
+  } else if (to < from) {
+    restart();
+  }
   if (left() == 0) stands_since_ = now_;
   if (has_moved || left() == 0) {
     last_ = {now_, to, end_};

@@ -3,13 +3,15 @@
 #include <optional>
 
 #include "base/views/views.h"
+#include "broker/diagnosis/health/circling.h"
 
 namespace weir::broker::health {
 
 /// Follows one group in one partition. Pure.
 ///
 /// The group's position is its commit. Without a commit it is what the group fetches, or else the end at the first
-/// look. Waits are measured here, because the timestamps of records may be anything.
+/// look. Waits are measured here, because the timestamps of records may be anything. A group that goes round in circles
+/// does not move.
 class ReadProgress {
  public:
   static constexpr int64_t kOverdueMs = 30'000;
@@ -32,6 +34,7 @@ class ReadProgress {
   /// How long it may stand, or a record may wait. That follows the longest pause of late.
   int64_t limit_ms() const;
   bool moves() const { return moved_ms_ > 0 && now_ - moved_ms_ < limit_ms(); }
+  const Circling& circling() const { return circling_; }
   /// Its reader has fetched records that it has not committed.
   bool fetches_ahead() const { return fetches_ahead_; }
   /// Whether the commit stays beyond the end. The two come from different nodes, so a moment does not count.
@@ -60,7 +63,8 @@ class ReadProgress {
 
   std::deque<Mark> waiting_;       // ends that it has not reached yet, oldest first
   Mark base_{}, next_{}, last_{};  // taken at moves, so that the steps of commits do not distort the rates
-  std::optional<Mark> ahead_;      // a commit that the partition has not reached since
+  Circling circling_;
+  std::optional<Mark> ahead_;  // a commit that the partition has not reached since
 };
 
 }  // namespace weir::broker::health

@@ -24,6 +24,8 @@ struct Reader {
   bool copied = false, fetches_known = true;
   int64_t retention_ms = -1;
   int64_t second = 0, committed_s = 0;
+  std::optional<Offset> fails_at{};  // From there, it goes back by `back` records.
+  Offset back = 0;
   std::vector<Offset> ends{};  // by second
   service::GroupView told{.group_id = "g", .state = "Stable", .rebalance_ms = kReaderStart};
   service::GroupView judged{};
@@ -72,7 +74,7 @@ struct Reader {
     Verdicts out;
     for (const int64_t last = second + seconds; second < last;) {
       ends.push_back(end += produced);
-      position = std::min(end, position + consumed);
+      position = position == fails_at ? position - back : std::min(fails_at.value_or(end), position + consumed);
       if (++second % commit_every_s == 0 && committed != position) {
         committed = position;
         committed_s = second;
@@ -154,6 +156,61 @@ TEST(GroupJudge, PrefetchingDoesNotHideThatCommitsHaveStopped) {
   r.run(20);
   r.consumed = 0;
   EXPECT_EQ(r.run(50), (Verdicts{"fine", "stuck"}));
+}
+
+TEST(GroupJudge, AReaderThatGoesRoundInCirclesIsStuckUntilItGetsOn) {
+  for (const Offset size : {2, 4, 5, 12, 22}) {
+    for (const bool commits : {true, false}) {
+      SCOPED_TRACE(testing::Message() << size << (commits ? " committed" : " fetched"));
+      Reader r{.produced = 1, .consumed = 1, .commit_every_s = 1, .commits = commits, .fetches = true, .end = 1050};
+      r.fails_at = 1000 + size;
+      r.back = size;
+      const Verdicts first = r.run(120);
+      EXPECT_EQ(first.back(), "stuck");
+      EXPECT_EQ(std::ranges::count(first, "stuck"), 1);
+      EXPECT_EQ(r.run(1200), Verdicts{"stuck"});
+      EXPECT_EQ(r.judged.trend, "growing");
+      EXPECT_GT(r.judged.backlog->times, 3);
+      EXPECT_NEAR(static_cast<double>(r.judged.backlog->places.at(0).offset), static_cast<double>(*r.fails_at), 1);
+      r.fails_at.reset();
+      r.consumed = 10;
+      EXPECT_EQ(r.run(20).back(), r.judged.backlog->kind) << "it is behind, but no longer stuck";
+      EXPECT_EQ(r.run(300).back(), "fine");
+    }
+  }
+}
+
+TEST(GroupJudge, AResetIsNoCircle) {
+  const auto is_ever_stuck = [](int resets, bool by_command) {
+    Reader r{.produced = 1, .consumed = 100, .end = 1'000'000, .position = 1'000'000, .committed = 1'000'000};
+    Verdicts all = r.run(60);
+    for (int reset = 0; reset < resets; ++reset) {
+      if (by_command) r.stop();
+      r.position = r.committed = 0;
+      r.run(2);
+      r.member = true;
+      r.consumed = 100;
+      r.told.departure.reset();
+      for (const std::string& verdict : r.run(200)) all.push_back(verdict);
+    }
+    return std::ranges::count(all, "stuck") > 0;
+  };
+  EXPECT_FALSE(is_ever_stuck(1, false));
+  EXPECT_FALSE(is_ever_stuck(2, false));
+  EXPECT_FALSE(is_ever_stuck(5, true));
+}
+
+TEST(GroupJudge, RetriesThatSucceedAreNoCircleAlsoAfterAReset) {
+  for (const int retries : {1, 4}) {
+    Reader r{.produced = 0, .consumed = 1, .commit_every_s = 1, .end = 9000, .position = 8000, .committed = 8000};
+    r.run(10);
+    for (Offset batch = 0; batch < 600; batch += 20) {
+      for (int attempt = 0; attempt <= retries; ++attempt) {
+        r.position = batch;
+        EXPECT_EQ(std::ranges::count(r.run(attempt < retries ? 4 : 20), "stuck"), 0) << retries << " at " << batch;
+      }
+    }
+  }
 }
 
 TEST(GroupJudge, AReaderMayCommitRarely) {
