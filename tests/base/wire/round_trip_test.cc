@@ -3,8 +3,10 @@
 // the same bytes.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -97,6 +99,61 @@ TEST(RoundTrip, EveryMessageComesBackAtEveryVersion) {
       }
     }
   }
+}
+
+/// Makes the least changes to the tagged fields of a message, one at a time, and expects each to change its bytes.
+struct TagChanges {
+  using Kind = FieldType::Kind;
+
+  void in_structure(const Layout& layout, char* object, bool is_tagged) {
+    for (const auto fields : {layout.untagged, layout.tagged})
+      for (const Layout::Field& f : fields)
+        if (f.facet.present(version)) in_value(f.name, *f.type, object + f.offset, is_tagged || is_tag(layout, f));
+  }
+  static bool is_tag(const Layout& layout, const Layout::Field& f) {
+    return std::ranges::any_of(layout.tagged, [&](const Layout::Field& tag) { return &tag == &f; });
+  }
+
+  void in_value(const char* name, const FieldType& type, char* value, bool is_tagged) {
+    if (type.kind == Kind::structure) return in_structure(*type.layout, value, is_tagged);
+    if (type.kind == Kind::array || type.kind == Kind::optional) {
+      const size_t count = type.elements(value).count;
+      if (is_tagged && type.kind == Kind::array) expect_change(name, [&] { type.assign(value, count + 1); });
+      in_value(name, *type.element, static_cast<char*>(type.assign(value, 1)), is_tagged);
+      type.assign(value, count);
+    } else if (is_tagged && type.kind == Kind::string) {
+      expect_change(name, [&] { reinterpret_cast<std::string*>(value)->push_back('\0'); });
+      reinterpret_cast<std::string*>(value)->pop_back();
+    } else if (is_tagged && type.kind <= Kind::uuid) {
+      for (size_t byte = 0; byte < type.size; ++byte) {
+        expect_change(name, [&] { value[byte] ^= 1; });
+        value[byte] ^= 1;
+      }
+    }
+  }
+
+  void expect_change(const char* name, const std::function<void()>& change) {
+    const Buffer before = codec.encoded(message, version);
+    change();
+    EXPECT_NE(as_string(codec.encoded(message, version)), as_string(before)) << codec.name << " " << name;
+    ++changes;
+  }
+
+  const Codec& codec;
+  const int16_t version;
+  int& changes;
+  Codec::Message message{codec.create(), codec.destroy};
+};
+
+TEST(RoundTrip, ATaggedFieldIsSentIfAnyOfItsBytesDiffersFromTheDefault) {
+  int changes = 0;
+  for (const Codec& c : codecs()) {
+    for (int16_t v = c.min; v <= c.max; ++v) {
+      TagChanges walk{c, v, changes};
+      walk.in_structure(c.layout, static_cast<char*>(walk.message.get()), false);
+    }
+  }
+  EXPECT_GT(changes, 1000);
 }
 
 TEST(RoundTrip, MessagesCutAtAnyByteAreErrors) {
