@@ -119,6 +119,8 @@ def test_the_catalog_follows():
         shows(local, "config describe topic a --json", "retention.ms", '"-1"')
         follow_changes(source, local)
 
+        both = json_of(weir(local, "mirror cutover m --json --dry-run", check=False))["objections"]
+        assert [objection["option"] for objection in both] == ["", "--accept contested-groups"], both
         for options in ("--dry-run", "--quiet-for 200ms", "--quiet-for 200ms"):
             refused = weir(local, f"mirror cutover m --topics a --json {options}", check=False)
             assert [objection["option"] for objection in json_of(refused)["objections"]] == ["--accept contested-groups"], refused.stdout
@@ -134,6 +136,8 @@ def test_the_catalog_follows():
         wait_for("another round", 60, lambda: committed(local, "reset", "b") == (9, ""))
         shows(local, "config describe topic b --json", "65432")
         assert committed(local, "reset", "a")[0] == 1
+        shows(local, "mirror status m --json", "Group reset has committed offset 9 of a-0 at the source")
+        assert "Group reset" in weir(local, "mirror verify m --topics a", check=False).stdout
         assert "54321" in weir(local, "config describe topic a --json").stdout
         assert "id" in registry(local, "/subjects/a-value/versions", "POST", schema(10))
 

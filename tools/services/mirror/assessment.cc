@@ -67,9 +67,10 @@ void add_incidents(const MirrorFacts& f, MirrorStatus& out) {
                 open ? fmt::format(" `weir health acknowledge records_uncopied {}` accepts the loss.", i.topic) : ""),
             i.topic});
   }
-  for (const Incident& i : known_late_writes(*f.state))
-    remark(out.problems,
-           {"mirror_source_written", late_write_text(i) + " This is reported until the mirror is stopped.", i.topic});
+  for (const Incident& i : known_late_writes(*f.state)) {
+    const char* lasts = i.group.empty() ? " This is reported until the mirror is stopped." : "";
+    remark(out.problems, {"mirror_source_written", printable(late_write_text(i) + lasts), i.topic, i.group});
+  }
 }
 
 /// Notes what harms nobody now, but needs a step before or during a cutover. Returns whether there is any.

@@ -37,7 +37,7 @@ class Cutover : public TaskRun {
   Status steps() {
     if (options.dry_run && has(Phase::cutting))
       return refuse("A cutover was interrupted. Run it again without --dry-run.");
-    if (options.dry_run && is_left()) return options.force ? force() : rehearse();
+    if (options.dry_run && is_left()) return options.force ? force() : move();
     if (!options.dry_run) TRY(recover());
     for (int attempt = 0; is_left() && !released_; ++attempt) {
       constexpr int kAttemptsMax = 5;
@@ -167,8 +167,8 @@ class Cutover : public TaskRun {
     return {name(), names, stored_claims(task.state()), recent_revocations(task.state(), names, wall_clock_ms())};
   }
 
-  /// Has the sync make the copies that are missing, and refuses if one cannot follow its source.
-  Status check_copies(const copy::Topics& leaving) {
+  /// Has the sync make the copies that are missing. The facts are only those about copies that cannot follow.
+  Result<CutoverFacts> make_copies(const copy::Topics& leaving) {
     CutoverFacts facts{.moving = {name(), name_set(leaving)}};
     TRY_ASSIGN(copy::Topics moving, copies());
     if (partitions_in(moving) != partitions_in(leaving)) {
@@ -180,9 +180,12 @@ class Cutover : public TaskRun {
       if (!leaving.contains(topic) || !is_original(topic, leaving.at(topic))) facts.orphans.insert(topic);
     for (const auto& [topic, there] : leaving)
       if (!moving.contains(topic)) facts.uncopied.insert(topic);
-    copy::Review early = review();
-    review_cutover(facts, early);
-    return early.allows() ? check_choice_with(leaving) : heed(early);
+    return facts;
+  }
+  bool allows(const CutoverFacts& facts) const {
+    copy::Review trial = review();
+    review_cutover(facts, trial);
+    return trial.allows();
   }
 
   /// Changes nothing that a sync round would not.
@@ -198,19 +201,20 @@ class Cutover : public TaskRun {
     if (chosen_in(Phase::cut).empty()) return facts;
     TRY_ASSIGN(const LateWrites late, look_for_late_writes(task, task.source()));
     for (const Incident& written : late.found)
-      if (chosen.matches(written.topic)) facts.late.push_back(written);
+      if (chosen.matches(written.topic) && written.group.empty()) facts.late.push_back(written);
     return facts;
   }
 
-  /// The dry run. It does not wait, because the applications may still be running.
-  Status rehearse() {
-    TRY(reach_source(kWithoutSource));
-    TRY_ASSIGN(const auto divided, divide_source());
-    const copy::Topics& leaving = divided.first;
-    TRY(check_copies(leaving));
-    LeavingSide side(*this, task.source(), kAtSource, leaving, divided.second);
+  /// Gives all objections without waiting, because the applications may still be running. This is the dry run, and the
+  /// end of a run that has found `faults` in its copies.
+  Status rehearse(copy::Topics leaving, const copy::Topics& staying, const CutoverFacts& faults) {
+    std::erase_if(leaving,
+                  [&](const auto& t) { return faults.orphans.contains(t.first) || faults.uncopied.contains(t.first); });
+    LeavingSide side(*this, task.source(), kAtSource, leaving, staying);
     TRY(side.changed());
     TRY_ASSIGN(CutoverFacts facts, gather(leaving, side));
+    facts.orphans = faults.orphans;
+    facts.uncopied = faults.uncopied;
     for (const auto& [tp, report] : task.reports())
       if (leaving.contains(tp.topic) && !report.trouble.empty()) facts.stopped[tp.to_string()] = report.trouble;
     copy::Review plan = review();
@@ -252,17 +256,24 @@ class Cutover : public TaskRun {
     TRY(reach_source(kWithoutSource));
     TRY_ASSIGN(const auto divided, divide_source());
     const copy::Topics& leaving = divided.first;
-    TRY(check_copies(leaving));
+    TRY_ASSIGN(const CutoverFacts faults, make_copies(leaving));
+    if (allows(faults)) TRY(check_choice_with(leaving));
+    if (options.dry_run || !allows(faults)) return rehearse(leaving, divided.second, faults);
     LeavingSide side(*this, task.source(), kAtSource, leaving, divided.second);
     TRY(side.await(quiet_ms()));
+    // A consumer that was killed stays a member until its session ends.
+    if (!review().given.contains(copy::accept_option("attached-groups"))) {
+      TRY_ASSIGN(const bool is_still_quiet, side.await_departures());
+      if (!is_still_quiet) return {};
+    }
     if (side.ends().size() != partitions_in(leaving).size()) return {};
     copy::Review split = review();
     TRY(side.review_split(split));
-    TRY(heed(split));
     TRY(await_copy(side.ends(), true));
     TRY(refuse_problems());
     TRY_ASSIGN(CutoverFacts facts, gather(leaving, side));
-    copy::Review first = review();
+    facts.groups_with_backlog = side.groups_with_backlog();
+    copy::Review first = split;
     review_cutover(facts, first);
     if (!first.allows()) return heed(first);
     TRY_ASSIGN(bool changed, side.changed());
@@ -285,7 +296,8 @@ class Cutover : public TaskRun {
     facts.skipped = report.skipped;
     facts.moving = facts_of(moving);
     facts.attached_groups = side.attached_groups();
-    copy::Review last = review();
+    facts.groups_with_backlog = side.groups_with_backlog();
+    copy::Review last = split;
     review_cutover(facts, last);
     warn_of_losses(moving);
     TRY(heed(last));

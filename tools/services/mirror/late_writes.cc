@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "tools/services/mirror/late_commits.h"
 #include "tools/services/mirror/task_run.h"
 
 namespace weir::mirror {
@@ -74,10 +75,14 @@ Result<LateWrites> search_topics(const State& state, client::Client& source, con
 
 }  // namespace
 
-Result<LateWrites> look_for_late_writes(const Task& task, client::Client& source) {
+Result<LateWrites> look_for_late_writes(Task& task, client::Client& source) {
   TRY_ASSIGN(const copy::Topics topics, retired_topics(task, source));
   std::map<TopicPartition, Offset> read_to;
-  return search_topics(task.state(), source, topics, false, read_to);
+  TRY_ASSIGN(LateWrites late, search_topics(task.state(), source, topics, false, read_to));
+  const auto commits = look_for_late_commits(task, source);
+  if (commits) late.found.insert(late.found.end(), commits->begin(), commits->end());
+  late.is_complete &= commits.ok();
+  return late;
 }
 
 Status find_late_writes(Task& task, std::map<TopicPartition, Offset>& read_to) {
@@ -85,7 +90,8 @@ Status find_late_writes(Task& task, std::map<TopicPartition, Offset>& read_to) {
   if (std::ranges::none_of(state.topics, [](const auto& entry) { return entry.second.phase == Phase::cut; })) return {};
   auto topics = retired_topics(task, task.source());
   if (!topics) return topics.code() == ErrorCode::inconsistent_cluster_id ? Status() : topics.error();
-  Change change;
+  const auto commits = look_for_late_commits(task, task.source());
+  Change change = commits ? late_commits_change(state, *commits) : Change();
   for (const Incident& known : incidents_of(state, "written")) {
     // A topic that has never moved is reported only while the source has it, and the pattern takes it in.
     if (topics->erase(known.topic) == 0 && !state.topics.contains(known.topic))
@@ -98,6 +104,7 @@ Status find_late_writes(Task& task, std::map<TopicPartition, Offset>& read_to) {
 
 std::vector<Incident> known_late_writes(const State& state) {
   std::vector<Incident> out = incidents_of(state, "written");
+  std::ranges::move(incidents_of(state, kLateCommit), std::back_inserter(out));
   std::erase_if(out, [&](const Incident& i) {
     return state.topics.contains(i.topic) && state.topics.at(i.topic).phase != Phase::cut;
   });
@@ -105,6 +112,7 @@ std::vector<Incident> known_late_writes(const State& state) {
 }
 
 std::string late_write_text(const Incident& written) {
+  if (written.kind == kLateCommit) return late_commit_text(written);
   return fmt::format(
       "The source has records of {} from offset {} on that are not here. Move their producer to this cluster, and send "
       "them again.",

@@ -47,6 +47,31 @@ std::set<std::string> LeavingSide::attached_groups() const {
   return out;
 }
 
+std::set<std::string> LeavingSide::groups_with_backlog() const {
+  std::set<std::string> out;
+  for (const std::string& name : attached_groups()) {
+    const auto& offsets = groups_.at(name).offsets;
+    for (const auto& [tp, end] : ends_) {
+      const auto in_topic = offsets.lower_bound({tp.topic, 0});
+      if (in_topic == offsets.end() || in_topic->first.topic != tp.topic) continue;
+      if ((offsets.contains(tp) ? offsets.at(tp).offset : 0) < end) out.insert(name);
+    }
+  }
+  return out;
+}
+
+Result<bool> LeavingSide::await_departures() {
+  for (const int64_t deadline = mono_clock_ms() + run_.timeout_ms(); mono_clock_ms() < deadline;) {
+    const std::set<std::string> left = groups_with_backlog();
+    if (left.empty()) break;
+    run_.task.progress(fmt::format("waiting for the members of groups {} to leave: {}", where_, some_of(left)), 0, 0);
+    TRY(run_.task.pause(500));
+    TRY_ASSIGN(const bool has_changed, changed());
+    if (has_changed) return false;
+  }
+  return true;
+}
+
 Status LeavingSide::await(int64_t quiet_ms) {
   TRY(changed());
   const int64_t deadline = mono_clock_ms() + run_.timeout_ms();

@@ -28,6 +28,10 @@ class LeavingSide {
   const copy::Groups& groups() const { return groups_; }
   /// The groups that have members, and offsets in these topics.
   std::set<std::string> attached_groups() const;
+  /// Those of them that have records left to commit, so that they may still be at work.
+  std::set<std::string> groups_with_backlog() const;
+  /// Waits until there are no such groups, or until the timeout. Returns false if anything has changed meanwhile.
+  Result<bool> await_departures();
 
  private:
   /// What open transactions hold: records in these topics, or offsets in them.

@@ -7,7 +7,9 @@
 
 namespace weir::mirror {
 
-std::string Incident::key() const { return fmt::format("incident/{}/{}/{}", kind, topic, partition); }
+std::string Incident::key() const {
+  return fmt::format("incident/{}/{}/{}{}", kind, topic, partition, group.empty() ? "" : "/" + group);
+}
 
 std::vector<Incident> incidents_of(const State& state, const std::string& kind) {
   const std::string prefix = "incident/" + kind + "/";

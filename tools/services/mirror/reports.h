@@ -36,18 +36,20 @@ struct NodeReport {
 
 /// Something that the logs will not show later. A partition has one note for each kind.
 struct Incident {
-  /// "deleted", "diverged" and "doubt" as in broker/services/mirror/copier.h; "written" at the source after the cut.
+  /// "deleted", "diverged" and "doubt" as in broker/services/mirror/copier.h; "written" or "committed" at the
+  /// source after the cut.
   std::string kind{};
   std::string topic{}, topic_id{};  // the id is the copy's
   PartitionId partition = 0;
   Offset from = 0, end = 0;
-  int64_t count = 0;  // Counts all offsets so far.
+  int64_t count = 0;    // Counts all offsets so far.
+  std::string group{};  // that has committed; each has its own note
 
   std::string key() const;
   std::string partition_name() const { return TopicPartition{topic, partition}.to_string(); }
   void fields(auto& v) const {
     v.field("kind", kind).field("topic", topic).field("topic_id", topic_id).field("partition", partition);
-    v.field("from", from).field("end", end).field("count", count);
+    v.field("from", from).field("end", end).field("count", count).field("group", group);
   }
 };
 std::vector<Incident> incidents_of(const State& state, const std::string& kind);

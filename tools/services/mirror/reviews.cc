@@ -14,8 +14,9 @@ namespace weir::mirror {
 namespace {
 
 void review_moving(const MovingTopics& moving, const std::string& contest_option, copy::Review& review) {
-  review.steps.push_back(
-      fmt::format("Make these topics writable here, and stop copying them: {}.", some_of(moving.names)));
+  if (!moving.names.empty())
+    review.steps.push_back(
+        fmt::format("Make these topics writable here, and stop copying them: {}.", some_of(moving.names)));
   for (const auto& [of, claim] : moving.claims) {
     const auto& [group, topic] = of;
     if (!moving.names.contains(topic)) continue;
@@ -78,7 +79,13 @@ void review_cutover(const CutoverFacts& facts, copy::Review& review) {
         "The mirror's user lacks Describe on the source cluster, so it sees only the groups that it may describe. "
         "Any others have no offsets here.");
   }
-  if (!facts.attached_groups.empty()) {
+  if (!facts.groups_with_backlog.empty()) {
+    review.object(fmt::format("These groups have members at the source, and records left to commit: {}. What they "
+                              "commit there after the cutover is not copied, so they would read it again here. Stop "
+                              "their consumers.",
+                              some_of(facts.groups_with_backlog)),
+                  copy::accept_option("attached-groups"));
+  } else if (!facts.attached_groups.empty()) {
     review.warnings.push_back(
         fmt::format("These groups still have members at the source, which may have stopped without leaving: {}. "
                     "What they commit there after the cutover is not copied.",

@@ -23,6 +23,7 @@ struct CutoverFacts {
   std::vector<Skipped> skipped{};                // by the last sync round
   std::vector<manage::Transaction> open{};       // at the source
   std::set<std::string> attached_groups{};       // they have members at the source
+  std::set<std::string> groups_with_backlog{};   // those of them that had records left, when they should have stopped
   bool sees_all_groups = true;
   std::vector<Incident> late{};  // writes at the source to chosen topics that an earlier cutover has moved
 };
@@ -42,7 +43,7 @@ struct StopFacts {
   std::string mirror{};
   std::map<Phase, std::set<std::string>> topics{};  // without the copies that do not exist
   std::set<std::string> incomplete{};               // copies that may lack what the source has
-  std::vector<Incident> late{};                     // records that were written at the source after the cutover
+  std::vector<Incident> late{};                     // records and commits that the source got after the cutover
   bool has_seen_source = true;
 };
 void review_stop(const StopFacts& facts, copy::Review& review);

@@ -69,8 +69,14 @@ class Stop : public TaskRun {
     client::Client source = impatient_source();
     const auto found = look_for_late_writes(task, source);
     facts.has_seen_source = found && found->is_complete;
-    for (const Incident& late : found ? found->found : std::vector<Incident>())
-      if (std::ranges::count(facts.late, late.topic, &Incident::topic) == 0) facts.late.push_back(late);
+    // Unlike late records, a late commit can be made up for, so only the present ones count.
+    if (facts.has_seen_source) std::erase_if(facts.late, [](const Incident& late) { return !late.group.empty(); });
+    for (const Incident& late : found ? found->found : std::vector<Incident>()) {
+      const auto is_same = [&](const Incident& known) {
+        return known.topic == late.topic && known.group == late.group;
+      };
+      if (std::ranges::none_of(facts.late, is_same)) facts.late.push_back(late);
+    }
     return facts;
   }
 

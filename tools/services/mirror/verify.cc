@@ -9,6 +9,7 @@
 #include "tools/admin/copy/bulk_requests.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"
+#include "tools/services/mirror/late_commits.h"
 #include "tools/services/mirror/reports.h"
 #include "tools/services/mirror/task_run.h"
 #include "tools/services/mirror/verify_partition.h"
@@ -62,6 +63,11 @@ class Verification : public TaskRun {
       done_ += ends_[tp] - starts_[tp];
     }
     for (const std::string& sentence : other_problems) problem(sentence);
+    if (has(Phase::cut) && !only) {
+      TRY_ASSIGN(const auto commits, persist([&] { return look_for_late_commits(task, task.source()); }));
+      for (const Incident& late : commits)
+        if (theirs_.contains(late.topic)) problem(late_commit_text(late));
+    }
     summary.topics = copy::names_in(theirs_);
     TRY(refuse_problems());
     TRY(settle_doubts());

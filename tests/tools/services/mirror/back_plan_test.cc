@@ -175,6 +175,35 @@ TEST_F(PlanOfBack, TheSourceMustKeepWhatItGets) {
   EXPECT_TRUE(objects("without a key"));
 }
 
+TEST_F(PlanOfBack, EveryPartitionCountsWhereverItStands) {
+  const BackFacts::Partition plain = partition;
+  topic.here.partitions = topic.there.partitions = 3;
+  for (size_t odd = 0; odd < 3; ++odd) {
+    SCOPED_TRACE(odd);
+    const auto pending_with = [&](const manage::SettingValues& settings) -> RecordSurvey& {
+      topic.partitions.assign(3, plain);
+      theirs = settings;
+      EXPECT_TRUE(allows());
+      return topic.partitions[odd].pending;
+    };
+    pending_with({{"retention.ms", "600000"}}).oldest = kNow - kHour;
+    EXPECT_TRUE(objects("retention.ms", "--accept source-cleanup"));
+    pending_with({{"retention.bytes", "600"}}).bytes = 700;
+    EXPECT_TRUE(objects("retention.bytes", "--accept source-cleanup"));
+    pending_with({{"message.timestamp.before.max.ms", "600000"}}).oldest = kNow - kHour;
+    EXPECT_TRUE(objects("past"));
+    pending_with({{"message.timestamp.after.max.ms", "600000"}}).newest = kNow + kHour;
+    EXPECT_TRUE(objects("future"));
+    pending_with({{"segment.bytes", "1048576"}}).oversized_bytes = 2'000'000;
+    EXPECT_TRUE(objects("segment.bytes"));
+    pending_with({}).keyless = true;
+    theirs = {{"cleanup.policy", "compact"}};
+    EXPECT_TRUE(objects("without a key"));
+    pending_with({}).records = 1;
+    EXPECT_EQ(decide().steps.at(1), "Append 21 records to the source.");
+  }
+}
+
 TEST_F(PlanOfBack, ACancelledReturnMayMissTombstones) {
   theirs = ours = {{"cleanup.policy", "compact"}, {"delete.retention.ms", "1000"}};
   partition.pending.cleaned = true;

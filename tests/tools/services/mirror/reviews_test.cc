@@ -37,6 +37,13 @@ TEST(CutoverReview, OnlyAContestedGroupOfAMovingTopicIsAnObjection) {
   EXPECT_THAT(accepted.warnings, Contains(HasSubstr("tried")));
 }
 
+TEST(CutoverReview, MembersAtTheSourceAreAnObjectionOnlyWithABacklog) {
+  CutoverFacts facts{.attached_groups = {"billing", "done"}};
+  EXPECT_THAT(options_in(reviewed(review_cutover, facts)), IsEmpty());
+  facts.groups_with_backlog = {"billing"};
+  EXPECT_THAT(options_in(reviewed(review_cutover, facts)), ElementsAre("--accept attached-groups"));
+}
+
 TEST(CutoverReview, AsksBeforeItAbortsATransactionOfFlink) {
   CutoverFacts facts;
   for (const char* id : {"billing-1", "app-0c1b6a52-0d6e-4c43-9f3b-123456789012-1"}) facts.open.push_back({id});
