@@ -1,7 +1,8 @@
-"""`weir cluster add`, `weir balance` and `weir node drain` against real nodes."""
+"""`weir cluster add`, `weir balance`, `weir node drain` and `weir topic alter --replicas` against real nodes."""
 import collections
 import itertools
 import json
+import re
 import subprocess
 import threading
 
@@ -154,5 +155,38 @@ def the_cluster_finishes_moves_by_itself():
         assert weir(cluster, "consume", "big", "-e", "-f", "x") == "x" * 8000
 
 
+def a_topic_grows_while_it_is_written_and_the_cluster_shrinks():
+    with Cluster(3, settings=SETTINGS) as cluster:
+        def notes():
+            return [p["subject"] for p in ask(cluster, "health")["problems"] if p["kind"] == "topic_few_replicas"]
+
+        def replicas():
+            return {len(p["replicas"]) for p in partitions_of(cluster, "old").values()}
+        weir(cluster, "topic", "create", "old", "-p", 2, "-r", 1)
+        weir(cluster, "bench", "produce", "-t", "old", "-n", 4000, "-s", 1000, "--batch", 50)
+        weir(cluster, "group", "reset", "reader", "--topic", "old", "--to-latest", "--yes")
+        wait_for("the note", 60, lambda: notes() == ["old"])
+        assert "weir topic alter old --replicas 3" in weir(cluster, "balance", "--dry-run")
+        assert "only 3 nodes" in weir(cluster, "topic", "alter", "old", "--replicas", 4, code=1)
+        assert len(ask(cluster, "topic", "alter", "old", "--replicas", 3, "--dry-run")["moves"]) == 2 and replicas() == {1}
+
+        weir(cluster, "topic", "alter", "old", "--replicas", 3, "--throttle", "1KB", "--no-wait")
+        weir(cluster, "bench", "produce", "-t", "old", "-n", 100, "-s", 10)  # min.insync.replicas is 2
+        assert ask(cluster, "balance", "--status")["moves"]
+        assert "has 3 replicas" in weir(cluster, "topic", "alter", "old", "--replicas", 3, "--throttle", "off")
+        wait_for("the replicas", 60, lambda: replicas() == {3} and not notes())
+        assert "min.insync.replicas" in weir(cluster, "topic", "alter", "old", "--replicas", 1, code=4)
+
+        def drained():
+            """Weir creates its own topics when it first needs them, so the advice may come again."""
+            run = subprocess.run([WEIR, "node", "drain", "3", "--yes", "--dir", cluster.dir], capture_output=True, text=True, check=False)
+            if advice := re.search(r"`weir (topic alter .*? --replicas 2)", run.stderr):
+                weir(cluster, *advice[1].split())
+            return run.returncode == 0
+        wait_for("the drain", 120, drained)
+        cluster.kill(3)
+        assert weir(cluster, "consume", "old", "-e", "-f", "x") == "x" * 4100
+
+
 if __name__ == "__main__":
-    main([draining_under_transactions_loses_nothing, the_cluster_finishes_moves_by_itself])
+    main([draining_under_transactions_loses_nothing, the_cluster_finishes_moves_by_itself, a_topic_grows_while_it_is_written_and_the_cluster_shrinks])

@@ -14,9 +14,10 @@
 #include "tools/admin/manage/moves.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
+#include "tools/cli/preview.h"
 #include "tools/cli/table.h"
 
-/// `weir balance`, and the course that `weir node drain` shares with it: plan, ask, start, watch.
+/// `weir balance`, and the course that other moves share with it: plan, ask, start, watch.
 namespace weir::cli {
 namespace {
 
@@ -56,6 +57,32 @@ std::string time_to_copy(const std::vector<moves::Move>& all, int64_t rate) {
   return most / rate == 0 ? "" : fmt::format(", at least {}", duration_text(most / rate * 1000));
 }
 
+/// "a, b, c and 2 more topics"
+std::string topics_text(const std::vector<std::string>& topics) {
+  const auto end = topics.begin() + std::min<ptrdiff_t>(5, std::ssize(topics));
+  return fmt::format("{}{}", fmt::join(topics.begin(), end, ", "),
+                     end == topics.end() ? "" : " and " + count_text(topics.end() - end, "more topic"));
+}
+
+/// Says what the new number of replicas means.
+void print_resize_notes(const MoveArgs& args, const moves::Plan& plan) {
+  if (!plan.below_min_isr.empty())
+    print_hint(fmt::format("Writes with acks=all will have fewer copies than min.insync.replicas asks for: {}.",
+                           topics_text(plan.below_min_isr)));
+  if (!plan.no_spare.empty())
+    print_hint(
+        fmt::format("Writes with acks=all will fail while any replica is down, unless you lower "
+                    "min.insync.replicas: {}.",
+                    topics_text(plan.no_spare)));
+  if (plan.fewer_racks > 0)
+    print_hint(fmt::format("{} will be in fewer racks than possible, because some replicas are not in service.",
+                           count_text(plan.fewer_racks, "partition")));
+  if (std::ranges::any_of(plan.moves, [&](const moves::Move& move) {
+        return is_internal_topic(move.id.topic) && std::ssize(move.from) > args.replicas;
+      }))
+    print_hint("Internal topics may grow again when a node starts, unless the spare nodes are drained by then.");
+}
+
 /// Says why the numbers are not even, or what the plan leaves alone.
 void print_plan_notes(const MoveArgs& args, const moves::Plan& plan) {
   int64_t least = INT64_MAX, most = 0;
@@ -81,6 +108,10 @@ void print_plan_notes(const MoveArgs& args, const moves::Plan& plan) {
   if (!plan.stuck.empty())
     print_hint(fmt::format("{} cannot leave a drained node, for want of a leader or of another node. The first is {}.",
                            partitions_text(plan.stuck.size()), plan.stuck[0]));
+  if (!plan.few_replicas.empty())
+    print_hint(fmt::format("These topics have fewer replicas than the cluster's default: {}. To add them, run {}.",
+                           topics_text(plan.few_replicas),
+                           moves::alter_command(plan.few_replicas, plan.default_replicas)));
 }
 
 void print_plan(const MoveArgs& args, const moves::Plan& plan, int64_t rate) {
@@ -97,7 +128,7 @@ void print_plan(const MoveArgs& args, const moves::Plan& plan, int64_t rate) {
     fmt::print("To get another leader, without copying: {}.\n", partitions_text(n));
   if (plan.under_way > 0) fmt::print("Moving already: {}.\n", partitions_text(static_cast<size_t>(plan.under_way)));
   if (plan.changes_nothing() && plan.under_way == 0) fmt::print("Nothing has to move.\n");
-  print_plan_notes(args, plan);
+  args.topics.empty() ? print_plan_notes(args, plan) : print_resize_notes(args, plan);
   (void)std::fflush(stdout);
 }
 
@@ -154,7 +185,9 @@ Status check_outcome(const MoveArgs& args, const moves::Plan& plan, const std::v
   for (const auto* list : {&adopted, &plan.moves})
     for (const moves::Move& move : *list) wanted[move.id] = move.to;
   for (const moves::Partition& p : layout.partitions) {
-    if (const auto to = wanted.find(p.id); to != wanted.end() && !moves::except(to->second, p.replicas).empty())
+    const auto to = wanted.find(p.id);
+    if ((to != wanted.end() && !moves::except(to->second, p.replicas).empty()) ||
+        (args.topics.contains(p.id.topic) && std::ssize(p.replicas) != args.replicas))
       return failed(fmt::format("the move of {} was cancelled or redirected; `weir node ls` shows what the nodes have",
                                 p.id.to_string()));
   }
@@ -171,10 +204,39 @@ void print_plan_json(const moves::Plan& plan, const char* state) {
   fmt::print("{}\n", w.end_object().text());
 }
 
+Status confirm_moves(const MoveArgs& args, const moves::Plan& plan) {
+  const std::string work = fmt::format("move {} with {}", partitions_text(plan.moves.size()), size_text(plan.bytes()));
+  if (args.node) return confirm(fmt::format("drain node {} and {}", *args.node, work), args.yes);
+  if (args.topics.empty()) return confirm("balance the cluster and " + work, args.yes);
+  const std::string change = fmt::format("give {} {} each", partitions_text(plan.moves.size()),
+                                         count_text(args.replicas, "replica"));
+  if (plan.below_min_isr.empty()) return confirm_if_typed(change, args.yes);
+  return confirm(
+      fmt::format("{}, which is below the min.insync.replicas of {}", change, topics_text(plan.below_min_isr)),
+      args.yes);
+}
+
+Status print_move_status(const MoveArgs& args) {
+  TRY_ASSIGN(client::Client client, connect(args.cluster));
+  TRY_ASSIGN(const moves::Layout layout, moves::read_layout(client));
+  const std::vector<moves::Move> under_way = moves::moves_under_way(layout);
+  if (args.cluster.json) {
+    fmt::print("{}\n", moves::status_json(layout));
+  } else if (under_way.empty()) {
+    fmt::print("No partition is moving.\n");
+  } else {
+    print_moves(under_way, SIZE_MAX, true);
+    fmt::print("\n{}.\n", progress_text(under_way, layout.throttle));
+  }
+  return {};
+}
+
+}  // namespace
+
 Status run_moves(const MoveArgs& args, std::optional<int64_t> throttle) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  TRY_ASSIGN(moves::Layout layout, moves::read_layout(client));
-  TRY_ASSIGN(moves::Plan plan, moves::plan_moves(layout, args.node));
+  TRY_ASSIGN(moves::Layout layout, moves::read_layout(client, args.goal()));
+  TRY_ASSIGN(moves::Plan plan, moves::plan_moves(layout, args.goal()));
   const bool json = args.cluster.json;
   if (!json) print_plan(args, plan, throttle.value_or(layout.throttle.value_or(moves::kDefaultThrottle)));
   if (args.dry_run) {
@@ -182,14 +244,9 @@ Status run_moves(const MoveArgs& args, std::optional<int64_t> throttle) {
     return {};
   }
   const bool changes = !plan.changes_nothing() || (args.node && !layout.node(*args.node)->drained);
-  if (changes) {
-    TRY(confirm(fmt::format("{} and move {} with {}",
-                            args.node ? fmt::format("drain node {}", *args.node) : "balance the cluster",
-                            partitions_text(plan.moves.size()), size_text(plan.bytes())),
-                args.yes));
-  }
+  if (changes) TRY(confirm_moves(args, plan));
   if (changes || throttle) {
-    TRY_ASSIGN(plan, moves::start(client, args.node, throttle));
+    TRY_ASSIGN(plan, moves::start(client, args.goal(), throttle));
   }
   const bool busy = !plan.changes_nothing() || plan.under_way > 0;
   if (busy) {
@@ -215,28 +272,14 @@ Status run_moves(const MoveArgs& args, std::optional<int64_t> throttle) {
     print_hint(fmt::format(
         "To remove it, stop it and run `weir node remove {0}`; in a local cluster, run `weir cluster remove {0}`.",
         *args.node));
+  } else if (!args.topics.empty()) {
+    for (const std::string& topic : args.topics)
+      fmt::print("Topic {} has {}.\n", topic, count_text(args.replicas, "replica"));
   } else if (busy) {
     fmt::print("The moves are done.\n");
   }
   return {};
 }
-
-Status print_move_status(const MoveArgs& args) {
-  TRY_ASSIGN(client::Client client, connect(args.cluster));
-  TRY_ASSIGN(const moves::Layout layout, moves::read_layout(client));
-  const std::vector<moves::Move> under_way = moves::moves_under_way(layout);
-  if (args.cluster.json) {
-    fmt::print("{}\n", moves::status_json(layout));
-  } else if (under_way.empty()) {
-    fmt::print("No partition is moving.\n");
-  } else {
-    print_moves(under_way, SIZE_MAX, true);
-    fmt::print("\n{}.\n", progress_text(under_way, layout.throttle));
-  }
-  return {};
-}
-
-}  // namespace
 
 void print_shares(const std::vector<moves::Share>& before, const std::vector<moves::Share>& after,
                   const std::vector<std::string>& headroom) {

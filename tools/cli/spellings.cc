@@ -95,6 +95,7 @@ void spell_topic(command::Command& topic) {
   create.means("--replicas", "*", "--replication-factor {}");
   create.means("--topic-config", "*", "--config {}");
   create.refuses("--replica-assignment", "*", "the cluster places the replicas; -p and -r give their numbers");
+  alter.means("--replication-factor,-r", "*", "--replicas {}");
   alter.means("--add-config", "*", "--set {}");
   alter.means("--delete-config", "*", "--unset {}");
   alter.refuses("--partitions,-p", "*", "`weir topic add-partitions NAME --to TOTAL` adds partitions");

@@ -5,10 +5,12 @@
 
 #include "base/text/printable.h"
 #include "base/util/own_topics.h"
+#include "tools/admin/manage/moves.h"
 #include "tools/admin/manage/settings.h"
 #include "tools/admin/manage/topic_usage.h"
 #include "tools/admin/manage/topics.h"
 #include "tools/admin/manage/truncation.h"
+#include "tools/cli/balance.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
@@ -24,7 +26,8 @@ struct TopicArgs {
   TruncateRequest truncation;
   std::vector<std::string> names, configs, unset;
   int partitions = -1, replication = -1, to = 0, add = 0;
-  bool all = false, if_not_exists = false, if_exists = false;
+  std::string throttle;
+  bool all = false, if_not_exists = false, if_exists = false, no_wait = false;
 };
 
 Status run_topic_create(const TopicArgs& args) {
@@ -189,9 +192,27 @@ Status run_topic_grow(const TopicArgs& args) {
   return {};
 }
 
-Status run_topic_alter(const TopicArgs& args) {
-  if (args.configs.empty() && args.unset.empty())
-    return usage("no settings to change were given; `-c KEY=VALUE` sets one");
+Status run_topic_resize(const TopicArgs& args, bool has_throttle) {
+  std::optional<int64_t> throttle;
+  if (has_throttle) {
+    TRY_ASSIGN(throttle, moves::parse_throttle(args.throttle));
+  }
+  return run_moves({.cluster = args.cluster,
+                    .dry_run = args.consent.dry_run,
+                    .yes = args.consent.yes,
+                    .no_wait = args.no_wait,
+                    .topics = {args.names.begin(), args.names.end()},
+                    .replicas = args.replication},
+                   throttle);
+}
+
+Status run_topic_alter(const TopicArgs& args, bool has_throttle) {
+  const bool has_settings = !args.configs.empty() || !args.unset.empty();
+  if (args.replication > 0)
+    return has_settings ? usage("change the settings and the replicas with two commands")
+                        : run_topic_resize(args, has_throttle);
+  if (has_throttle || args.no_wait) return usage("--throttle and --no-wait go with --replicas N");
+  if (!has_settings) return usage("no settings to change were given; `-c KEY=VALUE` sets one");
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(SettingValues values, parse_settings(args.configs));
   const SettingsEdit edit{std::move(values), args.unset};
@@ -259,10 +280,15 @@ void add_topic(Command& app) {
   p->add_option("--to", &args->to, "New total number of partitions")->range(1, 100'000);
   p->add_option("--add", &args->add, "Number of partitions to add")->range(1, 100'000);
   add_consent_options(*p, args->consent);
-  auto* a = add("alter", "Change settings of topics, and show what changes", true,
-                [args] { return run_topic_alter(*args); });
+  auto* a = add("alter", "Change the settings or the replicas of topics, and show what changes", true,
+                [args, cmd] { return run_topic_alter(*args, cmd->at("alter").option("--throttle")->given()); });
   a->add_option("-c,--set,--config", &args->configs, setting_help)->one_value_each();
   a->add_option("--unset", &args->unset, "Reset KEY to its default; repeatable")->one_value_each();
+  a->add_option("--replicas", &args->replication, "Move replicas until each partition has this many")->range(1, 32'000);
+  a->add_option("--throttle", &args->throttle, "Bytes per second that each node may copy, such as 200MiB, or `off`")
+      ->value_name("RATE")
+      ->show_default("50MiB");
+  a->add_flag("--no-wait", &args->no_wait, "Return once the moves have started");
   add_consent_options(*a, args->consent);
 }
 

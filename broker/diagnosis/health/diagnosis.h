@@ -10,6 +10,8 @@ struct Facts {
   service::JobsView jobs;
   service::Findings findings;  // Every node contributes its own.
   bool starting = false;       // this node has not joined its cluster yet
+  /// The highest that a node has.
+  int32_t default_replication_factor = 1;
   std::vector<service::MuteView> mutes{};
   bool is_local = false;  // `weir cluster` runs the nodes
 };

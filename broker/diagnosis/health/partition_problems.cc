@@ -7,6 +7,7 @@
 
 #include "base/text/url_text.h"
 #include "base/util/copy_mark.h"
+#include "base/util/expected_replicas.h"
 #include "base/util/own_topics.h"
 #include "base/views/partition_judge.h"
 #include "broker/diagnosis/health/limits.h"
@@ -242,6 +243,18 @@ void add_skew(const Facts& f, ProblemList& out) {
   }
 }
 
+void add_few_replicas(const Facts& f, ProblemList& out) {
+  const int64_t brokers = std::ranges::count_if(f.cluster.nodes, &service::NodeView::broker);
+  for (const service::TopicView& topic : f.cluster.topics) {
+    const int64_t expected = expected_replicas(topic.name, f.default_replication_factor, brokers);
+    if (topic.fewest_replicas == 0 || topic.fewest_replicas >= expected) continue;
+    out.add("topic_few_replicas", topic.name,
+            {"/topics/" + url_encoded(topic.name),
+             command_on(fmt::format("topic alter --replicas {}", expected), topic.name)},
+            {{{"topic", topic.name}, {"replicas", topic.fewest_replicas}, {"usual", f.default_replication_factor}}});
+  }
+}
+
 }  // namespace
 
 void add_partition_problems(const Facts& f, ProblemList& out) {
@@ -274,6 +287,7 @@ void add_partition_problems(const Facts& f, ProblemList& out) {
   add_stalled_acknowledgements(f, judge, out);
   add_stalled_copies(f, out);
   add_skew(f, out);
+  add_few_replicas(f, out);
   add_moves(f, out);
 }
 

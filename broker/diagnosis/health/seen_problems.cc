@@ -78,6 +78,7 @@ void add_seen_mutes(const Facts& facts, const service::Sight& sight, service::Di
 
 service::DiagnosisView problems_seen(const Facts& facts, const service::DiagnosisView& whole, service::Sight& sight) {
   Facts seen{sight.of(facts.cluster), sight.of(facts.groups), sight.of(facts.jobs), {}, facts.starting};
+  seen.default_replication_factor = facts.default_replication_factor;
   seen.cluster.nodes = facts.cluster.nodes;
   seen.mutes = facts.mutes;
   seen.is_local = facts.is_local;

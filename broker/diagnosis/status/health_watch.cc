@@ -22,6 +22,7 @@ Diagnosed diagnosis_of(health::Facts facts, const ClusterSnapshot& cluster, cons
   std::vector<health::ProblemMemory> memories{own};
   for (const auto& [node, heard] : cluster.nodes) {
     facts.findings.evaluates_rules |= heard.state->evaluates_rules;
+    facts.default_replication_factor = std::max(facts.default_replication_factor, heard.state->default_replicas);
     for (const auto& [id, part] : heard.lists->parts) {
       for (const NodeState::Finding& f : part->findings) {
         const auto severity = static_cast<service::Severity>(std::clamp<int>(f.severity, 0, 2));

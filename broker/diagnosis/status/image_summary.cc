@@ -36,6 +36,8 @@ ImageSummary summary_of_image(const replication::MetadataImage& image, const con
       t.replication_factor = static_cast<int32_t>(all[0].replicas.size() - all[0].adding_replicas.size());
     out.partitions += all.size();
     for (const auto& p : all) {
+      const auto replicas = static_cast<int32_t>(p.replicas.size() - p.removing_replicas.size());
+      if (t.fewest_replicas == 0 || replicas < t.fewest_replicas) t.fewest_replicas = replicas;
       for (const BrokerId id : p.replicas) ++out.loads[id].replicas;
       ImageSummary::Load& leader = out.loads[p.leader];
       ++leader.leaders;

@@ -198,6 +198,7 @@ NodeState NodeStatus::local_state() {
   if (const auto step = clock_step_text(runtime_.clock()))
     findings.found.push_back({"clock_stepped", std::to_string(node_.services().node_id()), *step});
   out.evaluates_rules = findings.evaluates_rules;
+  out.default_replicas = node_.services().config.default_replication_factor;
   for (service::Finding& f : findings.found)
     out.findings.push_back({f.kind, f.subject, f.detail, static_cast<int8_t>(f.severity), f.since_ms, f.count,
                             f.about.topic, f.about.group, f.about.job, f.next, f.of_outage, f.effect});

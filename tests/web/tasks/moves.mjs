@@ -74,6 +74,24 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     assert.equal((await shares())[3].drained, false);
   });
 
+  await test('a topic gets another number of replicas after a look at the plan', async () => {
+    await weir(['topic', 'create', 'single', '-p', 2, '-r', 1]);
+    await go('/topics/single');
+    await press('Change replicas');
+    await dialog.getByLabel('Replicas of each partition').fill('2');
+    await dialog.getByLabel('Replicas of each partition').press('Enter');
+    await dialog.getByText('while any replica is down').waitFor();
+    await look('replicas');
+    await submit('Move the replicas');
+    await settled();
+    await until('two replicas', async () => {
+      const { partitions } = JSON.parse(await weir(['topic', 'describe', 'single', '--json']))[0];
+      return partitions.every((p) => p.replicas.length === 2);
+    });
+    await weir(['topic', 'delete', 'single', '--yes']);
+    await go('/replication');
+  });
+
   await test('the overview names a node that is down, until it is restarted', async () => {
     await weir(['cluster', 'kill', 3]);
     await row(3).getByText('down').waitFor();

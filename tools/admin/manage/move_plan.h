@@ -1,13 +1,14 @@
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/util/result.h"
 #include "base/util/topic_partition.h"
 
-/// Where replicas are, and where `weir balance` and `weir node drain` put them. No I/O.
+/// Where replicas are, and where `weir balance`, `weir node drain` and `weir topic alter --replicas` put them. No I/O.
 namespace weir::manage::moves {
 
 using NodeIds = std::vector<BrokerId>;
@@ -36,10 +37,19 @@ struct Layout {
   std::vector<Partition> partitions;
   std::optional<int64_t> throttle{};  // bytes per second; set until the controller has finished the planned moves
   bool partial = false;               // ACLs hide some topics
+  int64_t default_replicas = 1;       // default.replication.factor
+  std::map<std::string, int64_t> min_isr{};  // min.insync.replicas, for the topics of a Goal
 
   const Node* node(BrokerId id) const;
   /// Errors: topic_authorization_failed if it is partial; a node might only look empty then.
   Status check_whole() const;
+};
+
+/// What a plan is for. Without a node or topics, it balances the cluster.
+struct Goal {
+  std::optional<BrokerId> drain{};
+  std::set<std::string> topics{};
+  int64_t replicas = 0;  // that each partition of these topics is to have
 };
 
 struct Move {
@@ -70,13 +80,17 @@ struct Share {
 };
 
 struct Plan {
-  std::vector<Move> moves;     // they get new replicas
+  std::vector<Move> moves;     // they get new replicas, or lose some
   std::vector<Move> reorders;  // they only get another preferred leader
   int64_t elections = 0;       // further partitions, whose preferred leader does not lead
   int64_t under_way = 0;       // earlier moves; the plan starts from their targets
   int64_t fewer_racks = 0;     // partitions that end up in fewer racks
   std::vector<Share> before, after;
-  std::vector<std::string> stuck;  // partitions that cannot leave a drained node
+  std::vector<std::string> stuck;          // partitions that cannot leave a drained node
+  std::vector<std::string> few_replicas;   // topics that are left with fewer replicas than the cluster's default
+  int64_t default_replicas = 1;            // that default, as far as there are nodes
+  std::vector<std::string> below_min_isr;  // topics that shrink below their min.insync.replicas
+  std::vector<std::string> no_spare;       // topics that will need all their replicas for writes with acks=all
 
   bool changes_nothing() const { return moves.empty() && reorders.empty() && elections == 0; }
   int64_t bytes() const;
@@ -85,7 +99,8 @@ struct Plan {
   void fields(V& v) const {
     v.field("moves", moves).field("bytes", bytes()).field("reorders", reorders).field("elections", elections);
     v.field("under_way", under_way).field("before", before).field("after", after).field("stuck", stuck);
-    v.field("fewer_racks", fewer_racks);
+    v.field("fewer_racks", fewer_racks).field("few_replicas", few_replicas).field("default_replicas", default_replicas);
+    v.field("below_min_isr", below_min_isr).field("no_spare", no_spare);
   }
 };
 
@@ -101,7 +116,12 @@ inline constexpr size_t kPlanSizeMax = 1'000'000;
 /// Plans to balance the cluster or, with `drain`, to move that node's replicas and no others. Either plan also evens
 /// out the preferred leaders. spread.h has the goals. Nodes that are down or drained get nothing; those that are only
 /// down keep what they have, and so do partitions without a leader.
-/// Errors: not_found; policy_violation if a partition would lose a replica or a disk is too small.
-Result<Plan> plan_moves(Layout layout, std::optional<BrokerId> drain);
+/// With `topics`, it touches only their partitions that have another number of replicas. One that grows keeps all its
+/// replicas. One that shrinks gives up those first that are out of sync, or on nodes that are down or drained.
+/// Errors: invalid_argument; not_found; policy_violation if there are too few nodes, or a disk is too small.
+Result<Plan> plan_moves(Layout layout, const Goal& goal);
+
+/// "`weir topic alter a b --replicas 3`". Of many topics, it has only the first ones.
+std::string alter_command(const std::vector<std::string>& topics, int64_t replicas);
 
 }  // namespace weir::manage::moves

@@ -91,12 +91,13 @@ Status mark_drained(client::Client& client, BrokerId node, bool drained) {
 
 using Reassignments = std::vector<std::pair<TopicPartition, std::optional<NodeIds>>>;
 
-/// Returns the partitions that changed. No target may change a replication factor, so a stale plan does no harm.
-Result<std::set<TopicPartition>> reassign(client::Client& client, const Reassignments& targets) {
+/// Returns the partitions that changed. Unless it `resizes`, no target may change a replication factor, so a stale plan
+/// does no harm.
+Result<std::set<TopicPartition>> reassign(client::Client& client, const Reassignments& targets, bool resizes = false) {
   std::set<TopicPartition> changed;
   if (targets.empty()) return changed;
   wire::AlterPartitionReassignmentsRequest request;
-  request.allow_replication_factor_change = false;
+  request.allow_replication_factor_change = resizes;
   for (const auto& [id, replicas] : targets) {
     if (request.topics.empty() || request.topics.back().name != id.topic) request.topics.push_back({id.topic, {}});
     request.topics.back().partitions.push_back({id.partition, replicas});
@@ -196,6 +197,14 @@ Status check_nodes_can_move(client::Client& client, const Layout& layout) {
   return {};
 }
 
+Result<int64_t> number_setting(client::Client& client, Resource type, const std::string& name, std::string_view key) {
+  TRY_ASSIGN(const auto all, client.retry([&] { return describe_settings(client, type, name); }));
+  const std::string text = setting_value(all, key);
+  int64_t number = 1;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
 Error no_such_broker(BrokerId node) {
   return failed(fmt::format("there is no broker {}; `weir node ls` lists them", node), ErrorCode::not_found);
 }
@@ -239,15 +248,31 @@ Result<Layout> read_layout(client::Client& client) {
   return layout;
 }
 
-Result<Plan> start(client::Client& client, std::optional<BrokerId> drain, std::optional<int64_t> throttle) {
+Result<Layout> read_layout(client::Client& client, const Goal& goal) {
   TRY_ASSIGN(Layout layout, read_layout(client));
-  TRY_ASSIGN(Plan plan, plan_moves(layout, drain));
+  // The oldest node of a cluster that has grown may still run with its first settings.
+  for (const Node& node : layout.nodes) {
+    if (!node.up) continue;
+    TRY_ASSIGN(const int64_t factor,
+               number_setting(client, Resource::broker, std::to_string(node.id), "default.replication.factor"));
+    layout.default_replicas = std::max(layout.default_replicas, factor);
+  }
+  for (const std::string& topic : goal.topics) {
+    TRY(client.topic(topic));
+    TRY_ASSIGN(layout.min_isr[topic], number_setting(client, Resource::topic, topic, "min.insync.replicas"));
+  }
+  return layout;
+}
+
+Result<Plan> start(client::Client& client, const Goal& goal, std::optional<int64_t> throttle) {
+  TRY_ASSIGN(Layout layout, read_layout(client, goal));
+  TRY_ASSIGN(Plan plan, plan_moves(layout, goal));
   TRY(check_nodes_can_move(client, layout));
-  if (drain && !layout.node(*drain)->drained) {
-    TRY(mark_drained(client, *drain, true));
+  if (goal.drain && !layout.node(*goal.drain)->drained) {
+    TRY(mark_drained(client, *goal.drain, true));
     // Until then, new topics may have been placed on it.
-    TRY_ASSIGN(layout, read_layout(client));
-    TRY_ASSIGN(plan, plan_moves(layout, drain));
+    TRY_ASSIGN(layout, read_layout(client, goal));
+    TRY_ASSIGN(plan, plan_moves(layout, goal));
   }
   if (plan.changes_nothing() && !(throttle && plan.under_way > 0)) return plan;
   Reassignments targets;
@@ -255,7 +280,7 @@ Result<Plan> start(client::Client& client, std::optional<BrokerId> drain, std::o
     for (const Move& move : *list) targets.emplace_back(move.id, move.to);
   const int64_t rate = throttle.value_or(layout.throttle.value_or(kDefaultThrottle));
   TRY(edit_default(client, kThrottleSetting, Edit::set, rate));
-  TRY(reassign(client, targets));
+  TRY(reassign(client, targets, !goal.topics.empty()));
   TRY(set_throttle(client, rate));  // in between, the controller may have seen no moves and lifted it
   return plan;
 }

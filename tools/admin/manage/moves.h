@@ -15,9 +15,11 @@ Result<int64_t> parse_throttle(const std::string& text);
 
 /// A node that does not respond within two seconds counts as down.
 Result<Layout> read_layout(client::Client& client);
+/// The same, with the settings that a plan for this goal needs.
+Result<Layout> read_layout(client::Client& client, const Goal& goal);
 
 /// Plans, and starts the plan. Without a `throttle`, that of the moves under way stays, or else the default applies.
-Result<Plan> start(client::Client& client, std::optional<BrokerId> drain, std::optional<int64_t> throttle);
+Result<Plan> start(client::Client& client, const Goal& goal, std::optional<int64_t> throttle);
 /// Limits the moves that are under way.
 Status set_throttle(client::Client& client, int64_t throttle);
 

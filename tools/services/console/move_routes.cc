@@ -2,6 +2,7 @@
 
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
+#include "base/text/url_text.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/moves.h"
 #include "tools/services/console/client_routes.h"
@@ -11,10 +12,14 @@ namespace {
 
 struct MoveStart {
   std::optional<BrokerId> drain;
-  std::optional<std::string> throttle;
+  std::optional<std::string> throttle, topic;
+  std::optional<int32_t> replicas;
   template <class V>
   void fields(V& v) const {
-    v.field("drain", drain).field("throttle", throttle);
+    v.field("drain", drain).field("throttle", throttle).field("topic", topic).field("replicas", replicas);
+  }
+  manage::moves::Goal goal() const {
+    return {drain, topic ? std::set{*topic} : std::set<std::string>(), replicas.value_or(0)};
   }
 };
 
@@ -32,11 +37,11 @@ Result<service::Reply> move_reply(const Result<T>& result) {
   return service::json_reply(JsonWriter().value(*result).take());
 }
 
-Result<BrokerId> node_id_in(std::string_view text) {
-  BrokerId id = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), id);
-  if (error != std::errc() || end != text.end()) return manage::usage("a node id is a number");
-  return id;
+Result<int32_t> move_number(std::string_view text, const std::string& what) {
+  int32_t number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  if (error != std::errc() || end != text.end()) return manage::usage(what + " is a number");
+  return number;
 }
 
 Result<service::Reply> get_moves(client::Client& client, const service::Request&) {
@@ -45,14 +50,20 @@ Result<service::Reply> get_moves(client::Client& client, const service::Request&
 }
 
 Result<service::Reply> get_move_plan(client::Client& client, const service::Request& request) {
-  constexpr std::string_view kDrain = "drain=";
-  std::optional<BrokerId> drain;
-  if (!request.query.empty()) {
-    if (!request.query.starts_with(kDrain)) return manage::usage("the only parameter is `drain`");
-    TRY_ASSIGN(drain, node_id_in(request.query.substr(kDrain.size())));
+  MoveStart asked;
+  for (const auto& [name, value] : query_parameters(request.query)) {
+    if (name == "drain" && !asked.drain) {
+      TRY_ASSIGN(asked.drain, move_number(value, "a node id"));
+    } else if (name == "replicas" && !asked.replicas) {
+      TRY_ASSIGN(asked.replicas, move_number(value, "`replicas`"));
+    } else if (name == "topic" && !asked.topic) {
+      asked.topic = value;
+    } else {
+      return manage::usage("the parameters are `drain`, or `topic` and `replicas`, each at most once");
+    }
   }
-  TRY_ASSIGN(auto layout, manage::moves::read_layout(client));
-  return move_reply(manage::moves::plan_moves(std::move(layout), drain));
+  TRY_ASSIGN(auto layout, manage::moves::read_layout(client, asked.goal()));
+  return move_reply(manage::moves::plan_moves(std::move(layout), asked.goal()));
 }
 
 Result<service::Reply> start_moves(client::Client& client, const service::Request& request) {
@@ -61,7 +72,7 @@ Result<service::Reply> start_moves(client::Client& client, const service::Reques
   if (body.throttle) {
     TRY_ASSIGN(throttle, manage::moves::parse_throttle(*body.throttle));
   }
-  return move_reply(manage::moves::start(client, body.drain, throttle));
+  return move_reply(manage::moves::start(client, body.goal(), throttle));
 }
 
 Result<service::Reply> throttle_moves(client::Client& client, const service::Request& request) {
@@ -77,7 +88,7 @@ Result<service::Reply> cancel_moves(client::Client& client, const service::Reque
 }
 
 Result<service::Reply> undrain_node(client::Client& client, const service::Request& request) {
-  TRY_ASSIGN(const BrokerId node, node_id_in(request.names.at(0)));
+  TRY_ASSIGN(const BrokerId node, move_number(request.names.at(0), "a node id"));
   return move_reply(manage::moves::cancel(client, node));
 }
 

@@ -14,7 +14,7 @@ paths:
     post:
       operationId: startMoves
       tags: [Cluster]
-      description: Balances the cluster, or drains the node `drain`. Returns the plan once its moves have started; the cluster finishes them by itself.
+      description: Balances the cluster, drains the node `drain`, or gives `topic` this number of `replicas`. Returns the plan once its moves have started; the cluster finishes them by itself.
       x-access: write
       x-acl: Alter on the cluster
       requestBody:
@@ -25,6 +25,8 @@ paths:
               type: object
               properties:
                 drain: {type: integer}
+                topic: {type: string}
+                replicas: {type: integer}
                 throttle: {$ref: '#/components/schemas/Throttle'}
             example: {throttle: 50MiB}
       responses:
@@ -47,11 +49,13 @@ paths:
     get:
       operationId: planMoves
       tags: [Cluster]
-      description: The plan for balancing, or for draining the node `drain`. Changes nothing. 409 if a partition would lose a replica, or a disk is too small.
+      description: The plan for balancing, for draining the node `drain`, or for giving `topic` this number of `replicas`. Changes nothing. 409 if there are too few nodes, or a disk is too small.
       x-access: read
       x-acl: Describe on the cluster
       parameters:
         - {name: drain, in: query, schema: {type: integer}}
+        - {name: topic, in: query, schema: {type: string}}
+        - {name: replicas, in: query, schema: {type: integer}}
       responses:
         '200':
           description: The plan.
@@ -129,7 +133,7 @@ components:
         throttle: {type: [integer, 'null'], description: Bytes per second.}
     MovePlan:
       type: object
-      required: [moves, bytes, reorders, elections, under_way, before, after, stuck, fewer_racks]
+      required: [moves, bytes, reorders, elections, under_way, before, after, stuck, fewer_racks, few_replicas, default_replicas, below_min_isr, no_spare]
       properties:
         moves: {type: array, items: {$ref: '#/components/schemas/Move'}}
         bytes: {type: integer}
@@ -140,6 +144,10 @@ components:
         after: {type: array, items: {$ref: '#/components/schemas/NodeShare'}}
         fewer_racks: {type: integer, description: Partitions that end up in fewer racks.}
         stuck: {type: array, items: {type: string}, description: Partitions that cannot leave a drained node.}
+        few_replicas: {type: array, items: {type: string}, description: Topics that are left with fewer replicas than the cluster's default.}
+        default_replicas: {type: integer, description: 'That default, as far as there are nodes.'}
+        below_min_isr: {type: array, items: {type: string}, description: Topics that shrink below their `min.insync.replicas`.}
+        no_spare: {type: array, items: {type: string}, description: Topics that will need all their replicas for writes with `acks=all`.}
     CancelledMoves:
       type: object
       required: [cancelled, back_in_service]

@@ -622,6 +622,14 @@ TEST(Diagnosis, OfClocksPositionsAndSkew) {
          }
        },
        {"info topic_skewed t"}},
+      {"a cluster that has grown",
+       [](Facts& f) {
+         f.default_replication_factor = 5;
+         f.cluster.topics[0].fewest_replicas = 2;
+         f.cluster.topics.push_back({.name = "on-all-nodes", .fewest_replicas = 3});
+         f.cluster.topics.push_back({.name = "__weir_jobs", .fewest_replicas = 1});
+       },
+       {"info topic_few_replicas t"}},
       {"the loss of a dropped job",
        [](Facts& f) { f.findings.found = {{.kind = "job_rows_lost", .about = {.job = "x"}}}; },
        {}},

@@ -1,4 +1,4 @@
-// Draining a node and balancing: the plan that is shown first, and the moves while they last.
+// Draining a node, balancing and changing a topic's replicas: the plan that is shown first, and the moves while they last.
 import { useEffect, useState } from 'preact/hooks';
 import { byteRate, bytes, int, pct } from '../fmt';
 import { Poll } from '../poll';
@@ -34,6 +34,15 @@ interface Plan {
   after: Share[];
   stuck: string[];
   fewer_racks: number;
+  few_replicas: string[];
+  below_min_isr: string[];
+  no_spare: string[];
+}
+/** Without any field, the cluster is balanced. */
+interface Goal {
+  drain?: number;
+  topic?: string;
+  replicas?: number;
 }
 export interface MoveStatus {
   nodes: Share[];
@@ -127,24 +136,27 @@ const Change = ({ from, to }: { from: string; to: string }) => (
   </td>
 );
 
-function PlanDialog({ drain, onClose }: { drain?: number; onClose: () => void }) {
+function PlanDialog({ drain, topic, replicas, onClose }: Goal & { onClose: () => void }) {
   const [plan, setPlan] = useState<Plan>();
   const [refusal, setRefusal] = useState('');
-  const balances = drain === undefined;
+  const drains = drain !== undefined;
+  const [path, title, submit] = drains
+    ? [api`/v1/moves/plan?drain=${drain}`, t('drainTitle', { n: drain }), t('drainNow')]
+    : topic
+      ? [api`/v1/moves/plan?topic=${topic}&replicas=${replicas!}`, t('resizeTitle', { topic }), t('resizeNow')]
+      : ['/v1/moves/plan', t('balanceTitle'), t('balanceNow')];
   useEffect(() => {
-    read<Plan>(balances ? '/v1/moves/plan' : api`/v1/moves/plan?drain=${drain}`).then(setPlan, (error) =>
-      setRefusal(error.message),
-    );
-  }, [drain]);
+    read<Plan>(path).then(setPlan, (error) => setRefusal(error.message));
+  }, [path]);
   const leaders = plan ? plan.reorders.length + plan.elections : 0;
   const idle = !plan?.moves.length && !leaders;
   return (
     <FormDialog
-      title={balances ? t('balanceTitle') : t('drainTitle', { n: drain })}
-      submit={t(balances ? 'balanceNow' : 'drainNow')}
-      disabled={!plan || (balances && idle)}
+      title={title}
+      submit={submit}
+      disabled={!plan || (!drains && idle)}
       wide={!refusal}
-      onSubmit={({ throttle }) => act('POST', '/v1/moves', { drain, throttle })}
+      onSubmit={({ throttle }) => act('POST', '/v1/moves', { drain, topic, replicas, throttle })}
       onClose={onClose}
     >
       <Failure text={refusal} />
@@ -154,10 +166,15 @@ function PlanDialog({ drain, onClose }: { drain?: number; onClose: () => void })
           <p>
             {idle && t('moveNothing')}
             {plan.moves.length > 0 && t('movePlanned', { n: plan.moves.length, size: bytes(plan.bytes) })}{' '}
-            {leaders > 0 && t('moveLeaders', { n: leaders })} {!balances && t('drainEffect')}
+            {leaders > 0 && t('moveLeaders', { n: leaders })} {drains && t('drainEffect')}
           </p>
           {plan.stuck.length > 0 && <p class="notice">{t('moveStuck', { n: plan.stuck.length, p: plan.stuck[0] })}</p>}
           {plan.fewer_racks > 0 && <p class="notice">{t('moveFewerRacks', { n: plan.fewer_racks })}</p>}
+          {plan.below_min_isr.length > 0 && <p class="notice">{t('resizeBelowMin')}</p>}
+          {plan.no_spare.length > 0 && <p class="notice">{t('resizeNoSpare')}</p>}
+          {!topic && plan.few_replicas.length > 0 && (
+            <p class="notice">{t('moveFewReplicas', { n: plan.few_replicas.length, topic: plan.few_replicas[0] })}</p>
+          )}
           <div class="moveplan">
             <div class="scroll" tabIndex={0} role="region" aria-label={t('moveOutcome')}>
               <table>
@@ -199,6 +216,23 @@ export const PlanButton = ({ drain }: { drain?: number }) => (
     dialog={(close) => <PlanDialog drain={drain} onClose={close} />}
   />
 );
+
+/** Asks for the number, and then shows the plan. */
+export function ReplicasDialog({ topic, now, onClose }: { topic: string; now: number; onClose: () => void }) {
+  const [replicas, setReplicas] = useState<number>();
+  if (replicas) return <PlanDialog topic={topic} replicas={replicas} onClose={onClose} />;
+  const proceed = (values: Record<string, string>) => {
+    setReplicas(+values.replicas);
+    return false;
+  };
+  return (
+    <FormDialog title={t('resizeTitle', { topic })} submit={t('proceed')} onSubmit={proceed} onClose={onClose}>
+      <Field label={t('resizeCount')}>
+        <input class="field" name="replicas" type="number" min={1} defaultValue={`${now}`} required />
+      </Field>
+    </FormDialog>
+  );
+}
 
 export const UndrainButton = ({ node }: { node: number }) => (
   <Action

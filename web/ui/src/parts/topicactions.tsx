@@ -7,6 +7,7 @@ import { t } from '../strings';
 import type { TopicView } from '../types';
 import { Action, Field, FormDialog, Opens } from './forms';
 import { MonitorDialog } from './monitor';
+import { ReplicasDialog } from './moves';
 import { Figures, PreviewState, into, usePreview } from './preview';
 import { TopicUsers } from './topicusers';
 import { may, mayOn } from '../login';
@@ -124,6 +125,12 @@ export function TopicActions({ topic, onEmptied }: { topic: TopicView; onEmptied
           </Field>
           <p class="notice">{t('keysMove')}</p>
         </Action>
+      )}
+      {may('Alter kafka-cluster') && (
+        <Opens
+          label={t('resizeAsk')}
+          dialog={(close) => <ReplicasDialog topic={name} now={topic.replication_factor} onClose={close} />}
+        />
       )}
       {!topic.copy && mayOn(topic, 'Delete') && (
         <Opens

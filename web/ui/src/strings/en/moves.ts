@@ -17,6 +17,13 @@ export const en = {
   undrainNow: 'Undrain',
   undrainEffect:
     'It gets replicas of new topics again, and Balance gives it its share. Moves off it are cancelled. To remove it instead, stop it and run `weir node remove {n}`.',
+  resizeAsk: 'Change replicas',
+  resizeTitle: 'Change the replicas of {topic}',
+  resizeCount: 'Replicas of each partition',
+  resizeNow: 'Move the replicas',
+  resizeBelowMin: 'Writes with acks=all will have fewer copies than min.insync.replicas asks for.',
+  resizeNoSpare: 'Writes with acks=all will fail while any replica is down, unless you lower min.insync.replicas.',
+  moveFewReplicas: '{n|topic has|topics have} fewer replicas than the default. Change that on the page of {topic}.',
   movePlanning: 'Making the plan …',
   moveOutcome: 'The nodes before and after',
   moveSizeAfter: 'Size after',

@@ -19,6 +19,13 @@ export const zh: Record<keyof typeof en, string> = {
   undrainNow: '恢复服务',
   undrainEffect:
     '该节点将重新获得新主题的副本，均衡时也会分到相应份额；从它迁出的操作会被取消。若要移除它，请先停止节点，再运行 `weir node remove {n}`。',
+  resizeAsk: '更改副本数',
+  resizeTitle: '更改 {topic} 的副本数',
+  resizeCount: '每个分区的副本数',
+  resizeNow: '开始迁移副本',
+  resizeBelowMin: 'acks=all 写入的副本数将少于 min.insync.replicas 的要求。',
+  resizeNoSpare: '只要有一个副本宕机，acks=all 写入就会失败，除非调低 min.insync.replicas。',
+  moveFewReplicas: '{n} 个主题的副本数少于默认值，可在主题页面更改，例如 {topic}。',
   movePlanning: '正在生成计划…',
   moveOutcome: '各节点迁移前后对比',
   moveSizeAfter: '迁移后大小',
