@@ -2,7 +2,6 @@
 import collections
 import itertools
 import json
-import re
 import subprocess
 import threading
 
@@ -177,13 +176,11 @@ def a_topic_grows_while_it_is_written_and_the_cluster_shrinks():
         wait_for("the replicas", 60, lambda: replicas() == {3} and not notes())
         assert "min.insync.replicas" in weir(cluster, "topic", "alter", "old", "--replicas", 1, code=4)
 
-        def drained():
-            """Weir creates its own topics when it first needs them, so the advice may come again."""
-            run = subprocess.run([WEIR, "node", "drain", "3", "--yes", "--dir", cluster.dir], capture_output=True, text=True, check=False)
-            if advice := re.search(r"`weir (topic alter .*? --replicas 2)", run.stderr):
-                weir(cluster, *advice[1].split())
-            return run.returncode == 0
-        wait_for("the drain", 120, drained)
+        # One that Weir created during the drain would land on the drained node, and need another drain.
+        wait_for("Weir's own topics", 120, lambda: all(name in weir(cluster, "topic", "ls", "--all") for name in ("__weir_history", "__weir_metrics")), 0.3)
+        assert "`weir topic alter old --replicas 2" in weir(cluster, "node", "drain", 3, "--yes", code=1)
+        weir(cluster, "topic", "alter", "old", "--replicas", 2)
+        assert "of internal topics will lose a replica" in weir(cluster, "node", "drain", 3, "--yes")
         cluster.kill(3)
         assert weir(cluster, "consume", "old", "-e", "-f", "x") == "x" * 4100
 

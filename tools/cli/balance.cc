@@ -105,6 +105,11 @@ void print_plan_notes(const MoveArgs& args, const moves::Plan& plan) {
   if (plan.fewer_racks > 0)
     print_hint(fmt::format("{} will be in fewer racks. To avoid that, first add a node in the rack that is drained.",
                            count_text(plan.fewer_racks, "partition")));
+  if (plan.resized() > 0)
+    print_hint(
+        fmt::format("{} of internal topics will lose a replica, because no other node can take it. They grow "
+                    "again when a node that is not drained starts.",
+                    count_text(plan.resized(), "partition")));
   if (!plan.stuck.empty())
     print_hint(fmt::format("{} cannot leave a drained node, for want of a leader or of another node. The first is {}.",
                            partitions_text(plan.stuck.size()), plan.stuck[0]));
@@ -262,6 +267,14 @@ Status run_moves(const MoveArgs& args, std::optional<int64_t> throttle) {
   }
   const std::vector<moves::Move> adopted = moves::moves_under_way(layout);
   TRY_ASSIGN(layout, watch_moves(client, args));
+  // The controller grows internal topics shortly after a node has started or one of them was created, also these.
+  const auto has_grown_again = [&](const moves::Partition& p) {
+    return args.topics.contains(p.id.topic) && is_internal_topic(p.id.topic) && std::ssize(p.replicas) > args.replicas;
+  };
+  if (std::ranges::any_of(layout.partitions, has_grown_again)) {
+    TRY_ASSIGN(plan, moves::start(client, args.goal(), throttle));
+    TRY_ASSIGN(layout, watch_moves(client, args));
+  }
   show_progress("");
   TRY(check_outcome(args, plan, adopted, layout));
   if (json) {

@@ -287,6 +287,7 @@ void add_topic(Command& app) {
   a->add_option("--replicas", &args->replication, "Move replicas until each partition has this many")->range(1, 32'000);
   a->add_option("--throttle", &args->throttle, "Bytes per second that each node may copy, such as 200MiB, or `off`")
       ->value_name("RATE")
+      ->not_empty()
       ->show_default("50MiB");
   a->add_flag("--no-wait", &args->no_wait, "Return once the moves have started");
   add_consent_options(*a, args->consent);

@@ -52,6 +52,12 @@ class Planner {
   }
   bool has_room(const Partition& p) const { return except(in_service_, p.replicas).size() >= leaving(p).size(); }
 
+  /// Internal topics grow with their cluster by themselves, so they also shrink with it.
+  bool shrinks_with_cluster(const Partition& p) const {
+    const auto is_away = [](const Node& node) { return !node.up && !node.drained; };
+    return goal_.drain && is_internal_topic(p.id.topic) && !has_room(p) && p.leader != kNoBroker &&
+           !in_service_.empty() && std::ranges::none_of(layout_.nodes, is_away);
+  }
   bool resizes(const Partition& p) const {
     return goal_.topics.contains(p.id.topic) && std::ssize(p.replicas) != goal_.replicas;
   }
@@ -109,6 +115,8 @@ class Planner {
  private:
   Demand demand_to_move(size_t partition) const {
     const Partition& p = layout_.partitions[partition];
+    if (shrinks_with_cluster(p))
+      return demand(partition, except(p.replicas, leaving(p)), p.replicas.size() - 1, {}, {});
     NodeIds fixed = has_room(p) ? except(p.replicas, leaving(p)) : p.replicas;
     if (!goal_.drain) fixed = except(fixed, in_service_);
     if (!may_change(p)) fixed = p.replicas;
@@ -172,7 +180,7 @@ std::vector<std::string> topics_of(const std::vector<const Partition*>& partitio
 Status check_drain(const Layout& layout, const Planner& planner, BrokerId drain) {
   std::vector<const Partition*> short_of_nodes;
   for (const Partition& p : layout.partitions)
-    if (!planner.has_room(p)) short_of_nodes.push_back(&p);
+    if (!planner.has_room(p) && !planner.shrinks_with_cluster(p)) short_of_nodes.push_back(&p);
   if (short_of_nodes.empty() && !planner.in_service().empty()) return {};
   std::string why = "it is the only node in service";
   if (!short_of_nodes.empty()) {
@@ -264,6 +272,10 @@ int64_t Plan::bytes() const {
   int64_t sum = 0;
   for (const Move& move : moves) sum += move.bytes;
   return sum;
+}
+
+int64_t Plan::resized() const {
+  return std::ranges::count_if(moves, [](const Move& move) { return move.from.size() != move.to.size(); });
 }
 
 NodeIds except(NodeIds ids, const NodeIds& others) {

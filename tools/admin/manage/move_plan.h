@@ -94,6 +94,8 @@ struct Plan {
 
   bool changes_nothing() const { return moves.empty() && reorders.empty() && elections == 0; }
   int64_t bytes() const;
+  /// How many partitions get another number of replicas.
+  int64_t resized() const;
 
   template <class V>
   void fields(V& v) const {
@@ -116,6 +118,7 @@ inline constexpr size_t kPlanSizeMax = 1'000'000;
 /// Plans to balance the cluster or, with `drain`, to move that node's replicas and no others. Either plan also evens
 /// out the preferred leaders. spread.h has the goals. Nodes that are down or drained get nothing; those that are only
 /// down keep what they have, and so do partitions without a leader.
+/// A drain takes a replica from the internal topics if the cluster has no other node for it.
 /// With `topics`, it touches only their partitions that have another number of replicas. One that grows keeps all its
 /// replicas. One that shrinks gives up those first that are out of sync, or on nodes that are down or drained.
 /// Errors: invalid_argument; not_found; policy_violation if there are too few nodes, or a disk is too small.

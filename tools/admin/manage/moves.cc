@@ -280,7 +280,7 @@ Result<Plan> start(client::Client& client, const Goal& goal, std::optional<int64
     for (const Move& move : *list) targets.emplace_back(move.id, move.to);
   const int64_t rate = throttle.value_or(layout.throttle.value_or(kDefaultThrottle));
   TRY(edit_default(client, kThrottleSetting, Edit::set, rate));
-  TRY(reassign(client, targets, !goal.topics.empty()));
+  TRY(reassign(client, targets, plan.resized() > 0));
   TRY(set_throttle(client, rate));  // in between, the controller may have seen no moves and lifted it
   return plan;
 }

@@ -249,6 +249,16 @@ TEST(MovePlan, AnotherNumberOfReplicasNeedsNodesALeaderAndRoom) {
   EXPECT_THAT(refusal(layout_of(3, {{1, 2, 3}}), {.drain = 3}), HasSubstr("`weir topic alter t --replicas 2`"));
 }
 
+TEST(MovePlan, InternalTopicsShrinkWithTheClusterUnlessANodeIsOnlyDown) {
+  Layout layout = layout_of(3, {{3, 1, 2}, {1, 3}});
+  layout.partitions[0].id.topic = "__consumer_offsets";
+  const Plan plan = *plan_moves(layout, {.drain = 3});
+  EXPECT_EQ(std::tuple(plan.moves.size(), plan.resized(), plan.after[2].replicas), std::tuple(2U, 1, 0));
+  EXPECT_EQ(plan_moves(layout, {})->resized(), 0);
+  layout.nodes.push_back({.id = 4, .up = false});
+  EXPECT_THAT(plan_moves(layout, {.drain = 3}).error().detail, testing::HasSubstr("Start node 4"));
+}
+
 TEST(MovePlan, ItNamesTopicsWithFewReplicasOrTooFewForTheirMinimum) {
   using Names = std::vector<std::string>;
   Layout layout = layout_of(3, {{1, 2, 3}, {1, 2}});

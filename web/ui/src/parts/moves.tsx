@@ -170,6 +170,7 @@ function PlanDialog({ drain, topic, replicas, onClose }: Goal & { onClose: () =>
           </p>
           {plan.stuck.length > 0 && <p class="notice">{t('moveStuck', { n: plan.stuck.length, p: plan.stuck[0] })}</p>}
           {plan.fewer_racks > 0 && <p class="notice">{t('moveFewerRacks', { n: plan.fewer_racks })}</p>}
+          {drains && plan.moves.some((m) => m.to.length < m.from.length) && <p class="notice">{t('drainShrinks')}</p>}
           {plan.below_min_isr.length > 0 && <p class="notice">{t('resizeBelowMin')}</p>}
           {plan.no_spare.length > 0 && <p class="notice">{t('resizeNoSpare')}</p>}
           {!topic && plan.few_replicas.length > 0 && (

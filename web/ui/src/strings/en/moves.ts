@@ -12,6 +12,7 @@ export const en = {
   drainTitle: 'Drain node {n}',
   drainNow: 'Drain',
   drainEffect: 'The node keeps running, and gets no new replicas.',
+  drainShrinks: 'Internal topics lose a replica, because no other node can take it.',
   undrainAsk: 'Undrain …',
   undrainTitle: 'Put node {n} back in service',
   undrainNow: 'Undrain',

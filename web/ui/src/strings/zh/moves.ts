@@ -14,6 +14,7 @@ export const zh: Record<keyof typeof en, string> = {
   drainTitle: '排空节点 {n}',
   drainNow: '开始排空',
   drainEffect: '该节点继续运行，但不再分配新副本。',
+  drainShrinks: '没有其他节点可以接收，内部主题将减少一个副本。',
   undrainAsk: '恢复…',
   undrainTitle: '让节点 {n} 恢复服务',
   undrainNow: '恢复服务',
