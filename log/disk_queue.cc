@@ -15,6 +15,7 @@ constexpr std::array<uint64_t, kServiceClasses> kWeights = {256, 128, 128, 64, 8
 /// Producers keep few operations under way, and seldom wait for a turn. The weights alone would let catching up take
 /// the disk between any two of them.
 constexpr int64_t kBytesPerByteCaughtUp = 8;
+constexpr Duration kWriteDelayMax = 5ms;  // a disk that holds up writes for less has room for catching up
 
 uint64_t weighted(ServiceClass service, uint64_t bytes) { return bytes / kWeights[static_cast<size_t>(service)]; }
 
@@ -24,13 +25,14 @@ bool DiskQueue::has_own_room(ServiceClass service) const {
   return service <= ServiceClass::light && of(service).under_way < window_.bytes() / 4;
 }
 
-bool DiskQueue::holds_new_records() const {
+bool DiskQueue::delays_new_records() const {
+  if (!last_write_was_delayed_) return false;
   return of(ServiceClass::in_sync).under_way + of(ServiceClass::flushing).under_way + of(ServiceClass::bulk).under_way >
          0;
 }
 
 bool DiskQueue::is_open(ServiceClass service) const {
-  if (service == ServiceClass::catching_up && bytes_before_catching_up_ > 0 && holds_new_records()) return false;
+  if (service == ServiceClass::catching_up && bytes_before_catching_up_ > 0 && delays_new_records()) return false;
   if (window_.under_way() < window_.bytes()) return true;
   // However large an operation is, the disk should not have to wait for the next one.
   if (entry_bytes_ < window_.bytes()) return operations_ < 2;
@@ -92,6 +94,8 @@ void DiskQueue::ended(Work work, ServiceClass service, uint64_t bytes, MonoTime 
   of(service).under_way -= bytes;
   operations_ -= work == Work::operation ? 1 : 0;
   entry_bytes_ -= work == Work::entry ? bytes : 0;
+  if (service <= ServiceClass::bulk && service != ServiceClass::flushing && now > began)
+    last_write_was_delayed_ = now - began > window_.target() - kQueueTime + kWriteDelayMax;
   window_.ended(bytes, began, now);
 }
 

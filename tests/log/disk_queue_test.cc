@@ -73,13 +73,14 @@ TEST(DiskQueue, KeepsTheDiskBusyAndItsQueueShortAndNoClassStarves) {
   }
 }
 
-TEST(DiskQueue, CatchingUpDoesNotAlternateWithAProducerThatNeverWaits) {
+/// Counts the reads that begin beside 80 writes of a producer that never waits, if each write takes that long.
+int reads_beside_writes(Duration write_time) {
   constexpr uint64_t kBytes = 100'000;
-  const MonoTime now{0};
+  MonoTime now{0};
   DiskQueue queue;
   int reads = 0;
   queue.wait(ServiceClass::catching_up);
-  for (int write = 0; write < 80; ++write) {
+  for (int write = 0; write < 80; ++write, now = now + write_time) {
     queue.began(DiskQueue::Work::entry, ServiceClass::bulk, kBytes, now);
     if (queue.next()) {
       ++reads;
@@ -87,10 +88,15 @@ TEST(DiskQueue, CatchingUpDoesNotAlternateWithAProducerThatNeverWaits) {
       queue.ended(DiskQueue::Work::operation, ServiceClass::catching_up, kBytes, now, now);
       queue.wait(ServiceClass::catching_up);
     }
-    queue.ended(DiskQueue::Work::entry, ServiceClass::bulk, kBytes, now, now);
+    queue.ended(DiskQueue::Work::entry, ServiceClass::bulk, kBytes, now, now + write_time);
   }
-  EXPECT_EQ(reads, 10);
   EXPECT_TRUE(queue.next()) << "a disk without new records is free for it";
+  return reads;
+}
+
+TEST(DiskQueue, CatchingUpAlternatesWithProducersOnlyWhileTheirWritesAreQuick) {
+  EXPECT_EQ(reads_beside_writes(1ms), 80);
+  EXPECT_EQ(reads_beside_writes(15ms), 10);
 }
 
 TEST(DiskQueue, CatchingUpKeepsAFiftiethOfADiskOfWhichTheJournalTakesAQuarter) {
