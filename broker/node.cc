@@ -457,6 +457,8 @@ replication::QuorumNodeOptions NodeImpl::quorum_options(std::vector<replication:
       {kTransactionsTopic, c.transaction_state_log_replication_factor, c.transaction_state_log_min_isr},
       {kShareStateTopic, c.share_coordinator_state_topic_replication_factor, c.share_coordinator_state_topic_min_isr}};
   o.is_own_listener = [this](const io::Endpoint& at) { return is_own_listener(at); };
+  // A file that was written by hand may leave out nodes that have the metadata. A single node must start at once.
+  o.listens_first = !options_.is_local && (o.voters.size() > 1 || !o.is_broker);
   o.readmit_voter = options_.readmit_voter;
   o.on_foreign_metadata = options_.on_foreign_metadata;
   o.quorum.fetch_timeout = milliseconds(c.controller_quorum_fetch_timeout_ms);

@@ -38,6 +38,7 @@ struct NodeOptions {
   std::function<void(const Error&)> on_storage_failed;  // the log directory has failed for good; may be null
   /// This node cannot take part in its cluster, and has logged why (QuorumDriverOptions); may be null.
   std::function<void(const Error&)> on_foreign_metadata;
+  bool is_local = false;                    // see is_local_cluster()
   bool readmit_voter = false;               // `weir quorum admit`
   uint64_t machine_memory_bytes = 0;        // the default of weir.memory.bytes; 0: unknown
   std::function<int64_t()> resident_bytes;  // what the process holds, on any thread; null: it is not known

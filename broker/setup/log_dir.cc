@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 
 #include <fmt/format.h>
 
@@ -96,6 +97,15 @@ Result<InitialVoters> read_voters(io::Disk& disk, const std::string& dir) {
 }
 
 std::string admission_file(const std::string& dir) { return path_of(dir, "weir.admit-voter"); }
+
+bool is_local_cluster(io::Disk& disk, const config::BrokerConfig& config) {
+  const auto is_beside = [&](const std::string& name) {
+    const auto exists = disk.exists(std::filesystem::path(log_dir_of(config)).parent_path() / name);
+    return exists && *exists;
+  };
+  return !log_dir_of(config).empty() && is_beside("cluster.id") &&
+         is_beside(fmt::format("node-{}.properties", config.node_id));
+}
 
 Result<io::Endpoint> parse_host_port(std::string_view text) {
   size_t colon = text.rfind(':');

@@ -42,6 +42,9 @@ Result<InitialVoters> read_voters(io::Disk& disk, const std::string& dir);
 /// The next start of the node removes it.
 std::string admission_file(const std::string& dir);
 
+/// Whether `weir cluster` runs this node. It keeps each log directory beside the node's settings and the cluster's id.
+bool is_local_cluster(io::Disk& disk, const config::BrokerConfig& config);
+
 /// "1@localhost:9093" or "1@localhost:9093:DIRECTORY-ID". Errors: invalid_argument.
 Result<replication::Voter> parse_voter(std::string_view text);
 /// "HOST:PORT", "[::1]:PORT". Errors: invalid_argument.

@@ -61,7 +61,7 @@ class Node final : public QuorumNode, private QuorumListener {
                  .directory_id = options_.directory_id,
                  .incarnation_id = options_.incarnation_id,
                  .is_controller = options_.is_controller,
-                 .is_broker = options_.is_broker,
+                 .listens_first = options_.listens_first,
                  .voters = VoterSet(options_.voters),
                  .dynamic_voters = options_.dynamic_voters,
                  .bootstrap_servers = options_.bootstrap_servers,

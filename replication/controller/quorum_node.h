@@ -72,6 +72,7 @@ struct QuorumNodeOptions {
   QuorumOptions quorum;
   SnapshotOptions snapshots;
   ControllerOptions controller;
+  bool listens_first = false;                             // see QuorumDriverOptions
   bool readmit_voter = false;                             // QuorumDriverOptions::readmit
   std::function<void(const Error&)> on_foreign_metadata;  // QuorumDriverOptions::on_foreign_metadata
 };

@@ -135,9 +135,7 @@ Status QuorumDriver::start() {
                      "Put back a copy of the directory from before, or "
                      "stop this node, empty the directory and let it catch up from a majority of healthy voters");
   }
-  // In these set-ups, a node that is not asked for its vote may have the metadata: a voter that was added later, a
-  // broker, or the survivor that a list of two leaves out.
-  const bool listens_first = options_.dynamic_voters || !options_.is_broker || options_.voters.size() == 2;
+  const bool listens_first = options_.dynamic_voters || options_.listens_first;
   QuorumTiming timing{.fetch_timeout = options_.timing.fetch_timeout,
                       .election_timeout = options_.timing.election_timeout,
                       .founding_pause = listens_first ? kFoundingPause : Duration{0},

@@ -61,7 +61,9 @@ struct QuorumDriverOptions {
   Uuid directory_id;
   Uuid incarnation_id;
   bool is_controller = true;  // process.roles: this node may become a voter
-  bool is_broker = true;
+  /// Nodes that are not among the voters may have the metadata, so an empty log waits for their calls. Implied by
+  /// `dynamic_voters`.
+  bool listens_first = false;
   VoterSet voters;  // the initial ones (VoterHistory)
   bool dynamic_voters = false;
   std::vector<io::Endpoint> bootstrap_servers;

@@ -173,7 +173,7 @@ void QuorumState::become_prospective(MonoTime now, QuorumEffects& out) {
   role_ = QuorumRole::prospective;
   round_over_ = false;
   reset_tally();
-  if (tally_.won(voters())) return become_candidate(now, out);
+  if (may_stand(now)) return become_candidate(now, out);
   ask_all(true, out);
   Duration patience = std::min(timing_.election_timeout, kRoundFirst * (1 << std::min(rounds_++, 6)));
   wake_at_ = now + patience + draw(patience);
@@ -230,6 +230,7 @@ bool QuorumState::may_grant(const VoteAsk& ask, MonoTime now) const {
   // Whether this node is a voter is for the candidate to know: the record that says so may not be here yet.
   if (ask.log < promised_end()) return false;
   if (doubt_ && !doubt_->allows(ask.log, ask.epoch + (ask.pre_vote ? 1 : 0), voters(), now)) return false;
+  if (records_seen_ && ask.log == LogEnd{}) return false;
   if (joining() && (!founding() || ask.log != LogEnd{})) return false;
   switch (role_) {
     case QuorumRole::leader:

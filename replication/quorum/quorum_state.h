@@ -248,7 +248,7 @@ class QuorumState {
   bool looks_for_cluster(MonoTime now) const {
     const bool unasked = is_only_voter() && failed_fetches_ < local_.bootstrap_servers &&
                          now < started_at_ + timing_.silent_wait;
-    return founding() && (unasked || now < started_at_ + timing_.founding_pause);
+    return is_empty() && (unasked || now < started_at_ + timing_.founding_pause);
   }
   bool holds_back(MonoTime now) const { return address_unchecked_ || looks_for_cluster(now); }
   /// The leader has been silent for so long that another voter may consider it gone.

@@ -17,23 +17,26 @@ class VoteDoubt {
   VoteDoubt(BrokerId self, MonoTime until, Duration silence) : self_(self), until_(until), silence_(silence) {}
 
   void heard(const VoteAsk& ask, MonoTime now) {
-    heard_.try_emplace(ask.candidate, Heard{ask, now}).first->second.last = now;
+    Heard& voter = heard_.try_emplace(ask.candidate, Heard{.first = ask}).first->second;
+    voter.last_log = ask.log;
+    voter.last_at = now;
   }
   /// Whether it may support a candidate with this log in `epoch`; that includes itself.
   bool allows(LogEnd candidate, LeaderEpoch epoch, const VoterSet& voters, MonoTime now) const {
     const auto is_heard = [&](const Voter& v) { return v.id == self_ || heard_.contains(v.id); };
     if (now < until_ && !std::ranges::all_of(voters.all(), is_heard)) return false;
     return std::ranges::none_of(heard_, [&](const auto& voter) {
-      const auto& [first, last] = voter.second;
+      const auto& [first, last_log, last_at] = voter.second;
       if (now < until_) return candidate < first.log || epoch <= first.epoch;
-      return candidate < first.log && now - last < silence_;
+      return candidate < last_log && now - last_at < silence_;
     });
   }
 
  private:
   struct Heard {
     VoteAsk first;
-    MonoTime last;
+    LogEnd last_log{};
+    MonoTime last_at{0};
   };
 
   BrokerId self_;

@@ -377,6 +377,17 @@ def slow_names():
                     weir.scrape.targets=gone=http://gone.invalid/metrics,well={url}/healthz
                     weir.scrape.interval.ms=500""")
                 run([WEIR, "format", "-c", file, "-t", "c2xvdy1uYW1lcy10ZXN0cw"])
+            # The first start needs all voters, so the one that is gone is added afterwards.
+            voters = f"controller.quorum.voters=2@localhost:{base + 2},3@localhost:{base + 3}"
+            for node in 2, 3:
+                nodes.append(subprocess.Popen([WEIR, "server", Path(folder, f"{node}.properties"), "--set", voters,
+                                               "--set", "weir.scrape.targets="], stdout=subprocess.PIPE))
+            assert all(b'"ready"' in process.stdout.readline() for process in nodes)
+            for process in nodes:
+                process.kill()
+                process.wait()
+            for node in 2, 3:
+                file = Path(folder, f"{node}.properties")
                 nodes.append(subprocess.Popen([WEIR, "server", file], env={**os.environ, "LD_PRELOAD": library}))
             wait_for("scrapes of both targets", 90, lambda: len(scrapes()) == 2, 0.3)
         finally:

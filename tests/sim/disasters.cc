@@ -339,6 +339,7 @@ SimulationReport Disasters::run() {
   constexpr std::array kDisasters{&Disasters::lose_one,      &Disasters::lose_majority,
                                   &Disasters::lose_majority, &Disasters::replace_dead_voter,
                                   &Disasters::roll_back,     &Disasters::change_addresses};
+  configure_all();
   cluster_.start_all();
   admin_.start();
   admin_.finish();

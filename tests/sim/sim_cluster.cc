@@ -118,6 +118,7 @@ Status SimCluster::open(Member& m, int i, SimRuntime& runtime, bool safe_mode) {
   }
   options.dynamic_voters = options.voters.empty();
   if (options.dynamic_voters && m.formatted) options.voters = *m.formatted;
+  options.is_local = options_.machine_config.empty();
   options.readmit_voter = std::exchange(m.admitted, false);
   m.gave_up.clear();
   options.on_foreign_metadata = [&m](const Error& why) { m.gave_up = why.detail; };

@@ -151,6 +151,7 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
     return {};
   }
   node.log_dir = broker::log_dir_of(c);
+  node.is_local = broker::is_local_cluster(runtime.disk(), c);
   warn_if_root_uses_foreign_dir(node.log_dir);
   auto meta = broker::read_meta_properties(runtime.disk(), node.log_dir);
   if (!meta && meta.code() == ErrorCode::not_found) {

@@ -23,7 +23,8 @@ bool is_asked_to_stop() {
 
 const char* standing_text(ServiceManager::Standing node, bool lacks_others) {
   if (node.serves) return lacks_others ? "Running, but cut off from a majority of the controllers" : "Serving";
-  return lacks_others ? "Not serving yet: waiting for a majority of the controllers. Start them, or see the log"
+  return lacks_others ? "Not serving yet: waiting for a majority of the controllers, or for all of a new cluster. "
+                        "Start them, or see the log"
                       : "Not serving yet: joining the cluster";
 }
 

@@ -3,7 +3,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <utility>
 
 #include "base/text/json_writer.h"
@@ -60,16 +59,6 @@ std::string loads_json(const service::ClusterView& view, const service::Sight& s
   for (const service::NodeView& node : view.nodes)
     out.begin_object().field("id", node.id).field("load", sight.sees_cluster() ? node.load : std::nullopt).end_object();
   return out.end_array().end_object().take();
-}
-
-/// `weir cluster` keeps each node's log directory beside its settings and the cluster's id (tools/cluster/README.md).
-bool is_local_cluster(io::Disk& disk, const config::BrokerConfig& config) {
-  const auto is_beside = [&](const std::string& name) {
-    const auto exists = disk.exists(std::filesystem::path(log_dir_of(config)).parent_path() / name);
-    return exists && *exists;
-  };
-  return !log_dir_of(config).empty() && is_beside("cluster.id") &&
-         is_beside(fmt::format("node-{}.properties", config.node_id));
 }
 
 }  // namespace

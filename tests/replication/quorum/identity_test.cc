@@ -224,7 +224,7 @@ TEST_F(Identities, TwoEmptiedVotersFoundNoClusterWhileABrokerKnowsTheOldOne) {
 TEST_F(Identities, EmptiedControllersFoundNoClusterBesideARunningBroker) {
   begin();
   for (BrokerId id : {1, 2, 3}) c().replace_disk(id);
-  change([](QuorumNodeOptions& o) { o.is_broker = false; });
+  change([](QuorumNodeOptions& o) { o.listens_first = true; });
   for (BrokerId id : {1, 2, 3}) c().start(id);
   EXPECT_FALSE(c().until([&] { return c().leader() != kNoBroker; }));
   EXPECT_TRUE(none_ended());
