@@ -228,7 +228,9 @@ void OutputWriter::on_appended(const Append& append, const Result<Offset>& end) 
     const Table& to = table(append.output);
     const std::string why = to.outside ? end.error().detail
                                        : "cannot write to topic `" + to.topic + "`: " + end.error().message();
-    return lost_output(end.code()) ? run_.restart({why}) : run_.fail(Error(end.code(), "job", why));
+    // The clock that stamped the rows may have been corrected since, and a restart stamps them again.
+    const bool may_pass = lost_output(end.code()) || (!to.outside && end.code() == ErrorCode::invalid_timestamp);
+    return may_pass ? run_.restart({why}) : run_.fail(Error(end.code(), "job", why));
   }
   Topic& out = topics_[append.output];
   // Until then, the partition may have rows of earlier hosts that this one has still to produce, in other lanes.

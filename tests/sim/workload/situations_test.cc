@@ -187,6 +187,7 @@ TEST_F(WrongClock, AStepIsStampedWithOnceMostNodesHaveIt) {
   const auto lead_of = [&](int machine) {
     return std::chrono::milliseconds(node(machine).runtime.wall_now() - node(machine).runtime.lasting_now());
   };
+  world.run_for(6s);  // all nodes have asked each other for the time
   cluster.machine(third).step_wall(kMonth);
   EXPECT_FALSE(world.run_until([&] { return lead_of(third) > 1s; }, 10s));
   for (const int machine : {second, controller}) cluster.machine(machine).step_wall(kMonth);
