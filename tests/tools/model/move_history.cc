@@ -143,7 +143,7 @@ class MoveHistory {
 
   Result<bool> cut_over(const Applications& moving, const std::string& topics) {
     TRY(shut_down(moving));
-    Command command = mirror_command("cutover", {.topics = topics});
+    Command command = mirror_command("cutover", {.topics = topics, .accept = {"early-groups"}});
     if (!moving.empty() && scene_.random.chance(1, 2)) {
       // Its pauses are shorter than the quiet time.
       command.meanwhile = [&](const bool&) { return all_cut_ || may_refuse_ ? Status() : write_on(*moving.front()); };

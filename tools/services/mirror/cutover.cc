@@ -162,9 +162,14 @@ class Cutover : public TaskRun {
     return std::pair(leaving, staying);
   }
 
-  MovingTopics facts_of(const copy::Topics& moving) const {
-    const std::set<std::string> names = name_set(moving);
-    return {name(), names, stored_claims(task.state()), recent_revocations(task.state(), names, wall_clock_ms())};
+  Result<MovingTopics> facts_of(const copy::Topics& moving) {
+    MovingTopics out{name(), name_set(moving), stored_claims(task.state())};
+    out.revoked = recent_revocations(task.state(), out.names, wall_clock_ms());
+    if (out.claims.empty()) return out;
+    TRY_ASSIGN(const copy::Groups here, groups(task.local(), moving, false));
+    for (const auto& [group_name, group] : here)
+      if (group.active) out.at_work_here.insert(group_name);
+    return out;
   }
 
   /// Has the sync make the copies that are missing. The facts are only those about copies that cannot follow.
@@ -194,7 +199,7 @@ class Cutover : public TaskRun {
     TRY_ASSIGN(facts.differences, unproven_differences(task, options.timeout_ms, name_set(leaving)));
     TRY_ASSIGN(const SyncReport report, sync_.full_round(task));
     facts.skipped = report.skipped;
-    facts.moving = facts_of(leaving);
+    TRY_ASSIGN(facts.moving, facts_of(leaving));
     TRY_ASSIGN(facts.open, side.open_transactions());
     facts.attached_groups = side.attached_groups();
     facts.sees_all_groups = !auth::is_denial(manage::list_acls(task.source()).code());
@@ -294,7 +299,7 @@ class Cutover : public TaskRun {
         !std::ranges::all_of(lastly.first, [&](const auto& t) { return is_original(t.first, t.second); }))
       return {};
     facts.skipped = report.skipped;
-    facts.moving = facts_of(moving);
+    TRY_ASSIGN(facts.moving, facts_of(moving));
     facts.attached_groups = side.attached_groups();
     facts.groups_with_backlog = side.groups_with_backlog();
     copy::Review last = split;
@@ -317,7 +322,7 @@ class Cutover : public TaskRun {
       for (const TopicPartition& tp : writer.open)
         facts.torn.insert(fmt::format("{} (producer {})", tp.to_string(), id));
     TRY(task.refresh());
-    facts.moving = facts_of(moving);
+    TRY_ASSIGN(facts.moving, facts_of(moving));
     facts.doubted = doubted_among(task.state(), facts.moving.names);
     copy::Review plan = review();
     review_forced_cutover(facts, plan);

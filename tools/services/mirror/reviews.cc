@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/shell_word.h"
 #include "tools/admin/manage/quantities.h"
 #include "tools/services/mirror/late_writes.h"
 #include "tools/services/mirror/task_run.h"
@@ -13,7 +14,8 @@
 namespace weir::mirror {
 namespace {
 
-void review_moving(const MovingTopics& moving, const std::string& contest_option, copy::Review& review) {
+void review_moving(const MovingTopics& moving, bool is_forced, copy::Review& review) {
+  const auto option = [is_forced](const char* kind) { return is_forced ? "--force" : copy::accept_option(kind); };
   if (!moving.names.empty())
     review.steps.push_back(
         fmt::format("Make these topics writable here, and stop copying them: {}.", some_of(moving.names)));
@@ -22,7 +24,14 @@ void review_moving(const MovingTopics& moving, const std::string& contest_option
     if (!moving.names.contains(topic)) continue;
     if (claim.contested)
       review.object(fmt::format("Group {}: {}. Otherwise it keeps its offsets here.", group, contest_text(of)),
-                    contest_option);
+                    option("contested-groups"));
+    else if (!moving.at_work_here.contains(group))
+      review.object(
+          fmt::format("Group {0} has read the copy of {1}, but has no members here. If that was a trial, it "
+                      "would skip or repeat records: run `weir group delete {2}`, and the source's offsets are "
+                      "copied again. If its consumers have moved early, it keeps its offsets here.",
+                      group, topic, shell_word(group)),
+          option("early-groups"));
     else
       review.warnings.push_back(
           fmt::format("Group {} has read the copy of {}, so it keeps its offsets here.", group, topic));
@@ -73,7 +82,7 @@ void review_cutover(const CutoverFacts& facts, copy::Review& review) {
   for (const std::string& difference : facts.differences) review.object(fmt::format("{} {}", difference, kCopyAfresh));
   for (const Incident& late : facts.late) review.object(late_write_text(late));
   review_transactions(facts.open, review);
-  review_moving(facts.moving, copy::accept_option("contested-groups"), review);
+  review_moving(facts.moving, false, review);
   if (!facts.sees_all_groups) {
     review.warnings.emplace_back(
         "The mirror's user lacks Describe on the source cluster, so it sees only the groups that it may describe. "
@@ -110,7 +119,7 @@ void review_forced_cutover(const ForcedCutoverFacts& facts, copy::Review& review
   object("These topics are missing here", facts.absent);
   object("These topics may have keys that the source has deleted", facts.doubted);
   object("Open transactions are aborted here, although the source may have committed them", facts.torn);
-  review_moving(facts.moving, "--force", review);
+  review_moving(facts.moving, true, review);
   review.object(
       "The cutover is forced. The source's last records, topics and schemas may be missing, its last transactions may "
       "be here only in part, and groups may read their last records again.",

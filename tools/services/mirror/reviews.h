@@ -10,8 +10,9 @@ namespace weir::mirror {
 struct MovingTopics {
   std::string mirror{};
   std::set<std::string> names{};
-  GroupClaims claims{};                // These concern any topic, not only those that move.
-  std::vector<std::string> revoked{};  // changes of ACLs that have taken a right away lately
+  GroupClaims claims{};                  // These concern any topic, not only those that move.
+  std::vector<std::string> revoked{};    // changes of ACLs that have taken a right away lately
+  std::set<std::string> at_work_here{};  // groups that have members on this cluster
 };
 
 struct CutoverFacts {

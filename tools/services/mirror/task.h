@@ -60,10 +60,11 @@ struct AcceptKind {
   const char *action, *kind;
 };
 inline constexpr std::array kAcceptKinds{
-    AcceptKind{"cutover", "attached-groups"},   AcceptKind{"cutover", "contested-groups"},
-    AcceptKind{"cutover", "open-transactions"}, AcceptKind{"back", "deleted-keys"},
-    AcceptKind{"back", "deleted-records"},      AcceptKind{"back", "open-transactions"},
-    AcceptKind{"back", "repeated-records"},     AcceptKind{"back", "source-cleanup"},
+    AcceptKind{"cutover", "attached-groups"}, AcceptKind{"cutover", "contested-groups"},
+    AcceptKind{"cutover", "early-groups"},    AcceptKind{"cutover", "open-transactions"},
+    AcceptKind{"back", "deleted-keys"},       AcceptKind{"back", "deleted-records"},
+    AcceptKind{"back", "open-transactions"},  AcceptKind{"back", "repeated-records"},
+    AcceptKind{"back", "source-cleanup"},
 };
 
 /// The options of `weir mirror verify|cutover|back|stop`.

@@ -25,9 +25,11 @@ std::vector<std::string> options_in(const copy::Review& review) {
   return out;
 }
 
-TEST(CutoverReview, OnlyAContestedGroupOfAMovingTopicIsAnObjection) {
+TEST(CutoverReview, AGroupThatHasReadTheCopyIsAnObjectionUnlessItWorksOnlyHere) {
   CutoverFacts facts{.moving = {"m", {"orders"}}};
   facts.moving.claims = {{{"early", "orders"}, {{0}}}, {{"tried", "stays"}, {{0}, {}, true}}};
+  EXPECT_THAT(options_in(reviewed(review_cutover, facts)), ElementsAre("--accept early-groups"));
+  facts.moving.at_work_here = {"early", "tried"};
   EXPECT_THAT(options_in(reviewed(review_cutover, facts)), IsEmpty());
   EXPECT_THAT(reviewed(review_cutover, facts).warnings, ElementsAre(HasSubstr("early")));
   facts.moving.claims[{"tried", "orders"}] = {{0}, {}, true};
