@@ -14,8 +14,11 @@ constexpr std::array<uint64_t, kServiceClasses> kWeights = {256, 128, 128, 64, 8
 
 /// Producers keep few operations under way, and seldom wait for a turn. The weights alone would let catching up take
 /// the disk between any two of them.
-constexpr int64_t kBytesPerByteCaughtUp = 8;
-constexpr Duration kWriteDelayMax = 5ms;  // a disk that holds up writes for less has room for catching up
+constexpr int64_t kBytesPerByteCaughtUp = 16;
+constexpr Duration kWriteDelayMax = 1ms;  // a disk that holds up writes for less has room for catching up
+constexpr uint64_t kWindowsAlone = 4;     // after so many without a new record, the producers have paused
+
+bool is_new_record(ServiceClass service) { return service == ServiceClass::in_sync || service == ServiceClass::bulk; }
 
 uint64_t weighted(ServiceClass service, uint64_t bytes) { return bytes / kWeights[static_cast<size_t>(service)]; }
 
@@ -25,14 +28,16 @@ bool DiskQueue::has_own_room(ServiceClass service) const {
   return service <= ServiceClass::light && of(service).under_way < window_.bytes() / 4;
 }
 
-bool DiskQueue::delays_new_records() const {
-  if (!last_write_was_delayed_) return false;
-  return of(ServiceClass::in_sync).under_way + of(ServiceClass::flushing).under_way + of(ServiceClass::bulk).under_way >
-         0;
+bool DiskQueue::holds_back_catching_up() const {
+  const bool producers_are_active = bytes_caught_up_alone_ < kWindowsAlone * window_.bytes();
+  if (producers_are_active && of(ServiceClass::catching_up).under_way > 0) return true;
+  const uint64_t writing = of(ServiceClass::in_sync).under_way + of(ServiceClass::flushing).under_way +
+                           of(ServiceClass::bulk).under_way;
+  return writing > 0 && last_write_was_delayed_ && bytes_before_catching_up_ > 0;
 }
 
 bool DiskQueue::is_open(ServiceClass service) const {
-  if (service == ServiceClass::catching_up && bytes_before_catching_up_ > 0 && delays_new_records()) return false;
+  if (service == ServiceClass::catching_up && holds_back_catching_up()) return false;
   if (window_.under_way() < window_.bytes()) return true;
   // However large an operation is, the disk should not have to wait for the next one.
   if (entry_bytes_ < window_.bytes()) return operations_ < 2;
@@ -83,6 +88,7 @@ void DiskQueue::began(Work work, ServiceClass service, uint64_t bytes, MonoTime 
   const auto counted = static_cast<int64_t>(bytes);
   bytes_before_catching_up_ = service == ServiceClass::catching_up ? kBytesPerByteCaughtUp * counted
                                                                    : bytes_before_catching_up_ - counted;
+  if (is_new_record(service)) bytes_caught_up_alone_ = 0;
   of(service).under_way += bytes;
   operations_ += work == Work::operation ? 1 : 0;
   entry_bytes_ += work == Work::entry ? bytes : 0;
@@ -94,8 +100,9 @@ void DiskQueue::ended(Work work, ServiceClass service, uint64_t bytes, MonoTime 
   of(service).under_way -= bytes;
   operations_ -= work == Work::operation ? 1 : 0;
   entry_bytes_ -= work == Work::entry ? bytes : 0;
-  if (service <= ServiceClass::bulk && service != ServiceClass::flushing && now > began)
-    last_write_was_delayed_ = now - began > window_.target() - kQueueTime + kWriteDelayMax;
+  if (is_new_record(service) && now > began)
+    last_write_was_delayed_ = now - began > (window_.target() - kQueueTime) / 2 + kWriteDelayMax;
+  if (service == ServiceClass::catching_up && now > began) bytes_caught_up_alone_ += bytes;
   window_.ended(bytes, began, now);
 }
 

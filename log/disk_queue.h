@@ -13,8 +13,8 @@ namespace weir::log {
 ///
 /// A disk serves its queue roughly in order, so the order of service holds only for what it has not got yet. It gets a
 /// window of about kQueueTime. The classes that wait share the window by weights, which fall with their order, so none
-/// starves. Control and light work also have room of their own, beyond the window. While the disk delays new
-/// records, catching up gets at most a ninth of the bytes, even if nothing else waits.
+/// starves. Control and light work also have room of their own, beyond the window. Beside producers, catching up
+/// has one operation at a time, and while their writes are delayed, it also waits for its share of the bytes.
 class DiskQueue {
  public:
   static constexpr Duration kQueueTime = 30ms;
@@ -58,7 +58,7 @@ class DiskQueue {
   Class& of(ServiceClass service) { return classes_[static_cast<size_t>(service)]; }
   const Class& of(ServiceClass service) const { return classes_[static_cast<size_t>(service)]; }
   bool has_own_room(ServiceClass service) const;
-  bool delays_new_records() const;
+  bool holds_back_catching_up() const;
   bool is_open(ServiceClass service) const;
 
   TimedWindow window_{{.least_bytes = 2 * kStepBytesMin,
@@ -70,6 +70,7 @@ class DiskQueue {
   uint64_t served_ = 0;  // what the class with the last turn had got before it
   uint64_t entry_bytes_ = 0;
   int64_t bytes_before_catching_up_ = 0;
+  uint64_t bytes_caught_up_alone_ = UINT64_MAX / 2;  // since the last new record
   bool last_write_was_delayed_ = false;
   size_t operations_ = 0;
 };

@@ -16,7 +16,10 @@ constexpr Duration kSlowestByte = 1us;  // a disk that takes longer is not just 
 }  // namespace
 
 DiskScheduler::DiskScheduler(io::Runtime& runtime, std::function<bool()> hurried)
-    : runtime_(runtime), hurried_(std::move(hurried)), pause_([this] { grant(); }) {}
+    : runtime_(runtime), hurried_(std::move(hurried)), pause_([this] { grant(); }), idle_([this] {
+        entries_are_stuck_ = true;
+        grant();
+      }) {}
 
 DiskScheduler::Paced* DiskScheduler::paced(Kind kind) {
   if (kind == Kind::behind || kind == Kind::background) return &background_;
@@ -89,8 +92,10 @@ void DiskScheduler::grant() {
     give_turn(request, grant->bytes_max);
   }
   // Entries that cannot be written, as on a full disk, fill the window of a disk that is idle. Reads need not wait.
+  if (in_flight_.empty() && queue_.has_waiting() && !entries_are_stuck_ && !idle_.armed())
+    runtime_.arm_in(idle_, DiskQueue::kQueueTime);
   for (std::deque<Request>& queued : queued_) {
-    while (in_flight_.empty()) {
+    while (entries_are_stuck_ && in_flight_.empty()) {
       const auto read = std::ranges::find(queued, Kind::read, &Request::kind);
       if (read == queued.end()) break;
       const Request request = std::move(*read);
@@ -108,6 +113,7 @@ void DiskScheduler::note_journal_shut(bool shut) {
 }
 
 void DiskScheduler::entry_ended(ServiceClass service, uint64_t bytes, MonoTime began) {
+  entries_are_stuck_ = false;
   queue_.ended(DiskQueue::Work::entry, service, bytes, began, runtime_.now());
   if (queue_.has_waiting()) grant_soon();
 }
@@ -126,6 +132,7 @@ void DiskScheduler::used(Step& step, uint64_t bytes) {
     step.queued_bytes_ = std::max(bytes, DiskQueue::kOperationBytes);
     queue_.began(DiskQueue::Work::operation, step.service_, step.queued_bytes_, now);
   }
+  runtime_.disarm(idle_);
   in_flight_.erase(step.number_);
   step.alone_ = in_flight_.empty();
   step.number_ = ++steps_;

@@ -104,6 +104,7 @@ class DiskScheduler {
   io::Runtime& runtime_;
   std::function<bool()> hurried_;
   io::Timer pause_;
+  io::Timer idle_;  // runs while work waits for a disk that has nothing to do
   Lifetime lifetime_;
   Paced through_, background_;
   DiskQueue queue_;
@@ -118,6 +119,7 @@ class DiskScheduler {
   uint64_t bytes_ = 0, operations_ = 0;
   TimeSpent backed_up_;
   bool journal_shut_ = false;
+  bool entries_are_stuck_ = false;
   bool grant_planned_ = false;
   bool stopped_ = false;
 };

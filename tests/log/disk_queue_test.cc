@@ -96,7 +96,17 @@ int reads_beside_writes(Duration write_time) {
 
 TEST(DiskQueue, CatchingUpAlternatesWithProducersOnlyWhileTheirWritesAreQuick) {
   EXPECT_EQ(reads_beside_writes(1ms), 80);
-  EXPECT_EQ(reads_beside_writes(15ms), 10);
+  EXPECT_EQ(reads_beside_writes(15ms), 5);
+}
+
+TEST(DiskQueue, CatchingUpDoesNotFillTheWindowBetweenTwoWrites) {
+  const MonoTime now{0};
+  DiskQueue queue;
+  queue.began(DiskQueue::Work::operation, ServiceClass::catching_up, 100'000, now);
+  EXPECT_TRUE(queue.has_room(ServiceClass::catching_up));
+  queue.began(DiskQueue::Work::entry, ServiceClass::bulk, 100'000, now);
+  queue.ended(DiskQueue::Work::entry, ServiceClass::bulk, 100'000, now, now + 1ms);
+  EXPECT_FALSE(queue.has_room(ServiceClass::catching_up));
 }
 
 TEST(DiskQueue, CatchingUpKeepsAFiftiethOfADiskOfWhichTheJournalTakesAQuarter) {

@@ -143,7 +143,11 @@ TEST_F(DiskTurns, AWriteBehindOthersIsNotLateWhileTheyEnd) {
 TEST_F(DiskTurns, EntriesThatCannotBeWrittenHoldUpNeitherReadsNorTheCheckpoint) {
   scheduler_.entry_added(ServiceClass::bulk, 32 * kMiB);
   ask(Kind::through, kMiB);
-  EXPECT_TRUE(turns_.empty());
+  ask(Kind::read, kMiB);
+  EXPECT_TRUE(turns_.empty()) << "the journal may only be between two writes";
+  pass(DiskQueue::kQueueTime);
+  EXPECT_EQ(turns_.size(), 1u);
+  turns_.clear();
   for (const Kind kind : {Kind::read, Kind::behind}) {
     ask(kind, kMiB);
     EXPECT_EQ(turns_.size(), 1u);
