@@ -355,12 +355,15 @@ def test_an_emptied_controller_elects_nobody():
         load.full_isr(cluster, "kept", 1, 2)
         assert_holds(cluster, "kept", 1)
         say("the topic and its records are there")
-        # Two empty disks and a node that is down are a new cluster. The third keeps what it has, says so and ends.
+        # Three empty disks are a new cluster. A node that gets its old disk back keeps what it has, says so and ends.
         cluster.kill(whole)
+        os.rename(f"{cluster.dir}/data-{whole}", f"{cluster.dir}/old")
         for node in (stale, emptied):
             replace_disk(node)
-        cluster.start(stale, emptied)
-        wait_for("a new cluster", 20, lambda: len(alive_at(cluster, stale)) == 2)
+        cluster.start(stale, emptied, whole)
+        wait_for("a new cluster", 20, lambda: len(alive_at(cluster, stale)) == 3)
+        replace_disk(whole)
+        os.rename(f"{cluster.dir}/old", f"{cluster.dir}/data-{whole}")
         run([WEIR, "cluster", "start", whole, "--no-wait", "--dir", cluster.dir], timeout=60)
         wait_for("the third node ends", 20, lambda: whole not in cluster.pids())
         assert "This node keeps its metadata and ends" in cluster.log_of(whole)
