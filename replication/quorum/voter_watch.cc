@@ -22,7 +22,8 @@ bool is_that_voter(const NodeIdentity& found, const Voter& voter, const NodeIden
 
 /// Without a leader, a recorded voter can only be replaced by a node that has its directory id.
 std::string VoterWatch::stand_in_advice() const {
-  if (!hooks_.are_recorded() || hooks_.self().leader_id != kNoBroker) return "";
+  if (hooks_.self().leader_id != kNoBroker) return "";
+  if (!hooks_.are_recorded()) return ". If a majority is lost for good, see docs/lost-machines.md";
   std::string list;
   for (const Voter& v : hooks_.voters().all()) {
     const Uuid directory = v.directory_id.is_zero() ? Uuid::from_random(1, static_cast<uint64_t>(v.id))
@@ -46,9 +47,9 @@ std::optional<VoterProblem> VoterWatch::problem_of(const Voter& voter, const Nod
   if (found->incarnation_id.is_zero()) return std::nullopt;
   if (found->cluster_id != self.cluster_id)
     return problem("other_cluster",
-                   fmt::format("the node at {} has another cluster id. Correct that address, or format the node again "
-                               "with the id {}",
-                               at, self.cluster_id));
+                   fmt::format("the node at {} has another cluster id, {}. Correct that address, or format whichever "
+                               "node is new with the id of the other; this node's is {}",
+                               at, found->cluster_id, self.cluster_id));
   if (found->node_id != voter.id)
     return problem("other_node", fmt::format("its address {} leads to node {}. Correct the address or its DNS entry",
                                              at, found->node_id));
@@ -66,7 +67,7 @@ std::optional<VoterProblem> VoterWatch::problem_of(const Voter& voter, const Nod
     return problem("lacks_metadata",
                    "its log directory is new or lost records, and it has not caught up with a leader. Start the other "
                    "controllers; if no majority has the metadata any more, admit one with `weir quorum admit -c "
-                   "FILE`, as docs/lost-machines.md says");
+                   "FILE`, as docs/lost-machines.md says. If no controller has it, restore it from a broker first");
   if (self.leader_id != kNoBroker && found->leader_id != self.leader_id)
     return problem("apart", fmt::format("it does not follow the leader, node {}. Check that it reaches that node's "
                                         "controller listener, and that both are configured with the same voters",
