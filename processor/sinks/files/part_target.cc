@@ -235,7 +235,7 @@ class PartTarget final : public Target {
     }
     Status read = read_into(to, from);
     if (!own && read.code() == ErrorCode::not_found) read = read_later_copy(to, from, note);
-    TRY(read);
+    if (!read) return read;
     writer_->adopt(std::move(to), clock_());
     return {};
   }
