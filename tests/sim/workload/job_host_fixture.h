@@ -54,6 +54,12 @@ class JobHostTest : public ::testing::Test {
     o.nodes = nodes;
     o.config["default.replication.factor"] = std::to_string(up);
     o.jobs = true;
+    // A new cluster needs all its voters, so the nodes that start later are only brokers.
+    std::string voters;
+    for (int i = 1; i <= up; ++i) voters += fmt::format("{0}{1}@n{1}:9093", i > 1 ? "," : "", i);
+    o.config["controller.quorum.voters"] = voters;
+    for (int i = up; i < nodes; ++i)
+      o.machine_config[i] = {{"process.roles", "broker"}, {"listeners", fmt::format("PLAINTEXT://n{}:9092", i + 1)}};
     return o;
   }
 
