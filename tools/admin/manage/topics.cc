@@ -66,11 +66,9 @@ Result<std::vector<TopicPartition>> select_partitions(client::Client& client, co
 }
 
 Result<Offsets> offsets_at(client::Client& client, const Offsets& ends, const std::string& time) {
+  TRY_ASSIGN(const int64_t time_ms, parse_time_ms(time));
   std::vector<TopicPartition> partitions;
   for (const auto& [tp, end] : ends) partitions.push_back(tp);
-  if (time == "-1") return ends;  // as in ListOffsets
-  if (time == "-2") return client.list_offsets(partitions, -2);
-  TRY_ASSIGN(const int64_t time_ms, parse_time_ms(time));
   if (time_ms > 0 && time_ms < typed::kUsualTimeMsMin && typed::whole_number(time)) {
     // Only records that are as old show that such a number is meant as a timestamp.
     TRY_ASSIGN(const Offsets oldest, client.list_offsets(partitions, 0));
