@@ -154,7 +154,8 @@ export const problemsZh: Record<string, string> = {
     '消费组 {group} 在 {partition} 提交了偏移量 {committed}，而该分区止于 {end}，新记录会被跳过。请停止消费者并重置偏移量。',
   clock_stepped: '节点 {name} 的时钟发生了跳变。{why}',
   clock_skew: '节点 {node} 与节点 {other} 的时钟相差 {skew_ms}。请同步时钟，例如使用 NTP。',
-  topic_few_replicas: '主题 {topic} 只有 {replicas} 个副本，而集群默认为 {usual} 个。请增加副本，否则其记录不如其他主题安全。',
+  topic_few_replicas:
+    '主题 {topic} 只有 {replicas} 个副本，而集群默认为 {usual} 个。请增加副本，否则其记录不如其他主题安全。',
   topic_skewed: '{topic} 有 {percent} % 的记录位于分区 {partition}，消费者无法分担负载。请检查生产者使用的键。',
   more: '另有 {n} 个 {of} 类问题。',
 };
