@@ -79,9 +79,6 @@ class HistoryStep {
 
   bool was_deleted(const TopicPartition& tp, const SavedPartition& saved) const {
     if (evidence_.has_loss(saved.topic_id, tp.partition, saved.leader_epoch)) return false;
-    // A partition that could not be read may have been deleted because it was lost.
-    const auto is_unread = [&](const copy::Break& at) { return at.kind == BreakKind::unread && at.tp == tp; };
-    if (std::ranges::any_of(earlier_.catalog.breaks.value_or(copy::Breaks()), is_unread)) return false;
     if (evidence_.deleted.contains(tp.topic) || !evidence_.topics) return has_same_disks_;
     const wire::TopicHistory* history = recorded(saved.topic_id);
     return history && history->deleted;
