@@ -16,7 +16,7 @@ export const en = {
   drillVictim: 'Victim',
   drillBusiest: 'Busiest leader',
   drillOnSpare: 'This drill starts three temporary nodes on this machine. It does not touch this cluster.',
-  drillSpareNodes: 'Two temporary nodes',
+  drillSpareNodes: 'Two nodes',
   drillAllNodes: 'Every node',
   drillHold: 'Length of the fault',
   drillRepeat: 'Repeat for',

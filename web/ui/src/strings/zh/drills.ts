@@ -16,7 +16,7 @@ export const zh: Record<keyof typeof en, string> = {
   drillVictim: '目标节点',
   drillBusiest: '领导分区最多的节点',
   drillOnSpare: '此演练在本机启动三个临时节点，不会影响此集群。',
-  drillSpareNodes: '两个临时节点',
+  drillSpareNodes: '两个节点',
   drillAllNodes: '所有节点',
   drillHold: '故障时长',
   drillRepeat: '重复多久',
