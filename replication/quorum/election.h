@@ -73,7 +73,6 @@ class Tally {
   bool lost(const VoterSet& voters) const { return voters.size() - rejected_.size() < voters.majority(); }
   const std::set<BrokerId>& granted() const { return granted_; }
   const std::set<BrokerId>& rejected() const { return rejected_; }
-  bool any_rejected() const { return !rejected_.empty(); }
 
  private:
   std::set<BrokerId> granted_, rejected_;
