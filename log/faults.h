@@ -9,6 +9,7 @@ struct Mutations {
   bool no_least_shares = false;            // catching up and upkeep get only what producers leave of the disk
   bool one_class = false;                  // light appends wait behind all others
   bool read_before_fit = false;            // a batch is read whole, to find out whether it is wanted and fits
+  bool reads_outlive_changes = false;      // the read cache keeps records that were truncated or rewritten
   bool ack_before_sync = false;            // records are reported as durable before the journal write has ended
   bool replay_group_twice = false;         // recovery applies the records of each group twice, without checking what is
                                            // already there

@@ -90,6 +90,7 @@ struct LogSetOptions {
   uint64_t journal_bytes_max = 256ull << 20;      // weir.journal.bytes
   uint64_t tail_cache_bytes = 64ull << 20;        // for all partitions together
   uint64_t tail_cache_unread_bytes = 8ull << 20;  // beyond this, it keeps only what is unwritten or about to be read
+  uint64_t read_cache_bytes = 16ull << 20;        // for older records that a reader has yet to reach
   uint32_t journal_groups_in_flight = 4;
   uint64_t through_bytes_min = 64ull << 10;  // such an append is written only to its segment (format.md §13)
   /// A batch may take a quarter of the journal. With this, the journal grows beyond `journal_bytes_max` for a larger
@@ -202,8 +203,9 @@ class LogSet {
   /// Directories that were set aside. One that an operator removes counts for up to a minute longer.
   virtual uint64_t strays() const { return 0; }
   virtual uint64_t tail_cache_used() const = 0;
-  /// Changes the memory of the tail cache, and that for reading ahead.
-  virtual void set_cache_limits(uint64_t /*tail_bytes*/, uint64_t /*read_ahead_bytes*/) {}
+  virtual uint64_t read_cache_used() const { return 0; }
+  /// Changes the memory of the tail cache and of the read cache.
+  virtual void set_cache_limits(uint64_t /*tail_bytes*/, uint64_t /*read_bytes*/) {}
   virtual uint64_t journal_bytes_written() const = 0;
   /// The bytes of large appends, which bypass the journal.
   virtual uint64_t bytes_written_through() const { return 0; }

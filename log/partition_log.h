@@ -63,9 +63,11 @@ struct ReadRequest {
   size_t max_bytes = 1 << 20;
   bool at_least_one = true;  // return the first batch whole, even if it is larger than max_bytes
   bool sequential = false;   // the reader will continue at next_offset, so what follows is kept in memory or read ahead
-  /// If it ends while the read waits for the disk, the read fails with `cancelled`.
+  /// See PartitionLog::note_reader(). If it ends while a read without `at_least_one` waits for the disk, the read fails
+  /// with `cancelled`. A sequential reader that has none is recognized by where it continues.
   std::optional<Lifetime::Watch> reader{};
   ServiceClass service = ServiceClass::catching_up;  // of a read of the disk; the node's own logs go earlier
+  Offset enough_at = INT64_MAX;                      // a read of the disk may end here, because the rest is in memory
 };
 struct ReadResult {
   BufferChain batches;     // whole batches, verbatim; the first may begin below `from`
@@ -163,10 +165,13 @@ class PartitionLog {
   /// Calls `done` once: synchronously if the records are in memory, otherwise when the disk read has ended. Of a batch
   /// that does not fit, only the header is read. Errors: offset_out_of_range, corrupt_message, kafka_storage_error.
   virtual void read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) = 0;
-  /// About the most that a sequential read at `from` can bring from the disk; 0 if the tail cache has the records.
+  /// About the most that a sequential read at `from` can bring from the disk; 0 if the records are in memory.
   virtual size_t stored_bytes(Offset /*from*/) const { return 0; }
   /// Whether the records from `from` on are in memory, and so few that they are served before others.
   virtual bool is_light(Offset /*from*/) const { return false; }
+  /// The reader needs the records from `at` on, and no earlier ones. The caches keep them for it while it lives and
+  /// repeats this call every few seconds. So what it has read and could not use yet is not read again.
+  virtual void note_reader(const Lifetime::Watch& /*reader*/, Offset /*at*/) {}
   /// A sequential reader has no use yet for what it has read at `from`: keeps it for a few seconds, for the next read
   /// there. Call it only from within that read's `done`.
   virtual void put_back(Offset /*from*/, ReadResult /*read*/) {}

@@ -26,6 +26,8 @@ class Lifetime {
 #endif
       return state_->alive;
     }
+    /// Whether both watch the same lifetime.
+    bool operator==(const Watch& other) const { return state_ == other.state_; }
 
    private:
     friend Lifetime;

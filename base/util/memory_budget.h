@@ -13,7 +13,7 @@ enum class MemoryPart : uint8_t {
   peer_responses,  // to other nodes
   job_reads,       // what jobs, scans and SELECTs read ahead
   tail_cache,      // it includes what a follower has fetched and not yet written
-  log_reads,       // what logs read ahead for their readers
+  log_reads,       // the read cache: older records that a reader has yet to reach
   shared_reads,    // records that are kept for other jobs
   samples,         // those of metrics; queries read the rest from disk
 };

@@ -110,6 +110,8 @@ class PartitionLogImpl final : public PartitionLog,
   void notify_failed(const Error& error);
   /// Call whenever state() may have changed; see LogHost::changes and LogListener::on_changed.
   void note_changed();
+  /// Call it when records have reached their segment: the tail cache may no longer need them.
+  void shed_tail() { host_.cache().shed(contents_.tail, store_.written()); }
   /// See TailCache::Evict.
   std::optional<uint64_t> evict(uint64_t entry_id);
   uint64_t short_tail_bytes() const { return contents_.tail.short_bytes(); }

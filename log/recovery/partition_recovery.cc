@@ -626,7 +626,7 @@ Status PartitionRecovery::replay_records(const StoredEntry& entry, uint64_t& res
   replayed_ = true;
   if (store_.dirty_bytes() <= kReplayDirtyMax) return {};
   TRY(store_.write_now());
-  host_.cache().shed(contents_.tail, store_.written());
+  log_.shed_tail();
   return {};
 }
 

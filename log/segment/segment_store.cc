@@ -303,7 +303,7 @@ void SegmentStore::io_done(int32_t result) {
     } else {
       written_ = std::max(written_, io_end_offset_);
       recount_dirty();
-      host_.cache().shed(contents_.tail, written_);
+      log_.shed_tail();
     }
   } else if (kind == IoKind::read) {
     if (io_blocks_at_ + static_cast<FilePos>(result) < segment->written)

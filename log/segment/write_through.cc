@@ -102,7 +102,7 @@ void SegmentStore::pass_through_entries() {
   // A checkpoint that has taken its point already finds nothing left to write, but the next one has to move that point.
   if (!mutations().through_forgets_log) host_.note_dirty(log_);
   recount_dirty();
-  host_.cache().shed(contents_.tail, written_);
+  log_.shed_tail();
 }
 
 }  // namespace weir::log
