@@ -116,6 +116,11 @@ bool IsrState::waited_for(const Follower& f, MonoTime now) const {
          now - f.caught_up_at <= options_.lag_max;
 }
 
+bool IsrState::waits_for(BrokerId id, MonoTime now) const {
+  const Follower* f = find(id);
+  return f != nullptr && (in_maximal_isr(id) || waited_for(*f, now));
+}
+
 void IsrState::step(const OwnProgress& e, MonoTime now, IsrEffects& out) {
   CHECK(e.durable <= e.log_end, "durable offset above the log end", e.durable, e.log_end);
   const bool grew = e.log_end > log_end_;

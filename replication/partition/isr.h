@@ -145,6 +145,8 @@ class IsrState {
   bool in_elr(BrokerId id) const;
   /// KIP-497: also true for one whose joining is proposed but not yet known to be committed.
   bool in_maximal_isr(BrokerId id) const;
+  /// Whether the high watermark stays at or below that follower's durable offset.
+  bool waits_for(BrokerId id, MonoTime now) const;
   /// Empty if all invariants hold, otherwise what is broken.
   std::string check_invariants() const;
 

@@ -125,6 +125,8 @@ class Partition {
   /// earlier broker epoch; offset_out_of_range above the log end, or if the follower has to start again because it may
   /// have missed tombstones or markers (log/format.md §10).
   virtual Status follower_fetched(BrokerId follower, BrokerEpoch broker_epoch, Offset from, Offset log_start) = 0;
+  /// Whether the high watermark waits for this follower: it is in sync, or about to join the ISR.
+  virtual bool waits_for(BrokerId follower) const = 0;
   /// The throttle that applies to what this follower fetches now; null if none does.
   virtual Throttle* leader_throttle(BrokerId follower) const = 0;
 

@@ -122,6 +122,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   ErrorCode read_error(ErrorCode code) const override;
   void delete_records(Offset to, Duration timeout, std::function<void(Result<Offset>)> done) override;
   Status follower_fetched(BrokerId follower, BrokerEpoch broker_epoch, Offset from, Offset log_start) override;
+  bool waits_for(BrokerId follower) const override { return isr_ && isr_->waits_for(follower, env_.runtime.now()); }
   Throttle* leader_throttle(BrokerId follower) const override;
   void add_bytes_out(uint64_t bytes) override;
   uint64_t bytes_out() const override { return bytes_out_; }
