@@ -49,11 +49,6 @@ bool DiskQueue::has_room(ServiceClass service) const {
   return has_own_room(service) ? of(service).waiting == 0 : !has_waiting() && is_open(service);
 }
 
-/// A class cannot save up turns while it has nothing to do.
-void DiskQueue::wait(ServiceClass service) {
-  if (of(service).waiting++ == 0) of(service).served = std::max(of(service).served, served_);
-}
-
 std::optional<DiskQueue::Grant> DiskQueue::next() {
   std::optional<ServiceClass> best;
   for (size_t rank = 0; rank < kServiceClasses; ++rank) {
@@ -69,6 +64,8 @@ std::optional<DiskQueue::Grant> DiskQueue::next() {
   if (!best) return std::nullopt;
   leave(*best);
   served_ = std::max(served_, of(*best).served);
+  // A class cannot save up turns while it has nothing to do, or is held back.
+  for (Class& c : classes_) c.served = std::max(c.served, served_);
   return Grant{*best, step_bytes()};
 }
 

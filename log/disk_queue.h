@@ -28,7 +28,7 @@ class DiskQueue {
 
   /// Whether work of that class may begin without waiting.
   bool has_room(ServiceClass service) const;
-  void wait(ServiceClass service);
+  void wait(ServiceClass service) { ++of(service).waiting; }
   /// Ends the wait of one request. The caller takes the oldest of that class, and calls began().
   std::optional<Grant> next();
   /// A request no longer waits.
