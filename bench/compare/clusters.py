@@ -5,10 +5,11 @@
         ...
 
 A cluster is a `Cluster` of tests/e2e/harness.py. Importing this module makes the modules of that folder importable."""
+import argparse
 import os
 import subprocess
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +20,15 @@ import harness
 # The flags of Kafka's own start script.
 KAFKA_JVM = ["-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent",
              "-XX:MaxInlineLevel=15"]
+
+
+def some_of(*known: str) -> Callable[[str], list[str]]:
+    """The type of an option that takes a list of these names, separated by commas."""
+    def parse(text: str) -> list[str]:
+        if not set(text.split(",")) <= set(known):
+            raise argparse.ArgumentTypeError("choose from " + ",".join(known))
+        return list(dict.fromkeys(text.split(",")))
+    return parse
 
 
 def install(peer: str) -> None:
