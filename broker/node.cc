@@ -118,6 +118,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     used[MemoryPart::responses] = static_cast<int64_t>(memory_.answers.bytes.used());
     used[MemoryPart::peer_responses] = static_cast<int64_t>(memory_.peer_answers.bytes.used());
     if (!options_.log_dir.empty()) used[MemoryPart::tail_cache] = static_cast<int64_t>(logs_->tail_cache_used());
+    used[MemoryPart::log_reads] = static_cast<int64_t>(logs_->read_cache_used());
     return used;
   }
 
@@ -493,6 +494,7 @@ Status NodeImpl::open() {
   if (options_.journal_bytes) lo.journal_bytes_initial = options_.journal_bytes;
   if (options_.large_batch_bytes) lo.through_bytes_min = options_.large_batch_bytes;
   lo.tail_cache_bytes = tail_cache_bytes();
+  lo.read_cache_bytes = node_memory_->limit(MemoryPart::log_reads);
   lo.tail_cache_unread_bytes = static_cast<uint64_t>(c.weir_tail_cache_unread_bytes);
   lo.direct_segments = c.weir_segments_direct;
   lo.retention_check_interval = milliseconds(c.log_retention_check_interval_ms);

@@ -303,6 +303,7 @@ void FetchOp::read(Partition& partition, Found& found) {
     found.data = {.partition_index = p.key.partition};
     return fail(found, ErrorCode::offset_out_of_range, partition);
   }
+  if (context_.reader && !p.in_flight) partition.log().note_reader(*context_.reader, p.fetch_offset);
   if (context_.consumer) partition.note_fetch(context_.consumer, p.fetch_offset);
   if (p.fetch_offset >= end || p.in_flight) return;
   // Producers wait for the records above the high watermark, and for no others.
@@ -320,8 +321,7 @@ void FetchOp::read(Partition& partition, Found& found) {
       .alone = throttle != nullptr};
   const std::optional<FetchPlan::Grant> grant = plan().offer(p, offer);
   if (!grant) return;
-  auto result = session_->reads.take(
-      {p, partition, isolation(), offer, *grant, context_.reader, handler_->replicas_, handler_->lifetime_});
+  auto result = session_->reads.take({p, partition, isolation(), offer, *grant, context_.reader, handler_->lifetime_});
   if (!result) return;
   if (!*result) {
     plan().took(p, offer, {.whole_first = true}, {});
@@ -336,6 +336,7 @@ void FetchOp::read(Partition& partition, Found& found) {
 }
 
 void FetchOp::take(Partition& partition, log::ReadResult read, Found& found) {
+  if (context_.reader) partition.log().note_reader(*context_.reader, read.next_offset);
   const Offset from = found.at->fetch_offset;
   found.bytes = chain_size(read.batches);
   if (replication::Throttle* throttle = replica_ >= 0 ? partition.leader_throttle(replica_) : nullptr)

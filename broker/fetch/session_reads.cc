@@ -12,15 +12,11 @@ SessionReads::Outcome SessionReads::take(const Order& order) {
   if (Outcome outcome = take_arrived(order)) return outcome;
   const uint64_t number = ++reads_;
   const Offset from = order.at.fetch_offset;
-  auto done = [session = session_.weak_from_this(), replicas = &order.replicas, topic = order.partition.topic_id(),
-               index = order.at.key.partition, number, from](Outcome outcome) {
-    if (const auto alive = session.lock()) outcome = alive->reads.on_read(number, std::move(outcome));
-    replication::Partition* partition = outcome && *outcome ? replicas->find(topic, index) : nullptr;
-    if (partition != nullptr) partition->log().put_back(from, std::move(**outcome));
+  auto done = [session = session_.weak_from_this(), number](Outcome outcome) {
+    if (const auto alive = session.lock()) alive->reads.on_read(number, std::move(outcome));
   };
-  // A client that has only closed its sending side still gets the first records.
   order.partition.read(from, order.grant.max_bytes, order.grant.whole_first, order.isolation,
-                       order.node.guard(std::move(done)), order.grant.whole_first ? std::nullopt : order.reader);
+                       order.node.guard(std::move(done)), order.reader);
   if (at_once_) return std::exchange(at_once_, std::nullopt);
   under_way_.push_back({number, &order.at, from, order.isolation, order.grant,
                         session_.plan.began_read(order.at, order.offer, order.grant)});
@@ -38,17 +34,16 @@ SessionReads::Outcome SessionReads::take_arrived(const Order& order) {
   const size_t bytes = chain_size((*outcome)->batches);
   const bool is_right = bytes == 0 ? covers(ended_.grant, order.grant)
                                    : bytes <= order.grant.max_bytes || covers(order.grant, ended_.grant);
-  if (is_right && order.isolation == ended_.isolation) return outcome;
-  order.partition.log().put_back(ended_.from, std::move(**outcome));
-  return std::nullopt;
+  if (!is_right || order.isolation != ended_.isolation) return std::nullopt;
+  return outcome;
 }
 
-SessionReads::Outcome SessionReads::on_read(uint64_t number, Outcome outcome) {
+void SessionReads::on_read(uint64_t number, Outcome outcome) {
   const auto read = std::ranges::find(under_way_, number, &Read::number);
   if (read == under_way_.end()) {
     CHECK(number == reads_ && !at_once_, "a read that is not under way ends within its call", number, reads_);
     at_once_ = std::move(outcome);
-    return std::nullopt;
+    return;
   }
   ended_ = *read;
   under_way_.erase(read);
@@ -57,7 +52,7 @@ SessionReads::Outcome SessionReads::on_read(uint64_t number, Outcome outcome) {
     ended_.at = nullptr;
   arrived_ = std::move(outcome);
   if (!session_.fetches.empty()) session_.fetches.front()->shared_from_this()->resume();
-  return std::exchange(arrived_, std::nullopt);
+  arrived_.reset();
 }
 
 void SessionReads::forget(const SessionPartition& p) {

@@ -12,7 +12,7 @@ class FetchSession;
 class SessionPartition;
 
 /// The reads of one fetch session. A read of the disk may outlast the fetch that began it. When it ends, the fetch that
-/// is being served by then takes its records, or they go back to the log for the next one.
+/// is being served by then takes its records, or they stay in the log's cache for the next one.
 class SessionReads {
  public:
   explicit SessionReads(FetchSession& session) : session_(session) {}
@@ -24,8 +24,7 @@ class SessionReads {
     const FetchPlan::Offer& offer;
     const FetchPlan::Grant& grant;
     const std::optional<Lifetime::Watch>& reader;
-    replication::ReplicaManager& replicas;
-    const Lifetime& node;  // ends before `replicas` does
+    const Lifetime& node;
   };
   /// Returns what the grant allows, if that is at hand. Otherwise a read has begun, and the plan knows.
   std::optional<Result<log::ReadResult>> take(const Order& order);
@@ -45,8 +44,7 @@ class SessionReads {
     FetchPlan::Reservation reservation;
   };
   Outcome take_arrived(const Order& order);
-  /// Returns the outcome if no fetch has taken it.
-  Outcome on_read(uint64_t number, Outcome outcome);
+  void on_read(uint64_t number, Outcome outcome);
 
   FetchSession& session_;
   uint64_t reads_ = 0;

@@ -9,6 +9,7 @@
 #include "log/change_order.h"
 #include "log/journal/commit_journal.h"
 #include "log/journal/journal_line.h"
+#include "log/partition/read_cache.h"
 #include "log/partition/tail_cache.h"
 
 namespace weir::log {
@@ -43,6 +44,7 @@ class LogHost {
   virtual CommitJournal& journal() = 0;
   virtual JournalLine& journal_line() = 0;
   virtual TailCache& cache() = 0;
+  virtual ReadCache& read_cache() = 0;
   virtual DiskScheduler& scheduler() = 0;
   /// Only the logs that have changed are read for the next state, and are sure to get the next tick.
   virtual ChangeOrder<PartitionLogImpl>& changes() = 0;
@@ -63,8 +65,6 @@ class LogHost {
   virtual uint64_t through_bytes_min() const = 0;
   /// That many bytes were written through, and a start would read them again.
   virtual void note_written_through(uint64_t bytes) = 0;
-  /// The bytes that reads ahead may still take. All logs share it.
-  virtual const std::shared_ptr<int64_t>& read_ahead_left() = 0;
   /// How much a log may grow before it writes a snapshot of its producers. A start after a crash reads that again.
   virtual uint64_t bytes_per_snapshot() const = 0;
   /// For validate_produced(). All logs share it, and it is renewed in each turn of the event loop.

@@ -368,8 +368,7 @@ std::optional<uint64_t> PartitionLogImpl::evict(uint64_t entry_id) {
   CHECK(e.id >= entry_id, "evicting out of order", e.id, entry_id);
   // Without files, these records exist nowhere else, so only retention may remove them.
   if (e.id == entry_id && e.end_offset <= (host_.memory_only() ? contents_.start : store_.written())) {
-    host_.cache().removed(e.bytes.size());
-    tail.pop_front();
+    drop_oldest_entry();
   } else if (files_removed_ && e.id == entry_id) {
     return std::nullopt;  // it will never be written, and must not hold up the eviction of other logs' entries
   }
@@ -461,7 +460,6 @@ void PartitionLogImpl::seal_active(WallMillis now) {
 
 void PartitionLogImpl::tick(WallMillis now, Round round) {
   round_.tick = round.tick;
-  std::erase_if(aheads_, [](const auto& ahead) { return --ahead->ticks_left == 0; });
   if (retired_ || files_removed_) return;
   if (!configured_) return store_.close_idle_files();
   Segment& s = contents_.active();
@@ -503,7 +501,7 @@ void PartitionLogImpl::retire() {
   retired_ = true;
   last_change_.leave();
   listener_ = nullptr;
-  aheads_.clear();
+  forget_reads();
   host_.cache().removed(contents_.tail.bytes());
   contents_.tail.clear();
   store_.stop();

@@ -53,7 +53,7 @@ class PartitionLogImpl final : public PartitionLog,
   void note_idle_producers(ConstBytes idle) override;
   void read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) override;
   size_t stored_bytes(Offset from) const override;
-  void put_back(Offset from, ReadResult read) override;
+  void note_reader(const Lifetime::Watch& reader, Offset at) override;
   std::optional<StoredBatches> locate(const ReadRequest& request) override;
   void offset_for_timestamp(WallMillis timestamp, Offset up_to,
                             std::function<void(Result<TimestampOffset>)> done) override;
@@ -110,8 +110,10 @@ class PartitionLogImpl final : public PartitionLog,
   void notify_failed(const Error& error);
   /// Call whenever state() may have changed; see LogHost::changes and LogListener::on_changed.
   void note_changed();
-  /// Call it when records have reached their segment: the tail cache may no longer need them.
-  void shed_tail() { host_.cache().shed(contents_.tail, store_.written()); }
+  /// Call it when records have reached their segment: a large tail cache keeps them only for a reader that is there.
+  void shed_tail();
+  /// Call it when records are removed or rewritten, so that the read cache does not serve the old ones.
+  void forget_reads();
   /// See TailCache::Evict.
   std::optional<uint64_t> evict(uint64_t entry_id);
   uint64_t short_tail_bytes() const { return contents_.tail.short_bytes(); }
@@ -123,7 +125,7 @@ class PartitionLogImpl final : public PartitionLog,
   void tick(WallMillis now, Round round);
   bool has_ticked(Round round) const { return round_.tick == round.tick; }
   /// Whether it needs the next tick even without a change.
-  bool awaits_tick() const { return !aheads_.empty() || store_.has_file_changes() || damaged(); }
+  bool awaits_tick() const { return store_.has_file_changes() || damaged(); }
   /// The log was removed from its set: from now on it notifies nobody and writes nothing.
   void retire();
   bool retired() const { return retired_; }
@@ -209,20 +211,12 @@ class PartitionLogImpl final : public PartitionLog,
   struct DiskRead;
   struct SettingAside;
   struct TimestampSearch;
-  /// What a sequential reader waits for, or is expected to ask for next.
-  struct Ahead {
-    Ahead(std::shared_ptr<int64_t> all_left, size_t bytes, Offset at, SegmentPtr in, uint64_t at_generation);
-    ~Ahead() { *left += charged; }
-    std::shared_ptr<int64_t> left;
-    int64_t charged;
-    Offset from;
-    SegmentPtr segment;
-    uint64_t generation;
-    std::optional<ReadResult> result;
-    std::vector<std::pair<ReadRequest, ReadDone>> readers;  // that wait for the result
-    int ticks_left = 10;
+  /// A read of the disk for sequential readers.
+  struct Load {
+    Offset from = 0;
+    std::vector<std::pair<ReadRequest, ReadDone>> joined{};  // they read again when it has ended
+    bool is_outdated = false;                                // by forget_reads()
   };
-  using AheadPtr = std::shared_ptr<Ahead>;
   /// Where a read of a segment's file begins.
   struct ReadPlace {
     FilePos pos = 0;
@@ -275,15 +269,15 @@ class PartitionLogImpl final : public PartitionLog,
   /// Only loads that snapshot. Returns its offset, if there is one.
   std::optional<Offset> load_snapshot(Offset end);
 
-  // reading ahead (read_ahead.cc)
-  void read_sequentially(const ReadRequest& request, ReadDone done);
-  void read_ahead(const ReadRequest& request, Offset from);
-  AheadPtr find_ahead(Offset from) const;
-  AheadPtr add_ahead(Offset from, size_t bytes);
-  /// Reads from the disk, and lets other readers of the same offset join. `done` is null if none waits yet.
-  void read_shared(ReadRequest request, ReadDone done);
-  /// Gives the reader its part of what has arrived, or reads again if that is of no use.
-  void serve(const Ahead& ahead, const ReadRequest& request, ReadDone done);
+  // the read cache (shared_reads.cc)
+  void read_shared(const ReadRequest& request, ReadDone done);
+  /// Reads from the disk into the read cache.
+  void load(ReadRequest request, ReadDone done);
+  /// Follows a sequential reader that does not call note_reader().
+  void note_read(const ReadRequest& request, const ReadResult& read);
+  void read_ahead(const ReadRequest& request, const ReadResult& read);
+  /// The oldest entry leaves the tail cache, for the read cache if a reader is behind it.
+  void drop_oldest_entry();
 
   // reading (segment_reader.cc)
   ReadResult read_tail(const ReadRequest& request) const;
@@ -311,7 +305,7 @@ class PartitionLogImpl final : public PartitionLog,
   SegmentStore store_;
   SegmentFiles& files_ = store_.files();
 
-  std::vector<AheadPtr> aheads_;
+  std::vector<Load> loads_;
   std::shared_ptr<SettingAside> setting_aside_;
   LogListener* listener_ = nullptr;
   Offset durable_ = 0;

@@ -48,6 +48,14 @@ ReadRequest past_file(const LogContents& log, size_t i, ReadRequest request) {
   return request;
 }
 
+/// Where a read from `pos` on has to end: soon after ReadRequest::enough_at, or with the file.
+FilePos useful_end(const Segment& s, FilePos pos, const ReadRequest& request) {
+  if (request.enough_at <= request.from || request.enough_at >= s.end) return s.written;
+  const FilePos last = s.index.lookup(request.enough_at - 1).value();
+  const auto next = s.index.cut(last, last, INT64_MAX);
+  return next && next->pos > pos ? std::min(next->pos, s.written) : s.written;
+}
+
 Error missing_records() { return {ErrorCode::corrupt_message, "read", "the file ends before its last batch"}; }
 
 /// Checks the batch that an index entry with the offset `indexed` points to.
@@ -88,7 +96,8 @@ struct PartitionLogImpl::DiskRead : io::Completion {
   /// A long read takes several turns, so that it does not hold up a slow disk.
   void ask_for_step() {
     const auto go = [this](DiskScheduler::Turn granted) {
-      if (request.reader && !*request.reader) {
+      // A client that has only closed its sending side still gets the first records.
+      if (request.reader && !*request.reader && !request.at_least_one) {
         const std::unique_ptr<DiskRead> self(this);
         return done(Error(ErrorCode::cancelled, "read", "its reader has left"));
       }
@@ -141,9 +150,9 @@ void PartitionLogImpl::read(const ReadRequest& request, std::function<void(Resul
     return done(std::move(empty));
   }
   if (request.from < contents_.tail.start())
-    return request.sequential ? read_sequentially(request, std::move(done)) : read_disk(request, std::move(done));
+    return request.sequential ? read_shared(request, std::move(done)) : read_disk(request, std::move(done));
   ReadResult read = read_tail(request);
-  if (request.sequential) contents_.tail.move_reader(request.from, read.next_offset);
+  note_read(request, read);
   done(std::move(read));
 }
 
@@ -210,7 +219,7 @@ void PartitionLogImpl::read_at(const SegmentPtr& segment, const std::shared_ptr<
   const Segment& s = *segment;
   if (place.batch_bytes > request.max_bytes && !request.at_least_one) return done(ReadResult{{}, request.from});
   // A read ends at an index entry if possible: a batch that is cut off would be read twice.
-  const uint64_t left = s.written - place.pos;
+  const uint64_t left = useful_end(s, place.pos, request) - place.pos;
   const auto up_to_entry = [&](size_t bytes) {
     const auto end = bytes < left ? s.index.cut(place.pos, place.pos + bytes, INT64_MAX) : std::nullopt;
     return end ? std::min(end->pos - place.pos, left) : left;
@@ -269,11 +278,8 @@ void PartitionLogImpl::headers_read(DiskRead& r) {
 void PartitionLogImpl::note_read_end(OpenFile& file, Offset offset, FilePos pos, size_t batch_bytes) {
   std::vector<OpenFile::ReadEnd>& ends = file.read_ends;
   const auto known = std::ranges::find(ends, offset, &OpenFile::ReadEnd::offset);
-  // A header that was read is no sign of a reader that keeps coming.
-  MonoTime at = batch_bytes == 0 ? host_.runtime().now() : MonoTime{INT64_MIN / 2};
-  if (known != ends.end()) at = std::max(at, known->at);
   if (known != ends.end() || ends.size() == kReadEndsMax) ends.erase(known != ends.end() ? known : ends.begin());
-  ends.push_back({offset, pos, journal_.generation(), batch_bytes, at});
+  ends.push_back({offset, pos, journal_.generation(), batch_bytes});
 }
 
 std::optional<StoredBatches> PartitionLogImpl::locate(const ReadRequest& request) {

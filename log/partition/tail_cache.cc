@@ -13,8 +13,6 @@ void TailEntries::push(TailEntry entry) {
   CHECK(empty() || entry.base_offset >= entries_.back().end_offset, "tail entries overlap", entry.base_offset,
         entries_.back().end_offset);
   bytes_ += entry.bytes.size();
-  bytes_since_read_ += entry.bytes.size();
-  entry.readers = std::exchange(readers_at_end_, 0);
   entries_.push_back(std::move(entry));
 }
 
@@ -29,17 +27,6 @@ size_t TailEntries::drop_below(Offset start) {
   const uint64_t before = bytes_;
   while (!empty() && front().end_offset <= start) pop_front();
   return before - bytes_;
-}
-
-uint32_t& TailEntries::readers_at(Offset offset) {
-  const size_t i = find(offset);
-  return i == size() ? readers_at_end_ : entries_[i].readers;
-}
-
-void TailEntries::move_reader(Offset from, Offset next) {
-  if (uint32_t& readers = readers_at(from); readers > 0) --readers;  // a new reader has not been counted yet
-  ++readers_at(next);
-  bytes_since_read_ = 0;
 }
 
 size_t TailEntries::truncate_to(Offset end) {
@@ -99,17 +86,6 @@ void TailCache::added(uint64_t log, uint64_t id, size_t bytes) {
 void TailCache::removed(size_t bytes) {
   CHECK(bytes <= used_, "more removed than is there", bytes, used_);
   used_ -= bytes;
-}
-
-void TailCache::shed(TailEntries& tail, Offset written) {
-  const uint64_t bytes_without_read_max = budget_.bytes / 8;
-  const bool readers_gone = tail.bytes_since_read() > bytes_without_read_max;
-  while (used_ > budget_.unread_bytes && !tail.empty()) {
-    const TailEntry& oldest = tail.front();
-    if (oldest.end_offset > written || (oldest.readers > 0 && !readers_gone)) return;
-    removed(oldest.bytes.size());
-    tail.pop_front();
-  }
 }
 
 bool TailCache::evict_oldest(const Evict& evict) {

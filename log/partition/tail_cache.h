@@ -20,7 +20,6 @@ struct TailEntry {
   FilePos pos = 0;  // in its segment
   uint64_t id = 0;  // unique in the set, increasing
   Buffer bytes;
-  uint32_t readers = 0;  // number of readers whose next read begins here
 };
 
 /// The newest entries of one partition's log, oldest first, without a gap up to the log end. Entries that are not in
@@ -34,14 +33,10 @@ class TailEntries {
   /// Drops the entries that end at or below `start`. Returns their bytes.
   size_t drop_below(Offset start);
   void clear() { *this = {}; }
-  /// A reader has read [from, next) from the entries, and will continue at `next`.
-  void move_reader(Offset from, Offset next);
 
   bool empty() const { return size() == 0; }
   size_t size() const { return entries_.size(); }
   uint64_t bytes() const { return bytes_; }
-  /// What has been pushed since the last move_reader().
-  uint64_t bytes_since_read() const { return bytes_since_read_; }
   /// bytes(), if those are few and keep no much larger buffer alive; otherwise 0.
   uint64_t short_bytes() const;
   const TailEntry& front() const { return entries_[0]; }
@@ -53,11 +48,8 @@ class TailEntries {
   void check_invariants() const;
 
  private:
-  uint32_t& readers_at(Offset offset);
-
   Fifo<TailEntry> entries_;  // a deque would take 650 bytes of each quiet log
-  uint64_t bytes_ = 0, bytes_since_read_ = 0;
-  uint32_t readers_at_end_ = 0;  // they wait for the next entry
+  uint64_t bytes_ = 0;
 };
 
 /// Memory budget for the tails of all partitions of one shard. An entry is evicted once Budget::bytes have arrived
@@ -80,10 +72,8 @@ class TailCache {
   uint64_t next_id() const { return added_; }
   void added(uint64_t log, uint64_t id, size_t bytes);
   void removed(size_t bytes);
-  /// While over Budget::unread_bytes, drops the oldest entries of `tail` that end at or below `written` and have no
-  /// reader. Readers do not say when they leave: they count as gone once `tail` has grown by an eighth of Budget::bytes
-  /// without a read.
-  void shed(TailEntries& tail, Offset written);
+  /// Whether logs should drop the entries that are written and that no reader waits for.
+  bool is_large() const { return used_ > budget_.unread_bytes; }
   /// Evicts while over budget. Returns true if a pinned entry is in the way, so that write-behind should hurry.
   /// `short_bytes` is TailEntries::short_bytes() of a log.
   bool trim(const Evict& evict, const std::function<uint64_t(uint64_t log)>& short_bytes);

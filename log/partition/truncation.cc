@@ -196,6 +196,7 @@ void PartitionLogImpl::after_cut(Cut cut, FileChange change) {
   journal_.cut(std::move(cut), !store_.recovering());
   change.generation = journal_.generation();
   host_.cache().removed(contents_.tail.truncate_to(end));
+  forget_reads();
   contents_.high_watermark = std::min(contents_.high_watermark, end);
   std::erase_if(contents_.aborted, [&](const AbortedTxnEntry& e) { return e.last_offset >= end; });
   durable_ = std::min(durable_, end);

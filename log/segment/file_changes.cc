@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "log/faults.h"
+#include "log/partition/partition_log_impl.h"
 #include "log/segment/segment_store.h"
 #include "log/segment/txn_index.h"
 
@@ -249,6 +250,7 @@ bool SegmentStore::put_in_place() {
     if (r.rewrite == Rewrite::compacted) forget_aborted(*r.fresh);
     // Otherwise readers would get the old records from memory.
     host_.cache().removed(contents_.tail.drop_below(r.fresh->end));
+    log_.forget_reads();
   }
   files_.names_changed();
   host_.note_dirty(log_);

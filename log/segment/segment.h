@@ -29,7 +29,6 @@ struct OpenFile {
     FilePos pos;
     uint64_t generation;  // of the JournalCursor; a truncation invalidates the entry
     size_t batch_bytes;   // of the batch that begins there; 0: unknown
-    MonoTime at;
   };
   std::vector<ReadEnd> read_ends;
 };

@@ -101,7 +101,7 @@ void LogSetImpl::note_file_used(uint64_t log_number) {
   const auto log = by_number_.find(log_number);
   if (log == by_number_.end()) return;
   open_.used(*log->second, runtime_.now());
-  if (started_) ticks_wanted_.insert(log_number);  // which closes sealed segments, and drops what was read ahead
+  if (started_) ticks_wanted_.insert(log_number);  // which closes sealed segments
   // A start syncs files by their names anyway.
   const auto which = started_ ? SegmentStore::Closing::synced : SegmentStore::Closing::all;
   constexpr size_t kTries = 2;

@@ -79,8 +79,7 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
       compactor_(runtime, scheduler_, options_.compactor),
       scrubber_(runtime, scheduler_, logs_, options_.scrub,
                 {[this] { return read_cell(kScrubCell); },
-                 [this](ConstBytes value) { write_cell(kScrubCell, value, [](Status) {}); }}),
-      read_ahead_left_(std::make_shared<int64_t>(options_.tail_cache_bytes / 4)) {}
+                 [this](ConstBytes value) { write_cell(kScrubCell, value, [](Status) {}); }}) {}
 
 LogSetImpl::~LogSetImpl() {
   lifetime_.end();
@@ -494,9 +493,8 @@ void LogSetImpl::trim_cache() {
   if (pinned && !memory_only()) flush_.write_all();
 }
 
-void LogSetImpl::set_cache_limits(uint64_t tail_bytes, uint64_t read_ahead_bytes) {
-  const auto ahead = static_cast<int64_t>(read_ahead_bytes);
-  *read_ahead_left_ += ahead - std::exchange(read_ahead_bytes_, ahead);
+void LogSetImpl::set_cache_limits(uint64_t tail_bytes, uint64_t read_bytes) {
+  read_cache_.set_limit(read_bytes);
   cache_.set_bytes(tail_bytes);
   line_.set_unwritten_bytes_max(tail_bytes);
   if (cache_.over_budget() && !offline() && !closing_) trim_cache();
@@ -580,6 +578,7 @@ void LogSetImpl::tick() {
   if (offline()) return;
   if (repair_ && !repair_->running()) repair_.reset();
   std::erase_if(retired_, [](const LogPtr& log) { return !log->store().busy() && log.use_count() == 1; });
+  read_cache_.tick();
   huge_pages::trim();
   if (memory_only()) return;
   if (runtime_.clock().doubt_ms() == 0) cells_.set_number(kSureTimeCell, runtime_.sure_now());
@@ -680,6 +679,7 @@ void LogSetImpl::check_invariants() const {
   }
   CHECK(unwritten == line_.unwritten_bytes(), "the account of unwritten bytes is wrong", unwritten);
   CHECK(cached == cache_.used(), "the tail cache's account is wrong", cached, cache_.used());
+  read_cache_.check_invariants();
   state_.check_invariants();
   const std::string broken = space_.check_invariants();
   CHECK(broken.empty(), "the account of the disk's space is wrong", broken);

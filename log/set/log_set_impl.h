@@ -65,7 +65,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   ScrubCounts scrubbed() const override { return scrubber_.counts(); }
   uint64_t strays() const override { return strays_; }
   uint64_t tail_cache_used() const override { return cache_.used(); }
-  void set_cache_limits(uint64_t tail_bytes, uint64_t read_ahead_bytes) override;
+  uint64_t read_cache_used() const override { return read_cache_.used(); }
+  void set_cache_limits(uint64_t tail_bytes, uint64_t read_bytes) override;
   uint64_t journal_bytes_written() const override { return journal_.bytes_written(); }
   uint64_t journal_groups_written() const override { return journal_.groups_written(); }
   metrics::RecentLatency& journal_write_latency() override { return journal_.write_latency(); }
@@ -82,6 +83,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   CommitJournal& journal() override { return journal_; }
   JournalLine& journal_line() override { return line_; }
   TailCache& cache() override { return cache_; }
+  ReadCache& read_cache() override { return read_cache_; }
   DiskScheduler& scheduler() override { return scheduler_; }
   ChangeOrder<PartitionLogImpl>& changes() override { return changes_; }
   void note_file_used(uint64_t log_number) override;
@@ -92,7 +94,6 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   uint64_t append_bytes_max() const override;
   uint64_t through_bytes_min() const override { return options_.through_bytes_min; }
   void note_written_through(uint64_t bytes) override;
-  const std::shared_ptr<int64_t>& read_ahead_left() override { return read_ahead_left_; }
   uint64_t bytes_per_snapshot() const override;
   size_t& expansion_left() override;
   void notify_later(PartitionLogImpl& log) override;
@@ -240,8 +241,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   bool checkpoint_scheduled_ = false;
   bool journal_blocked_ = false;
   uint64_t through_bytes_ = 0, through_bytes_at_mark_ = 0;  // since the start; when the last checkpoint began
-  std::shared_ptr<int64_t> read_ahead_left_;
-  int64_t read_ahead_bytes_ = *read_ahead_left_;
+  ReadCache read_cache_{options_.read_cache_bytes};
   uint64_t strays_ = 0;
   std::vector<std::string> listed_strays_;
   MonoTime next_stray_count_{0};

@@ -128,7 +128,6 @@ TEST(SegmentReader, TheTailCacheKeepsWrittenRecordsOnlyForReadersThatWillContinu
   SimLogs s("/data");
   const size_t batch_bytes = make_batch({}).size();
   s.options.tail_cache_unread_bytes = 2 * batch_bytes;
-  s.options.tail_cache_bytes = 8 * 6 * batch_bytes;
   ASSERT_TRUE(s.open().ok());
   PartitionLog& log = s.make();
   auto kept_after = [&](int batches) {
@@ -143,15 +142,19 @@ TEST(SegmentReader, TheTailCacheKeepsWrittenRecordsOnlyForReadersThatWillContinu
     EXPECT_TRUE(got.ok() && got->next_offset == up_to);
   };
   EXPECT_EQ(kept_after(5), 2u);
+  read(3, 4, false);
   read(4, 5, false);
+  read(4, 5, true);
   EXPECT_EQ(kept_after(5), 2u);
-  read(9, 10, true);
+  read(8, 9, true);
   read(9, 10, true);
   EXPECT_EQ(kept_after(5), 5u);
   read(10, 15, true);
-  read(10, 12, true);
+  const Lifetime slower;
+  log.note_reader(slower.watch(), 12);
   EXPECT_EQ(kept_after(1), 4u) << "from the slower reader on";
   EXPECT_EQ(kept_after(5), 9u);
+  for (int i = 0; i <= KnownReaders::kIdleTicksMax; ++i) s.set->tick();
   EXPECT_EQ(kept_after(1), 2u) << "readers that do not come back are forgotten";
   EXPECT_EQ(bases_from(s, log, 0).size(), 22u);
 }
