@@ -18,7 +18,9 @@ constexpr int64_t kBytesPerByteCaughtUp = 16;
 constexpr Duration kWriteDelayMax = 1ms;  // a disk that holds up writes for less has room for catching up
 constexpr uint64_t kWindowsAlone = 4;     // after so many without a new record, the producers have paused
 
-bool is_new_record(ServiceClass service) { return service == ServiceClass::in_sync || service == ServiceClass::bulk; }
+bool is_new_record(ServiceClass service) {
+  return service == ServiceClass::light || service == ServiceClass::in_sync || service == ServiceClass::bulk;
+}
 
 uint64_t weighted(ServiceClass service, uint64_t bytes) { return bytes / kWeights[static_cast<size_t>(service)]; }
 

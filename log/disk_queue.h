@@ -13,7 +13,7 @@ namespace weir::log {
 ///
 /// A disk serves its queue roughly in order, so the order of service holds only for what it has not got yet. It gets a
 /// window of about kQueueTime. The classes that wait share the window by weights, which fall with their order, so none
-/// starves. Control and light work also have room of their own, beyond the window. Beside producers, catching up
+/// starves. Control and light work also have room of their own, beyond the window. Beside any producer, catching up
 /// has one operation at a time, and while their writes are delayed, it also waits for its share of the bytes.
 class DiskQueue {
  public:

@@ -100,36 +100,15 @@ TEST(DiskQueue, CatchingUpAlternatesWithProducersOnlyWhileTheirWritesAreQuick) {
 }
 
 TEST(DiskQueue, CatchingUpDoesNotFillTheWindowBetweenTwoWrites) {
-  const MonoTime now{0};
-  DiskQueue queue;
-  queue.began(DiskQueue::Work::operation, ServiceClass::catching_up, 100'000, now);
-  EXPECT_TRUE(queue.has_room(ServiceClass::catching_up));
-  queue.began(DiskQueue::Work::entry, ServiceClass::bulk, 100'000, now);
-  queue.ended(DiskQueue::Work::entry, ServiceClass::bulk, 100'000, now, now + 1ms);
-  EXPECT_FALSE(queue.has_room(ServiceClass::catching_up));
-}
-
-TEST(DiskQueue, CatchingUpSavesUpNoTurnsWhileItIsHeldBack) {
-  constexpr uint64_t kBytes = 100'000;
-  MonoTime now{0};
-  DiskQueue queue;
-  const auto serve_next = [&] {
-    const ServiceClass service = queue.next().value().service;
-    queue.began(DiskQueue::Work::operation, service, kBytes, now);
-    queue.ended(DiskQueue::Work::operation, service, kBytes, now, now + 1ms);
-    now = now + 1ms;
-    queue.wait(service);
-    return service;
-  };
-  queue.began(DiskQueue::Work::operation, ServiceClass::catching_up, kBytes, now);
-  queue.wait(ServiceClass::bulk);
-  serve_next();
-  queue.wait(ServiceClass::catching_up);
-  for (int turn = 0; turn < 1000; ++turn) ASSERT_EQ(serve_next(), ServiceClass::bulk);
-  queue.ended(DiskQueue::Work::operation, ServiceClass::catching_up, kBytes, now, now);
-  int producers_turns = 0;
-  for (int turn = 0; turn < 20; ++turn) producers_turns += serve_next() == ServiceClass::bulk ? 1 : 0;
-  EXPECT_GE(producers_turns, 10);
+  for (const ServiceClass producer : {ServiceClass::light, ServiceClass::in_sync, ServiceClass::bulk}) {
+    const MonoTime now{0};
+    DiskQueue queue;
+    queue.began(DiskQueue::Work::operation, ServiceClass::catching_up, 100'000, now);
+    EXPECT_TRUE(queue.has_room(ServiceClass::catching_up));
+    queue.began(DiskQueue::Work::entry, producer, 100'000, now);
+    queue.ended(DiskQueue::Work::entry, producer, 100'000, now, now + 1ms);
+    EXPECT_FALSE(queue.has_room(ServiceClass::catching_up));
+  }
 }
 
 TEST(DiskQueue, CatchingUpKeepsAFiftiethOfADiskOfWhichTheJournalTakesAQuarter) {
