@@ -112,7 +112,7 @@ bool IsrState::joins(const Follower& f) const {
 
 bool IsrState::waited_for(const Follower& f, MonoTime now) const {
   return f.may_join && f.durable_end >= 0 && (f.broker_epoch == -1 || f.broker_epoch == f.registered_epoch) &&
-         f.fetched_at > f.put_out_at && now - f.fetched_at <= options_.join_wait_max &&
+         f.reached_mark_at > f.put_out_at && now - f.fetched_at <= options_.join_wait_max &&
          now - f.caught_up_at <= options_.lag_max;
 }
 
@@ -148,6 +148,7 @@ void IsrState::step(const FollowerFetched& e, MonoTime now, IsrEffects& out) {
   const Mark fetch{.at = now, .leader_end = log_end_, .own_end = e.from};
   if (e.from >= log_end_) f->mark = fetch;
   const bool reached_mark = f->mark && e.from >= f->mark->leader_end;
+  if (reached_mark) f->reached_mark_at = f->mark->at;
   if (reached_mark && f->mark->at >= f->caught_up_at) {
     f->caught_up_at = f->mark->at;
     f->caught_up_end = f->mark->own_end;
@@ -248,7 +249,7 @@ void IsrState::adopt(const PartitionImage& image, MonoTime now, IsrEffects& out)
   if (isr_ != image.isr) {
     for (Follower& f : followers_)  // added by the controller: has lag_max to prove itself
       if (!contains(isr_, f.id) && image.in_sync(f.id)) f.caught_up_at = std::max(f.caught_up_at, now);
-    for (Follower& f : followers_)  // removed: not waited for until it fetches again
+    for (Follower& f : followers_)  // removed: not waited for until it has caught up again
       if (contains(isr_, f.id) && !image.in_sync(f.id)) f.put_out_at = now;
     isr_ = image.isr;
     out.isr_changed = true;
@@ -263,7 +264,7 @@ void IsrState::advance(MonoTime now, IsrEffects& out) {
   for (const Follower& f : followers_) {
     if (faults().hw_from_leader_alone) break;
     if (faults().lagging_isr_member_kept && lags(f, now)) continue;
-    if (in_maximal_isr(f.id) || waited_for(f, now)) candidate = std::min(candidate, f.durable_end);
+    if (waits_for(f.id, now)) candidate = std::min(candidate, f.durable_end);
   }
   if (candidate <= high_watermark_) return;
   high_watermark_ = candidate;

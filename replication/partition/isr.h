@@ -36,9 +36,10 @@ struct IsrEffects {
 ///
 /// - The high watermark is the least *durable* offset over the maximal ISR (the committed ISR and what a pending change
 ///   would add: KIP-497). It also waits briefly for a caught-up replica that may join, so that the replica can join
-///   under constant load. It never falls, and it stands still while the committed ISR is smaller than
-///   min.insync.replicas (KIP-966, strict min ISR) or the partition has eligible leader replicas. Those come from the
-///   controller, whose min.insync.replicas may be higher than this node's.
+///   under constant load. That replica must have caught up since it was put out. The high watermark never falls, and
+///   it stands still while the committed ISR is smaller than min.insync.replicas (KIP-966, strict min ISR) or the
+///   partition has eligible leader replicas. Those come from the controller, whose min.insync.replicas may be higher
+///   than this node's.
 /// - A member whose node is silent leaves as soon as records wait for it, unless that would break min.insync.replicas.
 /// - A member leaves when it has not caught up with the log end for lag_max. A replica joins when its durable end has
 ///   reached the high watermark and the start of this leader epoch, and the controller would accept it (alive, same
@@ -137,8 +138,9 @@ class IsrState {
     std::optional<Mark> mark;
     MonoTime fetched_at{INT64_MIN / 2};
     MonoTime caught_up_at{INT64_MIN / 2};
-    Offset caught_up_end = 0;            // its own end at that time
-    MonoTime put_out_at{INT64_MIN / 2};  // by a committed change
+    Offset caught_up_end = 0;                 // its own end at that time
+    MonoTime put_out_at{INT64_MIN / 2};       // by a committed change
+    MonoTime reached_mark_at{INT64_MIN / 2};  // when the last mark that it has reached was set
   };
   const std::vector<Follower>& followers() const { return followers_; }
   bool in_isr(BrokerId id) const;

@@ -356,6 +356,25 @@ TEST(Isr, ReplicaThatCatchesUpIsWaitedForOnlyAMoment) {
   EXPECT_EQ(l.state.high_watermark(), 30);
 }
 
+TEST(Isr, AReplicaThatReturnsIsWaitedForOnlyOnceItHasCaughtUp) {
+  Leader l({1, 2});
+  l.fetch(2, 0, 1);
+  l.state.step(IsrState::BrokerSeen{2, 102, false}, at(2), l.out);
+  l.state.step(IsrState::ImageSeen{image({1}, 2)}, at(2), l.out);
+  l.own(100, 100, 3);
+  l.state.step(IsrState::BrokerSeen{2, 102, true}, at(4), l.out);
+  l.fetch(2, 0, 5);
+  l.own(110, 110, 6);
+  l.fetch(2, 50, 7);
+  l.own(120, 120, 8);
+  EXPECT_EQ(l.state.high_watermark(), 120) << "it was in sync within the lag time, but has a backlog";
+  EXPECT_FALSE(l.state.waits_for(2, at(8)));
+  l.fetch(2, 110, 9);
+  l.own(130, 130, 10);
+  EXPECT_EQ(l.state.high_watermark(), 120);
+  EXPECT_TRUE(l.state.waits_for(2, at(10)));
+}
+
 TEST(Isr, TheReplicasThatAMoveAddsCountForTheMinimumOnlyWhenItHasEnded) {
   PartitionImage growing = image({1});
   growing.adding_replicas = {2, 3};
