@@ -10,7 +10,7 @@ struct Faults {
   bool lagging_isr_member_kept = false;  // isr.cc: a member that lags stays in the ISR and the high watermark passes it
   bool no_truncation_by_epoch = false;   // follower.cc, leader.cc, quorum_driver.cc: diverging epochs are ignored
   bool ack_before_isr = false;           // leader.cc: acks=all is answered when the leader's own disk has the batch
-  bool received_is_durable = false;      // broker/fetch/fetch_op.cc: a follower's received offset counts as durable
+  bool received_is_durable = false;      // broker/fetch/fetch_op.cc: a stream's received offset counts as durable
   bool vote_not_durable = false;         // quorum_driver.cc: a vote is sent, but its cell is never written
   bool loss_forgotten = false;           // quorum_state.h: a voter that lost records votes by what is left of its log
   bool empty_log_wins = false;           // quorum_state.cc: a majority is enough to elect an empty log

@@ -7,6 +7,8 @@
 
 #include "base/util/check.h"
 #include "base/util/copy_mark.h"
+#include "base/util/version_levels.h"
+#include "replication/faults.h"
 #include "replication/partition/leader.h"
 
 namespace weir::broker {
@@ -199,7 +201,7 @@ void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) con
                                                        partition->leader_epoch());
     if (end.epoch == p.last_fetched_epoch && p.fetch_offset <= end.end_offset) return;
   }
-  auto diverging = replication::find_divergence(partition->log(), p.fetch_offset, p.last_fetched_epoch);
+  auto diverging = replication::find_divergence(partition->log(), p.named_offset, p.last_fetched_epoch);
   if (!diverging) return fail(found, diverging.code(), *partition);
   if (!*diverging) return;
   describe(*partition, found);
@@ -264,7 +266,8 @@ void FetchOp::acknowledge(SessionPartition& p) {
   p.refused = static_cast<ErrorCode>(found.data.error_code);
   if (found.urgent) return;  // checked again, and reported, with the others
   const BrokerEpoch epoch = version_ >= 15 ? request_.replica_state.replica_epoch : -1;
-  p.refused = partition->follower_fetched(replica_, epoch, p.fetch_offset, p.log_start).code();
+  const Offset durable = replication::faults().received_is_durable ? p.fetch_offset : p.named_offset;
+  p.refused = partition->follower_fetched(replica_, epoch, durable, p.log_start).code();
 }
 
 void FetchOp::visit(SessionPartition& p) {
@@ -305,9 +308,12 @@ void FetchOp::read(Partition& partition, Found& found) {
   }
   if (context_.reader && !p.in_flight) partition.log().note_reader(*context_.reader, p.fetch_offset);
   if (context_.consumer) partition.note_fetch(context_.consumer, p.fetch_offset);
-  if (p.fetch_offset >= end || p.in_flight) return;
-  // Producers wait for the records above the high watermark, and for no others.
-  const bool is_backlog = replica_ >= 0 && p.fetch_offset < partition.high_watermark();
+  // Light records need no credit, so a stream without any has to wait for its acknowledgment, too.
+  const bool awaits_acknowledgment = p.in_flight && (!p.streams || request_.max_bytes == kFetchNoRecords);
+  if (p.fetch_offset >= end || awaits_acknowledgment) return;
+  // Producers wait for the records above the high watermark, and for those of a follower that is about to join the ISR.
+  const bool is_committed = replica_ >= 0 && p.fetch_offset < partition.high_watermark();
+  const bool is_backlog = is_committed && !partition.waits_for(replica_);
   const replication::Throttle* throttle = replica_ >= 0 ? partition.leader_throttle(replica_) : nullptr;
   const bool was_read = session_->reads.has_arrived(p);
   const bool is_light = !throttle && !was_read && plan().may_be_light(p) && partition.log().is_light(p.fetch_offset);
@@ -339,6 +345,8 @@ void FetchOp::take(Partition& partition, log::ReadResult read, Found& found) {
   if (context_.reader) partition.log().note_reader(*context_.reader, read.next_offset);
   const Offset from = found.at->fetch_offset;
   found.bytes = chain_size(read.batches);
+  found.end_offset = read.next_offset;
+  if (found.at->streams) found.data.stream_offset = from;
   if (replication::Throttle* throttle = replica_ >= 0 ? partition.leader_throttle(replica_) : nullptr)
     throttle->spend(found.bytes, handler_->runtime_.now());
   if (isolation() == Isolation::read_committed) {
@@ -350,6 +358,8 @@ void FetchOp::take(Partition& partition, log::ReadResult read, Found& found) {
   if (replica_ >= 0 && from < partition.high_watermark()) {
     found.data.producers = partition.log().idle_producers_of(read.batches);
     plan().add_bytes(found.data.producers.size());
+    found.data.is_awaited = partition.waits_for(replica_) &&
+                            handler_->replicas_.image()->level_of(kWeirVersionFeature) >= kLevel0_5;
   }
   found.data.records = std::move(read.batches);
 }
@@ -381,6 +391,9 @@ void FetchOp::answer() {
   FetchResponse response;
   response.session_id = session_->id();
   response.owes_the_rest = full_ && replica_ >= 0;
+  if (session_->has_streamed())
+    response.waited_us = static_cast<int32_t>(
+        std::min<int64_t>((handler_->runtime_.now() - started_) / 1us, INT32_MAX));
   TopicPlaces places;
   for (Found& found : found_) {
     SessionPartition& p = *found.at;
@@ -395,6 +408,7 @@ void FetchOp::answer() {
     p.sent_log_start = found.data.error_code == 0 ? found.data.log_start_offset : kNoOffset;
     // A consumer that does not name the partition again wants the same records.
     if (replica_ >= 0 && found.bytes > 0) p.in_flight = true;
+    if (p.streams && found.bytes > 0) p.fetch_offset = found.end_offset;
     if (version_ >= 16 && found.data.current_leader.leader_id >= 0)
       add_endpoint(response, found.data.current_leader.leader_id);
     if (!found.data.records) found.data.records.emplace();

@@ -33,7 +33,8 @@ class FetchOp : public std::enable_shared_from_this<FetchOp> {
     SessionPartition* at = nullptr;
     wire::FetchResponse::PartitionData data;
     size_t bytes = 0;
-    bool urgent = false;  // an error, a diverging epoch or a preferred replica: reported without waiting
+    Offset end_offset = 0;  // of its records
+    bool urgent = false;    // an error, a diverging epoch or a preferred replica: reported without waiting
   };
 
   FetchPlan& plan() { return session_->plan; }

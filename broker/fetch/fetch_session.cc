@@ -39,11 +39,15 @@ std::vector<SessionPartition*> FetchSession::apply(const std::vector<wire::Fetch
       if (added) bytes_ += partition_bytes(key.topic);
       SessionPartition& p = entry->second;
       p.current_leader_epoch = asked.current_leader_epoch;
-      p.fetch_offset = asked.fetch_offset;
+      p.named_offset = asked.fetch_offset;
+      p.streams = follower_ && asked.received_offset >= 0;
+      has_streamed_ |= p.streams;
+      // What a stream has sent beyond the received offset is on its way.
+      p.fetch_offset = p.streams ? std::max({p.fetch_offset, asked.received_offset, p.named_offset}) : p.named_offset;
       p.log_start = asked.log_start_offset;
       p.last_fetched_epoch = asked.last_fetched_epoch;
       p.max_bytes = asked.partition_max_bytes;
-      p.in_flight = false;
+      p.in_flight = p.fetch_offset > p.named_offset;
       p.refused = ErrorCode::none;
       if (follower_) p.sent_high_watermark = kNoOffset;  // it may have ignored an update that came while it was writing
       if (p.named_in_ == applied_) continue;

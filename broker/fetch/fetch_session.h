@@ -45,16 +45,18 @@ class SessionPartition final : public replication::PartitionWatcher, public Fetc
   const FetchKey key;
   // From the latest request that named it.
   LeaderEpoch current_leader_epoch = kNoLeaderEpoch;
-  Offset fetch_offset = 0;
-  Offset log_start = 0;  // the follower's own
+  Offset named_offset = 0;  // a follower's durable offset
+  bool streams = false;     // the follower wants further records before it has acknowledged earlier ones
+  Offset log_start = 0;     // the follower's own
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
   int32_t max_bytes = 0;
+  /// Where the next records begin: at the named offset, or behind what a stream has sent.
+  Offset fetch_offset = 0;
   // As last sent; -1: never, or an error was sent.
   Offset sent_high_watermark = kNoOffset;
   Offset sent_last_stable = kNoOffset;
   Offset sent_log_start = kNoOffset;
-  /// The follower was sent records and has not named the partition since, so it is still writing them. Its next request
-  /// that does so acknowledges them; nothing more is sent until then.
+  /// The follower was sent records that it has not acknowledged yet.
   bool in_flight = false;
   /// Why the leader rejected the follower's fetch (not a replica, say). Reset when the partition is named again.
   ErrorCode refused = ErrorCode::none;
@@ -86,6 +88,8 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
   int32_t id() const { return id_; }
   bool by_id() const { return by_id_; }
   bool follower() const { return follower_; }
+  /// Whether a partition has ever asked for a stream.
+  bool has_streamed() const { return has_streamed_; }
   size_t size() const { return partitions_.size(); }
 
   /// The handler's: the fetches that have no response yet, of which the first is being served.
@@ -103,6 +107,7 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
   const int32_t id_;
   const bool by_id_;
   const bool follower_;
+  bool has_streamed_ = false;
   std::string principal_;
   int32_t next_epoch_ = 1;
   uint64_t applied_ = 0, rights_version_ = 0;

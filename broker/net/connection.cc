@@ -14,7 +14,7 @@ constexpr size_t kSlicesPerSend = 512;
 constexpr size_t kBytesPerSend = 512 << 10, kBytesPerPeerSend = 4 << 20;
 constexpr size_t kLargeBlock = 4 << 20;
 constexpr size_t kFrameBytesAtOnce = 2 << 20;
-// Requests a connection may have in progress while answer memory is full; a follower has four fetches in flight.
+// Requests a connection may have in progress while answer memory is full; a follower's fetches overlap.
 constexpr size_t kInWorkWhenFull = 4;
 
 /// The memory that a response holds. Its slices may be parts of larger blocks, shared with others or not.

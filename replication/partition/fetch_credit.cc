@@ -5,6 +5,8 @@
 namespace weir::replication {
 namespace {
 
+constexpr size_t kFullRequestsMax = 4;  // open requests ask for no more, however many they are
+
 size_t credit_left(size_t limit, size_t used) { return limit - std::min(limit, used); }
 
 void add_credit(FetchCredit::Bytes& to, const FetchCredit::Bytes& bytes) {
@@ -23,10 +25,11 @@ void return_credit(FetchCredit::Bytes& from, const FetchCredit::Bytes& bytes) {
 /// Half of the share is always left for the partitions in sync.
 size_t FetchCredit::backlog_window(const Limits& limits) const { return std::min(backlog_window_, limits.share / 2); }
 
-/// A request takes half of what there is, because the next one may be sent before it is answered.
 FetchCredit::Bytes FetchCredit::available(const Limits& limits) const {
   const size_t request_bytes = std::max<size_t>(limits.request_bytes, 1);
-  const size_t all = std::min(request_bytes, (credit_left(limits.share, unwritten_.all + asked_.all) + 1) / 2);
+  const size_t free = std::min(credit_left(limits.share, unwritten_.all + asked_.all),
+                               credit_left(kFullRequestsMax * request_bytes, asked_.all));
+  const size_t all = std::min(request_bytes, (free + limits.parts - 1) / limits.parts);
   const size_t window = backlog_window(limits);
   const size_t portion = std::max<size_t>(std::min(request_bytes, window) / 2, 1);
   // However little a request asks for, it gets a whole batch. So the portions are not divided any further.

@@ -32,6 +32,7 @@ class FetchCredit {
   struct Limits {
     size_t share = 0;          // this leader's part of the node's budget
     size_t request_bytes = 0;  // by the settings and the link's rate
+    size_t parts = 2;          // a request takes one of them, because others are sent before it is answered
   };
 
   /// What the next request may ask for.

@@ -11,8 +11,6 @@
 namespace weir::replication {
 namespace {
 
-constexpr size_t kInFlightMax = 4;
-constexpr Duration kGrace = 1ms;
 constexpr Duration kPauseMin = 20ms;
 constexpr Duration kPauseMax = 500ms;
 constexpr Duration kThrottledMax = 1s;  // then the throttle is looked at again: it may have been lifted
@@ -20,19 +18,40 @@ constexpr Duration kAnswerSlack = 1500ms;
 constexpr Duration kShowLifeEvery = 300ms;
 constexpr uint64_t kBusyDiskBytes = 256 << 10;  // in that time
 
+LeaderSaid said_in(const wire::FetchResponse::PartitionData& data, Offset asked_from) {
+  LeaderSaid said;
+  said.error = static_cast<ErrorCode>(data.error_code);
+  said.asked_from = asked_from;
+  said.high_watermark = data.high_watermark;
+  said.log_start = data.log_start_offset;
+  said.producers = data.producers;
+  said.replicated_offset = data.replicated_offset;
+  said.purged_offset = data.purged_offset;
+  said.is_awaited = data.is_awaited;
+  if (data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0)
+    said.diverging = log::EpochEnd{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
+  said.has_records = data.records && chain_size(*data.records) > 0;
+  return said;
+}
+
 }  // namespace
 
 Fetcher::Fetcher(io::Runtime& runtime, Transport& transport, ReplicaEnv& env, FetcherOptions options)
-    : runtime_(runtime), transport_(transport), env_(env), options_(std::move(options)), timer_([this] { woke(); }) {}
+    : runtime_(runtime), transport_(transport), env_(env), options_(std::move(options)), timer_([this] {
+        schedule();
+      }) {}
 
 Fetcher::~Fetcher() { lifetime_.end(); }
 
 void Fetcher::set_state(Followed& f, State state) {
   writing_ += (state == State::writing) - (f.state == State::writing);
   resting_ += (state == State::resting) - (f.state == State::resting);
-  if (state != State::writing && f.unwritten.all > 0)
-    credit_.written(std::exchange(f.unwritten, {}), runtime_.now() - f.received_at, limits());
   f.state = state;
+}
+
+void Fetcher::release(Followed& f, Offset end_offset) {
+  for (; !f.unwritten.empty() && f.unwritten.front().end_offset <= end_offset; f.unwritten.pop_front())
+    credit_.written(f.unwritten.front().bytes, runtime_.now() - f.unwritten.front().received_at, limits());
 }
 
 void Fetcher::make_due(const Key& key, Followed& f) {
@@ -42,14 +61,17 @@ void Fetcher::make_due(const Key& key, Followed& f) {
     set_state(f, State::writing);
     return;
   }
+  release(f, INT64_MAX);
   // A log that has shrunk says so at once, or the leader would take it into the ISR for records that it lacks.
   const Throttle* throttle = at.from < f.credited ? nullptr : f.replica->follower_throttle();
   if (const Duration delay = throttle ? throttle->delay(runtime_.now()) : Duration{0}; delay > Duration{0}) {
-    rest(key, f, std::min(delay, kThrottledMax));
-    if (!timer_.armed() || f.rest_until < timer_.due()) runtime_.arm(timer_, f.rest_until);
-    return schedule();
+    return rest(key, f, std::min(delay, kThrottledMax));
   }
   set_state(f, State::due);
+  enqueue(key, f);
+}
+
+void Fetcher::enqueue(const Key& key, Followed& f) {
   if (!f.queued) {
     f.queued = true;
     due_.push_back(key);
@@ -62,6 +84,7 @@ void Fetcher::add(Replica& replica) {
   if (followed_.empty()) ++env_.fetch_budget.fetchers;
   Followed& f = followed_[key];
   f.replica = replica.shared_from_this();
+  if (f.state == State::streaming) rest(key, f, Duration{0});
   make_due(key, f);
 }
 
@@ -69,6 +92,7 @@ void Fetcher::remove(Replica& replica) {
   auto it = followed_.find({replica.topic_id(), replica.tp().partition});
   if (it == followed_.end()) return;
   set_state(it->second, State::due);
+  release(it->second, INT64_MAX);
   if (it->second.in_session) forgotten_.push_back(it->first);
   followed_.erase(it);  // due_ may still name it
   if (followed_.empty()) --env_.fetch_budget.fetchers;
@@ -80,6 +104,11 @@ void Fetcher::durable(Replica& replica) {
   auto it = followed_.find(key);
   if (it == followed_.end()) return;
   Followed& f = it->second;
+  if (!f.unwritten.empty()) {
+    release(f, replica.log().durable_offset());
+    schedule();  // the credit may be worth a fetch
+  }
+  if (f.state == State::streaming) return enqueue(key, f);
   // The leader waits for confirmation that deleted records are gone here, too.
   const bool deleted = f.state == State::asked && replica.fetch_position().log_start > f.said_log_start;
   if (f.state == State::writing || deleted) make_due(key, f);
@@ -106,7 +135,7 @@ void Fetcher::watch_writing() {
 
 FetchCredit::Limits Fetcher::limits() const {
   const int32_t request_bytes = transport_.request_bytes(options_.leader, Lane::fetch, options_.response_max_bytes);
-  return {env_.fetch_budget.share(), static_cast<size_t>(request_bytes)};
+  return {env_.fetch_budget.share(), static_cast<size_t>(request_bytes), pace_.fills_link() ? 4U : 2U};
 }
 
 /// One group commit makes many partitions durable: one fetch names them all at the end of the turn.
@@ -116,34 +145,41 @@ void Fetcher::schedule() {
   runtime_.defer(lifetime_.guard([this] { pump(); }));
 }
 
-bool Fetcher::may_send() const {
-  if (followed_.empty() || runtime_.now() < paused_until_) return false;
-  if (session_id_ == 0) {
-    // The first fetch names everything that is ready; there is no session to continue until its response arrives.
-    return in_flight_ == 0 && followed_.size() > writing_ + resting_;
-  }
-  if (in_flight_ >= kInFlightMax) return false;
-  if (!due_.empty() || !forgotten_.empty()) return true;
-  const bool polls = in_flight_ == 0 ? writing_ == 0 || grace_over_ : credit_.is_unused(limits());
-  return polls && followed_.size() > writing_ + resting_;
+MonoTime Fetcher::next_fetch() const {
+  const bool can_ask = followed_.size() > writing_ + resting_;
+  // The first fetch names everything that is ready; there is no session to continue until its response arrives.
+  if (session_id_ == 0) return in_flight_ == 0 && can_ask ? paused_until_ : MonoTime::max();
+  const bool has_changes = !due_.empty() || !forgotten_.empty();
+  if (followed_.empty() || !(has_changes || can_ask)) return MonoTime::max();
+  const bool has_news = has_changes || (in_flight_ > 0 && credit_.is_unused(limits()));
+  return std::max(paused_until_, pace_.next_fetch(in_flight_, has_news));
 }
 
 void Fetcher::pump() {
+  const MonoTime now = runtime_.now();
+  end_rests(now);
   scheduled_ = false;
   std::erase_if(due_, [this](const Key& key) {
     auto it = followed_.find(key);
     if (it == followed_.end()) return true;
-    if (it->second.state == State::due) return false;
+    if (it->second.state == State::due || it->second.state == State::streaming) return false;
     it->second.queued = false;
     return true;
   });
-  if (may_send()) send();
+  if (next_fetch() <= now) send();
+  MonoTime next = next_fetch();
+  if (!rests_.empty()) next = std::min(next, rests_.begin()->first);
+  if (next == MonoTime::max())
+    runtime_.disarm(timer_);
+  else if (!timer_.armed() || timer_.due() != next)
+    runtime_.arm(timer_, std::max(next, now));
 }
 
 bool Fetcher::name(const Key& key, Followed& f, std::map<Uuid, size_t>& topics, wire::FetchRequest& request) {
   f.queued = false;
+  const bool streams = f.state == State::streaming;
   const Replica::FetchPosition at = f.replica->fetch_position();
-  if (!at.ready) {
+  if (!at.ready && !streams) {
     set_state(f, State::writing);
     return false;
   }
@@ -156,6 +192,7 @@ bool Fetcher::name(const Key& key, Followed& f, std::map<Uuid, size_t>& topics, 
   asked.partition = key.second;
   asked.current_leader_epoch = f.replica->leader_epoch();
   asked.fetch_offset = at.from;
+  if (streams) asked.received_offset = f.replica->log_end_offset();
   asked.last_fetched_epoch = at.last_epoch;
   asked.log_start_offset = at.log_start;
   asked.partition_max_bytes = options_.partition_max_bytes;
@@ -165,8 +202,9 @@ bool Fetcher::name(const Key& key, Followed& f, std::map<Uuid, size_t>& topics, 
   f.asked_from = at.from;
   f.credited = std::max(f.credited, at.from);
   f.said_log_start = at.log_start;
-  f.asked_in = requests_;
   f.in_session = true;
+  if (streams) return true;
+  f.asked_in = requests_;
   set_state(f, State::asked);
   return true;
 }
@@ -191,12 +229,12 @@ void Fetcher::send() {
   size_t named = 0;
   if (full) {
     for (auto& [key, f] : followed_)
-      if (f.state == State::due || f.state == State::asked) named += name(key, f, topics, request);
+      if (f.state != State::writing && f.state != State::resting) named += name(key, f, topics, request);
     if (named == 0) return;
   } else {
     for (const Key& key : due_) {
       auto it = followed_.find(key);
-      if (it != followed_.end() && it->second.state == State::due) named += name(key, it->second, topics, request);
+      if (it != followed_.end() && it->second.queued) named += name(key, it->second, topics, request);
     }
     std::map<Uuid, size_t> forgotten;
     for (const Key& key : forgotten_) {
@@ -215,16 +253,17 @@ void Fetcher::send() {
   forgotten_.clear();
   ++in_flight_;
   credit_.asked(credit);
+  pace_.sent(runtime_.now());
   call<wire::FetchResponse>(transport_, options_.leader, Lane::fetch, std::move(request), kReplicaFetchVersion,
                             options_.wait_max + kAnswerSlack,
                             lifetime_.guard([this, generation = generation_, number = requests_,
-                                             credit](Result<wire::FetchResponse> response) {
+                                             sent_at = runtime_.now(), credit](Result<wire::FetchResponse> response) {
                               credit_.answered(credit);
-                              if (generation_ == generation) answered(number, std::move(response));
+                              if (generation_ == generation) answered(number, sent_at, std::move(response));
                             }));
 }
 
-void Fetcher::answered(uint64_t number, Result<wire::FetchResponse> response) {
+void Fetcher::answered(uint64_t number, MonoTime sent_at, Result<wire::FetchResponse> response) {
   CHECK(in_flight_ > 0, "an answer to nothing");
   --in_flight_;
   const ErrorCode error = !response ? response.code() : static_cast<ErrorCode>(response->error_code);
@@ -242,62 +281,76 @@ void Fetcher::answered(uint64_t number, Result<wire::FetchResponse> response) {
     session_id_ = response->session_id;
     next_epoch_ = 1;
   }
+  if (response->waited_us >= 0) pace_.measured(runtime_.now() - sent_at - response->waited_us * 1us);
   bool got_records = false;
   for (const auto& topic : response->responses) {
     for (const auto& data : topic.partitions) {
       const Key key{topic.topic_id, data.partition_index};
       auto it = followed_.find(key);
-      if (it == followed_.end()) continue;
-      take(it->second, key, number, data);
-      got_records |= it->second.state == State::writing;
+      if (it != followed_.end()) got_records |= take(it->second, key, number, data);
     }
   }
   if (session_id_ == 0 && !got_records) {
     // The leader granted no session, so every fetch is a full one: pause between them.
     paused_until_ = runtime_.now() + 5ms;
   }
-  if (got_records && !writing_timer_.armed()) {
+  if (got_records && writing_ > 0 && !writing_timer_.armed()) {
     disk_bytes_ = options_.disk_bytes();
     runtime_.arm_in(writing_timer_, kShowLifeEvery);
   }
-  grace_over_ = !got_records;
-  if (got_records) grace_until_ = runtime_.now() + kGrace;
-  woke();
+  pace_.answered(got_records, runtime_.now());
+  schedule();
 }
 
-void Fetcher::take(Followed& f, const Key& key, uint64_t number, const wire::FetchResponse::PartitionData& data) {
-  const bool quiet = data.error_code == 0 && data.diverging_epoch.epoch < 0 &&
-                     (!data.records || chain_size(*data.records) == 0);
-  if (f.asked_in > number) return;
-  if (f.state != State::asked) {
-    if (quiet && f.state == State::writing) f.replica->leader_committed(data.high_watermark);
-    return;  // it will be fetched again soon: this response is outdated
+bool Fetcher::take(Followed& f, const Key& key, uint64_t number, const wire::FetchResponse::PartitionData& data) {
+  if (f.asked_in > number) return false;
+  LeaderSaid said = said_in(data, f.asked_from);
+  const bool agrees = said.error == ErrorCode::none && !said.diverging;
+  if (f.state == State::streaming) {
+    said.asked_from = f.replica->log_end_offset();
+    if (!agrees || (said.has_records && data.stream_offset != said.asked_from)) {
+      rest(key, f, Duration{0});
+      return false;
+    }
+  } else if (f.state != State::asked) {
+    if (agrees && !said.has_records && f.state == State::writing) f.replica->leader_committed(data.high_watermark);
+    return false;  // it will be fetched again soon: this response is outdated
   }
-  LeaderSaid said;
-  said.error = static_cast<ErrorCode>(data.error_code);
-  said.asked_from = f.asked_from;
-  said.high_watermark = data.high_watermark;
-  said.log_start = data.log_start_offset;
-  said.producers = data.producers;
-  said.replicated_offset = data.replicated_offset;
-  said.purged_offset = data.purged_offset;
-  if (data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0)
-    said.diverging = log::EpochEnd{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
-  if (said.error == ErrorCode::none && !said.diverging) f.credited = f.asked_from;
-  said.has_records = data.records && chain_size(*data.records) > 0;
+  if (agrees) f.credited = f.asked_from;
   Buffer records = said.has_records ? flatten(*data.records) : Buffer();
   if (records.size() >= sizeof(int64_t)) said.first_offset = load_be<int64_t>(records.data());
   if (Throttle* throttle = f.replica->follower_throttle()) throttle->spend(records.size(), runtime_.now());
-  const FetchCredit::Bytes received{records.size(), said.asked_from < said.high_watermark ? records.size() : 0};
-  const auto pause = f.replica->leader_said(said, std::move(records));
-  if (pause) return rest(key, f, *pause);
-  if (!quiet) make_due(key, f);
-  if (f.state != State::writing) return;
-  f.unwritten = received;
-  f.received_at = runtime_.now();
-  credit_.received(received);
+  const FetchCredit::Bytes received{records.size(), said.is_backlog() ? records.size() : 0};
+  if (const auto pause = f.replica->leader_said(said, std::move(records))) {
+    rest(key, f, *pause);
+    return false;
+  }
+  if (!said.has_records || !agrees) {
+    if (!agrees) make_due(key, f);
+    return false;
+  }
+  if (const log::PartitionLog& log = f.replica->log(); log.durable_offset() < log.log_end_offset()) {
+    f.unwritten.push_back({log.log_end_offset(), received, runtime_.now()});
+    credit_.received(received);
+  }
+  continue_after_records(key, f);
+  return true;
 }
 
+/// A replica outside the ISR gets no stream: it has caught up when one fetch brings all that the leader had, and its
+/// throttle acts between fetches.
+void Fetcher::continue_after_records(const Key& key, Followed& f) {
+  const bool may_stream = env_.leaders_stream && f.replica->in_sync();
+  if (f.state == State::streaming) {
+    if (!may_stream) rest(key, f, Duration{0});
+    return;
+  }
+  if (!may_stream) return make_due(key, f);
+  set_state(f, State::streaming);
+  enqueue(key, f);
+}
+
+/// The partition leaves the session, which also ends its stream.
 void Fetcher::rest(const Key& key, Followed& f, Duration duration) {
   set_state(f, State::resting);
   f.rest_until = runtime_.now() + duration;
@@ -306,23 +359,15 @@ void Fetcher::rest(const Key& key, Followed& f, Duration duration) {
     f.in_session = false;
     forgotten_.push_back(key);
   }
+  schedule();
 }
 
-/// Ends the grace period, rests and pauses that are over, and arms the timer for the next end.
-void Fetcher::woke() {
-  const MonoTime now = runtime_.now();
-  MonoTime next = MonoTime::max();
-  if (!grace_over_ && now >= grace_until_) grace_over_ = true;
-  if (!grace_over_) next = std::min(next, grace_until_);
-  if (paused_until_ > now) next = std::min(next, paused_until_);
+void Fetcher::end_rests(MonoTime now) {
   while (!rests_.empty() && rests_.begin()->first <= now) {
     const auto it = followed_.find(rests_.extract(rests_.begin()).value().second);
     if (it != followed_.end() && it->second.state == State::resting && it->second.rest_until <= now)
       make_due(it->first, it->second);
   }
-  if (!rests_.empty()) next = std::min(next, rests_.begin()->first);
-  if (next != MonoTime::max()) runtime_.arm(timer_, next);
-  schedule();
 }
 
 void Fetcher::reset_session(Duration pause) {
@@ -337,7 +382,7 @@ void Fetcher::reset_session(Duration pause) {
     if (f.state == State::asked) set_state(f, State::due);
   }
   if (pause > Duration{0}) paused_until_ = runtime_.now() + pause;
-  woke();
+  schedule();
 }
 
 }  // namespace weir::replication

@@ -18,7 +18,7 @@ struct FollowerLog {
 /// The leader's fetch response for one partition.
 struct LeaderSaid {
   ErrorCode error = ErrorCode::none;
-  Offset asked_from = 0;  // the offset of the fetch that this answers
+  Offset asked_from = 0;  // the offset of the fetch that this answers, or the one that its stream had reached
   Offset high_watermark = kNoOffset;
   Offset log_start = kNoOffset;
   std::optional<log::EpochEnd> diverging;
@@ -27,6 +27,10 @@ struct LeaderSaid {
   ConstBytes producers;             // their state before `log_start` if our log ends below that, or their idle times
   Offset replicated_offset = 0;     // see log::LogListener; releases do not send it
   Offset purged_offset = 0;         // of the leader's log
+  bool is_awaited = false;          // the high watermark waits for this replica, although the records are committed
+
+  /// Whether nobody waits for the records.
+  bool is_backlog() const { return asked_from < high_watermark && !is_awaited; }
 };
 
 /// What the follower has to do, in this order.

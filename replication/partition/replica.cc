@@ -132,7 +132,7 @@ Throttle* Replica::leader_throttle(BrokerId follower) const {
 }
 
 Throttle* Replica::follower_throttle() const {
-  return follower_throttled_ && std::ranges::count(isr_seen_, env_.self) == 0 ? &env_.follower_throttle : nullptr;
+  return follower_throttled_ && !in_sync() ? &env_.follower_throttle : nullptr;
 }
 
 void Replica::set_min_insync_replicas(int32_t n) {
@@ -335,7 +335,7 @@ void Replica::on_durable(Offset) {
   on_changed();
   if (role_ == Role::leader) {
     own_progress();
-  } else if (role_ == Role::follower && log_->durable_offset() >= log_->log_end_offset() && env_.on_follower_durable) {
+  } else if (role_ == Role::follower && env_.on_follower_durable) {
     env_.on_follower_durable(*this);
   }
 }
@@ -458,8 +458,8 @@ std::optional<Duration> Replica::leader_said(const LeaderSaid& said, Buffer reco
   if (effects.append) {
     if (const Offset end = log_->log_end_offset(); said.purged_offset > end)
       log_->note_purged(std::min(said.purged_offset, end_of_batches(records, end)));
-    auto appended = said.asked_from < said.high_watermark ? log_->append_backlog(std::move(records))
-                                                          : log_->append_as_follower(std::move(records));
+    auto appended = said.is_backlog() ? log_->append_backlog(std::move(records))
+                                      : log_->append_as_follower(std::move(records));
     if (appended) log_->note_idle_producers(said.producers);
     if (!appended) {
       effects.back_off = failed("append of fetched batches failed", appended.error());
@@ -485,8 +485,7 @@ Offset Replica::valid_end() const {
 
 Status Replica::start_again() {
   CHECK(role_ == Role::follower, "only a follower has a leader to copy from", tp_.partition);
-  const bool in_sync = std::find(isr_seen_.begin(), isr_seen_.end(), env_.self) != isr_seen_.end();
-  CHECK(!in_sync || faults().emptied_in_isr, "a member of the ISR keeps what it acknowledged", tp_.partition);
+  CHECK(!in_sync() || faults().emptied_in_isr, "a member of the ISR keeps what it acknowledged", tp_.partition);
   TRY(log_->truncate_fully_and_start_at(log_->log_start_offset()));
   if (!faults().watermark_of_emptied) high_watermark_ = log_->log_start_offset();
   notify();

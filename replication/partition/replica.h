@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,7 +28,7 @@ struct ReplicaEnv {
   Duration lag_max{0};
   BrokerEpoch self_epoch = -1;
   bool disk_stuck = false;
-  /// Called when a follower's log has become durable up to its end.
+  /// Called when a follower's log has more durable records, or a later durable log start.
   std::function<void(Replica&)> on_follower_durable;
   /// Called when a read found damaged records of this replica on this disk.
   std::function<void(Replica&)> on_damaged;
@@ -37,6 +38,7 @@ struct ReplicaEnv {
   log::ChangeOrder<Replica> changes{};
   bool frozen = false;
   FetchBudget fetch_budget{};
+  bool leaders_stream = false;  // the cluster's level allows it
 };
 
 /// This node's replica of one partition: its log, driven by IsrState and ProduceWaits on the leader and by
@@ -84,6 +86,8 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   void leader_committed(Offset high_watermark);
   /// The throttle that applies to its fetches now; null if none does.
   Throttle* follower_throttle() const;
+  /// Whether the metadata has this replica in the ISR.
+  bool in_sync() const { return std::ranges::count(isr_seen_, env_.self) > 0; }
   bool follows() const { return role_ == Role::follower; }
   bool damaged() const { return log_ != nullptr && log_->damaged(); }
   bool files_removed() const { return log_ != nullptr && log_->files_removed(); }

@@ -113,6 +113,7 @@ void Checkers::check_node(int i) {
     // Or one that was reassigned away and back.
     const replication::PartitionImage* placed = s.image().partition(tp);
     if (placed && p->leads()) check_eligible(*p, *placed);
+    if (p->leads()) check_acknowledgments(*p);
     const bool added = placed && std::ranges::count(placed->adding_replicas, i + 1) > 0;
     const bool starts_again = start == end || start < seen.log_start || added;
     const bool fell = seen.life == cluster_.life(i) && hw < seen.high_watermark && !starts_again;
@@ -159,6 +160,22 @@ void Checkers::check_node(int i) {
   s.groups.check_invariants();
   s.transactions.check_invariants();
   s.share_sessions.check_invariants();
+}
+
+void Checkers::check_acknowledgments(replication::Partition& leader) {
+  for (const replication::ReplicaState& counted : leader.view(world_.now()).replicas) {
+    // If the log starts inside a batch, a follower goes back to the beginning of that batch, whose records are deleted.
+    if (counted.durable_end <= leader.log_start_offset()) continue;
+    const int i = counted.broker - 1;
+    if (i < 0 || i >= cluster_.size() || !cluster_.up(i) || !cluster_.machine(i).running()) continue;
+    replication::Partition* own = cluster_.node(i)->services().replicas.find(leader.topic_id(), leader.tp().partition);
+    // A log that has lost records ends below the offset that it once acknowledged.
+    if (own == nullptr || own->leader_epoch() != leader.leader_epoch() || own->log_end_offset() < counted.durable_end)
+      continue;
+    if (const Offset durable = own->log().durable_offset(); durable < counted.durable_end)
+      world_.fail(fmt::format("{}: its leader counts {} as durable on node {}, but only {} is", leader.tp().to_string(),
+                              counted.durable_end, counted.broker, durable));
+  }
 }
 
 Checkers::Start& Checkers::start_of(int i) {

@@ -37,6 +37,8 @@ class Checkers {
   void check_node(int i);
   void check_readiness(int i);
   void check_eligible(replication::Partition& leader, const replication::PartitionImage& placed);
+  /// A leader counts no record as durable on a follower that is still writing it.
+  void check_acknowledgments(replication::Partition& leader);
   void check_image(int i, const replication::MetadataImage& image);
 
   SimWorld& world_;

@@ -27,6 +27,8 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return faults().no_truncation_by_epoch; }},
       {"ack-before-isr", "acks=all is answered when the leader's own disk has the batch",
        +[]() -> bool& { return faults().ack_before_isr; }},
+      {"received-is-durable", "a leader counts what a follower has received as durable there",
+       +[]() -> bool& { return faults().received_is_durable; }},
       {"vote-not-durable", "a vote leaves, and is never on disk", +[]() -> bool& { return faults().vote_not_durable; }},
       {"stale-leader-not-fenced", "an older epoch's leader is obeyed",
        +[]() -> bool& { return faults().stale_leader_not_fenced; }},

@@ -105,6 +105,8 @@ class FakeLog final : public log::PartitionLog {
   /// If set, reads end later, as those from a disk do.
   io::Runtime* reads_end_on = nullptr;
   int reads = 0;
+  bool is_light(Offset) const override { return light; }
+  bool light = false;
   void offset_for_timestamp(WallMillis, Offset, std::function<void(Result<log::TimestampOffset>)> done) override {
     done(log::TimestampOffset{});
   }

@@ -170,7 +170,7 @@ bool ReplicaCluster::alive(int node, uint64_t life) const {
 }
 
 Duration ReplicaCluster::latency() {
-  return 40us +
+  return options_.latency_min +
          Duration(static_cast<int64_t>(world_->random().below(static_cast<uint64_t>(options_.latency_spread.count()))));
 }
 
@@ -191,6 +191,7 @@ void ReplicaCluster::start(int n) {
   Process& p = *node.process;
   p.runtime = &world_->node(static_cast<size_t>(n)).start_shard();
   p.logs = std::make_unique<FakeLogSet>(*p.runtime, node.disk);
+  p.logs->commit_min = options_.commit_min;
   p.transport = std::make_unique<Transport>(*this, n);
   p.changer = std::make_unique<Changer>(*this, n);
   replication::ReplicaManagerOptions options;
@@ -302,6 +303,7 @@ void ReplicaCluster::give_up(int n, PartitionId partition) {
 void ReplicaCluster::publish() {
   auto image = std::make_shared<replication::MetadataImage>();
   image->offset = ++metadata_offset_;
+  image->features[kWeirVersionFeature] = options_.level;
   auto topic = std::make_shared<replication::TopicImage>();
   topic->name = "t";
   topic->id = topic_id_;
@@ -332,6 +334,11 @@ void ReplicaCluster::cut(int a, int b, bool on) {
     cuts_.insert({a, b});
   else
     cuts_.erase({a, b});
+}
+
+void ReplicaCluster::raise_level() {
+  options_.level = kNewestLevel;
+  publish();
 }
 
 void ReplicaCluster::heal() { cuts_.clear(); }

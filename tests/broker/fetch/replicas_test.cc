@@ -326,7 +326,10 @@ TEST(Replicas, AFollowerThatCannotTruncateAtDamageCopiesThePartition) {
 
 /// Kills, cuts, moves and produces as the seed says, then peace; what went wrong, or empty.
 std::string run_chaos(uint64_t seed, Duration length) {
-  ReplicaCluster c(seed);
+  // Slow disks and long links keep several appends under way.
+  ReplicaCluster c(seed, {.latency_min = seed % 5 == 0 ? 5ms : 40us,
+                          .commit_min = seed % 2 == 0 ? 8ms : 100us,
+                          .level = seed % 3 == 0 ? kLevel0_4 : kNewestLevel});
   Random& r = c.world().random();
   c.world().run_for(500ms);
   const MonoTime end = c.world().now() + length;
@@ -341,6 +344,7 @@ std::string run_chaos(uint64_t seed, Duration length) {
     if (r.chance(1, 80)) c.move_leader(static_cast<PartitionId>(r.below(2)));
     if (r.chance(1, 80)) c.cut(static_cast<int>(r.below(3)), static_cast<int>(r.below(3)), true);
     if (r.chance(1, 120)) c.heal();
+    if (r.chance(1, 1500)) c.raise_level();
   }
   if (c.world().failed()) return c.world().failure();
   c.heal();
@@ -389,6 +393,7 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(Mutation{"hw_from_leader_alone", &replication::Faults::hw_from_leader_alone},
                     Mutation{"lagging_isr_member_kept", &replication::Faults::lagging_isr_member_kept},
                     Mutation{"no_truncation_by_epoch", &replication::Faults::no_truncation_by_epoch},
+                    Mutation{"received_is_durable", &replication::Faults::received_is_durable},
                     Mutation{"ack_before_isr", &replication::Faults::ack_before_isr}),
     [](const auto& info) { return std::string(info.param.name); });
 

@@ -41,6 +41,18 @@ TEST(FetchCredit, ABacklogFollowsTheDiskAndLeavesHalfOfTheShare) {
   EXPECT_EQ(copy(1s), FetchCredit::kBacklogBytesMin / 2);
 }
 
+TEST(FetchCredit, ManyOpenRequestsAskAThinLinkForNoMoreThanFourFullOnes) {
+  FetchCredit credit;
+  const FetchCredit::Limits thin{.share = 16 * kCreditMiB, .request_bytes = 300'000, .parts = 4};
+  size_t open = 0;
+  for (int i = 0; i < 100; ++i) {
+    const FetchCredit::Bytes asked = credit.available(thin);
+    credit.asked(asked);
+    open += asked.all;
+  }
+  EXPECT_EQ(open, 4 * thin.request_bytes);
+}
+
 TEST(FetchCredit, TwoRequestsAtATimeGetABacklog) {
   FetchCredit credit;
   const FetchCredit::Limits thin{.share = 16 * kCreditMiB, .request_bytes = 300'000};

@@ -124,6 +124,27 @@ struct FetcherTest : testing::Test {
   std::vector<std::shared_ptr<Replica>> replicas;
 };
 
+/// Partition 0 is writing the offsets up to 5, and fetch 1 has asked for its stream.
+struct StreamingFetcherTest : FetcherTest {
+  StreamingFetcherTest() {
+    env.leaders_stream = true;
+    answer(0, {records(0, 0, 5), about(1)});
+  }
+  static Data streamed(Offset base, int32_t count) {
+    Data d = records(0, base, count);
+    d.stream_offset = base;
+    return d;
+  }
+  /// What the last fetch says about partition 0: its durable and its received offset.
+  std::pair<Offset, Offset> reported() {
+    for (const auto& topic : request(count() - 1).topics)
+      for (const auto& p : topic.partitions)
+        if (p.partition == 0) return {p.fetch_offset, p.received_offset};
+    return {kNoOffset, kNoOffset};
+  }
+  using Offsets = std::pair<Offset, Offset>;
+};
+
 }  // namespace
 
 TEST_F(FetcherTest, ItAsksForNoRecordsWhileItsBudgetWaitsForTheDisk) {
@@ -135,6 +156,54 @@ TEST_F(FetcherTest, ItAsksForNoRecordsWhileItsBudgetWaitsForTheDisk) {
   run(10ms);
   ASSERT_EQ(count(), 3u);
   EXPECT_EQ(request(2).max_bytes, static_cast<int32_t>((broker::kFakeBatchBytes + 1) / 2));
+}
+
+TEST_F(StreamingFetcherTest, ItReceivesWhileItWritesAndReportsEachDurableOffset) {
+  EXPECT_EQ(reported(), Offsets(0, 5));
+  answer(1, {streamed(5, 2)});
+  run(2ms);
+  answer(2, {streamed(7, 1)});
+  EXPECT_EQ(replicas[0]->log_end_offset(), 8);
+  run(9ms);
+  EXPECT_EQ(reported(), Offsets(5, 8));
+  answer(3, {streamed(8, 1)});
+  EXPECT_EQ(replicas[0]->log_end_offset(), 9) << "a report does not outdate the responses before it";
+  run(20ms);
+  EXPECT_EQ(reported(), Offsets(9, 9));
+}
+
+TEST_F(StreamingFetcherTest, AGapEndsTheStream) {
+  answer(1, {streamed(6, 1)});
+  EXPECT_EQ(replicas[0]->log_end_offset(), 5);
+  EXPECT_EQ(forgotten(2), std::vector<PartitionId>{0});
+  run(10ms);
+  EXPECT_EQ(reported(), Offsets(5, kNoOffset));
+}
+
+TEST_F(StreamingFetcherTest, AStreamTruncatesNothing) {
+  Data differs = about(0);
+  differs.diverging_epoch = {kEpoch, 0};
+  answer(1, {differs});
+  run(10ms);
+  EXPECT_EQ(reported(), Offsets(5, kNoOffset));
+}
+
+TEST_F(StreamingFetcherTest, ANewSessionContinuesTheStream) {
+  answer(1, {}, 0, ErrorCode::fetch_session_id_not_found);
+  EXPECT_EQ(request(2).session_epoch, 0);
+  EXPECT_EQ(reported(), Offsets(0, 5));
+}
+
+TEST_F(StreamingFetcherTest, AReplicaThatHasLeftTheIsrEndsItsStream) {
+  PartitionImage without_self;
+  without_self.isr = {kLeader};
+  without_self.leader = kLeader;
+  without_self.leader_epoch = kEpoch;
+  replicas[0]->follow(without_self);
+  answer(1, {streamed(5, 1)});
+  EXPECT_EQ(forgotten(2), std::vector<PartitionId>{0});
+  run(20ms);
+  EXPECT_EQ(reported(), Offsets(6, kNoOffset));
 }
 
 TEST_F(FetcherTest, ItsSignOfLifeLeavesTheSessionAlone) {

@@ -72,7 +72,7 @@ INSTANTIATE_TEST_SUITE_P(
     ::testing::Values(
         Case{"hw-from-leader-alone", "all", 1, 40}, Case{"lagging-isr-member-kept", "cut,kill", 1, 40},
         Case{"no-truncation-by-epoch", "all", 1, 40}, Case{"ack-before-isr", "all", 1, 40},
-        Case{"vote-not-durable", "kill,power,slow,delay,leaders", 1, 40},
+        Case{"received-is-durable", "all", 1, 40}, Case{"vote-not-durable", "kill,power,slow,delay,leaders", 1, 40},
         Case{"stale-leader-not-fenced", "cut,pause", 140, 60}, Case{"ack-before-sync", "power-all", 1, 40},
         Case{"replay-group-twice", "all", 3, 40}, Case{"accept-duplicate-sequence", "all", 1, 40},
         Case{"skip-truncate-journal", "cut,kill,power", 15, 60}, Case{"recycle-before-sync", "power-all", 25, 40},
