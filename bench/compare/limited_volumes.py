@@ -18,7 +18,7 @@ import clusters
 import disk
 import harness
 
-CGROUPS = Path("/sys/fs/cgroup")
+CGROUPS, BLOCK = Path("/sys/fs/cgroup"), Path("/sys/block")
 LOOP_CTL_ADD, LOOP_CTL_REMOVE = 0x4C80, 0x4C81  # linux/loop.h
 FIRST_DEVICE = 100  # Other programs take the lowest free device, so they do not inherit our settings.
 SECTOR_BYTES = 512
@@ -39,7 +39,7 @@ class Limits:
 @dataclass(frozen=True)
 class Volume:
     path: Path  # the mount point
-    device: Path  # its folder in /sys/block
+    device: Path  # the folder in /sys/block of the device that is throttled and counted
 
 
 def control_loop(request: int, number: int) -> bool:
@@ -55,18 +55,33 @@ def control_loop(request: int, number: int) -> bool:
 
 
 @contextlib.contextmanager
-def new_volume(folder: Path, mib: int) -> Iterator[Volume]:
+def loop_device(backing: Path, *options: str) -> Iterator[Path]:
     """The device is removed afterwards, and its settings and limits go with it."""
     number = next(n for n in itertools.count(FIRST_DEVICE) if control_loop(LOOP_CTL_ADD, n))
+    device = Path(f"/dev/loop{number}")
     with contextlib.ExitStack() as stack:
-        stack.callback(harness.wait_for, f"the removal of loop{number}", 20, functools.partial(control_loop, LOOP_CTL_REMOVE, number))
-        folder.mkdir()
-        mounted = disk.Disk(folder, mib, f"/dev/loop{number}")
-        stack.callback(mounted.unmount)
-        volume = Volume(Path(mounted.mount_point), Path(f"/sys/block/loop{number}"))
+        stack.callback(harness.wait_for, f"the removal of {device}", 60, functools.partial(control_loop, LOOP_CTL_REMOVE, number))
+        harness.run(["losetup", *options, device, backing])
+        stack.callback(harness.run, ["losetup", "--detach", device])
         for name, value in DEVICE_SETTINGS.items():
-            (volume.device / name).write_text(str(value))
-        yield volume
+            (BLOCK / device.name / name).write_text(str(value))
+        yield device
+
+
+@contextlib.contextmanager
+def new_volume(path: Path, mib: int) -> Iterator[Volume]:
+    """The throttle sees operations before neighbours are merged, so it would count each block of ext4's journal as one.
+    Therefore the file system is on a second device, which merges them and passes them to the throttled one."""
+    image = path.with_suffix(".img")
+    harness.run(["truncate", "--size", f"{mib}M", image])
+    harness.run(["mkfs.ext4", "-q", "-F", "-m", "0", "-E", "lazy_itable_init=0,lazy_journal_init=0", image])
+    path.mkdir()
+    with loop_device(image) as lower, loop_device(lower, "--direct-io=on") as upper:
+        harness.run(["mount", upper, path])
+        try:
+            yield Volume(path, BLOCK / lower.name)
+        finally:
+            harness.wait_for(f"unmounting {path}", 60, lambda: harness.run(["umount", path], check=False).returncode == 0, 0.2)
 
 
 @contextlib.contextmanager

@@ -28,8 +28,7 @@ class Disk:
     """An ext4 on a loop device. What was not synced to it before `cut` is gone after `mount`, as with a real disk whose power fails:
     the file system stops at once, the page cache is dropped by unmounting."""
 
-    def __init__(self, folder, mib, device=None):
-        self.loop = f"loop={device}" if device else "loop"
+    def __init__(self, folder, mib):
         self.image, self.mount_point = os.path.join(folder, "disk.img"), os.path.join(folder, "disk")
         with open(self.image, "wb") as f:
             f.truncate(mib << 20)
@@ -38,7 +37,7 @@ class Disk:
         self.mount()
 
     def mount(self):
-        run(["mount", "-o", self.loop, self.image, self.mount_point])
+        run(["mount", "-o", "loop", self.image, self.mount_point])
 
     def cut(self):
         fd = os.open(self.mount_point, os.O_RDONLY)
