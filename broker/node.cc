@@ -492,7 +492,8 @@ Status NodeImpl::open() {
   lo.journal_bytes_max = static_cast<uint64_t>(c.weir_journal_bytes);
   lo.journal_grows_for_batches = !c.set.contains("weir.journal.bytes");
   if (options_.journal_bytes) lo.journal_bytes_initial = options_.journal_bytes;
-  if (options_.large_batch_bytes) lo.through_bytes_min = options_.large_batch_bytes;
+  lo.through_bytes_min = options_.large_batch_bytes;
+  lo.shortage_every = options_.shortage_every;
   lo.tail_cache_bytes = tail_cache_bytes();
   lo.read_cache_bytes = node_memory_->limit(MemoryPart::log_reads);
   lo.tail_cache_unread_bytes = static_cast<uint64_t>(c.weir_tail_cache_unread_bytes);

@@ -29,6 +29,7 @@ struct NodeOptions {
                                    // 0: the log's default
   uint64_t large_batch_bytes = 0;  // from which records are checked in the pool and written through; 0: the defaults
   uint64_t reserve_bytes = 0;      // see LogSetOptions
+  Duration shortage_every{0};      // likewise
   size_t logs_at_once = 0;         // likewise; 0: the default
   size_t descriptors_max = 0;      // of the process; 0: unknown
   /// One for each network thread. They outlive the node, and run only while it lasts.

@@ -99,8 +99,7 @@ void DiskQueue::ended(Work work, ServiceClass service, uint64_t bytes, MonoTime 
   of(service).under_way -= bytes;
   operations_ -= work == Work::operation ? 1 : 0;
   entry_bytes_ -= work == Work::entry ? bytes : 0;
-  if (is_new_record(service) && now > began)
-    last_write_was_delayed_ = now - began > (window_.target() - kQueueTime) / 2 + kWriteDelayMax;
+  if (is_new_record(service) && now > began) last_write_was_delayed_ = now - began > base() + kWriteDelayMax;
   if (service == ServiceClass::catching_up && now > began) bytes_caught_up_alone_ += bytes;
   window_.ended(bytes, began, now);
 }

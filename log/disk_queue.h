@@ -41,8 +41,10 @@ class DiskQueue {
   void ended(Work work, ServiceClass service, uint64_t bytes, MonoTime began, MonoTime now);
   /// An operation has not used its turn.
   void cancel(ServiceClass service, uint64_t bytes, MonoTime now);
-  /// A small write of the journal took that long; see TimedWindow::measured().
+  /// A write of the journal took that long; see TimedWindow::measured().
   void measured(Duration took, bool alone) { window_.measured(took, alone); }
+  /// How long a small write takes when nothing is in its way.
+  Duration base() const { return window_.base(); }
 
   /// The most that one operation should carry.
   uint64_t step_bytes() const { return window_.bytes() / 2; }

@@ -138,7 +138,7 @@ void DiskScheduler::used(Step& step, uint64_t bytes) {
   step.number_ = ++steps_;
   step.used_bytes_ = bytes;
   step.began_ = now;
-  in_flight_[step.number_] = {now, step.kind_ == Kind::journal || step.kind_ == Kind::through};
+  in_flight_[step.number_] = {now, step.kind_ <= Kind::sync};
 }
 
 void DiskScheduler::ended(const Step& step) {
@@ -149,15 +149,16 @@ void DiskScheduler::ended(const Step& step) {
   else if (step.kind_ != Kind::journal)  // a group counts by its entries
     queue_.ended(DiskQueue::Work::operation, step.service_, step.queued_bytes_, step.began_, now);
   if (was_used) {
-    if (step.kind_ == Kind::journal && step.used_bytes_ < DiskQueue::kOperationBytes)
-      queue_.measured(now - step.began_, step.alone_);
+    if (step.kind_ == Kind::journal)
+      queue_.measured(now - step.began_, step.alone_ && step.used_bytes_ < DiskQueue::kOperationBytes);
+    const bool for_producers = step.kind_ != Kind::read && step.service_ < ServiceClass::catching_up;
+    choice_.measured({step.used_bytes_, for_producers, step.began_, now}, queue_.base());
     if (in_flight_.begin()->first == step.number_) {
       const auto cost = static_cast<int64_t>(std::max(step.used_bytes_, DiskQueue::kOperationBytes));
       explained_until_ = std::min(now, std::max(explained_until_, step.began_) + kSlowestByte * cost);
     }
     in_flight_.erase(step.number_);
     bytes_ += step.used_bytes_;
-    ++operations_;
   }
   if (Paced* work = paced(step.kind_)) work->bytes -= step.paced_bytes_;
   if (paced(step.kind_) == &background_) background_ended(step);

@@ -11,6 +11,7 @@
 #include "base/util/time_spent.h"
 #include "log/disk_counts.h"
 #include "log/disk_queue.h"
+#include "log/write_choice.h"
 
 namespace weir::log {
 
@@ -25,6 +26,7 @@ class DiskScheduler {
   enum class Kind : uint8_t {
     journal,    // records that a producer waits for, on their way to the journal
     through,    // the same, on their way to their segment (format.md §13)
+    sync,       // the same, when they are there
     read,       // records that a reader waits for
     behind,     // records that the journal holds, and their sync; `bytes` is all that the log has to write
     background  // anything else
@@ -70,7 +72,8 @@ class DiskScheduler {
   /// Since when the oldest write that holds up acknowledgements has been in flight, if there is one. The time that the
   /// operations before it needed does not count: a busy disk is not a stalled one.
   std::optional<MonoTime> write_pending_since() const;
-  DiskCounts counts() const { return {bytes_, operations_, backed_up_.total(runtime_.now())}; }
+  WriteChoice& choice() { return choice_; }
+  DiskCounts counts() const { return {bytes_, steps_, backed_up_.total(runtime_.now())}; }
   /// From now on only reads get a turn.
   void stop();
   void check_invariants() const;
@@ -108,6 +111,7 @@ class DiskScheduler {
   Lifetime lifetime_;
   Paced through_, background_;
   DiskQueue queue_;
+  WriteChoice choice_;
   std::array<std::deque<Request>, kServiceClasses> queued_;
   std::map<uint64_t, InFlight> in_flight_;   // by the numbers of their steps
   MonoTime explained_until_{INT64_MIN / 2};  // by the operations that have ended in their order
@@ -116,7 +120,7 @@ class DiskScheduler {
   uint64_t window_ = kWindowFirst;
   Duration usual_latency_ = Duration::max() / 4;
   MonoTime slow_at_{INT64_MIN / 2}, ended_at_{INT64_MIN / 2}, through_at_{INT64_MIN / 2}, small_at_{INT64_MIN / 2};
-  uint64_t bytes_ = 0, operations_ = 0;
+  uint64_t bytes_ = 0;
   TimeSpent backed_up_;
   bool journal_shut_ = false;
   bool entries_are_stuck_ = false;
@@ -138,7 +142,7 @@ class DiskScheduler::Step {
   Step(const Step&) = delete;
   Step& operator=(const Step&) = delete;
   uint64_t bytes() const { return bytes_; }
-  /// The operation begins now, and reads or writes that many bytes.
+  /// The operation begins now, and reads or writes that many bytes. The syncs of a round each call it on one step.
   void use(uint64_t bytes) {
     if (scheduler_exists_) scheduler_.used(*this, bytes);
   }

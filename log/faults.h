@@ -31,6 +31,7 @@ struct Mutations {
   bool older_state_trusted = false;            // a start from the older state erases what was written through since
   bool through_without_sync = false;           // records that are written through are not synced
   bool through_skips_earlier = false;          // nor is what the segment's file got before them
+  bool gathered_without_sync = false;          // gathered records count as durable once they are written
   bool through_without_names = false;          // nor are the names of the file and its directory
   bool through_in_any_segment = false;         // they may go to a segment that a start deletes
   bool through_ignores_cuts = false;           // a start expects them in the file although they were truncated

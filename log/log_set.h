@@ -92,7 +92,9 @@ struct LogSetOptions {
   uint64_t tail_cache_unread_bytes = 8ull << 20;  // beyond this, it keeps only what is unwritten or about to be read
   uint64_t read_cache_bytes = 16ull << 20;        // for older records that a reader has yet to reach
   uint32_t journal_groups_in_flight = 4;
-  uint64_t through_bytes_min = 64ull << 10;  // such an append is written only to its segment (format.md §13)
+  /// For tests: see WriteChoice::Fixed.
+  uint64_t through_bytes_min = 0;
+  Duration shortage_every{0};
   /// A batch may take a quarter of the journal. With this, the journal grows beyond `journal_bytes_max` for a larger
   /// one, if the disk has room.
   bool journal_grows_for_batches = false;
@@ -207,7 +209,7 @@ class LogSet {
   /// Changes the memory of the tail cache and of the read cache.
   virtual void set_cache_limits(uint64_t /*tail_bytes*/, uint64_t /*read_bytes*/) {}
   virtual uint64_t journal_bytes_written() const = 0;
-  /// The bytes of large appends, which bypass the journal.
+  /// The bytes of large or gathered appends, which were written straight to their segments.
   virtual uint64_t bytes_written_through() const { return 0; }
   virtual bool direct_io() const = 0;
   virtual uint64_t journal_groups_written() const = 0;

@@ -172,9 +172,6 @@ class PartitionLog {
   /// The reader needs the records from `at` on, and no earlier ones. The caches keep them for it while it lives and
   /// repeats this call every few seconds. So what it has read and could not use yet is not read again.
   virtual void note_reader(const Lifetime::Watch& /*reader*/, Offset /*at*/) {}
-  /// A sequential reader has no use yet for what it has read at `from`: keeps it for a few seconds, for the next read
-  /// there. Call it only from within that read's `done`.
-  virtual void put_back(Offset /*from*/, ReadResult /*read*/) {}
   /// Tells where the batches from `from` on are in a file, about `max_bytes`, for readers on other threads. The first
   /// of them may end below `from`. None if they are in memory, too few, or in a direct file: then use read().
   virtual std::optional<StoredBatches> locate(const ReadRequest& /*request*/) { return std::nullopt; }

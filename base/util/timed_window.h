@@ -54,6 +54,7 @@ class TimedWindow {
 
   uint64_t bytes() const { return bytes_; }
   uint64_t under_way() const { return under_way_; }
+  Duration base() const { return base_; }
   Duration target() const { return 2 * base_ + limits_.queue_time; }
 
  private:

@@ -342,7 +342,6 @@ void FetchOp::read(Partition& partition, Found& found) {
 }
 
 void FetchOp::take(Partition& partition, log::ReadResult read, Found& found) {
-  if (context_.reader) partition.log().note_reader(*context_.reader, read.next_offset);
   const Offset from = found.at->fetch_offset;
   found.bytes = chain_size(read.batches);
   found.end_offset = read.next_offset;
@@ -400,8 +399,9 @@ void FetchOp::answer() {
     // Errors repeat until the partition is forgotten.
     plan().sent(p, found.urgent);
     if (!worth_sending(found)) continue;
-    if (replica_ < 0 && found.bytes > 0) {
-      if (Partition* partition = find(p.key)) partition->add_bytes_out(found.bytes);
+    if (Partition* partition = found.bytes > 0 ? find(p.key) : nullptr) {
+      if (replica_ < 0) partition->add_bytes_out(found.bytes);
+      if (context_.reader) partition->log().note_reader(*context_.reader, found.end_offset);
     }
     p.sent_high_watermark = found.data.error_code == 0 ? found.data.high_watermark : kNoOffset;
     p.sent_last_stable = found.data.error_code == 0 ? found.data.last_stable_offset : kNoOffset;

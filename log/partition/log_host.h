@@ -11,6 +11,7 @@
 #include "log/journal/journal_line.h"
 #include "log/partition/read_cache.h"
 #include "log/partition/tail_cache.h"
+#include "log/segment/write_rounds.h"
 
 namespace weir::log {
 
@@ -46,6 +47,7 @@ class LogHost {
   virtual TailCache& cache() = 0;
   virtual ReadCache& read_cache() = 0;
   virtual DiskScheduler& scheduler() = 0;
+  virtual WriteRounds& write_rounds() = 0;
   /// Only the logs that have changed are read for the next state, and are sure to get the next tick.
   virtual ChangeOrder<PartitionLogImpl>& changes() = 0;
   /// The log is about to use a segment's file. The files of other logs may be closed for it.
@@ -61,8 +63,6 @@ class LogHost {
   virtual ErrorCode refusal(Need need) const = 0;
   /// The largest append that the journal accepts.
   virtual uint64_t append_bytes_max() const = 0;
-  /// The smallest append that is written through (format.md §13).
-  virtual uint64_t through_bytes_min() const = 0;
   /// That many bytes were written through, and a start would read them again.
   virtual void note_written_through(uint64_t bytes) = 0;
   /// How much a log may grow before it writes a snapshot of its producers. A start after a crash reads that again.

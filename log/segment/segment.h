@@ -87,6 +87,8 @@ struct Segment {
   /// The written batches from the second index entry before `offset` to the second one after it. They may have fewer
   /// offsets than the result says. Precondition: the indexes are loaded.
   Stretch stretch_around(Offset offset) const;
+  /// Whether a power failure would leave its file as it is.
+  bool is_synced() const { return synced >= written && !cut_unsynced; }
   /// Whether it is sealed, and its records and indexes are synced.
   bool is_final() const { return sealed && indexes_final && synced == size; }
   void check_invariants() const;

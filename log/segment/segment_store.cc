@@ -44,7 +44,8 @@ void SegmentStore::pump() {
       !busy_ && !stopped_ &&
       (pump_removals() || pump_file_changes() || pump_replacement() || pump_sync() || pump_through() || pump_write())) {
   }
-  if (!busy_) through_claim_.turn = background_claim_.turn = nullptr;
+  if (!busy_) through_claim_.turn = sync_claim_.turn = background_claim_.turn = nullptr;
+  if (!goes_through_) round_ = nullptr;
   pumping_ = false;
 }
 
@@ -55,12 +56,15 @@ bool SegmentStore::has_turn(Claim& claim, DiskScheduler::Kind kind, uint64_t byt
     const auto alive = log.lock();
     if (!alive) return;
     claim.asked = false;
-    if (stopped_) return;
+    // Other logs wait for the turn of a round, so a log that is busy asks again later.
+    if (stopped_ || (busy_ && &claim == &sync_claim_)) return;
     claim.turn = std::move(turn);
     pump();
   };
   if (kind == DiskScheduler::Kind::through)
     host_.journal_line().wait({kind, std::max(held_.front().service, ServiceClass::in_sync), bytes, go});
+  else if (kind == DiskScheduler::Kind::sync)
+    host_.write_rounds().ask_for_sync(go);
   else
     host_.scheduler().ask(kind, bytes, go);
   return false;
@@ -268,7 +272,7 @@ void SegmentStore::io_done(int32_t result) {
   io_buffers_.clear();
   DiskScheduler::Turn turn = std::move(io_turn_);
   if (kind != IoKind::read) turn.reset();
-  const bool wrote = kind == IoKind::write || kind == IoKind::through;
+  const bool wrote = kind == IoKind::write || kind == IoKind::through || kind == IoKind::gathered;
   Buffer blocks = std::exchange(io_blocks_, {});
   if (kind == IoKind::remove && result == -ENOENT) result = 0;  // the whole directory is gone: check_files() tells
   if (stopped_) {
@@ -298,8 +302,8 @@ void SegmentStore::io_done(int32_t result) {
     segment->written = std::max(segment->written, std::min(io_end_, segment->size));
     if (!blocks.empty()) keep_last_block(*segment, blocks);
     blocks = {};  // the next write can have this memory
-    if (kind == IoKind::through) {
-      through_done(*segment, segment->written - before);
+    if (kind != IoKind::write) {
+      through_done(*segment, segment->written - before, kind == IoKind::through);
     } else {
       written_ = std::max(written_, io_end_offset_);
       recount_dirty();
@@ -316,6 +320,7 @@ void SegmentStore::io_done(int32_t result) {
     // Syncing a deleted file succeeds, too.
     if (report_if_removed(*segment)) return;
     segment->synced = std::max(segment->synced, std::min(io_end_, segment->written));
+    confirm_through();
   } else if (kind == IoKind::remove) {
     doomed_files_.clear();
     files_.names_changed();
@@ -335,6 +340,7 @@ void SegmentStore::io_done(int32_t result) {
 /// else is final.
 void SegmentStore::disk_refused(const Error& error) {
   release_held();
+  sync_claim_.turn = nullptr;
   if (error.code == ErrorCode::no_space)
     host_.disk_full(log_, error);
   else if (error.code == ErrorCode::limit_reached)
@@ -364,7 +370,7 @@ void SegmentStore::check_files() {
 void SegmentStore::stop() {
   stopped_ = true;
   release_held();
-  through_claim_.turn = background_claim_.turn = nullptr;
+  through_claim_.turn = sync_claim_.turn = background_claim_.turn = nullptr;
   sync_wanted_ = false;
   write_goal_ = 0;
   dirty_bytes_ = 0;

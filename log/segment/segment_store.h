@@ -152,6 +152,7 @@ class SegmentStore {
     read,
     write,
     through,
+    gathered,
     sync,
     remove,
     index_sync,
@@ -207,16 +208,27 @@ class SegmentStore {
 
   // held appends
   void wait_for_journal();
+  /// Gives the journal as many of them as the turn allows.
+  void release_for(const DiskScheduler::Turn& turn, ServiceClass service);
   void release_first();
   void count_unwritten();
 
   // write-through (write_through.cc)
   /// If not, it asks for the state write or checkpoint that is missing.
   bool may_write_through();
+  WriteChoice::Way way_of(ServiceClass service, uint64_t bytes) const;
+  /// If not, it has joined a round or asked for the turn.
   bool has_through_turn();
+  void join_round();
   bool pump_through();
   Status through_step(const SegmentPtr& segment);
-  void through_done(Segment& segment, uint64_t bytes);
+  void through_done(Segment& segment, uint64_t bytes, bool durable);
+  /// Whether the first of the held appends is in its file, which may not be synced yet.
+  bool holds_written() const { return goes_through_ && held_.front().end <= through_end_; }
+  Status sync_through(const SegmentPtr& segment);
+  /// Tells the journal of the held appends that are synced, if there are any.
+  void confirm_through();
+  const SegmentPtr& first_held_segment() const;
   /// Counts what was written through as written, as far as it is journaled.
   void pass_through_entries();
 
@@ -287,13 +299,15 @@ class SegmentStore {
   FilePos io_blocks_at_ = 0;
   Offset io_end_offset_ = 0;
   DiskScheduler::Turn io_turn_;
-  Claim through_claim_, background_claim_;
+  Claim through_claim_, sync_claim_, background_claim_;
+  WriteRounds::Place round_;  // until the held appends are written
 
   std::list<JournalEntry> held_;  // the newest appends, which the journal does not know of yet
   uint64_t held_bytes_ = 0, unwritten_bytes_ = 0;
   bool goes_through_ = false;  // otherwise they wait for the journal
   bool in_line_ = false;       // for the journal
-  Offset through_end_ = 0;     // everything below is in the files, but perhaps not journaled
+  bool gathers_ = false;       // it waits for a round to begin
+  Offset through_end_ = 0;     // everything below is in the files, but perhaps neither synced nor journaled
   bool wrote_through_ = false;
 
   Offset write_goal_ = 0;  // write up to here

@@ -79,7 +79,9 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
       compactor_(runtime, scheduler_, options_.compactor),
       scrubber_(runtime, scheduler_, logs_, options_.scrub,
                 {[this] { return read_cell(kScrubCell); },
-                 [this](ConstBytes value) { write_cell(kScrubCell, value, [](Status) {}); }}) {}
+                 [this](ConstBytes value) { write_cell(kScrubCell, value, [](Status) {}); }}) {
+  scheduler_.choice().fix({options_.through_bytes_min, options_.shortage_every});
+}
 
 LogSetImpl::~LogSetImpl() {
   lifetime_.end();

@@ -85,6 +85,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   TailCache& cache() override { return cache_; }
   ReadCache& read_cache() override { return read_cache_; }
   DiskScheduler& scheduler() override { return scheduler_; }
+  WriteRounds& write_rounds() override { return write_rounds_; }
   ChangeOrder<PartitionLogImpl>& changes() override { return changes_; }
   void note_file_used(uint64_t log_number) override;
   bool memory_only() const override { return options_.dir.empty(); }
@@ -92,7 +93,6 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   bool direct_segments() const override { return options_.direct_segments && direct_io_ && started_; }
   ErrorCode refusal(Need need) const override;
   uint64_t append_bytes_max() const override;
-  uint64_t through_bytes_min() const override { return options_.through_bytes_min; }
   void note_written_through(uint64_t bytes) override;
   uint64_t bytes_per_snapshot() const override;
   size_t& expansion_left() override;
@@ -200,6 +200,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   DiskSpace space_{options_.free_bytes_floor};
   TailCache cache_;
   DiskScheduler scheduler_;
+  WriteRounds write_rounds_{runtime_, scheduler_};
   CommitJournal journal_;
   JournalLine line_;
   FlushScheduler flush_;

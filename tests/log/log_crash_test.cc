@@ -59,6 +59,7 @@ class CrashRun {
     s_.options.direct_segments = seed % 2 == 1;
     if (seed % 5 < 2) s_.options.logs_at_once = s_.options.open_logs_max = 1;
     if (seed % 3 > 0) s_.options.through_bytes_min = seed % 3 == 1 ? 700 : 4000;
+    if (seed % 7 < 4) s_.options.shortage_every = std::chrono::microseconds(300 << seed % 7 * 2);
     s_.config.segment_bytes = (some_large_ ? 60'000 : 6'000) + random_.below(40'000);
     s_.config.index_interval_bytes = 500;
     s_.config.retention_ms = -1;
@@ -408,6 +409,7 @@ TEST(LogCrashMutations, EachDeliberateBugIsCaught) {
   EXPECT_TRUE(caught(&Mutations::skip_truncate_journal));
   EXPECT_TRUE(caught(&Mutations::recycle_before_sync));
   EXPECT_TRUE(caught(&Mutations::through_without_sync));
+  EXPECT_TRUE(caught(&Mutations::gathered_without_sync));
   EXPECT_TRUE(caught(&Mutations::through_skips_earlier));
   EXPECT_TRUE(caught(&Mutations::through_without_names));
   EXPECT_TRUE(caught(&Mutations::through_in_any_segment));

@@ -64,6 +64,8 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return log::mutations().recycle_before_sync; }},
       {"through-without-sync", "records that are written straight to their segment are not synced",
        +[]() -> bool& { return log::mutations().through_without_sync; }},
+      {"gathered-without-sync", "gathered records are acknowledged before their round is synced",
+       +[]() -> bool& { return log::mutations().gathered_without_sync; }},
       {"through-skips-earlier", "a write-through leaves earlier writes to its segment unsynced",
        +[]() -> bool& { return log::mutations().through_skips_earlier; }, kCrashTest},
       {"through-without-names", "a write-through relies on a file whose name is not synced",

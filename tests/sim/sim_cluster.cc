@@ -105,6 +105,7 @@ Status SimCluster::open(Member& m, int i, SimRuntime& runtime, bool safe_mode) {
   options.log_dir = kLogDir;
   options.journal_bytes = options_.journal_bytes;
   options.large_batch_bytes = options_.large_batch_bytes;
+  options.shortage_every = options_.shortage_every;
   if (options_.crowded) options.logs_at_once = 3, options.descriptors_max = 16;
   options.quorum_fetch_bytes = options_.quorum_fetch_bytes;
   for (int thread = 0; thread < options.config.num_network_threads; ++thread) {

@@ -30,6 +30,7 @@ struct ClusterOptions {
   int32_t quorum_fetch_bytes = 0;    // broker::NodeOptions
   bool crowded = false;              // nodes treat their few logs like very many
   uint64_t large_batch_bytes = 0;    // see broker::NodeOptions
+  Duration shortage_every{0};        // likewise
   uint64_t journal_bytes = 1 << 20;  // small, so that the ring wraps often
   int controllers = 0;               // separate ones, on the machines after `nodes`, which are then only brokers
   bool records_level = false;        // nodes keep weir.version in meta.properties

@@ -112,6 +112,9 @@ class Simulation {
     // Which batches are checked in the pool and written through: none of the simulated ones, some, or all.
     const uint64_t large[] = {0, 300, 1000, 1, 0};
     o.large_batch_bytes = large[options_.seed % 5];
+    // How often the logs begin and cease to gather their appends, if they do not go by their measurements.
+    const Duration shortages[] = {0ms, 30ms, 400ms};
+    o.shortage_every = shortages[options_.seed / 5 % 3];
     o.crowded = options_.seed % 7 < 3;
     const int threads[] = {0, 2, 0, 1, 0, 2, 0, 0, 2, 0, 2};
     o.config["num.network.threads"] = std::to_string(options_.network_threads >= 0 ? options_.network_threads

@@ -1,0 +1,59 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "base/io/runtime.h"
+#include "base/util/lifetime.h"
+#include "log/disk_scheduler.h"
+
+namespace weir::log {
+
+/// Lets the logs that gather their appends write them together (format.md §13).
+///
+/// In a **round**, each log writes what it holds. Then all are synced at once, so that they share one commit of the
+/// file system and one group of the journal. The next round begins after a short pause, in which the producers that
+/// were acknowledged send again. It ends when they have, because a disk without credits cannot make up for idle time.
+class WriteRounds {
+ public:
+  static constexpr Duration kPauseMax = 12ms;
+  static constexpr Duration kWritingMax = 250ms;  // a log that takes longer is synced with a later round
+
+  /// The round's syncs wait until its last place is released.
+  class Round;
+  using Place = std::shared_ptr<Round>;
+
+  WriteRounds(io::Runtime& runtime, DiskScheduler& scheduler);
+  ~WriteRounds() { lifetime_.end(); }
+
+  /// A log's held bytes have been synced, or it holds more.
+  void note_synced(uint64_t bytes) { awaited_bytes_ += bytes; }
+  void note_gathered(uint64_t bytes);
+  /// Calls `write` as soon as a round is being written, never from inside this call.
+  void join(std::function<void(Place)> write);
+  /// Likewise calls `sync` when a round has been written. The next round waits until the turn is released.
+  void ask_for_sync(DiskScheduler::Go sync);
+
+ private:
+  enum class Stage : uint8_t { idle, pausing, writing, syncing };
+  void pause();
+  void write();
+  void let_in(const Place& place);
+  void sync();
+  void end();
+
+  io::Runtime& runtime_;
+  DiskScheduler& scheduler_;
+  io::Timer timer_;  // ends the pause, or the writing
+  Stage stage_ = Stage::idle;
+  uint64_t rounds_ = 0;
+  MonoTime began_{0};
+  Duration took_{0};            // the last round
+  uint64_t awaited_bytes_ = 0;  // synced in the last round, and not yet followed by as many new ones
+  std::vector<std::function<void(Place)>> gathering_;
+  std::weak_ptr<Round> writing_;
+  std::vector<DiskScheduler::Go> written_;
+  Lifetime lifetime_;
+};
+
+}  // namespace weir::log

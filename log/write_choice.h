@@ -1,0 +1,63 @@
+#pragma once
+#include <cstdint>
+
+#include "base/util/service_class.h"
+#include "base/util/types.h"
+
+namespace weir::log {
+
+/// Decides how a log's waiting appends become durable, by what the node measures of its disk. Pure.
+///
+/// The journal takes one write until they are durable, and a second one later. Writing through (format.md §13) takes
+/// each byte once, but four writes in a row, and an operation for each log. While the disk has room, the quicker way
+/// wins. In a **shortage**, appends would wait anyway, so they are gathered, and the cheaper way wins.
+class WriteChoice {
+ public:
+  static constexpr uint64_t kThroughBytesMin = 64 << 10;
+  static constexpr uint64_t kOperationBytesMax = 256 << 10;  // a cloud volume counts a larger one as several
+  static constexpr Duration kInterval = 125ms;
+  /// Gathering relieves the disk, so only writing twice again can show that it has room.
+  static constexpr Duration kShortageLasts = 10s, kShortageOutlastsLoad = 2s;
+
+  /// For tests. Zero leaves a figure to the measurement.
+  struct Fixed {
+    uint64_t through_bytes_min = 0;
+    Duration shortage_every{0};  // a shortage begins or ends each time that this has passed
+  };
+  void fix(const Fixed& fixed) { fixed_ = fixed; }
+
+  struct Operation {
+    uint64_t bytes;
+    bool for_producers;  // it writes their records
+    MonoTime began, ended;
+  };
+  /// `base` is how long a small write takes when nothing is in its way.
+  void measured(const Operation& operation, Duration base);
+
+  enum class Way : uint8_t { journal, through, gathered };
+  Way way(ServiceClass service, uint64_t waiting_bytes, MonoTime now) const;
+  /// Whether gathered appends get a write of their own. It saves bytes and costs an operation, so small ones get only
+  /// the operations that large ones have left unused. Then the disk reaches both of its limits together.
+  bool grant_write(uint64_t bytes);
+  bool in_shortage(MonoTime now) const;
+
+ private:
+  struct Interval {
+    MonoTime began{INT64_MIN / 2};
+    uint64_t bytes = 0, producers_bytes = 0, operations = 0;
+    Duration late{0};  // during which an operation was overdue
+  };
+  void end_interval(MonoTime now);
+  /// What the disk can move for each operation that it can do.
+  uint64_t operation_bytes() const;
+
+  Fixed fixed_;
+  Duration base_{0};
+  Interval interval_;
+  MonoTime late_until_{INT64_MIN / 2}, saturated_at_{INT64_MIN / 2}, busy_at_{INT64_MIN / 2};
+  bool was_saturated_ = false;                 // in the last interval
+  double byte_rate_ = 0, operation_rate_ = 0;  // the most that the disk has shown in this shortage, for each second
+  uint64_t spare_bytes_ = 0;                   // by which recent operations have exceeded operation_bytes()
+};
+
+}  // namespace weir::log
