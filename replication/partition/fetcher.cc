@@ -15,6 +15,9 @@ constexpr Duration kPauseMin = 20ms;
 constexpr Duration kPauseMax = 500ms;
 constexpr Duration kThrottledMax = 1s;  // then the throttle is looked at again: it may have been lifted
 constexpr Duration kAnswerSlack = 1500ms;
+/// Up to release 0.4.0, a leader reads a full response before it sends a byte, and reads on after a timeout. On a slow
+/// disk, each new attempt would then wait longer than the last.
+constexpr Duration kOlderLeaderSlack = 30s;
 constexpr Duration kShowLifeEvery = 300ms;
 constexpr uint64_t kBusyDiskBytes = 256 << 10;  // in that time
 
@@ -254,8 +257,9 @@ void Fetcher::send() {
   ++in_flight_;
   credit_.asked(credit);
   pace_.sent(runtime_.now());
+  const bool may_be_older = !env_.leaders_stream && (full || !leader_owes_);
   call<wire::FetchResponse>(transport_, options_.leader, Lane::fetch, std::move(request), kReplicaFetchVersion,
-                            options_.wait_max + kAnswerSlack,
+                            options_.wait_max + (may_be_older ? kOlderLeaderSlack : kAnswerSlack),
                             lifetime_.guard([this, generation = generation_, number = requests_,
                                              sent_at = runtime_.now(), credit](Result<wire::FetchResponse> response) {
                               credit_.answered(credit);

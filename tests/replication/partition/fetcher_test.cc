@@ -21,14 +21,15 @@ struct Leader final : Transport {
   struct Asked {
     wire::FetchRequest request;
     std::function<void(Result<Buffer>)> done;
+    Duration timeout;
   };
   void set_endpoint(BrokerId, const io::Endpoint&) override {}
-  void send(BrokerId to, Lane, int16_t, int16_t version, std::function<BufferChain(int32_t)> encode, Duration,
+  void send(BrokerId to, Lane, int16_t, int16_t version, std::function<BufferChain(int32_t)> encode, Duration timeout,
             std::function<void(Result<Buffer>)> done) override {
     EXPECT_EQ(to, kLeader);
     EXPECT_EQ(version, kVersion);
     auto parsed = wire::parse_request(flatten(encode(1)).slice(4));
-    asked.push_back({std::move(*wire::decode<wire::FetchRequest>(parsed->body, version)), std::move(done)});
+    asked.push_back({std::move(*wire::decode<wire::FetchRequest>(parsed->body, version)), std::move(done), timeout});
   }
   void on_disconnect(std::function<void(BrokerId)>) override {}
   void probe(BrokerId, Duration, std::function<void(bool)>) override {}
@@ -223,6 +224,17 @@ TEST_F(FetcherTest, AnOlderLeaderIsAskedForFullResponses) {
   answer(0, {about(0), about(1)});
   ASSERT_EQ(count(), 2u);
   EXPECT_EQ(request(1).max_bytes, FetcherOptions().response_max_bytes);
+}
+
+TEST_F(FetcherTest, OnlyAnOlderLeaderGetsTimeToReadAFullResponse) {
+  EXPECT_GE(leader.asked.at(0).timeout, 30s) << "its release is not known yet";
+  answer(0, {about(0), about(1)});
+  EXPECT_LE(leader.asked.at(1).timeout, 2s);
+  leader_owes = false;
+  fail(1);
+  run(1s);
+  answer(2, {about(0), about(1)});
+  EXPECT_GE(leader.asked.at(3).timeout, 30s);
 }
 
 TEST_F(FetcherTest, TheFirstFetchNamesEverythingAndTheNextOnesWhatChanged) {
