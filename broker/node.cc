@@ -559,6 +559,7 @@ Status NodeImpl::open() {
   if (options_.large_batch_bytes) services_->pool_bytes_min = options_.large_batch_bytes;
   apply_memory_limits();
   services_->request_memory_waits = [this] { return memory_.requests.waiting(); };
+  services_->cache_and_queue_bytes = [this] { return memory_used().sum(); };
   services_->security = &security_;
   services_->throttles = &throttles_;
   services_->clients = &clients_;

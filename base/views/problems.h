@@ -179,6 +179,7 @@ struct Usage {
   std::string remedy{};  // a sentence
   std::string next{};    // a command
   About about{};
+  int64_t giving_way = 0;  // the part of `used` that shrinks by itself when the resource runs short
 };
 
 struct Findings {

@@ -119,6 +119,8 @@ struct Services {
   ProduceGate produce_gate{runtime};
   /// How many connections wait for memory to receive a request.
   std::function<size_t()> request_memory_waits{};
+  /// The memory that requests, responses and the caches of records hold.
+  std::function<int64_t()> cache_and_queue_bytes{};
   size_t pool_bytes_min = 2 << 20;  // a produce request that costs as much as so many plain bytes is checked in the
                                     // pool
   metrics::RecentLatency produce_latency{};  // from the arrival of a produce request to its response

@@ -66,6 +66,7 @@ void ResourceTrends::look(const std::vector<service::Usage>& all) {
     trends_.insert(before.extract(usage.name));
     Trend& trend = trends_[usage.name];
     trend.usage = usage;
+    trend.usage.used -= std::min(usage.used, usage.giving_way);
     follow(trend);
   }
 }

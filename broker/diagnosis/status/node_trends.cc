@@ -28,6 +28,7 @@ void NodeTrends::add_usage(std::vector<service::Usage>& out) {
                  "At the limit, queries fail, and then the job that grows most. Give the node more memory "
                  "(weir.memory.bytes), or reduce the state of its jobs and the number of series.",
                  "weir job ls"});
+  out.back().giving_way = node_.cache_and_queue_bytes();
   out.push_back({"file descriptors", open_descriptors(), usable_descriptors(),
                  "Look for a client that leaks connections, or raise the limit on open files (ulimit -n, LimitNOFILE).",
                  "weir client ls"});

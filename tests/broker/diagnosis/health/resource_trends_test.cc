@@ -33,6 +33,16 @@ TEST(ResourceTrends, ABurstWarmingUpAndRetentionAreNoTrend) {
   EXPECT_EQ(first_warning([](int64_t i) { return 600'000 + 5000 * (i % 30); }, 31), "");
 }
 
+TEST(ResourceTrends, CachesThatFillAreNoTrend) {
+  ResourceTrends trends;
+  std::vector<service::Finding> found;
+  for (int64_t cached = 0; cached <= 900'000; cached += 20'000) {
+    trends.look({{.name = "memory", .used = 50'000 + cached, .limit = 1'000'000, .giving_way = cached}});
+    trends.add_findings(1, found);
+  }
+  EXPECT_TRUE(found.empty());
+}
+
 TEST(ResourceTrends, ADiskThatHasOnlyBegunToFillIsANoteWhileThereIsTime) {
   ResourceTrends trends;
   std::vector<service::Finding> found;
