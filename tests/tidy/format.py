@@ -1,6 +1,7 @@
 """Every C++ file stands as clang-format leaves it (.clang-format). Prints the files that do not; exit 1 when there is one."""
 import argparse
 import os
+import shutil
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -27,9 +28,12 @@ def unformatted(tool, paths):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--tool", default="clang-format")
+    parser.add_argument("--tool", default="clang-format-14")
     parser.add_argument("--fix", action="store_true", help="write the files as they should be")
     args = parser.parse_args()
+    if not shutil.which(args.tool):
+        print(f"nothing was checked: {args.tool} is missing, and other versions lay the code out differently")
+        return 77
     paths = list(sources())
     if args.fix:
         subprocess.run([args.tool, "-i", *paths], cwd=ROOT, check=True)

@@ -1,0 +1,80 @@
+"""The scripts of tools/ on other systems, which a PATH of stand-ins plays."""
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+BASICS = ("bash", "awk", "cat", "dirname", "env", "grep", "head", "mktemp", "rm", "sed", "sort")
+
+
+class Scripts(unittest.TestCase):
+    def setUp(self):
+        self.dir = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in BASICS:
+            (self.dir / name).symlink_to(shutil.which(name))
+        versions = {"cmake": "cmake version 3.31.6", "ninja": "1.12.1", "python3": "Python 3.13.5", "node": "v20.19.2", "npm": "9.2.0", "c++": "c++ 14.2.0"}
+        for name, output in (versions | {"uname": "Linux", "id": "0", "nproc": "16"}).items():
+            self.program(name, f"echo '{output}'")
+
+    def program(self, name, text):
+        (self.dir / name).write_text(f"#!/bin/sh\n{text}\n")
+        (self.dir / name).chmod(0o755)
+
+    def run_bash(self, command):
+        done = subprocess.run([self.dir / "bash", "-c", command], cwd=ROOT, env={"PATH": str(self.dir), "HOME": str(self.dir)},
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        return done.returncode, done.stdout
+
+    def test_without_apt_setup_continues_if_all_is_there(self):
+        self.assertEqual(self.run_bash("tools/setup --build"), (0, "setup: nothing missing\n"))
+
+    def test_without_apt_setup_names_all_that_is_missing_or_too_old(self):
+        self.program("cmake", "echo cmake version 3.22.1")
+        self.program("node", "echo v12.22.9")
+        (self.dir / "ninja").unlink()
+        code, said = self.run_bash("tools/setup --build")
+        self.assertEqual(code, 1)
+        for text in ("cmake 3.22.1 is too old; Weir needs 3.25", "node 12.22.9 is too old", "ninja is missing"):
+            self.assertIn(text, said)
+
+    def test_apt_is_asked_only_for_what_it_offers(self):
+        self.program("dpkg-query", "exit 1")
+        self.program("apt-cache", 'if [ "$2" = mold ]; then echo "  Candidate: (none)"; elif [ "$2" != ccache ]; then echo "  Candidate: 1.0"; fi')
+        self.program("apt-get", f'echo "$@" >>{self.dir}/asked')
+        code, said = self.run_bash("tools/setup --build")
+        asked = (self.dir / "asked").read_text().split()
+        self.assertEqual(code, 0, said)
+        self.assertEqual([name in asked for name in ("libfmt-dev", "mold", "ccache")], [True, False, False])
+        self.assertIn("no package mold", said)
+
+    def test_a_mac_is_sent_to_containers(self):
+        self.program("uname", "echo Darwin")
+        for script in ("demo", "test", "build", "setup", "package"):
+            code, said = self.run_bash(f"tools/{script}")
+            self.assertEqual(code, 1, script)
+            self.assertIn("docker compose up", said, script)
+
+    def jobs_that_fit(self, available_gib, groups, limits):
+        root = Path(tempfile.mkdtemp(dir=self.dir))
+        files = {"proc/meminfo": f"MemTotal: 99999999 kB\nMemAvailable: {available_gib << 20} kB", "proc/self/cgroup": groups}
+        for name, text in (files | {f"sys/fs/cgroup/{name}": limit for name, limit in limits.items()}).items():
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / name).write_text(f"{text}\n")
+        return int(self.run_bash(f"set -eu; source tools/machine.sh; jobs_that_fit {root}")[1])
+
+    def test_jobs_follow_the_memory(self):
+        self.assertEqual(self.jobs_that_fit(8, "0::/", {"memory.max": "max"}), 5)
+        self.assertEqual(self.jobs_that_fit(64, "0::/", {"memory.max": 3 << 30}), 2)
+        self.assertEqual(self.jobs_that_fit(64, "0::/a/b", {"a/b/memory.max": "max", "a/memory.max": 6 << 30}), 4)
+        self.assertEqual(self.jobs_that_fit(64, "5:cpu:/x\n4:memory:/a\n0::/", {"memory/a/memory.limit_in_bytes": 1 << 30}), 1)
+
+    def test_jobs_follow_the_cores_unless_they_are_set(self):
+        self.program("nproc", "echo 1")
+        self.assertEqual(self.run_bash("source tools/machine.sh; echo $jobs"), (0, "1\n"))
+        self.assertEqual(self.run_bash("WEIR_JOBS=7; source tools/machine.sh; echo $jobs"), (0, "7\n"))
+
+
+if __name__ == "__main__":
+    unittest.main()

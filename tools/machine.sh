@@ -1,0 +1,23 @@
+# shellcheck shell=bash
+# Sourced by the scripts that build: refuses a system on which Weir cannot run, and sets `jobs`, the number of compilers to run at once.
+if [ "$(uname -s)" != Linux ]; then
+  echo "${0##*/}: Weir runs only on Linux. On a Mac or on Windows, run three nodes in containers: docker compose up" >&2
+  exit 1
+fi
+
+jobs_that_fit() {  # ROOT: into the memory that the machine has left, and into the limits of this process's cgroups
+  local root=$1 job_mib=1536 mib limit group file
+  mib=$(awk '$1 == "MemAvailable:" { print int($2 / 1024) }' "$root/proc/meminfo")
+  group=$(sed -nE '/^[0-9]+:([^:]*,)?memory[,:]|^0::/ { s/^[^:]*:[^:]*://; p; q }' "$root/proc/self/cgroup")
+  while :; do
+    for file in "$root/sys/fs/cgroup$group/memory.max" "$root/sys/fs/cgroup/memory$group/memory.limit_in_bytes"; do
+      limit=$(cat "$file" 2>/dev/null) && [[ $limit =~ ^[0-9]+$ ]] && ((limit >> 20 < mib)) && mib=$((limit >> 20))
+    done
+    [ -n "$group" ] || break
+    group=${group%/*}
+  done
+  echo $((mib < job_mib ? 1 : mib / job_mib))
+}
+
+jobs=$(jobs_that_fit "")
+jobs=${WEIR_JOBS:-$((jobs < $(nproc) ? jobs : $(nproc)))}
