@@ -5,6 +5,9 @@ if(WEIR_CLANG AND NOT CMAKE_CXX_COMPILER AND NOT CMAKE_TOOLCHAIN_FILE AND NOT DE
   set(CMAKE_CXX_COMPILER ${WEIR_CLANG} CACHE FILEPATH "The C++ compiler")
 endif()
 project(weir VERSION 0.4.0 LANGUAGES CXX)
+if(NOT CMAKE_SYSTEM_NAME STREQUAL Linux)
+  message(FATAL_ERROR "Weir runs only on Linux. On a Mac or on Windows, run three nodes in containers: docker compose up")
+endif()
 
 option(WEIR_SANITIZE "Sanitizers to build with: address,undefined or thread" "")
 option(WEIR_TESTS "Build the tests and benchmarks, too" OFF)

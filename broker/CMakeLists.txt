@@ -1,4 +1,3 @@
-find_library(WEIR_CJOSE cjose REQUIRED)
 weir_library(weir_broker_auth HOT security/auth/authorizer security/auth/node_authority security/auth/quota_* WARM security/auth DEPS weir_auth weir_io ${WEIR_CJOSE})
 weir_library(weir_broker HOT admission net diagnosis/refusals fetch api/dispatch api/fetch api/produce* api/metering api/tally context/services context/request_work security/throttles
   WARM . context security api coordinators security/guard coordinators/group coordinators/txn coordinators/share
@@ -7,7 +6,6 @@ weir_library(weir_broker HOT admission net diagnosis/refusals fetch api/dispatch
   DEPS weir_broker_auth weir_tls weir_replication weir_service ${WEIR_RE2})
 weir_library(weir_health WARM diagnosis/health DEPS weir_service)
 # What a node offers to services, and the services that belong to the broker.
-find_library(WEIR_SIMDJSON simdjson REQUIRED)
 weir_library(weir_local HOT local services/events services/mirror/copied_batches
   WARM services/mirror services/registry/reads services/registry/schema_table diagnosis/status diagnosis/clients diagnosis/losses/unread_* diagnosis/losses/stalled_upkeep
   COLD services/registry diagnosis/losses diagnosis/mutes diagnosis/clients/refusal_text

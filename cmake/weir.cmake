@@ -27,6 +27,7 @@ if(WEIR_LINKS_WITH_MOLD)
 endif()
 
 add_library(weir_flags INTERFACE)
+include(dependencies)
 target_include_directories(weir_flags INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_options(weir_flags INTERFACE -Wall -Wextra -Wno-missing-field-initializers -fno-omit-frame-pointer
   # Every architecture must compute the same results. By default, arm64 has an unsigned char and rounds a * b + c only once.
@@ -39,13 +40,13 @@ target_compile_options(weir_flags INTERFACE -Wall -Wextra -Wno-missing-field-ini
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(weir_flags INTERFACE --param=ggc-min-heapsize=786432)  # GCC collects no garbage below 768 MiB
   target_compile_options(weir_flags INTERFACE -Wno-psabi)  # notes on arm64 about linking with code of GCC 9
-  target_link_libraries(weir_flags INTERFACE simdjson)  # with GCC, the precompiled header refers to it
+  target_link_libraries(weir_flags INTERFACE ${WEIR_SIMDJSON})  # with GCC, the precompiled header refers to it
 endif()
 # Another compiler has other warnings, which must not stop somebody who only wants to run Weir.
 if(WEIR_WERROR AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION MATCHES "^16\\.")
   target_compile_options(weir_flags INTERFACE -Werror)
 endif()
-target_link_libraries(weir_flags INTERFACE Threads::Threads fmt)
+target_link_libraries(weir_flags INTERFACE Threads::Threads ${WEIR_FMT})
 if(WEIR_SANITIZE)
   # A finding ends the program. Warnings are the release build's business: instrumented code gives false ones.
   set(sanitize -fsanitize=${WEIR_SANITIZE} -fno-sanitize-recover=all)
@@ -75,7 +76,7 @@ function(weir_level target level)
     target_compile_options(${pch} PRIVATE ${WEIR_PCH_FLAGS} ${WEIR_${level}})
     target_precompile_headers(${pch} PRIVATE <algorithm> <atomic> <charconv> <chrono> <cmath> <cstdint> <cstring> <deque> <filesystem> <fstream> <functional>
       <future> <list> <map> <memory> <mutex> <optional> <random> <ranges> <set> <span> <sstream> <string> <string_view> <thread> <unordered_map> <unordered_set>
-      <utility> <variant> <vector> <fmt/format.h> <re2/re2.h> <simdjson.h>)
+      <utility> <variant> <vector> <fmt/format.h> <fmt/ranges.h> <re2/re2.h> <simdjson.h>)
     if(CMAKE_UNITY_BUILD)
       target_precompile_headers(${pch} PRIVATE ${CMAKE_SOURCE_DIR}/cmake/precompiled.h)
     endif()
@@ -195,7 +196,6 @@ function(weir_test name)
   if(ARG_THREADS)
     file(APPEND ${WEIR_SANITIZED_TESTS} "tsan ${name}\n")
   endif()
-  find_package(GTest REQUIRED)
   include(GoogleTest)
   add_executable(${name} ${sources})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gtest GTest::gmock GTest::gtest_main)

@@ -1,7 +1,3 @@
-find_library(WEIR_SIMDJSON simdjson REQUIRED)
-find_library(WEIR_ROARING roaring REQUIRED)
-find_library(WEIR_RE2 re2 REQUIRED)
-find_library(WEIR_ROCKSDB rocksdb REQUIRED)
 weir_library(weir_processor HOT expr aggregates functions formats formats/json formats/csv formats/avro formats/protobuf formats/parquet formats/raw ops state job
   COLD sql plan sinks/connectors handover job/job_start job/input_topics job/state_* state/forks formats/*/*_columns formats/protobuf/protobuf_binding formats/protobuf/protobuf_lineage formats/parquet/parquet_options formats/parquet/parquet_schema
   DEPS weir_schema ${WEIR_SIMDJSON} ${WEIR_XXHASH} ${WEIR_ROARING} ${WEIR_RE2} ${WEIR_CRYPTO} ${WEIR_ROCKSDB})
@@ -10,9 +6,7 @@ weir_library(weir_jobs HOT host/run/job_bridge host/run/job_sink host/run/job_sc
   WARM host/jobs/job_status host/jobs/job_table host/run/job_scheduler host/run/job_view host/run/status_writer
        host/jobs/job_scripts host/homes/job_placer host/jobs/job_host
   COLD host/jobs host/homes host/run host/select host/draft host/handover DEPS weir_sinks weir_log)
-find_path(WEIR_PROTOZERO_INCLUDE protozero/pbf_reader.hpp REQUIRED)
 weir_library(weir_series HOT monitor/series monitor/promql DEPS weir_processor)
-find_library(WEIR_YAML yaml-cpp REQUIRED)
 weir_library(weir_monitor HOT monitor/ingest monitor/host monitor/results/result_series monitor/results/result_topic
   WARM monitor/results/result_search monitor/template monitor/alert monitor/alerting/alert_desk monitor/alerting/alert_driver monitor/alerting/*_expressions monitor/alerting/missing_data monitor/alerting/metric_catalog monitor/alerting/label_mismatch
        monitor/notify/notifier monitor/notify/inhibition monitor/notify/silences monitor/notify/alert_shares

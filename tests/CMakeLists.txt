@@ -13,7 +13,7 @@ weir_test(weir_replication_tests DIRS replication/quorum replication/metadata re
   DEPS weir_replication weir_sim_io OPTIMIZE LONG QuorumRandom.* Replicas.NothingAcknowledgedIsLost*)
 weir_test(weir_processor_tests DIRS processor processor/sql processor/plan processor/expr processor/aggregates processor/functions processor/formats processor/formats/json processor/formats/avro processor/formats/protobuf processor/formats/parquet processor/handover processor/ops processor/state processor/job sql DEPS weir_processor weir_io_backends zstd ${WEIR_SIMDJSON})
 weir_test(weir_sinks_tests THREADS DIRS processor/sinks processor/sinks/files processor/sinks/cassandra DEPS weir_sinks weir_sim_io)
-weir_test(weir_series_tests DIRS processor/monitor/series processor/monitor/promql DEPS weir_series zstd ${WEIR_SIMDJSON})
+weir_test(weir_series_tests DIRS processor/monitor/series processor/monitor/promql DEPS weir_series ${WEIR_SIMDJSON})
 weir_test(weir_alert_tests DIRS processor/monitor/template processor/monitor/alert processor/monitor/notify DEPS weir_monitor LONG Detectors.FindTheAnomalies*)
 add_subdirectory(processor/monitor/alert)
 add_subdirectory(processor/monitor/template)

@@ -1,9 +1,6 @@
-find_package(Boost 1.74 CONFIG REQUIRED)
-find_library(WEIR_SIMDJSON simdjson REQUIRED)
-find_library(WEIR_YAML yaml-cpp REQUIRED)
 add_compile_definitions(BOOST_ERROR_CODE_HEADER_ONLY)
 include_directories(SYSTEM ${Boost_INCLUDE_DIRS})  # a newer copy than Debian's may lie in /usr/local
-weir_library(weir_web WARM http live api DEPS weir_service weir_tls ssl ${WEIR_SIMDJSON} ${WEIR_YAML})
+weir_library(weir_web WARM http live api DEPS weir_service weir_tls ${WEIR_SIMDJSON} ${WEIR_YAML})
 set(api_fragments api http ../broker ../processor ../tools)  # tests/docs/http_page.py has the same folders
 list(TRANSFORM api_fragments APPEND /*.openapi.yaml)
 file(GLOB_RECURSE api_fragments CONFIGURE_DEPENDS ${api_fragments})
