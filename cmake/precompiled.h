@@ -1,6 +1,7 @@
 // What a unity build precompiles besides the libraries' headers: the parts of base/ that most unity groups need.
 #pragma once
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/schema/protobuf_source.h"
+#include "base/schema/protobuf_versions.h"
 #include "base/text/base64.h"
 #include "base/text/json_text.h"
 #include "base/text/name_hint.h"
@@ -35,7 +36,7 @@ class Linker : pb::DescriptorPool::ErrorCollector {
       TRY(add(kOwnFileName, file));
       const File* linked = pool_->FindFileByName(kOwnFileName);
       return Linked{std::move(pool_), linked, form, declared_entries(file, form, *linked)};
-    } catch (const pb::FatalException& e) {
+    } catch (const FailedCheck& e) {
       // The destructor of a pool that was interrupted ends the process.
       if (building_) std::ignore = pool_.release();
       return invalid("libprotobuf cannot process the schema (" + e.message() + "); check it with protoc");
@@ -75,10 +76,12 @@ class Linker : pb::DescriptorPool::ErrorCollector {
     return built ? Status() : invalid(error_);
   }
 
-  void AddError(const std::string& file, const std::string& element, const pb::Message* /*source*/,
-                ErrorLocation /*part*/, const std::string& message) override {
-    if (error_.empty())
-      error_ = (file == kOwnFileName ? "" : file + ": ") + (element == file ? "" : element + ": ") + message;
+  void WEIR_PROTOBUF_ON_ERROR(ErrorText file, ErrorText element, const pb::Message* /*source*/, ErrorLocation /*part*/,
+                              ErrorText message) override {
+    if (!error_.empty()) return;
+    if (file != kOwnFileName) error_.append(file).append(": ");
+    if (element != file) error_.append(element).append(": ");
+    error_.append(message);
   }
 
   const Imports& imports_;

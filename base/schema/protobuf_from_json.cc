@@ -8,6 +8,7 @@
 #include <set>
 
 #include "base/schema/json_tree.h"
+#include "base/schema/protobuf_versions.h"
 #include "base/schema/protobuf_wire.h"
 #include "base/text/base64.h"
 #include "base/text/json_text.h"
@@ -120,7 +121,7 @@ class MessageOfJson {
       if (RE2::FullMatch(json.text, kForms) && pb::util::TimeUtil::FromString(json.text, &parsed) &&
           parsed.AppendToString(&out))
         return {};
-    } catch (const pb::FatalException&) {  // its zone moves it out of the years 1 to 9999
+    } catch (const FailedCheck&) {  // its zone moves it out of the years 1 to 9999
     }
     return mismatch(wanted, json);
   }

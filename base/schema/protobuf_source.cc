@@ -10,7 +10,9 @@
 #include <algorithm>
 #include <cctype>
 #include <map>
+#include <mutex>
 
+#include "base/schema/protobuf_versions.h"
 #include "base/text/base64.h"
 #include "base/text/characters.h"
 #include "base/text/shortened.h"
@@ -28,7 +30,7 @@ constexpr const char*
 
 struct FirstSyntaxError : pb::io::ErrorCollector {
   std::string text;
-  void AddError(int line, int column, const std::string& message) override {
+  void WEIR_PROTOBUF_ON_ERROR(int line, int column, ErrorText message) override {
     if (text.empty()) text = fmt::format("line {}, column {}: {}", line + 1, column + 1, message);
   }
 };
@@ -115,7 +117,8 @@ Error invalid(const std::string& why) {
 }
 
 Result<Form> read_source(std::string_view text, pb::FileDescriptorProto& out) {
-  [[maybe_unused]] static auto* const kFormerLogger = pb::SetLogHandler(nullptr);
+  static std::once_flag silenced;
+  std::call_once(silenced, silence_library);
   if (std::string bytes; decode_base64(text, bytes) && out.ParseFromString(bytes)) {
     out.clear_source_code_info();
     if (out.syntax() == "editions") return invalid(kNoEditions);

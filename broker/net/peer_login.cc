@@ -1,6 +1,7 @@
 #include "broker/net/peer_login.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/config/config.h"
 #include "base/wire/messages/api_versions.h"

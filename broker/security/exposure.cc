@@ -1,6 +1,7 @@
 #include "broker/security/exposure.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/text/ascii.h"
 #include "broker/security/auth/authorizer.h"

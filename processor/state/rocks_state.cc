@@ -14,6 +14,7 @@
 #include "base/util/check.h"
 #include "base/util/contain.h"
 #include "base/util/memory_account.h"
+#include "base/util/rocks_open.h"
 #include "processor/state/disk_state.h"
 
 namespace weir::processor {
@@ -148,7 +149,9 @@ class RocksState final : public DiskState {
   Status open() override {
     TRY(make_directory());
     TRY(finish_file());
-    call([&] { return rocksdb::DB::Open(options(), files_, &db_); });
+    std::unique_ptr<rocksdb::DB> opened;
+    call([&] { return open_rocksdb(options(), files_, opened); });
+    db_ = opened.release();
     env_->db = db_;
     return status_;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "processor/host/jobs/job_rights.h"
 #include "processor/sql/binder.h"

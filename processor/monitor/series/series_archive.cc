@@ -16,6 +16,7 @@
 #include <map>
 
 #include "base/util/codec.h"
+#include "base/util/rocks_open.h"
 #include "base/util/time_marks.h"
 
 namespace weir::processor {
@@ -196,11 +197,9 @@ Result<std::unique_ptr<SeriesArchive>> SeriesArchive::open(const std::string& di
   database->unlogged.disableWAL = true;
   rocksdb::Options with_listener = options();
   with_listener.listeners.push_back(database->failures);
-  rocksdb::DB* db = nullptr;
-  TRY(check(rocksdb::DB::Open(with_listener, directory, &db)));
-  database->db.reset(db);
+  TRY(check(open_rocksdb(with_listener, directory, database->db)));
   TRY_ASSIGN(const std::string format, database->get(kFormatKey));
-  if (format.empty() && db->GetLatestSequenceNumber() == 0) {
+  if (format.empty() && database->db->GetLatestSequenceNumber() == 0) {
     TRY(database->put(kFormatKey, kFormat));
   } else if (format != kFormat && format != kFirstFormat) {
     return damaged("their format is `" + format + "` instead of `" + kFormat + "`");
@@ -264,14 +263,12 @@ Status SeriesArchive::salvage(const std::string& directory, const std::string& a
                               const std::function<void()>& progressed) {
   rocksdb::Options still = options();
   still.disable_auto_compactions = true;  // one that meets the damage would end all writing
-  rocksdb::DB* db = nullptr;
   auto database = std::make_unique<Database>();
-  TRY(check(rocksdb::DB::Open(still, directory, &db)));
-  database->db.reset(db);
+  TRY(check(open_rocksdb(still, directory, database->db)));
   SeriesArchive archive(std::move(database), {});
   TRY(archive.load_slices());
   std::vector<rocksdb::LiveFileMetaData> files, bad;
-  db->GetLiveFilesMetaData(&files);
+  archive.db_->db->GetLiveFilesMetaData(&files);
   int64_t last_ms = 0;
   for (const rocksdb::LiveFileMetaData& file : files) {
     progressed();
@@ -286,7 +283,7 @@ Status SeriesArchive::salvage(const std::string& directory, const std::string& a
   if (bad.empty()) return {};
   TRY_ASSIGN(const std::string note, archive.note());
   TRY(archive.put_note(note + line(last_ms)));
-  TRY(check(db->Flush({})));
+  TRY(check(archive.db_->db->Flush({})));
   for (const rocksdb::LiveFileMetaData& file : bad) {
     std::error_code failed;
     std::filesystem::create_directories(aside, failed);

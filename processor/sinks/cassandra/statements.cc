@@ -1,6 +1,7 @@
 #include "processor/sinks/cassandra/statements.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/text/ascii.h"
 #include "processor/sinks/cassandra/values.h"

@@ -1,6 +1,7 @@
 #include "processor/job/input_topics.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include "tests/processor/job/job_world.h"

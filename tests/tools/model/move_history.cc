@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "tests/tools/model/backup_commands.h"
 #include "tests/tools/model/running_consumer.h"

@@ -1,4 +1,5 @@
 #include "processor/monitor/host/kept_series.h"
+#include "base/util/rocks_open.h"
 
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
@@ -19,9 +20,8 @@ struct KeptSeriesTest : testing::Test {
       for (int64_t n = kSamples; n > 0; --n) series.store().append({{"a", "b"}}, {kNowMs - n * kStepMs, std::sin(n)});
       EXPECT_TRUE(series.offer(1, kNowMs));
     }
-    rocksdb::DB* opened = nullptr;
-    EXPECT_TRUE(rocksdb::DB::Open({}, options.directory, &opened).ok());
-    const std::unique_ptr<rocksdb::DB> db(opened);
+    std::unique_ptr<rocksdb::DB> db;
+    EXPECT_TRUE(open_rocksdb({}, options.directory, db).ok());
     db->GetLiveFilesMetaData(&files);
     rocksdb::CompactionOptions small;
     small.output_file_size_limit = 50'000;

@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "base/util/rng.h"
+#include "base/util/rocks_open.h"
 #include "processor/monitor/series/series_store.h"
 
 namespace weir::processor {
@@ -39,9 +40,9 @@ class SeriesArchiveTest : public ::testing::Test {
   std::unique_ptr<rocksdb::DB> raw() const {
     rocksdb::Options options;
     options.create_if_missing = true;
-    rocksdb::DB* db = nullptr;
-    EXPECT_TRUE(rocksdb::DB::Open(options, directory_, &db).ok());
-    return std::unique_ptr<rocksdb::DB>(db);
+    std::unique_ptr<rocksdb::DB> db;
+    EXPECT_TRUE(open_rocksdb(options, directory_, db).ok());
+    return db;
   }
   static SampleBlock hundred_from(int64_t first_ms) {
     SampleBlockWriter writer;

@@ -1,6 +1,7 @@
 #include "processor/sinks/cassandra/values.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include "tests/processor/sinks/cassandra/test_table.h"
