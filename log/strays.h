@@ -14,7 +14,7 @@ namespace weir::log {
 
 /// The next step, for log lines about records that were set aside.
 inline constexpr const char* kStrayAdvice =
-    "`weir dump` reads the segments there. Remove the directory once nobody needs them (docs/operations.md)";
+    "`weir dump` reads the segments there. Remove the directory once nobody needs them (docs/operate/operations.md)";
 
 inline bool is_stray(std::string_view name) { return name.ends_with("-stray"); }
 /// A path for what is set aside from the directory `dir`. Nothing exists there yet.

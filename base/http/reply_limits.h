@@ -4,7 +4,7 @@
 
 #include "base/util/result.h"
 
-/// Limits on the replies of other systems, besides their size in bytes. docs/limits.md lists them all.
+/// Limits on the replies of other systems, besides their size in bytes. docs/reference/limits.md lists them all.
 namespace weir {
 
 inline constexpr size_t kReplyDepthMax = 100, kReplyValuesMax = 1'000'000;

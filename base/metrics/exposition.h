@@ -43,7 +43,7 @@ class Exposition {
   std::array<std::string, 256> samples_;  // by metric
 };
 
-/// The contents of docs/metrics.md.
+/// The contents of docs/reference/metrics.md.
 std::string reference_page();
 
 }  // namespace weir::metrics

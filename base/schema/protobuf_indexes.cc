@@ -11,7 +11,7 @@ namespace weir::schema::protobuf {
 namespace {
 
 constexpr const char* kWhyUnclear =
-    "release 0.3.0 stored its schema without saying whether maps count; import the schema again as docs/schemas.md "
+    "release 0.3.0 stored its schema without saying whether maps count; import the schema again as docs/use/schemas.md "
     "describes under \"Nested messages\"";
 
 bool has_ambiguous_places(const Message& outer, const DeclaredEntries& declared) {

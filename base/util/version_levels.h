@@ -3,7 +3,7 @@
 
 namespace weir {
 
-/// A level of the feature `weir.version`: what all nodes of a cluster understand (docs/upgrade.md).
+/// A level of the feature `weir.version`: what all nodes of a cluster understand (docs/operate/upgrade.md).
 /// Each level is named after the first release that understands it.
 using WeirVersion = int16_t;
 inline constexpr const char* kWeirVersionFeature = "weir.version";

@@ -10,8 +10,8 @@
 
 #include "base/util/types.h"
 
-/// The diagnosis of a cluster (broker/diagnosis/health makes it), and what services contribute to it. docs/health.md
-/// describes the fields.
+/// The diagnosis of a cluster (broker/diagnosis/health makes it), and what services contribute to it.
+/// docs/monitor/health.md describes the fields.
 namespace weir::service {
 
 /// `info` is no illness.

@@ -16,8 +16,8 @@ inline constexpr const char* kHiddenName = "(hidden)";
 /// Stands for a job's error, which may quote a record.
 inline constexpr const char* kHiddenReason = "the reason is shown only to users who may read the job's input topics";
 
-/// Reduces views to what one user may see; docs/dashboard.md lists the rules. It remembers its decisions about topics,
-/// so make a new one when the rights' version changes. Not thread-safe.
+/// Reduces views to what one user may see; docs/monitor/dashboard.md lists the rules. It remembers its decisions about
+/// topics, so make a new one when the rights' version changes. Not thread-safe.
 class Sight {
  public:
   explicit Sight(auth::Rights rights) : rights_(std::move(rights)), unlimited_(rights_.unlimited()) {}

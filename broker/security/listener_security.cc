@@ -99,7 +99,7 @@ void ListenerSecurity::note_listeners(const std::vector<ListenerSpec>& bound) {
   exposure_->since_ms = runtime_.wall_now();
   WEIR_WARN(
       "this node listens beyond loopback without authentication: {}. Everybody who reaches these ports may use "
-      "them; bind them to 127.0.0.1, or see docs/security.md",
+      "them; bind them to 127.0.0.1, or see docs/operate/security.md",
       exposure_->detail);
 }
 

@@ -109,7 +109,7 @@ LoginWatch::Reasons LoginWatch::listeners_without_users() const {
       continue;
     out.push_back(
         fmt::format("the listener {} has no user for its mechanisms; run `weir user add` through another listener "
-                    "(docs/security.md), or give a new cluster its first user with `weir format --add-scram`",
+                    "(docs/operate/security.md), or give a new cluster its first user with `weir format --add-scram`",
                     name));
   }
   if (http_closed_) {
@@ -146,7 +146,8 @@ LoginWatch::Reasons LoginWatch::openings() const {
   const auto takes_unsigned = [](const Realm& realm) { return realm.takes_tokens() && realm.keys.url.empty(); };
   for (const std::string& name : sasl_listeners_) {
     if (std::ranges::any_of(node_.authenticator->settings_of(name).realms, takes_unsigned))
-      out.push_back(fmt::format("the listener {} accepts unsigned tokens; use an issuer (docs/logins.md)", name));
+      out.push_back(
+          fmt::format("the listener {} accepts unsigned tokens; use an issuer (docs/operate/logins.md)", name));
   }
   return out;
 }

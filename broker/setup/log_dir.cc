@@ -55,7 +55,7 @@ Status write_meta_properties(io::Disk& disk, const std::string& dir, const MetaP
                                  meta.cluster_id, meta.node_id, meta.directory_id.to_string());
   if (meta.level > 0)
     text += fmt::format(
-        "# A release that does not know this level must not open the directory; see docs/upgrade.md.\n{}={}\n",
+        "# A release that does not know this level must not open the directory; see docs/operate/upgrade.md.\n{}={}\n",
         kWeirVersionFeature, meta.level);
   return disk.write_file_atomic(path_of(dir, "meta.properties"), as_bytes(text));
 }

@@ -1,4 +1,4 @@
-# Alerts on the rows of examples/monitoring.sql. `weir alert apply rules.yml` puts them in force; docs/alerts.md explains the fields.
+# Alerts on the rows of examples/monitoring.sql. `weir alert apply rules.yml` puts them in force; docs/monitor/alerts.md explains the fields.
 groups:
 - name: shop
   interval: 1s

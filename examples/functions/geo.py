@@ -1,4 +1,4 @@
-"""Functions for jobs that work with places. See "Functions of your own" in docs/functions.md."""
+"""Functions for jobs that work with places. See "Functions of your own" in docs/reference/functions.md."""
 import math
 
 EARTH_RADIUS_KM = 6371.0

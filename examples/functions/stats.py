@@ -1,4 +1,4 @@
-"""Functions over all values of a group: SQL collects them with JSON_ARRAYAGG. See "Functions of your own" in docs/functions.md."""
+"""Functions over all values of a group: SQL collects them with JSON_ARRAYAGG. See "Functions of your own" in docs/reference/functions.md."""
 import json
 
 

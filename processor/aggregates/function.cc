@@ -6,7 +6,7 @@ namespace weir::processor {
 
 namespace {
 
-/// In the order of docs/functions.md.
+/// In the order of docs/reference/functions.md.
 const AggregateFunction* const kFunctions[] = {&kCountAggregate,
                                                &kSumAggregate,
                                                &kAvgAggregate,

@@ -32,7 +32,7 @@ struct AggregateFunction {
   /// Sets the kernel, the argument and the type of the result. The number of arguments is right, and `out.distinct`
   /// set.
   Status (*bind)(const AggregateArguments& arguments, AggregateCall& out);
-  // For docs/functions.md.
+  // For docs/reference/functions.md.
   const char* usage;
   const char* text;
   bool only_over = false;  // exists only with OVER

@@ -9,8 +9,8 @@
 #include "processor/sql/diagnostic.h"
 #include "processor/sql/dialect.h"
 
-/// Scalar functions. Each is one row of a table: the binder, the evaluator, docs/functions.md and the tests of the
-/// examples read the same row.
+/// Scalar functions. Each is one row of a table: the binder, the evaluator, docs/reference/functions.md and the tests
+/// of the examples read the same row.
 namespace weir::processor {
 
 /// One evaluation of a function: the selected rows of a batch.
@@ -49,7 +49,7 @@ struct Function {
   Status (*check)(const CallSite&) = nullptr;
   /// Makes the expression of the call, instead of one with `result` and `eval`.
   Result<ExprPtr> (*bind)(CallSite&) = nullptr;
-  const char* text = "";  // for docs/functions.md; says how it differs from Flink if it does
+  const char* text = "";  // for docs/reference/functions.md; says how it differs from Flink if it does
   std::vector<FunctionExample> examples;
   const char* usage = nullptr;  // how scripts write the call; null: NAME(parameters)
 };

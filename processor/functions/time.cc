@@ -518,10 +518,10 @@ const std::vector<Function>& time_functions() {
        .result = kTimestampLtz3,
        .eval = log_times,
        .check = [](const CallSite& site) { return check_zone(site, 1); },
-       .text =
-           "Reads [a time as logs have it](logs.md#times), or an epoch in any unit; NULL if the text is neither. The "
-           "second argument is the zone of a time that has none. The third is the record's timestamp: it gives a "
-           "missing year, and a time more than 10 minutes after it is NULL. Not in Flink.",
+       .text = "Reads [a time as logs have it](../monitor/logs.md#times), or an epoch in any unit; NULL if the text is "
+               "neither. The "
+               "second argument is the zone of a time that has none. The third is the record's timestamp: it gives a "
+               "missing year, and a time more than 10 minutes after it is NULL. Not in Flink.",
        .examples = {{"LOG_TIME('01/Jul/2024:12:00:00 +0200', 'UTC')", "2024-07-01 10:00:00.000"},
                     {"LOG_TIME('2024-07-01 18:00:00,250', 'Asia/Shanghai')", "2024-07-01 10:00:00.250"}}},
       {.name = "DATE_FORMAT",

@@ -6,7 +6,7 @@
 
 namespace weir::processor {
 
-/// Those of the differences in docs/sql.md and docs/functions.md that can affect this job, as sentences.
+/// Those of the differences in docs/use/sql.md and docs/reference/functions.md that can affect this job, as sentences.
 std::vector<std::string> flink_differences(const CompiledJob& job, const HandoverPlan& plan);
 
 }  // namespace weir::processor

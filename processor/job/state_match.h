@@ -10,7 +10,7 @@ namespace weir::processor {
 /// the user can do.
 ///
 /// It can if each state is the one that `to` would have made from the same records (state_meaning.h), and lies at the
-/// same place in a checkpoint. docs/jobs.md has the rule under "Changing a job".
+/// same place in a checkpoint. docs/use/jobs.md has the rule under "Changing a job".
 std::string state_mismatch(const CompiledJob& from, const CompiledJob& to);
 
 /// A job of an older release has that release's types, and ignores some settings (sql/stored_script.h). If its state

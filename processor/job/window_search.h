@@ -20,7 +20,7 @@ struct SoughtWindow {
 
 /// Finds the input records of a window by evaluating the job's own expressions once more. A record is late if the
 /// watermark of its own partition had passed the window, so the log alone tells it from those that were counted, and
-/// the running job has to remember nothing. docs/dashboard.md lists the caveats.
+/// the running job has to remember nothing. docs/monitor/dashboard.md lists the caveats.
 ///
 /// The result has `counted` and `late`, each {"count","records":[{"partition","offset","event_time_ms","value"}]} with
 /// the earliest records. Errors: not_found for another table; invalid_argument for another key; unsupported if the

@@ -12,7 +12,7 @@
 
 namespace weir::processor {
 
-/// How a `filesystem` table writes part files; see docs/files.md.
+/// How a `filesystem` table writes part files; see docs/use/files.md.
 struct FileOptions {
   std::string default_partition = "__DEFAULT_PARTITION__";
   int64_t file_bytes = 128 << 20;

@@ -32,7 +32,7 @@ std::optional<LookupCacheOptions> lookup_cache_options(const OutsideTable& table
 
 struct OutsideOption {
   const char* name;
-  const char* text;            // what docs/sinks.md says
+  const char* text;            // what docs/use/sinks.md says
   const char* otherwise = "";  // the default
   bool required = false;
   std::vector<const char*> values = {};  // empty: any
@@ -43,7 +43,7 @@ struct OutsideOption {
 /// All that the compiler and the jobs know about a connector. processor/sinks/README.md says how to add one.
 struct OutsideConnector {
   const char* name;
-  const char* text;  // what docs/sinks.md says
+  const char* text;  // what docs/use/sinks.md says
   std::vector<OutsideOption> options;
   /// Why a table cannot work as its options and columns say; otherwise "".
   std::string (*refusal)(const Table& table) = nullptr;
@@ -65,7 +65,7 @@ struct OutsideConnector {
 const std::vector<OutsideConnector>& outside_connectors();
 /// Why the table cannot work as its options and columns say, for a sentence of its own; otherwise "".
 std::string outside_table_refusal(const Table& table);
-/// For docs/sinks.md.
+/// For docs/use/sinks.md.
 std::vector<DocRow> outside_option_docs();
 
 const OutsideConnector* find_outside_connector(const std::string& name);

@@ -15,7 +15,7 @@ namespace weir::processor {
 /// stands for the columns and options, so that a savepoint fits no table with other records.
 Status bind_datagen(const ast::Name& name, const std::vector<const ast::Column*>& columns,
                     const std::vector<ast::Option>& options, Table& table);
-/// For docs/sql.md.
+/// For docs/use/sql.md.
 std::vector<DocRow> datagen_option_docs();
 
 /// The names in a computed column of such a table. Functions that read the clock or draw random numbers are allowed

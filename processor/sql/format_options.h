@@ -16,7 +16,7 @@ namespace weir::processor {
 struct KnownOption {
   const char* name;
   const char* refusal = nullptr;  // why it is not supported
-  const char* text = "";          // for docs/sql.md
+  const char* text = "";          // for docs/use/sql.md
 };
 
 Error bad_value(const ast::Option& o, const std::vector<std::string>& allowed);

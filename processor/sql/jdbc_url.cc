@@ -87,7 +87,7 @@ Result<MysqlParameters> mysql_parameters(const std::string& query) {
   for (const std::string& given : parameters_in("?" + query)) {
     const std::string name = parameter_name(given);
     if (RE2::FullMatch(given, kUnsupported))
-      return bad_mysql_url(name + " in 'url' is not supported; remove it. docs/databases.md lists the parameters");
+      return bad_mysql_url(name + " in 'url' is not supported; remove it. docs/use/databases.md lists the parameters");
     out.values[ascii_lower(trim_blanks(name))] = path_decode(parameter_value(given));
   }
   return out;
@@ -206,7 +206,7 @@ std::vector<IdleParameter> idle_parameters(const std::string& url) {
       // An unknown name may be a part of a password with `&` or `?`.
       const bool has_password = hide_url_passwords(url) != url;
       out.push_back(
-          {has_password ? "a parameter" : name, "Weir does not know it; docs/databases.md lists those that count"});
+          {has_password ? "a parameter" : name, "Weir does not know it; docs/use/databases.md lists those that count"});
     }
   }
   return out;

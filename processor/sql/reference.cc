@@ -48,7 +48,7 @@ std::vector<DocRow> statement_docs() {
        {}},
       {"DROP {TABLE | VIEW} [IF EXISTS] t", "Lets later statements use the name for something else.", {}},
       {"CREATE [TEMPORARY] FUNCTION f [RETURNS type] AS 'module.function' LANGUAGE {PYTHON | C}",
-       "Declares a [function of your own](functions.md#functions-of-your-own).",
+       "Declares a [function of your own](../reference/functions.md#functions-of-your-own).",
        {}},
       {"INSERT INTO t [PARTITION (c = value, …)] [(columns)] {SELECT … | VALUES (a, b), …} [ON CONFLICT DO "
        "{DEDUPLICATE | NOTHING | ERROR}]",

@@ -25,7 +25,7 @@ Status apply_table_options(const ast::Name& name, const std::vector<ast::Option>
                            Dialect dialect);
 /// Checks what the formats demand of the columns: that the key's exist, and that each has a type that the format knows.
 Status check_formats(const ast::Name& name, const Table& table, Dialect dialect);
-/// The supported options for docs/sql.md, those of the formats last.
+/// The supported options for docs/use/sql.md, those of the formats last.
 std::vector<DocRow> table_option_docs();
 /// Flink's durations: "10 s", "500ms", "1 min", "2 h", plain milliseconds; nullopt for anything else.
 std::optional<int64_t> parse_duration_ms(std::string_view text);

@@ -11,8 +11,8 @@
 
 namespace weir::processor {
 
-/// Infers a CREATE TABLE from some records of a topic (docs/sql.md, "Topics as tables"). A column has the type of most
-/// of its values. A value is never changed to fit it.
+/// Infers a CREATE TABLE from some records of a topic (docs/use/sql.md, "Topics as tables"). A column has the type of
+/// most of its values. A value is never changed to fit it.
 class TopicSample {
  public:
   struct Record {

@@ -240,7 +240,7 @@ void ShardReplicas::remove_strays() {
     else
       WEIR_WARN(
           "{}: its log is kept but not served: the metadata does not know it, and this node has lost metadata. See "
-          "\"Lost disks\" in docs/operations.md",
+          "\"Lost disks\" in docs/operate/operations.md",
           tp.to_string());
   }
 }

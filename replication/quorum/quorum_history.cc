@@ -75,16 +75,16 @@ void QuorumDriver::watch_leader_epoch(const FetchAnswer& answer) {
 /// The leader lacks the records from `agreed` on, although they are committed here. That can only happen if a majority
 /// lost records, so this node may hold the last copy.
 void QuorumDriver::refuse_to_forget(Offset agreed, BrokerId leader, LeaderEpoch epoch) {
-  end_node(
-      Error(ErrorCode::inconsistent_voter_set, "quorum",
-            fmt::format(
-                "node {0}, which leads the metadata quorum in epoch {1}, lacks metadata that is committed on this "
-                "node (at least offsets {2} to {3}). Directories of controllers were emptied or replaced by older "
-                "ones. This node keeps its metadata and ends. To go on with this node's metadata: "
-                "stop all controllers, restore their directories or re-admit one with `weir quorum admit`, as "
-                "docs/lost-machines.md describes; then start all. To go on with that of node {0}: move this node's log "
-                "directory away and start the node with an empty one",
-                leader, epoch, agreed, state_->high_watermark())));
+  end_node(Error(
+      ErrorCode::inconsistent_voter_set, "quorum",
+      fmt::format("node {0}, which leads the metadata quorum in epoch {1}, lacks metadata that is committed on this "
+                  "node (at least offsets {2} to {3}). Directories of controllers were emptied or replaced by older "
+                  "ones. This node keeps its metadata and ends. To go on with this node's metadata: "
+                  "stop all controllers, restore their directories or re-admit one with `weir quorum admit`, as "
+                  "docs/operate/lost-machines.md describes; then start all. To go on with that of node {0}: move this "
+                  "node's log "
+                  "directory away and start the node with an empty one",
+                  leader, epoch, agreed, state_->high_watermark())));
 }
 
 }  // namespace weir::replication

@@ -129,7 +129,7 @@ void QuorumState::on_records_elsewhere(BrokerId holder) {
   WEIR_WARN(
       "quorum: this node's metadata log is new, but node {} has the metadata of a cluster with this id, so no new "
       "cluster is founded. If no leader is elected, check that all nodes name the same controllers, and see "
-      "docs/lost-machines.md",
+      "docs/operate/lost-machines.md",
       holder);
 }
 
@@ -646,7 +646,7 @@ void QuorumState::explain_rounds() const {
     WEIR_WARN(
         "quorum: this node's metadata log is empty, so it waits for all voters: [{}] may have the cluster's metadata. "
         "Start them. If this is a new cluster that must begin without them, leave them out of its list of voters. "
-        "After a loss of machines, see docs/lost-machines.md",
+        "After a loss of machines, see docs/operate/lost-machines.md",
         silent);
 }
 

@@ -23,7 +23,7 @@ bool is_that_voter(const NodeIdentity& found, const Voter& voter, const NodeIden
 /// Without a leader, a recorded voter can only be replaced by a node that has its directory id.
 std::string VoterWatch::stand_in_advice() const {
   if (hooks_.self().leader_id != kNoBroker) return "";
-  if (!hooks_.are_recorded()) return ". If a majority is lost for good, see docs/lost-machines.md";
+  if (!hooks_.are_recorded()) return ". If a majority is lost for good, see docs/operate/lost-machines.md";
   std::string list;
   for (const Voter& v : hooks_.voters().all()) {
     const Uuid directory = v.directory_id.is_zero() ? Uuid::from_random(1, static_cast<uint64_t>(v.id))
@@ -31,7 +31,8 @@ std::string VoterWatch::stand_in_advice() const {
     list += fmt::format("{}{}@{}:{}", list.empty() ? "" : ",", v.id, v.endpoint.to_string(), directory.to_string());
   }
   return fmt::format(
-      ". If a majority is lost for good, format with --initial-controllers {} as docs/lost-machines.md says", list);
+      ". If a majority is lost for good, format with --initial-controllers {} as docs/operate/lost-machines.md says",
+      list);
 }
 
 std::optional<VoterProblem> VoterWatch::problem_of(const Voter& voter, const NodeIdentity* found) const {
@@ -64,10 +65,11 @@ std::optional<VoterProblem> VoterWatch::problem_of(const Voter& voter, const Nod
                    fmt::format("it no longer has the log directory {}. {}", voter.directory_id.to_string(), next));
   }
   if (found->lacks_metadata)
-    return problem("lacks_metadata",
-                   "its log directory is new or lost records, and it has not caught up with a leader. Start the other "
-                   "controllers; if no majority has the metadata any more, admit one with `weir quorum admit -c "
-                   "FILE`, as docs/lost-machines.md says. If no controller has it, restore it from a broker first");
+    return problem(
+        "lacks_metadata",
+        "its log directory is new or lost records, and it has not caught up with a leader. Start the other "
+        "controllers; if no majority has the metadata any more, admit one with `weir quorum admit -c "
+        "FILE`, as docs/operate/lost-machines.md says. If no controller has it, restore it from a broker first");
   if (self.leader_id != kNoBroker && found->leader_id != self.leader_id)
     return problem("apart", fmt::format("it does not follow the leader, node {}. Check that it reaches that node's "
                                         "controller listener, and that both are configured with the same voters",

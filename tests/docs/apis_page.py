@@ -1,4 +1,4 @@
-"""Checks that docs/apis.md matches base/wire/apis.def. With --write, regenerates the page."""
+"""Checks that docs/reference/apis.md matches base/wire/apis.def. With --write, regenerates the page."""
 import re
 import sys
 
@@ -34,4 +34,4 @@ def page() -> str:
 
 
 if __name__ == "__main__":
-    sys.exit(check_or_write(ROOT / "docs/apis.md", page()))
+    sys.exit(check_or_write(ROOT / "docs/reference/apis.md", page()))

@@ -1,4 +1,4 @@
-"""Checks that the tables of docs/http.md match the files *.openapi.yaml. With --write, regenerates them."""
+"""Checks that the tables of docs/reference/http.md match the files *.openapi.yaml. With --write, regenerates them."""
 import argparse
 import re
 import sys
@@ -8,7 +8,7 @@ from typing import Any
 import yaml
 from markdown import ROOT
 
-PAGE = ROOT / "docs/http.md"
+PAGE = ROOT / "docs/reference/http.md"
 MARK = "<!-- The rest is generated from the files *.openapi.yaml by `python3 tests/docs/http_page.py --write`. -->\n"
 FOLDERS = ("web/api", "web/http", "broker", "processor", "tools")  # web/CMakeLists.txt has the same ones
 Json = dict[str, Any]
@@ -71,7 +71,7 @@ def main() -> int:
     if parser.parse_args().write:
         PAGE.write_text(page, encoding="utf-8")
     if PAGE.read_text(encoding="utf-8") != page:
-        print("docs/http.md is out of date; run: python3 tests/docs/http_page.py --write")
+        print("docs/reference/http.md is out of date; run: python3 tests/docs/http_page.py --write")
         return 1
     return 0
 

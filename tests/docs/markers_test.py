@@ -211,7 +211,7 @@ def every_route_and_command_is_tried():
     tried = [f"{method} {target.partition('?')[0]}" for writes in (False, True) for method, target, *_ in requests(["job"], writes)]
     untried = [route for route in routes if not any(map(re.compile(re.sub(r"\{\w+\}", "[^/]+", route)).fullmatch, tried))]
     assert not untried, f"no request is made to {sorted(untried)}"
-    listed = re.findall(r"^#+ weir (.+)$", source("docs/cli.md"), re.M)
+    listed = re.findall(r"^#+ weir (.+)$", source("docs/reference/cli.md"), re.M)
     commands = {command for command in listed if not any(other.startswith(command + " ") for other in listed)}
     known = COMMANDS.keys() | WITHOUT_A_CLUSTER
     assert commands <= known and known <= set(listed), f"add to marker_paths.py, or remove: {sorted(commands ^ known)}"

@@ -1,4 +1,4 @@
-"""Checks that docs/own-topics.md matches base/util/own_topics.def. With --write, regenerates the page."""
+"""Checks that docs/reference/own-topics.md matches base/util/own_topics.def. With --write, regenerates the page."""
 import re
 import sys
 
@@ -11,9 +11,9 @@ HEAD = """# Weir's own topics
 
 <!-- Generated from base/util/own_topics.def by `python3 tests/docs/own_topics_page.py --write`. -->
 
-[Operations](operations.md#weirs-own-topics) says how these topics are created and protected.
+[Operations](../operate/operations.md#weirs-own-topics) says how these topics are created and protected.
 
-| topic | holds | retention | reading [also needs](acls.md) |
+| topic | holds | retention | reading [also needs](../operate/acls.md) |
 |---|---|---|---|
 """
 
@@ -36,4 +36,4 @@ def page() -> str:
 
 
 if __name__ == "__main__":
-    sys.exit(check_or_write(ROOT / "docs/own-topics.md", page()))
+    sys.exit(check_or_write(ROOT / "docs/reference/own-topics.md", page()))

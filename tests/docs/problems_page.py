@@ -1,4 +1,4 @@
-"""Checks that docs/problems.md matches kinds.def, effects.def and causes.def in broker/diagnosis. With --write, regenerates the page."""
+"""Checks that docs/reference/problems.md matches kinds.def, effects.def and causes.def in broker/diagnosis. With --write, regenerates the page."""
 import re
 import sys
 
@@ -11,8 +11,10 @@ HEAD = """# All kinds of problems
 
 <!-- Generated from broker/diagnosis/health/kinds.def by `python3 tests/docs/problems_page.py --write`. -->
 
-[health.md](health.md) explains how to read, mute and acknowledge problems, and [troubleshooting.md](troubleshooting.md) starts from symptoms.
-The table gives each kind's usual severity. A *note* is a problem with the severity `info`. A *loss* stays until it is [acknowledged](health.md#losses).
+[health.md](../monitor/health.md) explains how to read, mute and acknowledge problems.
+[troubleshooting.md](../operate/troubleshooting.md) starts from symptoms.
+The table gives each kind's usual severity. A *note* is a problem with the severity `info`.
+A *loss* stays until it is [acknowledged](../monitor/health.md#losses).
 
 ## Kinds
 
@@ -54,4 +56,4 @@ def page() -> str:
 
 
 if __name__ == "__main__":
-    sys.exit(check_or_write(ROOT / "docs/problems.md", page()))
+    sys.exit(check_or_write(ROOT / "docs/reference/problems.md", page()))

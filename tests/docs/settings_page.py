@@ -1,4 +1,4 @@
-"""Checks that docs/settings-reference.md matches base/config/keys.def. With --write, regenerates the page."""
+"""Checks that docs/reference/settings-reference.md matches base/config/keys.def. With --write, regenerates the page."""
 import re
 import sys
 from dataclasses import dataclass
@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from generated import check_or_write
 from markdown import ROOT
 
-PAGE = ROOT / "docs/settings-reference.md"
+PAGE = ROOT / "docs/reference/settings-reference.md"
 ROW = re.compile(
     r'(?P<kind>[A-Z_]+)\((?P<name>\w+), (?P<type>\w+), "(?P<default>[^"]*)", '
     r'(?:(?P<mode>\w+), |"(?P<synonym>[^"]*)", )?(?P<check>\w+)\((?P<arguments>.*?)\), "(?P<doc>.*)"\)'
@@ -15,7 +15,7 @@ HEAD = """# All settings
 
 <!-- Generated from base/config/keys.def by `python3 tests/docs/settings_page.py --write`. -->
 
-[settings.md](settings.md) explains the settings that need more than a sentence. Lists are separated by commas.
+[settings.md](../operate/settings.md) explains the settings that need more than a sentence. Lists are separated by commas.
 """
 NODES = """Set these in the node's properties file, or with `--set KEY=VALUE`. A setting marked *live* can also be changed in a running cluster;
 the others need a restart."""

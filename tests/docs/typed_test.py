@@ -166,7 +166,7 @@ def main(arguments: list[str]) -> int:
     if probe.returncode:
         print(f"skipped: the pages use fixed ports, so they need namespaces of their own: {probe.stderr}")
         return 77
-    manual = [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md")), ROOT / "examples/README.md"]
+    manual = [ROOT / "README.md", *sorted(ROOT.glob("docs/*/*.md")), ROOT / "examples/README.md"]
     pages = [Path(name) for name in arguments] or [page for page in manual if any(map(is_typed, blocks(page)))]
     with ThreadPoolExecutor(PAGES_AT_ONCE) as pool:
         results = list(pool.map(passes, pages))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/security.md: a query that leaves the cluster is an action, and nobody's stored text runs with another user's rights."""
+"""docs/operate/security.md: a query that leaves the cluster is an action, and nobody's stored text runs with another user's rights."""
 import json
 import os
 import re

@@ -1,4 +1,4 @@
-"""docs/dead-letters.md on real nodes. `-k plain` needs no Java. `-k contents` also passes with WEIR_E2E_PEER=kafka."""
+"""docs/use/dead-letters.md on real nodes. `-k plain` needs no Java. `-k contents` also passes with WEIR_E2E_PEER=kafka."""
 import contextlib
 import itertools
 import json

@@ -1,4 +1,4 @@
-"""docs/formats.md on real nodes: the cluster's schema registry, and one outside that stops answering."""
+"""docs/use/formats.md on real nodes: the cluster's schema registry, and one outside that stops answering."""
 import contextlib
 import http.server
 import json

@@ -1,4 +1,5 @@
-"""Moves applications from three nodes of Apache Kafka to three of Weir and back, as docs/moving.md describes it. Both clusters have TLS, SCRAM and ACLs.
+"""Moves applications from three nodes of Apache Kafka to three of Weir and back, as docs/operate/migrating-from-kafka.md describes it.
+Both clusters have TLS, SCRAM and ACLs.
 A node of each gets kill -9 during the copy, the cutover and the way back. No record may be lost or repeated (applications.py).
 
 With WEIR_E2E_PEER=kafka the applications only stop and start on Kafka, which proves the account."""

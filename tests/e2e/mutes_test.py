@@ -1,4 +1,4 @@
-"""The section Mutes of docs/health.md on real nodes."""
+"""The section Mutes of docs/monitor/health.md on real nodes."""
 import json
 
 from harness import WEIR, Cluster, get, main, run, wait_for

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/owners.md on a real node: a user who may do everything but touch two topics gets nothing out of them."""
+"""docs/operate/owners.md on a real node: a user who may do everything but touch two topics gets nothing out of them."""
 import base64
 import http.server
 import json

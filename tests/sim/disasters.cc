@@ -322,7 +322,7 @@ void Disasters::roll_back() {
   note("a disk is set back to a snapshot");
   cluster_.power_off(i);
   cluster_.machine(i).fs().roll_back(std::move(snapshots_.extract(i).mapped()));
-  // A node that is back before its session ends counts as in sync (docs/operations.md, "Losses").
+  // A node that is back before its session ends counts as in sync (docs/operate/operations.md, "Losses").
   world_.run_for(5s);
   start_in_any_order({i});
 }

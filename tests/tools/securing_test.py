@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Secures three running nodes with the settings and commands that docs/security.md prints, under a producer, a consumer and a job."""
+"""Secures three running nodes with the settings and commands that docs/operate/security.md prints, under a producer, a consumer and a job."""
 import json
 import os
 import re
@@ -23,7 +23,7 @@ INSERT INTO copies SELECT n FROM orders;"""
 
 
 def blocks(heading, language):
-    with open(f"{ROOT}/docs/security.md") as page:
+    with open(f"{ROOT}/docs/operate/security.md") as page:
         section = page.read().split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return [textwrap.dedent(block) for block in re.findall(rf"```{language}\n(.*?)^ *```", section, re.S | re.M)]
 

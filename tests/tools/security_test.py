@@ -101,7 +101,7 @@ def test_a_cluster_without_security():
         has(weir("acl", "ls", code=1, where=plain), "authorizer.class.name")
     finally:
         weir("cluster", "down", where=plain)
-    has(weir("cluster", "up", "--secure", code=2, where=plain), "docs/security.md")
+    has(weir("cluster", "up", "--secure", code=2, where=plain), "docs/operate/security.md")
 
 
 def test_users():

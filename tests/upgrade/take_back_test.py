@@ -1,4 +1,4 @@
-"""Tries an upgrade and takes it back, as docs/upgrade.md describes. WEIR_OLD_BIN is a build of the previous release."""
+"""Tries an upgrade and takes it back, as docs/operate/upgrade.md describes. WEIR_OLD_BIN is a build of the previous release."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-// The dashboard of three real nodes under a prefix behind nginx, which is configured as docs/proxy.md says.
+// The dashboard of three real nodes under a prefix behind nginx, which is configured as docs/operate/proxy.md says.
 //   [WEIR_SECURE=1] node proxy_test.mjs WEIR UI_DIR [SCREENSHOT_DIR]
 // An open cluster is behind a proxy that strips the prefix. A secure one is behind one that keeps it, like an ingress.
 import assert from 'node:assert/strict';
@@ -8,7 +8,7 @@ import { freePorts, test, until, withCluster } from './real_cluster.mjs';
 
 const secure = Boolean(process.env.WEIR_SECURE);
 const nodes = [1, 2, 3];
-const manual = readFileSync(new URL('../../docs/proxy.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../docs/operate/proxy.md', import.meta.url), 'utf8');
 const [location] = /location [^}]+}/.exec(manual);
 const route = (path, to) => location.replace('/weir/', `${path}/`).replace('http://weir', to);
 

@@ -65,7 +65,7 @@ std::string other_labels(processor::Labels labels) {
   return labels_text(labels);
 }
 
-/// The fields of all replies that this command reads (docs/http.md).
+/// The fields of all replies that this command reads (docs/reference/http.md).
 struct AlertReply {
   struct Row {
     std::string fingerprint, state, why;

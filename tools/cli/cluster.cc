@@ -404,7 +404,7 @@ Status launch_nodes(const ClusterArgs& args, LocalCluster& cluster) {
   if (args.secure && !fresh && !cluster::is_secured(cluster)) {
     return usage(
         fmt::format("the cluster in {} was not created with --secure. Choose another --dir for a new one, or "
-                    "secure this one with its data as docs/security.md describes",
+                    "secure this one with its data as docs/operate/security.md describes",
                     args.dir));
   }
   TRY(check_none_runs(args, cluster, ids));

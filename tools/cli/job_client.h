@@ -19,7 +19,7 @@ using processor::host::JobStatus;
 /// The script as nodes compile it, but for its passwords.
 std::string stored_text(const processor::host::ShownScript& script);
 
-/// The jobs of a cluster, through the API of its nodes (docs/http.md). Errors: those of client::call_route().
+/// The jobs of a cluster, through the API of its nodes (docs/reference/http.md). Errors: those of client::call_route().
 class JobClient {
  public:
   explicit JobClient(client::Client& client) : client_(client) {}

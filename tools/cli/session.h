@@ -32,8 +32,8 @@ command::Option* add_command_config_option(Command& command, std::string& path);
 /// From --command-config, else WEIR_COMMAND_CONFIG, else the client.properties of a secure cluster in --dir. A file is
 /// read only once, so it may be a pipe.
 Result<client::CommandConfig> command_config_of(const ClusterOptions& options);
-/// Connects to the cluster that docs/cli.md says. Opens one connection right away, so that a wrong address or password
-/// is reported at once.
+/// Connects to the cluster that docs/reference/cli.md says. Opens one connection right away, so that a wrong address or
+/// password is reported at once.
 Result<client::Client> connect(const ClusterOptions& options);
 
 /// Prints an error to stderr. Returns the exit code.

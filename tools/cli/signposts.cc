@@ -26,7 +26,8 @@ void declare_signposts(command::Command& program) {
     program.at(in).add_signpost({word, "", advice});
   };
   constexpr const char* kUpgrade =
-      "to upgrade Weir, install the new release and restart the nodes one at a time, as docs/upgrade.md describes";
+      "to upgrade Weir, install the new release and restart the nodes one at a time, as docs/operate/upgrade.md "
+      "describes";
   for (const char* in : {"", "cluster", "node"})
     for (const char* word : {"upgrade", "update"}) advises(in, word, kUpgrade);
   for (const char* word : {"broker", "brokers"}) advises("", word, "`weir node ls` lists the brokers");

@@ -240,7 +240,8 @@ void add_sql(Command& app) {
                 "Only compile the script, list all its obstacles, and compare it with its savepoint if it names one");
   cmd->add_flag("--explain", &args->explain, "Print the steps of the job instead of running it");
   cmd->add_flag("--follow", &args->follow, "Keep reading topics and the tables of jobs after their present end");
-  cmd->add_option("--docs", &args->docs, "Regenerate the tables in docs/sql.md, functions.md or sinks.md");
+  cmd->add_option("--docs", &args->docs,
+                  "Regenerate the tables in docs/use/sql.md, docs/use/sinks.md or docs/reference/functions.md");
   cmd->details(
       "A SELECT may read any topic, and the tables of the cluster's jobs, without CREATE TABLE:\n"
       "  weir sql 'SELECT * FROM orders LIMIT 10'\n"

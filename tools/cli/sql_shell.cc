@@ -30,7 +30,7 @@ constexpr const char* kHelp =
     "  SHOW TABLES                            the tables of this session and of jobs, and the topics\n"
     "  DESCRIBE t, SHOW CREATE TABLE t        the columns of one, and its declaration\n"
     "  QUIT                                   or Ctrl-D\n"
-    "docs/sql.md describes the language.\n";
+    "docs/use/sql.md describes the language.\n";
 
 std::atomic<bool> interrupted{false};
 std::function<std::vector<std::string>()> completions;  // only while the shell runs

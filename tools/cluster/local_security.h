@@ -7,7 +7,7 @@
 #include "tools/cluster/node_settings.h"
 
 /// A local cluster with `--secure`. Clients log in over TLS; nodes know each other by a certificate, on listeners of
-/// their own. docs/security.md lists the files.
+/// their own. docs/operate/security.md lists the files.
 namespace weir::cluster {
 
 inline constexpr const char* kAdmin = "admin";

@@ -87,7 +87,7 @@ class LostDirectory : public Kill {
   }
 };
 
-/// Ends by the steps of docs/lost-machines.md.
+/// Ends by the steps of docs/operate/lost-machines.md.
 class LostMajority : public LostDirectory {
  public:
   using LostDirectory::LostDirectory;

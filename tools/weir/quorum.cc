@@ -212,7 +212,7 @@ void add_quorum(Command& app) {
   set_action(*sub, [options, node] { return remove_controller(*options, *node); });
   sub = cmd->add_subcommand("upgrade", "Turn static voters into ones that can be added and removed; cannot be undone");
   add_cluster_options(*sub, *options);
-  sub->details("This does not upgrade Weir to another release; docs/upgrade.md says how to do that.");
+  sub->details("This does not upgrade Weir to another release; docs/operate/upgrade.md says how to do that.");
   auto yes = std::make_shared<bool>();
   sub->add_flag("-y,--yes", yes.get(), "Do not ask for confirmation");
   set_action(*sub, [options, yes] { return upgrade_quorum(*options, *yes); });

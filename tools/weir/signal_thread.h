@@ -8,7 +8,7 @@
 
 namespace weir::main {
 
-/// Turns the signals that operators send into calls on the runtime's thread; docs/operations.md lists them.
+/// Turns the signals that operators send into calls on the runtime's thread; docs/operate/operations.md lists them.
 class SignalThread {
  public:
   using Reload = std::function<void(const std::function<void(bool succeeded)>&)>;

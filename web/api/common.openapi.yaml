@@ -1,4 +1,4 @@
-# What all fragments share. The tags are the sections of docs/http.md, in its order.
+# What all fragments share. The tags are the sections of docs/reference/http.md, in its order.
 openapi: 3.1.0
 info:
   title: Weir
@@ -13,33 +13,33 @@ tags:
   - name: Cluster
   - name: History
     description: >-
-      [history.md](history.md) explains both. `from_ms` and `to_ms` select a time, both ends included. The response has the newest `limit` entries of it (1,000 by
+      [history.md](../monitor/history.md) explains both. `from_ms` and `to_ms` select a time, both ends included. The response has the newest `limit` entries of it (1,000 by
       default, at most 10,000), oldest first, and `more` says whether there are older ones. `complete` is false while the node cannot reach the log.
   - name: Topics
   - name: Records
   - name: Schema registry
     description: >-
-      Confluent's REST API, with its bodies and errors. [schemas.md](schemas.md) explains it, and which topic a subject belongs to.
+      Confluent's REST API, with its bodies and errors. [schemas.md](../use/schemas.md) explains it, and which topic a subject belongs to.
   - name: Groups
   - name: Transactions
   - name: Jobs
     description: >-
-      [`weir sql` and `weir job`](jobs.md) call these routes over the Kafka protocol, so they need no HTTP listener. Any node serves them. With `id` and
+      [`weir sql` and `weir job`](../use/jobs.md) call these routes over the Kafka protocol, so they need no HTTP listener. Any node serves them. With `id` and
       `revision` from `/v1/job-details` in its query, a change applies only to the job as you saw it, and is safe to repeat.
   - name: Mirrors
     description: >-
-      [`weir mirror`](moving.md) calls these routes over the Kafka protocol. Any node passes those under `/v1/mirrors` on to the leader of `__weir_mirrors`.
+      [`weir mirror`](../operate/migrating-from-kafka.md) calls these routes over the Kafka protocol. Any node passes those under `/v1/mirrors` on to the leader of `__weir_mirrors`.
   - name: Dashboard
   - name: Sending metrics
-    description: '[monitoring.md](monitoring.md#over-http) describes the formats.'
+    description: '[monitoring.md](../monitor/monitoring.md#over-http) describes the formats.'
   - name: Queries
     description: >-
       These routes also take their parameters as a form with POST, which counts as a read. Those below `/api/v1` follow Prometheus' API, so that
-      [Grafana](grafana/README.md) can use them.
+      [Grafana](../grafana/README.md) can use them.
   - name: Alerts
-    description: '[alerts.md](alerts.md) describes rules and notifications.'
+    description: '[alerts.md](../monitor/alerts.md) describes rules and notifications.'
   - name: Events
-    description: '[events.md](events.md#entities) explains versions and limits. A key has at most 1,024 bytes.'
+    description: '[events.md](../use/events.md#entities) explains versions and limits. A key has at most 1,024 bytes.'
   - name: Drills
 components:
   securitySchemes:

@@ -56,7 +56,7 @@ paths:
       tags: [Health and metrics]
       x-access: write
       x-acl: AlterConfigs on the cluster
-      description: '[Reloads](operations.md#signals-and-reloading) the files of this node, as SIGHUP does. The response is 500, with the reasons, if it refuses any.'
+      description: '[Reloads](../operate/operations.md#signals-and-reloading) the files of this node, as SIGHUP does. The response is 500, with the reasons, if it refuses any.'
       responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
   /metrics:
     get:
@@ -212,7 +212,7 @@ paths:
       x-acl: filtered
       x-example-status: 426  # this is a WebSocket, which dashboard_test.py opens
       description: >-
-        A WebSocket that pushes changes of these documents and of job results; see [the protocol](../web/README.md#the-live-protocol-v1live).
+        A WebSocket that pushes changes of these documents and of job results; see [the protocol](../../web/README.md#the-live-protocol-v1live).
       responses: {'101': {description: The WebSocket is open.}, default: {$ref: '#/components/responses/Error'}}
   /v1/peer:
     get:
@@ -221,7 +221,7 @@ paths:
       x-access: read
       x-acl: none
       description: >-
-        For [a page whose node has failed](dashboard.md#when-the-pages-node-fails): this node's id and whether it is ready, if `cluster` is its
+        For [a page whose node has failed](../monitor/dashboard.md#when-the-pages-node-fails): this node's id and whether it is ready, if `cluster` is its
         cluster's id, else 404.
       parameters: [{name: cluster, in: query, required: true, schema: {type: string}, example: MkU3OEVBNTcwNTJENDM2Qg}]
       responses:

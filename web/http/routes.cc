@@ -104,7 +104,8 @@ void Routes::call(Request request, const AccessRequest& access, const Caller& ca
   if (!is_open || access.peer_loopback || access.from_browser)
     if (const auto refused = refusal(!reads && !is_open, access, caller)) return done(refused->reply());
   if (of_registry && !route)
-    return done(service::registry_refusal(404, "Weir's schema registry has no such operation; see docs/schemas.md"));
+    return done(
+        service::registry_refusal(404, "Weir's schema registry has no such operation; see docs/use/schemas.md"));
   if (gets && !route) {
     return done(request.path.starts_with("/v1/") ? no_such_resource()
                                                  : error_reply(404, "not_found", "there is nothing at this path"));

@@ -8,7 +8,7 @@ namespace weir::broker {
 
 inline constexpr size_t kListedClientsMax = 500;
 
-/// The clients of one node, as far as `rights` may see them (docs/clients.md).
+/// The clients of one node, as far as `rights` may see them (docs/monitor/clients.md).
 service::ClientsView clients_view(const ClientTable& table, const auth::Rights& rights, MonoTime now, WallMillis now_ms,
                                   std::string_view id_prefix = "");
 

@@ -72,7 +72,7 @@ const char* remedy_of_loss(const std::string& topic) {
   if (topic == kOffsetsTopic || topic == kShareStateTopic) return "Check the positions of your groups.";
   if (topic == kTransactionsTopic) return "Restart transactional producers, and abort transactions that stay open.";
   if (topic == kSchemasTopic)
-    return "Import the missing schemas before their ids are given out again (docs/schemas.md).";
+    return "Import the missing schemas before their ids are given out again (docs/use/schemas.md).";
   if (is_state_topic(topic)) return "Check your jobs, rules and panels, and apply the missing ones again.";
   if (is_own_topic(topic)) return "Weir continues without them.";
   return "Produce them again if you can, and check the positions of the topic's groups.";

@@ -3,7 +3,7 @@ paths:
     post:
       operationId: muteProblem
       tags: [Health and metrics]
-      description: '[Mutes](health.md#mutes) a problem on all nodes, also one that has not begun. Without `for_ms`, the mute lasts until it is ended.'
+      description: '[Mutes](../monitor/health.md#mutes) a problem on all nodes, also one that has not begun. Without `for_ms`, the mute lasts until it is ended.'
       x-access: write
       x-acl: Alter on the cluster
       requestBody:

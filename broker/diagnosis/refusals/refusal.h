@@ -9,7 +9,7 @@
 #include "base/wire/apis.h"
 #include "broker/diagnosis/refusals/cause.h"
 
-/// What refusals mean: which are part of the protocol, and when the others are a problem (docs/clients.md).
+/// What refusals mean: which are part of the protocol, and when the others are a problem (docs/monitor/clients.md).
 namespace weir::broker {
 
 struct ClientRefusal {

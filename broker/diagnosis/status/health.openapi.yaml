@@ -4,7 +4,7 @@ paths:
       operationId: getHealth
       tags: [Health and metrics]
       description: >-
-        The [diagnosis](health.md) of the cluster: its status, and its problems with their next steps, worst first.
+        The [diagnosis](../monitor/health.md) of the cluster: its status, and its problems with their next steps, worst first.
         The response is 200 also when the cluster is unhealthy.
       x-access: read
       x-acl: filtered
@@ -48,7 +48,7 @@ paths:
     get:
       operationId: listLoads
       tags: [Health and metrics]
-      description: The [load and the limit](health.md#limits) of each of the `nodes`, as `weir node ls` shows them.
+      description: The [load and the limit](../monitor/health.md#limits) of each of the `nodes`, as `weir node ls` shows them.
       x-access: read
       x-acl: filtered
       responses:

@@ -72,7 +72,8 @@ Status add_token_rules(const SaslValues& values, config::Values& options, Realm&
     return {};
   }
   if (url.empty()) {
-    return bad_sasl(fmt::format("OAUTHBEARER needs {}, the URL of the issuer's keys; see docs/logins.md", kUrlKey));
+    return bad_sasl(
+        fmt::format("OAUTHBEARER needs {}, the URL of the issuer's keys; see docs/operate/logins.md", kUrlKey));
   }
   if (!auth::path_of_file_url(url) && !HttpUrl::parse(url))
     return bad_sasl(fmt::format("{} must begin with https://, http:// or file:/", kUrlKey));

@@ -17,7 +17,7 @@ struct EventCall {
   auth::Rights rights{};
 };
 
-/// The events of entities over HTTP (docs/events.md): JSON in, JSON out.
+/// The events of entities over HTTP (docs/use/events.md): JSON in, JSON out.
 class EventApi final : public service::Service {
  public:
   /// In safe mode, the routes respond with 503.

@@ -86,7 +86,7 @@ Error Decision::refuse(int code, std::string message) {
 }
 
 Error Decision::missing_feature(int code, std::string_view what) {
-  return refuse(code, fmt::format("Weir's schema registry does not support {}; see docs/schemas.md", what));
+  return refuse(code, fmt::format("Weir's schema registry does not support {}; see docs/use/schemas.md", what));
 }
 
 Error Decision::missing_subject() { return refuse(40401, fmt::format("Subject '{}' not found.", subject_)); }

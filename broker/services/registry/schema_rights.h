@@ -4,7 +4,8 @@
 
 namespace weir::broker::registry {
 
-/// Decides what a user may do with a subject (docs/schemas.md). A subject without a topic in its name is called shared.
+/// Decides what a user may do with a subject (docs/use/schemas.md). A subject without a topic in its name is called
+/// shared.
 class SchemaRights {
  public:
   SchemaRights(const SchemaTable& table, const auth::Rights& rights);

@@ -11,7 +11,7 @@ namespace weir::processor {
 
 struct RecordField;
 
-/// The options `parquet.*` of a table; see docs/parquet.md.
+/// The options `parquet.*` of a table; see docs/use/parquet.md.
 struct ParquetOptions {
   /// With the numbers of CompressionCodec in parquet.thrift.
   enum class Codec : uint8_t { none = 0, snappy = 1, gzip = 2, zstd = 6, lz4_raw = 7 };

@@ -5,7 +5,8 @@
 
 #include "base/util/result.h"
 
-/// The documents of POST /v1/monitors/draft, which `weir monitor add` and the page of a topic use (docs/logs.md).
+/// The documents of POST /v1/monitors/draft, which `weir monitor add` and the page of a topic use
+/// (docs/monitor/logs.md).
 namespace weir::processor::host {
 
 /// Empty texts are not given.

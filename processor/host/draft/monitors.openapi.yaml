@@ -3,7 +3,7 @@ paths:
     post:
       operationId: draftMonitor
       tags: [Jobs]
-      description: Samples a topic, and writes the job and the rules that [monitor it](logs.md). It changes nothing. `weir monitor add` asks this, and then submits both.
+      description: Samples a topic, and writes the job and the rules that [monitor it](../monitor/logs.md). It changes nothing. `weir monitor add` asks this, and then submits both.
       x-access: read
       x-acl: Read on the topic
       x-example-status: 404

@@ -5,7 +5,7 @@ paths:
       tags: [Jobs]
       x-access: read
       x-acl: Alter on weir:jobs
-      description: 'Says how [Flink would continue the job](handover.md), and names a new `attempt`. Its statements are only for EXPLAIN. 400: the job cannot be handed over.'
+      description: 'Says how [Flink would continue the job](../use/handover.md), and names a new `attempt`. Its statements are only for EXPLAIN. 400: the job cannot be handed over.'
       parameters: [{name: job, in: path, required: true, schema: {type: string}, example: copy}]
       requestBody:
         content:

@@ -5,7 +5,7 @@
 
 #include "processor/host/run/job_flow.h"
 
-/// The documents of the jobs' API (docs/http.md), for the node and for the commands.
+/// The documents of the jobs' API (docs/reference/http.md), for the node and for the commands.
 namespace weir::processor::host {
 
 struct NewJob {

@@ -7,7 +7,7 @@
 #include "processor/host/jobs/job_status.h"
 #include "processor/plan/touches.h"
 
-/// What a job needs, and who may see and change it (docs/owners.md).
+/// What a job needs, and who may see and change it (docs/operate/owners.md).
 namespace weir::processor::host {
 
 /// Functions of the user's own are programs on the nodes, which can reach whatever the nodes can.

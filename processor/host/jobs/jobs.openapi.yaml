@@ -213,7 +213,7 @@ paths:
       tags: [Jobs]
       x-access: read
       x-acl: filtered
-      description: '[The newest results and alerts](monitoring.md#request-metrics-for-services) in one document.'
+      description: '[The newest results and alerts](../monitor/monitoring.md#request-metrics-for-services) in one document.'
       responses:
         '200':
           description: Success.

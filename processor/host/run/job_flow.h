@@ -9,7 +9,7 @@
 
 namespace weir::processor::host {
 
-/// Why a job gives rows or not: one cause, as a sentence and as the values for a translation (docs/jobs.md).
+/// Why a job gives rows or not: one cause, as a sentence and as the values for a translation (docs/use/jobs.md).
 struct JobFlow {
   std::string kind;
   bool warns = false;

@@ -18,7 +18,7 @@ struct OthersJob {
 };
 
 /// The tables and views that jobs lend to one user's query. Anybody can choose any name for a table, so that of another
-/// user counts only if nothing else has the name (docs/owners.md).
+/// user counts only if nothing else has the name (docs/operate/owners.md).
 class JobTables {
  public:
   /// If several `trusted` scripts declare a name, the first one counts. `topics` must outlive this.

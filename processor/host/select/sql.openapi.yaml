@@ -3,7 +3,7 @@ paths:
     post:
       operationId: findTables
       tags: [Queries]
-      description: The declarations of the [topics and jobs' tables](sql.md#topics-as-tables) that the script in `sql` uses without declaring them. `weir sql` asks this.
+      description: The declarations of the [topics and jobs' tables](../use/sql.md#topics-as-tables) that the script in `sql` uses without declaring them. `weir sql` asks this.
       x-access: read
       x-acl: filtered
       requestBody:

@@ -27,7 +27,7 @@ struct TemplateContext {
 };
 
 /// The text of a label or an annotation: a template of Go with the functions and variables of Prometheus
-/// (docs/templates.md). Immutable, and cheap to copy.
+/// (docs/monitor/templates.md). Immutable, and cheap to copy.
 class Template {
  public:
   /// Errors at run time mention `alert_name`, as those of Prometheus do. Errors: invalid_argument.

@@ -30,7 +30,8 @@ struct ApiReply {
 /// Whether the caller has the permission for rules or for receivers that the call needs.
 Status require_permission(const ApiCall& call);
 /// Precondition: require_permission(). Handles requests for /v1/alerts…, /api/v1/rules, /api/v1/alerts and /api/v2/…
-/// (docs/http.md). Any node can do that, because all follow the topic. RuleTests has the routes that evaluate rules.
+/// (docs/reference/http.md). Any node can do that, because all follow the topic. RuleTests has the routes that evaluate
+/// rules.
 ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now);
 /// The body of the reply to a change that is accepted.
 std::string success_json(const std::vector<std::string>& warnings = {});

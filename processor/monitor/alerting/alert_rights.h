@@ -12,7 +12,7 @@ namespace weir::processor::alert {
 
 inline constexpr const char* kHiddenMissingData = "a series that it needs has no current samples";
 
-/// What one user sees of the alerts (docs/owners.md). Serves one request, on the monitor thread.
+/// What one user sees of the alerts (docs/operate/owners.md). Serves one request, on the monitor thread.
 class AlertViewer {
  public:
   /// Sees everything.

@@ -11,8 +11,8 @@
 namespace weir::processor::monitor {
 
 /// The requests that evaluate rules over the past: `POST /v1/alerts/test/SECONDS` and `GET
-/// /v1/alerts/bands/RULE/SECONDS` (docs/http.md). They run as queries, so they delay no alert. Lives on the monitor
-/// thread.
+/// /v1/alerts/bands/RULE/SECONDS` (docs/reference/http.md). They run as queries, so they delay no alert. Lives on the
+/// monitor thread.
 class RuleTests {
  public:
   static constexpr int kRunsMax = 2;  // tests at a time

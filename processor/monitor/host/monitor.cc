@@ -275,7 +275,8 @@ void Monitor::on_usage(const processor::SeriesUsage& usage) {
   next_warning_ = node_.runtime.now() + kRoomWarningInterval;
   WEIR_WARN(
       "new series are left out of queries and alerts: there are already {}, or one metric or column of a job has as "
-      "many as it may have (docs/monitoring.md, Limits). Remove labels with many different values, such as ids. "
+      "many as it may have (docs/monitor/monitoring.md, Limits). Remove labels with many different values, such as "
+      "ids. "
       "Raising weir.series.memory.bytes and weir.memory.bytes helps only with the limit on their memory",
       usage.series);
 }

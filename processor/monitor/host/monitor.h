@@ -17,7 +17,8 @@ namespace weir::processor::monitor {
 
 /// The metrics of a node, on a thread of their own: the monitor thread. Alert rules run there too, so they
 /// share the series without locks and delay no client; queries have further threads. The samples come from topics
-/// (docs/monitoring.md) and from the results of jobs. After a restart, those that are not on disk yet are read again.
+/// (docs/monitor/monitoring.md) and from the results of jobs. After a restart, those that are not on disk yet are read
+/// again.
 class Monitor {
  public:
   struct Options {

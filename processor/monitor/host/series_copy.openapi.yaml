@@ -15,7 +15,7 @@ paths:
     get:
       operationId: getSeriesOffer
       tags: [Health and metrics]
-      description: 'For other nodes: the files with those series, for a [copy](monitoring.md#a-new-disk).'
+      description: 'For other nodes: the files with those series, for a [copy](../monitor/monitoring.md#a-new-disk).'
       x-access: read
       x-acl: ClusterAction on the cluster
       parameters:

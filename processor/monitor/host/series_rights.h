@@ -10,8 +10,9 @@
 
 namespace weir::processor::monitor {
 
-/// Decides which series and alerts one user sees (docs/owners.md), and notes the sources (alert/sources.h) of the
-/// series that it admits. It remembers decisions, so it serves one query or evaluation. Lives on the monitor thread.
+/// Decides which series and alerts one user sees (docs/operate/owners.md), and notes the sources (alert/sources.h) of
+/// the series that it admits. It remembers decisions, so it serves one query or evaluation. Lives on the monitor
+/// thread.
 class SeriesRights {
  public:
   using Jobs = std::map<std::string, service::JobScope, std::less<>>;  // by name

@@ -15,9 +15,9 @@ struct ContestedSeries {
   std::string metric{};  // One of them has this metric.
 };
 
-/// Decides whose series count for a reader when several topics have a metric of the same name (docs/owners.md, Names).
-/// Only what the reader may see can take a name, so the outcome tells nothing about the rest. Lives on the monitor
-/// thread.
+/// Decides whose series count for a reader when several topics have a metric of the same name (docs/operate/owners.md,
+/// Names). Only what the reader may see can take a name, so the outcome tells nothing about the rest. Lives on the
+/// monitor thread.
 class SeriesWriters {
  public:
   /// A column of a job's results.

@@ -45,7 +45,7 @@ paths:
       tags: [Sending metrics]
       x-access: read
       x-acl: Describe on the cluster
-      description: The [scrape targets](monitoring.md#scraping) of all nodes, with their health. `state` and `scrapePool` select some.
+      description: The [scrape targets](../monitor/monitoring.md#scraping) of all nodes, with their health. `state` and `scrapePool` select some.
       parameters: [{name: state, in: query, schema: {type: string}}, {name: scrapePool, in: query, schema: {type: string}}]
       responses:
         '200':

@@ -14,8 +14,8 @@ namespace weir::processor::monitor {
 
 using Metrics = std::vector<processor::MetricRecord>;
 
-/// Writes metrics as records (docs/monitoring.md) to a topic, which it creates if necessary. All samples of a series go
-/// to the same partition. Lives on the shard's thread.
+/// Writes metrics as records (docs/monitor/monitoring.md) to a topic, which it creates if necessary. All samples of a
+/// series go to the same partition. Lives on the shard's thread.
 class MetricWriter {
  public:
   /// The records are made on the thread of `encoder`.

@@ -11,7 +11,7 @@
 #include "processor/monitor/ingest/exposition_reader.h"
 #include "processor/monitor/ingest/relabel.h"
 
-/// What a prometheus.yml and its files of targets say about scraping (docs/monitoring.md).
+/// What a prometheus.yml and its files of targets say about scraping (docs/monitor/monitoring.md).
 namespace weir::processor {
 
 /// An element of `static_configs`, or of a file of targets.

@@ -10,7 +10,8 @@
 
 namespace weir::processor {
 
-/// Aggregates what programs send in the StatsD format (with DogStatsD's tags) into series: docs/monitoring.md. Pure.
+/// Aggregates what programs send in the StatsD format (with DogStatsD's tags) into series: docs/monitor/monitoring.md.
+/// Pure.
 class StatsdSeries {
  public:
   static constexpr size_t kSeriesMax = 20'000;

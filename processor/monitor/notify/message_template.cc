@@ -93,7 +93,8 @@ Result<MessageTemplate> MessageTemplate::parse(const std::string& text, const Te
   for (const bool resolved : {false, true}) {
     if (const Result<std::string> tried = out.run(trial_notification(resolved), "");
         tried.code() == ErrorCode::not_found)
-      return tmpl::call_error(tried.error().detail + "; docs/templates.md lists the fields and the built-in templates");
+      return tmpl::call_error(tried.error().detail +
+                              "; docs/monitor/templates.md lists the fields and the built-in templates");
   }
   return out;
 }

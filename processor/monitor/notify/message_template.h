@@ -27,7 +27,8 @@ class TemplateSet {
 /// In `html`, values are escaped for the place where they stand, as by Go's html/template.
 enum class Markup : uint8_t { text, html };
 
-/// A text of a notification: a template of Go with the data and the functions of Alertmanager (docs/templates.md).
+/// A text of a notification: a template of Go with the data and the functions of Alertmanager
+/// (docs/monitor/templates.md).
 class MessageTemplate {
  public:
   /// Errors: invalid_argument, also if a trial with a notification meets a field or a template that does not exist.

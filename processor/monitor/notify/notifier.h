@@ -23,7 +23,7 @@ namespace weir::processor::alert {
 /// the notifier and replays the log into a new one. So every notification is on record before it leaves, and a node
 /// that takes over sends those with an unknown outcome once more, with the same id.
 ///
-/// docs/notifications.md lists the differences from Alertmanager.
+/// docs/monitor/notifications.md lists the differences from Alertmanager.
 class Notifier {
  public:
   /// Alerts of which somebody will never be told.

@@ -190,7 +190,7 @@ class DifferenceSearch {
                              metric));
     if (RE2::FullMatch(metric, kOwn))
       return add(Certainty::possible, fmt::format("`{}` is a metric of Prometheus or Alertmanager itself, which Weir "
-                                                  "does not write; docs/metrics.md lists those of Weir",
+                                                  "does not write; docs/reference/metrics.md lists those of Weir",
                                                   metric));
     if (find({metric_named("target_info")}).empty()) return;
     const std::vector<Labels> alike = find({{kMetricName, LabelMatcher::Kind::matches, otlp_spellings(metric)}});

@@ -7,7 +7,7 @@
 
 namespace weir::processor::promql {
 
-/// Why a part of a query that works in Prometheus finds nothing here (docs/promql.md).
+/// Why a part of a query that works in Prometheus finds nothing here (docs/monitor/promql.md).
 struct Difference {
   enum class Certainty : uint8_t {
     possible,  // it depends on series that are not there yet

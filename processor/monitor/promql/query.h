@@ -10,7 +10,7 @@
 #include "base/util/result.h"
 #include "processor/monitor/series/series.h"
 
-/// PromQL, with the results of Prometheus 2.42 and what Prometheus 3 has corrected. docs/promql.md lists the
+/// PromQL, with the results of Prometheus 2.42 and what Prometheus 3 has corrected. docs/monitor/promql.md lists the
 /// differences.
 namespace weir::processor::promql {
 

@@ -6,7 +6,7 @@ paths:
       tags: [Queries]
       x-access: read
       x-acl: filtered
-      description: PromQL in `query`, or a SELECT in `sql`; see [the parameters](promql.md#over-http). A SELECT that uses anything outside the cluster is [an action](#actions).
+      description: PromQL in `query`, or a SELECT in `sql`; see [the parameters](../monitor/promql.md#over-http). A SELECT that uses anything outside the cluster is [an action](#actions).
       parameters:
         - {name: query, in: query, schema: {type: string}, example: queue}
         - {name: sql, in: query, schema: {type: string}}

@@ -44,7 +44,7 @@ paths:
       operationId: getJobWindow
       tags: [Dashboard]
       description: >-
-        The input records [behind the window](dashboard.md#the-records-behind-a-point) from `start_ms` to `end_ms`: those that were
+        The input records [behind the window](../monitor/dashboard.md#the-records-behind-a-point) from `start_ms` to `end_ms`: those that were
         `counted`, and those that came `late`. `key.COLUMN=VALUE` restricts them to a key.
       x-access: read
       x-acl: Describe on weir:jobs
@@ -93,6 +93,6 @@ components:
               value: {type: string, description: Its first 500 bytes.}
     Caveats:
       type: array
-      description: What may be missing or wrong; docs/dashboard.md explains each.
+      description: What may be missing or wrong; docs/monitor/dashboard.md explains each.
       items:
         enum: [deleted, start, end, late_end, watermark, keys, key, lateness, job_start, time_only, unreadable]

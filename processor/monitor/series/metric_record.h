@@ -9,7 +9,7 @@
 #include "base/util/result.h"
 #include "processor/monitor/series/labels.h"
 
-/// Samples as JSON records in topics (docs/monitoring.md).
+/// Samples as JSON records in topics (docs/monitor/monitoring.md).
 namespace weir::processor {
 
 struct MetricRecord {

@@ -306,8 +306,8 @@ class TemplateParser {
     names.reserve(known.size());
     for (const Function* f : known) names.emplace_back(f->name);
     const std::string word = whole_characters(name.text, 60), hint = name_hint(word, names);
-    return fail(name,
-                fmt::format("`{}` is not a function{}", word, hint.empty() ? "; docs/templates.md lists them" : hint));
+    return fail(name, fmt::format("`{}` is not a function{}", word,
+                                  hint.empty() ? "; docs/monitor/templates.md lists them" : hint));
   }
 
   Result<size_t> slot(const Token& name) const {

@@ -36,7 +36,7 @@ Status WriteClock::claim_or_warn(Connection& node) {
   if (claimed.code() != ErrorCode::invalid_config) return claimed;
   warning_ = fmt::format(
       "after a failover, rows of the job's former node may replace newer ones, because it cannot use {}. Create that "
-      "table and grant its use, as docs/cassandra.md shows. Cassandra says: {}",
+      "table and grant its use, as docs/use/cassandra.md shows. Cassandra says: {}",
       table_, claimed.error().detail);
   return {};
 }

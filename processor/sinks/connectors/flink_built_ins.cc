@@ -20,7 +20,7 @@ OutsideConnector filesystem_connector() {
                                     .values = {"json", "csv", "parquet"}}},
                        .refusal = file_columns_refusal,
                        .in_flink = true};
-  // docs/files.md and docs/file-reads.md describe Flink's further options.
+  // docs/use/files.md and docs/use/file-reads.md describe Flink's further options.
   for (const OutsideOption& o : file_sink_options())
     out.options.push_back(added_option(o.name, o.text, o.form, o.values));
   for (const char* name : {"source.monitor-interval", "source.path.regex-pattern", "source.report-statistics"})

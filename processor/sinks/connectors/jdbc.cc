@@ -10,7 +10,7 @@
 namespace weir::processor {
 namespace {
 
-/// The further options of Flink's `jdbc`, which docs/databases.md describes.
+/// The further options of Flink's `jdbc`, which docs/use/databases.md describes.
 std::vector<OutsideOption> flink_jdbc_options() {
   using Form = OutsideOption::Form;
   const std::map<Form, std::vector<const char*>> names = {

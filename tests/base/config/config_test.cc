@@ -192,7 +192,7 @@ TEST(TopicConfig, AKeyWithoutEffectTakesWhatKafkaTakes) {
 }
 
 TEST(TopicConfig, KeysWithoutEffectAreDocumented) {
-  std::ifstream file(WEIR_SOURCE_DIR "/docs/settings.md");
+  std::ifstream file(WEIR_SOURCE_DIR "/docs/operate/settings.md");
   const std::string page{std::istreambuf_iterator<char>(file), {}};
   for (const KeyInfo& key : topic_keys()) {
     if (key.check.kind == Check::Kind::no_effect) {

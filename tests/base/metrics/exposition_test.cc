@@ -46,7 +46,7 @@ TEST(Exposition, HistogramCountsWhatIsShorter) {
 
 /// `WEIR_WRITE_DOCS=1 weir_config_tests` writes the page.
 TEST(Exposition, PageIsUpToDate) {
-  const char* path = WEIR_SOURCE_DIR "/docs/metrics.md";
+  const char* path = WEIR_SOURCE_DIR "/docs/reference/metrics.md";
   if (std::getenv("WEIR_WRITE_DOCS")) std::ofstream(path) << reference_page();
   std::ifstream file(path);
   const std::string page(std::istreambuf_iterator<char>(file), {});

@@ -199,7 +199,8 @@ TEST(ProtobufIndexes, OnlyTheTextsOfAnotherProductCountAsTheyDeclare) {
   EXPECT_EQ(second_message({403, R"({"error_code":40301,"message":"denied"})"}), "Removed");
   EXPECT_EQ(second_message({200, R"({"schema":"x"})"}), "Removed");
   const RegistryReply of_release{
-      422, R"({"error_code":42208,"message":"Weir's schema registry does not support contexts; see docs/schemas.md"})"};
+      422,
+      R"({"error_code":42208,"message":"Weir's schema registry does not support contexts; see docs/use/schemas.md"})"};
   EXPECT_THAT(second_message(of_release), HasSubstr("holds Cart.Added or Cart.Removed"));
 }
 

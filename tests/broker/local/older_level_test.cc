@@ -1,4 +1,4 @@
-// While a node runs an older release, the services store only what that release keeps (docs/upgrade.md).
+// While a node runs an older release, the services store only what that release keeps (docs/operate/upgrade.md).
 #include <gmock/gmock.h>
 
 #include <list>

@@ -1,6 +1,6 @@
 """Where Weir's responses differ from those of Kafka 4.4.0: a pattern for "API script: label vN path", and the reason."""
 INTENDED = [
-    # What Weir does not have (docs/compatibility.md).
+    # What Weir does not have (docs/reference/compatibility.md).
     (r"^DescribeConfigs .*Configs\[remote\.(log|copy)\.[a-z.]+\]$", "No tiered storage."),
     (r"^DescribeConfigs .*Configs\[\w+\.assignment\.interval\.ms\]$", "Assignments are computed at once."),
     (r"^DescribeConfigs .*Configs\[streams\.(assignor\.name|rack\.aware\.assignment\.tags)\]$", "There is one assignor of tasks, and it ignores racks."),

@@ -9,7 +9,7 @@ namespace weir::processor {
 namespace {
 
 TEST(SqlReference, ThePagesAreUpToDate) {
-  for (const std::string name : {"docs/sql.md", "docs/functions.md", "docs/sinks.md"}) {
+  for (const std::string name : {"docs/use/sql.md", "docs/reference/functions.md", "docs/use/sinks.md"}) {
     std::ifstream file(WEIR_SOURCE_DIR "/" + name);
     const std::string page{std::istreambuf_iterator<char>(file), {}};
     auto updated = update_reference(page);

@@ -11,7 +11,7 @@
 
 namespace weir::sim {
 
-/// Gets the notifications of all nodes. It drops those whose id it knows, as docs/notifications.md advises.
+/// Gets the notifications of all nodes. It drops those whose id it knows, as docs/monitor/notifications.md advises.
 struct AlertReceiver {
   std::set<std::string> ids;
   std::map<std::string, std::vector<std::string>> told;  // "firing" and "resolved", by the label `service`

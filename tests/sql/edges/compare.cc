@@ -77,7 +77,7 @@ class Comparison {
   /// Reads the differences that stay, each of which quotes the manual.
   Comparison(const std::string& root, Dialect dialect) : dialect_(dialect) {
     std::string manual;
-    std::ifstream page(root + "/docs/sql.md"), list(root + "/tests/sql/edges/differences.txt");
+    std::ifstream page(root + "/docs/use/sql.md"), list(root + "/tests/sql/edges/differences.txt");
     for (std::string word; page >> word;) manual += word + " ";
     for (std::string line; std::getline(list, line);) {
       if (line.starts_with("  "))

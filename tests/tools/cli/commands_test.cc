@@ -1,4 +1,4 @@
-// docs/cli.md is generated from the declarations of the commands.
+// docs/reference/cli.md is generated from the declarations of the commands.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -116,7 +116,7 @@ TEST(Commands, AllThatConnectTakeACommandConfig) {
 }
 
 TEST(Commands, ThePageInTheDocsIsCurrent) {
-  const std::string path = WEIR_SOURCE_DIR "/docs/cli.md";
+  const std::string path = WEIR_SOURCE_DIR "/docs/reference/cli.md";
   std::ifstream in(path);
   std::string page{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
   const size_t mark = page.find(kGeneratedMark);
@@ -127,7 +127,7 @@ TEST(Commands, ThePageInTheDocsIsCurrent) {
     page = current;
   }
   EXPECT_TRUE(page == current)
-      << "docs/cli.md is out of date; regenerate it with\n  WEIR_UPDATE_DOCS=1 " WEIR_BINARY_DIR
+      << "docs/reference/cli.md is out of date; regenerate it with\n  WEIR_UPDATE_DOCS=1 " WEIR_BINARY_DIR
          "/tests/tools/weir_tools_tests --gtest_filter='Commands.*'";
 }
 

@@ -176,7 +176,7 @@ TEST_F(AllCommands, GuessesOfNewUsers) {
   EXPECT_THAT(line_of("produce t --batch-size 9").warnings, testing::SizeIs(1));
 
   const std::vector<std::pair<std::string, std::string>> refused = {
-      {"upgrade", "docs/upgrade.md"},
+      {"upgrade", "docs/operate/upgrade.md"},
       {"mirror rm m", "`weir mirror stop NAME`"},
       {"cluster delete", "`weir cluster down`"},
       {"get topics", "`weir topic ls`"},

@@ -1,4 +1,4 @@
-// An operator backs a cluster up, loses topics, machines or all of it, and follows docs/backups.md.
+// An operator backs a cluster up, loses topics, machines or all of it, and follows docs/operate/backups.md.
 #include <algorithm>
 #include <chrono>
 #include <iterator>

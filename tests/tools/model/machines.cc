@@ -116,7 +116,7 @@ Status Machines::roll_one_back() {
   cluster_.power_off(machine);
   cluster_.machine(machine).fs().roll_back(std::move(snapshot));
   ++scene_.crashes;
-  // A node that is back before its session ends counts as in sync (docs/operations.md, "Losses").
+  // A node that is back before its session ends counts as in sync (docs/operate/operations.md, "Losses").
   scene_.sleep(5s);
   return start();
 }

@@ -6,8 +6,8 @@
 
 namespace weir::model {
 
-/// What happens to the machines of Weir's cluster, and what the operator then does by docs/lost-machines.md. With three
-/// replicas, none of it may lose a record.
+/// What happens to the machines of Weir's cluster, and what the operator then does by docs/operate/lost-machines.md.
+/// With three replicas, none of it may lose a record.
 class Machines {
  public:
   explicit Machines(Scene& scene) : scene_(scene), site_(scene.weir), cluster_(scene.weir.cluster()) {}

@@ -81,7 +81,7 @@ class RestoredRights {
     } else if (has_acls && !facts_.access.acls) {
       notes_.push_back({Level::differs, "acl", "",
                         fmt::format("the backup has {}, but this cluster has no authorizer, so everybody may do "
-                                    "everything here; see docs/acls.md",
+                                    "everything here; see docs/operate/acls.md",
                                     manage::count_text(std::ssize(*saved_.acls), "ACL"))});
     }
     if (options_.is_whole() && saved_.quotas && !saved_.quotas->empty() && !facts_.access.quotas)

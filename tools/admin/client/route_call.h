@@ -5,7 +5,7 @@
 
 namespace weir::client {
 
-/// A request to a route of docs/http.md that is also served over the Kafka protocol.
+/// A request to a route of docs/reference/http.md that is also served over the Kafka protocol.
 struct RouteCall {
   std::string method, path;
   std::string query{}, body{};

@@ -114,7 +114,7 @@ Result<AccessPlan> plan_access(client::Client& client, const Access& source, con
     notes.push_back(
         {Note::Level::differs, "acl", "",
          fmt::format("the source has {}, but this cluster has no authorizer, so everybody may do everything "
-                     "here; see docs/acls.md",
+                     "here; see docs/operate/acls.md",
                      manage::count_text(std::ssize(*source.acls), "ACL"))});
   }
   return plan_access(source, present, rules, notes);

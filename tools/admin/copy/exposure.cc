@@ -87,7 +87,7 @@ std::optional<std::string> Exposure::of(const std::string& topic) const {
           lets_in(before, origin_.open_by_default.value_or(false), who, operation))
         continue;
       if (!destination_.has_authorizer)
-        return "ACLs protect it, and the destination has no authorizer; set one up as in docs/acls.md";
+        return "ACLs protect it, and the destination has no authorizer; set one up as in docs/operate/acls.md";
       if (after.empty())
         return "no ACL covers it at the destination, where allow.everyone.if.no.acl.found may open it to everybody; "
                "give it an ACL there";

@@ -55,7 +55,8 @@ std::string_view next_step(ErrorCode code) {
     case ErrorCode::group_authorization_failed:
       return "an administrator grants rights with `weir acl allow`, and the node's log names the ACL that is missing";
     case ErrorCode::security_disabled:
-      return "ACLs need authorizer.class.name on every node; see docs/security.md, or try `weir cluster up --secure`";
+      return "ACLs need authorizer.class.name on every node; see docs/operate/security.md, or try `weir cluster up "
+             "--secure`";
     case ErrorCode::throttling_quota_exceeded:
       return "try again later; `weir quota ls` lists the quotas";
     default:

@@ -28,7 +28,7 @@ struct DecodedRecord {
 /// Whether the bytes begin with a schema's id, and are unlikely to be a long or other binary data.
 bool has_clear_prefix(std::string_view bytes);
 
-/// Makes the keys and values of one topic readable; docs/records.md has the rules. Calls may wait for the registry.
+/// Makes the keys and values of one topic readable; docs/use/records.md has the rules. Calls may wait for the registry.
 class RecordDecoder {
  public:
   /// So many unknown ids are asked for in half a minute. Keys and values count apart, as do clear prefixes and others.

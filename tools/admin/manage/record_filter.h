@@ -8,7 +8,7 @@
 
 namespace weir::manage {
 
-/// What a record must have, as the user wrote it. All conditions must hold. docs/records.md has their syntax.
+/// What a record must have, as the user wrote it. All conditions must hold. docs/use/records.md has their syntax.
 struct RecordConditions {
   std::optional<std::string> key{};
   std::vector<std::string> headers{};  // NAME or NAME=VALUE

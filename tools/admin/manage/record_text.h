@@ -8,7 +8,7 @@
 #include "tools/admin/client/producer.h"
 #include "tools/admin/manage/record_decoder.h"
 
-/// Records as JSON and CSV. docs/records.md specifies both.
+/// Records as JSON and CSV. docs/use/records.md specifies both.
 namespace weir::manage {
 
 /// One line of JSON, without `topic` if that is not given. Bytes that are not UTF-8 become U+FFFD; `key_base64`,

@@ -256,7 +256,7 @@ paths:
       operationId: listTransactions
       tags: [Transactions]
       description: >-
-        The open transactions, including hanging ones that no coordinator knows ([topics.md](topics.md#transactions)).
+        The open transactions, including hanging ones that no coordinator knows ([topics.md](../use/topics.md#transactions)).
       x-access: read
       x-acl: filtered
       parameters:

@@ -3,7 +3,7 @@ paths:
     get:
       operationId: listDrills
       tags: [Drills]
-      description: Whether [drills](drills.md) are allowed here, or how to allow them; the faults that can be chosen; and the kept runs, newest first.
+      description: Whether [drills](../operate/drills.md) are allowed here, or how to allow them; the faults that can be chosen; and the kept runs, newest first.
       x-access: read
       x-acl: Describe on weir:drills
       responses:

@@ -3,7 +3,7 @@ paths:
     get:
       operationId: listMoves
       tags: [Cluster]
-      description: What each broker holds, the partitions that are [moving](moves.md), and their throttle. Needs the controller.
+      description: What each broker holds, the partitions that are [moving](../operate/moving-replicas.md), and their throttle. Needs the controller.
       x-access: read
       x-acl: Describe on the cluster
       responses:

@@ -3,7 +3,7 @@ paths:
     get:
       operationId: listPanels
       tags: [Dashboard]
-      description: The [panels](dashboard.md#panels) of the wall, in their order.
+      description: The [panels](../monitor/dashboard.md#panels) of the wall, in their order.
       x-access: read
       x-acl: filtered
       responses:

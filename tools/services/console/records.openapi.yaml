@@ -7,7 +7,7 @@ paths:
       x-acl: Read on the topic
       description: >-
         Searches a topic on the node and streams what it finds: by default the newest 100 records, and with `from` the oldest from there on.
-        A parameter without a value is ignored, and an unknown one is refused. See [records.md](records.md#over-http).
+        A parameter without a value is ignored, and an unknown one is refused. See [records.md](../use/records.md#over-http).
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
         - {name: partition, in: query, schema: {type: string}, description: 'Partitions, separated by commas.'}

@@ -50,8 +50,10 @@ std::optional<ReturnProgress::Batch> identify(const ReturnProgress& progress, co
 
 Error source_error(const std::string& what, const Error& error) {
   if (!auth::is_denial(error.code)) return manage::failed(what + ": " + manage::explain(error), error.code);
-  return manage::failed(what + ": the mirror's user lacks a right at the source. docs/moving.md lists those it needs",
-                        ErrorCode::policy_violation);
+  return manage::failed(
+      what +
+          ": the mirror's user lacks a right at the source. docs/operate/migrating-from-kafka.md lists those it needs",
+      ErrorCode::policy_violation);
 }
 
 Status PartitionReturn::refuse_unless_forced(const std::string& what) {

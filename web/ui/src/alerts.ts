@@ -1,4 +1,4 @@
-// What the API says about alerts and rules (docs/alerts.md), and what the page makes of it. Pure.
+// What the API says about alerts and rules (docs/monitor/alerts.md), and what the page makes of it. Pure.
 import type { Level } from './headline';
 import type { Maybe } from './types';
 

@@ -22,7 +22,7 @@ export function metricOf({ table }: SeriesTable, column: string, job?: JobView):
   return result?.metrics[result.columns.indexOf(column)] ?? `${table}_${column}`;
 }
 
-/** The label of a key column (docs/monitoring.md, "Names"). */
+/** The label of a key column (docs/monitor/monitoring.md, "Names"). */
 export const labelOf = (key: string) => key.replace(/^\d/, '_$&').replace(/[^\w\u0080-\uffff]/g, '_');
 
 /** The name of the table's line that a series or an alert with these labels is about. */

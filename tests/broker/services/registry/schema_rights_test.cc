@@ -1,4 +1,4 @@
-// Every route of the registry, for every kind of subject and of user. docs/schemas.md, "Rights", has the rules.
+// Every route of the registry, for every kind of subject and of user. docs/use/schemas.md, "Rights", has the rules.
 #include "broker/services/registry/schema_rights.h"
 
 #include <fmt/format.h>

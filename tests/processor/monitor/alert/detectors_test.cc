@@ -154,7 +154,7 @@ void judge_series(const Detector& detector, const Labelled& l, Quality& q) {
   q.found += found;
 }
 
-/// The figures of docs/alerts.md.
+/// The figures of docs/monitor/alerts.md.
 TEST(Detectors, FindTheAnomaliesOfLabelledSeries) {
   const Detector ewma{Detector::Kind::ewma, 10 * 3'600'000, 4.5, {}},
       robust_z{Detector::Kind::robust_z, 10 * 3'600'000, 4.5, {}}, seasonal{Detector::Kind::seasonal, kDay, 6, {}};

@@ -76,7 +76,7 @@ TEST(Catalog, ProtobufKeepsThePlacesOfItsMessages) {
   const std::string
       of_release = schema::protobuf::texts_to_store(**schema::parse(schema::Kind::protobuf, written_out), {}).back();
   const std::string refusal_of_release =
-      R"({"error_code":42208,"message":"Weir's schema registry does not support contexts; see docs/schemas.md"})";
+      R"({"error_code":42208,"message":"Weir's schema registry does not support contexts; see docs/use/schemas.md"})";
   const auto read_from = [&](const std::string& text, bool is_release) {
     const std::map<std::string, std::string> pages{
         {"/subjects", R"(["s"])"},
