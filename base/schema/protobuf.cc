@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "base/schema/protobuf_library.h"
 #include "base/schema/protobuf_source.h"
-#include "base/schema/protobuf_versions.h"
 #include "base/text/base64.h"
 #include "base/text/json_text.h"
 #include "base/text/name_hint.h"
@@ -207,8 +207,8 @@ std::vector<std::string> texts_to_store(const Schema& schema, const Arrival& arr
 }
 
 std::string local_name(const Message& message) {
-  const std::string& package = message.file()->package();
-  return message.full_name().substr(package.empty() ? 0 : package.size() + 1);
+  const std::string_view package = message.file()->package();
+  return std::string(message.full_name()).substr(package.empty() ? 0 : package.size() + 1);
 }
 
 Result<const Message*> find_message(const File& file, std::string_view name) {
@@ -224,7 +224,7 @@ Result<const Message*> find_message(const File& file, std::string_view name) {
     const Message* message = all[next];
     if (message->map_key()) continue;
     for (int i = 0; i < message->nested_type_count(); ++i) all.push_back(message->nested_type(i));
-    const std::string full = "." + message->full_name();
+    const std::string full = "." + std::string(message->full_name());
     if (full == wanted) return message;
     // Java's package and outer class need not have anything to do with the schema's package.
     if (wanted.ends_with("." + names.emplace_back(local_name(*message)))) deepest = message;

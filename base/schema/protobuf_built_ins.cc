@@ -111,7 +111,7 @@ Meaning meaning_of(const Message& message) {
                                                          {"google/type/date.proto", Meaning::date},
                                                          {"google/type/timeofday.proto", Meaning::time},
                                                          {"confluent/type/decimal.proto", Meaning::decimal}};
-  const auto found = kByFile.find(message.file()->name());
+  const auto found = kByFile.find(std::string(message.file()->name()));
   if (found == kByFile.end() || message.containing_type()) return Meaning::none;
   return message.name() == "Value" ? Meaning::json_value : found->second;
 }

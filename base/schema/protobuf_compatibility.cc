@@ -64,7 +64,7 @@ class FileComparison {
   }
   void pair(const Message* reader, const Message& writer) {
     if (!reader)
-      report("The reader lacks the message " + writer.full_name() + ".");
+      report("The reader lacks the message " + std::string(writer.full_name()) + ".");
     else if (paired_.emplace(reader, &writer).second)
       pairs_.emplace_back(reader, &writer);
   }
@@ -99,8 +99,8 @@ class FileComparison {
     else if (reader.is_required() && !writer.is_required())
       report(reader, "is required, and the writer may leave it out");
     else if (reader.is_required() && reader.enum_type() && !enum_takes(*reader.enum_type(), writer))
-      report(reader,
-             "is required, and the writer may send a number that " + reader.enum_type()->full_name() + " lacks");
+      report(reader, "is required, and the writer may send a number that " +
+                         std::string(reader.enum_type()->full_name()) + " lacks");
   }
 
   void oneofs(const Message& reader, const Message& writer) {
@@ -109,9 +109,11 @@ class FileComparison {
       std::set<std::string> independent;
       for (int k = 0; k < oneof.field_count(); ++k)
         if (const Field* f = writer.FindFieldByNumber(oneof.field(k)->number()))
-          independent.insert(f->containing_oneof() ? f->containing_oneof()->name() : f->name());
+          independent.insert(f->containing_oneof() ? std::string(f->containing_oneof()->name())
+                                                   : std::string(f->name()));
       if (independent.size() > 1)
-        report("The reader's oneof " + oneof.full_name() + " has fields that the writer can set together.");
+        report("The reader's oneof " + std::string(oneof.full_name()) +
+               " has fields that the writer can set together.");
     }
     for (int i = 0; i < writer.real_oneof_decl_count(); ++i) {
       const pb::OneofDescriptor& oneof = *writer.oneof_decl(i);
@@ -119,7 +121,8 @@ class FileComparison {
       for (int k = 0; k < oneof.field_count(); ++k)
         if (!reader.FindFieldByNumber(oneof.field(k)->number())) lost.push_back(oneof.field(k));
       if (std::ssize(lost) == oneof.field_count() && !reader.FindOneofByName(oneof.name())) continue;
-      for (const Field* f : lost) report(*f, "is in the writer's oneof " + oneof.name() + ", and the reader lacks it");
+      for (const Field* f : lost)
+        report(*f, "is in the writer's oneof " + std::string(oneof.name()) + ", and the reader lacks it");
     }
   }
 

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "base/schema/json_tree.h"
-#include "base/schema/protobuf_versions.h"
+#include "base/schema/protobuf_library.h"
 #include "base/schema/protobuf_wire.h"
 #include "base/text/base64.h"
 #include "base/text/json_text.h"
@@ -62,8 +62,8 @@ bool parse_scalar(const JsonTree& json, Value& out, std::string& bytes) {
         out.whole = named->number();
         return true;
       }
-      return parse_whole(json.text, out) && (field.file()->syntax() == File::SYNTAX_PROTO3 ||
-                                             field.enum_type()->FindValueByNumber(static_cast<int>(out.whole)));
+      return parse_whole(json.text, out) &&
+             (is_proto3(*field.file()) || field.enum_type()->FindValueByNumber(static_cast<int>(out.whole)));
     default:
       return parse_whole(json.text, out);
   }
@@ -134,7 +134,7 @@ class MessageOfJson {
       v.bytes = bytes;
     } else if (!parse_scalar(json, v, bytes)) {
       if (const auto* e = field.enum_type())
-        return mismatch("a value of " + e->name(), json,
+        return mismatch("a value of " + std::string(e->name()), json,
                         hint(json.text, *e, &pb::EnumDescriptor::value, e->value_count()));
       return mismatch(field.type() == Field::TYPE_BYTES ? "bytes in base64" : "of type " + type_text(field), json);
     }
@@ -181,11 +181,12 @@ class MessageOfJson {
       if (!field && name.starts_with('[') && name.ends_with(']'))
         field = type.file()->pool()->FindExtensionByName(name.substr(1, name.size() - 2));
       if (!field || field->containing_type() != &type)
-        return wrong("is not in the message " + type.name() + hint(name, type, &Message::field, type.field_count()));
+        return wrong("is not in the message " + std::string(type.name()) +
+                     hint(name, type, &Message::field, type.field_count()));
       if (!member.is_null() || (!field->is_repeated() && takes_null(*field))) {
         if (by_number.contains(field->number())) return wrong("is given twice");
         if (const auto* oneof = field->containing_oneof(); oneof && !oneofs.insert(oneof->index()).second)
-          return wrong("is the second of the oneof " + oneof->name() + "; give only one");
+          return wrong("is the second of the oneof " + std::string(oneof->name()) + "; give only one");
         TRY(value(by_number[field->number()], *field, member, depth));
       }
       path_.pop_back();

@@ -88,9 +88,9 @@ Result<const Message*> Indexes::take(std::string_view& payload, const Message* e
   if (!message && !with_maps) return no_message();
   if (!message || !with_maps || message == with_maps) return message ? message : with_maps;
   if (expected == message || expected == with_maps) return expected;
-  return Error::complete(
-      ErrorCode::unsupported, "Protobuf",
-      "the record holds " + with_maps->full_name() + " or " + message->full_name() + ", because " + kWhyUnclear);
+  return Error::complete(ErrorCode::unsupported, "Protobuf",
+                         "the record holds " + std::string(with_maps->full_name()) + " or " +
+                             std::string(message->full_name()) + ", because " + kWhyUnclear);
 }
 
 Result<std::string> Indexes::of(const Message& message) const {
@@ -104,8 +104,9 @@ Result<std::string> Indexes::of(const Message& message) const {
     std::string_view rest = bytes;
     if (const auto named = take(rest); named && *named == &message) return bytes;
   }
-  return Error::complete(ErrorCode::unsupported, "Protobuf",
-                         "a record cannot name the message " + message.full_name() + ", because " + kWhyUnclear);
+  return Error::complete(
+      ErrorCode::unsupported, "Protobuf",
+      "a record cannot name the message " + std::string(message.full_name()) + ", because " + kWhyUnclear);
 }
 
 }  // namespace weir::schema::protobuf

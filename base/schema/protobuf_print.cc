@@ -3,6 +3,7 @@
 
 #include <cmath>
 
+#include "base/schema/protobuf_library.h"
 #include "base/schema/protobuf_source.h"
 #include "base/schema/protobuf_wire.h"
 #include "base/text/utf8.h"
@@ -47,8 +48,8 @@ class ProtoPrinter {
       : file_(file), declared_(declared), normalized_(normalized) {}
 
   Result<std::string> print() {
-    line(fmt::format("syntax = \"{}\";", File::SyntaxName(file_.syntax())));
-    if (!file_.package().empty()) line("package " + file_.package() + ";");
+    line(fmt::format("syntax = \"{}\";", is_proto3(file_) ? "proto3" : "proto2"));
+    if (!file_.package().empty()) line("package " + std::string(file_.package()) + ";");
     imports();
     option_lines(file_.options());
     for (int i = 0; i < file_.message_type_count(); ++i) message(*file_.message_type(i));
@@ -87,7 +88,7 @@ class ProtoPrinter {
     if (const Message* type = v.field->message_type())
       return fmt::format("{{{}}}", fmt::join(assignments(*type, values, depth + 1), ", "));
     if (const auto* type = v.field->enum_type())
-      if (const auto* named = type->FindValueByNumber(static_cast<int>(v.whole))) return named->name();
+      if (const auto* named = type->FindValueByNumber(static_cast<int>(v.whole))) return std::string(named->name());
     if (v.field->cpp_type() == Field::CPPTYPE_STRING) return proto_string(v.bytes);
     if (v.field->type() != Field::TYPE_FLOAT && v.field->type() != Field::TYPE_DOUBLE) return key_text(v);
     if (std::isnan(v.real())) return "nan";
@@ -105,10 +106,11 @@ class ProtoPrinter {
       const Values values = fields.of(field);
       rest = rest.subspan(values.size());
       if (!field.is_extension() && values.back().is_implied()) continue;
-      std::string name = field.name();
+      std::string name(field.name());
       if (field.is_extension())  // Confluent's clients know their own options only without the dot
-        name = depth > 0 ? "[" + field.full_name() + "]"
-                         : (field.file()->name() == "confluent/meta.proto" ? "(" : "(.") + field.full_name() + ")";
+        name = depth > 0 ? "[" + std::string(field.full_name()) + "]"
+                         : (field.file()->name() == "confluent/meta.proto" ? "(" : "(.") +
+                               std::string(field.full_name()) + ")";
       const auto first = std::ssize(out);
       for (size_t i = 0, step = field.is_repeated() ? 1 : values.size(); i < values.size() && !full(); i += step) {
         out.push_back(name + (depth > 0 ? ": " : " = ") + literal(values.subspan(i, step), depth));
@@ -187,14 +189,16 @@ class ProtoPrinter {
     Texts list = options(f.options());
     if (const Value v = default_of(f); f.has_default_value())
       list.insert(list.begin(), "default = " + literal({&v, 1}, 0));
-    if (f.json_name() != default_json_name(f.name())) list.push_back("json_name = " + proto_string(f.json_name()));
-    const std::string type = declared_.contains(f.message_type()) ? "repeated ." + f.message_type()->full_name()
-                                                                  : label_text(f) + type_text(f);
-    numbered_line(type + " " + f.name(), f.number(), list);
+    if (f.json_name() != default_json_name(std::string(f.name())))
+      list.push_back("json_name = " + proto_string(std::string(f.json_name())));
+    const std::string type = declared_.contains(f.message_type())
+                                 ? "repeated ." + std::string(f.message_type()->full_name())
+                                 : label_text(f) + type_text(f);
+    numbered_line(type + " " + std::string(f.name()), f.number(), list);
   }
 
   void message(const Message& m) {
-    open("message " + m.name());
+    open("message " + std::string(m.name()));
     if (!m.options().map_entry() || belongs_to_map(m)) members(m);  // otherwise it only keeps its place
     close();
   }
@@ -216,15 +220,17 @@ class ProtoPrinter {
       if (!oneof) field(*f);
       if (!oneof || printed[static_cast<size_t>(oneof->index())]) continue;
       printed[static_cast<size_t>(oneof->index())] = gap_ = true;
-      open("oneof " + oneof->name());
+      open("oneof " + std::string(oneof->name()));
       option_lines(oneof->options());
       for (const Field* choice : in_order(*oneof, &pb::OneofDescriptor::field, oneof->field_count())) field(*choice);
       close();
     }
     Ranges ranges(static_cast<size_t>(m.extension_range_count()));
     for (int i = 0; auto& [first, last] : ranges) {
-      first = m.extension_range(i)->start;
-      last = m.extension_range(i++)->end - 1;
+      pb::DescriptorProto::ExtensionRange range;
+      m.extension_range(i++)->CopyTo(&range);
+      first = range.start();
+      last = range.end() - 1;
     }
     gap_ = true;
     range_lines("extensions", ranges, Field::kMaxNumber);
@@ -236,17 +242,17 @@ class ProtoPrinter {
   void enums_and_extensions(const Scope& scope) {
     for (int i = 0; i < scope.enum_type_count(); ++i) {
       const pb::EnumDescriptor& e = *scope.enum_type(i);
-      open("enum " + e.name());
+      open("enum " + std::string(e.name()));
       reserved(e);
       option_lines(e.options());
       for (const auto* v : in_order(e, &pb::EnumDescriptor::value, e.value_count(), 1))  // the first is the default
-        numbered_line(v->name(), v->number(), options(v->options()));
+        numbered_line(std::string(v->name()), v->number(), options(v->options()));
       close();
     }
     for (int i = 0; i < scope.extension_count();) {
       const Message* extended = scope.extension(i)->containing_type();
       gap_ = true;
-      open("extend ." + extended->full_name());
+      open("extend ." + std::string(extended->full_name()));
       while (i < scope.extension_count() && scope.extension(i)->containing_type() == extended)
         field(*scope.extension(i++));
       close();
@@ -255,7 +261,7 @@ class ProtoPrinter {
 
   void service(const pb::ServiceDescriptor& s) {
     gap_ = true;
-    open("service " + s.name());
+    open("service " + std::string(s.name()));
     option_lines(s.options());
     for (int i = 0; i < s.method_count(); ++i) {
       const pb::MethodDescriptor& m = *s.method(i);
@@ -280,14 +286,14 @@ class ProtoPrinter {
 
 const char* label_text(const Field& field) {
   if (field.is_repeated()) return field.is_map() ? "" : "repeated ";
-  return field.is_required() ? "required " : field.has_optional_keyword() ? "optional " : "";
+  return field.is_required() ? "required " : has_optional_keyword(field) ? "optional " : "";
 }
 
 std::string type_text(const Field& field) {
   const Message* message = field.message_type();
   if (field.is_map()) return "map<" + type_text(*message->map_key()) + ", " + type_text(*message->map_value()) + ">";
-  if (message) return "." + message->full_name();
-  return field.enum_type() ? "." + field.enum_type()->full_name() : field.type_name();
+  if (message) return "." + std::string(message->full_name());
+  return field.enum_type() ? "." + std::string(field.enum_type()->full_name()) : std::string(field.type_name());
 }
 
 Result<std::string> print(const File& file, const DeclaredEntries& declared, bool normalized) {

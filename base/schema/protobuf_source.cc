@@ -12,7 +12,7 @@
 #include <map>
 #include <mutex>
 
-#include "base/schema/protobuf_versions.h"
+#include "base/schema/protobuf_library.h"
 #include "base/text/base64.h"
 #include "base/text/characters.h"
 #include "base/text/shortened.h"

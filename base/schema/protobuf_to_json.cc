@@ -64,7 +64,7 @@ class JsonOfMessage {
       return {};
     }
     const auto entries = map_entries(values);
-    if (!entries) return unreadable("the bytes are not a valid map " + field.full_name());
+    if (!entries) return unreadable("the bytes are not a valid map " + std::string(field.full_name()));
     out_.begin_object();
     for (const auto& [key, found] : *entries) {
       out_.key(key);
@@ -95,7 +95,8 @@ class JsonOfMessage {
   Status message(const Message& type, Values pieces, int depth) {
     if (depth > kDepthMax) return unreadable(fmt::format("the message is nested more than {} levels deep", kDepthMax));
     FieldValues fields;
-    if (!fields.read(type, pieces)) return unreadable("the bytes are not a valid message " + type.full_name());
+    if (!fields.read(type, pieces))
+      return unreadable("the bytes are not a valid message " + std::string(type.full_name()));
     const auto write = [&](const Field& field) { return value(field, fields.of(field), depth); };
     const Meaning meaning = meaning_of(type);
     if (meaning == Meaning::wrapper || meaning == Meaning::json_collection) return write(*type.field(0));
@@ -111,7 +112,7 @@ class JsonOfMessage {
     }
     for (const Field* last = nullptr; const Value& v : fields.all()) {
       if (!v.field->is_extension() || std::exchange(last, v.field) == v.field) continue;
-      out_.key("[" + v.field->full_name() + "]");
+      out_.key("[" + std::string(v.field->full_name()) + "]");
       TRY(write(*v.field));
     }
     out_.end_object();

@@ -52,7 +52,7 @@ struct FieldBinder {
     Binding out{.type = kRow, .message = &message};
     TRY(row(out, fields));
     if (!fields.empty() && std::ranges::none_of(out.parts, &Binding::field))
-      return misfit("the message " + message.full_name() + " has none of the table's columns");
+      return misfit("the message " + std::string(message.full_name()) + " has none of the table's columns");
     return out;
   }
 
@@ -60,7 +60,7 @@ struct FieldBinder {
     const Message& message = *out.message;
     std::vector<std::string> names;
     for (int i = 0; i < message.field_count(); ++i) {
-      names.push_back(message.field(i)->name());
+      names.push_back(std::string(message.field(i)->name()));
       if (message.field(i)->is_required()) out.required.push_back(message.field(i));
     }
     for (const RecordField& f : fields) {

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "base/schema/protobuf_library.h"
 #include "base/util/long_step.h"
 #include "processor/expr/calendar.h"
 #include "processor/expr/fine_time.h"
@@ -28,7 +29,7 @@ class ProtobufDecoder final : public RecordDecoder {
     const Result<Binding*> binding = versions_.binding_for(value);
     awaits_version_ = !binding && (by_subject_ || binding.code() == ErrorCode::unsupported);
     if (binding) {
-      all_scalars_ = !format_.prefixed && (*binding)->message->file()->syntax() == File::SYNTAX_PROTO3;
+      all_scalars_ = !format_.prefixed && schema::protobuf::is_proto3(*(*binding)->message->file());
       arena_start_ = arena_.used();
       const Value whole{.bytes = value};
       if (read_row(**binding, {&whole, 1}, row)) return Outcome::decoded;
@@ -67,7 +68,7 @@ class ProtobufDecoder final : public RecordDecoder {
     return false;
   }
   bool fail_as_cut(const Binding& at, const Field& field) {
-    return fail(at, "has a number that " + field.full_name() +
+    return fail(at, "has a number that " + std::string(field.full_name()) +
                         " holds only in another version; set 'protobuf.schema' to that one");
   }
   bool has_whole_keys(Binding& map, Values entries) {
@@ -79,9 +80,11 @@ class ProtobufDecoder final : public RecordDecoder {
     return true;
   }
   bool open(Binding& b, Values pieces) {
-    if (!b.values.read(*b.message, pieces)) return fail(b, "is not a valid Protobuf message " + b.message->full_name());
+    if (!b.values.read(*b.message, pieces))
+      return fail(b, "is not a valid Protobuf message " + std::string(b.message->full_name()));
     for (const Field* field : b.required)
-      if (!pieces.empty() && b.values.of(*field).empty()) return fail(b, "lacks the required field " + field->name());
+      if (!pieces.empty() && b.values.of(*field).empty())
+        return fail(b, "lacks the required field " + std::string(field->name()));
     return true;
   }
   /// Nullopt for NULL, and no values for the default.
@@ -185,9 +188,13 @@ class ProtobufDecoder final : public RecordDecoder {
 
   void read_name(const Binding& b, const Value& v, Vector& out, size_t row) {
     const auto* named = b.field->enum_type()->FindValueByNumber(static_cast<int>(v.whole));
-    const std::string* name = named ? &named->name() : by_subject_ ? versions_.later_name(v) : nullptr;
-    out.strings[row] = name ? arena_.copy(*name) : "UNRECOGNIZED";  // as in Java
-    out.null[row] = !name && b.field->file()->syntax() == File::SYNTAX_PROTO2;
+    std::string_view name;
+    if (named)
+      name = named->name();
+    else if (by_subject_)
+      name = versions_.later_name(v);
+    out.strings[row] = name.empty() ? "UNRECOGNIZED" : arena_.copy(name);  // as in Java
+    out.null[row] = name.empty() && !schema::protobuf::is_proto3(*b.field->file());
   }
 
   /// Neither a ROW nor a collection. Texts of a schema are copied, because it may be dropped before the row.

@@ -1,4 +1,5 @@
 #include "processor/formats/protobuf/protobuf_from_columns.h"
+#include "base/schema/protobuf_library.h"
 
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.pb.h>
@@ -149,8 +150,9 @@ class MessageOfColumns {
     for (const Message* outer : earlier) {
       for (int i = 0; i < outer->nested_type_count(); ++i) {
         const Message& nested = *outer->nested_type(i);
-        if (nested.options().map_entry() || !names.insert(nested.name()).second) continue;
-        TRY_ASSIGN(const std::string text, message(nested.name(), {}, predecessors_within(earlier, nested.name())));
+        if (nested.options().map_entry() || !names.insert(std::string(nested.name())).second) continue;
+        TRY_ASSIGN(const std::string text,
+                   message(std::string(nested.name()), {}, predecessors_within(earlier, std::string(nested.name()))));
         out += text;
       }
     }
@@ -190,7 +192,7 @@ bool has_derived_shape(const Message& message, bool& typical) {
 
 bool looks_derived(const File& file) {
   bool typical = false;
-  return file.syntax() == File::SYNTAX_PROTO3 && file.message_type_count() == 1 && file.enum_type_count() == 0 &&
+  return schema::protobuf::is_proto3(file) && file.message_type_count() == 1 && file.enum_type_count() == 0 &&
          file.message_type(0)->full_name() == kDerivedMessage && has_derived_shape(*file.message_type(0), typical) &&
          typical;
 }

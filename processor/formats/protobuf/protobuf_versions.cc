@@ -14,13 +14,13 @@ using schema::protobuf::file_of;
 
 namespace {
 
-const std::string* name_in(const SchemaSource::Versions& versions, const Value& value) {
+std::string_view name_in(const SchemaSource::Versions& versions, const Value& value) {
   for (const schema::Registry::Entry& version : versions) {
     const File* file = file_of(*version.schema);
     if (const auto* type = file ? file->pool()->FindEnumTypeByName(value.field->enum_type()->full_name()) : nullptr)
-      if (const auto* named = type->FindValueByNumber(static_cast<int>(value.whole))) return &named->name();
+      if (const auto* named = type->FindValueByNumber(static_cast<int>(value.whole))) return named->name();
   }
-  return nullptr;
+  return {};
 }
 
 }  // namespace
@@ -95,7 +95,8 @@ Result<Binding> Versions::bind_prefixed(schema::SchemaId id, const Message& mess
   if (!format_.message.empty())
     if (const auto wanted = schema::protobuf::find_message(*message.file(), format_.message);
         !wanted || *wanted != &message)
-      return misfit("the record holds the message " + message.full_name() + ", and the table names another");
+      return misfit("the record holds the message " + std::string(message.full_name()) +
+                    ", and the table names another");
   bool has_history = std::ranges::count(history_, id, &schema::Registry::Entry::id) > 0;
   return bind_version(message, fields_, [&](const Message& in, const std::string& name) {
     if (!std::exchange(has_history, true)) history_ = format_.schema.empty() ? whole_history() : own_schema();
@@ -137,10 +138,10 @@ Result<Binding*> Versions::binding_for(std::string_view& record) {
   return pointer(bound->second);
 }
 
-const std::string* Versions::later_name(const Value& value) {
-  if (const std::string* name = name_in(versions_, value)) return name;
+std::string_view Versions::later_name(const Value& value) {
+  if (const std::string_view name = name_in(versions_, value); !name.empty()) return name;
   const auto names_it = [&](const SchemaSource::Versions& versions) -> Status {
-    if (name_in(versions, value)) return {};
+    if (!name_in(versions, value).empty()) return {};
     return misfit(
         fmt::format("no version names the value {} of {}; register one that does, or declare the field as INT",
                     value.whole, value.field->enum_type()->full_name()));

@@ -20,9 +20,9 @@ class Versions {
   /// Takes the prefix off the record, if it has one. The binding is valid until the next call. Errors: unsupported, if
   /// the record is sound but may hold one of two messages.
   Result<Binding*> binding_for(std::string_view& record);
-  /// The name that a version of the subject has for a value of an enum. Waits for such a version. Null if none can
+  /// The name that a version of the subject has for a value of an enum. Waits for such a version. Empty if none can
   /// come.
-  const std::string* later_name(const Value& value);
+  std::string_view later_name(const Value& value);
   /// Whether a value of a record without the prefix was cut to fit its field, and another version has another type.
   bool is_cut(const Value& value);
   /// The field of such a value at any depth of the message, or null.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/schema/protobuf_indexes.h"
+#include "base/schema/protobuf_library.h"
 #include "base/text/characters.h"
 #include "processor/expr/calendar.h"
 #include "processor/expr/collection.h"
@@ -42,7 +43,8 @@ Result<std::string> message_of_value(const Binding& b, const Vector& v, size_t r
   if (b.meaning == Meaning::none) {
     Result<std::string> bytes = schema::protobuf::from_json(*b.message, v.strings[row]);
     return bytes ? bytes
-                 : refused(b, "is not the JSON of a message " + b.message->full_name() + ": " + bytes.error().detail);
+                 : refused(b, "is not the JSON of a message " + std::string(b.message->full_name()) + ": " +
+                                  bytes.error().detail);
   }
   if (b.meaning == Meaning::decimal) {
     append_value(out, {b.message->field(0), 0, unscaled_bytes(load_decimal(v.strings[row]))});
@@ -80,7 +82,7 @@ class ProtobufWriter final : public MessageWriter {
   Status prepare(Binding& b) {
     for (const Field* field : b.required)
       if (std::ranges::count(b.parts, field, &Binding::field) == 0)
-        return misfit("the field " + field->full_name() + " is required; add it to the table");
+        return misfit("the field " + std::string(field->full_name()) + " is required; add it to the table");
     std::ranges::sort(b.parts, {}, [](const Binding& part) { return part.field->number(); });
     for (Binding& part : b.parts) {
       const Field& f = *part.field;
@@ -106,8 +108,8 @@ class ProtobufWriter final : public MessageWriter {
           return named->number();
     }
     if (first_for_unknown_) return own->value(0)->number();
-    if (by_number && b.field->file()->syntax() == File::SYNTAX_PROTO3) return number;
-    return refused(b, "has a value that the enum " + own->full_name() +
+    if (by_number && schema::protobuf::is_proto3(*b.field->file())) return number;
+    return refused(b, "has a value that the enum " + std::string(own->full_name()) +
                           " lacks; register a version that has it, or set 'protobuf.schema' to one");
   }
 
