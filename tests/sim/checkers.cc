@@ -113,7 +113,9 @@ void Checkers::check_node(int i) {
     // Or one that was reassigned away and back.
     const replication::PartitionImage* placed = s.image().partition(tp);
     if (placed && p->leads()) check_eligible(*p, *placed);
-    if (p->leads()) check_acknowledgments(*p);
+    Offset& deleted_below = deleted_below_[{p->topic_id(), tp.partition}];
+    deleted_below = std::max(deleted_below, start);
+    if (p->leads()) check_acknowledgments(*p, deleted_below);
     const bool added = placed && std::ranges::count(placed->adding_replicas, i + 1) > 0;
     const bool starts_again = start == end || start < seen.log_start || added;
     const bool fell = seen.life == cluster_.life(i) && hw < seen.high_watermark && !starts_again;
@@ -162,10 +164,11 @@ void Checkers::check_node(int i) {
   s.share_sessions.check_invariants();
 }
 
-void Checkers::check_acknowledgments(replication::Partition& leader) {
+void Checkers::check_acknowledgments(replication::Partition& leader, Offset deleted_below) {
   for (const replication::ReplicaState& counted : leader.view(world_.now()).replicas) {
     // If the log starts inside a batch, a follower goes back to the beginning of that batch, whose records are deleted.
-    if (counted.durable_end <= leader.log_start_offset()) continue;
+    // That log start may be one of an earlier leader, which this one never learned.
+    if (counted.durable_end <= deleted_below) continue;
     const int i = counted.broker - 1;
     if (i < 0 || i >= cluster_.size() || !cluster_.up(i) || !cluster_.machine(i).running()) continue;
     replication::Partition* own = cluster_.node(i)->services().replicas.find(leader.topic_id(), leader.tp().partition);

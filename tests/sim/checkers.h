@@ -38,7 +38,7 @@ class Checkers {
   void check_readiness(int i);
   void check_eligible(replication::Partition& leader, const replication::PartitionImage& placed);
   /// A leader counts no record as durable on a follower that is still writing it.
-  void check_acknowledgments(replication::Partition& leader);
+  void check_acknowledgments(replication::Partition& leader, Offset deleted_below);
   void check_image(int i, const replication::MetadataImage& image);
 
   SimWorld& world_;
@@ -58,6 +58,7 @@ class Checkers {
   WallMillis latest_wall_ = 0;            // that any node's clock has shown
   std::map<int, Duration> small_errors_;  // the last error of each machine's clock that its node took as it was
   std::map<int, std::pair<uint64_t, Offset>> quorum_watermarks_;
+  std::map<std::pair<Uuid, PartitionId>, Offset> deleted_below_;  // the highest log start on any replica
   std::map<Offset, uint64_t> images_;
   std::map<int, const void*> last_image_;
   using Ends = std::map<std::pair<Uuid, PartitionId>, Offset>;
