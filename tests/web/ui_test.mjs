@@ -205,8 +205,10 @@ await test('a failed job shows the command that gets past the failure, and butto
     'Skip this record',
     'Skip every broken record',
   ]);
-  const toldIn = async (part) => (await page.textContent(part)).split('the value is no JSON object').length - 1;
-  assert.equal((await toldIn('main')) - (await toldIn('.banner')), 1, 'below the banner, the error is told once');
+  // Both are read in one step, because the banner may get the error at any moment.
+  const texts = await page.evaluate(() => ['main', '.banner'].map((part) => document.querySelector(part)?.textContent));
+  const [inMain, inBanner] = texts.map((text = '') => text.split('the value is no JSON object').length - 1);
+  assert.equal(inMain - inBanner, 1, 'below the banner, the error is told once');
   demo.say('job running');
   await page.close();
 });
