@@ -45,7 +45,7 @@ std::string message_at(const Schema& schema, const std::vector<int>& path) {
   const std::string bytes = path_bytes(path);
   std::string_view payload = bytes;
   const Result<const Message*> message = indexes_of(schema)->take(payload);
-  return message ? (*message)->name() : message.error().detail;
+  return message ? std::string((*message)->name()) : message.error().detail;
 }
 
 /// What a client finds that counts all messages of the descriptor.
