@@ -70,16 +70,17 @@ void SimDisk::begin(Operation started, Duration latency) {
   const uint64_t ticket = next_operation_++;
   const Duration queued = fs().device.carry(started.into.size() + total(started.slices), runtime_.world().now());
   operations_[ticket] = std::move(started);
-  runtime_.world().schedule_in(latency * fs().slow_factor + queued, Trace::disk, runtime_.node().index(),
-                               [this, ticket] {
-                                 auto it = operations_.find(ticket);
-                                 if (it == operations_.end()) return;
-                                 Operation operation = std::move(it->second);
-                                 operations_.erase(it);
-                                 const int32_t result = carry_out(operation);
-                                 runtime_.world().trace(static_cast<uint64_t>(result));
-                                 runtime_.ready(*operation.completion, result);
-                               });
+  // An operation outlasts the fault that slowed it, and must end while the cluster has time to converge.
+  const Duration slowed = std::min<Duration>(latency * fs().slow_factor, 60s);
+  runtime_.world().schedule_in(slowed + queued, Trace::disk, runtime_.node().index(), [this, ticket] {
+    auto it = operations_.find(ticket);
+    if (it == operations_.end()) return;
+    Operation operation = std::move(it->second);
+    operations_.erase(it);
+    const int32_t result = carry_out(operation);
+    runtime_.world().trace(static_cast<uint64_t>(result));
+    runtime_.ready(*operation.completion, result);
+  });
 }
 
 int32_t SimDisk::write_slices(Operation& operation) {
