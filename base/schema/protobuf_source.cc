@@ -36,7 +36,9 @@ struct FirstSyntaxError : pb::io::ErrorCollector {
 };
 
 struct ProtoTokens {
-  explicit ProtoTokens(std::string_view text) : stream(text.data(), static_cast<int>(text.size())) {}
+  /// The tokenizer takes `step` bytes from the stream at a time, or else all.
+  explicit ProtoTokens(std::string_view text, int step = -1)
+      : stream(text.data(), static_cast<int>(text.size()), step) {}
   pb::io::ArrayInputStream stream;
   FirstSyntaxError error;
   pb::io::Tokenizer tokens{&stream, &error};
@@ -58,6 +60,30 @@ Status check_tokens(std::string_view text, pb::io::Tokenizer::CommentStyle comme
   return in.error.text.empty() ? Status() : invalid(in.error.text);
 }
 
+/// Confluent's Java library spells out `option map_entry`, which newer parsers refuse. They get it under another name.
+constexpr std::string_view kMapEntry = "map_entry", kHiddenMapEntry = "MAP_ENTRY";
+
+std::string hide_map_entry_options(std::string_view text) {
+  std::string hidden(text);
+  if (text.find(kMapEntry) == std::string_view::npos) return hidden;
+  ProtoTokens in(text, 1);
+  while (in.tokens.Next()) {
+    if (in.tokens.previous().text != "option" || in.tokens.current().text != kMapEntry) continue;
+    const size_t begin = text.rfind(kMapEntry, static_cast<size_t>(in.stream.ByteCount()) - kMapEntry.size());
+    hidden.replace(begin, kMapEntry.size(), kHiddenMapEntry);
+  }
+  return hidden;
+}
+
+void reveal_map_entry_options(pb::RepeatedPtrField<pb::DescriptorProto>& messages) {
+  for (pb::DescriptorProto& message : messages) {
+    reveal_map_entry_options(*message.mutable_nested_type());
+    if (!message.has_options()) continue;
+    for (pb::UninterpretedOption& option : *message.mutable_options()->mutable_uninterpreted_option())
+      if (option.name(0).name_part() == kHiddenMapEntry) option.mutable_name(0)->set_name_part(std::string(kMapEntry));
+  }
+}
+
 Status at_most(int64_t count, int64_t limit, const char* what) {
   return count <= limit ? Status()
                         : invalid(fmt::format("the schema has more than {} {}; make it smaller", limit, what));
@@ -73,7 +99,7 @@ bool has_overlapping_ranges(const pb::DescriptorProto& message) {
 
 bool is_entry_type(const pb::DescriptorProto& message) {
   const auto says_so = [](const pb::UninterpretedOption& option) {
-    return option.name_size() == 1 && option.name(0).name_part() == "map_entry" && option.identifier_value() == "true";
+    return option.name_size() == 1 && option.name(0).name_part() == kMapEntry && option.identifier_value() == "true";
   };
   return message.options().map_entry() || std::ranges::any_of(message.options().uninterpreted_option(), says_so);
 }
@@ -125,11 +151,13 @@ Result<Form> read_source(std::string_view text, pb::FileDescriptorProto& out) {
     return Form::descriptor;
   }
   TRY(check_tokens(text, pb::io::Tokenizer::CPP_COMMENT_STYLE));
-  ProtoTokens in(text);
+  const std::string hidden = hide_map_entry_options(text);
+  ProtoTokens in(hidden);
   pb::compiler::Parser parser;
   parser.RecordErrorsTo(&in.error);
   out.Clear();
   if (!parser.Parse(&in.tokens, &out)) return invalid(in.error.text);
+  reveal_map_entry_options(*out.mutable_message_type());
   out.clear_source_code_info();
   return Form::text;
 }
