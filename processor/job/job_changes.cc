@@ -245,7 +245,7 @@ void JobChanges::add_to(JobInfo& info) const {
   const JobCore& core = *run_.core;
   if (!run_.running() || !core.has_clock() || core.ended()) return;
   if (!lies_ahead(core.clock(), run_.runtime.lasting_now()) || clock_goes_back()) return;
-  const std::string text = "The node's clock has gone back, so the job's processing time stands still until " +
+  const std::string text = "The node's clock has gone back, so the job's processing time is stalled until " +
                            rfc3339(core.clock() / 1000 * 1000) + ". Its windows close after that.";
   info.warnings.insert(info.warnings.begin(), {.kind = service::WarningKind::job, .text = text});
 }

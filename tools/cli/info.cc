@@ -41,7 +41,7 @@ void print_faults(const NodeStorage& storage, int64_t under, const std::vector<s
     fmt::print("Node{} {} do{} not respond\n", silent.size() == 1 ? "" : "s", fmt::join(silent, ", "),
                silent.size() == 1 ? "es" : "");
   for (const BrokerId node : storage.in_safe_mode)
-    fmt::print("Node {} is in safe mode, so its share of jobs, rules and scrapes stands still\n", node);
+    fmt::print("Node {} is in safe mode, so its share of jobs, rules and scrapes is not running\n", node);
   if (under > 0) fmt::print("{} {} under-replicated\n", count_text(under, "partition"), under == 1 ? "is" : "are");
   if (!leaderless.empty())
     fmt::print("{} {} no leader ({}). Start the nodes of the replicas; if they are lost, see `weir elect --help`\n",
