@@ -166,7 +166,7 @@ void QuorumDriver::handle(const wire::VoteRequest& request, Reply<wire::VoteResp
     if (answer.fenced) a.error_code = number(ErrorCode::fenced_leader_epoch);
     if (answer.refused) a.error_code = number(ErrorCode::invalid_request);
   }
-  if (has_records && !a.vote_granted) state_->on_records_elsewhere(p->replica_id);
+  if (has_records && !a.vote_granted) state_->on_records_elsewhere(p->replica_id, runtime_.now());
   a.leader_id = state_->leader();
   a.leader_epoch = state_->cell().epoch;
   r.topics.push_back({kMetadataTopic, {a}});
@@ -198,7 +198,7 @@ void QuorumDriver::handle(const wire::BeginQuorumEpochRequest& request, Reply<wi
     a.error_code = number(ErrorCode::invalid_voter_key);
   } else if (!joins && !may_be_voter(p->leader_id, p->voter_directory_id)) {
     a.error_code = number(ErrorCode::inconsistent_voter_set);
-    if (request.cluster_id) state_->on_records_elsewhere(p->leader_id);
+    if (request.cluster_id) state_->on_records_elsewhere(p->leader_id, runtime_.now());
     if (request.cluster_id && request.voter_id == options_.node_id && is_rival(p->leader_id)) on_rival(p->leader_id);
   } else {
     a.error_code = number(state_->on_begin_epoch(p->leader_id, p->leader_epoch, runtime_.now(), out));

@@ -16,6 +16,7 @@ constexpr Duration kStartDelay{20'000'000};  // before the first round after a s
 constexpr Duration kRoundFirst{60'000'000};  // the first pre-vote round; later ones double up to the election timeout
 constexpr Duration kCampaignsApart{5'000'000'000};
 constexpr Duration kObserverMemory{300'000'000'000};
+constexpr Duration kHolderStopped{10'000'000'000};  // a running node without a leader calls every few seconds
 constexpr uint64_t kDistance = 1'000'000;
 constexpr int kRoundsExplained = 12;       // pre-vote rounds without a result before the log says why: a few seconds
 constexpr size_t kFetchesExplained = 100;  // likewise for fetches that fail
@@ -124,13 +125,23 @@ void QuorumState::records_seen(BrokerId holder, LogEnd end) {
       holder, end.offset);
 }
 
-void QuorumState::on_records_elsewhere(BrokerId holder) {
+void QuorumState::on_records_elsewhere(BrokerId holder, MonoTime now) {
+  holder_called_at_ = now;
   if (!is_empty() || !is_voter() || std::exchange(records_seen_, true)) return;
   WEIR_WARN(
       "quorum: this node's metadata log is new, but node {} has the metadata of a cluster with this id, so no new "
       "cluster is founded. If no leader is elected, check that all nodes name the same controllers, and see "
       "docs/operate/lost-machines.md",
       holder);
+}
+
+/// An only static voter would wait for ever, because nobody else can be elected. So it waits only while a node with
+/// records runs. Such a node keeps its records when it returns, and ends.
+void QuorumState::forget_stopped_holders(MonoTime now) {
+  if (!records_seen_ || !is_empty() || !is_only_voter() || history_.dynamic()) return;
+  if (now < timing_.leeway->deadline(holder_called_at_, kHolderStopped)) return;
+  records_seen_ = false;
+  WEIR_WARN("quorum: the nodes that have the cluster's metadata have stopped, so a new cluster is founded");
 }
 
 void QuorumState::leave_role(QuorumEffects& out) {
@@ -392,7 +403,7 @@ bool QuorumState::displaces_voter(const FetchAsk& ask, MonoTime now) const {
 }
 
 FetchVerdict QuorumState::on_fetch(const FetchAsk& ask, MonoTime now, QuorumEffects& out) {
-  if (ask.replica >= 0 && ask.offset > 0) on_records_elsewhere(ask.replica);
+  if (ask.replica >= 0 && ask.offset > 0) on_records_elsewhere(ask.replica, now);
   if (ErrorCode error = check_fetch(ask.replica, ask.epoch); error != ErrorCode::none) return {.error = error};
   if (ask.offset < 0) return {.error = ErrorCode::invalid_request};
   const bool tracked = ask.replica != kNoBroker && !displaces_voter(ask, now);
@@ -545,6 +556,7 @@ void QuorumState::on_tick(MonoTime now, QuorumEffects& out) {
     case QuorumRole::candidate:
       break;
   }
+  forget_stopped_holders(now);
   const bool campaigns = may_lead() && !stopping_;
   if (campaigns && holds_back(now)) {
     wake_at_ = now + kStartDelay;

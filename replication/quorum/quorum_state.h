@@ -126,7 +126,7 @@ class QuorumState {
   void on_leader_heard(BrokerId leader, LeaderEpoch epoch, MonoTime now, QuorumEffects& out);
 
   /// A request of `holder` shows that a cluster with this id has records, so an empty log founds none.
-  void on_records_elsewhere(BrokerId holder);
+  void on_records_elsewhere(BrokerId holder, MonoTime now);
 
   FetchVerdict on_fetch(const FetchAsk& ask, MonoTime now, QuorumEffects& out);
   /// A replica asks for a part of a snapshot. Errors: those of FetchVerdict.
@@ -234,6 +234,7 @@ class QuorumState {
   void admit(QuorumEffects& out);
   void admit_if_caught_up(QuorumEffects& out);
   void records_seen(BrokerId holder, LogEnd end);
+  void forget_stopped_holders(MonoTime now);
   LeaderEpoch distant_epoch();
   void explain_rounds() const;
   /// The log end that a candidate needs to get this node's vote. Raft relies on voters to keep what they acknowledged:
@@ -286,6 +287,7 @@ class QuorumState {
   Offset leader_high_watermark_ = kNoOffset;  // follower: the highest reported in this role
   Offset leader_end_ = kNoOffset;             // joining follower: where the leader's log ended when we first reached it
   bool records_seen_ = false;                 // empty or joining: another node has records
+  MonoTime holder_called_at_;                 // when such a node last sent a request
   MonoTime started_at_;
   bool admission_waits_ = false;  // see readmit()
   bool address_unchecked_ = false;

@@ -230,6 +230,25 @@ TEST_F(Identities, EmptiedControllersFoundNoClusterBesideARunningBroker) {
   EXPECT_TRUE(none_ended());
 }
 
+TEST_F(Identities, AnEmptiedOnlyControllerWaitsAsLongAsABrokerWithTheMetadataRuns) {
+  change([](QuorumNodeOptions& o) {
+    o.voters.resize(1);
+    o.listens_first = true;
+  });
+  for (BrokerId id : {1, 4}) c().start(id);
+  c().world().run_for(seconds(10));
+  ASSERT_EQ(c().leader(), 1);
+  c().replace_disk(1);
+  c().start(1);
+  c().world().run_for(seconds(120));
+  EXPECT_EQ(c().leader(), kNoBroker);
+  EXPECT_TRUE(none_ended());
+
+  c().kill(4);
+  c().world().run_for(seconds(15));
+  EXPECT_EQ(c().leader(), 1);
+}
+
 TEST_F(Identities, NewVotersFoundNoClusterBesideOneWhoseListLacksThem) {
   const auto first_voters = [](size_t count) { return [count](QuorumNodeOptions& o) { o.voters.resize(count); }; };
   change(first_voters(1));

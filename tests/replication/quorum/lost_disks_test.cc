@@ -164,7 +164,7 @@ TEST(QuorumState, AnEmptyLogIsNeverElectedByAMereMajority) {
 TEST(QuorumState, AnAdmittedVoterThatKnowsOfRecordsElectsNoEmptyLog) {
   Joining n({}, 2);
   n.s.readmit(n.now, n.out);
-  n.s.on_records_elsewhere(7);
+  n.s.on_records_elsewhere(7, n.now);
   EXPECT_FALSE(n.vote(n.s.cell().epoch, 2, {0, 0}, true).granted);
 }
 
