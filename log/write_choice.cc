@@ -6,7 +6,8 @@
 namespace weir::log {
 namespace {
 
-constexpr int kWritesInARow = 4;  // the records, the file system's journal and its commit, and the synced entry
+constexpr int kWritesInARow = 4;         // the records, the file system's journal and its commit, and the synced entry
+constexpr Duration kSlowDiskFrom = 1ms;  // below it, busy cores change the measured time more than the disk does
 constexpr Duration kLateAfter = 4ms;
 constexpr Duration kByteTime{10};                // on a disk whose rate is not known, because it has room
 constexpr uint64_t kGatheredBytesMin = 8 << 10;  // a write repeats the last block of its file, and pads its own
@@ -57,8 +58,8 @@ WriteChoice::Way WriteChoice::way(ServiceClass service, uint64_t waiting_bytes, 
   const bool is_awaited = service < ServiceClass::catching_up;
   const bool is_short = in_shortage(now);
   // The time of the further writes in a row, in bytes.
-  const auto quicker_from = static_cast<uint64_t>(is_awaited && !is_short ? (kWritesInARow - 1) * base_ / kByteTime
-                                                                          : 0);
+  const bool latency_counts = is_awaited && !is_short && base_ >= kSlowDiskFrom;
+  const auto quicker_from = static_cast<uint64_t>(latency_counts ? (kWritesInARow - 1) * base_ / kByteTime : 0);
   const uint64_t least = fixed_.through_bytes_min > 0 ? fixed_.through_bytes_min
                                                       : std::max(kThroughBytesMin, quicker_from);
   const bool is_large = waiting_bytes >= least;

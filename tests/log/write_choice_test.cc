@@ -32,6 +32,9 @@ TEST_F(WriteChoiceTest, WhileTheDiskHasRoomTheQuickerWayWins) {
   run(1s, {});
   EXPECT_EQ(way(16'000), Way::journal);
   EXPECT_EQ(way(100'000), Way::through);
+  base_ = 800us;
+  run(1s, {});
+  EXPECT_EQ(way(100'000), Way::through) << "a local disk seems that slow when the cores are busy";
   base_ = 20ms;
   run(1s, {.takes = 21ms});
   EXPECT_EQ(way(100'000), Way::journal) << "three more writes in a row take longer than its bytes";
