@@ -59,6 +59,7 @@ void ClockSteps::strike(int node) {
     const Duration by = between(-3000s, 3000s);
     WEIR_INFO("sim: all clocks are set right by {} s", by / 1s);
     for (size_t i = 0; i < world_.node_count(); ++i) world_.node(i).set_wall_right(by);
+    ends_at_ = world_.now() + std::chrono::milliseconds(NodeClock::kFollowMs);  // only then the nodes follow it
     settled_at_ = world_.now() + 35s;
   }
 }

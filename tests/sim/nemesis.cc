@@ -155,6 +155,9 @@ void Nemesis::lose_metadata(int i) {
 }
 
 bool Nemesis::repaired(std::string& why) {
+  for (int i = 0; i < cluster_.size(); ++i)
+    if (world_.now() < cluster_.machine(i).fs().slowed_until)
+      return why = fmt::format("the disk of node {} is still at work on a slowed operation", i + 1), false;
   std::erase_if(rotten_, [&](const Rotten& r) {
     // Written again: the file is another one now, or the byte has its old value.
     const auto file = cluster_.machine(r.node).fs().open(r.path, false);
@@ -411,6 +414,7 @@ void Nemesis::strike() {
     world_.network().reset_one();
   } else if (kind == "slow") {
     fs.slow_factor = static_cast<uint32_t>(10 + world_.random().below(290));
+    fs.slowed_max = 60s;  // an operation outlasts the fault, and must end while the cluster has time to converge
     later(some(500ms, 10s), [&fs] { fs.slow_factor = 1; });
   } else if (kind == "full") {
     fs.quota_bytes = fs.used_bytes() + world_.random().below(100'000);

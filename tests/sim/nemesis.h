@@ -40,7 +40,7 @@ class Nemesis {
   void heal();
   /// By how long a fault outlasts heal().
   Duration lingers() const { return clock_steps_.left(); }
-  /// Whether no file is damaged any more. `why`: which one is.
+  /// Whether no file is damaged and no disk is slow any more. `why`: which one is.
   bool repaired(std::string& why);
   /// Whether the faults may have left the partition without a replica that is known to be complete.
   bool has_damaged(const TopicPartition& tp) const { return damaged_.contains(tp); }

@@ -70,8 +70,8 @@ void SimDisk::begin(Operation started, Duration latency) {
   const uint64_t ticket = next_operation_++;
   const Duration queued = fs().device.carry(started.into.size() + total(started.slices), runtime_.world().now());
   operations_[ticket] = std::move(started);
-  // An operation outlasts the fault that slowed it, and must end while the cluster has time to converge.
-  const Duration slowed = std::min<Duration>(latency * fs().slow_factor, 60s);
+  const Duration slowed = std::min(latency * fs().slow_factor, fs().slowed_max);
+  if (fs().slow_factor > 1) fs().slowed_until = std::max(fs().slowed_until, runtime_.world().now() + slowed);
   runtime_.world().schedule_in(slowed + queued, Trace::disk, runtime_.node().index(), [this, ticket] {
     auto it = operations_.find(ticket);
     if (it == operations_.end()) return;

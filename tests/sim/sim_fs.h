@@ -68,9 +68,11 @@ class SimFs {
   uint32_t fail_syncs = 0;            // this many of the next syncs and durable writes fail with EIO
   uint32_t fail_writes = 0;           // this many of the next writes fail with EIO
   uint32_t fail_reads = 0;
-  size_t files_max = SIZE_MAX;  // opening a file while this many are open fails with EMFILE
-  uint32_t slow_factor = 1;     // multiplies every latency
-  bool refuse_direct = false;   // O_DIRECT is not supported
+  size_t files_max = SIZE_MAX;            // opening a file while this many are open fails with EMFILE
+  uint32_t slow_factor = 1;               // multiplies every latency
+  Duration slowed_max = Duration::max();  // but only up to this
+  MonoTime slowed_until{0};               // when the last operation ends that was slowed
+  bool refuse_direct = false;             // O_DIRECT is not supported
   /// Flips bits of one byte. Errors: not_found if there is no such file or byte.
   Status rot(const std::string& path, FilePos pos, uint8_t mask);
   /// A new, empty disk.
