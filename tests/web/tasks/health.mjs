@@ -44,8 +44,9 @@ await withCluster(['--set', `weir.scrape.config.file=${scrapes}`], async (cluste
       (await health()).problems.find((p) => p.kind === kind && p.subject === subject),
     );
     await unfold();
+    const step = found.next === 'weir alert ls' ? 'Show alerts' : found.next; // a link takes that command's place
     // It may be folded under its cause.
-    await page.locator(`.others [data-kind=${kind}]`).getByText(found.next).first().waitFor({ state: 'attached' });
+    await page.locator(`.others [data-kind=${kind}]`).getByText(step).first().waitFor({ state: 'attached' });
     assert.match(await metrics([1]), new RegExp(`weir_health_problem{kind="${kind}",[^}]*subject="${subject}"} 1`));
     return found;
   }
