@@ -138,10 +138,11 @@ void QuorumState::on_records_elsewhere(BrokerId holder, MonoTime now) {
 /// An only static voter would wait for ever, because nobody else can be elected. So it waits only while a node with
 /// records runs. Such a node keeps its records when it returns, and ends.
 void QuorumState::forget_stopped_holders(MonoTime now) {
-  if (!records_seen_ || !is_empty() || !is_only_voter() || history_.dynamic()) return;
+  if (!records_seen_ || !is_empty() || !is_only_voter() || history_.dynamic() || cell_.epoch > 0) return;
   if (now < timing_.leeway->deadline(holder_called_at_, kHolderStopped)) return;
   records_seen_ = false;
-  WEIR_WARN("quorum: the nodes that have the cluster's metadata have stopped, so a new cluster is founded");
+  WEIR_WARN("quorum: the nodes that have the cluster's metadata have been silent for {} s, so a new cluster is founded",
+            kHolderStopped / 1s);
 }
 
 void QuorumState::leave_role(QuorumEffects& out) {
