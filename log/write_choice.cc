@@ -8,6 +8,7 @@ namespace {
 
 constexpr int kWritesInARow = 4;         // the records, the file system's journal and its commit, and the synced entry
 constexpr Duration kSlowDiskFrom = 1ms;  // below it, busy cores change the measured time more than the disk does
+constexpr int kBaseRisesOver = 128;      // operations, because the few writes of a quiet node are often slow ones
 constexpr Duration kLateAfter = 4ms;
 constexpr Duration kByteTime{10};                // on a disk whose rate is not known, because it has room
 constexpr uint64_t kGatheredBytesMin = 8 << 10;  // a write repeats the last block of its file, and pads its own
@@ -18,7 +19,7 @@ constexpr uint64_t kSpareBytesMax = 512 << 10;
 }  // namespace
 
 void WriteChoice::measured(const Operation& operation, Duration base) {
-  base_ = base;
+  base_ = base_ == Duration{0} ? base : std::min(base, base_ + (base - base_) / kBaseRisesOver);
   const MonoTime late_from = std::max(late_until_, operation.began + kWritesInARow * base + kLateAfter);
   if (operation.ended > late_from) {
     interval_.late += operation.ended - late_from;

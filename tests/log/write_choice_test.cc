@@ -35,6 +35,9 @@ TEST_F(WriteChoiceTest, WhileTheDiskHasRoomTheQuickerWayWins) {
   base_ = 800us;
   run(1s, {});
   EXPECT_EQ(way(100'000), Way::through) << "a local disk seems that slow when the cores are busy";
+  base_ = 4ms;
+  run(5s, {.every = 1s, .takes = 10ms});
+  EXPECT_EQ(way(100'000), Way::through) << "a few slow writes do not make a slow disk";
   base_ = 20ms;
   run(1s, {.takes = 21ms});
   EXPECT_EQ(way(100'000), Way::journal) << "three more writes in a row take longer than its bytes";
