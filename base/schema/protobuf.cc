@@ -71,7 +71,7 @@ class Linker : pb::DescriptorPool::ErrorCollector {
       TRY(add(import, imported));
     }
     building_ = true;
-    const File* built = pool_->BuildFileCollectingErrors(file, this);
+    const File* built = pool_->BuildFileCollectingErrors(with_entry_types_marked(file), this);
     building_ = false;
     return built ? Status() : invalid(error_);
   }

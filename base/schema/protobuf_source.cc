@@ -97,11 +97,23 @@ bool has_overlapping_ranges(const pb::DescriptorProto& message) {
   return std::ranges::adjacent_find(ranges, [](auto& a, auto& b) { return a.second > b.first; }) != ranges.end();
 }
 
+bool sets_map_entry(const pb::UninterpretedOption& option) {
+  return option.name_size() == 1 && !option.name(0).is_extension() && option.name(0).name_part() == kMapEntry &&
+         option.identifier_value() == "true";
+}
+
 bool is_entry_type(const pb::DescriptorProto& message) {
-  const auto says_so = [](const pb::UninterpretedOption& option) {
-    return option.name_size() == 1 && option.name(0).name_part() == kMapEntry && option.identifier_value() == "true";
-  };
-  return message.options().map_entry() || std::ranges::any_of(message.options().uninterpreted_option(), says_so);
+  return message.options().map_entry() || std::ranges::any_of(message.options().uninterpreted_option(), sets_map_entry);
+}
+
+void mark_entry_types(pb::RepeatedPtrField<pb::DescriptorProto>& messages) {
+  for (pb::DescriptorProto& message : messages) {
+    mark_entry_types(*message.mutable_nested_type());
+    if (!is_entry_type(message) || message.options().map_entry()) continue;
+    auto& options = *message.mutable_options()->mutable_uninterpreted_option();
+    options.erase(std::find_if(options.begin(), options.end(), sets_map_entry));
+    message.mutable_options()->set_map_entry(true);
+  }
 }
 
 /// Confluent's Java library calls the entry type of a map `tags` "tagsEntry", and libprotobuf insists on "TagsEntry".
@@ -123,7 +135,7 @@ void add_declared_entries(const pb::DescriptorProto& source, Form form, const Me
   bool message_follows = false;
   for (int i = linked.nested_type_count() - 1; i >= 0; --i) {
     const Message& nested = *linked.nested_type(i);
-    // The parser sets the option for a `map<K, V>`. Where a text spells it out, only the linker interprets it.
+    // The parser sets the option for a `map<K, V>`. Where a text spells it out, only the linked file has it.
     const bool written_out = form == Form::descriptor || !source.nested_type(i).options().map_entry();
     if (!nested.options().map_entry()) {
       message_follows = true;
@@ -160,6 +172,11 @@ Result<Form> read_source(std::string_view text, pb::FileDescriptorProto& out) {
   reveal_map_entry_options(*out.mutable_message_type());
   out.clear_source_code_info();
   return Form::text;
+}
+
+pb::FileDescriptorProto with_entry_types_marked(pb::FileDescriptorProto file) {
+  mark_entry_types(*file.mutable_message_type());
+  return file;
 }
 
 DeclaredEntries declared_entries(const pb::FileDescriptorProto& source, Form form, const File& linked) {

@@ -16,6 +16,9 @@ Result<Form> read_source(std::string_view text, pb::FileDescriptorProto& out);
 /// `source` is what read_source() gave, and `linked` what libprotobuf made of it.
 DeclaredEntries declared_entries(const pb::FileDescriptorProto& source, Form form, const File& linked);
 
+/// Interprets a spelled-out `option map_entry`. Newer linkers decide which fields are maps before they would do that.
+pb::FileDescriptorProto with_entry_types_marked(pb::FileDescriptorProto file);
+
 /// The .proto text without comments, and with full names of types. All entry types but the declared ones become
 /// `map<K, V>`. Nested messages and maps keep their order.
 Result<std::string> print(const File& file, const DeclaredEntries& declared, bool normalized);
