@@ -41,6 +41,7 @@ WEIR_WRAP("_ZNSt6thread15_M_start_threadESt10unique_ptrINS_6_StateESt14default_d
 WEIR_WRAP("_ZNSt6thread6detachEv", void, detach, std::thread*);
 WEIR_WRAP("_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE", void, wait, std::condition_variable*, Lock&);
 WEIR_WRAP("pthread_cond_clockwait", int, wait_until, pthread_cond_t*, pthread_mutex_t*, clockid_t, const timespec*);
+WEIR_WRAP("pthread_cond_timedwait", int, wait_until_wall, pthread_cond_t*, pthread_mutex_t*, const timespec*);
 WEIR_WRAP("_ZNSt18condition_variable10notify_allEv", void, notify_all, std::condition_variable*);
 WEIR_WRAP("_ZN4weir3tls14connect_socketERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEEti", Result<int>, connect,
           const std::string&, uint16_t, int);
@@ -96,6 +97,14 @@ void fake_wait(std::condition_variable* condition, Lock& lock) {
 int fake_wait_until(pthread_cond_t* condition, pthread_mutex_t* mutex, clockid_t, const timespec* deadline) {
   ::pthread_mutex_unlock(mutex);
   simulation().wait(condition, MonoTime{} + duration_of(*deadline));
+  return ::pthread_mutex_lock(mutex);
+}
+
+/// libstdc++ takes this instead if it was built for a glibc before 2.30, as that of conda-forge is.
+int fake_wait_until_wall(pthread_cond_t* condition, pthread_mutex_t* mutex, const timespec* deadline) {
+  const Duration left = duration_of(*deadline) - fake_system_now().time_since_epoch();
+  ::pthread_mutex_unlock(mutex);
+  simulation().wait(condition, simulation().world().now() + left);
   return ::pthread_mutex_lock(mutex);
 }
 
