@@ -80,7 +80,7 @@ TEST_F(NodeRules, SlowLinksAreBlamedOnTheNodeThatTheyShare) {
   at(1).latencies.push_back({Of::follower, 3, 1200, 0});
   EXPECT_THAT(warnings(), ElementsAre(HasSubstr("between node 3 and nodes 1 and 2 takes 1.2s")));
   f.findings.found = {{"node_overloaded", "3"}};
-  EXPECT_THAT(warnings(), ElementsAre(StartsWith("Node 3 is held up")));
+  EXPECT_THAT(warnings(), ElementsAre(StartsWith("Node 3 stalls repeatedly")));
 }
 
 TEST_F(NodeRules, PartitionsNameTheNodesAndTheLinkThatTheyLack) {
