@@ -20,6 +20,7 @@ import harness
 # The flags of Kafka's own start script.
 KAFKA_JVM = ["-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent",
              "-XX:MaxInlineLevel=15"]
+WARM_UP_GAIN = 1.05  # A round of a warm-up that is better than all before it by less brings nothing.
 
 
 def some_of(*known: str) -> Callable[[str], list[str]]:
