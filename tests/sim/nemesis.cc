@@ -155,9 +155,11 @@ void Nemesis::lose_metadata(int i) {
 }
 
 bool Nemesis::repaired(std::string& why) {
-  for (int i = 0; i < cluster_.size(); ++i)
-    if (world_.now() < cluster_.machine(i).fs().slowed_until)
-      return why = fmt::format("the disk of node {} is still at work on a slowed operation", i + 1), false;
+  for (int i = 0; i < cluster_.size(); ++i) {
+    if (world_.now() >= cluster_.machine(i).fs().slowed_until) continue;
+    why = fmt::format("the disk of node {} is still at work on a slowed operation", i + 1);
+    return false;
+  }
   std::erase_if(rotten_, [&](const Rotten& r) {
     // Written again: the file is another one now, or the byte has its old value.
     const auto file = cluster_.machine(r.node).fs().open(r.path, false);
