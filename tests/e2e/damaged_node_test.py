@@ -2,6 +2,7 @@
 the others, and nothing acknowledged is lost as long as another replica holds it. Where nobody is known to hold it, nobody leads until somebody decides so.
 
     damaged_node_test.py [-k files|last|metadata|snapshots]"""
+import json
 import os
 import re
 import shutil
@@ -336,15 +337,12 @@ def test_an_emptied_controller_elects_nobody():
     with Cluster(3) as cluster:
         whole = load.controller_of(cluster)
         stale, emptied = [n for n in (1, 2, 3) if n != whole]
-
-        def replace_disk(node):
-            cluster.kill(node)
-            shutil.rmtree(f"{cluster.dir}/data-{node}")
         cluster.pause(stale)
         create(cluster, "kept", [whole, emptied])
         produce(cluster, "kept", 0, 1)
         cluster.kill(whole)
-        replace_disk(emptied)
+        cluster.kill(emptied)
+        shutil.rmtree(f"{cluster.dir}/data-{emptied}")
         said = {n: len(cluster.log_of(n)) for n in (stale, emptied)}
         cluster.start(emptied)
         cluster.resume(stale)
@@ -355,22 +353,41 @@ def test_an_emptied_controller_elects_nobody():
         load.full_isr(cluster, "kept", 1, 2)
         assert_holds(cluster, "kept", 1)
         say("the topic and its records are there")
-        # Three empty disks are a new cluster. A node that gets its old disk back keeps what it has, says so and ends.
-        cluster.kill(whole)
-        os.rename(f"{cluster.dir}/data-{whole}", f"{cluster.dir}/old")
-        for node in (stale, emptied):
-            replace_disk(node)
-        cluster.start(stale, emptied, whole)
-        wait_for("a new cluster", 20, lambda: len(alive_at(cluster, stale)) == 3)
-        replace_disk(whole)
-        os.rename(f"{cluster.dir}/old", f"{cluster.dir}/data-{whole}")
-        run([WEIR, "cluster", "start", whole, "--no-wait", "--dir", cluster.dir], timeout=60)
-        wait_for("the third node ends", 20, lambda: whole not in cluster.pids())
-        assert "This node keeps its metadata and ends" in cluster.log_of(whole)
+
+
+def elect_beyond(cluster, epoch):
+    """Restarts the active controller until all nodes have records of a later epoch. Returns that epoch."""
+    def settled():
+        shown = run([WEIR, "quorum", "--json", "--dir", cluster.dir], check=False)
+        quorum = json.loads(shown.stdout) if shown.returncode == 0 else None
+        return quorum and all(r["log_end_offset"] == quorum["high_watermark"] for r in quorum["replicas"]) and quorum
+    while (quorum := wait_for("all nodes have the metadata", 30, settled))["epoch"] <= epoch:
+        cluster.kill(quorum["leader"])
+        cluster.start(quorum["leader"])
+    return quorum["epoch"]
+
+
+def test_a_disk_of_an_earlier_cluster_is_not_mixed_in():
+    """Three empty disks are a new cluster. When an old disk returns, the later epoch leads; a node with the other history keeps it and ends."""
+    with Cluster(3) as cluster:
+        old_epoch = elect_beyond(cluster, 0)
+        cluster.kill_all()
+        os.rename(f"{cluster.dir}/data-3", f"{cluster.dir}/old")
+        for node in (1, 2):
+            shutil.rmtree(f"{cluster.dir}/data-{node}")
+        cluster.start(1, 2, 3)
+        elect_beyond(cluster, old_epoch)
+        cluster.kill(3)
+        shutil.rmtree(f"{cluster.dir}/data-3")
+        os.rename(f"{cluster.dir}/old", f"{cluster.dir}/data-3")
+        run([WEIR, "cluster", "start", 3, "--no-wait", "--dir", cluster.dir], timeout=60)
+        wait_for("the node with the old disk ends", 20, lambda: 3 not in cluster.pids())
+        assert "This node keeps its metadata and ends" in cluster.log_of(3)
+        assert set(cluster.pids()) == {1, 2}
 
 
 if __name__ == "__main__":
     main([test_lost_files_are_fetched_again, test_the_last_in_sync_that_lost_records_does_not_lead, test_lost_metadata_is_fetched_again,
           test_the_last_in_sync_keeps_what_follows_a_missing_segment, test_snapshots_of_metadata_bring_nodes_up_to_date,
-          test_an_emptied_controller_elects_nobody, test_two_damaged_replicas_repair_each_other,
+          test_an_emptied_controller_elects_nobody, test_a_disk_of_an_earlier_cluster_is_not_mixed_in, test_two_damaged_replicas_repair_each_other,
           test_damage_to_the_only_replica_is_shown_until_its_records_are_deleted, test_an_operator_accepts_that_all_controllers_lost_metadata])
