@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <map>
+#include <utility>
 
 #include "base/util/check.h"
 #include "log/batch.h"
@@ -178,9 +179,10 @@ EncodedGroup encode_group(const GroupHeader& header, std::span<const JournalEntr
 std::optional<uint64_t> group_checksum(ConstBytes group) {
   Xxh3Stream hashed(xxh3(group.first(kChecksumAt)));
   size_t at = GroupHeader::kSize, hashed_to = at;
-  for (; const auto body = body_at(group, at); at = round_up(end_in(group, *body), 8)) {
-    if (group[at + 5] != kInPlace) continue;
-    hashed.add(group.subspan(hashed_to, at + kEntryHeader - hashed_to));
+  while (const auto body = body_at(group, at)) {
+    const size_t entry = std::exchange(at, round_up(end_in(group, *body), 8));
+    if (group[entry + 5] != kInPlace) continue;
+    hashed.add(group.subspan(hashed_to, entry + kEntryHeader - hashed_to));
     for (size_t next = 0; next < body->size();) {
       const auto batch = frame_batch(*body, next);
       if (!batch || batch_crc(*batch) != batch->crc()) return std::nullopt;

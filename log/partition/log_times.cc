@@ -43,8 +43,11 @@ std::vector<uint8_t> PartitionLogImpl::idle_producers_of(const BufferChain& batc
   if (doubts_producers() || producers_suspect_) return {};  // an unknown producer may well be active
   std::set<ProducerId> ids;
   for (const Buffer& chunk : batches) {
-    for (size_t at = 0; const auto batch = frame_batch(chunk, at); at += batch->size())
+    size_t at = 0;
+    while (const auto batch = frame_batch(chunk, at)) {
       if (batch->has_producer()) ids.insert(batch->producer_id());
+      at += batch->size();
+    }
   }
   const WallMillis now = host_.runtime().sure_now();
   std::vector<uint8_t> out;

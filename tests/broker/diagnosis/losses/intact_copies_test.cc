@@ -56,11 +56,14 @@ class IntactCopies : public ::testing::TestWithParam<uint64_t> {
       const std::string path = "/data/t-0/" + file.name;
       const auto& bytes = fs(node).open(path, false).value()->data();
       const std::vector<uint8_t>& intact = intact_.try_emplace({node, path}, bytes.begin(), bytes.end()).first->second;
-      for (size_t at = 0; const auto b = log::frame_batch(intact, at); at += b->size()) {
-        if (b->base_offset() != Offset{batch} * kRecords) continue;
-        const auto bit = static_cast<uint8_t>(1U << dice_.below(8));
-        ASSERT_TRUE(fs(node).rot(path, at + dice_.below(b->size()), bit).ok());
-        return;
+      size_t at = 0;
+      while (const auto b = log::frame_batch(intact, at)) {
+        if (b->base_offset() == Offset{batch} * kRecords) {
+          const auto bit = static_cast<uint8_t>(1U << dice_.below(8));
+          ASSERT_TRUE(fs(node).rot(path, at + dice_.below(b->size()), bit).ok());
+          return;
+        }
+        at += b->size();
       }
     }
     FAIL() << "no batch " << batch;
