@@ -1,12 +1,12 @@
 #include "base/text/time_zone.h"
 
 #include <cctz/time_zone.h>
-#include <sys/stat.h>
 
 #include <charconv>
-#include <cstdlib>
 #include <optional>
 #include <string>
+
+#include "base/text/zone_files.h"
 
 namespace weir {
 
@@ -70,21 +70,6 @@ std::optional<int> parse_offset(std::string_view s) {
   return (s[0] == '-' ? -1 : 1) * (hours * 3600 + minutes * 60);
 }
 
-/// Names may come from records. cctz keeps every name that it was ever asked for, so it is asked for existing ones
-/// only.
-bool is_in_database(const std::string& name) {
-  if (name.empty() || name.size() > 64 || name[0] < 'A' || name[0] > 'Z') return false;
-  for (char c : name) {
-    bool ok = (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '/' || c == '_' ||
-              c == '-' || c == '+';
-    if (!ok) return false;
-  }
-  const char* folder = std::getenv("TZDIR");
-  struct stat file {};
-  return ::stat((std::string(folder ? folder : "/usr/share/zoneinfo") + "/" + name).c_str(), &file) == 0 &&
-         S_ISREG(file.st_mode);
-}
-
 }  // namespace
 
 std::unique_ptr<TimeZone> TimeZone::compile(std::string_view name) {
@@ -101,8 +86,8 @@ std::unique_ptr<TimeZone> TimeZone::compile(std::string_view name) {
   for (const auto& [short_name, full] : kShortNames)
     if (name == short_name) name = full;
   cctz::time_zone zone;
-  std::string text(name);
-  if (!is_in_database(text) || !cctz::load_time_zone(text, &zone)) return nullptr;
+  const auto file = zone_file(std::string(name));
+  if (!file || !cctz::load_time_zone(*file, &zone)) return nullptr;
   return made(zone);
 }
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/text/time_zone.h"
+#include "base/text/zone_files.h"
 
 namespace weir::processor::tmpl {
 namespace {
@@ -128,9 +128,10 @@ std::string GoTime::text() const { return format("2006-01-02 15:04:05.999999999 
 
 std::optional<cctz::time_zone> find_zone(const std::string& name) {
   if (name == "Local") return cctz::local_time_zone();
+  if (name.empty() || name == "UTC") return cctz::utc_time_zone();
   cctz::time_zone zone;
   // cctz remembers every name that it is asked for, and would open any path.
-  if (name.empty() || (TimeZone::compile(name) && cctz::load_time_zone(name, &zone))) return zone;
+  if (const auto file = zone_file(name); file && cctz::load_time_zone(*file, &zone)) return zone;
   return std::nullopt;
 }
 

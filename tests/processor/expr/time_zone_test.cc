@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <filesystem>
+
 #include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
 
@@ -20,6 +23,26 @@ std::string utc(const char* zone, const char* local) {
   std::string out;
   append_timestamp(out, TimeZone::compile(zone)->to_utc(*parse_timestamp(local)));
   return out;
+}
+
+/// Prints noon UTC in some zones, with a database that is laid out as in Debian 13.
+[[noreturn]] void convert_without_files_for_old_names() {
+  const std::filesystem::path system = "/usr/share/zoneinfo";
+  std::string folder = ::testing::TempDir() + "zones-XXXXXX";
+  if (!::mkdtemp(folder.data())) std::_Exit(1);
+  for (const char* part : {"America", "Europe", "tzdata.zi"})
+    std::filesystem::create_symlink(system / part, folder + "/" + part);
+  ::setenv("TZDIR", folder.c_str(), 1);
+  for (const char* zone : {"US/Pacific", "Poland", "US/Nowhere"})
+    std::fprintf(stderr, "%s;", local(zone, "2024-07-15 12:00:00").c_str());
+  std::filesystem::remove_all(folder);
+  std::_Exit(0);
+}
+
+TEST(TimeZone, KnowsOldNamesThatHaveNoFile) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");  // a new process has loaded no zone yet
+  EXPECT_EXIT(convert_without_files_for_old_names(), ::testing::ExitedWithCode(0),
+              "2024-07-15 05:00:00;2024-07-15 14:00:00;no zone;");
 }
 
 TEST(TimeZone, ConvertsByTheRulesOfTheDate) {
