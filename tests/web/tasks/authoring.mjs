@@ -91,6 +91,8 @@ await withCluster([], async ({ weir, attempt, start, page, go, get, look, home, 
     await page.getByText('The first is drift/0/600').waitFor();
     await page.fill('textarea', '');
     await page.keyboard.type('SELECT * FROM shop.o');
+    await page.getByRole('option', { name: 'shop.orders-v2' }).waitFor();
+    await look('query-completions');
     await page.getByRole('option', { name: 'shop.orders-v2' }).click();
     assert.equal(await page.inputValue('textarea'), 'SELECT * FROM `shop.orders-v2`');
   });

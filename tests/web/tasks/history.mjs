@@ -101,12 +101,15 @@ await withCluster([], async ({ url, weir, attempt, get, go, page, look }) => {
     await open(url(1) + '/query');
     await page.locator('textarea').first().fill('sum(unfinished');
     await weir(['cluster', 'pause', '1']);
-    await page.getByRole('link', { name: /Move to node/ }).waitFor();
-    await look('asks');
-    assert.equal(nodeOfPage(), 1);
-    await page.locator('textarea').first().fill('');
-    await movesFrom(1);
-    await weir(['cluster', 'resume', '1']);
+    try {
+      await page.getByRole('link', { name: /Move to node/ }).waitFor();
+      await look('asks');
+      assert.equal(nodeOfPage(), 1);
+      await page.locator('textarea').first().fill('');
+      await movesFrom(1);
+    } finally {
+      await weir(['cluster', 'resume', '1']); // or the next tests wait for ever
+    }
   });
 
   await test('another site reads nothing, and the page asks other hosts for one path only', async () => {

@@ -66,9 +66,7 @@ export function Editor(props: EditorProps) {
     if ((place.what === 'expression' || place.what === 'table') && !typed && !wanted) return setMenu(null);
     const options = suggest(await props.optionsFor!(place), typed);
     if (mine !== asked.current || !drawn.current) return;
-    const room = drawn.current.clientWidth - 320;
-    const spot = spotOf(drawn.current, place.from);
-    setMenu(options.length ? { options, chosen: 0, ...spot, left: Math.max(0, Math.min(spot.left, room)) } : null);
+    setMenu(options.length ? { options, chosen: 0, ...spotOf(drawn.current, place.from) } : null);
   }
 
   function take(option: Option) {
@@ -152,7 +150,7 @@ export function Editor(props: EditorProps) {
           class="completions"
           role="listbox"
           aria-label={t('completions')}
-          style={{ left: menu.left, top: menu.top }}
+          style={{ '--caret': `${menu.left}px`, top: menu.top }}
         >
           {menu.options.map((option, i) => (
             <li
