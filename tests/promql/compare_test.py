@@ -187,9 +187,16 @@ def only_theirs(text):
     return f"«{text}»"
 
 
+def without_duplicates(text):
+    """Has Prometheus refuse two series with the same labels, which label_join() of 2.53 lets through. Prometheus 3 has corrected that."""
+    return only_theirs("label_replace(") + text + only_theirs(', "none", "", "none", "never")')
+
+
 class Generator:
-    def __init__(self, rng):
+    def __init__(self, rng, version):
         self.rng = rng
+        # In a range query, 2.53 takes an aggregation's parameter from the first step alone. Prometheus 3 has corrected that.
+        self.changing_parameter = "scalar(rare)" if version == "2.42" else "0.3"
 
     def pick(self, *makers):
         return self.rng.choice(makers)()
@@ -270,7 +277,7 @@ class Generator:
             self.deviation,
             # Prometheus 2.42 ignores @ in the first argument, and changes of it if the second one does not change.
             lambda: f"quantile{self.grouping()}({self.rng.choice(['0.5', '0.95', '0.1', '2', 'NaN'])}, {self.vector(below)})",
-            lambda: f"quantile{self.grouping()}(scalar(rare), {self.selector()})",
+            lambda: f"quantile{self.grouping()}({self.changing_parameter}, {self.selector()})",
             lambda: f"{self.rng.choice(['topk', 'bottomk'])}{self.grouping()}({self.rng.choice('0123')}, {self.selector('load')})",
             lambda: f"{self.rng.choice(['topk', 'bottomk'])}{self.grouping()}({self.rng.choice('123')}, rate({self.selector('requests_total')}[5m]))",
             # With three labels or more, Prometheus 2.42 loses some of them after the first step.
@@ -291,7 +298,7 @@ class Generator:
             lambda: f"vector({self.scalar(below)})",
             lambda: f"label_replace({self.vector(below)}, \"{self.rng.choice(['new', 'job', '__name__', ''])}\", \"{self.rng.choice(['$1', 'x-$1-${1}', '', '$$', '$2'])}\", "
                     f"\"{self.rng.choice(['instance', 'job', 'code', '__name__'])}\", \"{self.rng.choice(['(.*):.*', '(.).*', '4(..)', '(.*)', '('])}\")",
-            lambda: f"label_join({self.vector(below)}, \"{self.rng.choice(['new', 'code'])}\", \"-\", \"job\", \"instance\")",
+            lambda: without_duplicates(f"label_join({self.vector(below)}, \"{self.rng.choice(['new', 'code'])}\", \"-\", \"job\", \"instance\")"),
             lambda: f"-{self.vector(below)}",
             lambda: f"({self.vector(below)})",
         )
@@ -374,7 +381,8 @@ def main():
         sys.exit("prometheus is missing; tools/setup installs it")
     rng = random.Random(args.seed)
     series = make_series(rng)
-    generator = Generator(rng)
+    shown = subprocess.run(["prometheus", "--version"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=True).stdout
+    generator = Generator(rng, re.search(r"version (\d+\.\d+)", shown)[1])
     queries = [generator.query() for _ in range(args.count)]
     if args.query:
         queries = [(args.query, START + 3600, START + 3600, 0), (args.query, START, START + SPAN, 60), (args.query, START + 100, START + 1000, 7)]

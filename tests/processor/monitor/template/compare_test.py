@@ -70,6 +70,8 @@ def compare_rules(folder, files):
                 expected.setdefault(rule["alert"], []).append({"exp_labels": own, "exp_annotations": {name: t["texts"][i] for name, t in parts.items()}})
     series = [{"series": "{" + ",".join(f"{name}={as_json(value)}" for name, value in s["labels"].items()) + "}", "values": s["value"]}
               for s in samples + WORKERS]
+    if "version 2.42" not in run("promtool", "--version").stdout:  # an error names Go's type of `.Value`, which later versions have changed
+        expected = json.loads(as_json(expected).replace("Value float64 }", "Value interface {} }"))
     test = {"interval": "1m", "input_series": series, "external_labels": {"site": "north"}, "external_url": URL,
             "alert_rule_test": [{"eval_time": "0s", "alertname": name, "exp_alerts": alerts} for name, alerts in expected.items()]}
     done = run("promtool", "test", "rules", saved(folder / "test.json", {"rule_files": [rule_file(folder / "rules.json", rules)], "tests": [test]}))
