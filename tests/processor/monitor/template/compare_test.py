@@ -120,7 +120,11 @@ def notification(statuses):
 def compare_messages(folder, data, texts):
     """amtool always has Debian's default templates; we have them where a text names them as its files."""
     path = saved(folder / "data.json", data)
+    same_version = "version 0.25" in run("amtool", "--version").stdout
     for text, result in zip(texts, ours({"data": data, "texts": texts}), strict=True):
+        if not same_version and "map[" in result.get("text", ""):
+            print(f"not compared, because only amtool 0.25 prints a whole set of labels as we do: {text['text']}")
+            continue
         done = run("amtool", "template", "render", *(f"--template.glob={file}" for file in DEBIAN_FILES), f"--template.data={path}",
                    f"--template.type={'html' if text['html'] else 'text'}", f"--template.text={text['text']}")
         theirs = done.stdout if done.returncode == 0 else None
