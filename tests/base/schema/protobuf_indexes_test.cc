@@ -122,16 +122,21 @@ TEST(ProtobufIndexes, CountTheDeclarationsAsTheyWereSent) {
       for (const auto& place : model.places) {
         EXPECT_EQ(message_at(*schema, place.with_entries), place.name);
         EXPECT_EQ(message_in_descriptor(*schema, place.with_entries), place.name);
-        if (place.name != "M") EXPECT_EQ(*schema->from_json("{}", place.name), path_bytes(place.with_entries));
+        if (place.name != "M") {
+          EXPECT_EQ(*schema->from_json("{}", place.name), path_bytes(place.with_entries));
+        }
       }
     }
     for (const SchemaPtr& schema : {as_stored(model.texts.with_maps, {}), as_stored(model.texts.with_maps, by_setting),
                                     as_stored(model.texts.written_out, by_client)}) {
       for (const auto& place : model.places) {
         EXPECT_EQ(message_at(*schema, place.without_entries), place.name);
-        if (indexes_of(*schema)->certain())
+        if (indexes_of(*schema)->certain()) {
           EXPECT_EQ(message_in_descriptor(*schema, place.without_entries), place.name);
-        if (place.name != "M") EXPECT_EQ(*schema->from_json("{}", place.name), path_bytes(place.without_entries));
+        }
+        if (place.name != "M") {
+          EXPECT_EQ(*schema->from_json("{}", place.name), path_bytes(place.without_entries));
+        }
       }
     }
   }
@@ -149,7 +154,9 @@ TEST(ProtobufIndexes, ATextOfTheFormerReleaseGivesTheRightMessageOrNone) {
       for (const std::vector<int>& path : {place.with_entries, place.without_entries}) {
         const std::string named = message_at(*schema, path);
         refused += named != place.name ? 1 : 0;
-        if (named != place.name) EXPECT_THAT(named, HasSubstr("release 0.3.0 stored its schema"));
+        if (named != place.name) {
+          EXPECT_THAT(named, HasSubstr("release 0.3.0 stored its schema"));
+        }
       }
       if (const auto bytes = schema->from_json("{}", place.name)) {
         std::string_view payload = *bytes;

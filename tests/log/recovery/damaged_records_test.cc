@@ -62,7 +62,9 @@ class FlippedBit : public ::testing::TestWithParam<uint64_t> {
     for (size_t i = 0; i < kBatches; ++i) {
       const auto read = s_.read(s_.log(), {static_cast<Offset>(i) * kRecords, INT64_MAX, 1, true});
       ASSERT_EQ(read.ok(), std::ranges::count(damaged, i) == 0) << "batch " << i;
-      if (read) EXPECT_TRUE(as_string(concat(read->batches)) == batches_[i]) << "batch " << i;
+      if (read) {
+        EXPECT_TRUE(as_string(concat(read->batches)) == batches_[i]) << "batch " << i;
+      }
     }
   }
   /// From a replica that has all batches but `lacking`.

@@ -31,7 +31,9 @@ class ReturnedFiles : public ::testing::TestWithParam<uint64_t> {
     ASSERT_TRUE(s_.open().ok());
     s_.make();
     append(10 + dice_.below(20));
-    if (dice_.chance(1, 2)) ASSERT_TRUE(s_.log().advance_log_start(1 + static_cast<Offset>(dice_.below(8))).ok());
+    if (dice_.chance(1, 2)) {
+      ASSERT_TRUE(s_.log().advance_log_start(1 + static_cast<Offset>(dice_.below(8))).ok());
+    }
     ASSERT_TRUE(s_.close_and_reopen().ok());
     append(dice_.below(8));
     start_ = s_.log().log_start_offset();
@@ -86,7 +88,9 @@ class ReturnedFiles : public ::testing::TestWithParam<uint64_t> {
   void put_back() {
     for (const std::string& name : segments_) move(kAway + name, kDir + name);
     if (!segments_.empty()) return;
-    if (fs().exists(kDir)) ASSERT_TRUE(fs().remove_tree(kDir).ok() && fs().sync_dir("/data/log").ok());
+    if (fs().exists(kDir)) {
+      ASSERT_TRUE(fs().remove_tree(kDir).ok() && fs().sync_dir("/data/log").ok());
+    }
     move(kAway, kDir);
   }
   /// The bytes of all files that were set aside.

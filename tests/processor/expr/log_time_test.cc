@@ -84,7 +84,9 @@ TEST(LogTime, ReadsWhatWasWrittenAndSurvivesDamage) {
     ASSERT_TRUE(time && time->ms == ms) << text;
     text[random() % text.size()] = static_cast<char>(random());
     text.resize(1 + random() % text.size());
-    if (const auto damaged = LogTime::parse(text, ms)) ASSERT_LT(damaged->ms, int64_t{1} << 50) << text;
+    if (const auto damaged = LogTime::parse(text, ms)) {
+      ASSERT_LT(damaged->ms, int64_t{1} << 50) << text;
+    }
   }
 }
 

@@ -309,7 +309,9 @@ TEST_F(ProtobufTables, ADerivedSchemaKeepsEveryNumber) {
       const std::string record = write(columns, "{}");
       ASSERT_TRUE(schema::id_in_prefix(record)) << record;
       seen.add(*schema::protobuf::file_of(last())->message_type(0));
-      if (before) EXPECT_THAT(last().obstacles_to_reading(*before), testing::IsEmpty());
+      if (before) {
+        EXPECT_THAT(last().obstacles_to_reading(*before), testing::IsEmpty());
+      }
     }
     EXPECT_GT(subject().all.size(), 1U);
   }

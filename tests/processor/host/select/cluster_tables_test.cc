@@ -207,8 +207,9 @@ TEST(TopicsAsTables, EveryObjectOfTheSampleGivesARowAndOtherRecordsAreCounted) {
     }
     // An array of objects gives a row for each.
     EXPECT_GE(accounted, std::ssize(values)) << "seed " << seed << testing::PrintToString(values) << lines.back();
-    if (seed % 3 > 0)
+    if (seed % 3 > 0) {
       EXPECT_EQ(std::ranges::count_if(lines, [](auto& l) { return l[0] == '{'; }), std::ssize(values)) << seed;
+    }
   }
 }
 
