@@ -186,7 +186,7 @@ class DemoBackend final : public Backend {
   void poll_health(ViewCallback<DiagnosisView> done) override {
     std::lock_guard lock(mutex_);
     DiagnosisView view = broker::health::diagnose({cluster(), groups(), jobs(), {alerts_.findings(), true}});
-    problems_ = broker::health::date_problems(view, {problems_}, wall_ms());
+    problems_ = broker::health::date_problems(view, {problems_}, {}, wall_ms());
     view.incidents = broker::health::incidents_of(view.problems);
     done(std::make_shared<const DiagnosisView>(std::move(view)));
   }

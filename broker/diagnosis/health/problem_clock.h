@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/views/problems.h"
+#include "base/views/views.h"
 
 namespace weir::broker::health {
 
@@ -14,7 +15,9 @@ struct ProblemMemory {
 };
 
 /// Gives each problem without a time the earliest one that some node remembers, so all nodes come to the same. A memory
-/// is void if a later one lacks the problem, or if it is a minute old. Returns this node's new memory. Pure.
-ProblemMemory date_problems(service::DiagnosisView& diagnosis, std::vector<ProblemMemory> memories, WallMillis now);
+/// is void if a later one lacks the problem, if it is a minute old, or if it is of an outage that `events` show to have
+/// ended. Returns this node's new memory. Pure.
+ProblemMemory date_problems(service::DiagnosisView& diagnosis, std::vector<ProblemMemory> memories,
+                            const std::vector<service::EventView>& events, WallMillis now);
 
 }  // namespace weir::broker::health

@@ -45,7 +45,7 @@ Diagnosed diagnosis_of(health::Facts facts, const ClusterSnapshot& cluster, cons
   Diagnosed out{.incomplete = health::may_be_incomplete(facts)};
   if (out.incomplete && may_wait) return out;
   out.diagnosis = std::make_shared<service::DiagnosisView>(health::diagnose(facts));
-  out.memory = health::date_problems(*out.diagnosis, std::move(memories), cluster.time_ms);
+  out.memory = health::date_problems(*out.diagnosis, std::move(memories), facts.cluster.events, cluster.time_ms);
   out.diagnosis->incidents = health::incidents_of(out.diagnosis->problems);
   out.diagnosis->reduce = std::bind_front(health::problems_seen, std::move(facts));
   return out;

@@ -760,7 +760,7 @@ TEST(ProblemClock, AllNodesTakeTheEarliestTimeThatStillCounts) {
   node(f, 3).alive = false;
   const auto since = [&](std::vector<ProblemMemory> memories) {
     service::DiagnosisView diagnosis = diagnose(f);
-    EXPECT_EQ(date_problems(diagnosis, std::move(memories), kNow).since_ms.size(), 1U);
+    EXPECT_EQ(date_problems(diagnosis, std::move(memories), f.cluster.events, kNow).since_ms.size(), 1U);
     return kNow - *diagnosis.problems.at(0).since_ms;
   };
   const auto knows = [](int64_t ago_ms, int64_t age_ms) {
@@ -771,6 +771,12 @@ TEST(ProblemClock, AllNodesTakeTheEarliestTimeThatStillCounts) {
   EXPECT_EQ(since({knows(30'000, 50'000), {kNow - 4000, {}}}), 0) << "it was over in between";
   EXPECT_EQ(since({knows(600, 600), {kNow - 500, {}}}), 600) << "one node has noticed it first";
   EXPECT_EQ(since({knows(90'000, 95'000)}), 0);
+
+  f.cluster.events.push_back({.time_ms = kNow - 20'000, .kind = service::EventKind::node_up, .node = 2});
+  EXPECT_EQ(since({knows(30'000, 50'000)}), 50'000) << "another node has come up";
+  f.cluster.events.push_back({.time_ms = kNow - 10'000, .kind = service::EventKind::node_up, .node = 3});
+  EXPECT_EQ(since({knows(30'000, 50'000)}), 0) << "it came up in between, and nobody asked";
+  EXPECT_EQ(since({knows(30'000, 50'000), knows(1000, 4000)}), 4000);
 }
 
 }  // namespace
