@@ -43,7 +43,7 @@ HOMES = (
     (re.compile(r"\b(posix_spawnp?|popen)\("), ("base/io/", "tests/"), "start programs with base/io/child_process.h"),
     (re.compile(r"__builtin_mul_overflow\(.*[Ii]nt128"), (), "compare with a bound: on arm64, Clang 16 calls __muloti4, which libgcc lacks"),
     (re.compile(r"\bfor \([^;]*; (?:const )?auto&? (\w+) = [^;]*;[^)]*\b\1\b"), (), "use `while`: GCC 14 destroys the condition's variable before the step"),
-    (re.compile(r"^\s*if \(.*\) (EXPECT|ASSERT)_"), (), "use braces: GCC warns of the `else` inside the macro"),
+    (re.compile(r"^\s*(else )?if \(.*\) (EXPECT|ASSERT)_"), (), "use braces: GCC warns of the `else` inside the macro"),
 )
 # Every refusal is counted (broker/diagnosis/refusals/README.md), so in broker/ and web/ only these files respond or hang up: (pattern, homes).
 RESPONDERS = ("broker/api/dispatch.", "broker/security/authenticator.", "broker/net/connection.")
