@@ -5,7 +5,7 @@
 namespace weir::broker::health {
 namespace {
 
-/// A node's outage begins after it last came up. Only that node may have seen the former one end, and it forgets.
+/// A node's outage begins after it last came up. Perhaps no other node saw the previous outage end.
 WallMillis earliest_begin(const service::ProblemView& p, const std::vector<service::EventView>& events) {
   WallMillis earliest = 0;
   if (p.kind != "node_down" && p.kind != "node_silent") return earliest;

@@ -15,8 +15,8 @@ struct ProblemMemory {
 };
 
 /// Gives each problem without a time the earliest one that some node remembers, so all nodes come to the same. A memory
-/// is void if a later one lacks the problem, if it is a minute old, or if it is of an outage that `events` show to have
-/// ended. Returns this node's new memory. Pure.
+/// is void if a later one lacks the problem, or if it is a minute old. A node is never down or silent since before it
+/// last came up in `events`. Returns this node's new memory. Pure.
 ProblemMemory date_problems(service::DiagnosisView& diagnosis, std::vector<ProblemMemory> memories,
                             const std::vector<service::EventView>& events, WallMillis now);
 
