@@ -85,10 +85,8 @@ std::unique_ptr<TimeZone> TimeZone::compile(std::string_view name) {
   if (auto seconds = parse_offset(offset)) return made(cctz::fixed_time_zone(cctz::seconds(*seconds)));
   for (const auto& [short_name, full] : kShortNames)
     if (name == short_name) name = full;
-  cctz::time_zone zone;
-  const auto file = zone_file(std::string(name));
-  if (!file || !cctz::load_time_zone(*file, &zone)) return nullptr;
-  return made(zone);
+  const auto zone = load_zone(std::string(name));
+  return zone ? made(*zone) : nullptr;
 }
 
 bool TimeZone::is_utc() const { return rules_->zone == cctz::utc_time_zone(); }

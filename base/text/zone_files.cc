@@ -25,8 +25,8 @@ std::map<std::string, std::string> read_links() {
   return links;
 }
 
-/// Names may come from records. cctz keeps every name that it was ever asked for, so it is asked for existing ones
-/// only.
+/// Names may come from records. cctz keeps every name that it was ever asked for, and would open any path, so it is
+/// asked for existing zones only.
 bool is_in_database(const std::string& name) {
   if (name.empty() || name.size() > 64 || name[0] < 'A' || name[0] > 'Z') return false;
   for (char c : name) {
@@ -38,14 +38,21 @@ bool is_in_database(const std::string& name) {
   return ::stat(in_database(name).c_str(), &file) == 0 && S_ISREG(file.st_mode);
 }
 
-}  // namespace
-
 std::optional<std::string> zone_file(const std::string& name) {
   if (is_in_database(name)) return name;
   static const auto links = read_links();
   const auto link = links.find(name);
   if (link == links.end()) return std::nullopt;
   return link->second;
+}
+
+}  // namespace
+
+std::optional<cctz::time_zone> load_zone(const std::string& name) {
+  cctz::time_zone zone;
+  const auto file = zone_file(name);
+  if (!file || !cctz::load_time_zone(*file, &zone)) return std::nullopt;
+  return zone;
 }
 
 }  // namespace weir

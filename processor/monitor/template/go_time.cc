@@ -129,10 +129,7 @@ std::string GoTime::text() const { return format("2006-01-02 15:04:05.999999999 
 std::optional<cctz::time_zone> find_zone(const std::string& name) {
   if (name == "Local") return cctz::local_time_zone();
   if (name.empty() || name == "UTC") return cctz::utc_time_zone();
-  cctz::time_zone zone;
-  // cctz remembers every name that it is asked for, and would open any path.
-  if (const auto file = zone_file(name); file && cctz::load_time_zone(*file, &zone)) return zone;
-  return std::nullopt;
+  return load_zone(name);
 }
 
 std::string go_duration(int64_t duration_ns) {
