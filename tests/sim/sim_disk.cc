@@ -72,7 +72,8 @@ void SimDisk::begin(Operation started, Duration latency) {
   operations_[ticket] = std::move(started);
   const Duration slowed = std::min(latency * fs().slow_factor, fs().slowed_max);
   if (fs().slow_factor > 1) fs().slowed_until = std::max(fs().slowed_until, runtime_.world().now() + slowed);
-  runtime_.world().schedule_in(slowed + queued, Trace::disk, runtime_.node().index(), [this, ticket] {
+  const Duration takes = runtime_.held_up() + slowed + queued;
+  runtime_.world().schedule_in(takes, Trace::disk, runtime_.node().index(), [this, ticket] {
     auto it = operations_.find(ticket);
     if (it == operations_.end()) return;
     Operation operation = std::move(it->second);
@@ -223,7 +224,14 @@ void SimDisk::remove_files(const std::string& dir, std::vector<std::string> name
   begin(std::move(operation), runtime_.world().latency(runtime_.world().profile().disk_write));
 }
 
-// --- plain calls: no virtual time passes; a dead process's calls do nothing.
+// --- blocking calls. They take effect at once, and a dead process's calls do nothing. Those that a kernel answers from
+// its caches are free: close, size, is_in_place, exists, reader and space.
+
+void SimDisk::wait_for_device(uint64_t bytes) {
+  if (!runtime_.in_turn()) return;
+  ++waits_;
+  runtime_.hold_up(fs().device.carry(bytes, runtime_.world().now()));
+}
 
 Result<io::FileId> SimDisk::open(const std::string& path, io::OpenMode mode) {
   if (runtime_.dead()) return Error(ErrorCode::closed, "open", path);
@@ -231,6 +239,7 @@ Result<io::FileId> SimDisk::open(const std::string& path, io::OpenMode mode) {
     return Error(ErrorCode::unsupported, "open", path + ": the file system refuses direct I/O");
   }
   if (handles_.size() >= fs().files_max) return io::error_of_errno(-EMFILE, "open", path);
+  wait_for_device();
   const bool existed = fs().exists(path);
   TRY_ASSIGN(auto file, fs().open(path, mode != io::OpenMode::read_only));
   if (!existed) runtime_.node().disk_changes();
@@ -264,6 +273,7 @@ Status SimDisk::truncate(io::FileId file, uint64_t size) {
   Handle* handle = find(file);
   if (int32_t error = refuse(handle, Kind::write, 0, {})) return io::error_of_errno(error, "truncate");
   if (!fs().may_grow(*handle->file, size)) return io::error_of_errno(-ENOSPC, "truncate", handle->path);
+  wait_for_device();
   handle->file->truncate(size);
   handle->file->modified = runtime_.node().wall();
   runtime_.node().disk_changes();
@@ -274,6 +284,7 @@ Result<size_t> SimDisk::read_now(io::FileId file, FilePos pos, Bytes into) {
   Handle* handle = find(file);
   if (!handle || handle->is_lock) return Error(ErrorCode::closed, "read");
   fs().bytes_read += into.size();
+  wait_for_device(std::min<uint64_t>(into.size(), handle->file->data().size()));
   Operation operation{Kind::read, handle->file, pos, into, {}, 0, nullptr};
   const int32_t n = carry_out(operation);
   if (n < 0) return io::error_of_errno(n, "read", handle->path);
@@ -289,6 +300,7 @@ Result<std::shared_ptr<io::FileReader>> SimDisk::reader(io::FileId file) {
 Status SimDisk::write_now(io::FileId file, FilePos pos, ConstBytes bytes) {
   Handle* handle = find(file);
   if (int32_t error = refuse(handle, Kind::write, pos, {bytes})) return io::error_of_errno(error, "write");
+  wait_for_device(bytes.size());
   Operation operation{Kind::write, handle->file, pos, {}, {bytes}, 0, nullptr};
   const int32_t n = carry_out(operation);
   return n < 0 ? Status(io::error_of_errno(n, "write", handle->path)) : Status();
@@ -297,16 +309,22 @@ Status SimDisk::write_now(io::FileId file, FilePos pos, ConstBytes bytes) {
 Status SimDisk::sync_now(io::FileId file) {
   Handle* handle = find(file);
   if (int32_t error = refuse(handle, Kind::sync, 0, {})) return io::error_of_errno(error, "sync");
+  wait_for_device();
   Operation operation{Kind::sync, handle->file, 0, {}, {}, handle->file->sync_mark(), nullptr};
   const int32_t n = carry_out(operation);
   return n < 0 ? Status(io::error_of_errno(n, "sync", handle->path)) : Status();
 }
 
-Result<std::vector<io::DirEntry>> SimDisk::list(const std::string& dir) { return fs().list(dir); }
+Result<std::vector<io::DirEntry>> SimDisk::list(const std::string& dir) {
+  wait_for_device();
+  return fs().list(dir);
+}
+
 Result<bool> SimDisk::exists(const std::string& path) { return fs().exists(path); }
 
 Status SimDisk::make_dirs(const std::string& path) {
   if (runtime_.dead()) return ErrorCode::closed;
+  wait_for_device();
   TRY(fs().make_dirs(path));
   runtime_.node().disk_changes();
   return {};
@@ -314,6 +332,7 @@ Status SimDisk::make_dirs(const std::string& path) {
 
 Status SimDisk::remove(const std::string& path) {
   if (runtime_.dead()) return ErrorCode::closed;
+  wait_for_device();
   TRY(fs().remove(path));
   runtime_.node().disk_changes();
   return {};
@@ -321,6 +340,7 @@ Status SimDisk::remove(const std::string& path) {
 
 Status SimDisk::remove_tree(const std::string& path) {
   if (runtime_.dead()) return ErrorCode::closed;
+  wait_for_device();
   TRY(fs().remove_tree(path));
   runtime_.node().disk_changes();
   return {};
@@ -328,6 +348,7 @@ Status SimDisk::remove_tree(const std::string& path) {
 
 Status SimDisk::rename(const std::string& from, const std::string& to) {
   if (runtime_.dead()) return ErrorCode::closed;
+  wait_for_device();
   TRY(fs().rename(from, to));
   runtime_.node().disk_changes();
   return {};
@@ -335,6 +356,7 @@ Status SimDisk::rename(const std::string& from, const std::string& to) {
 
 Status SimDisk::sync_dir_now(const std::string& dir) {
   if (runtime_.dead()) return ErrorCode::closed;
+  wait_for_device();
   TRY(fs().sync_dir(dir));
   runtime_.node().disk_changes();
   return {};

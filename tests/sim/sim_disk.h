@@ -49,6 +49,8 @@ class SimDisk final : public io::Disk {
 
   size_t in_flight() const { return operations_.size(); }
   size_t open_files() const { return handles_.size(); }
+  /// How many calls the event loop has waited for.
+  uint64_t waits() const { return waits_; }
   /// The process ended: each operation in flight is carried out wholly, in part or not at all.
   void die();
 
@@ -78,6 +80,8 @@ class SimDisk final : public io::Disk {
   void start(io::FileId file, Kind kind, FilePos pos, Bytes into, std::vector<ConstBytes> slices,
              io::Completion& completion);
   void begin(Operation operation, Duration latency);
+  /// A blocking call reaches the device. Outside a turn, as for a start or a checker, that takes no time.
+  void wait_for_device(uint64_t bytes = 0);
   int32_t carry_out(Operation& operation);
   int32_t remove_now(const Operation& operation);
   int32_t write_slices(Operation& operation);
@@ -87,6 +91,7 @@ class SimDisk final : public io::Disk {
   io::FileId next_handle_ = 1;
   std::map<uint64_t, Operation> operations_;
   uint64_t next_operation_ = 1;
+  uint64_t waits_ = 0;
 };
 
 }  // namespace weir::sim

@@ -83,7 +83,7 @@ class SimFs {
   /// Precondition: the machine is off.
   void roll_back(Snapshot snapshot);
 
-  Bottleneck device;                   // carries all asynchronous operations
+  Bottleneck device;                   // carries all operations
   uint64_t reads = 0, bytes_read = 0;  // requested by all reads
 
   // --- for SimDisk; paths are normalized here

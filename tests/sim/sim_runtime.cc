@@ -1,6 +1,7 @@
 #include "tests/sim/sim_runtime.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/util/check.h"
 
@@ -69,6 +70,11 @@ void SimRuntime::turn() {
   busy_until_ = world().now() + world().latency(world().profile().turn, 6);
   if (pauses_ && world().profile().jitter && random_.chance(1, 8))
     busy_until_ = busy_until_ + std::chrono::microseconds(random_.below(random_.chance(1, 32) ? 10'000 : 200));
+  if (held_up_ > Duration{0}) {
+    busy_until_ = busy_until_ + std::exchange(held_up_, Duration{0});
+    // A turn that this one has asked for comes too early.
+    if (std::exchange(next_turn_, MonoTime::max()) != MonoTime::max()) request_turn(busy_until_);
+  }
   if (!ready_.empty() || !posted_.empty()) request_turn(busy_until_);
   request_turn(node_.to_world(timers_.next_due()));
 }

@@ -49,6 +49,10 @@ class SimRuntime final : public io::Runtime {
   /// From now on, a turn is sometimes followed by a pause of up to milliseconds, as on a thread that waits for a
   /// processor. The seed decides.
   void pause_at_times() { pauses_ = true; }
+  /// A blocking call of this turn takes that long, so the next turn begins so much later.
+  void hold_up(Duration by) { held_up_ += by; }
+  Duration held_up() const { return held_up_; }
+  bool in_turn() const { return in_turn_; }
   void die(bool power);
   /// Index of the node whose turn ran last, from 1: for log lines.
   inline static int running_node = 0;
@@ -71,6 +75,7 @@ class SimRuntime final : public io::Runtime {
   MonoTime next_turn_ = MonoTime::max();
   uint64_t turn_ticket_ = 0;  // of the scheduled turn; older events are ignored
   MonoTime busy_until_{0};
+  Duration held_up_{0};  // in this turn
   SimDisk disk_;
   SimNet net_;
 };
