@@ -13,6 +13,7 @@
 #include "base/util/clock.h"
 #include "base/util/diag.h"
 #include "tests/sim/flow.h"
+#include "tests/sim/hardware.h"
 #include "tests/sim/mix.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/nemesis.h"
@@ -66,6 +67,7 @@ class Account {
     if (args_.mix && report.ok && !args_.quiet) fmt::print("  {}\n", replay_command(run));
     if (args_.flow && report.ok && !args_.quiet) fmt::print("  {}\n", describe_flow(run.seed));
     if (args_.overload && report.ok && !args_.quiet) fmt::print("  {}\n", describe_overload(run.seed));
+    if (args_.hardware && report.ok && !args_.quiet) fmt::print("  {}\n", describe_hardware(run.seed));
     if (!report.ok) fmt::print("  {}\n  replay: {}\n", report.failure, replay_command(run));
     if (args_.runs > 1 && (runs_ == args_.runs || (args_.quiet && runs_ % 50 == 0))) sum();
     std::fflush(stdout);
@@ -122,6 +124,7 @@ int run_seeds(const SimArgs& args) {
                           .mirror = args.mirror,
                           .flow = args.flow,
                           .overload = args.overload,
+                          .hardware = args.hardware,
                           .disasters = args.disasters,
                           .network_threads = args.network_threads};
   if (args.seed == "now") {

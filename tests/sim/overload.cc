@@ -7,10 +7,8 @@
 
 #include "base/service/node_memory.h"
 #include "base/util/diag.h"
-#include "tests/sim/checkers.h"
+#include "tests/sim/flood_run.h"
 #include "tests/sim/sim_net.h"
-#include "tests/sim/workload/bulk_client.h"
-#include "tests/sim/workload/flood_client.h"
 
 namespace weir::sim {
 namespace {
@@ -49,24 +47,35 @@ struct OverloadShape {
   bool impatient;
 };
 
-class Overload {
+ClusterOptions overload_cluster(const SimulationOptions& options, SimWorld& world) {
+  const OverloadShape shape(options.seed);
+  ClusterOptions o;
+  o.tail_cache_bytes = shape.cache_bytes;
+  o.journal_bytes = 8 << 20;
+  o.config["weir.memory.bytes"] = std::to_string(shape.memory_bytes);
+  o.config["weir.scrub.bytes.per.second"] = "0";
+  o.config["weir.request.memory.bytes"] = world.random().chance(1, 2) ? "2097152" : "67108864";
+  o.config["socket.request.max.bytes"] = "2097152";
+  // Otherwise the slow replica may leave, and the flood rightly takes most of the fast disks.
+  if (shape.fault == OverloadFault::slow_replica) o.config["min.insync.replicas"] = "3";
+  const int threads = world.random().chance(1, 4) ? 2 : 0;
+  o.config["num.network.threads"] = std::to_string(options.network_threads >= 0 ? options.network_threads : threads);
+  return o;
+}
+
+class Overload : FloodRun {
  public:
   Overload(const SimulationOptions& options, SimWorld& world)
-      : options_(options), world_(world), shape_(options.seed), cluster_(world, cluster_options()) {}
+      : FloodRun(world, overload_cluster(options, world), OverloadShape(options.seed).acks),
+        options_(options),
+        shape_(options.seed) {}
   SimulationReport run();
 
  private:
-  ClusterOptions cluster_options();
   void prepare();
-  void await(const char* what, const std::function<bool(std::string&)>& done);
   void add_producers(const std::string& topic, int count, int times_what_fits);
   /// Runs the world, and returns the bytes per second by which the topic's finished records have grown.
   uint64_t goodput_for(Duration time, const std::string& topic = "flood");
-  /// Up to where the producers get their acknowledgements.
-  Offset finished_end(replication::Partition& partition) const {
-    return shape_.acks == 1 ? partition.log().durable_offset() : partition.high_watermark();
-  }
-  uint64_t finished_records(const std::string& topic);
   void overload();
   void fault();
   void slow_replica();
@@ -75,59 +84,24 @@ class Overload {
   void check_memory(int machine);
   void check_quiet_clients();
   void check_shares();
-  void check_nothing_lost();
-  /// The epochs of the quorum and of all partitions, which count elections and changes of leaders and ISRs.
-  int64_t upheaval();
 
   static constexpr int kInFlight = 3, kLast = 2;
   const SimulationOptions& options_;
-  SimWorld& world_;
   const OverloadShape shape_;
-  SimCluster cluster_;
-  Ledger ledger_{world_};
-  Checkers checkers_{world_, cluster_, ledger_};
-  BulkClient admin_{world_, ledger_, "admin", 3};
   FloodClient quiet_{world_, ledger_, "quiet", 3}, group_{world_, ledger_, "group", 3};
   FloodClient reader_{world_, ledger_, "reader", 3};
-  std::list<FloodClient> producers_;
   uint64_t sustained_ = 0;  // by two producers
   bool bounds_waiting_ = true;
 };
 
-ClusterOptions Overload::cluster_options() {
-  ClusterOptions o;
-  o.tail_cache_bytes = shape_.cache_bytes;
-  o.journal_bytes = 8 << 20;
-  o.config["weir.memory.bytes"] = std::to_string(shape_.memory_bytes);
-  o.config["weir.scrub.bytes.per.second"] = "0";
-  o.config["weir.request.memory.bytes"] = world_.random().chance(1, 2) ? "2097152" : "67108864";
-  o.config["socket.request.max.bytes"] = "2097152";
-  // Otherwise the slow replica may leave, and the flood rightly takes most of the fast disks.
-  if (shape_.fault == OverloadFault::slow_replica) o.config["min.insync.replicas"] = "3";
-  const int threads = world_.random().chance(1, 4) ? 2 : 0;
-  o.config["num.network.threads"] = std::to_string(options_.network_threads >= 0 ? options_.network_threads : threads);
-  return o;
-}
-
-void Overload::await(const char* what, const std::function<bool(std::string&)>& done) {
-  std::string why;
-  const MonoTime end = world_.now() + 120s;
-  while (!world_.failed() && !done(why)) {
-    if (world_.now() > end) return world_.fail(fmt::format("progress: {} does not end: {}", what, why));
-    world_.run_for(50ms);
-    cluster_.reap();
-  }
-}
-
 void Overload::prepare() {
-  const auto ready = [this](std::string& why) { return admin_.settled(why) && checkers_.converged(why); };
-  await("the start", ready);
+  await_ready("the start");
   const BulkClient::Topic old{"old", 1, 16'000};
   admin_.spread({"flood", shape_.partitions}, {1, 2, 3});
   admin_.spread({"apart", shape_.partitions}, {1, 2});
   admin_.spread({"quiet", 3}, {1, 2, 3});
   admin_.create(old, {1});
-  await("the creation of topics", ready);
+  await_ready("the creation of topics");
   admin_.write(old, 100);
   quiet_.write({.topic = "quiet", .every = 150ms});
   group_.commit("quiet");
@@ -150,21 +124,6 @@ void Overload::add_producers(const std::string& topic, int count, int times_what
                 .acks = shape_.acks,
                 .timeout_ms = shape_.impatient ? 0 : 30'000});
   }
-}
-
-uint64_t Overload::finished_records(const std::string& topic) {
-  std::map<PartitionId, Offset> ends;
-  for (int i = 0; i < cluster_.size(); ++i) {
-    if (!cluster_.up(i)) continue;
-    for (replication::Partition* partition : cluster_.node(i)->services().replicas.all()) {
-      if (partition->tp().topic != topic) continue;
-      Offset& end = ends[partition->tp().partition];
-      end = std::max(end, finished_end(*partition));
-    }
-  }
-  uint64_t records = 0;
-  for (const auto& [partition, end] : ends) records += static_cast<uint64_t>(end);
-  return records;
 }
 
 uint64_t Overload::goodput_for(Duration time, const std::string& topic) {
@@ -209,15 +168,6 @@ void Overload::check_memory(int machine) {
   if (used.sum() > node.memory->budget().usable())
     world_.fail(fmt::format("memory: node {} holds {} bytes, of {} usable", machine + 1, used.sum(),
                             node.memory->budget().usable()));
-}
-
-int64_t Overload::upheaval() {
-  broker::Services& node = cluster_.node(0)->services();
-  int64_t epochs = node.quorum.view().epoch;
-  for (const auto& [name, topic] : node.image().topics) {
-    for (const replication::PartitionImage& partition : topic->partitions) epochs += partition.partition_epoch;
-  }
-  return epochs;
 }
 
 void Overload::forget_figures() {
@@ -314,15 +264,6 @@ void Overload::fault() {
   }
 }
 
-void Overload::check_nothing_lost() {
-  for (const FloodClient& producer : producers_) {
-    for (const auto& [tp, end] : producer.acknowledged()) {
-      if (shape_.acks == -1 && cluster_.node(0)->services().replicas.find(tp)->log_end_offset() < end)
-        world_.fail(fmt::format("{} ends below the acknowledged offset {}", tp.to_string(), end));
-    }
-  }
-}
-
 SimulationReport Overload::run() {
   WEIR_INFO("sim: {}", describe_overload(options_.seed));
   cluster_.start_all();
@@ -335,13 +276,8 @@ SimulationReport Overload::run() {
   for (FloodClient* client : {&quiet_, &group_}) client->finish();
   for (FloodClient& producer : producers_) producer.finish();
   for (int i = 0; i < cluster_.size(); ++i) cluster_.machine(i).fs().device.rate = {};
-  await("the load", [this](std::string& why) {
-    const auto is_settled = [&](FloodClient& client) { return client.settled(why); };
-    return std::ranges::all_of(producers_, is_settled) && is_settled(quiet_) && checkers_.converged(why);
-  });
-  if (!world_.failed()) checkers_.check();
-  if (!world_.failed()) check_nothing_lost();
-  if (!world_.failed()) checkers_.compare_logs();
+  await("the quiet client", [this](std::string& why) { return quiet_.settled(why); });
+  end_flood();
   SimulationReport report = report_of(world_);
   if (!report.ok) report.failure += " (" + describe_overload(options_.seed) + ")";
   report.acknowledged = finished_records("flood");

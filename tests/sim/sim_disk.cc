@@ -63,6 +63,9 @@ void SimDisk::start(io::FileId id, Kind kind, FilePos pos, Bytes into, std::vect
                                                          : profile.disk_sync);
   latency += Duration{static_cast<int64_t>(kind == Kind::write ? bytes / 4 : bytes)};  // 4 GB/s into the page cache,
                                                                                        // else 1 GB/s
+  // The file system commits a new size with two more writes in a row. A sync is itself the first of them.
+  if (kind == Kind::sync) latency += fs().device.latency;
+  if (kind == Kind::write_durable && pos + bytes > handle->file->data().size()) latency += 2 * fs().device.latency;
   begin(Operation{kind, handle->file, pos, into, std::move(slices), handle->file->sync_mark(), &completion}, latency);
 }
 

@@ -14,6 +14,7 @@
 #include "tests/sim/checkers.h"
 #include "tests/sim/disasters.h"
 #include "tests/sim/flow.h"
+#include "tests/sim/hardware.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/overload.h"
@@ -437,9 +438,14 @@ Result<SimulationReport> simulate(SimulationOptions options) {
     return Error(ErrorCode::invalid_argument, "controllers", "--voters needs nodes with both roles; leave one out");
   if (options.compaction && options.faults == "all") faults |= fault_bit("away");
   TRY(set_mutation(options.mutation));
-  if (!options.flow && !options.overload && !options.disasters) return Simulation(options, faults).run();
-  SimWorld world(options.seed, options.flow ? flow_profile(options.seed) : SimProfile());
+  if (!options.flow && !options.overload && !options.hardware && !options.disasters)
+    return Simulation(options, faults).run();
+  SimProfile profile;
+  if (options.flow) profile = flow_profile(options.seed);
+  if (options.hardware) profile = hardware_profile(options.seed);
+  SimWorld world(options.seed, profile);
   const TimedLog log(world);
+  if (options.hardware) return simulate_hardware(options, world);
   if (options.disasters) return simulate_disasters(world);
   return options.flow ? simulate_flow(options, world) : simulate_overload(options, world);
 }
@@ -460,6 +466,7 @@ std::string replay_command(const SimulationOptions& o) {
   if (o.voters) text += " --voters";
   if (o.flow) text += " --flow";
   if (o.overload) text += " --overload";
+  if (o.hardware) text += " --hardware";
   if (o.disasters) text += " --disasters";
   if (o.network_threads >= 0) text += fmt::format(" --network-threads {}", o.network_threads);
   if (!o.mutation.empty()) text += " --mutate " + o.mutation;

@@ -27,6 +27,7 @@ struct SimulationOptions {
   bool mirror = false;        // a second cluster copies the topics; implies `compaction`
   bool flow = false;          // one heavy load on limited disks and links, instead of all the above (flow.h)
   bool overload = false;      // more than fits, and one fault, instead of all the above (overload.h)
+  bool hardware = false;      // disks and links that change, instead of all the above (hardware.h)
   bool disasters = false;     // lost machines and an operator, instead of all the above (disasters.h)
   int network_threads = -1;   // of each node; -1: the seed decides
 };

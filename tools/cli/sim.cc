@@ -52,14 +52,19 @@ void add_sim(Command& app, const Lab& lab) {
   auto* overload = cmd->add_flag("--overload", &args->overload,
                                  "Offer up to ten times what the disks take, then add one fault; check goodput, "
                                  "memory and the order of service");
+  auto* hardware = cmd->add_flag(
+      "--hardware", &args->hardware,
+      "Draw disks and links from the whole range, and let one of their figures jump; check "
+      "that goodput recovers, that nothing waits for idle hardware, and the leaders' shares");
   auto* disasters = cmd->add_flag("--disasters", &args->disasters,
                                   "Lose machines, set disks back, and change voters and addresses, with the mistakes "
                                   "that operators make; check that no empty node wins and that the cluster recovers");
   overload->excludes("--flow");
-  disasters->excludes("--flow")->excludes("--overload");
+  hardware->excludes("--flow")->excludes("--overload");
+  disasters->excludes("--flow")->excludes("--overload")->excludes("--hardware");
   for (const char* other : {"--nodes", "--controllers", "--minutes", "--faults", "--job", "--alerts", "--events",
                             "--security", "--voters", "--coordinators", "--compaction", "--mirror", "--mix"}) {
-    for (auto* scenario : {flow, overload, disasters}) scenario->excludes(other);
+    for (auto* scenario : {flow, overload, hardware, disasters}) scenario->excludes(other);
   }
   cmd->add_option("--mutate", &args->mutation, "Turn a deliberate bug on (see --list)");
   cmd->add_flag("--list", &args->list, "List faults and mutations");

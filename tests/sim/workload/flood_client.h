@@ -7,7 +7,7 @@
 
 namespace weir::sim {
 
-/// A client that keeps up one kind of request until finish(), for tests/sim/overload.cc. It follows the leaders, and
+/// A client that keeps up one kind of request until finish(), for tests/sim/flood_run.h. It follows the leaders, and
 /// does not repeat what has failed. Each batch has one record.
 class FloodClient final : public ScriptedClient {
  public:
