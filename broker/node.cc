@@ -289,6 +289,8 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     count_refused_accepts();
     clients_.tick(runtime_.now());
     for (auto& l : listeners_) l->close_idle(runtime_.now() - milliseconds(options_.config.connections_max_idle_ms));
+    services_->produce_gate.set_latency(services_->node_id(),
+                                        flow::kWritesInARow * logs_->disk_counts().figures.latency);
     services_->produce_gate.tick();
     memory_.requests.tick();
     memory_.logins.tick();

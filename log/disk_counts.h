@@ -1,6 +1,7 @@
 #pragma once
 #include <cstdint>
 
+#include "base/util/resource_model.h"
 #include "base/util/types.h"
 
 namespace weir::log {
@@ -10,6 +11,7 @@ struct DiskCounts {
   uint64_t bytes = 0;       // read and written
   uint64_t operations = 0;  // a sync is one without bytes
   Duration backed_up{0};    // the time during which work waited for the disk, because its queue or the journal was full
+  ResourceFigures figures{};
 };
 
 }  // namespace weir::log

@@ -4,50 +4,52 @@
 #include <optional>
 #include <string>
 
+#include "base/util/resource_model.h"
 #include "base/util/service_class.h"
-#include "base/util/timed_window.h"
 
 namespace weir::log {
 
 /// Decides whose operation the disk gets next, and how large it may be. Pure.
 ///
-/// A disk serves its queue roughly in order, so the order of service holds only for what it has not got yet. It gets a
-/// window of about kQueueTime. The classes that wait share the window by weights, which fall with their order, so none
-/// starves. Control and light work also have room of their own, beyond the window. Beside any producer, catching up
-/// has one operation at a time, and while their writes are delayed, it also waits for its share of the bytes.
+/// A disk serves its queue roughly in order, so the order of service holds only for what it has not got yet.
+/// - It gets the window of its model. The classes that wait share that by weights, so none starves.
+/// - Control and light work also have room of their own, beyond the window.
+/// - Beside more urgent work, a class may keep the disk busy, but not fill its queue. Producers seldom wait for a turn,
+///   so the weights alone would let others take the disk between any two of their writes.
 class DiskQueue {
  public:
-  static constexpr Duration kQueueTime = 30ms;
-  static constexpr uint64_t kOperationBytes = 64 << 10;  // what a sync or a smaller operation counts for
-  static constexpr uint64_t kStepBytesMin = 128 << 10;
-
   struct Grant {
     ServiceClass service;
     uint64_t bytes_max;  // for work that can be done in steps
   };
 
   /// Whether work of that class may begin without waiting.
-  bool has_room(ServiceClass service) const;
+  bool has_room(ServiceClass service, MonoTime now) const;
   void wait(ServiceClass service) { ++of(service).waiting; }
   /// Ends the wait of one request. The caller takes the oldest of that class, and calls began().
-  std::optional<Grant> next();
+  std::optional<Grant> next(MonoTime now);
   /// A request no longer waits.
   void leave(ServiceClass service);
   bool has_waiting() const;
+  /// Whether work waits because the window is full.
+  bool is_backed_up() const { return under_way_ >= model_.window() && has_waiting(); }
 
   /// An operation takes its turn alone. An entry of the journal shares a write, which may itself have to wait.
   enum class Work : uint8_t { operation, entry };
   void began(Work work, ServiceClass service, uint64_t bytes, MonoTime now);
-  void ended(Work work, ServiceClass service, uint64_t bytes, MonoTime began, MonoTime now);
+  void ended(Work work, ServiceClass service, uint64_t bytes, MonoTime now);
   /// An operation has not used its turn.
   void cancel(ServiceClass service, uint64_t bytes, MonoTime now);
-  /// A write of the journal took that long; see TimedWindow::measured().
-  void measured(Duration took, bool alone) { window_.measured(took, alone); }
-  /// How long a small write takes when nothing is in its way.
-  Duration base() const { return window_.base(); }
 
-  /// The most that one operation should carry.
-  uint64_t step_bytes() const { return window_.bytes() / 2; }
+  /// Whether clients would soon wait for flushing and upkeep, which then give way to nobody.
+  void set_hurried(bool hurried) { hurried_ = hurried; }
+  /// While the disk drains for a probe, only control and light work begins.
+  void set_draining(bool draining) { draining_ = draining; }
+  bool is_draining() const { return draining_; }
+  bool is_drained() const { return operations_ == 0 && under_way(ServiceClass::in_sync, ServiceClass::upkeep) == 0; }
+
+  ResourceModel& model() { return model_; }
+  const ResourceModel& model() const { return model_; }
   /// Empty if all invariants hold, otherwise what is broken.
   std::string check_invariants() const;
 
@@ -57,24 +59,26 @@ class DiskQueue {
     size_t waiting = 0;
     uint64_t served = 0;  // its bytes so far, divided by its weight
   };
+  /// A limit on a class, and how much of it is in use.
+  struct Room {
+    uint64_t bytes, used;
+  };
   Class& of(ServiceClass service) { return classes_[static_cast<size_t>(service)]; }
   const Class& of(ServiceClass service) const { return classes_[static_cast<size_t>(service)]; }
+  uint64_t under_way(ServiceClass first, ServiceClass last) const;
   bool has_own_room(ServiceClass service) const;
-  bool holds_back_catching_up() const;
-  bool is_open(ServiceClass service) const;
+  /// Nullopt if the class gives way to nobody.
+  std::optional<Room> room_beside_urgent(ServiceClass service, MonoTime now) const;
+  bool is_open(ServiceClass service, MonoTime now) const;
+  void remove(Work work, ServiceClass service, uint64_t bytes);
 
-  TimedWindow window_{{.least_bytes = 2 * kStepBytesMin,
-                       .first_bytes = 2 << 20,
-                       .most_bytes = 16 << 20,
-                       .queue_time = kQueueTime,
-                       .base_max = 200ms}};
+  ResourceModel model_{flow::kDisk};
   std::array<Class, kServiceClasses> classes_;
   uint64_t served_ = 0;  // what the class with the last turn had got before it
-  uint64_t entry_bytes_ = 0;
-  int64_t bytes_before_catching_up_ = 0;
-  uint64_t bytes_caught_up_alone_ = UINT64_MAX / 2;  // since the last new record
-  bool last_write_was_delayed_ = false;
+  uint64_t under_way_ = 0, entry_bytes_ = 0;
   size_t operations_ = 0;
+  MonoTime record_at_{INT64_MIN / 2}, light_at_{INT64_MIN / 2};
+  bool hurried_ = false, draining_ = false;
 };
 
 }  // namespace weir::log

@@ -1,23 +1,20 @@
 #pragma once
 #include <cstdint>
 
+#include "base/util/resource_model.h"
 #include "base/util/service_class.h"
 #include "base/util/types.h"
 
 namespace weir::log {
 
-/// Decides how a log's waiting appends become durable, by what the node measures of its disk. Pure.
+/// Decides how a log's waiting appends become durable, by the model of its disk. Pure.
 ///
 /// The journal takes one write until they are durable, and a second one later. Writing through (format.md §13) takes
 /// each byte once, but four writes in a row, and an operation for each log. While the disk has room, the quicker way
 /// wins. In a **shortage**, appends would wait anyway, so they are gathered, and the cheaper way wins.
 class WriteChoice {
  public:
-  static constexpr uint64_t kThroughBytesMin = 64 << 10;
-  static constexpr uint64_t kOperationBytesMax = 256 << 10;  // a cloud volume counts a larger one as several
-  static constexpr Duration kInterval = 125ms;
-  /// Gathering relieves the disk, so only writing twice again can show that it has room.
-  static constexpr Duration kShortageLasts = 10s, kShortageOutlastsLoad = 2s;
+  explicit WriteChoice(const ResourceModel& disk) : disk_(disk) {}
 
   /// For tests. Zero leaves a figure to the measurement.
   struct Fixed {
@@ -31,8 +28,7 @@ class WriteChoice {
     bool for_producers;  // it writes their records
     MonoTime began, ended;
   };
-  /// `base` is how long a small write takes when nothing is in its way.
-  void measured(const Operation& operation, Duration base);
+  void measured(const Operation& operation);
 
   enum class Way : uint8_t { journal, through, gathered };
   Way way(ServiceClass service, uint64_t waiting_bytes, MonoTime now) const;
@@ -40,6 +36,8 @@ class WriteChoice {
   /// the operations that large ones have left unused. Then the disk reaches both of its limits together.
   bool grant_write(uint64_t bytes);
   bool in_shortage(MonoTime now) const;
+  /// Whether the writes in a row take longer than the queue. The disk is then idle unless the syncs of logs overlap.
+  bool has_slow_syncs() const { return flow::kWritesInARow * disk_.latency() > flow::kDisk.queue_time; }
 
  private:
   struct Interval {
@@ -51,8 +49,8 @@ class WriteChoice {
   /// What the disk can move for each operation that it can do.
   uint64_t operation_bytes() const;
 
+  const ResourceModel& disk_;
   Fixed fixed_;
-  Duration base_{0};
   Interval interval_;
   MonoTime late_until_{INT64_MIN / 2}, saturated_at_{INT64_MIN / 2}, busy_at_{INT64_MIN / 2};
   bool was_saturated_ = false;                 // in the last interval

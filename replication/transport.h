@@ -1,9 +1,11 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <map>
 
 #include "base/io/net.h"
 #include "base/util/buffer.h"
+#include "base/util/resource_model.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
 
@@ -51,8 +53,11 @@ class Transport {
   virtual void send(BrokerId to, Lane lane, int16_t api_key, int16_t version,
                     std::function<BufferChain(int32_t correlation_id)> encode, Duration timeout,
                     std::function<void(Result<Buffer>)> done) = 0;
-  /// How much of `wanted` to ask for, so that the response takes a moment at the rate that the lane has shown.
-  virtual int32_t request_bytes(BrokerId /*to*/, Lane /*lane*/, int32_t wanted) const { return wanted; }
+  /// The model of the link on which that node's responses arrive. The transport measures its rate, and the fetcher its
+  /// latency.
+  ResourceModel& link(BrokerId from) { return links_.try_emplace(from, flow::kLink).first->second; }
+  /// How much of `wanted` to ask for: a share of the link's window. On Lane::fetch, it is for all open requests.
+  virtual int32_t request_bytes(BrokerId /*to*/, Lane /*lane*/, int32_t wanted) { return wanted; }
   /// Registers a callback that runs a few times a second while one long response is arriving on the lane. The peer
   /// cannot see that its bytes are being read, so it needs another sign of life.
   virtual void on_arriving(Lane /*lane*/, std::function<void(BrokerId)> /*heard*/) {}
@@ -62,6 +67,9 @@ class Transport {
   /// Finds out whether the node accepts TCP connections, with a new connection and a short timeout. A refused
   /// connection means that the machine is up and the process is gone.
   virtual void probe(BrokerId node, Duration timeout, std::function<void(bool reachable)> done) = 0;
+
+ private:
+  std::map<BrokerId, ResourceModel> links_;
 };
 
 }  // namespace weir::replication

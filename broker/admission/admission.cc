@@ -1,21 +1,19 @@
 #include "broker/admission/admission.h"
 
 #include <algorithm>
+#include <bit>
+
+#include "base/util/check.h"
 
 namespace weir::broker {
-namespace {
-
-constexpr Duration kLaneKeptFor = 60s;
-
-}  // namespace
 
 size_t Admission::allowance(const State& lane) const {
-  return std::min<size_t>(lane.window.bytes(), bytes_max_ / std::max<size_t>(busy_lanes_, 1));
+  return std::min<size_t>(lane.model.window(), bytes_max_ / std::max<size_t>(busy_lanes_, 1));
 }
 
 /// With one request at a time, the disks and links would wait for each other.
 bool Admission::has_room(const State& lane) const {
-  return lane.window.under_way() < allowance(lane) || lane.requests - lane.light_requests < 2;
+  return lane.under_way < allowance(lane) || lane.requests - lane.light_requests < 2;
 }
 
 bool Admission::ask(Request& request, Sender& sender, MonoTime now) {
@@ -26,15 +24,16 @@ bool Admission::ask(Request& request, Sender& sender, MonoTime now) {
   latest_finish_ = std::max(latest_finish_, request.finish);
   // A request takes at most a quarter of what is left of the share, so that smaller ones still find room. The share is
   // not cut when other lanes become busy, because those that hold it by then would leave none.
-  request.light = request.bytes <= kLightRequestBytes && request.finish - lane.virtual_time <= kLightShareMin &&
-                  lane.light_bytes + 4 * request.bytes <= std::max<size_t>(lane.window.bytes() / 8, kLightShareMin);
+  request.light = request.bytes <= flow::kLightBytes && request.finish - lane.virtual_time <= flow::kOperationBytes &&
+                  lane.light_bytes + 4 * request.bytes <=
+                      std::max<size_t>(lane.model.window() / 8, flow::kOperationBytes);
   sender = {request.lane, request.finish};
   if (lane.line.empty() && has_room(lane)) {
     lane.virtual_time = request.finish;
   } else if (!request.light) {
     // A sender has one request in the line. If its requests are small, it would get one for each large one that ends.
     const bool is_first = !lane.line.empty() && request.finish < lane.line.begin()->second.finish;
-    if (!is_first || lane.window.under_way() + request.bytes > 2 * allowance(lane)) {
+    if (!is_first || lane.under_way + request.bytes > 2 * allowance(lane)) {
       lane.line.emplace(std::pair(request.finish, request.id), request);
       return false;
     }
@@ -45,13 +44,20 @@ bool Admission::ask(Request& request, Sender& sender, MonoTime now) {
 }
 
 void Admission::begin(State& lane, Request& request, MonoTime now) {
-  request.began = lane.last_used = now;
-  request.alone = lane.requests == 0;
-  busy_lanes_ += request.alone ? 1 : 0;
-  ++lane.requests;
+  lane.last_used = now;
+  busy_lanes_ += ++lane.requests == 1 ? 1 : 0;
   lane.light_requests += request.light ? 1 : 0;
   lane.light_bytes += request.light ? request.bytes : 0;
-  lane.window.began(request.bytes, now);
+  lane.under_way += request.bytes;
+  lane.model.progress(0, lane.under_way, now);
+}
+
+void Admission::resize(Request& request, size_t bytes, MonoTime now) {
+  State& lane = lanes_.at(request.lane);
+  lane.light_bytes += request.light ? bytes - request.bytes : 0;
+  lane.under_way += bytes - request.bytes;
+  request.bytes = bytes;
+  lane.model.progress(0, lane.under_way, now);
 }
 
 std::optional<Admission::Request> Admission::next(MonoTime now) {
@@ -74,9 +80,12 @@ void Admission::leave(const Request& request) {
 void Admission::finished(const Request& request, MonoTime now) {
   State& lane = lanes_.at(request.lane);
   CHECK(lane.requests > 0, "a request finishes once", request.id);
-  const Duration took = now - request.began;
-  lane.window.measured(took, request.alone || (lane.window.is_starved(now) && took > lane.window.target()));
-  lane.window.ended(request.bytes, request.began, now);
+  Duration latency{0};
+  for (Lane rest = request.lane; rest != 0; rest &= rest - 1)
+    latency = std::max(latency, latencies_[static_cast<size_t>(std::countr_zero(rest))]);
+  lane.model.told(latency);
+  lane.under_way -= request.bytes;
+  lane.model.progress(request.bytes, lane.under_way, now);
   lane.light_requests -= request.light ? 1 : 0;
   lane.light_bytes -= request.light ? request.bytes : 0;
   busy_lanes_ -= --lane.requests == 0 ? 1 : 0;
@@ -85,13 +94,18 @@ void Admission::finished(const Request& request, MonoTime now) {
 void Admission::tick(MonoTime now) {
   std::erase_if(lanes_, [&](const auto& entry) {
     const State& lane = entry.second;
-    return lane.requests == 0 && lane.line.empty() && now - lane.last_used > kLaneKeptFor;
+    return lane.requests == 0 && lane.line.empty() && now - lane.last_used > flow::kKeptFor;
   });
+}
+
+size_t Admission::part_bytes(Lane lane) const {
+  const auto found = lanes_.find(lane);
+  return std::max<size_t>(found == lanes_.end() ? 0 : allowance(found->second) / 4, flow::kStepBytesMin);
 }
 
 size_t Admission::unfinished_bytes() const {
   size_t bytes = 0;
-  for (const auto& [key, lane] : lanes_) bytes += lane.window.under_way();
+  for (const auto& [key, lane] : lanes_) bytes += lane.under_way;
   return bytes;
 }
 
@@ -107,9 +121,9 @@ std::string Admission::check_invariants() const {
   size_t busy = 0;
   for (const auto& [key, lane] : lanes_) {
     busy += lane.requests > 0 ? 1 : 0;
-    if (lane.light_requests > lane.requests || lane.light_bytes > lane.window.under_way())
+    if (lane.light_requests > lane.requests || lane.light_bytes > lane.under_way)
       return "a lane has more that is light than it has at all";
-    if (lane.requests == 0 && lane.window.under_way() > 0) return "a lane has bytes without a request";
+    if (lane.requests == 0 && lane.under_way > 0) return "a lane has bytes without a request";
     for (const auto& [place, request] : lane.line) {
       if (request.lane != key || request.light) return "a request is in the wrong line";
     }

@@ -1,6 +1,7 @@
 #include "broker/admission/produce_gate.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 namespace weir::broker {
@@ -15,6 +16,16 @@ Admission::Lane ProduceGate::lane_of(BrokerId node) {
   const auto index = static_cast<size_t>(std::ranges::find(nodes_, node) - nodes_.begin());
   if (index == nodes_.size()) nodes_.push_back(node);
   return lane_bit(index);
+}
+
+void ProduceGate::set_latency(BrokerId node, Duration latency) {
+  admission_.set_latency(static_cast<size_t>(std::countr_zero(lane_of(node))), latency);
+}
+
+void ProduceGate::Pass::resize(size_t bytes) {
+  if (!gate_exists_ || bytes == request_.bytes) return;
+  gate_->admission_.resize(request_, bytes, gate_->runtime_.now());
+  gate_->admit_soon();
 }
 
 std::optional<ProduceGate::Pass> ProduceGate::enter(Admission::Lane lane, size_t bytes, Admission::Sender& sender,

@@ -36,6 +36,7 @@ class ProduceGate {
     ~Pass() {
       if (gate_ != nullptr && gate_exists_) gate_->finished(request_);
     }
+    void resize(size_t bytes);
 
    private:
     ProduceGate* gate_;
@@ -56,6 +57,9 @@ class ProduceGate {
 
   /// The lane of requests that wait for this node. That of several nodes is the bitwise or of theirs.
   Admission::Lane lane_of(BrokerId node);
+  /// See Admission::set_latency() and part_bytes().
+  void set_latency(BrokerId node, Duration latency);
+  size_t part_bytes(Admission::Lane lane) const { return admission_.part_bytes(lane); }
   /// Returns the pass, or else calls `waiter`, and its `go` later.
   std::optional<Pass> enter(Admission::Lane lane, size_t bytes, Admission::Sender& sender,
                             const std::function<Waiter()>& waiter);

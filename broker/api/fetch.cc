@@ -69,6 +69,9 @@ WEIR_API(Fetch, fetch) {
       return reply(refusal(body, ErrorCode::cluster_authorization_failed));
     return request.node.quorum.handle(body, {request.version()}, std::move(reply));
   }
+  if (const BrokerId replica = replica_of(body, request.version());
+      body.latency_us > 0 && request.image().broker(replica))
+    request.node.produce_gate.set_latency(replica, body.latency_us * 1us);
   FetchContext context;
   context.listener = request.connection->listener();
   context.memory = &request.connection->answer_memory();

@@ -23,16 +23,25 @@ constexpr Duration kTurnWaitMin = 10s;
 /// With acks=0, nobody would learn of a timeout.
 constexpr Duration kNoTimeout = std::chrono::hours(24);
 
+/// Batches of a request that take their turn together. They count until nothing refers to it.
+struct Part {
+  BatchRange range;
+  size_t sent_bytes = 0, most_bytes = 0;  // the second is what the logs may get
+  std::shared_ptr<ProduceChecks> checks{};
+  std::optional<ProduceGate::Pass> pass{};
+};
+using PartPtr = std::shared_ptr<Part>;
+
 struct Pending {
   ApiRequest request;
+  wire::ProduceRequest body;  // until all of it is appended or refused
   Response response;
   size_t open = 1;
   Reply<Response> reply;
   MonoTime began;
   int16_t acks;
   Duration timeout;
-  std::shared_ptr<ProduceChecks> checks{};
-  std::optional<ProduceGate::Pass> pass{};
+  Part last_part{};  // most requests have no other, and so save an allocation
   bool timed_out = false;
 };
 
@@ -40,6 +49,7 @@ struct Pending {
 struct Target {
   size_t topic, partition;  // its place in the response
   std::optional<RefusedBatches::Batch> batch;
+  PartPtr part{};
 };
 
 /// KIP-951: a NOT_LEADER_OR_FOLLOWER error names the new leader.
@@ -107,21 +117,15 @@ void refuse(Pending& p, const Target& target, ErrorCode code, std::string messag
   note_refusal(p, target, code);
 }
 
-/// The records stay in the log, so they count until they are written all the same.
-void outlast_timeout(const std::shared_ptr<Pending>& p, const Uuid& topic_id, PartitionId index) {
-  p->timed_out = true;
-  if (replication::Partition* partition = p->request.node.replicas.find(topic_id, index))
-    partition->when_written(p->acks, [p] {});
-}
-
 void append(const std::shared_ptr<Pending>& p, const Target& target, replication::Partition& partition,
             Buffer records) {
   using Origin = log::PartitionLog::Origin;
-  const auto checked = p->checks ? p->checks->take(target.topic, target.partition, partition.log().config())
-                                 : std::nullopt;
+  const auto checked = target.part->checks
+                           ? target.part->checks->take(target.topic, target.partition, partition.log().config())
+                           : std::nullopt;
   ++p->open;
   partition.produce(checked.value_or(records), p->acks, p->timeout, checked ? Origin::checked : Origin::client,
-                    [p, t = target.topic, i = target.partition,
+                    [p, part = target.part, t = target.topic, i = target.partition,
                      topic_id = partition.topic_id()](Result<replication::ProduceOutcome> outcome) {
                       auto& out = p->response.responses[t].partition_responses[i];
                       if (outcome) {
@@ -133,14 +137,20 @@ void append(const std::shared_ptr<Pending>& p, const Target& target, replication
                         out.base_offset = -1;
                         if (outcome.error().where[0] || !outcome.error().detail.empty())
                           out.error_message = outcome.error().message();
-                        if (outcome.code() == ErrorCode::request_timed_out) outlast_timeout(p, topic_id, out.index);
+                        if (outcome.code() == ErrorCode::request_timed_out) {
+                          p->timed_out = true;
+                          // The records stay in the log, so they count until they are written all the same.
+                          if (replication::Partition* led = p->request.node.replicas.find(topic_id, out.index))
+                            led->when_written(p->acks, [p, part] {});
+                        }
                         const auto* topic_now = p->request.image().topic(topic_id);
                         if (topic_now && outcome.code() == ErrorCode::not_leader_or_follower)
                           name_leader(*p, out, topic_now->partition(out.index));
                       }
                       finish(p);
                     });
-  if (p->acks == 1 && partition.outruns_followers()) partition.when_written(-1, [p] {});  // see lane_of()
+  if (p->acks == 1 && partition.outruns_followers())
+    partition.when_written(-1, [p, part = target.part] {});  // see lane_of()
   // An error that is set by now means that nothing was appended.
   auto& out = result_of(*p, target);
   const auto code = static_cast<ErrorCode>(out.error_code);
@@ -184,14 +194,15 @@ bool is_fenced_flink(const ApiRequest& request) {
   return id && service::is_of_handover(*id) && !(request.node.flink_may_write && request.node.flink_may_write(*id));
 }
 
-void produce_one(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& body,
-                 const wire::ProduceRequest::TopicProduceData& topic,
-                 const wire::ProduceRequest::PartitionProduceData& data, size_t t, size_t i) {
+void produce_one(const std::shared_ptr<Pending>& p, const PartPtr& part, BatchRange::Place place) {
+  const wire::ProduceRequest& body = p->body;
+  const auto& topic = body.topic_data[place.first];
+  const auto& data = topic.partition_data[place.second];
   Services& node = p->request.node;
   bool by_id = p->request.version() >= 13;
   Buffer records = data.records ? flatten(*data.records) : Buffer();
   const auto first = wire::RecordBatchView::parse(records);
-  const Target target{t, i, idempotent_batch(first)};
+  const Target target{place.first, place.second, idempotent_batch(first), part};
   auto fail = [&](ErrorCode code, std::string message = {}) { refuse(*p, target, code, std::move(message)); };
   const bool transactional = first && first->is_transactional();
   // As in KafkaApis.handleProduceRequest.
@@ -229,14 +240,6 @@ void produce_one(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& 
     append(p, target, *partition, std::move(records));
 }
 
-void produce_all(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& body) {
-  for (size_t t = 0; t < body.topic_data.size(); ++t) {
-    const auto& topic = body.topic_data[t];
-    for (size_t i = 0; i < topic.partition_data.size(); ++i) produce_one(p, body, topic, topic.partition_data[i], t, i);
-  }
-  finish(p);
-}
-
 /// The nodes whose writes the request's bytes wait for. A producer that does not wait for the replicas may run ahead of
 /// a slow one, but its load alone must not put a sound one out of the ISR.
 Admission::Lane lane_of(const ApiRequest& request, const wire::ProduceRequest& body) {
@@ -258,41 +261,98 @@ Admission::Lane lane_of(const ApiRequest& request, const wire::ProduceRequest& b
   return lane;
 }
 
-void begin_produce(const std::shared_ptr<Pending>& p, wire::ProduceRequest body, ProduceGate::Pass pass) {
-  p->pass.emplace(std::move(pass));
-  p->checks = ProduceChecks::plan(p->request, body);
-  RequestWork& work = p->request.node.request_work;
-  if (!p->checks && !work.busy_with(*p->request.connection)) return produce_all(p, body);
-  std::function<void()> check;
-  if (p->checks) check = [checks = p->checks] { checks->run(); };
-  work.run(*p->request.connection, std::move(check), [p, body = std::move(body)] { produce_all(p, body); });
+/// The batches from `begin` on that fit into one turn, and at least one.
+PartPtr next_part(const std::shared_ptr<Pending>& p, BatchRange::Place begin, size_t bytes_max) {
+  Part part{.range = {.begin = begin}};
+  const BatchRange rest = part.range;
+  rest.for_each(p->body, [&](BatchRange::Place place, const auto& topic, const auto& data) {
+    const size_t most_bytes = most_written(p->request, topic, data);
+    if (part.most_bytes > 0 && part.most_bytes + most_bytes > bytes_max) {
+      part.range.end = place;
+      return false;
+    }
+    part.sent_bytes += data.records ? chain_size(*data.records) : 0;
+    part.most_bytes += most_bytes;
+    return true;
+  });
+  if (part.range.end != rest.end) return std::make_shared<Part>(std::move(part));
+  p->last_part.range = part.range;
+  p->last_part.sent_bytes = part.sent_bytes;
+  p->last_part.most_bytes = part.most_bytes;
+  return {p, &p->last_part};
 }
 
-void refuse_for_lack_of_turn(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& body) {
-  for (size_t t = 0; t < body.topic_data.size(); ++t) {
-    for (size_t i = 0; i < body.topic_data[t].partition_data.size(); ++i) {
-      const auto& records = body.topic_data[t].partition_data[i].records;
-      const Buffer batch = records ? flatten(*records) : Buffer();
-      refuse(*p, {t, i, idempotent_batch(wire::RecordBatchView::parse(batch))}, ErrorCode::request_timed_out,
-             "the node gets more than it can write, and this request has not had its turn; see `weir health`");
-    }
-  }
-  p->timed_out = true;
+/// The services of another node share one connection, and limit what they append like those of this node.
+size_t counted(const Pending& p, size_t bytes) { return p.request.from_peer || faults().admit_everything ? 0 : bytes; }
+
+/// Calls `then` after the earlier work of the connection, and after `check` has run in the pool.
+template <class Then>
+void in_order(const Pending& p, std::function<void()> check, Then then) {
+  RequestWork& work = p.request.node.request_work;
+  if (!check && !work.busy_with(*p.request.connection)) return then();
+  work.run(*p.request.connection, std::move(check), std::move(then));
+}
+
+void end_of_body(const std::shared_ptr<Pending>& p) {
+  p->body = {};
   finish(p);
 }
 
+void begin_part(const std::shared_ptr<Pending>& p, const PartPtr& part, ProduceGate::Pass pass) {
+  part->pass.emplace(std::move(pass)).resize(counted(*p, part->most_bytes));
+  part->checks = ProduceChecks::plan(p->request, p->body, part->range);
+  std::function<void()> check;
+  if (part->checks) check = [checks = part->checks] { checks->run(); };
+  in_order(*p, std::move(check), [p, part] {
+    if (part->checks) part->pass->resize(counted(*p, part->checks->bytes()));
+    part->range.for_each(p->body, [&](BatchRange::Place place, const auto&, const auto&) {
+      produce_one(p, part, place);
+      return true;
+    });
+    if (part.get() == &p->last_part) end_of_body(p);
+  });
+}
+
+void refuse_for_lack_of_turn(const std::shared_ptr<Pending>& p, BatchRange::Place begin) {
+  BatchRange{.begin = begin}.for_each(p->body, [&](BatchRange::Place place, const auto&, const auto& data) {
+    const Buffer batch = data.records ? flatten(*data.records) : Buffer();
+    refuse(*p, {place.first, place.second, idempotent_batch(wire::RecordBatchView::parse(batch))},
+           ErrorCode::request_timed_out,
+           "the node gets more than it can write, and this request has not had its turn; see `weir health`");
+    return true;
+  });
+  p->timed_out = true;
+  end_of_body(p);
+}
+
+void admit_from(const std::shared_ptr<Pending>& p, BatchRange::Place begin);
+
 /// Until its turn, the rest of what the producer sends stays in its socket.
-ProduceGate::Waiter wait_for_turn(const std::shared_ptr<Pending>& p, wire::ProduceRequest request) {
-  const auto body = std::make_shared<wire::ProduceRequest>(std::move(request));
+ProduceGate::Waiter wait_for_turn(const std::shared_ptr<Pending>& p, const PartPtr& part) {
   p->request.connection->pause();
   return {.sender = &p->request.connection->session.produced,
           .deadline = p->began + std::max(p->timeout, kTurnWaitMin),
-          .lane = [p, body] { return lane_of(p->request, *body); },
+          .lane = [p] { return lane_of(p->request, p->body); },
           .go =
-              [p, body](std::optional<ProduceGate::Pass> pass) {
+              [p, part](std::optional<ProduceGate::Pass> pass) {
                 p->request.connection->resume();
-                pass ? begin_produce(p, std::move(*body), std::move(*pass)) : refuse_for_lack_of_turn(p, *body);
+                if (!pass) return in_order(*p, nullptr, [p, part] { refuse_for_lack_of_turn(p, part->range.begin); });
+                begin_part(p, part, std::move(*pass));
+                if (part.get() != &p->last_part) admit_from(p, part->range.end);
               }};
+}
+
+/// Begins one part after the other, until one has to wait.
+void admit_from(const std::shared_ptr<Pending>& p, BatchRange::Place begin) {
+  ProduceGate& gate = p->request.node.produce_gate;
+  const Admission::Lane lane = lane_of(p->request, p->body);
+  for (PartPtr part; part.get() != &p->last_part; begin = part->range.end) {
+    part = next_part(p, begin, gate.part_bytes(lane));
+    auto pass = gate.enter(lane, counted(*p, part->sent_bytes), p->request.connection->session.produced,
+                           [&] { return wait_for_turn(p, part); });
+    if (!pass) return;
+    begin_part(p, part, std::move(*pass));
+  }
 }
 
 bool has_transactional_batch(const wire::ProduceRequest& body) {
@@ -337,6 +397,7 @@ WEIR_API(Produce, produce) {
   // A request with acks=0 gets no response, but it is open until its records are written.
   const bool silent = body.acks == 0;
   auto p = std::make_shared<Pending>(Pending{.request = request,
+                                             .body = {},
                                              .response = {},
                                              .reply = std::move(reply),
                                              .began = request.node.runtime.now(),
@@ -351,11 +412,8 @@ WEIR_API(Produce, produce) {
     out.topic_id = topic.topic_id;
     for (const auto& data : topic.partition_data) out.partition_responses.emplace_back().index = data.index;
   }
-  // The services of another node share one connection, and limit what they append like those of this node.
-  const size_t bytes = request.from_peer || faults().admit_everything ? 0 : record_bytes(body);
-  auto pass = request.node.produce_gate.enter(lane_of(request, body), bytes, request.connection->session.produced,
-                                              [&] { return wait_for_turn(p, std::move(body)); });
-  if (pass) begin_produce(p, std::move(body), std::move(*pass));
+  p->body = std::move(body);
+  admit_from(p, {0, 0});
 }
 
 }  // namespace weir::broker

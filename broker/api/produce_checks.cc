@@ -11,27 +11,23 @@ namespace {
 
 constexpr size_t kCodecCost = 512;  // Compressing or decompressing a byte costs this many plain ones.
 
-/// Calls `visit(place, records, config)` for each batch of a partition that this node leads.
-template <class Visit>
-void for_each_led(const ApiRequest& request, const wire::ProduceRequest& body, const Visit& visit) {
-  for (size_t t = 0; t < body.topic_data.size(); ++t) {
-    const replication::TopicImage* topic = produced_topic(request, body.topic_data[t]);
-    const auto& partitions = body.topic_data[t].partition_data;
-    for (size_t i = 0; topic && i < partitions.size(); ++i) {
-      replication::Partition* partition = request.node.replicas.find(topic->id, partitions[i].index);
-      if (partition && partition->leads() && partitions[i].records)
-        visit(std::pair(t, i), flatten(*partitions[i].records), partition->log().config());
-    }
-  }
+/// Null unless this node leads the partition.
+const log::LogConfig* config_of_led(const ApiRequest& request, const wire::ProduceRequest::TopicProduceData& topic,
+                                    PartitionId index) {
+  const replication::TopicImage* known = produced_topic(request, topic);
+  replication::Partition* partition = known ? request.node.replicas.find(known->id, index) : nullptr;
+  return partition && partition->leads() ? &partition->log().config() : nullptr;
 }
 
 }  // namespace
 
-size_t record_bytes(const wire::ProduceRequest& body) {
-  size_t bytes = 0;
-  for (const auto& topic : body.topic_data)
-    for (const auto& partition : topic.partition_data) bytes += partition.records ? chain_size(*partition.records) : 0;
-  return bytes;
+size_t most_written(const ApiRequest& request, const wire::ProduceRequest::TopicProduceData& topic,
+                    const wire::ProduceRequest::PartitionProduceData& data) {
+  const Buffer records = data.records ? flatten(*data.records) : Buffer();
+  const auto batch = log::frame_batch(records, 0);
+  const log::LogConfig* config = batch && batch->codec() != 0 ? config_of_led(request, topic, data.index) : nullptr;
+  const bool may_grow = config && config->compression && static_cast<int>(*config->compression) != batch->codec();
+  return may_grow ? std::max<size_t>(records.size(), config->max_message_bytes) : records.size();
 }
 
 const replication::TopicImage* produced_topic(const ApiRequest& request,
@@ -39,23 +35,36 @@ const replication::TopicImage* produced_topic(const ApiRequest& request,
   return request.version() >= 13 ? request.image().topic(topic.topic_id) : request.image().topic(topic.name);
 }
 
-std::shared_ptr<ProduceChecks> ProduceChecks::plan(const ApiRequest& request, const wire::ProduceRequest& body) {
-  if (record_bytes(body) * kCodecCost < request.node.pool_bytes_min) return nullptr;  // saves the lookups
+std::shared_ptr<ProduceChecks> ProduceChecks::plan(const ApiRequest& request, const wire::ProduceRequest& body,
+                                                   const BatchRange& range) {
+  const auto for_each_led = [&](const auto& visit) {
+    range.for_each(body, [&](BatchRange::Place place, const auto& topic, const auto& data) {
+      const log::LogConfig* config = data.records ? config_of_led(request, topic, data.index) : nullptr;
+      if (config) visit(place, flatten(*data.records), *config, most_written(request, topic, data));
+      return true;
+    });
+  };
   size_t cost = 0;
-  for_each_led(request, body, [&](auto, const Buffer& records, const log::LogConfig& config) {
+  for_each_led([&](auto, const Buffer& records, const log::LogConfig& config, size_t most_bytes) {
     const auto batch = log::frame_batch(records, 0);
     const bool coded = batch && (batch->codec() != 0 ||
                                  config.compression.value_or(wire::Compression::none) != wire::Compression::none);
-    cost += records.size() * (coded ? kCodecCost : 1);
+    cost += most_bytes * (coded ? kCodecCost : 1);
   });
   if (cost < request.node.pool_bytes_min) return nullptr;
   auto checks = std::make_shared<ProduceChecks>();
   checks->now_ = request.node.runtime.wall_now();
-  for_each_led(request, body, [&](auto place, Buffer records, const log::LogConfig& config) {
+  for_each_led([&](auto place, Buffer records, const log::LogConfig& config, size_t) {
     const auto batch = log::frame_batch(records, 0);
     if (batch && batch->size() == records.size()) checks->checks_.push_back({place, config, std::move(records)});
   });
   return checks;
+}
+
+size_t ProduceChecks::bytes() const {
+  size_t bytes = 0;
+  for (const Check& check : checks_) bytes += check.batch ? check.batch->size() : 0;
+  return bytes;
 }
 
 void ProduceChecks::run() {

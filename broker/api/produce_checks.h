@@ -8,20 +8,40 @@
 
 namespace weir::broker {
 
-/// Checks the batches of a produce request in advance, on a thread of the pool. It only saves the event loop work: a
+/// The batches of a produce request from `begin` to before `end`.
+struct BatchRange {
+  using Place = std::pair<size_t, size_t>;  // of a topic, and of a partition in it
+  Place begin{0, 0}, end{SIZE_MAX, 0};
+
+  /// Calls `visit(place, topic, data)` for each of them, while it returns true.
+  template <class Visit>
+  void for_each(const wire::ProduceRequest& body, const Visit& visit) const {
+    for (Place at = begin; at < end && at.first < body.topic_data.size(); at = {at.first + 1, 0}) {
+      const auto& topic = body.topic_data[at.first];
+      for (; at < end && at.second < topic.partition_data.size(); ++at.second) {
+        if (!visit(at, topic, topic.partition_data[at.second])) return;
+      }
+    }
+  }
+};
+
+/// Checks batches of a produce request in advance, on a thread of the pool. It only saves the event loop work: a
 /// batch that fails here is appended as it came, and gets its error then.
 class ProduceChecks {
  public:
-  /// Null if the request is cheaper to check here than on another thread.
-  static std::shared_ptr<ProduceChecks> plan(const ApiRequest& request, const wire::ProduceRequest& body);
+  /// Null if the batches are cheaper to check here than on another thread, and their size is known.
+  static std::shared_ptr<ProduceChecks> plan(const ApiRequest& request, const wire::ProduceRequest& body,
+                                             const BatchRange& range);
   /// On any thread.
   void run();
+  /// After that: what the logs will get.
+  size_t bytes() const;
   /// The batch of partition `partition` of topic `topic` in the request, if it is ready for a log with this config.
   std::optional<Buffer> take(size_t topic, size_t partition, const log::LogConfig& config);
 
  private:
   struct Check {
-    std::pair<size_t, size_t> place;
+    BatchRange::Place place;
     log::LogConfig config;
     std::optional<Buffer> batch;
   };
@@ -32,6 +52,8 @@ class ProduceChecks {
 /// The topic of a produce request, which names it by id from version 13 on; null if it is unknown.
 const replication::TopicImage* produced_topic(const ApiRequest& request,
                                               const wire::ProduceRequest::TopicProduceData& topic);
-size_t record_bytes(const wire::ProduceRequest& body);
+/// The most that the log may get for a batch: more than was sent if the topic has another codec.
+size_t most_written(const ApiRequest& request, const wire::ProduceRequest::TopicProduceData& topic,
+                    const wire::ProduceRequest::PartitionProduceData& data);
 
 }  // namespace weir::broker

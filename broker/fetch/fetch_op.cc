@@ -308,15 +308,15 @@ void FetchOp::read(Partition& partition, Found& found) {
   }
   if (context_.reader && !p.in_flight) partition.log().note_reader(*context_.reader, p.fetch_offset);
   if (context_.consumer) partition.note_fetch(context_.consumer, p.fetch_offset);
-  // Light records need no credit, so a stream without any has to wait for its acknowledgment, too.
-  const bool awaits_acknowledgment = p.in_flight && (!p.streams || request_.max_bytes == kFetchNoRecords);
-  if (p.fetch_offset >= end || awaits_acknowledgment) return;
+  if (p.fetch_offset >= end || (p.in_flight && !p.streams)) return;
   // Producers wait for the records above the high watermark, and for those of a follower that is about to join the ISR.
   const bool is_committed = replica_ >= 0 && p.fetch_offset < partition.high_watermark();
   const bool is_backlog = is_committed && !partition.waits_for(replica_);
   const replication::Throttle* throttle = replica_ >= 0 ? partition.leader_throttle(replica_) : nullptr;
   const bool was_read = session_->reads.has_arrived(p);
   const bool is_light = !throttle && !was_read && plan().may_be_light(p) && partition.log().is_light(p.fetch_offset);
+  // Light records need no credit, so a stream without any has to wait for its acknowledgment. Others stay owed.
+  if (is_light && p.in_flight && request_.max_bytes == kFetchNoRecords) return;
   const FetchPlan::Kind awaited = is_light ? FetchPlan::Kind::light : FetchPlan::Kind::current;
   const FetchPlan::Offer offer{
       .kind = is_backlog ? FetchPlan::Kind::backlog : awaited,
@@ -390,7 +390,7 @@ void FetchOp::answer() {
   FetchResponse response;
   response.session_id = session_->id();
   response.owes_the_rest = full_ && replica_ >= 0;
-  if (session_->has_streamed())
+  if (replica_ >= 0)
     response.waited_us = static_cast<int32_t>(
         std::min<int64_t>((handler_->runtime_.now() - started_) / 1us, INT32_MAX));
   TopicPlaces places;

@@ -120,7 +120,7 @@ FetchPlan::Entry* FetchPlan::visit(Entry& entry) {
 
 bool FetchPlan::may_be_light(const Entry& entry) const {
   return entry.kind_ == Kind::light && !entry.reading_ &&
-         of(Kind::light).taken < std::max(limits_.bytes / 2, kLightBytesMin);
+         of(Kind::light).taken < std::max(limits_.bytes / 2, flow::kOperationBytes);
 }
 
 std::optional<FetchPlan::Grant> FetchPlan::offer(Entry& entry, const Offer& offer) {
@@ -169,7 +169,7 @@ void FetchPlan::took(Entry& entry, const Offer& offer, const Grant& grant, const
 FetchPlan::Reservation FetchPlan::began_read(Entry& entry, const Offer& offer, const Grant& grant) {
   CHECK(!entry.reading_, "a partition has one read at a time");
   entry.reading_ = true;
-  const Reservation reservation{entry.kind_, std::max(read_bytes_of(offer, grant), kReadBytesMin)};
+  const Reservation reservation{entry.kind_, std::max(read_bytes_of(offer, grant), flow::kOperationBytes)};
   of(reservation.kind).reading += reservation.bytes;
   return reservation;
 }

@@ -5,6 +5,7 @@
 
 #include <boost/intrusive/set.hpp>
 
+#include "base/util/flow_limits.h"
 #include "base/util/types.h"
 
 namespace weir::broker {
@@ -29,9 +30,7 @@ class FetchPlan {
 
  public:
   static constexpr size_t kReadingBytesMax = 4 << 20;  // for each queue
-  static constexpr size_t kReadBytesMin = 64 << 10;    // what a smaller read counts for
   static constexpr int kBacklogEvery = 4;
-  static constexpr size_t kLightBytesMin = 64 << 10;  // their room in any response
 
   /// Records that producers or the reader wait for, few or more, and committed ones that a follower has yet to copy.
   enum class Kind : uint8_t { light, current, backlog };

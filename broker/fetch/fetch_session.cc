@@ -41,7 +41,6 @@ std::vector<SessionPartition*> FetchSession::apply(const std::vector<wire::Fetch
       p.current_leader_epoch = asked.current_leader_epoch;
       p.named_offset = asked.fetch_offset;
       p.streams = follower_ && asked.received_offset >= 0;
-      has_streamed_ |= p.streams;
       // What a stream has sent beyond the received offset is on its way.
       p.fetch_offset = p.streams ? std::max({p.fetch_offset, asked.received_offset, p.named_offset}) : p.named_offset;
       p.log_start = asked.log_start_offset;

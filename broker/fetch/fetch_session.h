@@ -88,8 +88,6 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
   int32_t id() const { return id_; }
   bool by_id() const { return by_id_; }
   bool follower() const { return follower_; }
-  /// Whether a partition has ever asked for a stream.
-  bool has_streamed() const { return has_streamed_; }
   size_t size() const { return partitions_.size(); }
 
   /// The handler's: the fetches that have no response yet, of which the first is being served.
@@ -107,7 +105,6 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
   const int32_t id_;
   const bool by_id_;
   const bool follower_;
-  bool has_streamed_ = false;
   std::string principal_;
   int32_t next_epoch_ = 1;
   uint64_t applied_ = 0, rights_version_ = 0;

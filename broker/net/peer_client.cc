@@ -15,7 +15,6 @@
 #include "broker/net/frame_crcs.h"
 #include "broker/net/frame_socket.h"
 #include "broker/net/peer_login.h"
-#include "broker/net/transfer_pace.h"
 #include "replication/call.h"
 
 namespace weir::broker {
@@ -65,7 +64,8 @@ using replication::Lane;
 class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
  public:
   Channel(io::Runtime& runtime, const io::Leeway& leeway, io::Endpoint endpoint, std::shared_ptr<PeerRoute> route,
-          FrameSocket::Options socket_options, std::function<void()> disconnected, std::function<void()> arriving)
+          FrameSocket::Options socket_options, std::function<void()> disconnected, std::function<void()> arriving,
+          std::function<void(size_t bytes)> received)
       : runtime_(runtime),
         leeway_(leeway),
         endpoint_(std::move(endpoint)),
@@ -73,6 +73,7 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
         socket_options_(std::move(socket_options)),
         disconnected_(std::move(disconnected)),
         arriving_(std::move(arriving)),
+        received_(std::move(received)),
         timer_([this] { on_timer(); }) {
     recv_.owner = send_.owner = this;
     recv_.done = [](io::Completion& c, int32_t r) noexcept { static_cast<Operation&>(c).owner->on_received(r); };
@@ -111,10 +112,13 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
     if (was_connected && disconnected_ && error.code != ErrorCode::cancelled) disconnected_();
   }
 
-  int32_t request_bytes(int32_t wanted) const { return pace_.request_bytes(wanted, runtime_.now()); }
+  bool is_arriving() const { return is_arriving_; }
+  /// The open requests that are likely to get a long response.
+  size_t transfers() const { return runtime_.now() - long_response_at_ < flow::kKeptFor ? pending_.size() : 0; }
 
   void abandon() {
     disconnected_ = arriving_ = nullptr;
+    received_ = nullptr;
     abandoned_ = true;
     shut(ErrorCode::cancelled);
   }
@@ -164,7 +168,7 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
     ++generation_;
     unsent_.clear();
     put_out_bytes_ = sent_bytes_ = 0;
-    frame_began_.reset();
+    if (std::exchange(is_arriving_, false) && received_) received_(0);
     login_.reset();
     open_ = established_ = answered_ = false;
     login_deadline_ = renew_at_ = stranger_until_ = MonoTime::max();
@@ -342,6 +346,7 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
     recv_.stream.reset();
     if (recv_.generation == generation_ && stream_) {
       result <= 0 ? lose_stream() : take_frames();
+      if (result > 0 && received_) received_(static_cast<size_t>(result));
     }
     receive();
     let_go();
@@ -358,15 +363,15 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
       auto frame = stream_->next();
       if (!frame) return shut(ErrorCode::malformed);
       if (!*frame) return note_unfinished_frame();
-      pace_.arrived((*frame)->size(), runtime_.now() - frame_began_.value_or(runtime_.now()), runtime_.now());
-      frame_began_.reset();
+      if ((*frame)->size() >= flow::kOperationBytes) long_response_at_ = runtime_.now();
+      is_arriving_ = false;
       take_answer(**frame);
     }
   }
 
   void note_unfinished_frame() {
     if (stream_->reader().is_between_frames()) return;
-    if (!frame_began_) frame_began_ = told_arriving_at_ = runtime_.now();
+    if (!std::exchange(is_arriving_, true)) told_arriving_at_ = runtime_.now();
     if (runtime_.now() - told_arriving_at_ < kArrivingEvery) return;
     told_arriving_at_ = runtime_.now();
     if (arriving_) arriving_();
@@ -461,6 +466,7 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
   std::shared_ptr<PeerRoute> route_;  // null: plaintext
   const FrameSocket::Options socket_options_;
   std::function<void()> disconnected_, arriving_;
+  std::function<void(size_t bytes)> received_;
   io::Timer timer_;
   Operation recv_, send_;
   std::list<Operation> connects_;  // a few, since each has a timeout
@@ -486,9 +492,8 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
   BufferChain sent_;
   uint64_t put_out_bytes_ = 0, sent_bytes_ = 0;  // on this connection
   MonoTime heard_at_{INT64_MIN / 2};             // when bytes of a response last arrived
-  std::optional<MonoTime> frame_began_;          // of the response that is arriving
-  MonoTime told_arriving_at_;
-  TransferPace pace_;
+  bool is_arriving_ = false;                     // a part of a response has come
+  MonoTime told_arriving_at_, long_response_at_{INT64_MIN / 2};
 };
 
 /// One connection attempt with a short timeout, closed at once when it succeeds.
@@ -577,7 +582,8 @@ std::shared_ptr<PeerClient::Channel> PeerClient::channel(BrokerId node, Lane lan
                                     .check_crcs = lane == Lane::fetch ? check_crcs_of_fetch_response : nullptr};
   slot = std::make_shared<Channel>(
       runtime_, shows_life(lane) ? runtime_.leeway() : io::Leeway::none(), at, route, socket,
-      [this, node] { disconnected(node); }, [this, node, lane] { arriving(node, lane); });
+      [this, node] { disconnected(node); }, [this, node, lane] { arriving(node, lane); },
+      [this, node](size_t bytes) { received(node, bytes); });
   if (may_move(at.host)) slot->follow_name(node, cluster_id_);
   return slot;
 }
@@ -595,9 +601,21 @@ void PeerClient::send(BrokerId to, Lane lane, int16_t api_key, int16_t version,
   channel(to, lane)->send(api_key, version, encode, timeout, std::move(done));
 }
 
-int32_t PeerClient::request_bytes(BrokerId to, Lane lane, int32_t wanted) const {
-  const auto found = channels_.find({to, lane});
-  return found == channels_.end() ? wanted : found->second->request_bytes(wanted);
+/// The link is busy while the rest of a response is known to be on its way.
+void PeerClient::received(BrokerId node, size_t bytes) {
+  bool is_busy = false;
+  for (auto c = channels_.lower_bound({node, Lane{}}); c != channels_.end() && c->first.first == node; ++c)
+    is_busy |= c->second->is_arriving();
+  link(node).progress(bytes, is_busy ? 1 : 0, runtime_.now());
+}
+
+int32_t PeerClient::request_bytes(BrokerId to, Lane lane, int32_t wanted) {
+  size_t shares = 1;
+  for (auto c = channels_.lower_bound({to, Lane{}}); c != channels_.end() && c->first.first == to; ++c) {
+    const size_t transfers = c->second->transfers();
+    shares += c->first.second != Lane::fetch ? transfers : lane != Lane::fetch && transfers > 0;
+  }
+  return static_cast<int32_t>(std::min<int64_t>(wanted, static_cast<int64_t>(link(to).window() / shares)));
 }
 
 void PeerClient::on_arriving(Lane lane, std::function<void(BrokerId)> heard) {

@@ -34,7 +34,7 @@ class PeerClient : public replication::Transport {
   void send(BrokerId to, replication::Lane lane, int16_t api_key, int16_t version,
             std::function<BufferChain(int32_t correlation_id)> encode, Duration timeout,
             std::function<void(Result<Buffer>)> done) override;
-  int32_t request_bytes(BrokerId to, replication::Lane lane, int32_t wanted) const override;
+  int32_t request_bytes(BrokerId to, replication::Lane lane, int32_t wanted) override;
   void on_arriving(replication::Lane lane, std::function<void(BrokerId)> heard) override;
   void on_disconnect(std::function<void(BrokerId)> heard) override { heard_.push_back(std::move(heard)); }
   void probe(BrokerId node, Duration timeout, std::function<void(bool reachable)> done) override;
@@ -49,6 +49,7 @@ class PeerClient : public replication::Transport {
   std::shared_ptr<Channel> channel(BrokerId node, replication::Lane lane);
   void drop_channels(BrokerId node, bool only_of_records);
   void disconnected(BrokerId node);
+  void received(BrokerId node, size_t bytes);
   void arriving(BrokerId node, replication::Lane lane);
 
   io::Runtime& runtime_;

@@ -61,7 +61,6 @@ void CommitJournal::start(io::FileId file, uint64_t file_bytes, JournalMark mark
 uint64_t CommitJournal::add(JournalEntry entry) {
   CHECK(entry.bytes.size() < UINT32_MAX, "entry too large", entry.bytes.size());
   options_.bytes_max = std::max<uint64_t>(options_.bytes_max, 4 * entry.bytes.size());  // the caller limits entries
-  if (entry.kind == EntryKind::records && entry.bytes.size() < kBlock) scheduler_.small_append();
   entry.number = head_.entry + pending_.size();
   pending_bytes_ += entry.bytes.size();
   scheduler_.entry_added(entry.service, entry.bytes.size());
@@ -87,7 +86,7 @@ void CommitJournal::flush() {
     pending_.clear();
     pending_bytes_ = 0;
     if (entries.empty()) return;
-    for (const JournalEntry& e : entries) scheduler_.entry_ended(e.service, e.bytes.size(), runtime_.now());
+    for (const JournalEntry& e : entries) scheduler_.entry_ended(e.service, e.bytes.size());
     head_.entry += entries.size();
     completing_ = true;
     finish(entries, failed_ ? Status(*failed_) : Status());
@@ -97,12 +96,19 @@ void CommitJournal::flush() {
     return;
   }
   while (!pending_.empty() && in_flight_.size() < options_.groups_in_flight) {
-    if (const MonoTime due = pace_.due(pending_bytes_); due > runtime_.now()) {
+    const bool may_wait = !in_flight_.empty() && pending_bytes_ < 2 * flow::kLightBytes;
+    if (const MonoTime due = may_wait ? in_flight_.back()->began + flow::kGroupWaitMax : MonoTime{0};
+        due > runtime_.now()) {
       runtime_.arm(gathered_, due);
       break;
     }
     if (!write_group()) break;
   }
+}
+
+void CommitJournal::write_probe() {
+  const bool can_write = !completing_ && !failed_ && !in_memory() && in_flight_.size() < options_.groups_in_flight;
+  if (can_write && has_room(ServiceClass::upkeep)) write_group(true);
 }
 
 uint64_t CommitJournal::bytes_before(const JournalMark& mark) const {
@@ -140,11 +146,12 @@ uint64_t CommitJournal::largest_room() const {
   return tail_.position - head_.position >= kBlock ? tail_.position - head_.position - kBlock : 0;
 }
 
-std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
+std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget, size_t entries_max) {
   size_t content = 0;
   size_t count = 0;
   for (const JournalEntry& e : pending_) {
     const size_t next = content_with(content, e);
+    if (count == entries_max) break;
     if (count > 0 && (next > budget || next > options_.group_bytes_max)) break;
     content = next;
     ++count;
@@ -171,9 +178,9 @@ std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
   return group;
 }
 
-bool CommitJournal::write_group() {
+bool CommitJournal::write_group(bool is_probe) {
   uint64_t room = largest_room();
-  auto group = room <= kHeaderSize ? nullptr : gather(room / kBlock * kBlock - kHeaderSize);
+  auto group = room <= kHeaderSize ? nullptr : gather(room / kBlock * kBlock - kHeaderSize, is_probe ? 0 : SIZE_MAX);
   if (!group) {
     owner_.on_journal_pressure(true);
     return false;
@@ -192,7 +199,6 @@ bool CommitJournal::write_group() {
   bytes_written_ += bytes;
   Group& g = *group;
   g.position = pos;
-  pace_.began(runtime_.now());
   in_flight_.push_back(std::move(group));
   if (mutations().ack_before_sync) {
     runtime_.defer(lifetime_.guard([this, entries = g.entries]() mutable {
@@ -243,11 +249,6 @@ void CommitJournal::group_done(Group& group, int32_t result) {
   }
   MonoTime now = runtime_.now();
   write_latency_.record(now - group.began, now);
-  if (chain_size(group.encoded.slices) < DiskQueue::kOperationBytes) {
-    scheduler_.journal_wrote(now - group.began);
-    if (now - group.began > scheduler_.usual_latency() * 2 + GroupPace::kStall) pace_.stalled(now);
-  }
-  pace_.ended(now, !pending_.empty() || in_flight_.size() > 1);
   complete_prefix();
 }
 
@@ -262,7 +263,7 @@ void CommitJournal::complete_prefix() {
     durable_ = group->end;
     for (size_t rank = 0; rank < kServiceClasses; ++rank) {
       if (const uint64_t bytes = group->class_bytes[rank]; bytes > 0)
-        scheduler_.entry_ended(static_cast<ServiceClass>(rank), bytes, group->began);
+        scheduler_.entry_ended(static_cast<ServiceClass>(rank), bytes);
     }
     finish(group->entries, Status());
     told_ = durable_;

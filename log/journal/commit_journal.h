@@ -10,7 +10,6 @@
 #include "base/util/buffer.h"
 #include "base/util/lifetime.h"
 #include "log/disk_scheduler.h"
-#include "log/journal/group_pace.h"
 #include "log/journal/journal_group.h"
 
 namespace weir::log {
@@ -44,9 +43,9 @@ struct JournalOptions {
 };
 
 /// The commit journal: a zero-filled file used as a ring of groups. The entries added in a turn are written as one
-/// group at its end, unless GroupPace lets them gather for longer. Up to `groups_in_flight` groups are in flight.
-/// Entries become durable in order: only when all groups before theirs are, too. Lives on its shard's thread. Format:
-/// format.md §2. Without a file (memory only) entries are durable at the end of the turn.
+/// group at its end, unless they are few and can wait for the write in flight. Up to `groups_in_flight` groups are in
+/// flight. Entries become durable in order: only when all groups before theirs are, too. Lives on its shard's thread.
+/// Format: format.md §2. Without a file (memory only) entries are durable at the end of the turn.
 class CommitJournal {
  public:
   static constexpr uint64_t kBlock = GroupHeader::kBlock;
@@ -70,6 +69,8 @@ class CommitJournal {
   JournalMark durable_mark() const { return told_; }
   /// Frees the space before `mark`, which must be in the persisted state already.
   void recycled(const JournalMark& mark);
+  /// Writes a group without entries, for DiskScheduler to time. Does nothing if that cannot begin at once.
+  void write_probe();
   /// Doubles the ring in the background by adding zeros at its end, up to `bytes_max`.
   void grow();
   /// Repeats the writes that found the disk full.
@@ -94,9 +95,9 @@ class CommitJournal {
   struct Growth;
   void flush();
   void flush_later();
-  bool write_group();
+  bool write_group(bool is_probe = false);
   void start_write(Group& group);
-  std::unique_ptr<Group> gather(size_t budget);
+  std::unique_ptr<Group> gather(size_t budget, size_t entries_max);
   bool place(uint64_t bytes, FilePos& pos) const;
   uint64_t largest_room() const;
   void group_done(Group& group, int32_t result);
@@ -118,7 +119,6 @@ class CommitJournal {
   JournalMark head_;     // after the last group written
   std::deque<JournalEntry> pending_;
   uint64_t pending_bytes_ = 0;
-  GroupPace pace_;
   io::Timer gathered_;
   std::deque<std::unique_ptr<Group>> in_flight_;
   std::unique_ptr<Growth> growth_;

@@ -6,8 +6,7 @@
 namespace weir::log {
 
 bool JournalLine::has_memory(ServiceClass service) const {
-  constexpr uint64_t kLightBytesMin = 256 << 10;
-  const uint64_t for_light = service <= ServiceClass::light ? std::max(unwritten_bytes_max_ / 4, kLightBytesMin) : 0;
+  const uint64_t for_light = service <= ServiceClass::light ? std::max(unwritten_bytes_max_ / 4, flow::kWindowMin) : 0;
   return unwritten_bytes_ <= unwritten_bytes_max_ + for_light;
 }
 

@@ -17,9 +17,6 @@ constexpr size_t kCopyBelow = 2048;
 /// A larger append is split into several journal entries, so that no group grows without bound. On a slow disk they
 /// are smaller, because an entry is written whole.
 constexpr size_t kEntryBytes = 1 << 20;
-/// A log that has no more waiting is served before others. The node's own logs may have more.
-constexpr size_t kLightBytes = 4 << 10, kLightSystemBytes = 64 << 10;
-
 size_t largest_batch_bytes(ConstBytes batches) {
   size_t largest = 0;
   for (size_t at = 0; at < batches.size(); at += BatchHeader(batches.data() + at).size())
@@ -156,7 +153,7 @@ ServiceClass PartitionLogImpl::class_of(ServiceClass service) const {
 
 size_t PartitionLogImpl::light_bytes_max() const {
   if (mutations().one_class) return 0;
-  return config_.system ? kLightSystemBytes : kLightBytes;
+  return config_.system ? flow::kOperationBytes : flow::kLightLogBytes;
 }
 
 bool PartitionLogImpl::is_light(Offset from) const {

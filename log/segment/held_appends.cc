@@ -40,7 +40,7 @@ void SegmentStore::wait_for_journal() {
 
 /// Others have joined the first one meanwhile, and a turn for each would take much longer.
 void SegmentStore::release_for(const DiskScheduler::Turn& turn, ServiceClass service) {
-  const uint64_t before = held_bytes_, most = std::max(turn->bytes(), DiskQueue::kStepBytesMin);
+  const uint64_t before = held_bytes_, most = std::max(turn->bytes(), flow::kStepBytesMin);
   do {
     release_first();
   } while (!held_.empty() && before - held_bytes_ + held_.front().bytes.size() <= most &&

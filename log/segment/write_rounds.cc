@@ -25,7 +25,17 @@ class WriteRounds::Round {
 };
 
 WriteRounds::WriteRounds(io::Runtime& runtime, DiskScheduler& scheduler)
-    : runtime_(runtime), scheduler_(scheduler), timer_([this] { stage_ == Stage::pausing ? write() : sync(); }) {}
+    : runtime_(runtime), scheduler_(scheduler), timer_([this] { next_stage(); }) {}
+
+/// With slow syncs, rounds overlap. They are still so rare that they cost few operations.
+Duration WriteRounds::stage_time_max() const {
+  return scheduler_.choice().has_slow_syncs() ? scheduler_.model().latency() / 2 : flow::kLane.queue_time;
+}
+
+void WriteRounds::next_stage() {
+  if (stage_ == Stage::pausing) return write();
+  stage_ == Stage::writing ? sync() : end();
+}
 
 void WriteRounds::note_gathered(uint64_t bytes) {
   awaited_bytes_ -= std::min(awaited_bytes_, bytes);
@@ -51,15 +61,15 @@ void WriteRounds::ask_for_sync(DiskScheduler::Go sync) {
 
 void WriteRounds::pause() {
   stage_ = Stage::pausing;
+  const Duration pause_max = std::min(2 * scheduler_.model().pipe_time() + flow::kNoise, flow::kRoundPauseMax);
   const bool awaits_producers = !gathering_.empty() && awaited_bytes_ > 0;
-  runtime_.arm_in(timer_, awaits_producers ? std::min(took_ * 3 / 2, kPauseMax) : Duration{0});
+  runtime_.arm_in(timer_, awaits_producers ? pause_max : Duration{0});
 }
 
 void WriteRounds::write() {
   CHECK(stage_ == Stage::pausing, "a round begins during another");
   stage_ = Stage::writing;
-  began_ = runtime_.now();
-  runtime_.arm_in(timer_, kWritingMax);
+  runtime_.arm_in(timer_, stage_time_max());
   const auto place = std::make_shared<Round>(*this, [this, number = ++rounds_] {
     if (number == rounds_ && stage_ == Stage::writing) sync();
   });
@@ -76,7 +86,10 @@ void WriteRounds::sync() {
   if (written_.empty()) return end();
   // Its records have had their turns.
   scheduler_.ask(DiskScheduler::Kind::sync, ServiceClass::control, 0, lifetime_.guard([this](DiskScheduler::Turn turn) {
-    const auto round = std::make_shared<Round>(*this, [this] { end(); });
+    runtime_.arm_in(timer_, stage_time_max());
+    const auto round = std::make_shared<Round>(*this, [this, number = rounds_] {
+      if (number == rounds_ && stage_ == Stage::syncing) end();
+    });
     round->turn = std::move(turn);
     for (const DiskScheduler::Go& go : std::exchange(written_, {})) go({round, round->turn.get()});
   }));
@@ -85,7 +98,7 @@ void WriteRounds::sync() {
 void WriteRounds::end() {
   CHECK(stage_ == Stage::syncing, "a round ends after its syncs");
   stage_ = Stage::idle;
-  took_ = runtime_.now() - began_;
+  runtime_.disarm(timer_);
   if (!gathering_.empty() || !written_.empty()) pause();
 }
 

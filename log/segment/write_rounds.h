@@ -14,11 +14,9 @@ namespace weir::log {
 /// In a **round**, each log writes what it holds. Then all are synced at once, so that they share one commit of the
 /// file system and one group of the journal. The next round begins after a short pause, in which the producers that
 /// were acknowledged send again. It ends when they have, because a disk without credits cannot make up for idle time.
+/// Each stage has a time limit, after which a late log goes on by itself.
 class WriteRounds {
  public:
-  static constexpr Duration kPauseMax = 12ms;
-  static constexpr Duration kWritingMax = 250ms;  // a log that takes longer is synced with a later round
-
   /// The round's syncs wait until its last place is released.
   class Round;
   using Place = std::shared_ptr<Round>;
@@ -36,6 +34,8 @@ class WriteRounds {
 
  private:
   enum class Stage : uint8_t { idle, pausing, writing, syncing };
+  Duration stage_time_max() const;
+  void next_stage();
   void pause();
   void write();
   void let_in(const Place& place);
@@ -44,11 +44,9 @@ class WriteRounds {
 
   io::Runtime& runtime_;
   DiskScheduler& scheduler_;
-  io::Timer timer_;  // ends the pause, or the writing
+  io::Timer timer_;  // ends the stage
   Stage stage_ = Stage::idle;
   uint64_t rounds_ = 0;
-  MonoTime began_{0};
-  Duration took_{0};            // the last round
   uint64_t awaited_bytes_ = 0;  // synced in the last round, and not yet followed by as many new ones
   std::vector<std::function<void(Place)>> gathering_;
   std::weak_ptr<Round> writing_;

@@ -74,7 +74,7 @@ void FileRemover::free_gradually(const std::string& path) {
 
 void FileRemover::next_step() {
   if (held_.empty() || std::exchange(freeing_, true)) return;
-  scheduler_.ask(DiskScheduler::Kind::background, DiskScheduler::kWindowMax,
+  scheduler_.ask(DiskScheduler::Kind::background, flow::kDisk.most_bytes,
                  [this](DiskScheduler::Turn turn) { free_step(std::move(turn)); });
 }
 

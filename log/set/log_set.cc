@@ -64,7 +64,7 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
     : runtime_(runtime),
       options_(std::move(options)),
       cache_({options_.tail_cache_bytes, options_.tail_cache_unread_bytes}),
-      scheduler_(runtime, [this] { return hurried(); }),
+      scheduler_(runtime, {[this] { return hurried(); }, [this] { journal_.write_probe(); }}),
       journal_(runtime, scheduler_, *this, journal_options(options_)),
       line_(runtime, journal_, scheduler_, options_.tail_cache_bytes,
             [this](JournalLine::Lack lack) { make_room_for_appends(lack); }),

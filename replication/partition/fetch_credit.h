@@ -18,40 +18,49 @@ struct FetchBudget {
 /// has no use for it, or when its records are durable. A response may exceed its credit by a batch in sync and one of a
 /// backlog. Pure.
 ///
-/// A backlog is what the leader has committed without this replica. Nobody waits for it, so it may keep the link busy
-/// for one request's time, and the disk for about kBacklogTime. Records that producers wait for queue behind no more.
+/// On a link that is the limit, credit is **paced**: it is given a little more slowly than the link carries it, so that
+/// no queue builds up. Responses cannot set that pace, because the fetches wait in the queue of the other direction.
+///
+/// Each leader may keep the disk busy for the same moment, so leaders that all have more get equal shares of it.
+///
+/// A backlog is what the leader has committed without this replica. It gets at most half of the share and of the link.
 class FetchCredit {
  public:
-  static constexpr Duration kBacklogTime{100'000'000};
-  static constexpr size_t kBacklogBytesMin = 1 << 20;
-
   struct Bytes {
     size_t all = 0;
     size_t backlog = 0;  // a part of `all`
   };
   struct Limits {
     size_t share = 0;          // this leader's part of the node's budget
-    size_t request_bytes = 0;  // by the settings and the link's rate
+    size_t request_bytes = 0;  // by the settings
+    size_t link_bytes = 0;     // for all open requests together
+    uint64_t link_rate = 0;    // bytes per second; 0: the link is not the limit
+    size_t disk_bytes = 0;     // for all that is asked for or unwritten
     size_t parts = 2;          // a request takes one of them, because others are sent before it is answered
   };
 
   /// What the next request may ask for.
-  Bytes available(const Limits& limits) const;
-  /// Whether there is credit of a kind that no open request has, so that another one is worth sending.
-  bool is_unused(const Limits& limits) const;
+  Bytes available(const Limits& limits, MonoTime now) const;
+  /// From when on another request is worth sending for its credit alone; max: not before a response or a write.
+  MonoTime unused_from(const Limits& limits, MonoTime now) const;
 
-  void asked(const Bytes& bytes);
-  /// That request has its response, or has failed.
-  void answered(const Bytes& bytes);
+  void asked(const Bytes& bytes, const Limits& limits, MonoTime now);
+  /// That request has failed, or has its response with `record_bytes`.
+  void answered(const Bytes& bytes, size_t record_bytes);
   void received(const Bytes& bytes);
-  /// Those bytes no longer wait for the disk, `took` after they were received.
-  void written(const Bytes& bytes, Duration took, const Limits& limits);
+  /// Those bytes no longer wait for the disk.
+  void written(const Bytes& bytes);
+  /// However little a request asks for, it gets a whole batch. So it takes at least the credit for one.
+  void expect_batch(size_t bytes) { batch_bytes_ = bytes; }
 
  private:
-  size_t backlog_window(const Limits& limits) const;
+  MonoTime paced_until(const Limits& limits) const;
 
   Bytes asked_, unwritten_;
-  size_t backlog_window_ = kBacklogBytesMin;  // what the disk writes in kBacklogTime
+  size_t batch_bytes_ = 0;
+  MonoTime asked_at_{0};
+  double ahead_bytes_ = 0;        // of the pace, at that time
+  bool leader_has_more_ = false;  // the last response has used most of its credit
 };
 
 }  // namespace weir::replication

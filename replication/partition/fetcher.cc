@@ -6,6 +6,7 @@
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "base/util/flatten.h"
+#include "log/batch.h"
 #include "replication/call.h"
 
 namespace weir::replication {
@@ -19,7 +20,6 @@ constexpr Duration kAnswerSlack = 1500ms;
 /// disk, each new attempt would then wait longer than the last.
 constexpr Duration kOlderLeaderSlack = 30s;
 constexpr Duration kShowLifeEvery = 300ms;
-constexpr uint64_t kBusyDiskBytes = 256 << 10;  // in that time
 
 LeaderSaid said_in(const wire::FetchResponse::PartitionData& data, Offset asked_from) {
   LeaderSaid said;
@@ -35,6 +35,14 @@ LeaderSaid said_in(const wire::FetchResponse::PartitionData& data, Offset asked_
     said.diverging = log::EpochEnd{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
   said.has_records = data.records && chain_size(*data.records) > 0;
   return said;
+}
+
+size_t record_bytes(const wire::FetchResponse& response) {
+  size_t bytes = 0;
+  for (const auto& topic : response.responses) {
+    for (const auto& data : topic.partitions) bytes += data.records ? chain_size(*data.records) : 0;
+  }
+  return bytes;
 }
 
 }  // namespace
@@ -54,7 +62,7 @@ void Fetcher::set_state(Followed& f, State state) {
 
 void Fetcher::release(Followed& f, Offset end_offset) {
   for (; !f.unwritten.empty() && f.unwritten.front().end_offset <= end_offset; f.unwritten.pop_front())
-    credit_.written(f.unwritten.front().bytes, runtime_.now() - f.unwritten.front().received_at, limits());
+    credit_.written(f.unwritten.front().bytes);
 }
 
 void Fetcher::make_due(const Key& key, Followed& f) {
@@ -131,14 +139,22 @@ void Fetcher::show_life() {
 /// leader must not take that for silence.
 void Fetcher::watch_writing() {
   if (writing_ == 0) return;
-  const uint64_t before = std::exchange(disk_bytes_, options_.disk_bytes());
-  if (in_flight_ == 0 && disk_bytes_ - before >= kBusyDiskBytes) show_life();
+  const uint64_t before = std::exchange(disk_bytes_, options_.disk().bytes);
+  if (in_flight_ == 0 && disk_bytes_ - before >= flow::kWindowMin) show_life();
   runtime_.arm_in(writing_timer_, kShowLifeEvery);
 }
 
 FetchCredit::Limits Fetcher::limits() const {
-  const int32_t request_bytes = transport_.request_bytes(options_.leader, Lane::fetch, options_.response_max_bytes);
-  return {env_.fetch_budget.share(), static_cast<size_t>(request_bytes), pace_.fills_link() ? 4U : 2U};
+  const auto link_bytes = static_cast<size_t>(transport_.request_bytes(options_.leader, Lane::fetch, INT32_MAX));
+  const uint64_t link_rate = link_.figures().bytes_per_second * std::min(link_bytes, link_.window()) / link_.window();
+  const ResourceFigures disk = options_.disk().figures;
+  const uint64_t disk_bytes = disk.bytes_in(flow::kUnwrittenTime + link_.latency() + flow::kDisk.trips * disk.latency);
+  return {.share = env_.fetch_budget.share(),
+          .request_bytes = static_cast<size_t>(options_.response_max_bytes),
+          .link_bytes = link_bytes,
+          .link_rate = link_.is_saturated(runtime_.now()) ? link_rate : 0,
+          .disk_bytes = std::max(disk_bytes, flow::kDisk.first_bytes / 2),
+          .parts = pace_.fills_link() ? 4U : 2U};
 }
 
 /// One group commit makes many partitions durable: one fetch names them all at the end of the turn.
@@ -154,8 +170,10 @@ MonoTime Fetcher::next_fetch() const {
   if (session_id_ == 0) return in_flight_ == 0 && can_ask ? paused_until_ : MonoTime::max();
   const bool has_changes = !due_.empty() || !forgotten_.empty();
   if (followed_.empty() || !(has_changes || can_ask)) return MonoTime::max();
-  const bool has_news = has_changes || (in_flight_ > 0 && credit_.is_unused(limits()));
-  return std::max(paused_until_, pace_.next_fetch(in_flight_, has_news));
+  const MonoTime with_news = pace_.next_fetch(in_flight_, true);
+  if (has_changes) return std::max(paused_until_, with_news);
+  const MonoTime has_credit = in_flight_ > 0 ? credit_.unused_from(limits(), runtime_.now()) : MonoTime::max();
+  return std::max(paused_until_, std::min(pace_.next_fetch(in_flight_, false), std::max(has_credit, with_news)));
 }
 
 void Fetcher::pump() {
@@ -199,6 +217,8 @@ bool Fetcher::name(const Key& key, Followed& f, std::map<Uuid, size_t>& topics, 
   asked.last_fetched_epoch = at.last_epoch;
   asked.log_start_offset = at.log_start;
   asked.partition_max_bytes = options_.partition_max_bytes;
+  // A backlog gets records once until they are durable, so the setting alone would tie its rate to the latencies.
+  if (!f.replica->in_sync()) asked.partition_max_bytes = std::max(asked.partition_max_bytes, request.backlog_max_bytes);
   if (const Throttle* throttle = f.replica->follower_throttle())
     asked.partition_max_bytes = std::min(asked.partition_max_bytes, throttle->portion_bytes());
   request.topics[it->second].partitions.push_back(asked);
@@ -214,10 +234,13 @@ bool Fetcher::name(const Key& key, Followed& f, std::map<Uuid, size_t>& topics, 
 
 void Fetcher::send() {
   ++requests_;
-  const FetchCredit::Bytes credit = credit_.available(limits());
+  const FetchCredit::Limits allowed = limits();
+  const FetchCredit::Bytes credit = credit_.available(allowed, runtime_.now());
   wire::FetchRequest request;
   request.replica_state.replica_id = options_.self;
   request.replica_state.replica_epoch = env_.self_epoch;
+  request.latency_us = static_cast<int32_t>((link_.latency() + flow::kWritesInARow * options_.disk().figures.latency) /
+                                            1us);
   request.min_bytes = 1;
   // Up to release 0.4.0, a leader forgets what has no room in a response. A smaller request would make that likelier.
   const int32_t max_bytes = leader_owes_ ? static_cast<int32_t>(credit.all) : options_.response_max_bytes;
@@ -255,14 +278,14 @@ void Fetcher::send() {
   due_.clear();
   forgotten_.clear();
   ++in_flight_;
-  credit_.asked(credit);
+  credit_.asked(credit, allowed, runtime_.now());
   pace_.sent(runtime_.now());
   const bool may_be_older = !env_.leaders_stream && (full || !leader_owes_);
   call<wire::FetchResponse>(transport_, options_.leader, Lane::fetch, std::move(request), kReplicaFetchVersion,
                             options_.wait_max + (may_be_older ? kOlderLeaderSlack : kAnswerSlack),
                             lifetime_.guard([this, generation = generation_, number = requests_,
                                              sent_at = runtime_.now(), credit](Result<wire::FetchResponse> response) {
-                              credit_.answered(credit);
+                              credit_.answered(credit, response ? record_bytes(*response) : 0);
                               if (generation_ == generation) answered(number, sent_at, std::move(response));
                             }));
 }
@@ -285,7 +308,7 @@ void Fetcher::answered(uint64_t number, MonoTime sent_at, Result<wire::FetchResp
     session_id_ = response->session_id;
     next_epoch_ = 1;
   }
-  if (response->waited_us >= 0) pace_.measured(runtime_.now() - sent_at - response->waited_us * 1us);
+  if (response->waited_us >= 0) link_.measured(runtime_.now() - sent_at - response->waited_us * 1us, runtime_.now());
   bool got_records = false;
   for (const auto& topic : response->responses) {
     for (const auto& data : topic.partitions) {
@@ -299,7 +322,7 @@ void Fetcher::answered(uint64_t number, MonoTime sent_at, Result<wire::FetchResp
     paused_until_ = runtime_.now() + 5ms;
   }
   if (got_records && writing_ > 0 && !writing_timer_.armed()) {
-    disk_bytes_ = options_.disk_bytes();
+    disk_bytes_ = options_.disk().bytes;
     runtime_.arm_in(writing_timer_, kShowLifeEvery);
   }
   pace_.answered(got_records, runtime_.now());
@@ -323,6 +346,9 @@ bool Fetcher::take(Followed& f, const Key& key, uint64_t number, const wire::Fet
   if (agrees) f.credited = f.asked_from;
   Buffer records = said.has_records ? flatten(*data.records) : Buffer();
   if (records.size() >= sizeof(int64_t)) said.first_offset = load_be<int64_t>(records.data());
+  // Light records need no credit.
+  if (const auto first = log::frame_batch(records, 0); first && records.size() > flow::kLightLogBytes)
+    credit_.expect_batch(first->size());
   if (Throttle* throttle = f.replica->follower_throttle()) throttle->spend(records.size(), runtime_.now());
   const FetchCredit::Bytes received{records.size(), said.is_backlog() ? records.size() : 0};
   if (const auto pause = f.replica->leader_said(said, std::move(records))) {
@@ -334,7 +360,7 @@ bool Fetcher::take(Followed& f, const Key& key, uint64_t number, const wire::Fet
     return false;
   }
   if (const log::PartitionLog& log = f.replica->log(); log.durable_offset() < log.log_end_offset()) {
-    f.unwritten.push_back({log.log_end_offset(), received, runtime_.now()});
+    f.unwritten.push_back({log.log_end_offset(), received});
     credit_.received(received);
   }
   continue_after_records(key, f);

@@ -10,6 +10,7 @@
 #include "base/util/fifo.h"
 #include "base/util/lifetime.h"
 #include "base/wire/messages/fetch.h"
+#include "log/disk_counts.h"
 #include "replication/partition/fetch_pace.h"
 #include "replication/partition/replica.h"
 #include "replication/transport.h"
@@ -22,7 +23,7 @@ struct FetcherOptions {
   Duration wait_max{500'000'000};
   int32_t response_max_bytes = 10 << 20;
   int32_t partition_max_bytes = 1 << 20;
-  std::function<uint64_t()> disk_bytes = [] { return uint64_t{0}; };  // that this node has read and written
+  std::function<log::DiskCounts()> disk = [] { return log::DiskCounts(); };  // this node's
 };
 
 /// Fetches all partitions that this shard follows from one leader node, in one pipelined fetch session (KIP-227). Lives
@@ -51,6 +52,7 @@ class Fetcher {
   /// A long response is arriving. The leader has no fetch of this node meanwhile, and would take it for stopped.
   void show_life();
   bool empty() const { return followed_.empty(); }
+  const ResourceModel& link() const { return link_; }
   size_t in_flight() const { return in_flight_; }
 
  private:
@@ -65,7 +67,6 @@ class Fetcher {
   struct Unwritten {
     Offset end_offset = 0;
     FetchCredit::Bytes bytes;
-    MonoTime received_at;
   };
   struct Followed {
     std::shared_ptr<Replica> replica;
@@ -116,7 +117,8 @@ class Fetcher {
   std::vector<Key> forgotten_;
   std::set<std::pair<MonoTime, Key>> rests_;  // by their ends; some may have ended early
   FetchCredit credit_;
-  FetchPace pace_;
+  ResourceModel& link_ = transport_.link(options_.leader);
+  FetchPace pace_{link_};
   size_t writing_ = 0;
   size_t resting_ = 0;
 

@@ -79,6 +79,13 @@ class ShardReplicas final : public ReplicaManager {
   std::vector<RecordLoss> take_losses() override { return std::exchange(env_.losses, {}); }
   BrokerId node_id() const override { return options_.node_id; }
   const ImagePtr& image() const override { return image_; }
+  std::vector<std::pair<BrokerId, ResourceFigures>> link_figures() const override {
+    std::vector<std::pair<BrokerId, ResourceFigures>> figures;
+    for (const auto& [leader, fetcher] : fetchers_) {
+      if (!fetcher->empty()) figures.emplace_back(leader, fetcher->link().figures());
+    }
+    return figures;
+  }
   void set_unwritten_bytes_max(size_t bytes) override { env_.fetch_budget.bytes = bytes; }
 
   void set_disk_stuck(bool stuck) override {
@@ -387,7 +394,7 @@ void ShardReplicas::follow(Replica& replica, const PartitionImage& partition) {
     options.wait_max = options_.replica_fetch_wait_max;
     options.partition_max_bytes = options_.replica_fetch_max_bytes;
     options.response_max_bytes = options_.replica_fetch_response_max_bytes;
-    options.disk_bytes = [this] { return logs_.disk_counts().bytes; };
+    options.disk = [this] { return logs_.disk_counts(); };
     fetcher = std::make_unique<Fetcher>(runtime_, transport_, env_, options);
   }
   fetched_from_[&replica] = partition.leader;

@@ -90,6 +90,8 @@ class ReplicaManager : public MetadataListener {
   /// This node's disk has stopped responding, or responds again. Meanwhile its metadata stands still, so it cannot
   /// learn of new leaders: where another replica is in sync, clients get kafka_storage_error and look for the leader.
   virtual void set_disk_stuck(bool stuck) = 0;
+  /// The links from the leaders that this node follows.
+  virtual std::vector<std::pair<BrokerId, ResourceFigures>> link_figures() const = 0;
   /// Changes ReplicaManagerOptions::unwritten_bytes_max, from the next fetch on.
   virtual void set_unwritten_bytes_max(size_t bytes) = 0;
   /// While frozen, no partition that this node leads raises its high watermark. Appends and replication go on.

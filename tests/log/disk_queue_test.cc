@@ -12,16 +12,18 @@ namespace {
 /// Some classes always have work for a disk that serves it in order.
 class BusyDisk {
  public:
-  BusyDisk(uint64_t rate, const std::vector<ServiceClass>& busy) : rate_(rate) {
+  BusyDisk(uint64_t rate, const std::vector<ServiceClass>& busy, Duration latency = 1ms)
+      : rate_(rate), latency_(latency) {
+    queue.model().told(latency);
     for (const ServiceClass service : busy) queue.wait(service);
   }
   void run(Duration time, Random& random) {
     served = {};
     for (const MonoTime end = now_ + time; now_ < end;) {
-      while (const auto grant = queue.next()) {
-        const uint64_t bytes = std::min(grant->bytes_max, DiskQueue::kOperationBytes * (1 + random.below(16)));
+      while (const auto grant = queue.next(now_)) {
+        const uint64_t bytes = std::min(grant->bytes_max, flow::kOperationBytes * (1 + random.below(16)));
         free_at_ = std::max(free_at_, now_) + Duration(bytes * 1'000'000'000 / rate_);
-        operations_.push_back({grant->service, bytes, now_, free_at_ + 1ms});
+        operations_.push_back({grant->service, bytes, now_, free_at_ + latency_});
         queue.began(DiskQueue::Work::operation, grant->service, bytes, now_);
         queue.wait(grant->service);
       }
@@ -31,9 +33,11 @@ class BusyDisk {
       now_ = operation.ends;
       took = now_ - operation.began;
       served[static_cast<size_t>(operation.service)] += operation.bytes;
-      queue.ended(DiskQueue::Work::operation, operation.service, operation.bytes, operation.began, now_);
+      queue.ended(DiskQueue::Work::operation, operation.service, operation.bytes, now_);
     }
   }
+
+  MonoTime now() const { return now_; }
 
   DiskQueue queue;
   std::array<uint64_t, kServiceClasses> served{};
@@ -46,6 +50,7 @@ class BusyDisk {
     MonoTime began, ends;
   };
   uint64_t rate_;
+  Duration latency_;
   std::deque<Operation> operations_;
   MonoTime now_{0}, free_at_{0};
 };
@@ -65,50 +70,44 @@ TEST(DiskQueue, KeepsTheDiskBusyAndItsQueueShortAndNoClassStarves) {
     uint64_t all = 0;
     for (const uint64_t bytes : disk.served) all += bytes;
     EXPECT_GE(all, rate * 20 / 100 * 95) << seed;
-    EXPECT_LE(disk.took, 2 * DiskQueue::kQueueTime) << seed;
+    EXPECT_LE(disk.took, 2 * flow::kDisk.queue_time) << seed;
     const auto served = [&](ServiceClass service) { return disk.served[static_cast<size_t>(service)]; };
     for (const ServiceClass service : busy) EXPECT_GE(served(service), all / 410) << seed;  // half of the least weight
     EXPECT_GE(served(busy.front()) * 10, served(busy.back()) * 9) << seed;
-    EXPECT_TRUE(disk.queue.has_room(ServiceClass::light)) << seed;
+    EXPECT_TRUE(disk.queue.has_room(ServiceClass::light, disk.now())) << seed;
   }
 }
 
-/// Counts the reads that begin beside 80 writes of a producer that never waits, if each write takes that long.
-int reads_beside_writes(Duration write_time) {
-  constexpr uint64_t kBytes = 100'000;
-  MonoTime now{0};
-  DiskQueue queue;
-  int reads = 0;
-  queue.wait(ServiceClass::catching_up);
-  for (int write = 0; write < 80; ++write, now = now + write_time) {
-    queue.began(DiskQueue::Work::entry, ServiceClass::bulk, kBytes, now);
-    if (queue.next()) {
-      ++reads;
-      queue.began(DiskQueue::Work::operation, ServiceClass::catching_up, kBytes, now);
-      queue.ended(DiskQueue::Work::operation, ServiceClass::catching_up, kBytes, now, now);
-      queue.wait(ServiceClass::catching_up);
+TEST(DiskQueue, BesideProducersCatchingUpFillsThePipeOfAnyDiskButNotItsQueue) {
+  constexpr uint64_t kRate = 125'000'000;
+  for (const Duration latency : {Duration(200us), Duration(1ms), Duration(20ms)}) {
+    SplitMix64 random(1);
+    BusyDisk disk(kRate, {ServiceClass::catching_up}, latency);
+    uint64_t served = 0;
+    for (int i = 0; i < 50; ++i) {
+      disk.queue.began(DiskQueue::Work::entry, ServiceClass::bulk, 100, disk.now());
+      disk.queue.ended(DiskQueue::Work::entry, ServiceClass::bulk, 100, disk.now());
+      disk.run(100ms, random);
+      served += i >= 40 ? disk.served[static_cast<size_t>(ServiceClass::catching_up)] : 0;
     }
-    queue.ended(DiskQueue::Work::entry, ServiceClass::bulk, kBytes, now, now + write_time);
+    EXPECT_GE(served, kRate * 9 / 10) << latency / 1us;
+    EXPECT_LE(disk.took, 10 * latency + 2ms) << latency / 1us;
+    disk.run(2 * flow::kProducersLast, random);
+    EXPECT_GE(disk.took, flow::kDisk.queue_time) << "a disk without new records is free for it";
   }
-  EXPECT_TRUE(queue.next()) << "a disk without new records is free for it";
-  return reads;
 }
 
-TEST(DiskQueue, CatchingUpAlternatesWithProducersOnlyWhileTheirWritesAreQuick) {
-  EXPECT_EQ(reads_beside_writes(1ms), 80);
-  EXPECT_EQ(reads_beside_writes(15ms), 5);
-}
-
-TEST(DiskQueue, CatchingUpDoesNotFillTheWindowBetweenTwoWrites) {
-  for (const ServiceClass producer : {ServiceClass::light, ServiceClass::in_sync, ServiceClass::bulk}) {
-    const MonoTime now{0};
-    DiskQueue queue;
-    queue.began(DiskQueue::Work::operation, ServiceClass::catching_up, 100'000, now);
-    EXPECT_TRUE(queue.has_room(ServiceClass::catching_up));
-    queue.began(DiskQueue::Work::entry, producer, 100'000, now);
-    queue.ended(DiskQueue::Work::entry, producer, 100'000, now, now + 1ms);
-    EXPECT_FALSE(queue.has_room(ServiceClass::catching_up));
-  }
+TEST(DiskQueue, WhileItDrainsOnlyLightWorkBegins) {
+  const MonoTime now{0};
+  DiskQueue queue;
+  queue.began(DiskQueue::Work::entry, ServiceClass::bulk, 100, now);
+  queue.set_draining(true);
+  EXPECT_TRUE(queue.has_room(ServiceClass::light, now));
+  EXPECT_FALSE(queue.has_room(ServiceClass::in_sync, now));
+  queue.began(DiskQueue::Work::entry, ServiceClass::light, 100, now);
+  EXPECT_FALSE(queue.is_drained());
+  queue.ended(DiskQueue::Work::entry, ServiceClass::bulk, 100, now);
+  EXPECT_TRUE(queue.is_drained());
 }
 
 TEST(DiskQueue, CatchingUpKeepsAFiftiethOfADiskOfWhichTheJournalTakesAQuarter) {

@@ -15,15 +15,25 @@ constexpr uint64_t kMiB = 1 << 20;
 
 class DiskTurns : public ::testing::Test {
  protected:
-  /// The disk is fast, so the queue's window is soon at its widest.
+  /// The disk is fast, so its window is soon at its widest.
   DiskTurns() {
-    scheduler_.journal_wrote(200us);
-    for (int i = 0; i < 10; ++i) {
+    write_journal(200us);
+    for (int i = 0; i < 70; ++i) {
       turns_.clear();
       ask(Kind::read, 16 * kMiB, 2);
       pass(1ms);
     }
     turns_.clear();
+    pass(10us);
+    EXPECT_EQ(scheduler_.model().window(), flow::kDisk.most_bytes);
+  }
+  void write_journal(Duration takes) {
+    const DiskScheduler::Turn group = scheduler_.begin_group(4096);
+    pass(takes);
+  }
+  void append(ServiceClass service) {
+    scheduler_.entry_added(service, 100);
+    scheduler_.entry_ended(service, 100);
   }
   void ask(Kind kind, uint64_t bytes, int times = 1) {
     const ServiceClass service = kind == Kind::through ? ServiceClass::bulk
@@ -37,16 +47,6 @@ class DiskTurns : public ::testing::Test {
     }
     world_->run_for(10us);
   }
-  /// The size of a step that takes 2 ms, during which the journal sees `latency`.
-  uint64_t step(Duration latency) {
-    ask(Kind::background, DiskScheduler::kWindowMax);
-    EXPECT_TRUE(world_->run_until([&] { return !turns_.empty(); }));
-    const uint64_t bytes = turns_.front()->bytes();
-    pass(2ms);
-    scheduler_.journal_wrote(latency);
-    turns_.clear();
-    return bytes;
-  }
   void pass(Duration time) {
     world_->run_for(time);
     world_->runtime().post([] {});  // a turn updates the runtime's clock
@@ -55,70 +55,98 @@ class DiskTurns : public ::testing::Test {
 
   std::unique_ptr<sim::SimWorld> world_ = sim::SimWorld::single();
   bool hurried_ = false;
-  DiskScheduler scheduler_{world_->runtime(), [this] { return hurried_; }};
+  DiskScheduler scheduler_{world_->runtime(),
+                           {[this] { return hurried_; }, [this] { probe_ = scheduler_.begin_group(4096); }}};
+  DiskScheduler::Turn probe_;
   std::deque<DiskScheduler::Turn> turns_;
 };
 
-TEST_F(DiskTurns, StepsGrowWhileTheJournalIsFastAndShrinkWhenItIsNot) {
-  EXPECT_EQ(step(250us), DiskScheduler::kWindowFirst);
-  for (int i = 0; i < 20; ++i) step(250us);
-  EXPECT_EQ(step(2ms), DiskScheduler::kWindowMax);
-  EXPECT_EQ(step(2ms), DiskScheduler::kWindowMax / 2);
-  for (int i = 0; i < 10; ++i) step(2ms);
-  EXPECT_EQ(step(2ms), DiskScheduler::kWindowMin);
-  ask(Kind::background, kMiB);
-  EXPECT_TRUE(turns_.empty()) << "a pause follows";
-  pass(3ms);
-  EXPECT_EQ(turns_.size(), 1u);
-}
-
-TEST_F(DiskTurns, ABurstAfterAQuietTimeBeginsWithSmallSteps) {
-  for (int i = 0; i < 20; ++i) step(250us);
-  pass(1s);
-  ask(Kind::background, kMiB, 5);
+TEST_F(DiskTurns, BesideProducersBackgroundWorkOnlyKeepsTheDiskBusy) {
+  append(ServiceClass::bulk);
+  scheduler_.ask(Kind::background, 32 * kMiB, [this](DiskScheduler::Turn turn) { turns_.push_back(std::move(turn)); });
+  pass(10us);
   ASSERT_EQ(turns_.size(), 1u);
-  EXPECT_EQ(turns_[0]->bytes(), DiskScheduler::kWindowFirst);
+  EXPECT_EQ(turns_[0]->bytes(), scheduler_.model().pipe_bytes() / 2);
 }
 
-TEST_F(DiskTurns, NothingIsHeldBackWhenClientsWouldWaitForIt) {
-  for (int i = 0; i < 5; ++i) step(2ms);
+/// The disk has been idle, so it has its first window, and a pipe of two steps.
+class IdleDiskTurns : public DiskTurns {
+ protected:
+  IdleDiskTurns() {
+    pass(2 * flow::kKeptFor);
+    write_journal(200us);
+    append(ServiceClass::bulk);
+  }
+};
+
+TEST_F(IdleDiskTurns, ABurstAfterAQuietTimeBeginsWithSmallSteps) {
+  ask(Kind::background, kMiB, 3);
+  ASSERT_EQ(turns_.size(), 2u);
+  EXPECT_EQ(turns_[0]->bytes(), flow::kStepBytesMin);
+  EXPECT_EQ(scheduler_.counts().backed_up, Duration{0}) << "the disk has room";
+}
+
+TEST_F(IdleDiskTurns, NothingIsHeldBackWhenClientsWouldWaitForIt) {
   hurried_ = true;
-  ask(Kind::background, kMiB, 10);
+  ask(Kind::background, kMiB / 4, 10);
   EXPECT_EQ(turns_.size(), 8u);
 }
 
-TEST_F(DiskTurns, WriteBehindHurriesWhenItFallsBehind) {
-  ask(Kind::behind, kMiB, 4);
-  EXPECT_EQ(turns_.size(), 1u);
-  ask(Kind::behind, kMiB, 4);
-  EXPECT_EQ(turns_.size(), 4u);
+TEST_F(IdleDiskTurns, WriteBehindHurriesWhenItFallsBehind) {
+  ask(Kind::behind, kMiB / 4, 10);
+  EXPECT_EQ(turns_.size(), 2u);
+  ask(Kind::behind, kMiB / 4, 20);
+  EXPECT_EQ(turns_.size(), 9u);
 }
 
-TEST_F(DiskTurns, WriteThroughHasALimitOfItsOwn) {
+TEST_F(DiskTurns, BesideLightAppendsWriteThroughHasALimitOfItsOwn) {
   ask(Kind::background, kMiB);
   EXPECT_FALSE(scheduler_.write_pending_since());
-  scheduler_.small_append();
-  ask(Kind::through, kMiB, 3);
+  while (scheduler_.model().pipe_bytes() > flow::kDisk.first_bytes) write_journal(0us);
+  append(ServiceClass::light);
+  ask(Kind::through, kMiB, 10);
   ASSERT_EQ(turns_.size(), 3u);
   EXPECT_TRUE(scheduler_.write_pending_since());
+  pass(flow::kLightLasts);
   turns_.pop_back();
   pass(10us);
-  EXPECT_EQ(turns_.size(), 3u);
+  EXPECT_EQ(turns_.size(), 10u) << "the light appends have ended";
   turns_.clear();
   EXPECT_FALSE(scheduler_.write_pending_since());
 }
 
-TEST_F(DiskTurns, MoreIsWrittenThroughAtOnceWhenSmallAppendsHaveEnded) {
-  scheduler_.small_append();
-  pass(200ms);
-  ask(Kind::through, kMiB, 20);
-  EXPECT_EQ(turns_.size(), 8u);
+TEST_F(IdleDiskTurns, ABusyDiskDrainsForAProbeWhenItsLatencyHasExpired) {
+  for (int probes = 0; probes < 2;) {
+    ask(Kind::through, kMiB);
+    ask(Kind::through, kMiB);
+    pass(30ms);
+    if (probe_) ++probes;
+    probe_ = nullptr;
+    turns_.pop_front();
+    pass(10us);
+    ASSERT_TRUE(!probe_ || !turns_.empty()) << "other work follows the probe at once";
+    ASSERT_LT(world_->now(), MonoTime{0} + 5 * flow::kKeptFor);
+  }
+  EXPECT_NEAR(scheduler_.model().latency() / 1ms, 30, 1);
+}
+
+TEST_F(IdleDiskTurns, AnOperationThatDoesNotEndDelaysAProbeOnlyForAWhile) {
+  ask(Kind::read, kMiB);
+  pass(flow::kKeptFor);
+  ask(Kind::through, kMiB, 5);
+  const size_t granted = turns_.size();
+  turns_.pop_back();
+  pass(flow::kLatencyMax / 2);
+  EXPECT_EQ(turns_.size(), granted - 1);
+  pass(flow::kLatencyMax);
+  EXPECT_TRUE(probe_);
+  EXPECT_GE(turns_.size(), granted);
 }
 
 TEST_F(DiskTurns, ReadsAreLimitedAndResumeAfterAStop) {
   scheduler_.stop();
   ask(Kind::background, kMiB);
-  ask(Kind::read, 8 * kMiB, 3);
+  ask(Kind::read, 16 * kMiB, 3);
   EXPECT_EQ(turns_.size(), 2u);
   turns_.clear();
   pass(10us);
@@ -145,7 +173,7 @@ TEST_F(DiskTurns, EntriesThatCannotBeWrittenHoldUpNeitherReadsNorTheCheckpoint) 
   ask(Kind::through, kMiB);
   ask(Kind::read, kMiB);
   EXPECT_TRUE(turns_.empty()) << "the journal may only be between two writes";
-  pass(DiskQueue::kQueueTime);
+  pass(flow::kDisk.queue_time);
   EXPECT_EQ(turns_.size(), 1u);
   turns_.clear();
   for (const Kind kind : {Kind::read, Kind::behind}) {

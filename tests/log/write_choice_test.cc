@@ -9,6 +9,7 @@ using Way = WriteChoice::Way;
 
 class WriteChoiceTest : public ::testing::Test {
  protected:
+  WriteChoiceTest() { disk_.told(1ms); }
   struct Load {
     uint64_t bytes = 100'000;  // in each operation
     Duration every = 4ms, takes = 1ms;
@@ -17,28 +18,25 @@ class WriteChoiceTest : public ::testing::Test {
   void run(Duration time, const Load& load) {
     for (const MonoTime end = now_ + time; now_ < end;) {
       now_ = now_ + load.every;
-      choice_.measured({load.bytes, load.for_producers, now_ - load.takes, now_}, base_);
+      choice_.measured({load.bytes, load.for_producers, now_ - load.takes, now_});
     }
   }
   Way way(uint64_t bytes, ServiceClass service = ServiceClass::bulk) const { return choice_.way(service, bytes, now_); }
 
-  WriteChoice choice_;
+  ResourceModel disk_{flow::kDisk};
+  WriteChoice choice_{disk_};
   MonoTime now_{0};
-  Duration base_ = 1ms;
 };
 
 TEST_F(WriteChoiceTest, WhileTheDiskHasRoomTheQuickerWayWins) {
-  base_ = 100us;
+  disk_.told(100us);
   run(1s, {});
   EXPECT_EQ(way(16'000), Way::journal);
   EXPECT_EQ(way(100'000), Way::through);
-  base_ = 800us;
+  disk_.told(800us);
   run(1s, {});
   EXPECT_EQ(way(100'000), Way::through) << "a local disk seems that slow when the cores are busy";
-  base_ = 4ms;
-  run(5s, {.every = 1s, .takes = 10ms});
-  EXPECT_EQ(way(100'000), Way::through) << "a few slow writes do not make a slow disk";
-  base_ = 20ms;
+  disk_.told(20ms);
   run(1s, {.takes = 21ms});
   EXPECT_EQ(way(100'000), Way::journal) << "three more writes in a row take longer than its bytes";
   EXPECT_EQ(way(100'000, ServiceClass::catching_up), Way::through) << "nobody waits for it";
@@ -64,12 +62,12 @@ TEST_F(WriteChoiceTest, NeitherAStallNorReadersCauseAShortage) {
 
 TEST_F(WriteChoiceTest, AShortageEndsSoonAfterItsLoadAndInTimeWithoutThat) {
   run(500ms, {.takes = 30ms});
-  run(WriteChoice::kShortageLasts / 2, {});
+  run(flow::kShortageLasts / 2, {});
   EXPECT_TRUE(choice_.in_shortage(now_));
-  run(WriteChoice::kShortageLasts / 2 + WriteChoice::kInterval, {});
+  run(flow::kShortageLasts / 2 + flow::kShortageInterval, {});
   EXPECT_FALSE(choice_.in_shortage(now_));
   run(500ms, {.takes = 30ms});
-  run(WriteChoice::kShortageOutlastsLoad + 300ms, {.bytes = 4096});
+  run(flow::kKeptFor + 300ms, {.bytes = 4096});
   EXPECT_FALSE(choice_.in_shortage(now_));
 }
 

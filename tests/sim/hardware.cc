@@ -16,6 +16,7 @@ namespace {
 ClusterOptions hardware_cluster(const SimulationOptions& options) {
   ClusterOptions o;
   o.journal_bytes = 32 << 20;
+  o.tail_cache_bytes = 256 << 20;  // a quarter of a second of the fastest disk has to fit into an eighth of it
   o.config["weir.memory.bytes"] = std::to_string(int64_t{2} << 30);
   o.config["weir.scrub.bytes.per.second"] = "0";
   o.config["auto.leader.rebalance.enable"] = "false";
@@ -40,6 +41,8 @@ class HardwareRun : FloodRun {
   void add_producers();
   /// Runs the world, and fails it if the quorum, a leader or an ISR changes.
   void run_calmly(Duration time);
+  /// Runs the world, and logs for `-v` what the nodes know and what their disks do.
+  void run_logged(Duration time);
   void carry_load();
   void check_goodput(const std::array<uint64_t, kNodes>& rates);
   void copy_backlog();
@@ -93,6 +96,28 @@ void HardwareRun::add_producers() {
   }
 }
 
+void HardwareRun::run_logged(Duration time) {
+  for (const MonoTime end = world_.now() + time; world_.now() < end && !world_.failed();) {
+    const Duration step = std::min<Duration>(end - world_.now(), 1s);
+    std::array<uint64_t, kNodes> before{};
+    for (int i = 0; i < kNodes; ++i) before[static_cast<size_t>(i)] = cluster_.machine(i).fs().device.carried_bytes();
+    world_.run_for(step);
+    std::string line;
+    for (int i = 0; i < kNodes; ++i) {
+      if (!cluster_.up(i)) continue;
+      broker::Services& node = cluster_.node(i)->services();
+      const uint64_t carried = cluster_.machine(i).fs().device.carried_bytes() - before[static_cast<size_t>(i)];
+      const ResourceFigures disk = node.logs.disk_counts().figures;
+      line += fmt::format(" | disk {} of {} kB/s, {} us; {} kB accepted", carried / static_cast<uint64_t>(step / 1ms),
+                          disk.bytes_per_second / 1000, disk.latency / 1us,
+                          node.produce_gate.counts().unfinished_bytes / 1000);
+      for (const auto& [leader, link] : node.replicas.link_figures())
+        line += fmt::format("; from {}: {} kB/s, {} us", leader, link.bytes_per_second / 1000, link.latency / 1us);
+    }
+    WEIR_INFO("sim:{}", line);
+  }
+}
+
 void HardwareRun::run_calmly(Duration time) {
   const auto leader_epochs = [this] {
     broker::Services& node = cluster_.node(0)->services();
@@ -101,7 +126,7 @@ void HardwareRun::run_calmly(Duration time) {
     return epochs;
   };
   const int64_t leaders = leader_epochs(), all = upheaval();
-  world_.run_for(time);
+  run_logged(time);
   if (leader_epochs() != leaders) return world_.fail("calm: sound hardware has caused an election, or moved a leader");
   // Producers with acks=1 may outrun a replica that is much slower than its leader.
   if (shape_.acks == -1 && upheaval() != all) world_.fail("calm: sound hardware has changed an ISR");
@@ -139,10 +164,12 @@ void HardwareRun::check_goodput(const std::array<uint64_t, kNodes>& rates) {
 
 void HardwareRun::check_no_idle_waiting(const char* what, uint64_t bytes, uint64_t rate,
                                         const std::function<bool()>& is_done) {
-  constexpr Duration kSlack = 3s;  // for a start, and for finding the rate
+  // The node has to start and to join, and three windows in a row have to grow by a factor of 30.
+  const Duration latency = std::ranges::max(hardware_.disks, {}, &Hardware::Part::latency).latency;
+  const Duration slack = 2s + 20 * (hardware_.link.latency + flow::kDisk.trips * latency);
   const Duration needed = Bottleneck::Rate{rate}.time_for(bytes, 0);
   const MonoTime began = world_.now();
-  while (!world_.failed() && !is_done() && world_.now() - began <= 3 * needed + kSlack) world_.run_for(20ms);
+  while (!world_.failed() && !is_done() && world_.now() - began <= 3 * needed + slack) run_logged(250ms);
   WEIR_INFO("sim: {} took {} ms, and the hardware needs {}", what, (world_.now() - began) / 1ms, needed / 1ms);
   if (!world_.failed() && !is_done())
     world_.fail(fmt::format("idle waiting: {} has not ended after {} ms, although its disks and links need {} ms", what,

@@ -69,7 +69,7 @@ HardwareShape::HardwareShape(uint64_t seed) {
   before.link = {is_thin ? 1'500'000 : disk_rate, kRoundTrips[random.below(kRoundTrips.size())]};
   after = before;
   change = draw_change(after, random);
-  is_brief = random.chance(1, 4);
+  is_brief = random.chance(1, 4) && load != Load::backlog;
   jitter_percent = pick({0, 20, 90});
   link_queue = pick({Duration(50ms), Duration(1s), Duration(2s)});
   partitions = pick({6, 12, 24});

@@ -28,7 +28,7 @@ class SourceLine {
   /// For how long it has been waiting for any part of a response.
   Duration silence() const { return waiting_ ? runtime_.now() - std::max(asked_at_, heard_at_) : Duration{0}; }
   /// See Transport::request_bytes().
-  int32_t request_bytes(int32_t wanted) const { return peer_.request_bytes(0, replication::Lane::fetch, wanted); }
+  int32_t request_bytes(int32_t wanted) { return peer_.request_bytes(0, replication::Lane::fetch, wanted); }
   /// Until when the source's quotas want no further request (KIP-219).
   MonoTime throttled_until() const { return throttled_until_; }
 

@@ -1,7 +1,6 @@
 #include "broker/net/peer_client.h"
 
 #include "base/wire/messages/fetch.h"
-#include "broker/net/transfer_pace.h"
 #include "tests/broker/node_world.h"
 #include "tests/sim/sim_net.h"
 
@@ -46,12 +45,24 @@ struct ThinLink : testing::Test {
 
 TEST_F(ThinLink, AResponseMayTakeAnyTimeWhileItArrives) {
   ASSERT_EQ(w.produce("t", large_batch()).error_code, 0);
-  EXPECT_EQ(client.request_bytes(1, replication::Lane::read, 10 << 20), 10 << 20);
   fetch();
   ASSERT_EQ(await(), ErrorCode::none);
   EXPECT_GT(outcomes[0]->size(), 1'000'000U);
   EXPECT_GE(signs_of_life, 10);
-  EXPECT_EQ(client.request_bytes(1, replication::Lane::read, 10 << 20), int32_t{TransferPace::kRequestBytesMin});
+  EXPECT_EQ(client.request_bytes(1, replication::Lane::read, 10 << 20), int32_t{flow::kWindowMin});
+}
+
+TEST_F(ThinLink, AllLanesShareTheWindowThatTheLinkHasShown) {
+  using replication::Lane;
+  w.world.network().link(0, machine.index()).rate = {10'000'000};
+  ASSERT_EQ(w.produce("t", large_batch()).error_code, 0);
+  for (int i = 0; i < 12; ++i) fetch();
+  ASSERT_TRUE(w.world.run_until([&] { return outcomes.size() == 9; }));
+  EXPECT_NEAR(static_cast<double>(client.link(1).figures().bytes_per_second), 10e6, 1e6);
+  const auto window = static_cast<int32_t>(client.link(1).window());
+  EXPECT_EQ(client.request_bytes(1, Lane::fetch, INT32_MAX), window / 4);
+  EXPECT_EQ(client.request_bytes(1, Lane::fetch, 1000), 1000);
+  EXPECT_EQ(client.request_bytes(2, Lane::fetch, INT32_MAX), int32_t{flow::kWindowMin}) << "another node's link";
 }
 
 TEST_F(ThinLink, SoMayARequestWhileItIsSent) {
@@ -84,18 +95,6 @@ TEST_F(ThinLink, FurtherRequestsToAFrozenNodeDoNotKeepTheFirstAlive) {
   ASSERT_FALSE(outcomes.empty());
   EXPECT_EQ(outcomes[0].code(), ErrorCode::request_timed_out);
   w.cluster.machine(0).resume();
-}
-
-TEST(TransferPace, ARequestTakesAMomentAtTheLastRate) {
-  TransferPace pace;
-  const MonoTime now{1};
-  pace.arrived(10'000'000, 2s, now);
-  pace.arrived(100, 0s, now);
-  EXPECT_EQ(pace.request_bytes(INT32_MAX, now), 1'250'000);
-  EXPECT_EQ(pace.request_bytes(1000, now), 1000);
-  EXPECT_EQ(pace.request_bytes(INT32_MAX, now + TransferPace::kKeptFor), INT32_MAX);
-  pace.arrived(1'250'000, 0s, now);
-  EXPECT_EQ(pace.request_bytes(INT32_MAX, now), INT32_MAX);
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ class Ring {
   /// A life of the journal that writes one group for each offset.
   void write(uint64_t drawn, const std::vector<Offset>& groups) {
     NoOwner owner;
-    DiskScheduler scheduler(world_->runtime(), [] { return false; });
+    DiskScheduler scheduler(world_->runtime(), {[] { return false; }, [] {}});
     CommitJournal journal(world_->runtime(), scheduler, owner, {.bytes = kBytes, .bytes_max = kBytes});
     journal.start(file_, kBytes, front(drawn), drawn);
     for (Offset offset : groups) {
@@ -113,7 +113,7 @@ class SmallRing : public ::testing::Test, public JournalOwner {
   io::Disk& disk() { return world_->runtime().disk(); }
 
   std::unique_ptr<sim::SimWorld> world_ = sim::SimWorld::single();
-  DiskScheduler scheduler_{world_->runtime(), [] { return false; }};
+  DiskScheduler scheduler_{world_->runtime(), {[] { return false; }, [] {}}};
   CommitJournal journal_{
       world_->runtime(),
       scheduler_,

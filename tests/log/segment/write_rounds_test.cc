@@ -9,7 +9,7 @@ namespace {
 
 TEST(WriteRounds, AllAreSyncedWhenTheLastHasWrittenOrTheTimeIsUp) {
   const auto world = sim::SimWorld::single();
-  DiskScheduler scheduler(world->runtime(), [] { return false; });
+  DiskScheduler scheduler(world->runtime(), {[] { return false; }, [] {}});
   WriteRounds rounds(world->runtime(), scheduler);
   WriteRounds::Place slow;
   int writes = 0, syncs = 0;
@@ -26,7 +26,7 @@ TEST(WriteRounds, AllAreSyncedWhenTheLastHasWrittenOrTheTimeIsUp) {
     world->run_for(20ms);
     EXPECT_EQ(std::pair(writes, syncs), std::pair(2, 0));
     if (ever_writes) slow = nullptr;
-    world->run_for(ever_writes ? 20ms : WriteRounds::kWritingMax);
+    world->run_for(ever_writes ? 20ms : flow::kLane.queue_time);
     EXPECT_EQ(std::pair(writes, syncs), std::pair(2, 2));
   }
 }
@@ -94,7 +94,7 @@ TEST_F(Gathering, ASmallAppendWaitsForNoRound) {
 
 TEST_F(Gathering, TheJournalTakesOverAgainWhenTheLoadHasEnded) {
   produce_for(1s);
-  for (Duration since{0}; since < WriteChoice::kShortageOutlastsLoad + 1s; since += 200ms) {
+  for (Duration since{0}; since < flow::kKeptFor + 1s; since += 200ms) {
     s_.run(200ms);
     append(0, kBatchBytes);
   }

@@ -15,7 +15,7 @@ class WriteThrough : public ::testing::TestWithParam<bool> {
   void SetUp() override {
     diag::set_level(diag::Level::off);
     s_.options.direct_segments = GetParam();
-    s_.options.through_bytes_min = WriteChoice::kThroughBytesMin;
+    s_.options.through_bytes_min = flow::kOperationBytes;
     ASSERT_TRUE(s_.open().ok());
     s_.make();
     s_.run();
@@ -202,7 +202,7 @@ TEST_P(WriteThrough, AStopKeepsWhatIsHeld) {
 void append_during_checkpoints() {
   for (int delay_us = 0; delay_us < 1500; delay_us += 50) {
     SimLogs s("/data/log", 5);
-    s.options.through_bytes_min = WriteChoice::kThroughBytesMin;
+    s.options.through_bytes_min = flow::kOperationBytes;
     ASSERT_TRUE(s.open().ok());
     s.make();
     for (int i = 0; i < 2; ++i) {
@@ -231,7 +231,7 @@ TEST(WriteThroughAndCheckpoints, ALogThatFallsSilentKeepsItsLastRecords) {
 void cut_during_checkpoints() {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SimLogs s("/data/log", seed);
-    s.options.through_bytes_min = WriteChoice::kThroughBytesMin;
+    s.options.through_bytes_min = flow::kOperationBytes;
     s.config.segment_bytes = 2 * kLarge + 5000;
     ASSERT_TRUE(s.open().ok());
     s.make();

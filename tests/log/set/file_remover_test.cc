@@ -34,7 +34,7 @@ class FileRemoval : public ::testing::Test {
 
   std::unique_ptr<io::Backend> backend_ = io::make_backend("posix");
   std::string dir_ = backend_->dir();
-  DiskScheduler scheduler_{backend_->runtime(), [] { return false; }};
+  DiskScheduler scheduler_{backend_->runtime(), {[] { return false; }, [] {}}};
   FileRemover remover_{backend_->runtime(), scheduler_, [] { return false; }};
 };
 

@@ -7,7 +7,7 @@ namespace {
 class ManyLogs : public ::testing::Test {
  protected:
   static constexpr PartitionId kLogs = 600;
-  static constexpr size_t kOtherFiles = 4, kInFlight = DiskScheduler::kWindowMax / DiskQueue::kOperationBytes;
+  static constexpr size_t kOtherFiles = 4, kInFlight = (8 << 20) / flow::kOperationBytes;
 
   void fill() {
     s_.options.direct_segments = true;

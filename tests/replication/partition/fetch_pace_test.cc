@@ -7,47 +7,44 @@ namespace {
 
 constexpr MonoTime kPaceStart{1'000'000'000};
 
-/// Has got records twice, `pause` apart, and has sent a fetch at kPaceStart.
-FetchPace pace_after_records(Duration round_trip, Duration pause) {
-  FetchPace pace;
-  for (int i = 0; i < 200; ++i) pace.measured(round_trip);
-  pace.answered(true, kPaceStart - pause);
-  pace.answered(true, kPaceStart);
-  pace.sent(kPaceStart);
-  return pace;
-}
+class FetchPaceTest : public ::testing::Test {
+ protected:
+  /// Has got records twice, `pause` apart, and has sent a fetch at kPaceStart.
+  FetchPace pace_after_records(Duration round_trip, Duration pause) {
+    link_.told(round_trip);
+    FetchPace pace(link_);
+    pace.answered(true, kPaceStart - pause);
+    pace.answered(true, kPaceStart);
+    pace.sent(kPaceStart);
+    return pace;
+  }
 
-TEST(FetchPace, APollAfterRecordsWaitsForTheirAcknowledgment) {
+  ResourceModel link_{flow::kLink};
+};
+
+TEST_F(FetchPaceTest, APollAfterRecordsWaitsForTheirAcknowledgment) {
   FetchPace pace = pace_after_records(100us, 100us);
-  EXPECT_EQ(pace.next_fetch(0, false), kPaceStart + FetchPace::kGrace);
+  EXPECT_EQ(pace.next_fetch(0, false), kPaceStart + flow::kFetchGrace);
   EXPECT_LE(pace.next_fetch(0, true), kPaceStart);
   pace.answered(false, kPaceStart);
   EXPECT_LE(pace.next_fetch(0, false), kPaceStart);
 }
 
-TEST(FetchPace, AShortLinkHasOnePollAndFewReports) {
+TEST_F(FetchPaceTest, AShortLinkHasOnePollAndFewReports) {
   const FetchPace pace = pace_after_records(2ms, 2ms);
   EXPECT_EQ(pace.next_fetch(1, false), MonoTime::max());
-  EXPECT_LE(pace.next_fetch(FetchPace::kOpenMax - 1, true), kPaceStart);
-  EXPECT_EQ(pace.next_fetch(FetchPace::kOpenMax, true), MonoTime::max());
+  EXPECT_LE(pace.next_fetch(flow::kOpenFetchesMax - 1, true), kPaceStart);
+  EXPECT_EQ(pace.next_fetch(flow::kOpenFetchesMax, true), MonoTime::max());
 }
 
-TEST(FetchPace, ALongLinkIsFilledWhileRecordsKeepComing) {
+TEST_F(FetchPaceTest, ALongLinkIsFilledWhileRecordsKeepComing) {
   FetchPace pace = pace_after_records(32ms, 40ms);
   EXPECT_NEAR((pace.next_fetch(1, false) - kPaceStart) / 1us, 4000, 1);
   EXPECT_NEAR((pace.next_fetch(10, true) - kPaceStart) / 1us, 2000, 1);
-  EXPECT_EQ(pace.next_fetch(FetchPace::kOpenOnLongLinkMax, true), MonoTime::max());
+  EXPECT_EQ(pace.next_fetch(24, true), MonoTime::max());
   pace.sent(kPaceStart + 130ms);
   EXPECT_EQ(pace.next_fetch(1, false), MonoTime::max()) << "the records have ended";
   EXPECT_EQ(pace_after_records(32ms, 1s).next_fetch(1, false), MonoTime::max()) << "they are rare";
-}
-
-TEST(FetchPace, OneSlowResponseDoesNotMakeALinkLong) {
-  FetchPace pace = pace_after_records(32ms, 40ms);
-  pace.measured(1ms);
-  EXPECT_FALSE(pace.fills_link());
-  pace.measured(40ms);
-  EXPECT_FALSE(pace.fills_link());
 }
 
 }  // namespace
