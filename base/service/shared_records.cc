@@ -78,4 +78,26 @@ const Buffer* SharedRecords::plain(const wire::RecordBatchView& batch) {
   }
 }
 
+std::vector<std::shared_ptr<SharedRecords>> SharedRecordsIndex::of(const BufferChain& buffers, bool others_read) {
+  /// It keeps the bytes, so that their address stands for nothing else while an entry is alive.
+  struct Owner {
+    Buffer bytes;
+    std::shared_ptr<SharedRecords> records;
+  };
+  if (by_bytes_.size() >= prune_at_) {
+    std::erase_if(by_bytes_, [](const auto& entry) { return entry.second.expired(); });
+    prune_at_ = 2 * by_bytes_.size() + 64;
+  }
+  std::vector<std::shared_ptr<SharedRecords>> out;
+  for (const Buffer& bytes : buffers) {
+    const std::pair<const uint8_t*, size_t> key(bytes.data(), bytes.size());
+    const auto known = by_bytes_.find(key);
+    out.push_back(known == by_bytes_.end() ? nullptr : known->second.lock());
+    if (out.back() || !others_read) continue;
+    if (const auto made = SharedRecords::of(bytes))
+      by_bytes_[key] = out.back() = {std::make_shared<Owner>(Owner{bytes, made}), made.get()};
+  }
+  return out;
+}
+
 }  // namespace weir::service

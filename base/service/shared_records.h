@@ -1,7 +1,10 @@
 #pragma once
 #include <atomic>
 #include <cstddef>
+#include <map>
 #include <memory>
+#include <utility>
+#include <vector>
 
 #include "base/util/buffer.h"
 #include "base/wire/record_batch.h"
@@ -31,6 +34,17 @@ class SharedRecords {
 
   const size_t count_;
   const std::unique_ptr<Batch[]> batches_;  // in the order of their addresses
+};
+
+/// Gives the same SharedRecords to readers that get the same memory, as they do from the caches of a log.
+class SharedRecordsIndex {
+ public:
+  /// One for each buffer, or null. New ones are made only if `others_read`, because a lone reader is faster without.
+  std::vector<std::shared_ptr<SharedRecords>> of(const BufferChain& buffers, bool others_read);
+
+ private:
+  std::map<std::pair<const uint8_t*, size_t>, std::weak_ptr<SharedRecords>> by_bytes_;
+  size_t prune_at_ = 0;
 };
 
 }  // namespace weir::service

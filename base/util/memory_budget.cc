@@ -21,7 +21,6 @@ constexpr std::array<PartRule, kMemoryParts.size()> kPartRules = {{
     {"job_reads", 0, 8, 2 << 20},
     {"tail_cache", 1, 2, 4 << 20},
     {"log_reads", 2, 8, 4 << 20},
-    {"shared_reads", 1, 32, 0},
     {"samples", 2, 2, 16 << 20},
 }};
 constexpr int kTiers = 3;

@@ -14,12 +14,11 @@ enum class MemoryPart : uint8_t {
   job_reads,       // what jobs, scans and SELECTs read ahead
   tail_cache,      // it includes what a follower has fetched and not yet written
   log_reads,       // the read cache: older records that a reader has yet to reach
-  shared_reads,    // records that are kept for other jobs
   samples,         // those of metrics; queries read the rest from disk
 };
-inline constexpr std::array kMemoryParts = {
-    MemoryPart::requests,   MemoryPart::responses, MemoryPart::peer_responses, MemoryPart::job_reads,
-    MemoryPart::tail_cache, MemoryPart::log_reads, MemoryPart::shared_reads,   MemoryPart::samples};
+inline constexpr std::array kMemoryParts = {MemoryPart::requests,  MemoryPart::responses,  MemoryPart::peer_responses,
+                                            MemoryPart::job_reads, MemoryPart::tail_cache, MemoryPart::log_reads,
+                                            MemoryPart::samples};
 std::string_view memory_part_name(MemoryPart part);
 
 /// A number of bytes for each part.

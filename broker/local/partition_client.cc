@@ -4,7 +4,6 @@
 #include <list>
 #include <set>
 
-#include "base/service/node_memory.h"
 #include "base/util/check.h"
 #include "base/util/gather.h"
 #include "base/util/own_topics.h"
@@ -24,6 +23,7 @@ using std::chrono::milliseconds;
 constexpr int16_t kFetchVersion = 16, kListOffsetsVersion = 7, kProduceVersion = 13;
 constexpr Duration kRetry = milliseconds(50);
 constexpr Duration kCallTimeout = milliseconds(10'000);
+constexpr size_t kStepBytes = 1 << 20;      // read at once: checking them takes a fraction of a millisecond
 constexpr size_t kStoredBytes = 256 << 10;  // of a part: it fits into the cache of a processor
 
 /// Errors after which a request may be retried, with whichever node leads by then.
@@ -53,7 +53,7 @@ void empty_aborted(BufferChain& buffers, const Transactions& aborted) {
 /// One read in progress, on this node or a remote leader.
 struct PartitionClient::Read : replication::PartitionWatcher, std::enable_shared_from_this<Read> {
   Read(PartitionClient& c, Target t, Offset f, size_t b, std::function<void(Result<Batches>)> d)
-      : client(c), target(std::move(t)), tp(target.tp), from(f), bytes_max(b), done(std::move(d)) {}
+      : client(c), target(std::move(t)), tp(target.tp), from(f), bytes_left(b), done(std::move(d)) {}
   void on_partition_moved() override {
     if (!waiting) return;
     waiting = false;
@@ -62,13 +62,15 @@ struct PartitionClient::Read : replication::PartitionWatcher, std::enable_shared
     client.waiting_.erase(self);
     client.start_read(self);
   }
-  void finish(Result<Batches> result) { std::exchange(done, nullptr)(std::move(result)); }
+  size_t step_bytes() const { return std::min(bytes_left, kStepBytes); }
+  void finish(Result<Batches> step) { client.end_step(shared_from_this(), std::move(step)); }
 
   PartitionClient& client;
   const Target target;
   const TopicPartition& tp;
   Offset from;
-  size_t bytes_max;
+  size_t bytes_left;
+  Batches got;
   std::function<void(Result<Batches>)> done;
   replication::Partition* partition = nullptr;  // while waiting
   bool waiting = false;
@@ -106,7 +108,7 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
     request.session_epoch = -1;
     request.isolation_level = minds_transactions(reads_.front()->target) ? 1 : 0;
     std::vector<std::shared_ptr<Read>> asked;
-    // A request may name a partition only once, so a second read of the same one waits for the next request.
+    // A request may name a partition only once, so a second read of the same one waits.
     std::set<TopicPartition> taken;
     for (auto it = reads_.begin(); it != reads_.end();) {
       if (taken.contains((*it)->tp)) {
@@ -125,7 +127,7 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
       wire::FetchRequest::FetchPartition p;
       p.partition = (*it)->tp.partition;
       p.fetch_offset = (*it)->from;
-      p.partition_max_bytes = static_cast<int32_t>((*it)->bytes_max);
+      p.partition_max_bytes = static_cast<int32_t>((*it)->step_bytes());
       t.partitions.push_back(p);
       request.topics.push_back(std::move(t));
       taken.insert((*it)->tp);
@@ -142,10 +144,16 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
                                            });
   }
 
-  void answered(const std::vector<std::shared_ptr<Read>>& asked, Result<wire::FetchResponse> response) {
+  void answered(std::vector<std::shared_ptr<Read>> asked, Result<wire::FetchResponse> response) {
     in_flight_ = false;
-    if (!client_) return;
+    // Reads that wait for the same records get them from this response.
+    std::set<std::pair<Target, Offset>> places;
+    for (const auto& read : asked) places.emplace(read->target, read->from);
+    const auto joins = [&](const auto& read) { return places.contains({read->target, read->from}); };
+    std::ranges::copy_if(reads_, std::back_inserter(asked), joins);
+    reads_.remove_if(joins);
     for (const auto& read : asked) {
+      if (!client_) return;  // an earlier reader may have closed it
       const wire::FetchResponse::PartitionData* data = response ? find(*response, read->tp) : nullptr;
       if (!data) {
         read->client.retry_read(read);
@@ -200,18 +208,11 @@ void PartitionClient::after(Duration delay, std::function<void()> task) {
 }
 
 PartitionClient::PartitionClient(broker::Services& node, service::PartitionsOptions options)
-    : node_(node),
-      options_(options),
-      shared_(
-          node.runtime,
-          [this](const Target& target, Offset from, size_t bytes_max, auto done) {
-            start_read(std::make_shared<Read>(*this, target, from, bytes_max, std::move(done)));
-          },
-          [this] { return node_.memory->limit(MemoryPart::shared_reads); }) {}
+    : node_(node), options_(options) {}
 PartitionClient::~PartitionClient() { close(); }
 void PartitionClient::close() {
   lifetime_.end();
-  shared_.close();
+  steps_.clear();
   timers_.clear();
   waiting_.clear();  // removes them from the partitions' lists of watchers
 }
@@ -263,6 +264,49 @@ Result<const replication::TopicImage*> PartitionClient::find(const Target& targe
   return topic;
 }
 
+void PartitionClient::read(const Target& target, Offset from, size_t bytes_max,
+                           std::function<void(Result<Batches>)> done) {
+  if (lifetime_.ended()) return;
+  ++open_reads_[target];
+  queue_step(std::make_shared<Read>(*this, target, from, bytes_max, std::move(done)));
+}
+
+/// A large read takes several steps, and each turn of the loop begins one, so that clients need not wait long.
+void PartitionClient::queue_step(const std::shared_ptr<Read>& r) {
+  steps_.push_back(r);
+  if (steps_.size() == 1) begin_next_step();
+}
+
+void PartitionClient::begin_next_step() {
+  node_.runtime.post(lifetime_.guard([this] {
+    steps_.pop_front();
+    if (!steps_.empty()) begin_next_step();
+  }));
+  start_read(std::shared_ptr(steps_.front()));
+}
+
+void PartitionClient::end_step(const std::shared_ptr<Read>& r, Result<Batches> step) {
+  Batches& got = r->got;
+  if (step) {
+    size_t batch_bytes = 0;
+    wire::BatchIterator last(step->buffers.back().bytes());
+    while (const auto batch = last.next()) {
+      r->from = std::max(r->from, batch->end_offset());
+      batch_bytes = batch->size_in_bytes();
+    }
+    r->bytes_left -= std::min(r->bytes_left, chain_size(step->buffers));
+    std::ranges::move(shared_.of(step->buffers, open_reads_.at(r->target) > 1), std::back_inserter(got.shared));
+    std::ranges::move(step->buffers, std::back_inserter(got.buffers));
+    got.high_watermark = std::max(step->high_watermark, r->from);
+    got.log_start_offset = step->log_start_offset;
+    // Another step returns at least one batch, so it is only worth it if half of a batch of this size still fits.
+    if (r->bytes_left > batch_bytes / 2 && r->from < got.high_watermark) return queue_step(r);
+  }
+  if (--open_reads_.at(r->target) == 0) open_reads_.erase(r->target);
+  // What was read before an error counts, and the next read gets the error.
+  std::exchange(r->done, nullptr)(got.buffers.empty() ? std::move(step) : Result<Batches>(std::move(got)));
+}
+
 void PartitionClient::start_read(const std::shared_ptr<Read>& r) {
   if (lifetime_.ended()) return;
   auto topic = find(r->target);
@@ -301,7 +345,7 @@ void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Pa
     }
     r->finish(std::move(out));
   });
-  partition.log().read({.from = r->from, .up_to = end, .max_bytes = r->bytes_max, .sequential = !r->target.may_skip},
+  partition.log().read({.from = r->from, .up_to = end, .max_bytes = r->step_bytes(), .sequential = !r->target.may_skip},
                        std::move(on_read));
 }
 

@@ -1,18 +1,20 @@
 #pragma once
+#include <deque>
 #include <functional>
 #include <list>
 #include <map>
 #include <memory>
 #include <set>
 
+#include "base/service/partitions.h"
 #include "base/util/lifetime.h"
 #include "base/util/topic_partition.h"
 #include "broker/context/services.h"
-#include "broker/local/shared_reads.h"
 
 namespace weir::broker {
 
 /// Partitions on this node: it works directly on the log if this node leads it, otherwise through the leader.
+/// Readers of the same records share them through the log's caches, or through one fetch from the leader.
 class PartitionClient final : public service::Partitions {
  public:
   using Target = service::ReadPartition;
@@ -30,9 +32,7 @@ class PartitionClient final : public service::Partitions {
   }
   void committed(const std::string& group, const std::string& topic,
                  std::function<void(Result<std::vector<Offset>>)> done) override;
-  void read(const Target& target, Offset from, size_t bytes_max, std::function<void(Result<Batches>)> done) override {
-    shared_.read(target, from, bytes_max, std::move(done));
-  }
+  void read(const Target& target, Offset from, size_t bytes_max, std::function<void(Result<Batches>)> done) override;
   service::StoredParts locate(const Target& target, Offset from, Offset up_to, size_t bytes_max) const override;
   void append(const Target& target, Buffer batch, Duration timeout, std::function<void(Result<Offset>)> done) override;
   Result<Bounds> led(const Target& target) const override;
@@ -45,6 +45,9 @@ class PartitionClient final : public service::Partitions {
   class Poller;
   void after(Duration delay, std::function<void()> task);
   void bounds_of(const Target& target, WallMillis timestamp, std::function<void(Result<Bounds>)> done);
+  void queue_step(const std::shared_ptr<Read>& r);
+  void begin_next_step();
+  void end_step(const std::shared_ptr<Read>& r, Result<Batches> step);
   void start_read(const std::shared_ptr<Read>& r);
   void read_local(const std::shared_ptr<Read>& r, replication::Partition& partition);
   void retry_read(const std::shared_ptr<Read>& r);
@@ -59,7 +62,9 @@ class PartitionClient final : public service::Partitions {
   std::map<std::pair<BrokerId, bool>, std::shared_ptr<Poller>> pollers_;  // by leader and isolation
   std::list<std::unique_ptr<io::Timer>> timers_;                          // for retries
   std::set<std::shared_ptr<Read>> waiting_;                               // until a local partition moves
-  SharedReads shared_;
+  std::deque<std::shared_ptr<Read>> steps_;                               // the first has begun in this turn
+  std::map<Target, size_t> open_reads_;
+  service::SharedRecordsIndex shared_;
 };
 
 }  // namespace weir::broker

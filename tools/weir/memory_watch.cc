@@ -80,6 +80,7 @@ void MemoryWatch::add_metrics(metrics::Exposition& out) {
   out.add(Metric::memory_used, memory_.resident());
   for (const MemoryPart part : kMemoryParts)
     out.add(Metric::memory_allowed, static_cast<int64_t>(memory_.limit(part)), {memory_part_name(part)});
+  out.add(Metric::memory_allowed, int64_t{0}, {"shared_reads"});  // a released series; log_reads has these records
   for (const auto& [user, name] : users) out.add(Metric::memory_held, memory_.held(user), {name});
   for (const auto& [user, name] : users) out.add(Metric::memory_stops, memory_.stopped(user), {name});
 }

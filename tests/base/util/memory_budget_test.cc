@@ -17,7 +17,6 @@ PartBytes usual_caps() {
   caps[job_reads] = MemoryBudget::kUnlimited;
   caps[tail_cache] = 64 * kMebibyte;
   caps[log_reads] = 16 * kMebibyte;
-  caps[shared_reads] = 32 * kMebibyte;
   return caps;
 }
 
