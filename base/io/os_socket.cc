@@ -21,6 +21,7 @@
 #include "base/io/disk.h"
 #include "base/io/refused_accepts.h"
 #include "base/io/runtime.h"
+#include "base/io/socket_buffers.h"
 #include "base/util/diag.h"
 
 namespace weir::io {
@@ -125,6 +126,7 @@ Result<int> open_listener(const Endpoint& at, Blocking blocking) {
     ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     if (at.host.empty() && address.storage.ss_family == AF_INET6)
       ::setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
+    SocketMemory::of_process().prepare_listener(fd);
     error = take_port(fd, address);
     if (error == 0) return fd;
     ::close(fd);
@@ -143,11 +145,6 @@ void set_connection_options(int fd) {
   const int on = 1;
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   ::setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);  // as in Kafka, with the kernel's intervals
-}
-
-void set_receive_low_water_mark(int fd, size_t bytes) {
-  const int value = static_cast<int>(std::min<size_t>(bytes, INT32_MAX));
-  ::setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &value, sizeof value);
 }
 
 static thread_local int64_t refused_accepts = 0;

@@ -39,7 +39,6 @@ Result<int> open_listener(const Endpoint& at, Blocking blocking);
 /// A socket for connecting to `to`, or -errno.
 int open_stream(const SocketAddress& to, Blocking blocking);
 void set_connection_options(int fd);
-void set_receive_low_water_mark(int fd, size_t bytes);
 /// Closes an accepted connection that would take one of the last descriptors: those are for files and for connections
 /// to other nodes. Returns whether it did.
 bool refuse_last_descriptors(int fd);

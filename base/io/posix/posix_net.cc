@@ -20,6 +20,7 @@ constexpr Duration kAcceptPause = 100ms;
 
 PosixNet::~PosixNet() {
   sockets_.for_each([](Socket& s) {
+    s.buffers.reset();
     if (s.fd >= 0) ::close(s.fd);
   });
 }
@@ -114,15 +115,18 @@ void PosixNet::finish_connect(SocketId id, int32_t error) {
   if (error) {
     if (socket.fd >= 0) ::close(socket.fd);
     sockets_.remove(id);
+  } else {
+    socket.buffers.emplace(socket.fd, SocketBuffers::Origin::dialled);
   }
   runtime_.complete_later(*completion, error ? error : id);
 }
 
 void PosixNet::recv(SocketId id, Bytes into, Completion& completion) {
   Socket* socket = sockets_.find(id);
-  if (!socket || socket->closing || socket->fd < 0) return runtime_.complete_later(completion, -EBADF);
+  if (!socket || !socket->buffers) return runtime_.complete_later(completion, -EBADF);
   CHECK(!socket->recv, "a connection has at most one recv in flight", id);
   CHECK(!into.empty(), "recv into nothing");
+  socket->buffers->will_receive(into.size());
   socket->recv = &completion;
   socket->recv_into = into;
   if (socket->readable) try_recv(id, *socket);
@@ -139,20 +143,20 @@ void PosixNet::try_recv(SocketId id, Socket& socket) {
   }
   if (n > 0 && static_cast<size_t>(n) < socket.recv_into.size() && !socket.hung_up)
     socket.readable = false;  // drained: epoll reports new data
+  if (n > 0) socket.buffers->received(static_cast<size_t>(n));
   end(id, socket, socket.recv, n < 0 ? -errno : static_cast<int32_t>(n));
 }
 
 void PosixNet::set_low_water_mark(SocketId id, size_t bytes) {
   Socket* socket = sockets_.find(id);
-  if (!socket || socket->closing || socket->fd < 0 || socket->low_water_mark == bytes) return;
-  socket->low_water_mark = bytes;
-  set_receive_low_water_mark(socket->fd, bytes);
+  if (socket && socket->buffers) socket->buffers->set_low_water_mark(bytes);
 }
 
 void PosixNet::send(SocketId id, const std::vector<ConstBytes>& slices, Completion& completion) {
   Socket* socket = sockets_.find(id);
-  if (!socket || socket->closing || socket->fd < 0) return runtime_.complete_later(completion, -EBADF);
+  if (!socket || !socket->buffers) return runtime_.complete_later(completion, -EBADF);
   CHECK(!socket->send, "a connection has at most one send in flight", id);
+  socket->buffers->will_send(slices);
   socket->send = &completion;
   socket->send_left.clear();
   for (ConstBytes s : slices) {
@@ -198,6 +202,7 @@ void PosixNet::close(SocketId id) {
   CHECK(socket && !socket->closing && !socket->connecting, "closing a socket that is not open", id);
   socket->closing = true;
   socket->resume.reset();
+  socket->buffers.reset();
   ::close(std::exchange(socket->fd, -1));
   if (socket->recv) end(id, *socket, socket->recv, -ECANCELED);
   if (socket->send) end(id, *socket, socket->send, -ECANCELED);
@@ -257,15 +262,16 @@ LooseSocket PosixNet::detach(SocketId id) {
   CHECK(
       socket && !socket->recv && !socket->send && socket->undelivered == 0 && !socket->acceptor && !socket->connecting,
       "detaching a socket in use", id);
-  const int fd = socket->fd;
-  CHECK(::epoll_ctl(epoll_, EPOLL_CTL_DEL, fd, nullptr) == 0, "epoll_ctl failed", errno);
+  const LooseSocket loose = socket->buffers->loose();
+  CHECK(::epoll_ctl(epoll_, EPOLL_CTL_DEL, socket->fd, nullptr) == 0, "epoll_ctl failed", errno);
   sockets_.remove(id);
-  return LooseSocket{fd};
+  return loose;
 }
 
 SocketId PosixNet::attach(LooseSocket connection) {
   auto socket = std::make_unique<Socket>();
-  const int fd = socket->fd = static_cast<int>(connection);
+  const int fd = socket->fd = SocketBuffers::fd_of(connection);
+  socket->buffers.emplace(fd, SocketBuffers::origin_of(connection));
   const SocketId id = sockets_.add(std::move(socket));
   watch(id, fd, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET);  // reports what has arrived before, too
   return id;

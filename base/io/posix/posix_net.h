@@ -2,11 +2,13 @@
 #include <sys/uio.h>
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/io/handle_table.h"
 #include "base/io/net.h"
 #include "base/io/os_socket.h"
+#include "base/io/socket_buffers.h"
 #include "base/io/thread_runtime.h"
 
 namespace weir::io {
@@ -43,7 +45,7 @@ class PosixNet final : public Net {
   };
   struct Socket {
     int fd = -1;
-    size_t low_water_mark = 1;
+    std::optional<SocketBuffers> buffers;  // of an open connection
     bool closing = false;
     bool readable = false;
     bool writable = true;

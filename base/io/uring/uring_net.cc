@@ -18,6 +18,7 @@ constexpr Duration kAcceptPause = 100ms;
 
 UringNet::~UringNet() {
   sockets_.for_each([](Socket& s) {
+    s.buffers.reset();
     if (s.fd >= 0) ::close(s.fd);
   });
 }
@@ -76,14 +77,15 @@ void UringNet::accept_ended(UringOp* op, int32_t result, bool more) {
 LooseSocket UringNet::detach(SocketId id) {
   const Socket* socket = sockets_.find(id);
   CHECK(socket && socket->idle() && !socket->acceptor && !socket->connecting, "detaching a socket in use", id);
-  const LooseSocket loose{socket->fd};
+  const LooseSocket loose = socket->buffers->loose();
   sockets_.remove(id);
   return loose;
 }
 
 SocketId UringNet::attach(LooseSocket connection) {
   auto socket = std::make_unique<Socket>();
-  socket->fd = static_cast<int>(connection);
+  socket->fd = SocketBuffers::fd_of(connection);
+  socket->buffers.emplace(socket->fd, SocketBuffers::origin_of(connection));
   return sockets_.add(std::move(socket));
 }
 
@@ -147,15 +149,19 @@ void UringNet::connect_timed_out(SocketId id) {
 void UringNet::finish_connect(SocketId id, int32_t error) {
   Socket& socket = *sockets_.find(id);
   std::unique_ptr<Connecting> connecting = std::move(socket.connecting);
-  if (error) release(id, socket);
+  if (error)
+    release(id, socket);
+  else
+    socket.buffers.emplace(socket.fd, SocketBuffers::Origin::dialled);
   runtime_.complete_later(*connecting->completion, error ? error : id);
 }
 
 void UringNet::recv(SocketId id, Bytes into, Completion& completion) {
   Socket* socket = sockets_.find(id);
-  if (!socket || socket->closing || socket->fd < 0) return runtime_.complete_later(completion, -EBADF);
+  if (!socket || !socket->buffers) return runtime_.complete_later(completion, -EBADF);
   CHECK(!socket->recv, "a connection has at most one recv in flight", id);
   CHECK(!into.empty(), "recv into nothing");
+  socket->buffers->will_receive(into.size());
   UringOp* op = ring_.take();
   op->kind = Kind::recv;
   op->fd = socket->fd;
@@ -169,15 +175,14 @@ void UringNet::recv(SocketId id, Bytes into, Completion& completion) {
 
 void UringNet::set_low_water_mark(SocketId id, size_t bytes) {
   Socket* socket = sockets_.find(id);
-  if (!socket || socket->closing || socket->fd < 0 || socket->low_water_mark == bytes) return;
-  socket->low_water_mark = bytes;
-  set_receive_low_water_mark(socket->fd, bytes);
+  if (socket && socket->buffers) socket->buffers->set_low_water_mark(bytes);
 }
 
 void UringNet::send(SocketId id, const std::vector<ConstBytes>& slices, Completion& completion) {
   Socket* socket = sockets_.find(id);
-  if (!socket || socket->closing || socket->fd < 0) return runtime_.complete_later(completion, -EBADF);
+  if (!socket || !socket->buffers) return runtime_.complete_later(completion, -EBADF);
   CHECK(!socket->send, "a connection has at most one send in flight", id);
+  socket->buffers->will_send(slices);
   UringOp* op = ring_.take();
   op->kind = Kind::send;
   op->fd = socket->fd;
@@ -204,6 +209,7 @@ void UringNet::close(SocketId id) {
   CHECK(socket && !socket->closing && !socket->connecting, "closing a socket that is not open", id);
   socket->closing = true;
   socket->resume.reset();
+  socket->buffers.reset();
   if (socket->idle()) return release(id, *socket);
   // The kernel holds the socket until its requests have ended, but a listener must refuse connections from now on.
   if (socket->acceptor) ::shutdown(socket->fd, SHUT_RDWR);
@@ -233,6 +239,7 @@ void UringNet::ended(UringOp* op, int32_t result, unsigned flags) {
     if (result > 0) result = op->total;
   } else {
     socket.recv = nullptr;
+    if (result > 0 && !socket.closing) socket.buffers->received(static_cast<size_t>(result));
     socket.maybe_more = result <= 0 || (flags & IORING_CQE_F_SOCK_NONEMPTY);
   }
   Completion* completion = op->completion;

@@ -1,10 +1,12 @@
 #pragma once
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/io/handle_table.h"
 #include "base/io/net.h"
 #include "base/io/os_socket.h"
+#include "base/io/socket_buffers.h"
 #include "base/io/thread_runtime.h"
 #include "base/io/uring/ring.h"
 
@@ -41,7 +43,7 @@ class UringNet final : public Net {
   };
   struct Socket {
     int fd = -1;
-    size_t low_water_mark = 1;
+    std::optional<SocketBuffers> buffers;  // of an open connection
     bool closing = false;
     bool maybe_more = true;  // the last recv may have left data in the socket
     Acceptor* acceptor = nullptr;
