@@ -62,7 +62,8 @@ Connection::Connection(io::Runtime& runtime, std::shared_ptr<FrameSocket> socket
       answers_(&memory.answers),
       limits_(limits),
       last_active_(runtime.now()),
-      last_taken_(runtime.now()) {
+      last_taken_(runtime.now()),
+      received_at_(runtime.now()) {
   session.identity.host = peer_.host;
   recv_.owner = send_.owner = this;
   recv_.done = [](io::Completion& c, int32_t result) noexcept {
@@ -206,6 +207,7 @@ void Connection::receive() {
   if (stopped_ && !(listens_ && waiting_frame_.empty() && socket_->is_drained())) return;
   if (!has_room_to_receive()) return;
   stopped_ = false;
+  time_unread_ = time_unread();
   receiving_ = true;
   keep_alive();
   socket_->receive(recv_);
@@ -213,6 +215,7 @@ void Connection::receive() {
 
 void Connection::on_received(int32_t result) {
   receiving_ = false;
+  received_at_ = runtime_.now();
   if (result < 0) {
     close(Closing::client_left);
   } else if (result == 0) {

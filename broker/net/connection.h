@@ -125,6 +125,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const io::Endpoint& peer() const { return peer_; }
   const std::string& listener() const { return listener_; }
   MonoTime last_active() const { return last_active_; }
+  /// For how long in all the node has not read the socket, and so may have kept requests waiting there.
+  Duration time_unread() const { return time_unread_ + (receiving_ ? Duration{0} : runtime_.now() - received_at_); }
   /// How many bytes the receive in flight waits for; 0 if there is none.
   size_t awaited_bytes() const { return receiving_ ? awaited_bytes_ : 0; }
   /// Bytes of unsent responses, and when the last ones were sent.
@@ -192,7 +194,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::shared_ptr<Connection> self_;  // while operations are in flight, or a flush is planned
 
   size_t unanswered_bytes_ = 0, awaited_bytes_ = 0;
-  MonoTime last_active_, last_taken_;
+  MonoTime last_active_, last_taken_, received_at_;
+  Duration time_unread_{0};  // before the last receive began
 
   uint64_t next_number_ = 0, first_number_ = 0;
   Fifo<Slot> slots_;

@@ -39,6 +39,7 @@ class SaslSession {
   std::shared_ptr<SaslServer> server;
   std::optional<LoginVerdict> login;  // the last that succeeded
   MonoTime ends = MonoTime::max();
+  Duration unread_before_login{0};  // see Connection::time_unread()
   bool failure_counted = false;
   std::string late_error;  // Kafka reports a changed mechanism in response to the request after the handshake
 };
@@ -115,7 +116,7 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
     const int16_t key = load_be<int16_t>(frame.data());
     const bool is_handshake = key == wire::SaslHandshakeRequest::kApiKey;
     if (session.state == State::complete && !is_handshake) {
-      if (node_.runtime.now() < session.ends) return false;
+      if (node_.runtime.now() - grace(ticket.connection()) < session.ends) return false;
       ticket.refuse(RefusalCause::login_ended, "its login has expired, and it has not logged in again");
       return true;
     }
@@ -149,6 +150,13 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
  private:
   using State = SaslSession::State;
   using Step = SaslServer::Step;
+
+  /// A request that was sent in time may have waited in the socket, with the next login behind it. So a login lasts
+  /// longer by the time for which the node has not read. That has a limit, because a client can bring it about.
+  static Duration grace(const Connection& connection) {
+    constexpr Duration kGraceMax = std::chrono::minutes(1);  // twice the usual request.timeout.ms
+    return std::min(connection.time_unread() - connection.session.sasl->unread_before_login, kGraceMax);
+  }
 
   /// A request that has no response yet. The connection takes no other until that is sent.
   struct Asked {
@@ -297,6 +305,7 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
       ++reauthentications_;
     }
     if (login.stored && !(session.login && session.login->stored)) watch(asked.connection);
+    session.unread_before_login = asked.connection->time_unread();
     session.login = login;
     session.state = State::complete;
     session.server.reset();

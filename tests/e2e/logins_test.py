@@ -191,6 +191,21 @@ def sessions_end():
             assert time.monotonic() - sent >= 3 * 0.02, "a handshake's response must follow the previous one after a pause"
 
 
+def a_request_that_the_node_kept_waiting_is_served():
+    """The request is sent in time, behind a fetch that outlasts the login."""
+    with SecuredCluster(1, {**OPEN, "listener.name.client.plain.connections.max.reauth.ms": 3000}) as cluster:
+        with cluster.conn("alice") as c:
+            wire.create_topic(c, "empty")
+        wait_for("a leader", 30, lambda: run([WEIR, "consume", "empty", "--exit", "-b", cluster.bootstrap, "--command-config",
+                                              cluster.command_config()], check=False).returncode == 0)
+        with cluster.conn("alice") as c:
+            c.s.sendall(c.frame(wire.FETCH, 11, wire.fetch_body([("empty", 0, 0)], max_wait=4000), 1) +
+                        c.frame(wire.METADATA, 1, wire.W().i32(0).done(), 2))
+            assert [c.recv()[0] for _ in range(2)] == [1, 2]
+            time.sleep(3.1)
+            assert not is_served(c), "the login still ends"
+
+
 def a_deleted_user_is_disconnected():
     settings = {**OPEN, "listener.name.client.plain.sasl.jaas.config": jaas("PLAIN", user_admin=password_of("admin"))}
     with SecuredCluster(1, settings) as cluster, cluster.conn("alice") as alice, cluster.conn("bob") as bob:
@@ -282,5 +297,6 @@ if __name__ == "__main__":
             sys.exit(77)
         main([a_real_issuer_serves_nodes_and_commands])
     main([clients_need_the_right_password_or_token, nothing_is_served_out_of_turn, sessions_end, a_deleted_user_is_disconnected,
+          a_request_that_the_node_kept_waiting_is_served,
           without_an_authorizer_a_user_still_cannot_take_another_name, nodes_form_a_quorum_with_scram_from_a_jaas_file,
           unsigned_tokens_are_for_those_who_ask])
