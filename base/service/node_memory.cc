@@ -35,8 +35,8 @@ MemoryBudget memory_budget_of(const config::BrokerConfig& config, uint64_t machi
 }
 
 NodeMemory::NodeMemory(const MemoryBudget& budget, BrokerId node, Resident resident)
-    : budget_(budget), node_(node), resident_(std::move(resident)) {
-  set_limits(budget_.limits());
+    : first_budget_(budget), figure_(budget.figure()), node_(node), resident_(std::move(resident)) {
+  set_limits(budget.limits());
 }
 
 void NodeMemory::set_limits(const PartBytes& limits) {
@@ -70,7 +70,7 @@ int64_t NodeMemory::held(MemoryUser user) const {
 /// Queries leave the last bytes to jobs. Large blocks count for a moment before they are resident, so that two threads
 /// are not given the same room.
 bool NodeMemory::take_room(MemoryUser user, int64_t bytes) {
-  const int64_t left = budget_.usable() - (user == MemoryUser::job ? 0 : budget_.figure() / 32) - resident_();
+  const int64_t left = budget().usable() - (user == MemoryUser::job ? 0 : figure_ / 32) - resident_();
   if (bytes < kPromisedBlockBytes) return bytes <= left;
   const std::lock_guard lock(mutex_);
   if (const MonoTime now = mono_clock(); now >= promised_until_) {
@@ -96,7 +96,7 @@ std::shared_ptr<NodeMemory::Account> NodeMemory::first_to_stop() const {
       first = account;
     }
   }
-  return all_bytes >= budget_.figure() / 32 ? first : nullptr;
+  return all_bytes >= figure_ / 32 ? first : nullptr;
 }
 
 int64_t NodeMemory::look(MonoTime now) {
@@ -107,16 +107,16 @@ int64_t NodeMemory::look(MonoTime now) {
     wanted = std::max<int64_t>(wanted, account->wanted_bytes_);
     if (account->user_ == MemoryUser::job) wanted_by_job = std::max<int64_t>(wanted_by_job, account->wanted_bytes_);
   }
-  tight_ = budget_.is_tight(held_bytes + wanted);
+  tight_ = budget().is_tight(held_bytes + wanted);
   if (!tight_)
     for (const auto& account : accounts) account->calm_bytes_ = account->bytes();
 
-  if (held_bytes + wanted_by_job <= budget_.usable()) {
+  if (held_bytes + wanted_by_job <= budget().usable()) {
     full_since_.reset();
     return held_bytes + wanted;
   }
   if (!full_since_) full_since_ = now;
-  const bool in_danger = held_bytes > (budget_.usable() + budget_.figure()) / 2;
+  const bool in_danger = held_bytes > (budget().usable() + figure_) / 2;
   const bool due = now >= *full_since_ + kJobPatience ||
                    (in_danger && (!last_stop_ || now >= *last_stop_ + kReleaseTime));
   if (const auto first = due ? first_to_stop() : nullptr) {
@@ -177,7 +177,7 @@ std::string NodeMemory::Account::failure() const {
   return fmt::format(
       "it needs at least {} MiB of memory, which node {} cannot spare of its {} MiB; give the node more memory "
       "(weir.memory.bytes), {}",
-      std::max<int64_t>(stopped_bytes_ >> 20, 1), memory_->node_, memory_->budget_.figure() >> 20, remedy);
+      std::max<int64_t>(stopped_bytes_ >> 20, 1), memory_->node_, memory_->figure_ >> 20, remedy);
 }
 
 }  // namespace weir::service

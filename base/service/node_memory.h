@@ -57,8 +57,10 @@ class NodeMemory : public std::enable_shared_from_this<NodeMemory> {
   /// thread calls it, the more often the less is left.
   int64_t look(MonoTime now);
   void set_limits(const PartBytes& limits);
+  /// The node was given more or less memory. The limits follow with the next set_limits().
+  void set_figure(int64_t bytes) { figure_ = bytes; }
 
-  const MemoryBudget& budget() const { return budget_; }
+  MemoryBudget budget() const { return first_budget_.with_figure(figure_); }
   size_t limit(MemoryPart part) const { return static_cast<size_t>(limits_[static_cast<size_t>(part)].load()); }
   /// See MemoryBudget::is_tight(). It is as old as the last look().
   bool is_tight() const { return tight_; }
@@ -75,7 +77,8 @@ class NodeMemory : public std::enable_shared_from_this<NodeMemory> {
   /// Null if stopping one would not help.
   std::shared_ptr<Account> first_to_stop() const;
 
-  const MemoryBudget budget_;
+  const MemoryBudget first_budget_;
+  std::atomic<int64_t> figure_;
   const BrokerId node_;
   const Resident resident_;
   std::array<std::atomic<int64_t>, kMemoryParts.size()> limits_{};

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <fstream>
 #include <vector>
 
@@ -31,9 +32,18 @@ std::vector<std::string> cgroup_folders(const std::string& root, const std::stri
 uint64_t machine_memory(const std::string& root) {
   const long pages = ::sysconf(_SC_PHYS_PAGES), page = ::sysconf(_SC_PAGESIZE);
   uint64_t bytes = pages > 0 && page > 0 ? static_cast<uint64_t>(pages) * static_cast<uint64_t>(page) : 0;
-  for (const std::string& folder : cgroup_folders(root, "memory"))
-    for (const char* file : {"memory.max", "memory.limit_in_bytes"})
-      if (uint64_t limit = 0; std::ifstream(folder + file) >> limit && (bytes == 0 || limit < bytes)) bytes = limit;
+  const auto lacks_descriptors = [] { return errno == EMFILE || errno == ENFILE; };
+  errno = 0;
+  const std::vector<std::string> folders = cgroup_folders(root, "memory");
+  if (lacks_descriptors()) return 0;
+  for (const std::string& folder : folders) {
+    for (const char* file : {"memory.max", "memory.high", "memory.limit_in_bytes"}) {
+      uint64_t limit = 0;
+      std::ifstream(folder + file) >> limit;
+      if (lacks_descriptors()) return 0;
+      if (limit > 0 && (bytes == 0 || limit < bytes)) bytes = limit;
+    }
+  }
   return bytes;
 }
 

@@ -6,7 +6,8 @@
 /// container or with systemd's MemoryMax and CPUQuota. `root` stands before the paths of /proc and /sys.
 namespace weir {
 
-/// In bytes. 0: unknown.
+/// In bytes, as of now. memory.high counts, because the kernel slows a process down above it. 0: unknown, also while
+/// the process can open no file.
 uint64_t machine_memory(const std::string& root = "");
 /// At least 1; a quota is rounded up. More busy threads would use the quota up early, which stops the event loop, too.
 int machine_processors(const std::string& root = "");

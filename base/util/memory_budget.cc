@@ -41,7 +41,8 @@ int64_t PartBytes::sum() const { return std::accumulate(bytes_.begin(), bytes_.e
 
 MemoryBudget::MemoryBudget(int64_t figure, const PartBytes& caps)
     : figure_(std::min(figure, kUnlimited)),
-      usable_(figure_ - std::min(std::max(kReserveBytesMin, figure_ / 32), figure_ / 4)) {
+      usable_(figure_ - std::min(std::max(kReserveBytesMin, figure_ / 32), figure_ / 4)),
+      caps_(caps) {
   for (const MemoryPart part : kMemoryParts) {
     ceilings_[part] = std::min(caps[part], figure_ / rule_of(part).divisor);
     floors_[part] = std::min(ceilings_[part], in_proportion(rule_of(part).floor_bytes, figure_, kSmallFigure));

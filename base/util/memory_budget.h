@@ -45,7 +45,11 @@ class MemoryBudget {
   /// `caps` are the most that the settings allow each part.
   MemoryBudget(int64_t figure, const PartBytes& caps);
 
-  /// `resident` is all that the process holds. `used` tells how much of that the parts hold, as far as it is known.
+  /// The budget for the same caps.
+  MemoryBudget with_figure(int64_t figure) const { return {figure, caps_}; }
+
+  /// `resident` is all that the process and its sockets hold. `used` tells how much of that the parts are known to
+  /// hold.
   PartBytes limits(int64_t resident = 0, const PartBytes& used = {}) const;
   /// CHECKs the rules above for the limits that these arguments give.
   void check_invariants(int64_t resident, const PartBytes& used) const;
@@ -55,6 +59,8 @@ class MemoryBudget {
   int64_t usable() const { return usable_; }
   /// Whether so little is left that nothing should grow which need not.
   bool is_tight(int64_t resident) const { return resident > usable_ - figure_ / 8; }
+  /// The size of each pool of socket buffers (base/io/socket_buffers.h). What they really hold counts as resident.
+  int64_t socket_pool() const { return figure_ / 16; }
   int64_t floor(MemoryPart part) const { return floors_[part]; }
   int64_t ceiling(MemoryPart part) const { return ceilings_[part]; }
 
@@ -62,7 +68,7 @@ class MemoryBudget {
   int64_t room(int64_t resident, const PartBytes& used) const;
 
   int64_t figure_, usable_;
-  PartBytes floors_, ceilings_;
+  PartBytes caps_, floors_, ceilings_;
 };
 
 }  // namespace weir

@@ -1,10 +1,13 @@
 """A node stays within weir.memory.bytes: what does not fit fails alone, says what to set, and loses nothing."""
+import contextlib
 import json
+import re
 import subprocess
 import urllib.error
 import urllib.parse
 import urllib.request
 
+import wire
 from harness import WEIR, Cluster, get, main, memory_mib, say, wait_for
 
 FIGURE_MIB = 128
@@ -71,5 +74,38 @@ def too_large():
         assert f'"n":{KEYS}' in rows[-1], rows[-1:]
 
 
+def metric(cluster, name):
+    return float(re.search(rf"^{name} (\S+)", get(cluster, 1, "/metrics"), re.MULTILINE)[1])
+
+
+def queued_mib(cluster):
+    """The bytes in the node's sockets for Kafka, in both directions (proc_net(5))."""
+    with open("/proc/net/tcp", encoding="ascii") as table:
+        rows = [line.split() for line in table]
+    return sum(int(queue, 16) for row in rows if row[1].endswith(f":{cluster.port(1):04X}") for queue in row[4].split(":")) / 2**20
+
+
+def clients_that_do_not_read():
+    """Each asks for 8 MB. What waits in the kernel has a limit, and counts as used."""
+    clients = 60
+    with Cluster(1, settings={"weir.memory.bytes": FIGURE_MIB << 20}) as cluster, contextlib.ExitStack() as stack:
+        subprocess.run([WEIR, "produce", "large", "-b", cluster.bootstrap], input=(b"x" * 500_000 + b"\n") * 16, check=True)
+        for _ in range(clients):
+            c = stack.enter_context(wire.Conn(cluster.address(1)))
+            for _ in range(16):
+                c.send(wire.FETCH, 11, wire.fetch_body([("large", 0, 0)]))
+        wait_for("the sockets to count", 30, lambda: metric(cluster, "weir_memory_used_bytes") / 2**20 > memory_mib(cluster.known[1]) + 8)
+        say(f"{queued_mib(cluster):.0f} MiB wait in the sockets")
+        assert queued_mib(cluster) < FIGURE_MIB / 16 + clients / 4
+
+
+def local_nodes_share_the_machine():
+    with Cluster(1) as cluster:
+        alone = metric(cluster, "weir_memory_limit_bytes")
+        with open(f"{cluster.dir}/node-2.properties", "w", encoding="utf-8"):
+            wait_for("half of the memory", 30, lambda: metric(cluster, "weir_memory_limit_bytes") < alone * 0.51)
+        assert metric(cluster, "weir_memory_limit_bytes") > alone * 0.49
+
+
 if __name__ == "__main__":
-    main([too_large])
+    main([too_large, clients_that_do_not_read, local_nodes_share_the_machine])

@@ -85,6 +85,15 @@ std::string_view name_of(NodeState state) {
   return "?";
 }
 
+std::optional<LocalCluster> LocalCluster::of_node(const fs::path& properties) {
+  std::error_code unknown;
+  const fs::path file = fs::absolute(properties, unknown).lexically_normal();
+  const LocalCluster cluster(file.parent_path().string());
+  const auto runs_from_it = [&](int node) { return cluster.file(node, ".properties") == file; };
+  if (unknown || cluster.stored_cluster_id().empty() || std::ranges::none_of(cluster.nodes(), runs_from_it)) return {};
+  return cluster;
+}
+
 fs::path LocalCluster::file(int node, std::string_view suffix) const {
   return fs::path(dir_) / fmt::format("node-{}{}", node, suffix);
 }

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,9 @@ class LocalCluster {
  public:
   explicit LocalCluster(std::string dir, LocalClusterOptions options = {})
       : dir_(std::move(dir)), options_(std::move(options)) {}
+
+  /// The cluster with a node that runs from this file, if there is one.
+  static std::optional<LocalCluster> of_node(const std::filesystem::path& properties);
 
   const std::string& dir() const { return dir_; }
   /// Ids of the nodes, in order; empty if the directory holds no cluster.

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "base/io/socket_buffers.h"
 #include "base/metrics/exposition.h"
 #include "base/util/clock.h"
 #include "base/util/diag.h"
@@ -15,18 +16,29 @@ namespace weir::main {
 namespace {
 
 constexpr Duration kLookPauseMin = std::chrono::milliseconds(5), kLookPauseMax = std::chrono::milliseconds(250);
+constexpr Duration kReadDefaultEvery = std::chrono::seconds(1), kSocketLookPauseMin = std::chrono::milliseconds(50);
 constexpr int64_t kGrowthBytesPerMs = 2 << 20;  // the process does not grow faster
 
 }  // namespace
 
-MemoryWatch::MemoryWatch(broker::Node& node) : node_(node), memory_(*node.services().memory) {
+uint64_t default_memory_bytes(const std::optional<cluster::LocalCluster>& local_cluster) {
+  const size_t nodes = local_cluster ? local_cluster->nodes().size() : 1;
+  return nodes > 0 ? machine_memory() / nodes : 0;
+}
+
+int64_t held_memory_bytes() { return process_resident_bytes() + io::SocketMemory::of_process().held(); }
+
+MemoryWatch::MemoryWatch(broker::Node& node)
+    : node_(node),
+      memory_(*node.services().memory),
+      local_cluster_(cluster::LocalCluster::of_node(node.services().config.path)) {
   const int64_t figure = memory_.budget().figure();
   if (const auto machine = static_cast<int64_t>(machine_memory()); machine > 0 && figure > machine)
     WEIR_WARN(
         "this node has {} MiB of memory, but weir.memory.bytes allows it {} MiB, so it may be killed; lower that "
         "setting, or remove it",
         machine >> 20, figure >> 20);
-  keep_freed_memory(static_cast<size_t>(figure / 64));
+  apply_figure();
   thread_ = std::thread([this] { watch(); });
 }
 
@@ -42,6 +54,11 @@ MemoryWatch::~MemoryWatch() {
 void MemoryWatch::watch() {
   std::unique_lock lock(mutex_);
   while (!ends_) {
+    follow_default();
+    if (const MonoTime now = mono_clock(); now >= looked_at_sockets_at_ + kSocketLookPauseMin) {
+      looked_at_sockets_at_ = now;
+      io::SocketMemory::of_process().look(now);
+    }
     give_back_if_needed();
     const int64_t demand = memory_.look(mono_clock());
     if (!posted_->exchange(true)) {
@@ -55,9 +72,30 @@ void MemoryWatch::watch() {
   }
 }
 
+/// A container may be resized while it runs, and a local cluster may gain or lose nodes.
+void MemoryWatch::follow_default() {
+  const MonoTime now = mono_clock();
+  if (node_.services().config.weir_memory_bytes > 0 || now < read_default_at_ + kReadDefaultEvery) return;
+  read_default_at_ = now;
+  const auto figure = static_cast<int64_t>(default_memory_bytes(local_cluster_));
+  const int64_t before = memory_.budget().figure();
+  if (figure == 0 || figure == before) return;
+  memory_.set_figure(figure);
+  apply_figure();
+  // The memory of a virtual machine may change by small amounts all the time.
+  if (std::abs(figure - before) > before / 32)
+    WEIR_INFO("this node now has {} MiB of memory instead of {} MiB", figure >> 20, before >> 20);
+}
+
+void MemoryWatch::apply_figure() {
+  const MemoryBudget budget = memory_.budget();
+  keep_freed_memory(static_cast<size_t>(budget.figure() / 64));
+  io::SocketMemory::of_process().set_pool_bytes(budget.socket_pool());
+}
+
 /// Freed memory is the first cache to give way. Unless the node is full, this takes a twentieth of the time at most.
 void MemoryWatch::give_back_if_needed() {
-  const MemoryBudget& budget = memory_.budget();
+  const MemoryBudget budget = memory_.budget();
   const bool tight = memory_.is_tight();
   if (!std::exchange(was_tight_, tight) && tight) give_back_startup_pages();
   const auto best_cache = static_cast<size_t>(budget.limits()[MemoryPart::tail_cache]);

@@ -15,6 +15,7 @@
 
 #include "base/auth/jaas.h"
 #include "base/io/backends/make_runtime.h"
+#include "base/io/socket_buffers.h"
 #include "base/io/task_runtime.h"
 #include "base/text/json_writer.h"
 #include "base/text/saved_text.h"
@@ -353,8 +354,10 @@ Result<broker::NodeOptions> options_of_node(io::Runtime& rt, const ServeOptions&
     std::fflush(nullptr);  // the quorum has logged the reason and what to do
     ::_exit(1);
   };
-  node_options.machine_memory_bytes = machine_memory();
-  node_options.resident_bytes = process_resident_bytes;
+  node_options.machine_memory_bytes = default_memory_bytes(cluster::LocalCluster::of_node(options.config.path));
+  node_options.resident_bytes = held_memory_bytes;
+  io::SocketMemory::of_process().set_fixed_sizes(
+      {options.config.socket_receive_buffer_bytes, options.config.socket_send_buffer_bytes});
   if (rlimit limit{}; ::getrlimit(RLIMIT_NOFILE, &limit) == 0) node_options.descriptors_max = limit.rlim_cur;
   node_options.give_back_memory = give_back_memory;
   TRY(identify(rt, options, node_options));
@@ -573,7 +576,7 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
   broker::MuteDesk mutes(rt, losses, [&status](auto done) { status.poll_health(std::move(done)); });
   status.set_mutes([&mutes] { return mutes.in_force(); });
   broker::ClientList clients(local);
-  broker::NodeTrends trends(node.services(), services, static_cast<uint64_t>(local.memory.budget().figure()));
+  broker::NodeTrends trends(node.services(), services);
   std::shared_ptr<const client::Security> own_security;
   const auto way = [&] { return way_to_cluster(node, opened.plan, own_security); };
   console::ClientWork client_work(rt, way);

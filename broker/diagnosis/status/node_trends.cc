@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/metrics/exposition.h"
+#include "base/service/node_memory.h"
 #include "base/util/diag.h"
 #include "broker/diagnosis/status/process_usage.h"
 #include "broker/setup/log_dir.h"
@@ -24,7 +25,7 @@ void NodeTrends::stop(std::function<void()> done) {
 }
 
 void NodeTrends::add_usage(std::vector<service::Usage>& out) {
-  out.push_back({"memory", resident_bytes(), memory_bytes_,
+  out.push_back({"memory", node_.memory->resident(), node_.memory->budget().figure(),
                  "At the limit, queries fail, and then the job that grows most. Give the node more memory "
                  "(weir.memory.bytes), or reduce the state of its jobs and the number of series.",
                  "weir job ls"});

@@ -10,9 +10,8 @@ namespace weir::broker {
 /// What only the course of time shows about this node: its resources, its hold-ups, and its logged errors.
 class NodeTrends final : public service::Service {
  public:
-  /// `services` may still grow until the node starts. `memory_bytes` is what the process may use; 0: unknown.
-  NodeTrends(Services& node, const service::ServiceList& services, uint64_t memory_bytes)
-      : node_(node), services_(services), memory_bytes_(static_cast<int64_t>(memory_bytes)) {}
+  /// `services` may still grow until the node starts.
+  NodeTrends(Services& node, const service::ServiceList& services) : node_(node), services_(services) {}
 
   void start() override;
   void stop(std::function<void()> done) override;
@@ -25,7 +24,6 @@ class NodeTrends final : public service::Service {
 
   Services& node_;
   const service::ServiceList& services_;
-  const int64_t memory_bytes_;
   health::ResourceTrends resources_;
   int64_t errors_ = 0, looks_with_errors_ = 0, lenient_looks_ = 0;
   io::Timer timer_{[this] { look(); }};

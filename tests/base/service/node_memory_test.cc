@@ -56,6 +56,17 @@ TEST_F(NodeMemoryTest, TheSettingReplacesTheMachinesMemory) {
   EXPECT_EQ(budget().figure(), 256 * kMiB);
 }
 
+TEST_F(NodeMemoryTest, ANewFigureCountsAtOnce) {
+  const auto job = open("job", 210);
+  memory->set_figure(512 * kMiB);
+  stay_full();
+  EXPECT_TRUE(stopped.empty());
+  EXPECT_EQ(memory->budget().ceiling(MemoryPart::job_reads), 64 * kMiB);
+  memory->set_figure(256 * kMiB);
+  stay_full();
+  EXPECT_EQ(stopped.size(), 1u);
+}
+
 TEST_F(NodeMemoryTest, AJobMayTakeWhatNobodyElseUses) {
   const auto job = open("job", 210);
   look_after({}, 220);

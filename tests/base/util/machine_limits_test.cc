@@ -23,6 +23,10 @@ TEST(MachineLimits, AreTheLowestOfTheOwnCgroupAndThoseAbove) {
   write("/sys/fs/cgroup/system.slice/memory.max", "5000\n");
   write("/sys/fs/cgroup/user.slice/memory.max", "1000\n");
   EXPECT_EQ(machine_memory(root), 5000u);
+  write("/sys/fs/cgroup/system.slice/weir.service/memory.high", "4000\n");
+  EXPECT_EQ(machine_memory(root), 4000u);
+  write("/sys/fs/cgroup/system.slice/weir.service/memory.high", "max\n");
+  EXPECT_EQ(machine_memory(root), 5000u);
   write("/sys/fs/cgroup/system.slice/weir.service/cpu.max", "max 100000\n");
   EXPECT_EQ(machine_processors(root), all);
   write("/sys/fs/cgroup/system.slice/cpu.max", "150000 100000\n");
