@@ -199,7 +199,10 @@ Status QuorumDriver::start() {
 }
 
 void QuorumDriver::stop(std::function<void()> resigned) {
-  auto done = [this, resigned = std::move(resigned)] { snapshots_.stop(resigned); };
+  auto done = [this, resigned = std::move(resigned)] {
+    take_no_part();  // the logs close next, and then refuse writes without having failed
+    snapshots_.stop(resigned);
+  };
   watch_.stop();
   QuorumEffects out;
   state_->on_stop(runtime_.now(), out);
