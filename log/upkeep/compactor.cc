@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/util/diag.h"
+#include "base/util/gather.h"
 #include "log/batch.h"
 #include "log/faults.h"
 
@@ -13,7 +14,7 @@ namespace {
 constexpr size_t kWriteAtOnce = 256u << 10;
 // A pass reads a new byte for its key and again to rewrite it, along with the clean bytes, usually no more than one.
 constexpr uint64_t kReadsPerAppend = 3;
-constexpr uint64_t kHurryAt = 16u << 20;  // of Pass::bytes_behind
+constexpr uint64_t kHurryAt = 16u << 20;  // of Compactor::bytes_behind_
 constexpr Duration kRestAfterFailure = std::chrono::minutes(10);
 
 /// Whether a segment can become one with those before it: `first`, of `bytes` in all. Otherwise the segments of a log
@@ -30,6 +31,34 @@ int64_t patience_ms(const CompactionQueue::Waiting& waiting) {
 
 Offset purgeable_below(const PartitionLogImpl& log) {
   return mutations().compact_ignores_replicas ? INT64_MAX : log.replicated_offset();
+}
+
+/// Like PartitionLog::read(), for up to kPartsMax times the bytes. One read has one operation at the disk, and so gets
+/// at most half of a busy one, whatever its class. Compaction needs more than that, because it reads each record twice.
+void read_in_parts(PartitionLogImpl& log, const ReadRequest& request, std::function<void(Result<ReadResult>)> done) {
+  constexpr size_t kPartsMax = 4;
+  const Segment& s = *log.contents().segments[log.contents().segment_of(request.from)];
+  std::vector parts{request};
+  while (s.indexes_loaded && parts.size() < kPartsMax) {
+    const FilePos begin = s.index.lookup(parts.back().from).value();
+    const uint64_t bytes = std::min<uint64_t>(request.max_bytes, (s.size - begin) / (kPartsMax + 1 - parts.size()));
+    const auto last = s.index.cut(begin, begin + bytes, std::min(s.end, request.up_to) - 1);
+    if (!last) break;
+    parts.back().up_to = parts.back().enough_at = last->offset + 1;
+    parts.back().max_bytes *= 2;  // for the batch at `last`
+    parts.emplace_back(request).from = last->offset + 1;
+  }
+  const auto read = [&](size_t i, auto ended) { log.read(parts[i], std::move(ended)); };
+  gather<ReadResult>(parts.size(), read, [parts, done = std::move(done)](Result<std::vector<ReadResult>> got) {
+    if (!got) return done(got.error());
+    ReadResult all = std::move(got->front());
+    // A part may have ended early.
+    for (size_t i = 1; i < parts.size() && all.next_offset == parts[i].from; ++i) {
+      std::ranges::move((*got)[i].batches, std::back_inserter(all.batches));
+      all.next_offset = (*got)[i].next_offset;
+    }
+    done(std::move(all));
+  });
 }
 
 }  // namespace
@@ -72,10 +101,12 @@ struct Compactor::Pass : io::Completion {
   Offset from = 0, cursor = 0, end = 0;
   Offset tombstones_below = 0;
   uint64_t bytes_before = 0, bytes_after = 0;
-  uint64_t bytes_behind = 0;  // still to be read to keep up with the appends since the pass began
 
   /// Whatever was read before a truncation may be wrong now, and a repair comes first. A later tick begins again.
   bool stale() const { return log->changed_since(generation) || log->damaged(); }
+
+  /// All parts of a read in one write would hold up a slow disk.
+  ConstBytes next_write() const { return ConstBytes(work->out).first(std::min(work->out.size(), kHurried.read_bytes)); }
 
   // the segments that are being rewritten as one
   std::vector<SegmentPtr> old;
@@ -171,8 +202,7 @@ std::map<TopicPartition, LateCompaction> Compactor::late() const {
   };
   for (const auto& [number, waiting] : queue_.all()) add_if_late(waiting);
   // A pass over a large log takes long. That does no harm unless it breaks a deadline, or appends outrun it.
-  if (pass_ && !pass_->stale() && (pass_->waiting.overdue || pass_->bytes_behind > kHurryAt))
-    add_if_late(pass_->waiting);
+  if (pass_ && !pass_->stale() && (pass_->waiting.overdue || is_behind())) add_if_late(pass_->waiting);
   return out;
 }
 
@@ -194,10 +224,10 @@ void Compactor::begin(const CompactionQueue::Waiting& waiting, const Cleanable& 
 }
 
 void Compactor::appended(size_t bytes) {
-  if (pass_) pass_->bytes_behind += kReadsPerAppend * bytes;
+  if (pass_) bytes_behind_ += kReadsPerAppend * bytes;
 }
 
-const Compactor::Pace& Compactor::pace() const { return pass_->bytes_behind > kHurryAt ? kHurried : kGentle; }
+bool Compactor::is_behind() const { return bytes_behind_ > kHurryAt; }
 
 void Compactor::step_later() {
   const double seconds = static_cast<double>(std::exchange(step_bytes_, 0)) / options_.bytes_per_second;
@@ -206,6 +236,7 @@ void Compactor::step_later() {
 
 void Compactor::step() {
   if (!pass_) return begin_next();
+  if (is_behind()) return read();
   // The read asks for turns of its own. Whoever holds a turn must not wait for another.
   scheduler_.ask(DiskScheduler::Kind::background, pace().read_bytes, in_this_pass([this](DiskScheduler::Turn turn) {
                    turn.reset();
@@ -224,15 +255,16 @@ void Compactor::read() {
   }
   const Offset up_to = keys ? p.end : p.old.back()->end;
   const ReadRequest request{
-      .from = p.cursor, .up_to = up_to, .max_bytes = pace().read_bytes, .service = ServiceClass::upkeep};
-  p.log->read(request, in_this_pass([this, keys](Result<ReadResult> read) {
-                if (!read) return give_up(read.error());
-                const uint64_t bytes = chain_size(read->batches);
-                step_bytes_ += bytes;
-                counts_.read_bytes += bytes;
-                pass_->bytes_behind -= std::min(pass_->bytes_behind, bytes);
-                keys ? map_keys(std::move(*read)) : rewrite(std::move(*read));
-              }));
+      .from = p.cursor, .up_to = up_to, .max_bytes = pace().read_bytes, .service = pace().service};
+  const auto done = in_this_pass([this, keys](Result<ReadResult> read) {
+    if (!read) return give_up(read.error());
+    const uint64_t bytes = chain_size(read->batches);
+    step_bytes_ += bytes;
+    counts_.read_bytes += bytes;
+    bytes_behind_ -= std::min(bytes_behind_, bytes);
+    keys ? map_keys(std::move(*read)) : rewrite(std::move(*read));
+  });
+  is_behind() ? read_in_parts(*p.log, request, done) : p.log->read(request, done);
 }
 
 void Compactor::map_keys(ReadResult read) {
@@ -288,27 +320,34 @@ void Compactor::rewrite(ReadResult read) {
               if (pass_->stale()) return abandon();
               if (!work.status) return give_up(work.status.error());
               if (!pass_->complete && work.out.size() < kWriteAtOnce) return step_later();
-              scheduler_.ask(DiskScheduler::Kind::background, work.out.size(),
-                             in_this_pass([this](DiskScheduler::Turn turn) { write(std::move(turn)); }));
+              ask_to_write();
             }));
+}
+
+void Compactor::ask_to_write() {
+  scheduler_.ask(DiskScheduler::Kind::background, pace().service, pass_->next_write().size(),
+                 in_this_pass([this](DiskScheduler::Turn turn) { write(std::move(turn)); }));
 }
 
 void Compactor::write(DiskScheduler::Turn turn) {
   Pass& p = *pass_;
   p.turn = std::move(turn);
-  p.turn->use(p.work->out.size());
+  const ConstBytes bytes = p.next_write();
+  p.turn->use(bytes.size());
   // Left to the last sync, the whole file would reach the disk at once. But one that does not change is thrown away.
-  if (p.work->changed) return runtime_.disk().writev_durable(p.file, p.written, {p.work->out}, completion());
-  runtime_.disk().write(p.file, p.written, p.work->out, completion());
+  if (p.work->changed) return runtime_.disk().writev_durable(p.file, p.written, {bytes}, completion());
+  runtime_.disk().write(p.file, p.written, bytes, completion());
 }
 
 void Compactor::written(int32_t result) {
   Pass& p = *pass_;
   if (result < 0) return give_up(io::error_of_errno(result, "compaction"));
   if (p.syncing) return synced();
-  p.written += p.work->out.size();
-  step_bytes_ += p.work->out.size();
-  p.work->out.clear();
+  const size_t bytes = p.next_write().size();
+  p.written += bytes;
+  step_bytes_ += bytes;
+  p.work->out.erase(p.work->out.begin(), p.work->out.begin() + static_cast<ptrdiff_t>(bytes));
+  if (!p.work->out.empty()) return ask_to_write();
   if (!p.complete) return step_later();
   // If the log start has passed the end of the segment meanwhile, its last batch was not read.
   if (!p.work->changed || p.log->log_start_offset() >= p.old.back()->records_end) return finish_segment(false);
@@ -377,6 +416,7 @@ void Compactor::abandon() {
 
 void Compactor::end_pass() {
   pass_.reset();
+  if (queue_.all().empty()) bytes_behind_ = 0;
   if (!stopped_ && !queue_.all().empty()) runtime_.arm_in(timer_, Duration{0});
 }
 

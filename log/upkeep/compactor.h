@@ -34,11 +34,13 @@ class Compactor {
   struct Pace {
     size_t read_bytes;  // at once, unless a batch is larger
     Duration read_pause;
+    ServiceClass service;  // of its turns at the disk
   };
   /// Leaves most of the processors' time to others.
-  static constexpr Pace kGentle{256u << 10, 8ms};
-  /// While appends outrun a pass. Otherwise the logs would grow until the disk is full.
-  static constexpr Pace kHurried{2u << 20, 0ms};
+  static constexpr Pace kGentle{256u << 10, 8ms, ServiceClass::upkeep};
+  /// While appends outrun a pass. Otherwise the logs would grow until the disk is full, so it goes before
+  /// the producers, as the second write of their records does.
+  static constexpr Pace kHurried{2u << 20, 0ms, ServiceClass::flushing};
 
   Compactor(io::Runtime& runtime, DiskScheduler& scheduler, CompactorOptions options);
   ~Compactor();
@@ -67,7 +69,8 @@ class Compactor {
   std::optional<Cleanable> due_part(const PartitionLogImpl& log) const;
   void begin_next();
   void begin(const CompactionQueue::Waiting& waiting, const Cleanable& part);
-  const Pace& pace() const;
+  bool is_behind() const;
+  const Pace& pace() const { return is_behind() ? kHurried : kGentle; }
   void step_later();
   void step();
   /// For the next operation on the pass's file.
@@ -79,6 +82,7 @@ class Compactor {
   /// Each hands what was read to the pool.
   void map_keys(ReadResult read);
   void rewrite(ReadResult read);
+  void ask_to_write();
   void write(DiskScheduler::Turn turn);
   void next_segment();
   void written(int32_t result);
@@ -103,6 +107,7 @@ class Compactor {
   std::function<void()> idle_;
   std::map<TopicPartition, CompactionFailure> failures_;  // logs that could not be read or written
   uint64_t step_bytes_ = 0;                               // read and written since the last pause
+  uint64_t bytes_behind_ = 0;  // still to be read to keep up with the appends since compaction was last idle
   std::optional<MonoTime> found_nothing_at_;
   CompactionQueue queue_;
   bool all_configured_ = true;  // the logs that were considered since the last tick
