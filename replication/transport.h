@@ -18,6 +18,7 @@ namespace weir::replication {
 enum class Lane : uint8_t {
   quorum,
   controller,
+  heartbeat,
   fetch,
   probe,
   quorum_fetch,

@@ -36,8 +36,8 @@ bool may_move(const std::string& host) { return host != "localhost" && canonical
 
 bool carries_records(replication::Lane lane) {
   using enum replication::Lane;
-  return lane != quorum && lane != quorum_fetch && lane != controller && lane != probe && lane != identity &&
-         lane != view;
+  return lane != quorum && lane != quorum_fetch && lane != controller && lane != heartbeat && lane != probe &&
+         lane != identity && lane != view;
 }
 
 /// Whether a timeout is held against the peer. On the other lanes it ends the wait of a client or a service.
