@@ -5,6 +5,9 @@
 
 namespace weir::replication {
 
+/// How long a sign of life may wait in a link's queue. Queues that hold more are a fault of the network.
+inline constexpr Duration kLinkQueueMax = 2s;
+
 /// How long a peer may be silent before it counts as stopped: kTimes the longest recent pause, clamped to [least,
 /// most], or `most` until enough pauses were seen. A frozen node is detected quickly on a quiet machine, and nodes that
 /// stall now and then get more time. Pure.

@@ -4,6 +4,7 @@
 
 #include "base/util/diag.h"
 #include "replication/metadata/image.h"
+#include "replication/silence.h"
 
 namespace weir::replication {
 
@@ -39,15 +40,15 @@ void BrokerLifecycle::shut_down(std::function<void()> done) {
 }
 
 void BrokerLifecycle::next() {
-  if (in_flight_ || gone_) return;
+  if (registering_ || gone_) return;
   epoch_ < 0 ? enlist() : beat();
 }
 
 void BrokerLifecycle::enlist() {
-  in_flight_ = true;
+  registering_ = true;
   channel_.enlist(options_.registration, runtime_.leeway().stretch(options_.session_timeout),
                   lifetime_.guard([this](Result<wire::BrokerRegistrationResponse> r) {
-                    in_flight_ = false;
+                    registering_ = false;
                     if (!r || r->error_code != 0) {
                       if (r) refused(*r);
                       return runtime_.arm_in(timer_, kRegisterAgain);
@@ -80,7 +81,6 @@ void BrokerLifecycle::refused(const wire::BrokerRegistrationResponse& response) 
 }
 
 void BrokerLifecycle::beat() {
-  in_flight_ = true;
   wire::BrokerHeartbeatRequest r;
   r.broker_id = options_.registration.broker_id;
   r.broker_epoch = epoch_;
@@ -91,34 +91,35 @@ void BrokerLifecycle::beat() {
   if (options_.deleted_ends) r.deleted_ends = options_.deleted_ends();
   if (!can_write_) r.offline_log_dirs = options_.registration.log_dirs;
   if (!can_write_ && r.offline_log_dirs.empty()) r.offline_log_dirs = {kLostDirectory};
-  // If this fails, the channel has retried for a whole session, and we may be fenced by now: the next one will tell.
-  channel_.heartbeat(r, runtime_.leeway().stretch(options_.session_timeout),
-                     lifetime_.guard([this, leaving = r.want_shut_down,
-                                      could_write = can_write_](Result<wire::BrokerHeartbeatResponse> a) {
-                       in_flight_ = false;
-                       if (!a) return runtime_.arm_in(timer_, kBeatWhileFenced);
-                       if (a->error_code == static_cast<int16_t>(ErrorCode::stale_broker_epoch)) {
-                         WEIR_INFO("broker: epoch {} is stale, registering again", epoch_);
-                         epoch_ = -1;
-                         fenced_ = true;
-                         if (auto done = std::exchange(shut_down_, nullptr)) return gone_ = true, done();
-                         return enlist();
-                       }
-                       if (a->error_code != 0) return runtime_.arm_in(timer_, kBeatWhileFenced);
-                       if (fenced_ != a->is_fenced)
-                         WEIR_INFO("broker: {} at epoch {}", a->is_fenced ? "fenced" : "unfenced", epoch_);
-                       fenced_ = a->is_fenced;
-                       if (!fenced_ && !std::exchange(told_unfenced_, true) && on_unfenced_) on_unfenced_();
-                       if (leaving && a->should_shut_down) {
-                         gone_ = true;
-                         if (auto done = std::exchange(shut_down_, nullptr)) done();
-                         return;
-                       }
-                       if ((shut_down_ && !leaving) || can_write_ != could_write) return next();
-                       runtime_.arm_in(timer_, shut_down_ ? kBeatWhileLeaving
-                                               : fenced_  ? kBeatWhileFenced
-                                                          : options_.heartbeat_interval);
-                     }));
+  arm_beat();
+  channel_.heartbeat(
+      r, runtime_.leeway().stretch(options_.session_timeout) + kLinkQueueMax,
+      lifetime_.guard([this, epoch = epoch_, leaving = r.want_shut_down](Result<wire::BrokerHeartbeatResponse> a) {
+        if (a && epoch == epoch_ && !gone_) answered(*a, leaving);
+      }));
+}
+
+void BrokerLifecycle::arm_beat() {
+  runtime_.arm_in(timer_, shut_down_ ? kBeatWhileLeaving : fenced_ ? kBeatWhileFenced : options_.heartbeat_interval);
+}
+
+void BrokerLifecycle::answered(const wire::BrokerHeartbeatResponse& response, bool asked_to_leave) {
+  if (response.error_code == static_cast<int16_t>(ErrorCode::stale_broker_epoch)) {
+    WEIR_INFO("broker: epoch {} is stale, registering again", epoch_);
+    epoch_ = -1;
+    fenced_ = true;
+    if (auto done = std::exchange(shut_down_, nullptr)) return gone_ = true, done();
+    return enlist();
+  }
+  if (response.error_code != 0) return;
+  if (std::exchange(fenced_, response.is_fenced) != response.is_fenced) {
+    WEIR_INFO("broker: {} at epoch {}", fenced_ ? "fenced" : "unfenced", epoch_);
+    if (fenced_) arm_beat();
+  }
+  if (!fenced_ && !std::exchange(told_unfenced_, true) && on_unfenced_) on_unfenced_();
+  if (!asked_to_leave || !response.should_shut_down) return;
+  gone_ = true;
+  if (auto done = std::exchange(shut_down_, nullptr)) done();
 }
 
 }  // namespace weir::replication

@@ -12,7 +12,9 @@
 namespace weir::replication {
 
 /// A broker's side of its registration: registers, sends heartbeats, is unfenced once it has replayed its own
-/// registration, and shuts down in a controlled way. One request in flight. Registers again when its epoch is stale.
+/// registration, and shuts down in a controlled way. Registers again when its epoch is stale.
+///
+/// Heartbeats leave at even intervals, whether or not earlier ones were answered: a response waits for a commit.
 class BrokerLifecycle {
  public:
   /// Requests to the active controller, retried by the channel until `timeout`.
@@ -53,13 +55,15 @@ class BrokerLifecycle {
   void enlist();
   void refused(const wire::BrokerRegistrationResponse& response);
   void beat();
+  void arm_beat();
+  void answered(const wire::BrokerHeartbeatResponse& response, bool asked_to_leave);
 
   io::Runtime& runtime_;
   Options options_;
   const Channel channel_;
   io::Timer timer_;
   bool started_ = false;
-  bool in_flight_ = false;
+  bool registering_ = false;
   bool fenced_ = true;
   bool told_unfenced_ = false;
   bool can_write_ = true;

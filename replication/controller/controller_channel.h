@@ -5,6 +5,7 @@
 
 #include "base/io/runtime.h"
 #include "base/util/lifetime.h"
+#include "base/wire/messages/broker_heartbeat.h"
 #include "replication/call.h"
 #include "replication/controller/refusals.h"
 
@@ -12,7 +13,8 @@ namespace weir::replication {
 
 /// Sends requests to the active controller, wherever it is: by a plain call if it is this node, otherwise through the
 /// transport. A request that fails with NOT_CONTROLLER, or gets no response, is retried with the current leader until
-/// its timeout. A change of leader triggers a retry at once.
+/// its timeout. A change of leader triggers a retry at once. Heartbeats have a lane of their own, and only the newest
+/// one is retried.
 class ControllerChannel {
  public:
   ControllerChannel(io::Runtime& runtime, Transport& transport, BrokerId self, std::function<BrokerId()> leader)
@@ -23,7 +25,11 @@ class ControllerChannel {
   void call(const Request& request, int16_t version, Duration timeout, Local local,
             std::function<void(Result<Response>)> done) {
     if (attempts_.size() >= kAttemptsMax) return done(Error(ErrorCode::limit_reached, "controller channel"));
+    constexpr Lane kLane = Request::kApiKey == wire::BrokerHeartbeatRequest::kApiKey ? Lane::heartbeat
+                                                                                     : Lane::controller;
     auto a = std::make_shared<Attempt>();
+    if (kLane == Lane::heartbeat)
+      if (const auto older = std::exchange(heartbeat_, a).lock()) older->superseded = true;
     a->deadline = runtime_.now() + timeout;
     a->order = next_order_++;
     a->timer = std::make_unique<io::Timer>([this, w = std::weak_ptr<Attempt>(a)] {
@@ -53,7 +59,7 @@ class ControllerChannel {
       if (to == self_) return local(request, [judge, number](Response r) { judge(number, std::move(r)); });
       Duration patience = std::min(a->deadline - runtime_.now(), kTryTimeout);
       replication::call<Response>(
-          transport_, to, Lane::controller, request, version, patience,
+          transport_, to, kLane, request, version, patience,
           lifetime_.guard([judge, number](Result<Response> r) { judge(number, std::move(r)); }));
     };
     attempts_.insert(a);
@@ -79,6 +85,7 @@ class ControllerChannel {
     std::function<void()> expire;
     BrokerId to = kNoBroker;
     bool in_flight = false;
+    bool superseded = false;
     uint64_t number = 0;
     uint64_t order = 0;  // number of the call
   };
@@ -90,7 +97,7 @@ class ControllerChannel {
 
   void run(Attempt& attempt) {
     Attempt& a = attempt;
-    if (runtime_.now() >= a.deadline) return a.expire();
+    if (a.superseded || runtime_.now() >= a.deadline) return a.expire();
     a.to = leader_();
     a.number++;  // ignores the response to an earlier attempt
     a.in_flight = false;
@@ -105,6 +112,7 @@ class ControllerChannel {
   const BrokerId self_;
   const std::function<BrokerId()> leader_;
   std::set<std::shared_ptr<Attempt>, InOrder> attempts_;
+  std::weak_ptr<Attempt> heartbeat_;  // the newest
   uint64_t next_order_ = 0;
   Lifetime lifetime_;
 };
