@@ -193,7 +193,10 @@ Status QuorumDriver::start() {
   out.high_watermark_moved = state_->high_watermark() > 0;
   carry_out(out);
   watch_.start();
-  transport_.on_arriving(Lane::quorum_fetch, lifetime_.guard([this](BrokerId node) { on_arriving(node); }));
+  transport_.on_arriving(Lane::quorum_fetch, lifetime_.guard([this](BrokerId node) {
+    if (fetch_in_flight_) state_->on_answer_arriving(node, fetch_epoch_, runtime_.now());
+    arm();
+  }));
   if (unchecked) check_own_address(*unchecked);
   return {};
 }
@@ -229,6 +232,7 @@ void QuorumDriver::carry_out(QuorumEffects& out) {
   if (out.lost_leadership || out.leader_changed) {
     if (!state_->leads()) complete_at_ = kNoOffset;
     runtime_.disarm(fetch_backoff_);
+    arm_life_timer();
     WEIR_INFO("quorum: {} in epoch {}, leader {}", state_->role_name(), state_->cell().epoch, state_->leader());
     tell_leader();
     schedule_wake();
@@ -366,7 +370,7 @@ void QuorumDriver::tell_leader() {
 
 void QuorumDriver::on_durable(Offset) {
   QuorumEffects out;
-  state_->on_durable(out);
+  state_->on_durable(runtime_.now(), out);
   carry_out(out);
   persist_committed();
 }
@@ -427,6 +431,7 @@ void QuorumDriver::fetch() {
   if (download_ && (download_->from != to || download_->epoch != cell.epoch)) download_.reset();
   const bool compares = !download_ && must_compare();
   if (compares && !know_last_batch()) return;
+  arm_life_timer();
   fetch_in_flight_ = true;
   fetch_to_ = to;
   fetch_epoch_ = cell.epoch;
@@ -454,10 +459,12 @@ void QuorumDriver::fetch() {
   p.high_watermark = state_->high_watermark();
   r.topics.push_back({.topic = kMetadataTopic, .topic_id = kMetadataTopicId, .partitions = {p}});
   const Offset offset = compares ? kNoOffset : p.fetch_offset;
-  leave([this, to, r = std::move(r), epoch = cell.epoch, offset, number] {
+  // A timeout closes the connection, which a leader behind a full link has not earned. A search goes on sooner.
+  const Duration patience = options_.timing.request_timeout / (to == state_->leader() ? 1 : 2);
+  leave([this, to, r = std::move(r), epoch = cell.epoch, offset, number, patience] {
     if (number != fetch_number_) return;
     call<wire::FetchResponse>(transport_, to, Lane::quorum_fetch, r, wire::FetchRequest::kMaxVersion,
-                              options_.timing.fetch_wait_max + options_.timing.request_timeout / 2,
+                              options_.timing.fetch_wait_max + patience,
                               lifetime_.guard([this, to, epoch, offset, number](Result<wire::FetchResponse> answer) {
                                 if (number == fetch_number_) fetched(to, epoch, offset, std::move(answer));
                               }));

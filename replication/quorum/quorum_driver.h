@@ -243,8 +243,9 @@ class QuorumDriver : private log::LogListener {
   void replace_if_damaged(const LogEnd& id);
   void begin_download(const LogEnd& id);
   void fetch_piece(BrokerId to, uint64_t number);
-  /// A long response of that node is arriving, so neither side must take the other for stopped.
-  void on_arriving(BrokerId from);
+  /// Tells the leader that this node runs, whatever its next fetch waits for: its disk, or a response.
+  void show_life();
+  void arm_life_timer() { runtime_.arm_in(life_timer_, options_.timing.fetch_timeout / 4); }
   void piece_fetched(BrokerId from, LeaderEpoch epoch, Result<wire::FetchSnapshotResponse> answer);
   bool take_piece(const wire::FetchSnapshotResponse::PartitionSnapshot& piece);
   void install();
@@ -287,6 +288,7 @@ class QuorumDriver : private log::LogListener {
   std::unique_ptr<QuorumState> state_;
   io::Timer timer_;
   io::Timer fetch_backoff_;
+  io::Timer life_timer_{[this] { show_life(); }};
   io::Timer park_timer_;
   io::Timer stop_timer_;
   VoterWatch watch_;

@@ -228,20 +228,20 @@ void QuorumDriver::fetch_piece(BrokerId to, uint64_t fetch) {
 }
 
 /// A leader counts the request for a snapshot as contact, and has a short response if there is no such snapshot. A
-/// fetch would get the long batch again.
-void QuorumDriver::on_arriving(BrokerId from) {
-  if (!fetch_in_flight_ || from != fetch_to_ || storage_failed_) return;
-  state_->on_answer_arriving(from, fetch_epoch_, runtime_.now());
-  arm();
+/// fetch would get the same records again.
+void QuorumDriver::show_life() {
+  if (state_->role() != QuorumRole::follower || storage_failed_) return;
+  arm_life_timer();
   wire::FetchSnapshotRequest r;
   r.cluster_id = options_.cluster_id;
   r.replica_id = options_.node_id;
   wire::FetchSnapshotRequest::PartitionSnapshot p;
-  p.current_leader_epoch = fetch_epoch_;
+  p.current_leader_epoch = state_->cell().epoch;
   p.snapshot_id = {kNoOffset, kNoLeaderEpoch};
   r.topics.push_back({kMetadataTopic, {p}});
-  call<wire::FetchSnapshotResponse>(transport_, from, Lane::quorum_fetch, r, wire::FetchSnapshotRequest::kMaxVersion,
-                                    options_.timing.request_timeout, [](const auto&) {});
+  call<wire::FetchSnapshotResponse>(transport_, state_->leader(), Lane::quorum_fetch, r,
+                                    wire::FetchSnapshotRequest::kMaxVersion, options_.timing.request_timeout,
+                                    [](const auto&) {});
 }
 
 void QuorumDriver::piece_fetched(BrokerId from, LeaderEpoch epoch, Result<wire::FetchSnapshotResponse> answer) {

@@ -148,7 +148,6 @@ void QuorumState::forget_stopped_holders(MonoTime now) {
 void QuorumState::leave_role(QuorumEffects& out) {
   if (leads()) out.lost_leadership = true;
   out.leader_changed = true;
-  disk_was_behind_ = false;
   leader_high_watermark_ = leader_end_ = kNoOffset;
   leader_gone_ = heard_in_epoch_ = round_over_ = false;
   rounds_ = 0;
@@ -444,7 +443,6 @@ bool QuorumState::on_fetch_answer(BrokerId from, LeaderEpoch epoch, const FetchA
     silence_.forgive(now);
   heard_from_leader_ = now;
   leader_gone_ = false;
-  disk_was_behind_ = false;
   silence_.heard(now);
   wait_for_peers(now, silence_.limit());
   return true;
@@ -514,9 +512,13 @@ void QuorumState::update_high_watermark(QuorumEffects& out) {
   out.high_watermark_moved = true;
 }
 
-void QuorumState::on_durable(QuorumEffects& out) {
+void QuorumState::on_durable(MonoTime now, QuorumEffects& out) {
   if (leads()) update_high_watermark(out);
   admit_if_caught_up(out);
+  if (role_ != QuorumRole::follower || leader_gone_) return;
+  // The next fetch has waited for this, so the leader's silence begins only now.
+  silence_.forgive(now);
+  if (now + silence_.limit() > wake_at_) wait_for_peers(now, silence_.limit());
 }
 
 // --- time
@@ -536,20 +538,12 @@ void QuorumState::on_tick(MonoTime now, QuorumEffects& out) {
     case QuorumRole::leader:
       return tick_leader(now, out);
     case QuorumRole::follower:
-      if (!may_lead()) {
-        bootstrap_turn_++;
-        return become_unattached(cell_.epoch, now, out);
-      }
+      if (!leader_gone_ && log_.durable_offset() != log_.end_offset() && !stopping_)
+        return wait_for_peers(now, silence_.limit());  // no fetch is under way
+      if (!may_lead()) return look_for_leader(now, out);
       if (stopping_)
         return become_unattached(cell_.epoch, now, out);  // or its disk failed: it still learns of leaders, but no
                                                           // longer campaigns
-      if (!leader_gone_ && (log_.durable_offset() != log_.end_offset() || disk_was_behind_)) {
-        // The next fetch waits for our own disk, or was only just sent: the silence is not the leader's fault.
-        disk_was_behind_ = log_.durable_offset() != log_.end_offset();
-        wait_for_peers(now, silence_.limit() / (disk_was_behind_ ? 4 : 1));
-        silence_.forgive(now);
-        return;
-      }
       if (incomplete()) return become_unattached(cell_.epoch, now, out);
       return become_prospective(now, out);
     case QuorumRole::unattached:
@@ -567,6 +561,14 @@ void QuorumState::on_tick(MonoTime now, QuorumEffects& out) {
     return become_candidate(now, out);  // the wait for silent voters is over
   if (campaigns && !incomplete()) return become_prospective(now, out);
   wake_at_ = campaigns ? now + election_timeout() : MonoTime::max();
+}
+
+/// An observer whose leader is silent asks another node first.
+void QuorumState::look_for_leader(MonoTime now, QuorumEffects& out) {
+  const BrokerId silent = cell_.leader;
+  become_unattached(cell_.epoch, now, out);
+  bootstrap_turn_++;
+  if (fetch_from() == silent) bootstrap_turn_++;
 }
 
 void QuorumState::tick_leader(MonoTime now, QuorumEffects& out) {

@@ -156,7 +156,7 @@ class QuorumState {
   /// No other process with this node's id answers at its address.
   void on_address_checked(MonoTime now);
   /// The durable offset of this node's log moved.
-  void on_durable(QuorumEffects& out);
+  void on_durable(MonoTime now, QuorumEffects& out);
   /// The leader's process is certainly gone (its port refuses connections): campaign without waiting for a timeout.
   void on_leader_gone(BrokerId leader, MonoTime now);
   void on_tick(MonoTime now, QuorumEffects& out);
@@ -217,6 +217,7 @@ class QuorumState {
   void become_candidate(MonoTime now, QuorumEffects& out);
   void become_leader(MonoTime now, QuorumEffects& out);
   void follow_again(MonoTime now, QuorumEffects& out);
+  void look_for_leader(MonoTime now, QuorumEffects& out);
   void resign(MonoTime now, QuorumEffects& out);
   void reset_tally() { tally_.reset(is_voter() ? self_ : kNoBroker); }
   void leave_role(QuorumEffects& out);
@@ -283,7 +284,6 @@ class QuorumState {
   std::optional<MonoTime> campaigned_at_;     // when this node last stood to end any other epoch
   MonoTime heard_from_leader_;                // follower: last good fetch answer
   SilenceLimit silence_;                      // of leaders
-  bool disk_was_behind_ = false;              // follower: no fetch was sent for a while, because our disk was busy
   Offset leader_high_watermark_ = kNoOffset;  // follower: the highest reported in this role
   Offset leader_end_ = kNoOffset;             // joining follower: where the leader's log ended when we first reached it
   bool records_seen_ = false;                 // empty or joining: another node has records

@@ -31,7 +31,7 @@ struct Joining : One {
     for (const Entry& e : records) log.entries.push_back(e);
     s.on_leader_high_watermark(high_watermark, out);
     log.durable = log.end_offset();
-    s.on_durable(out);
+    s.on_durable(now, out);
   }
 };
 
@@ -203,7 +203,7 @@ TEST(QuorumState, AnEmptiedVoterNeedsAllThatIsCommittedOnItsDisk) {
   n.s.on_leader_high_watermark(4, n.out);
   EXPECT_TRUE(n.s.cell().joining) << "a crash would lose them";
   n.log.durable = 4;
-  n.s.on_durable(n.out);
+  n.s.on_durable(n.now, n.out);
   EXPECT_FALSE(n.s.cell().joining);
 }
 

@@ -56,7 +56,7 @@ struct One {
     if (!s.leads()) return;
     log.entries.push_back({s.cell().epoch, 0});
     log.durable = log.end_offset();
-    s.on_durable(out);
+    s.on_durable(now, out);
   }
 };
 

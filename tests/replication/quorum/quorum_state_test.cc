@@ -153,9 +153,10 @@ TEST(QuorumState, ALeaderIsNotBlamedWhileOurOwnDiskIsBusy) {
   n.log.entries.push_back({1, 0});  // not durable: the next fetch waits
   for (int i = 0; i < 10; i++) n.tick();
   EXPECT_EQ(n.s.role(), QuorumRole::follower);
+  n.now = n.s.wake_at() - 1ms;
   n.log.durable = 1;
-  n.tick();  // the fetch has just left
-  EXPECT_EQ(n.s.role(), QuorumRole::follower);
+  n.s.on_durable(n.now, n.out);  // the fetch leaves
+  EXPECT_EQ(n.s.wake_at() - n.now, QuorumTiming{}.fetch_timeout);
   n.tick();
   EXPECT_EQ(n.s.role(), QuorumRole::prospective);
 }
@@ -674,7 +675,7 @@ TEST(QuorumState, OnlyALeaderCountsReplicasAndOnlyAFollowerBelievesAHighWatermar
   EXPECT_TRUE(n.take().high_watermark_moved);
   n.s.on_begin_epoch(3, 2, n.now, n.out);
   n.log.durable = 2;
-  n.s.on_durable(n.out);
+  n.s.on_durable(n.now, n.out);
   EXPECT_EQ(n.s.high_watermark(), 1) << "the new leader may not have that record";
 }
 
@@ -716,7 +717,7 @@ TEST(QuorumState, TheLeadersOwnDiskMayBeTheLastOfAMajority) {
   ASSERT_EQ(n.s.high_watermark(), 1);
   n.log.durable = 2;
   n.take();
-  n.s.on_durable(n.out);
+  n.s.on_durable(n.now, n.out);
   EXPECT_EQ(n.s.high_watermark(), 2);
   EXPECT_TRUE(n.out.high_watermark_moved);
 }

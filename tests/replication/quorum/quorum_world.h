@@ -343,7 +343,7 @@ class QuorumWorld {
         return;
       n.log.durable = std::max(n.log.durable, end);
       QuorumEffects e;
-      n.state->on_durable(e);
+      n.state->on_durable(now_, e);
       carry_out(n, e);
     });
   }

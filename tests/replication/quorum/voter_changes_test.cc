@@ -48,7 +48,7 @@ struct Member {
     log.entries.push_back({s.cell().epoch, 0, voters});
     log.durable = log.end_offset();
     if (voters.size() > 0) s.on_voters(log.end_offset() - 1, voters, now, out);
-    s.on_durable(out);
+    s.on_durable(now, out);
   }
   void fetch(const Voter& by, bool joining = false) {
     s.on_fetch({by.id, s.cell().epoch, log.end_offset(), log.last_epoch(), joining, by.directory_id}, now, out);
