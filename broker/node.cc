@@ -531,6 +531,7 @@ Status NodeImpl::open() {
   ro.throttle_rates = [this](const replication::MetadataImage& image) {
     return throttle_rates(image, options_.config);
   };
+  ro.on_traffic = [this](BrokerId node) { quorum_->on_traffic(node); };
 
   dispatcher_ = std::make_unique<Dispatcher>();
   dispatcher_->closed = [this](Connection& connection) {

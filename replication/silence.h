@@ -24,6 +24,9 @@ class SilenceLimit {
   }
   /// The silence since its last message is not the peer's fault and does not count as a pause.
   void forgive(MonoTime now) { last_ = std::max(last_, now); }
+  /// Whether replication traffic that arrives from the peer now stands in for its message, which may be queued behind
+  /// that traffic. It does not before the message is late, so it never delays the verdict on a peer that freezes.
+  bool may_be_queued(MonoTime now) const { return now > last_ + limit() / kTimes && now <= last_ + kLinkQueueMax; }
 
   Duration limit() const {
     return pauses_ < kLearned ? most_ : std::clamp(std::max(worst_, worst_before_) * kTimes, least_, most_);

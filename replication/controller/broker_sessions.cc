@@ -7,7 +7,7 @@
 namespace weir::replication {
 
 BrokerSessions::Session BrokerSessions::fresh(MonoTime now) const {
-  Session s{.last_contact = now, .last_heard = now};
+  Session s{.last_contact = now, .renewed_at = now, .last_heard = now};
   s.silence = SilenceLimit(timeout_ * 3 / 8, timeout_);
   return s;
 }
@@ -30,7 +30,7 @@ void BrokerSessions::reset(const MetadataImage& image, MonoTime now) {
 
 void BrokerSessions::contact(BrokerId id, Offset metadata_offset, MonoTime now) {
   Session& s = sessions_.try_emplace(id, fresh(now)).first->second;
-  s.last_contact = now;
+  s.last_contact = s.renewed_at = now;
   s.silence.heard(now);
   s.metadata_offset = metadata_offset;
   s.heard = true;
@@ -44,6 +44,13 @@ void BrokerSessions::registered(BrokerId id, MonoTime now) {
 
 void BrokerSessions::answered(BrokerId id, MonoTime now) {
   if (Session* s = find(id)) heard(*s, now);
+}
+
+void BrokerSessions::on_traffic(BrokerId id, MonoTime now) {
+  Session* s = find(id);
+  if (!s || !s->heard || !s->silence.may_be_queued(now)) return;
+  s->renewed_at = now;
+  heard(*s, now);
 }
 
 BrokerSessions::Session* BrokerSessions::find(BrokerId id) {

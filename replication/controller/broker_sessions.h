@@ -19,12 +19,13 @@ namespace weir::replication {
 /// (SilenceLimit) is lost sooner: at half of that limit it is sent a direct request. If it has not answered by the
 /// limit, it is set aside: it leaves the ISRs of partitions that others lead, so that writes to them continue, but
 /// keeps its own leaderships. A third of the limit later it is lost. That takes less than a second on a quiet machine,
-/// and up to the session timeout where nodes stalled recently. A heartbeat that waits for a slow disk does no harm.
+/// and up to the session timeout where nodes stalled recently. Replication traffic stands in for a late heartbeat.
 /// The leeway is added to all these times, except that of the direct request.
 class BrokerSessions {
  public:
   struct Session {
     MonoTime last_contact;               // heartbeat or registration
+    MonoTime renewed_at;                 // the same, or traffic that stood in for a heartbeat
     MonoTime last_heard;                 // the same, or an answer to a direct request
     MonoTime asked_at{};                 // or suspected
     std::optional<MonoTime> aside_at;    // asked: when it is set aside unless heard from before
@@ -46,6 +47,8 @@ class BrokerSessions {
   void registered(BrokerId id, MonoTime now);
   /// It answered a direct request.
   void answered(BrokerId id, MonoTime now);
+  /// See QuorumNode::on_traffic().
+  void on_traffic(BrokerId id, MonoTime now);
   void forget(BrokerId id) { sessions_.erase(id); }
   Session* find(BrokerId id);
   /// Whether a broker other than `self` is shutting down and waits for permission to stop.
@@ -66,7 +69,7 @@ class BrokerSessions {
   /// set aside and lost much sooner than others, unless the limits are stretched.
   void suspect(BrokerId id, MonoTime now);
   /// When the session ends unless a heartbeat comes.
-  MonoTime ends_at(const Session& s) const { return leeway_->deadline(s.last_contact, timeout_); }
+  MonoTime ends_at(const Session& s) const { return leeway_->deadline(s.renewed_at, timeout_); }
   /// The lowest metadata offset among the serving brokers other than `except`.
   Offset lowest_offset(const MetadataImage& image, BrokerId except) const;
 

@@ -51,6 +51,7 @@ class Controller {
   void on_image(const MetadataImage& image);
   /// A connection to a broker broke.
   void on_disconnect(BrokerId broker);
+  void on_traffic(BrokerId broker) { sessions_.on_traffic(broker, runtime_.now()); }
   /// Whether this controller is active and another broker waits for permission to stop.
   bool others_leave() const { return term_ && sessions_.any_leaving(term_->state.image(), self_); }
 

@@ -123,6 +123,11 @@ class Node final : public QuorumNode, private QuorumListener {
   }
 
   void report_storage(bool can_write) override { lifecycle_.set_can_write(can_write); }
+  void on_traffic(BrokerId node) override {
+    if (!started_) return;
+    driver_.on_traffic(node);
+    controller_.on_traffic(node);
+  }
 
   QuorumView view() const override {
     QuorumView v;

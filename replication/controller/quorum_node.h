@@ -139,6 +139,8 @@ class QuorumNode : public IsrChanger {
 
   /// Reports whether this broker's log directory takes records. While it does not, other replicas lead if they can.
   virtual void report_storage(bool can_write) = 0;
+  /// Replication traffic from `node` has arrived, so it runs, even if its signs of life wait in the link's queue.
+  virtual void on_traffic(BrokerId node) = 0;
 
   // --- quorum
   virtual void handle(const wire::VoteRequest&, RequestContext, Reply<wire::VoteResponse>) = 0;

@@ -34,6 +34,11 @@ void FollowerWatch::answered(BrokerId follower, MonoTime now) {
   it->second.pauses.forgive(now);
 }
 
+void FollowerWatch::on_traffic(BrokerId follower, MonoTime now) {
+  const auto it = contacts_.find(follower);
+  if (it != contacts_.end() && it->second.pauses.may_be_queued(now)) it->second.idle_from = now;
+}
+
 void FollowerWatch::expect(BrokerId follower, MonoTime now) {
   Contact& c = contact(follower);
   if (c.open == 0 && !silent_.contains(follower)) c.idle_from = now;

@@ -23,6 +23,8 @@ class FollowerWatch {
   bool asked(BrokerId follower, MonoTime now);
   /// One of its fetches was answered. Ignored if asked() was not called for it.
   void answered(BrokerId follower, MonoTime now);
+  /// Records have arrived from that node, and its next fetch may be queued behind them.
+  void on_traffic(BrokerId follower, MonoTime now);
   /// This node now leads a partition that `follower` follows, so a first fetch is due.
   void expect(BrokerId follower, MonoTime now);
   /// The followers that fell silent since the last call.

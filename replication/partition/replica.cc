@@ -414,6 +414,7 @@ bool Replica::may_be_last_copy(Offset from, bool diverges) const {
 }
 
 std::optional<Duration> Replica::leader_said(const LeaderSaid& said, Buffer records) {
+  if (said.has_records) env_.on_records(leader());
   if (files_removed()) return 1s;  // until RepairDriver has emptied the log
   const FollowerLog log{log_->log_start_offset(), log_->log_end_offset(), log_->durable_offset(), high_watermark_};
   failed_cut_.reset();

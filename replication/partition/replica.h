@@ -32,6 +32,8 @@ struct ReplicaEnv {
   std::function<void(Replica&)> on_follower_durable;
   /// Called when a read found damaged records of this replica on this disk.
   std::function<void(Replica&)> on_damaged;
+  /// Called when records from a leader have arrived.
+  std::function<void(BrokerId)> on_records = [](BrokerId) {};
   bool has_controller = true;  // this node knows the current controller, as far as it can tell
   Throttle leader_throttle{}, follower_throttle{};
   std::vector<RecordLoss> losses{};  // until they are taken

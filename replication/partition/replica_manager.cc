@@ -44,8 +44,13 @@ class ShardReplicas final : public ReplicaManager {
       if (r.files_removed() && r.follows()) fetchers_.at(r.leader())->add(r);  // to tell the leader at once
       repairs_.add(r);
     };
+    env_.on_records = [this](BrokerId leader) {
+      watch_.on_traffic(leader, runtime_.now());
+      options_.on_traffic(leader);
+    };
     env_.fetch_budget.bytes = options_.unwritten_bytes_max;
     transport_.on_arriving(Lane::fetch, lifetime_.guard([this](BrokerId leader) {
+      env_.on_records(leader);
       if (auto it = fetchers_.find(leader); it != fetchers_.end()) it->second->show_life();
     }));
     runtime_.arm_in(tick_, tick_interval());
@@ -102,6 +107,7 @@ class ShardReplicas final : public ReplicaManager {
     if (image_) apply_all();
   }
   void follower_asked(BrokerId follower) override {
+    options_.on_traffic(follower);
     if (!image_->broker(follower) || !watch_.asked(follower, runtime_.now())) return;
     WEIR_DEBUG("node {} fetches from this one again", follower);
     for (auto& [tp, r] : replicas_) r->follower_silent(follower, false);

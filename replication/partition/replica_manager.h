@@ -63,6 +63,7 @@ struct ReplicaManagerOptions {
   size_t unwritten_bytes_max = FetchBudget().bytes;     // of fetched records, for all partitions
   std::function<TopicSettings(const MetadataImage&, const std::string& topic)> settings;
   std::function<ThrottleRates(const MetadataImage&)> throttle_rates;
+  std::function<void(BrokerId)> on_traffic = [](BrokerId) {};  // a fetch or records have arrived from that node
 };
 
 /// All partitions of this shard. Creates and deletes their logs and makes them leader or follower as the metadata says;

@@ -112,6 +112,8 @@ class QuorumDriver : private log::LogListener {
   /// A connection to `node` broke. If it is the leader, its port is probed; if that refuses connections, this node
   /// campaigns without waiting for a timeout.
   void on_disconnect(BrokerId node);
+  /// See QuorumNode::on_traffic().
+  void on_traffic(BrokerId node) { state_->on_traffic(node, runtime_.now()); }
 
   /// Whether this node has led since its start, or has found that a leader continues its log. Until then, a leader may
   /// belong to another history, and must not get this node's requests. The listener's on_leader() follows a change.

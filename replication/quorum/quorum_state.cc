@@ -455,6 +455,14 @@ void QuorumState::on_answer_arriving(BrokerId from, LeaderEpoch epoch, MonoTime 
   wait_for_peers(now, silence_.limit());
 }
 
+/// A fetch that has failed was not merely queued, and a node that has stopped leading still replicates.
+void QuorumState::on_traffic(BrokerId from, MonoTime now) {
+  if (role_ != QuorumRole::follower || cell_.leader != from || leader_gone_ || failed_fetches_ > 0) return;
+  if (!silence_.may_be_queued(now)) return;
+  heard_from_leader_ = now;
+  excuse_leader(now);
+}
+
 Offset QuorumState::truncation_point(LogEnd diverging) const {
   log::EpochEnd local = log_.epoch_end(diverging.epoch);
   if (local.epoch == kNoLeaderEpoch) return 0;
@@ -518,7 +526,7 @@ void QuorumState::on_durable(MonoTime now, QuorumEffects& out) {
   if (role_ != QuorumRole::follower || leader_gone_) return;
   // The next fetch has waited for this, so the leader's silence begins only now.
   silence_.forgive(now);
-  if (now + silence_.limit() > wake_at_) wait_for_peers(now, silence_.limit());
+  excuse_leader(now);
 }
 
 // --- time
@@ -526,6 +534,10 @@ void QuorumState::on_durable(MonoTime now, QuorumEffects& out) {
 void QuorumState::wait_for_peers(MonoTime since, Duration limit) {
   wake_at_ = since + limit;
   wait_ = {since, wake_at_, limit};
+}
+
+void QuorumState::excuse_leader(MonoTime now) {
+  if (now + silence_.limit() > wake_at_) wait_for_peers(now, silence_.limit());
 }
 
 void QuorumState::on_tick(MonoTime now, QuorumEffects& out) {

@@ -136,6 +136,8 @@ class QuorumState {
   bool on_fetch_answer(BrokerId from, LeaderEpoch epoch, const FetchAnswer& answer, MonoTime now, QuorumEffects& out);
   /// A part of such a response has arrived.
   void on_answer_arriving(BrokerId from, LeaderEpoch epoch, MonoTime now);
+  /// Replication traffic from that node has arrived. It can only postpone wake_at().
+  void on_traffic(BrokerId from, MonoTime now);
   /// Where a follower truncates its log if the leader reports `diverging` (KIP-595 §Fetch). At most the log end.
   Offset truncation_point(LogEnd diverging) const;
   /// This log had reached the end of the leader's log when the leader responded.
@@ -211,6 +213,8 @@ class QuorumState {
   };
 
   void wait_for_peers(MonoTime since, Duration limit);
+  /// A follower counts its leader's silence from now on, unless it waits longer anyway.
+  void excuse_leader(MonoTime now);
   void become_unattached(LeaderEpoch epoch, MonoTime now, QuorumEffects& out);
   void become_follower(LeaderEpoch epoch, BrokerId leader, MonoTime now, QuorumEffects& out);
   void become_prospective(MonoTime now, QuorumEffects& out);

@@ -79,6 +79,18 @@ TEST(BrokerSessions, AnAnswerKeepsItWhereItIsButNotBeyondItsSession) {
   EXPECT_EQ(x.s.expired(x.image, at(5600)), (Ids{2}));  // its heartbeats do not come through
 }
 
+TEST(BrokerSessions, TrafficStandsInOnlyForALateHeartbeatAndNotForEver) {
+  Sessions x(4000);
+  x.s.on_traffic(2, at(4150));
+  EXPECT_EQ(x.s.to_ask(x.image, at(4300)), (Ids{1, 2}));
+  for (int64_t ms = 4400; ms < 7600; ms += 200) {
+    x.beat(1, ms);
+    x.s.on_traffic(2, at(ms));
+    EXPECT_TRUE(x.s.expired(x.image, at(ms)).empty()) << ms;
+  }
+  EXPECT_EQ(x.s.expired(x.image, at(7600)), (Ids{2}));
+}
+
 TEST(BrokerSessions, AskedLateItHasAsLongToAnswer) {
   Sessions x(4000);
   ASSERT_EQ(x.s.to_ask(x.image, at(4900)).size(), 2u);  // we stood still

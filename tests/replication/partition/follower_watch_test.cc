@@ -80,6 +80,17 @@ TEST(FollowerWatch, ANodeIsNotSilentWhileAnyOfItsFetchesIsOpen) {
   EXPECT_EQ(w.next_look(), at(10 + 1500)) << "the limit before it has learned";
 }
 
+TEST(FollowerWatch, RecordsFromANodeStandInForItsLateFetchButNotForEver) {
+  FollowerWatch w(10s);
+  w.asked(2, at(0));
+  w.answered(2, at(0));
+  for (int64_t ms = 100; ms < 3500; ms += 100) {
+    w.on_traffic(2, at(ms));
+    EXPECT_TRUE(w.fell_silent(at(ms)).empty()) << ms;
+  }
+  EXPECT_EQ(w.fell_silent(at(3500)), std::vector<BrokerId>{2});
+}
+
 TEST(FollowerWatch, AnAnswerToAnUnknownFetchIsIgnored) {
   FollowerWatch w(10s);
   w.answered(7, at(1));

@@ -161,6 +161,21 @@ TEST(QuorumState, ALeaderIsNotBlamedWhileOurOwnDiskIsBusy) {
   EXPECT_EQ(n.s.role(), QuorumRole::prospective);
 }
 
+TEST(QuorumState, TrafficFromTheLeaderStandsInForALateResponseButNotForAFailedOne) {
+  One n;
+  n.s.on_begin_epoch(2, 1, n.now, n.out);
+  n.s.on_fetch_answer(2, 1, {.leader = 2, .epoch = 1}, n.now, n.out);
+  const MonoTime due = n.s.wake_at();
+  n.s.on_traffic(2, n.now + 100ms);
+  n.s.on_traffic(3, n.now + 1s);
+  EXPECT_EQ(n.s.wake_at(), due);
+  n.s.on_traffic(2, n.now + 1s);
+  EXPECT_EQ(n.s.wake_at(), due + 1s);
+  n.s.fetch_failed();
+  n.s.on_traffic(2, n.now + 1500ms);
+  EXPECT_EQ(n.s.wake_at(), due + 1s);
+}
+
 TEST(QuorumState, AVoteSurvivesARestart) {
   One n({}, 3, {4, 2, kNoBroker});
   EXPECT_FALSE(n.vote(4, 3, {0, 0}, false).granted);
