@@ -2,6 +2,7 @@
 
 bench/compare/full_speed and full_speed_test.py share it. As a program, it is one librdkafka producer."""
 import json
+import os
 import re
 import subprocess
 import sys
@@ -23,6 +24,7 @@ from load import create_topic
 
 TOPIC = "flood"
 REPORT_MS = 20  # A producer prints a line at an acknowledgement, unless it has printed one within this time.
+FRANZ_GO = os.path.join(harness.CACHE, "go-bin", "franz-flood")
 PROGRESS = re.compile(r"(\d+) records sent")
 JOB = f"""
 CREATE TABLE flood (v BYTES, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts - INTERVAL '1' MINUTE) WITH (
@@ -39,12 +41,18 @@ class Shape:
 
 
 SHAPES = {
-    "default": Shape(1000, {"java": {}, "librdkafka": {}}),
-    "1mb-batches": Shape(10_000, {"java": {"batch.size": 1_000_000, "linger.ms": 100, "buffer.memory": 128 << 20},
+    "default": Shape(1000, {"java": {}, "franz-go": {}, "librdkafka": {}}),
+    "1mb-batches": Shape(10_000, {"java": {"batch.size": 1_000_000, "linger.ms": 100, "buffer.memory": 128 << 20}, "franz-go": {},
                                   "librdkafka": {"batch.size": 1_000_000, "linger.ms": 100, "queue.buffering.max.kbytes": 128 << 10}}),
-    "1mb-records": Shape(1_000_000, {"java": {"max.request.size": 20 << 20, "buffer.memory": 128 << 20},
+    "1mb-records": Shape(1_000_000, {"java": {"max.request.size": 20 << 20, "buffer.memory": 128 << 20}, "franz-go": {"batch-bytes": 1 << 20},
                                      "librdkafka": {"message.max.bytes": 20 << 20, "queue.buffering.max.kbytes": 128 << 10}}),
 }
+
+
+def build_franz_go() -> None:
+    module = os.path.join(os.path.dirname(os.path.abspath(__file__)), "go")
+    subprocess.run(["go", "build", "-buildvcs=false", "-o", FRANZ_GO, "./franz-flood"], cwd=module, check=True,
+                   env={**os.environ, "PATH": os.environ["PATH"] + ":/usr/local/go/bin"})
 
 
 class Sender:
@@ -52,8 +60,11 @@ class Sender:
 
     def __init__(self, cluster: Any, client: str, shape: str, records: int) -> None:
         command = [sys.executable, __file__, cluster.bootstrap, shape, records]
-        if client == "java":
-            properties = [f"{key}={value}" for key, value in SHAPES[shape].properties[client].items()]
+        properties = [f"{key}={value}" for key, value in SHAPES[shape].properties[client].items()]
+        if client == "franz-go":
+            command = [FRANZ_GO, "-bootstrap", cluster.bootstrap, "-topic", TOPIC, "-records", records, "-record-bytes", SHAPES[shape].record_bytes,
+                       "-report-every", f"{REPORT_MS}ms", *(f"-{flag}" for flag in properties)]
+        elif client == "java":
             command = cluster.kafka.java(QUICK_JVM, "org.apache.kafka.tools.ProducerPerformance", "--bootstrap-server", cluster.bootstrap,
                                          "--topic", TOPIC, "--throughput", -1, "--num-records", records, "--record-size", SHAPES[shape].record_bytes,
                                          "--reporting-interval", REPORT_MS, *(["--command-property", *properties] if properties else []))
