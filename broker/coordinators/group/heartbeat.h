@@ -21,7 +21,7 @@ Status check_feature(const Services& node, const char* feature);
 Status check_member_size(const LedGroups& led, const std::string& member_id, size_t member_bytes, size_t group_bytes);
 
 /// Calls `decide(led)` for a valid request, and replies when everything that its result depends on is committed, be it
-/// an error or not.
+/// an error or not. A success does not depend on offsets.
 template <class Response, class Decide>
 void run_heartbeat(GroupCoordinator& groups, const std::string& group, const Status& valid, const Decide& decide,
                    Reply<Response> reply) {
@@ -29,6 +29,7 @@ void run_heartbeat(GroupCoordinator& groups, const std::string& group, const Sta
   const auto led = groups.find_for_member(group);
   if (!led) return reply(error_response<Response>(led.error()));
   Result<Response> decided = decide(**led);
+  if (decided && (*led)->members_committed()) return reply(std::move(*decided));
   (*led)->at_commit([decided = std::move(decided), reply = std::move(reply)](ErrorCode code) {
     if (code != ErrorCode::none) return reply(error_response<Response>(code));
     reply(decided ? *decided : error_response<Response>(decided.error()));

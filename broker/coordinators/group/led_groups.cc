@@ -184,6 +184,7 @@ void LedGroups::replay(const CoordinatorRecord& record) {
   };
   auto classic = [this](const wire::GroupMetadataKey& key, const auto& value) { replay_classic(key.group, value); };
   if (visit_record<wire::OffsetCommitKey, wire::OffsetCommitValue>(record, offset)) return;
+  if (loaded()) members_end_ = log_end_offset();
   if (persisting_ || visit_record<wire::GroupMetadataKey, wire::GroupMetadataValue>(record, classic)) return;
   if (!replay_as<ConsumerGroup>(record) && !replay_as<ShareGroup>(record)) replay_as<StreamsGroup>(record);
 }
@@ -205,6 +206,7 @@ bool LedGroups::replay_as(const CoordinatorRecord& record) {
 }
 
 void LedGroups::on_loaded() {
+  members_end_ = log_end_offset();
   const replication::MetadataImage& image = node().image();
   offsets_.drop([&](const std::string& name, const wire::OffsetCommitValue& value) {
     if (value.topic_id.is_zero()) return deleted_topics_.contains(name) || !led_since_->topic(name);

@@ -105,6 +105,8 @@ class LedGroups final : public CoordinatorRuntime {
   const OffsetStore& offsets() const { return offsets_; }
   /// Rises whenever a group or an offset may have changed. Precondition: loaded().
   int64_t changes() const { return steps_ + log_end_offset(); }
+  /// Whether all records but those of offsets are committed.
+  bool members_committed() const { return loaded() && high_watermark() >= members_end_; }
   const GroupLimits& limits() const { return limits_; }
   config::GroupConfig config_of(const std::string& id) const;
 
@@ -136,6 +138,7 @@ class LedGroups final : public CoordinatorRuntime {
   std::set<std::string> timed_;  // groups with members that on_timer() expires; classic groups have their own timers
   OffsetStore offsets_;
   int64_t steps_ = 0;
+  Offset members_end_ = 0;   // of the last record that is not an offset
   bool persisting_ = false;  // a classic group is writing its own state
   /// While loading, both identify the offsets of deleted topics whose records lack a topic id: a topic that is missing
   /// from the metadata with which this node became leader was deleted earlier, `deleted_topics_` since then.

@@ -66,6 +66,16 @@ struct ConsumerGroups : testing::Test {
   Consumer a{"a"}, b{"b"};
 };
 
+TEST_F(ConsumerGroups, AHeartbeatWaitsForChangesOfMembersButNotForOffsets) {
+  settle();
+  w.node().services().replicas.set_frozen(true);
+  const int16_t timed_out = number(ErrorCode::coordinator_not_available);
+  EXPECT_EQ(c.commit("other", {"t", 0}, 1), timed_out);
+  EXPECT_EQ(beat(a), 0);
+  EXPECT_EQ(leave(b), timed_out);
+  EXPECT_EQ(beat(a), timed_out);
+}
+
 TEST_F(ConsumerGroups, APartitionMovesOnlyAfterItsOwnerHasRevokedIt) {
   beat(a);
   beat(b);
