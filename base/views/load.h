@@ -41,6 +41,9 @@ struct LoadView {
   bool timed_out = false, disk_was_busy = false, was_busy = false;
   /// The clients with the most bytes and the most requests, as "a (60 %), b (30 %)"; empty far from any limit.
   std::string most_bytes{}, most_requests{};
+  /// The disk, and the links from these leaders, deliver less than half of what they have shown. So does an idle link.
+  bool disk_fell = false;
+  std::vector<BrokerId> fallen_links{};
 
   template <class V>
   void fields(V& v) const {

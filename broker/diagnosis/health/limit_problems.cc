@@ -55,7 +55,14 @@ void add_limit_problem(const Facts& f, const service::NodeView& node, ProblemLis
   const Limit limit = *load.limit;
   const bool time_out = clients_time_out(f, node), stalls = stalls_under_load(f, node);
   const bool by_requests = limit == Limit::loop || limit == Limit::disk_operations;
+  const bool of_disk = limit == Limit::disk_bytes || limit == Limit::disk_operations;
+  const std::set<BrokerId> fallen = limit == Limit::link ? fallen_links(node, f.cluster.nodes) : std::set<BrokerId>();
+  const bool disk_fell = of_disk && has_fallen_disk(node, f.cluster.nodes);
   std::vector<std::string> why;
+  if (disk_fell) why.emplace_back("The disk has delivered more than twice as much before, so check it first.");
+  if (!fallen.empty())
+    why.push_back(fmt::format("The network to {} has delivered more than twice as much before, so check it first.",
+                              nodes_text(fallen)));
   if (time_out) why.emplace_back("Clients time out.");
   if (stalls) why.emplace_back("Some of its replicas have not advanced for seconds.");
   if (limit == Limit::loop && 4 * load.loop_starved_ratio >= load.loop_ratio)
@@ -71,12 +78,12 @@ void add_limit_problem(const Facts& f, const service::NodeView& node, ProblemLis
                                {"why", fmt::format("{}", fmt::join(why, " "))},
                                {"n", std::lround(100 * share_at_limit(load, limit))}}};
   if (limit == Limit::link) values.all.emplace_back("peers", nodes_text(peers));
-  if (limit == Limit::disk_bytes || limit == Limit::disk_operations) {
+  if (of_disk) {
     values.all.emplace_back("rate", fmt::format("{:.1f} MiB/s", load.disk_bytes_rate / (1 << 20)));
     values.all.emplace_back("operations", grouped(std::lround(load.disk_operations_rate)));
   }
   out.add(fmt::format("{}_at_limit", name_of(limit)), name, {"/cluster", "weir client ls"}, std::move(values))
-      .severity = time_out || stalls ? Severity::warning : Severity::info;
+      .severity = time_out || stalls || disk_fell || !fallen.empty() ? Severity::warning : Severity::info;
 }
 
 }  // namespace weir::broker::health

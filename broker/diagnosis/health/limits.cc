@@ -1,7 +1,7 @@
 #include "broker/diagnosis/health/limits.h"
 
 #include <algorithm>
-#include <set>
+#include <numeric>
 #include <utility>
 
 #include "base/views/partition_judge.h"
@@ -62,20 +62,45 @@ bool has_room(const NodeView& node) {
 bool is_limited_by_link(const NodeView& leader, const std::vector<NodeView>& nodes) {
   const auto is_awaited_peer = [&](const NodeView& n) { return n.id != leader.id && waits_for(leader, n.id); };
   const auto may_be_the_cause = [&](const NodeView& n) { return is_awaited_peer(n) && !has_room(n); };
-  return has_room(leader) && holds_back_a_flow(*leader.load) && std::ranges::any_of(nodes, is_awaited_peer) &&
-         std::ranges::none_of(nodes, may_be_the_cause);
+  return has_room(leader) && (holds_back_a_flow(*leader.load) || !fallen_links(leader, nodes).empty()) &&
+         std::ranges::any_of(nodes, is_awaited_peer) && std::ranges::none_of(nodes, may_be_the_cause);
 }
 
 }  // namespace
 
+void ShownRate::add(double rate) {
+  recent_.push_back(rate);
+  if (recent_.size() > kLoadSeconds) recent_.pop_front();
+  best_ = std::max(best_, std::accumulate(recent_.begin(), recent_.end(), 0.0) / kLoadSeconds);
+}
+
+bool ShownRate::fell(double share) const {
+  return std::ranges::all_of(recent_, [&](double rate) { return 2 * rate < share * best_; });
+}
+
+void LoadMeter::note_rates(const Reading& before, const Reading& reading) {
+  const double seconds = std::chrono::duration<double>(reading.at - before.at).count();
+  disk_bytes_.add((reading.disk_bytes - before.disk_bytes) / seconds);
+  disk_operations_.add((reading.disk_operations - before.disk_operations) / seconds);
+  for (const auto& [leader, rate] : reading.link_rates) links_[leader].add(rate);
+  if (reading.timed_out > before.timed_out) timed_out_until_ = reading.at + kAftermath;
+}
+
 std::optional<LoadView> LoadMeter::look(Reading reading) {
   const MonoTime now = reading.at;
-  if (!readings_.empty() && reading.timed_out > readings_.back().timed_out) timed_out_until_ = now + kAftermath;
+  if (!readings_.empty()) note_rates(readings_.back(), reading);
   readings_.push_back(std::move(reading));
   if (readings_.size() <= kLoadSeconds) return std::nullopt;
   LoadView load = means();
   readings_.pop_front();
   load.disk_ratio = disk_ratio(load);
+  // A sound disk reaches one of its two rates while it is backed up.
+  load.disk_fell = disk_bytes_.fell(load.disk_backed_up_ratio) && disk_operations_.fell(load.disk_backed_up_ratio);
+  const auto& link_rates = readings_.back().link_rates;
+  // Links may share the node's interface, and one that has room shows the rate of its bursts.
+  const double fair_share = 1.0 / static_cast<double>(std::max<size_t>(link_rates.size(), 2));
+  for (const auto& [leader, rate] : link_rates)
+    if (links_.at(leader).fell(fair_share)) load.fallen_links.push_back(leader);
   if (disk_is_busy(load, kDiskTight)) busy_until_ = disk_busy_until_ = now + kAftermath;
   if (load.loop_ratio >= kLoopFull || holds_back_a_flow(load)) busy_until_ = now + kAftermath;
   load.timed_out = now < timed_out_until_;
@@ -128,6 +153,20 @@ bool is_near_a_limit(const LoadView& load) {
 bool waits_for(const NodeView& leader, BrokerId node) {
   return service::responds(leader) && leader.load && leader.load->held_back_ratio >= kHeldBack &&
          std::ranges::count(leader.load->awaited, node) > 0;
+}
+
+std::set<BrokerId> fallen_links(const NodeView& leader, const std::vector<NodeView>& nodes) {
+  std::set<BrokerId> out;
+  for (const NodeView& node : nodes)
+    if (waits_for(leader, node.id) && node.load && std::ranges::count(node.load->fallen_links, leader.id) > 0)
+      out.insert(node.id);
+  return out;
+}
+
+bool has_fallen_disk(const NodeView& node, const std::vector<NodeView>& nodes) {
+  const auto waits = [&](const NodeView& leader) { return waits_for(leader, node.id); };
+  return node.load && node.load->disk_fell && node.load->loop_ratio < kLoopTight &&
+         node.load->loop_starved_ratio < kLoopStarved && std::ranges::any_of(nodes, waits);
 }
 
 bool has_busy_disk(const NodeView& node) {

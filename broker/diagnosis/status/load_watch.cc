@@ -44,6 +44,9 @@ void LoadWatch::tick() {
   const MonoTime now = node_.runtime.now();
   const log::DiskCounts disk = node_.logs.disk_counts();
   const AdmissionCounts admission = node_.produce_gate.counts();
+  std::map<BrokerId, double> link_rates;
+  for (const auto& [leader, figures] : node_.replicas.link_figures())
+    link_rates[leader] = static_cast<double>(figures.bytes_per_second);
   load_ = meter_.look({.at = now,
                        .loop_running_s = thread_cpu_seconds(),
                        .loop_starved_s = thread_starved_seconds(),
@@ -53,7 +56,8 @@ void LoadWatch::tick() {
                        .held_back_s = in_seconds(admission.held_back),
                        .timed_out = admission.timed_out,
                        .waits_for_memory = node_.request_memory_waits() > 0,
-                       .awaited = node_.produce_gate.awaited_nodes()});
+                       .awaited = node_.produce_gate.awaited_nodes(),
+                       .link_rates = std::move(link_rates)});
   if (!load_) return;
   if (ticks_++ % kTicksPerMemoryLook == 0) memory_ratio_ = memory_ratio();
   load_->memory_ratio = memory_ratio_;
@@ -97,7 +101,7 @@ void LoadWatch::add_to(NodeState& out) const {
   out.load.push_back({l.loop_ratio, l.disk_ratio.value_or(-1), l.memory_ratio.value_or(-1), l.disk_bytes_rate,
                       l.disk_operations_rate, l.held_back_ratio, l.loop_starved_ratio, l.disk_backed_up_ratio,
                       l.memory_waits_ratio, l.awaited, l.timed_out, l.disk_was_busy, l.was_busy, l.most_bytes,
-                      l.most_requests});
+                      l.most_requests, l.disk_fell, l.fallen_links});
 }
 
 std::optional<service::LoadView> load_in(const NodeState& state) {
@@ -119,7 +123,9 @@ std::optional<service::LoadView> load_in(const NodeState& state) {
                            l.disk_was_busy,
                            l.was_busy,
                            l.most_bytes,
-                           l.most_requests};
+                           l.most_requests,
+                           l.disk_fell,
+                           l.fallen_links};
 }
 
 }  // namespace weir::broker

@@ -36,6 +36,7 @@ class Limits : public testing::Test {
         sum.timed_out += each[i].timed_out;
         sum.waits_for_memory = each[i].waits_for_memory;
         sum.awaited = each[i].awaited;
+        sum.link_rates = each[i].link_rates;
         f.cluster.nodes[i].load = meters[i].look(sum);
       }
     }
@@ -135,6 +136,44 @@ TEST_F(Limits, AStallOnABusyDiskMakesTheLimitAWarning) {
   EXPECT_THAT(problems(), ElementsAre("partitions_stalled 1!"));
   run(10, {full_disk});
   EXPECT_THAT(problems(), ElementsAre("disk_bytes_at_limit 1!"));
+}
+
+TEST_F(Limits, ADiskThatDeliversMuchLessThanItHasShownIsAWarning) {
+  const Second sound{.disk_bytes = 40e6, .disk_operations = 900};
+  const Second degraded{.disk_bytes = 12e6, .disk_operations = 150, .disk_backed_up_s = 1};
+  run(20, {leader, degraded});
+  EXPECT_THAT(problems(), ElementsAre("disk_bytes_at_limit 2")) << "it has never been faster";
+  run(10, {sound, sound});
+  run(10, {leader, degraded});
+  EXPECT_THAT(problems(), ElementsAre("disk_bytes_at_limit 2!"));
+  EXPECT_THAT(diagnose(f).problems.at(0).message, HasSubstr("The disk has delivered more than twice as much"));
+  run(10, {Second{}, degraded});
+  EXPECT_THAT(problems(), ElementsAre("disk_bytes_at_limit 2")) << "nobody waits";
+  run(10, {sound, sound});
+  EXPECT_THAT(problems(), IsEmpty());
+}
+
+TEST_F(Limits, OtherOperationsBurstsAndALackOfCpuAreNotTheDisksFault) {
+  const Second large{.disk_bytes = 125e6, .disk_operations = 500, .disk_backed_up_s = 1};
+  run(20, {leader, large});
+  run(20, {leader, Second{.disk_bytes = 12e6, .disk_operations = 3000, .disk_backed_up_s = 1}});
+  EXPECT_THAT(problems(), ElementsAre("disk_operations_at_limit 2"));
+  run(20, {leader, Second{.disk_bytes = 50e6, .disk_operations = 200, .disk_backed_up_s = 0.4}});
+  EXPECT_THAT(problems(), ElementsAre("disk_bytes_at_limit 2"));
+  run(20, {leader, Second{.loop_starved_s = 0.3, .disk_bytes = 30e6, .disk_operations = 200, .disk_backed_up_s = 1}});
+  EXPECT_THAT(problems(), ElementsAre("disk_bytes_at_limit 2"));
+}
+
+TEST_F(Limits, ALinkThatDeliversMuchLessThanItHasShownIsAWarning) {
+  const auto follower = [](double rate) { return Second{.link_rates = {{1, rate}, {3, 0}}}; };
+  run(10, {Second{}, follower(50e6)});
+  run(10, {Second{}, follower(0)});
+  EXPECT_THAT(problems(), IsEmpty()) << "it is idle";
+  run(10, {leader, follower(20e6)});
+  EXPECT_THAT(problems(), ElementsAre("link_at_limit 1")) << "it may share the interface";
+  run(10, {Second{.disk_bytes = 500e3, .held_back_s = 1, .awaited = {2, 3}}, follower(500e3)});
+  EXPECT_THAT(problems(), ElementsAre("link_at_limit 1!"));
+  EXPECT_THAT(diagnose(f).problems.at(0).message, HasSubstr("The network to node 2 has delivered"));
 }
 
 TEST_F(Limits, ADisksCapacityIsKnownOnlyOnceItWasReached) {
