@@ -23,7 +23,7 @@ inline constexpr const char* kDiskFull = "disk full";
 
 /// Something that a node's writes wait for, as that node measures it.
 struct LatencyView {
-  enum class Of : int8_t { disk, link, follower };  // nodes send these numbers to each other
+  enum class Of : int8_t { disk, link, follower, unqueued_write };  // nodes send these numbers to each other
   Of of = Of::disk;
   BrokerId peer = kNoBroker;
   std::optional<int64_t> high_ms;  // while it has been high for some time

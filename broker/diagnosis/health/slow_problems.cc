@@ -42,8 +42,13 @@ bool has_finding_of_node(const Facts& f, std::string_view kind, BrokerId node) {
 
 /// Returns whether the disk is slow.
 bool add_slow_disk(const Facts& f, const NodeView& node, ProblemList& out) {
-  const auto disk = std::ranges::find(node.latencies, LatencyView::Of::disk, &LatencyView::of);
-  if (disk == node.latencies.end() || !is_too_slow(f, *disk) || (node.load && node.load->disk_was_busy)) return false;
+  const bool was_busy = node.load && node.load->disk_was_busy;
+  const auto disk = std::ranges::find_if(node.latencies, [&](const LatencyView& latency) {
+    const bool blames_disk = latency.of == LatencyView::Of::unqueued_write ||
+                             (latency.of == LatencyView::Of::disk && !was_busy);
+    return blames_disk && is_too_slow(f, latency);
+  });
+  if (disk == node.latencies.end()) return false;
   out.add("disk_slow", std::to_string(node.id), {"/cluster", "weir node ls"},
           {{{"node", node.id}, {"took", latency_text(*disk->high_ms)}, {"took_ms", *disk->high_ms}}});
   return true;

@@ -21,8 +21,11 @@ void LatencyWatch::tick(const ReplicaTable& replicas) {
   const auto bytes = static_cast<int64_t>(written - std::exchange(bytes_written_, written));
   std::optional<Duration> took = node_.logs.journal_write_latency().take_typical();
   if (const auto since = node_.logs.write_pending_since()) took = std::max(took.value_or(0s), now - *since);
-  if (took && !is_starved() && node_.logs.storage() == log::StorageState::writable)
+  if (took && !is_starved() && node_.logs.storage() == log::StorageState::writable) {
     disk_.add(now_ms(), *took / 1ms, bytes);
+    if (const Duration unqueued = node_.logs.disk_counts().figures.latency; unqueued > 0s)
+      unqueued_write_.add(now_ms(), std::min(unqueued, *took) / 1ms);
+  }
 
   // A node that is only a controller may have no login for the brokers' listeners.
   const replication::MetadataImage& image = node_.image();
@@ -135,6 +138,7 @@ void LatencyWatch::add_to(NodeState& out) const {
       out.latencies.push_back({static_cast<int8_t>(of), peer, s.high_ms(now_ms()).value_or(-1), *s.usual_ms()});
   };
   add(Of::disk, kNoBroker, disk_);
+  add(Of::unqueued_write, kNoBroker, unqueued_write_);
   for (const auto& [id, peer] : peers_) {
     add(Of::link, id, peer.link);
     add(Of::follower, id, peer.follower);

@@ -27,6 +27,8 @@ class LatencyWatch {
   bool is_starved() const { return node_.runtime.leeway().starved_for() > Duration(0); }
   /// A follower's lag is up to twice the time of its disk and its link together, so it has a higher floor.
   static constexpr int64_t kFloorMs = 100, kFollowerFloorMs = 750;
+  /// No load explains the time of a small write that waits for nothing, so it counts as soon as producers notice it.
+  static constexpr int64_t kUnqueuedFloorMs = 20;
   struct Peer {
     health::Slowness link{kFloorMs}, follower{kFollowerFloorMs};
     MonoTime next_echo;
@@ -40,7 +42,7 @@ class LatencyWatch {
   void look_at_followers(const ReplicaTable& replicas, int64_t bytes);
 
   Services& node_;
-  health::Slowness disk_{kFloorMs};
+  health::Slowness disk_{kFloorMs}, unqueued_write_{kUnqueuedFloorMs};
   uint64_t bytes_written_ = 0;
   std::map<BrokerId, Peer> peers_;
   health::StallWatch stalls_;

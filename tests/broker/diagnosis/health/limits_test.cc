@@ -114,6 +114,15 @@ TEST_F(Limits, ABusyPartIsNotSlowNorIsItJustAfterwards) {
   EXPECT_THAT(problems(), ElementsAre("link_at_limit 1"));
 }
 
+TEST_F(Limits, NoLoadExcusesALatencyWithoutAQueue) {
+  run(10, {Second{}, full_disk});
+  at(2).latencies.push_back({.of = Of::unqueued_write, .high_ms = 30, .usual_ms = 30});
+  EXPECT_THAT(problems(), ElementsAre("disk_bytes_at_limit 2")) << "it has always been slow";
+  at(2).latencies.back().usual_ms = 1;
+  EXPECT_THAT(problems(), ElementsAre("disk_slow 2!"));
+  EXPECT_THAT(diagnose(f).problems.at(0).message, HasSubstr("node 2's disk takes 30ms"));
+}
+
 TEST_F(Limits, AFullPartThatMovesLittleIsSlow) {
   at(2).latencies[0].high_ms = 900;
   run(10, {Second{}, Second{.disk_bytes = 50e3, .disk_operations = 5, .disk_backed_up_s = 1}});
