@@ -204,6 +204,8 @@ class LogSet {
   virtual ScrubCounts scrubbed() const { return {}; }
   /// Directories that were set aside. One that an operator removes counts for up to a minute longer.
   virtual uint64_t strays() const { return 0; }
+  /// Their names, as last listed.
+  virtual std::vector<std::string> stray_names() const { return {}; }
   virtual uint64_t tail_cache_used() const = 0;
   virtual uint64_t read_cache_used() const { return 0; }
   /// Changes the memory of the tail cache and of the read cache.

@@ -68,6 +68,7 @@ struct ReadRequest {
   std::optional<Lifetime::Watch> reader{};
   ServiceClass service = ServiceClass::catching_up;  // of a read of the disk; the node's own logs go earlier
   Offset enough_at = INT64_MAX;                      // a read of the disk may end here, because the rest is in memory
+  bool ends_with_reader = false;                     // even with `at_least_one`
 };
 struct ReadResult {
   BufferChain batches;     // whole batches, verbatim; the first may begin below `from`
@@ -147,8 +148,10 @@ class PartitionLog {
   virtual Result<AppendInfo> append_backlog(Buffer batches) { return append_as_follower(std::move(batches)); }
   /// Removes everything at and above `to`. Journaled, so it survives a crash. Lowers the durable offset accordingly.
   virtual Status truncate_to(Offset to) = 0;
-  /// The same for records that may have been acknowledged: they are set aside first (strays.h). One call does a few
-  /// milliseconds of that work, so repeat it until the log ends at or below `to`.
+  /// Whether truncate_to() would find the batches around `to` in memory. If not, they are being read: ask again.
+  virtual bool prepare_truncation(Offset /*to*/) { return true; }
+  /// Like truncate_to(), for records that may have been acknowledged: they are set aside first (strays.h). One call
+  /// does a few milliseconds of that work, so repeat it until the log ends at or below `to`.
   virtual Status set_aside_from(Offset to) { return truncate_to(to); }
   /// Empties the log and restarts it at `to` (when the leader's log start is above our log end). `producers`: the
   /// leader's producers_before(to), as their records can no longer be fetched. Without it, the log keeps what it knows
@@ -173,14 +176,17 @@ class PartitionLog {
   /// repeats this call every few seconds. So what it has read and could not use yet is not read again.
   virtual void note_reader(const Lifetime::Watch& /*reader*/, Offset /*at*/) {}
   /// Tells where the batches from `from` on are in a file, about `max_bytes`, for readers on other threads. The first
-  /// of them may end below `from`. None if they are in memory, too few, or in a direct file: then use read().
+  /// of them may end below `from`. None if they are in memory, too few, or in a file that is direct or closed:
+  /// then use read().
   virtual std::optional<StoredBatches> locate(const ReadRequest& /*request*/) { return std::nullopt; }
   /// Finds the first record below `up_to` with a timestamp at or above `timestamp`; timestamp -1 and offset -1 if there
-  /// is none. May read the disk.
+  /// is none. May read the disk, as light work. Errors: those of read(); cancelled once `reader` has ended.
   virtual void offset_for_timestamp(WallMillis timestamp, Offset up_to,
-                                    std::function<void(Result<TimestampOffset>)> done) = 0;
+                                    std::function<void(Result<TimestampOffset>)> done,
+                                    std::optional<Lifetime::Watch> reader = {}) = 0;
   /// ListOffsets -3: the record with the largest timestamp.
-  virtual void offset_of_max_timestamp(std::function<void(Result<TimestampOffset>)> done) = 0;
+  virtual void offset_of_max_timestamp(std::function<void(Result<TimestampOffset>)> done,
+                                       std::optional<Lifetime::Watch> reader = {}) = 0;
   /// End offset of the largest epoch at or below `epoch` (KIP-101/279): the start offset of the next epoch, or the log
   /// end for the latest one.
   virtual EpochEnd epoch_end(LeaderEpoch epoch) const = 0;

@@ -33,7 +33,7 @@ Status copy_aside(io::Disk& disk, io::FileId file, FilePos from, FilePos end, co
 
 }  // namespace
 
-Result<std::string> stray_path(io::Disk& disk, const std::string& dir) {
+Result<std::string> stray_path(io::FileSystem& fs, const std::string& dir) {
   // A file's name has at most 255 bytes. A longer one loses its middle, so that the partition's number stays.
   constexpr size_t kHead = 200;
   constexpr size_t kTail = 30;
@@ -42,14 +42,14 @@ Result<std::string> stray_path(io::Disk& disk, const std::string& dir) {
   if (dir.size() - name > kHead + kTail) stem.erase(name + kHead, dir.size() - name - kHead - kTail);
   for (uint64_t number = 1;; ++number) {
     std::string path = fmt::format("{}.{}-stray", stem, number);
-    TRY_ASSIGN(const bool taken, disk.exists(path));
+    TRY_ASSIGN(const bool taken, fs.exists(path));
     if (!taken) return path;
   }
 }
 
-Status set_directory_aside(io::Disk& disk, const std::string& dir, std::string_view why) {
-  TRY_ASSIGN(const std::string to, stray_path(disk, dir));
-  TRY(disk.rename(dir, to));
+Status set_directory_aside(io::FileSystem& fs, const std::string& dir, std::string_view why) {
+  TRY_ASSIGN(const std::string to, stray_path(fs, dir));
+  TRY(fs.rename(dir, to));
   WEIR_WARN("{} is set aside as {}, because {}. {}", dir, to, why, kStrayAdvice);
   return {};
 }
@@ -118,9 +118,9 @@ Status StrayDir::flush() {
   return {};
 }
 
-std::optional<Uuid> topic_of_directory(io::Disk& disk, const std::string& dir) {
+std::optional<Uuid> topic_of_directory(io::FileSystem& fs, const std::string& dir) {
   constexpr std::string_view kKey = "topic_id: ";
-  const auto bytes = disk.read_file(dir + "/partition.metadata");
+  const auto bytes = fs.read_file(dir + "/partition.metadata");
   const std::string_view text = bytes ? as_string(*bytes) : std::string_view();
   const size_t key = text.find(kKey);
   if (key == std::string_view::npos) return std::nullopt;

@@ -18,9 +18,9 @@ inline constexpr const char* kStrayAdvice =
 
 inline bool is_stray(std::string_view name) { return name.ends_with("-stray"); }
 /// A path for what is set aside from the directory `dir`. Nothing exists there yet.
-Result<std::string> stray_path(io::Disk& disk, const std::string& dir);
+Result<std::string> stray_path(io::FileSystem& fs, const std::string& dir);
 /// Renames the directory `dir`, and logs that with the reason. The caller syncs its parent.
-Status set_directory_aside(io::Disk& disk, const std::string& dir, std::string_view why);
+Status set_directory_aside(io::FileSystem& fs, const std::string& dir, std::string_view why);
 
 /// Takes copies of records that are about to leave a log. The directory is made, with a warning, for the first copy.
 class StrayDir {
@@ -53,7 +53,7 @@ class StrayDir {
 };
 
 /// The topic that `partition.metadata` names in the directory of a log; none if the file cannot be read.
-std::optional<Uuid> topic_of_directory(io::Disk& disk, const std::string& dir);
+std::optional<Uuid> topic_of_directory(io::FileSystem& fs, const std::string& dir);
 /// Whether `named` is another topic than `id`, and not just a damaged copy of it: that file has no checksum.
 bool is_other_topic(const Uuid& named, const Uuid& id);
 

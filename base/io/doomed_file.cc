@@ -21,15 +21,6 @@ bool is_open_elsewhere(int fd) {
 
 }  // namespace
 
-std::shared_ptr<DoomedFile> DoomedFile::hold(const Runtime& runtime, const std::string& path, uint64_t bytes_min) {
-  if (runtime.backend() == "sim") return nullptr;
-  const int fd = ::open(path.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-  if (fd < 0) return nullptr;
-  auto file = std::make_shared<DoomedFile>(fd);
-  struct stat st {};
-  return ::fstat(fd, &st) == 0 && static_cast<uint64_t>(st.st_size) >= bytes_min ? file : nullptr;
-}
-
 DoomedFile::Left DoomedFile::shrink(uint64_t bytes) {
   struct stat st {};
   if (::fstat(fd_, &st) != 0 || st.st_nlink > 0 || is_open_elsewhere(fd_)) return Left::in_use;

@@ -1,9 +1,5 @@
 #pragma once
 #include <cstdint>
-#include <memory>
-#include <string>
-
-#include "base/io/runtime.h"
 
 namespace weir::io {
 
@@ -11,8 +7,6 @@ namespace weir::io {
 /// at once can occupy a disk for half a second.
 class DoomedFile {
  public:
-  /// Null if the file is smaller than `bytes_min` or cannot be opened, and in the simulator.
-  static std::shared_ptr<DoomedFile> hold(const Runtime& runtime, const std::string& path, uint64_t bytes_min);
   explicit DoomedFile(int fd) : fd_(fd) {}
   ~DoomedFile() { close(); }
   DoomedFile(const DoomedFile&) = delete;

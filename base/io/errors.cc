@@ -62,7 +62,7 @@ Error error_of_errno(int negative_errno, const char* where, std::string detail) 
   return Error(code_of_errno(e), where, std::move(detail));
 }
 
-Result<std::vector<uint8_t>> Disk::read_file(const std::string& path) {
+Result<std::vector<uint8_t>> FileSystem::read_file(const std::string& path) {
   TRY_ASSIGN(FileId file, open(path, OpenMode::read_only));
   auto read_all = [&]() -> Result<std::vector<uint8_t>> {
     TRY_ASSIGN(uint64_t bytes, size(file));
@@ -76,7 +76,21 @@ Result<std::vector<uint8_t>> Disk::read_file(const std::string& path) {
   return result;
 }
 
-Status Disk::write_file_atomic(const std::string& path, ConstBytes bytes) {
+Status FileSystem::write_file(const std::string& path, FilePos at, ConstBytes bytes) {
+  TRY_ASSIGN(FileId file, open(path, OpenMode::read_write));
+  // Emptying the file first would free its blocks, only to take new ones.
+  Status done = write_now(file, at, bytes);
+  if (done) done = truncate(file, at + bytes.size());
+  close(file);
+  return done;
+}
+
+Status FileSystem::remove_if_there(const std::string& path) {
+  const Status removed = remove(path);
+  return removed.code() == ErrorCode::not_found ? Status() : removed;
+}
+
+Status FileSystem::write_file_atomic(const std::string& path, ConstBytes bytes) {
   const std::string temporary = path + ".tmp";
   TRY_ASSIGN(FileId file, open(temporary, OpenMode::read_write));
   auto write_all = [&]() -> Status {

@@ -12,6 +12,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/io/doomed_file.h"
 #include "base/io/worker_pool.h"
 #include "base/util/check.h"
 
@@ -94,31 +95,65 @@ class OsFileReader final : public FileReader {
 };
 }  // namespace
 
+/// Keeps a file open during a blocking call, whatever other threads do.
+class OsDisk::InUse {
+ public:
+  InUse(OsDisk& disk, FileId id) : disk_(disk), id_(id), file_(disk.use(id)) {}
+  ~InUse() {
+    if (file_) disk_.end_operation(id_);
+  }
+  InUse(const InUse&) = delete;
+  InUse& operator=(const InUse&) = delete;
+  explicit operator bool() const { return file_ != nullptr; }
+  const File* operator->() const { return file_; }
+
+ private:
+  OsDisk& disk_;
+  const FileId id_;
+  const File* const file_;
+};
+
 OsDisk::~OsDisk() {
+  file_threads_.stop();
   files_.for_each([](File& f) { ::close(f.fd); });
 }
 
-OsDisk::File* OsDisk::find_open(FileId id) {
+void OsDisk::run(std::function<void(FileSystem&)> work, std::function<void()> done) {
+  file_threads_.run([this, work = std::move(work)] { work(*this); }, std::move(done));
+}
+
+const OsDisk::File* OsDisk::use(FileId id) {
+  const std::lock_guard lock(files_mutex_);
   File* file = files_.find(id);
-  return file && !file->closing ? file : nullptr;
+  if (!file || file->closing) return nullptr;
+  ++file->in_flight;
+  return file;
 }
 
 int OsDisk::begin_operation(FileId id) {
-  File* file = find_open(id);
-  if (!file) return -1;
-  ++file->in_flight;
-  return file->fd;
+  const File* file = use(id);
+  return file ? file->fd : -1;
+}
+
+bool OsDisk::is_direct(FileId id) {
+  const std::lock_guard lock(files_mutex_);
+  return files_.find(id)->direct;
 }
 
 void OsDisk::end_operation(FileId id) {
+  std::unique_lock lock(files_mutex_);
   File* file = files_.find(id);
   CHECK(file && file->in_flight > 0, "an operation ended on a file that has none", id);
-  if (--file->in_flight == 0 && file->closing) release(id, *file);
+  --file->in_flight;
+  release_if_unused(id, *file, std::move(lock));
 }
 
-void OsDisk::release(FileId id, File& file) {
-  ::close(file.fd);
+void OsDisk::release_if_unused(FileId id, const File& file, std::unique_lock<std::mutex> lock) {
+  if (file.in_flight > 0 || !file.closing) return;
+  const int fd = file.fd;
   files_.remove(id);
+  lock.unlock();
+  ::close(fd);
 }
 
 Result<FileId> OsDisk::open(const std::string& path, OpenMode mode) {
@@ -157,18 +192,20 @@ FileId OsDisk::add(int fd, const std::string& path, bool direct) {
   file->fd = fd;
   file->path = path;
   file->direct = direct;
+  const std::lock_guard lock(files_mutex_);
   return files_.add(std::move(file));
 }
 
 void OsDisk::close(FileId id) {
-  File* file = find_open(id);
-  CHECK(file, "closing a file that is not open", id);
+  std::unique_lock lock(files_mutex_);
+  File* file = files_.find(id);
+  CHECK(file && !file->closing, "closing a file that is not open", id);
   file->closing = true;
-  if (file->in_flight == 0) release(id, *file);
+  release_if_unused(id, *file, std::move(lock));
 }
 
 Result<uint64_t> OsDisk::size(FileId id) {
-  File* file = find_open(id);
+  const InUse file(*this, id);
   if (!file) return not_open("size");
   struct stat st;
   if (::fstat(file->fd, &st) != 0) return last_error("size", file->path);
@@ -176,7 +213,7 @@ Result<uint64_t> OsDisk::size(FileId id) {
 }
 
 Result<bool> OsDisk::is_in_place(FileId id) {
-  File* file = find_open(id);
+  const InUse file(*this, id);
   if (!file) return not_open("is_in_place");
   struct stat st;
   if (::fstat(file->fd, &st) != 0) return last_error("is_in_place", file->path);
@@ -190,7 +227,7 @@ Result<bool> OsDisk::is_in_place(FileId id) {
 }
 
 Status OsDisk::truncate(FileId id, uint64_t size) {
-  File* file = find_open(id);
+  const InUse file(*this, id);
   if (!file) return not_open("truncate");
   while (::ftruncate(file->fd, static_cast<off_t>(size)) != 0) {
     if (errno != EINTR) return last_error("truncate", file->path);
@@ -199,13 +236,13 @@ Status OsDisk::truncate(FileId id, uint64_t size) {
 }
 
 Result<size_t> OsDisk::read_now(FileId id, FilePos pos, Bytes into) {
-  File* file = find_open(id);
+  const InUse file(*this, id);
   if (!file) return not_open("read");
   return file->direct ? read_direct(file->fd, pos, into, file->path) : read_all(file->fd, pos, into, file->path);
 }
 
 Result<std::shared_ptr<FileReader>> OsDisk::reader(FileId id) {
-  File* file = find_open(id);
+  const InUse file(*this, id);
   if (!file) return not_open("read");
   const int fd = ::fcntl(file->fd, F_DUPFD_CLOEXEC, 0);
   if (fd < 0) return last_error("read", file->path);
@@ -213,7 +250,7 @@ Result<std::shared_ptr<FileReader>> OsDisk::reader(FileId id) {
 }
 
 Status OsDisk::write_now(FileId id, FilePos pos, ConstBytes bytes) {
-  File* file = find_open(id);
+  const InUse file(*this, id);
   if (!file) return not_open("write");
   for (size_t done = 0; done < bytes.size();) {
     const ssize_t n = ::pwrite(file->fd, bytes.data() + done, bytes.size() - done, static_cast<off_t>(pos + done));
@@ -228,7 +265,7 @@ Status OsDisk::write_now(FileId id, FilePos pos, ConstBytes bytes) {
 }
 
 Status OsDisk::sync_now(FileId id) {
-  File* file = find_open(id);
+  const InUse file(*this, id);
   if (!file) return not_open("sync");
   if (::fdatasync(file->fd) != 0) return last_error("sync", file->path);
   return {};
@@ -301,7 +338,8 @@ Status OsDisk::sync_all_now(const SyncList& list) {
 
 Result<FileId> OsDisk::lock(const std::string& path) {
   TRY_ASSIGN(FileId id, open(path, OpenMode::read_write));
-  if (::flock(files_.find(id)->fd, LOCK_EX | LOCK_NB) != 0) {
+  const InUse file(*this, id);
+  if (::flock(file->fd, LOCK_EX | LOCK_NB) != 0) {
     Error error = errno == EWOULDBLOCK ? Error(ErrorCode::busy_address, "lock",
                                                path + ": held by another process; stop it, or choose another directory")
                                        : last_error("lock", path);
@@ -318,6 +356,26 @@ Result<DiskSpace> OsDisk::space(const std::string& path) {
   if (st.f_blocks == 0) return Error(ErrorCode::unsupported, "statvfs", path + ": the file system reports no size");
   return DiskSpace{uint64_t{st.f_blocks} * st.f_frsize, uint64_t{st.f_bavail} * st.f_frsize,
                    uint64_t{st.f_bfree - std::min(st.f_bfree, st.f_bavail)} * st.f_frsize};
+}
+
+Status OsDisk::preallocate(const std::string& path, uint64_t bytes) {
+  const int fd = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
+  if (fd < 0) return last_error("preallocate", path);
+  struct stat st {};
+  const int failure = ::fallocate(fd, 0, 0, static_cast<off_t>(bytes)) == 0 && ::fstat(fd, &st) == 0 ? 0 : errno;
+  ::close(fd);
+  if (failure != 0 && failure != EOPNOTSUPP) return error_of_errno(-failure, "preallocate", path);
+  // A file system may report success and set nothing aside.
+  if (static_cast<uint64_t>(st.st_blocks) * S_BLKSIZE < bytes) return ErrorCode::unsupported;
+  return {};
+}
+
+std::shared_ptr<DoomedFile> OsDisk::hold(const std::string& path, uint64_t bytes_min) {
+  const int fd = ::open(path.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+  if (fd < 0) return nullptr;
+  auto file = std::make_shared<DoomedFile>(fd);
+  struct stat st {};
+  return ::fstat(fd, &st) == 0 && static_cast<uint64_t>(st.st_size) >= bytes_min ? file : nullptr;
 }
 
 }  // namespace weir::io

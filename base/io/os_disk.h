@@ -1,9 +1,11 @@
 #pragma once
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
 #include "base/io/disk.h"
+#include "base/io/file_threads.h"
 #include "base/io/handle_table.h"
 
 namespace weir::io {
@@ -12,6 +14,7 @@ namespace weir::io {
 /// in flight keeps its descriptor until the last of them has ended.
 class OsDisk : public Disk {
  public:
+  explicit OsDisk(Runtime& runtime) : file_threads_(runtime) {}
   ~OsDisk() override;
 
   Result<FileId> open(const std::string& path, OpenMode mode) override;
@@ -33,6 +36,9 @@ class OsDisk : public Disk {
   Status sync_all_now(const SyncList& list) override;
   Result<FileId> lock(const std::string& path) override;
   Result<DiskSpace> space(const std::string& path) override;
+  Status preallocate(const std::string& path, uint64_t bytes) override;
+  std::shared_ptr<DoomedFile> hold(const std::string& path, uint64_t bytes_min) override;
+  void run(std::function<void(FileSystem&)> work, std::function<void()> done) override;
 
  protected:
   /// Whether a read that was short and has reached `end` is at the end of the file. To continue there would be an error
@@ -48,17 +54,23 @@ class OsDisk : public Disk {
   };
   /// Begins one more operation, which end_operation() ends. Returns the descriptor; -1 if the file is not open.
   int begin_operation(FileId file);
-  /// Opens a directory as a file that can only be synced, or its files deleted; or -errno.
+  /// Opens a directory as a file that can only be synced; or -errno.
   FileId open_dir(const std::string& dir);
   void end_operation(FileId file);
   /// Precondition: the file is open.
-  bool is_direct(FileId file) { return find_open(file)->direct; }
+  bool is_direct(FileId file);
 
  private:
+  class InUse;
   FileId add(int fd, const std::string& path, bool direct = false);
-  File* find_open(FileId file);
-  void release(FileId id, File& file);
+  /// Like begin_operation(), but returns the file, or null.
+  const File* use(FileId file);
+  /// Closes the descriptor if nobody uses it any more. That may take long, so it ends the lock first.
+  void release_if_unused(FileId id, const File& file, std::unique_lock<std::mutex> lock);
+
+  std::mutex files_mutex_;  // guards the table, and the counts and flags of its files
   HandleTable<File> files_;
+  FileThreads file_threads_;
 };
 
 }  // namespace weir::io

@@ -85,10 +85,11 @@ void list_one(const ApiRequest& request, const wire::ListOffsetsRequest& body, c
       slot.error_code = wire_code(too_early);  // none found; a new leader may not know yet that one is committed
     p->done();
   };
+  const Lifetime::Watch client = request.connection->session.input.watch();
   if (asked.timestamp == kMaxTimestamp)
-    partition->log().offset_of_max_timestamp(found);
+    partition->log().offset_of_max_timestamp(found, client);
   else
-    partition->log().offset_for_timestamp(asked.timestamp, end, found);
+    partition->log().offset_for_timestamp(asked.timestamp, end, found, client);
 }
 
 }  // namespace

@@ -109,7 +109,10 @@ void CoordinatorRuntime::read_on(Offset end, size_t bytes, std::function<void(St
     if (partition_) decider_.committed(partition_->high_watermark());
     node_.runtime.post(guard([done] { done({}); }));
   };
-  partition_->log().read({next_offset_, end, bytes, true, /*sequential=*/loaded()}, guard(std::move(take)));
+  // All of its clients wait while it loads.
+  const ServiceClass service = loaded() ? ServiceClass::catching_up : ServiceClass::light;
+  partition_->log().read({next_offset_, end, bytes, true, /*sequential=*/loaded(), {}, service},
+                         guard(std::move(take)));
 }
 
 void CoordinatorRuntime::replay_batches(const Buffer& bytes) {

@@ -301,7 +301,7 @@ void LocalStateLog::wake_catch_ups() {
 
 void LocalStateLog::read(Offset offset, std::function<void(Result<Buffer>)> done) {
   if (!leads()) return done(ErrorCode::not_leader_or_follower);
-  term_->partition().log().read({offset, offset + 1, 1, true},
+  term_->partition().log().read({.from = offset, .up_to = offset + 1, .max_bytes = 1, .service = ServiceClass::light},
                                 [offset, done = std::move(done)](const Result<log::ReadResult>& read) {
                                   if (!read) return done(read.error());
                                   Result<Buffer> value = ErrorCode::not_leader_or_follower;

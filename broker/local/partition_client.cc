@@ -226,12 +226,14 @@ void PartitionClient::bounds_of(const Target& target, WallMillis timestamp, std:
     if (!partition->high_watermark_known()) return done(ErrorCode::offset_not_available);
     Bounds b{partition->log_start_offset(), readable_end(*partition, target), kNoOffset};
     if (timestamp < 0) return done(b);
-    return partition->log().offset_for_timestamp(timestamp, b.high_watermark,
-                                                 [b, done = std::move(done)](Result<log::TimestampOffset> at) mutable {
-                                                   if (!at) return done(at.error());
-                                                   b.timestamp_offset = at->offset;
-                                                   done(b);
-                                                 });
+    return partition->log().offset_for_timestamp(
+        timestamp, b.high_watermark,
+        [b, done = std::move(done)](Result<log::TimestampOffset> at) mutable {
+          if (!at) return done(at.error());
+          b.timestamp_offset = at->offset;
+          done(b);
+        },
+        lifetime_.watch());
   }
   if (image->leader == kNoBroker || image->leader == node_.node_id()) return done(ErrorCode::leader_not_available);
   // A request may name a partition only once, so up to three requests are needed.

@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/io/runtime.h"
 #include "base/util/topic_partition.h"
@@ -11,6 +12,7 @@
 #include "log/journal/journal_line.h"
 #include "log/partition/read_cache.h"
 #include "log/partition/tail_cache.h"
+#include "log/segment/file_step.h"
 #include "log/segment/write_rounds.h"
 
 namespace weir::log {
@@ -42,6 +44,8 @@ class LogHost {
  public:
   virtual ~LogHost() = default;
   virtual io::Runtime& runtime() = 0;
+  /// Work on a log's files has the name of its directory.
+  virtual io::FileWork& file_work() = 0;
   virtual CommitJournal& journal() = 0;
   virtual JournalLine& journal_line() = 0;
   virtual TailCache& cache() = 0;
@@ -89,16 +93,16 @@ class LogHost {
   virtual void before_first_append(PartitionLogImpl& log, LeaderEpoch epoch) = 0;
   /// The records from `to` on leave the log. Call it before others can take their offsets.
   virtual void note_truncation(PartitionLogImpl& log, Offset to) = 0;
-  /// Call before creating a log's directory, so that the next checkpoint syncs the log directory. Records that someone
-  /// has put in its place are set aside.
-  virtual Status before_directory_made(const TopicPartition& tp) = 0;
+  /// Creates a log's directory, whose name the next checkpoint syncs. Records that someone has put in its place are set
+  /// aside.
+  virtual FileStep make_directory(const TopicPartition& tp) = 0;
   /// Writes the state soon, once for all callers: file changes of the log are waiting until the stored recovery points
   /// allow them.
   virtual void store_points_soon() = 0;
   /// Begins a checkpoint soon, unless one is running.
   virtual void checkpoint_soon() = 0;
-  /// Call just before a segment's file is deleted or replaced: its blocks are then freed in the background.
-  virtual void free_gradually(const std::string& path) = 0;
+  /// Call before the work that deletes or replaces these files of `dir`: their blocks are then freed in the background.
+  virtual void free_gradually(const std::string& dir, std::vector<std::string> names) = 0;
   /// A write found the disk full. The set calls pump() again until there is room; meanwhile the data stays in memory
   /// and in the journal.
   virtual void disk_full(PartitionLogImpl& log, const Error& error) = 0;
@@ -110,7 +114,7 @@ class LogHost {
   /// The log's directory, or a segment that it writes to, was removed or cut short.
   virtual void on_files_removed(PartitionLogImpl& log, const Error& error) = 0;
   /// Deletes the log's directory, if there is one. The name is free at once. Another topic's is set aside.
-  virtual Status delete_log_files(const TopicPartition& tp, const Uuid& topic_id) = 0;
+  virtual FileStep delete_log_files(const TopicPartition& tp, const Uuid& topic_id) = 0;
   /// A write or sync failed: the directory goes offline.
   virtual void storage_failed(const Error& error) = 0;
 };

@@ -12,6 +12,7 @@
 namespace weir::log {
 namespace {
 
+constexpr Duration kCutWindowKeptFor = 30s;
 /// A smaller append in a large received block is copied, so that it does not keep the whole block in the tail cache.
 constexpr size_t kCopyBelow = 2048;
 /// A larger append is split into several journal entries, so that no group grows without bound. On a slow disk they
@@ -458,6 +459,7 @@ void PartitionLogImpl::seal_active(WallMillis now) {
 void PartitionLogImpl::tick(WallMillis now, Round round) {
   round_.tick = round.tick;
   if (retired_ || files_removed_) return;
+  if (cut_window_ && host_.runtime().now() - cut_window_->asked > kCutWindowKeptFor) cut_window_.reset();
   if (!configured_) return store_.close_idle_files();
   Segment& s = contents_.active();
   // The newest segment is never compacted, so it must end in time.

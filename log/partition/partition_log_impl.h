@@ -44,6 +44,7 @@ class PartitionLogImpl final : public PartitionLog,
   }
   bool is_light(Offset from) const override;
   Status truncate_to(Offset to) override;
+  bool prepare_truncation(Offset to) override;
   Status set_aside_from(Offset to) override;
   Status truncate_fully_and_start_at(Offset to, ConstBytes producers = {}) override;
   Status advance_log_start(Offset to) override;
@@ -55,9 +56,10 @@ class PartitionLogImpl final : public PartitionLog,
   size_t stored_bytes(Offset from) const override;
   void note_reader(const Lifetime::Watch& reader, Offset at) override;
   std::optional<StoredBatches> locate(const ReadRequest& request) override;
-  void offset_for_timestamp(WallMillis timestamp, Offset up_to,
-                            std::function<void(Result<TimestampOffset>)> done) override;
-  void offset_of_max_timestamp(std::function<void(Result<TimestampOffset>)> done) override;
+  void offset_for_timestamp(WallMillis timestamp, Offset up_to, std::function<void(Result<TimestampOffset>)> done,
+                            std::optional<Lifetime::Watch> reader = {}) override;
+  void offset_of_max_timestamp(std::function<void(Result<TimestampOffset>)> done,
+                               std::optional<Lifetime::Watch> reader = {}) override;
   EpochEnd epoch_end(LeaderEpoch epoch) const override { return contents_.epochs.end_of(epoch, contents_.end()); }
   LeaderEpoch latest_epoch() const override { return contents_.epochs.latest(); }
   std::optional<LeaderEpoch> epoch_of(Offset offset) const override;
@@ -125,7 +127,7 @@ class PartitionLogImpl final : public PartitionLog,
   void tick(WallMillis now, Round round);
   bool has_ticked(Round round) const { return round_.tick == round.tick; }
   /// Whether it needs the next tick even without a change.
-  bool awaits_tick() const { return store_.has_file_changes() || damaged(); }
+  bool awaits_tick() const { return store_.has_file_changes() || damaged() || cut_window_; }
   /// The log was removed from its set: from now on it notifies nobody and writes nothing.
   void retire();
   bool retired() const { return retired_; }
@@ -210,6 +212,15 @@ class PartitionLogImpl final : public PartitionLog,
   using ReadDone = std::function<void(Result<ReadResult>)>;
   struct DiskRead;
   struct SettingAside;
+  /// The part of a segment's file around an offset, read ahead of a truncation there.
+  struct CutWindow {
+    Offset to = 0;
+    SegmentPtr segment;
+    MonoTime asked{0};
+    bool has_ended = false;  // also after a failure, which the truncation then meets itself
+    FilePos pos = 0;
+    Buffer bytes{};
+  };
   struct TimestampSearch;
   /// A read of the disk for sequential readers.
   struct Load {
@@ -252,6 +263,7 @@ class PartitionLogImpl final : public PartitionLog,
   void raise_durable();
 
   // truncation (truncation.cc)
+  void read_cut_window(const std::shared_ptr<CutWindow>& window);
   Result<Offset> cut_memory(Offset to);
   void restart_memory(Offset to, ConstBytes producers);
   /// Lowers whatever reached above the cut, and passes the change to the files on.
@@ -281,6 +293,8 @@ class PartitionLogImpl final : public PartitionLog,
 
   // reading (segment_reader.cc)
   ReadResult read_tail(const ReadRequest& request) const;
+  /// Loads the segment's indexes, and opens its file if it has one, for that read. The log may change meanwhile.
+  void load_segment(const SegmentPtr& segment, const ReadRequest& request, std::function<void(Status)> done);
   /// With `may_jump`, it steps over large batches by their headers, instead of reading and checking them.
   void read_disk(const ReadRequest& request, ReadDone done, bool may_jump = true);
   void read_at(const SegmentPtr& segment, const std::shared_ptr<OpenFile>& file, const ReadPlace& place,
@@ -294,6 +308,7 @@ class PartitionLogImpl final : public PartitionLog,
   /// Blocking scan of the batches that overlap [from, to), on disk and in the tail; for rare work.
   Status for_each_batch(Offset from, Offset to, const SegmentFiles::OnBatch& fn);
   bool doubt_index(Segment& segment, Offset target, FilePos at);
+  void begin_search(const std::shared_ptr<TimestampSearch>& search);
   void search_step(const std::shared_ptr<TimestampSearch>& search);
 
   LogHost& host_;
@@ -307,6 +322,7 @@ class PartitionLogImpl final : public PartitionLog,
 
   std::vector<Load> loads_;
   std::shared_ptr<SettingAside> setting_aside_;
+  std::shared_ptr<CutWindow> cut_window_;
   LogListener* listener_ = nullptr;
   Offset durable_ = 0;
   Offset notified_ = 0;

@@ -14,21 +14,39 @@ namespace {
 constexpr size_t kReadBytesMin = 64 * 1024, kReadBytesMax = 4 << 20;
 constexpr size_t kReadEndsMax = 16;
 constexpr size_t kVainBytesMax = 8 * 1024;  // reading so much in vain is cheaper than another read
-constexpr size_t kSearchChunk = 512 * 1024;
+/// A search begins with what the index leaves open, as light work. If that is not enough, its steps grow, and it waits
+/// like other clients that ask for much.
+constexpr size_t kSearchBytesFirst = 8 * 1024, kSearchBytesLight = 64 * 1024, kSearchChunk = 512 * 1024;
+
+ReadRequest search_read(Offset from, Offset up_to, size_t bytes, std::optional<Lifetime::Watch> reader) {
+  return {.from = from,
+          .up_to = up_to,
+          .max_bytes = bytes,
+          .reader = std::move(reader),
+          .service = bytes <= kSearchBytesLight ? ServiceClass::light : ServiceClass::bulk,
+          .ends_with_reader = true};
+}
+
+/// A client that has only closed its sending side still gets the first records.
+Status check_wanted(const ReadRequest& request) {
+  if (!request.reader || *request.reader || (request.at_least_one && !request.ends_with_reader)) return {};
+  return Error(ErrorCode::cancelled, "read", "its reader has left");
+}
 
 /// Looks for the largest timestamp in [cursor, end), then for its record.
 struct NewestSearch {
   std::shared_ptr<PartitionLog> log;
   Offset cursor = 0, end = 0;
   WallMillis newest = -1;
+  std::optional<Lifetime::Watch> reader;
   std::function<void(Result<TimestampOffset>)> done;
 
   void step(const std::shared_ptr<NewestSearch>& self) {
     if (cursor >= end) {
       if (newest < 0) return done(TimestampOffset{});
-      return log->offset_for_timestamp(newest, INT64_MAX, std::move(done));
+      return log->offset_for_timestamp(newest, INT64_MAX, std::move(done), reader);
     }
-    log->read({cursor, end, kSearchChunk, true}, [self](Result<ReadResult> result) {
+    log->read(search_read(cursor, end, kSearchChunk, reader), [self](Result<ReadResult> result) {
       if (!result) return self->done(result.error());
       for (const Buffer& chunk : result->batches) {
         for (size_t at = 0; at < chunk.size(); at += BatchHeader(chunk.data() + at).size())
@@ -96,17 +114,17 @@ struct PartitionLogImpl::DiskRead : io::Completion {
   /// A long read takes several turns, so that it does not hold up a slow disk.
   void ask_for_step() {
     const auto go = [this](DiskScheduler::Turn granted) {
-      // A client that has only closed its sending side still gets the first records.
-      if (request.reader && !*request.reader && !request.at_least_one) {
+      if (const Status wanted = check_wanted(request); !wanted) {
         const std::unique_ptr<DiskRead> self(this);
-        return done(Error(ErrorCode::cancelled, "read", "its reader has left"));
+        return done(wanted.error());
       }
       turn = std::move(granted);
-      submit(log->host_.runtime().disk());
+      submit();
     };
     log->host_.scheduler().ask(DiskScheduler::Kind::read, log->class_of(request.service), buffer_bytes() - filled, go);
   }
-  void submit(io::Disk& disk) {
+  void submit() {
+    io::Disk& disk = log->host_.runtime().disk();
     if (filled == 0)
       buffer = file->direct ? Buffer::allocate(buffer_bytes(), OpenFile::kBlock) : Buffer::allocate(buffer_bytes());
     const size_t left = buffer.size() - filled, step = round_up(turn->bytes(), OpenFile::kBlock);
@@ -191,16 +209,55 @@ ReadResult PartitionLogImpl::read_tail(const ReadRequest& request) const {
   return out;
 }
 
+void PartitionLogImpl::load_segment(const SegmentPtr& segment, const ReadRequest& request,
+                                    std::function<void(Status)> done) {
+  ++segment->awaited;
+  const auto loaded = [self = shared_from_this(), segment, done = std::move(done)](const Status& result) {
+    done(result);
+    --segment->awaited;
+  };
+  const auto load = [this, segment, request, loaded](DiskScheduler::Turn turn) {
+    if (const Status wanted = check_wanted(request); !wanted) return loaded(wanted);
+    if (retired_ || !contents_.has(segment)) return loaded({});
+    const bool has_file = segment->written > 0 && files_.made();
+    FileStep step = both(files_.loading_indexes(*segment),
+                         has_file ? files_.opening(*segment, SegmentFiles::Missing::fail) : FileStep());
+    if (!step) return loaded({});
+    files_.begin(std::move(step),
+                 [this, segment, loaded, generation = generation(), turn = std::move(turn)](const Status& result) {
+                   if (result || changed_since(generation) || !contents_.has(segment)) return loaded({});
+                   // A sealed segment that is missing is damage, which the read finds. Without the newest one, the log
+                   // has to stop.
+                   if (result.code() == ErrorCode::not_found && segment->sealed && files_.open(*segment))
+                     return loaded({});
+                   store_.check_files();
+                   loaded(Error(ErrorCode::kafka_storage_error, "read", result.error().message()));
+                 });
+  };
+  if (segment->indexes_loaded) return load(nullptr);
+  const uint64_t index_bytes = segment->size / std::max(config_.index_interval_bytes, 1U) *
+                               (OffsetIndex::kEntrySize + TimeIndex::kEntrySize);
+  host_.scheduler().ask(DiskScheduler::Kind::read, class_of(request.service),
+                        std::min<uint64_t>(index_bytes, kReadBytesMin), load);
+}
+
 void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, bool may_jump) {
   size_t i = contents_.segment_of(request.from);
   Segment& s = *contents_.segments[i];
-  auto fail = [&](const Error& error) { done(Error(ErrorCode::kafka_storage_error, "read", error.message())); };
-  if (Status st = files_.load_indexes(s); !st) return fail(st.error());
+  if (s.written > 0 && !files_.made()) return done(Error(ErrorCode::kafka_storage_error, "read", "its files are gone"));
+  if (!s.indexes_loaded || (!s.file && s.written > 0)) {
+    return load_segment(
+        contents_.segments[i], request, [this, request, done = std::move(done), may_jump](const Status& loaded) {
+          if (!loaded) return done(loaded.error());
+          const bool is_stored = request.from >= contents_.start &&
+                                 request.from < std::min(contents_.tail.start(), contents_.end());
+          is_stored && !retired_ && !host_.offline() ? read_disk(request, done, may_jump) : read(request, done);
+        });
+  }
   auto pos = s.index.lookup(request.from);
   CHECK(pos.ok(), "index lookup below its segment", request.from, s.base);
   if (*pos >= s.written) return read_past_file(s, s.base, request, std::move(done));
-  // A sealed segment that is missing is damage, which the read finds. Without the newest one, the log has to stop.
-  if (Status st = s.sealed ? files_.open(s) : files_.reopen(s); !st) return store_.check_files(), fail(st.error());
+  host_.note_file_used(id_.number);
   ReadPlace place{*pos, *pos == 0 ? std::optional(s.base) : std::nullopt, request.from == s.base};
   for (const Stretch& damage : s.unreadable) {
     if (damage.end > request.from || damage.end_pos <= place.pos || damage.end_pos >= s.written) continue;
@@ -269,7 +326,7 @@ void PartitionLogImpl::headers_read(DiskRead& r) {
       place = {.pos = place.pos + b.size(), .previous_end = b.end_offset(), .exact = true, .jumped = true};
   }
   const bool is_lost = place.batch_bytes == 0 && (place.pos == r.pos || place.pos >= r.segment->written);
-  if (is_lost || !files_.load_indexes(*r.segment)) return read_disk(r.request, std::move(r.done), false);
+  if (is_lost || !r.segment->indexes_loaded) return read_disk(r.request, std::move(r.done), false);
   if (place.batch_bytes > 0 && place.previous_end == r.request.from)
     note_read_end(*r.file, r.request.from, place.pos, place.batch_bytes);
   read_at(r.segment, r.file, place, r.request, std::move(r.done), true);
@@ -290,7 +347,8 @@ std::optional<StoredBatches> PartitionLogImpl::locate(const ReadRequest& request
   const size_t i = contents_.segment_of(request.from);
   Segment& s = *contents_.segments[i];
   // A blocking read of a direct file would wait for the disk, with nothing read ahead.
-  if (!files_.reopen(s) || s.file->direct || !files_.load_indexes(s)) return std::nullopt;
+  if (!s.file || s.file->direct || !s.indexes_loaded) return std::nullopt;
+  host_.note_file_used(id_.number);
   const auto begin = s.index.lookup(request.from);
   CHECK(begin.ok(), "index lookup below its segment", request.from, s.base);
   StoredBatches out{.pos = *begin, .indexed_offset = s.index.last_offset_below(*begin + 1)};
@@ -492,7 +550,17 @@ Status PartitionLogImpl::for_each_batch(Offset from, Offset to, const SegmentFil
     Segment& s = *contents_.segments[i];
     TRY(files_.load_indexes(s));
     TRY_ASSIGN(FilePos pos, s.index.lookup(cursor));
-    if (Status scanned = files_.scan(s, pos, std::min(s.written, s.size), visit); !scanned) {
+    const FilePos file_end = std::min(s.written, s.size);
+    if (const CutWindow* window = cut_window_.get(); window && window->segment.get() == &s && pos >= window->pos) {
+      while (!stopped && pos < std::min(file_end, window->pos + window->bytes.size())) {
+        const auto batch = frame_batch(window->bytes, pos - window->pos);
+        if (!batch) break;
+        visit(*batch, s, pos);
+        pos += batch->size();
+      }
+    }
+    if (stopped || cursor >= to) return {};
+    if (Status scanned = files_.scan(s, pos, file_end, visit); !scanned) {
       if (is_damage(scanned.code()) && !store_.recovering()) note_damage(s, pos, scanned.error());
       return scanned;
     }
@@ -517,30 +585,45 @@ struct PartitionLogImpl::TimestampSearch {
   WallMillis target = 0;
   Offset cursor = 0;
   Offset up_to = 0;
+  size_t step_bytes = kSearchBytesFirst;
+  std::optional<Lifetime::Watch> reader;
   std::function<void(Result<TimestampOffset>)> done;
 };
 
 void PartitionLogImpl::offset_for_timestamp(WallMillis timestamp, Offset up_to,
-                                            std::function<void(Result<TimestampOffset>)> done) {
+                                            std::function<void(Result<TimestampOffset>)> done,
+                                            std::optional<Lifetime::Watch> reader) {
   auto search = std::make_shared<TimestampSearch>();
   search->target = timestamp;
   search->up_to = std::min(up_to, contents_.end());
+  search->reader = std::move(reader);
   search->done = std::move(done);
-  size_t i = 0;
-  while (i < contents_.segments.size() && contents_.segments[i]->max_timestamp < timestamp) ++i;
-  if (i == contents_.segments.size()) return search->done(TimestampOffset{});
-  if (Status loaded = files_.load_indexes(*contents_.segments[i]); !loaded)
-    return search->done(Error(ErrorCode::kafka_storage_error, "time index", loaded.error().message()));
-  search->cursor = std::max(contents_.start, contents_.segments[i]->times.lookup(timestamp));
+  begin_search(search);
+}
+
+void PartitionLogImpl::begin_search(const std::shared_ptr<TimestampSearch>& search) {
+  if (retired_) return search->done(Error(ErrorCode::kafka_storage_error, "search", "the log was removed"));
+  const auto first = std::ranges::find_if(contents_.segments,
+                                          [&](const SegmentPtr& s) { return s->max_timestamp >= search->target; });
+  if (first == contents_.segments.end()) return search->done(TimestampOffset{});
+  if (!(*first)->indexes_loaded) {
+    return load_segment(
+        *first, search_read(0, 0, search->step_bytes, search->reader),
+        [this, search](const Status& loaded) { loaded ? begin_search(search) : search->done(loaded.error()); });
+  }
+  search->up_to = std::min(search->up_to, contents_.end());
+  search->cursor = std::max(contents_.start, (*first)->times.lookup(search->target));
   search_step(search);
 }
 
-void PartitionLogImpl::offset_of_max_timestamp(std::function<void(Result<TimestampOffset>)> done) {
+void PartitionLogImpl::offset_of_max_timestamp(std::function<void(Result<TimestampOffset>)> done,
+                                               std::optional<Lifetime::Watch> reader) {
   auto search = std::make_shared<NewestSearch>();
   for (const auto& s : contents_.segments) {
     if (s->max_timestamp_offset >= contents_.start) search->newest = std::max(search->newest, s->max_timestamp);
   }
   search->log = shared_from_this();
+  search->reader = std::move(reader);
   search->done = std::move(done);
   // If the log start has passed the largest timestamp in its segment, another record there may now have the largest.
   const Segment& first = *contents_.segments[contents_.segment_of(contents_.start)];
@@ -551,7 +634,8 @@ void PartitionLogImpl::offset_of_max_timestamp(std::function<void(Result<Timesta
 
 void PartitionLogImpl::search_step(const std::shared_ptr<TimestampSearch>& search) {
   if (search->cursor >= search->up_to) return search->done(TimestampOffset{});
-  ReadRequest request{search->cursor, search->up_to, kSearchChunk, true};
+  const ReadRequest request = search_read(search->cursor, search->up_to, search->step_bytes, search->reader);
+  search->step_bytes = std::min(2 * search->step_bytes, kSearchChunk);
   read(request, [self = shared_from_this(), search](Result<ReadResult> result) {
     if (!result) return search->done(result.error());
     for (const Buffer& chunk : result->batches) {

@@ -11,6 +11,8 @@ namespace {
 
 constexpr int64_t kDelayMax = 10ll * 365 * 24 * 3600 * 1000;
 constexpr size_t kSetAsideStepBytes = 1 << 20;
+/// The last entry of the time index may lie some batches before that of the offset index.
+constexpr uint64_t kCutWindowLead = 64 << 10, kCutWindowMax = 4 << 20;
 
 }  // namespace
 
@@ -23,12 +25,48 @@ Status PartitionLogImpl::truncate_to(Offset to) {
   if (files_removed_) return ErrorCode::kafka_storage_error;
   Offset before = contents_.end();
   host_.note_truncation(*this, to);
-  TRY_ASSIGN(Offset end, cut_memory(to));
+  const Result<Offset> cut = cut_memory(to);
+  cut_window_.reset();
+  TRY_ASSIGN(Offset end, cut);
   const FilePlace place{contents_.active().base, contents_.active().size};
   journal_.number_cut(journal_entry(EntryKind::truncate, end, before, place.encode()));
   if (end < to) host_.note_truncation(*this, end);  // `to` lay inside a batch
   CHECK(contents_.end() <= to, "a truncation left too much", contents_.end(), to);
   return {};
+}
+
+bool PartitionLogImpl::prepare_truncation(Offset to) {
+  if (to < std::max(contents_.start, contents_.segments.front()->base) || to >= contents_.end()) return true;
+  const SegmentPtr& s = contents_.segments[contents_.segment_of(to)];
+  if (s->written == 0 || (s->indexes_loaded && s->stretch_around(to).from >= contents_.tail.start())) return true;
+  if (cut_window_ && cut_window_->to == to && cut_window_->segment == s) {
+    cut_window_->asked = host_.runtime().now();
+    return cut_window_->has_ended;
+  }
+  const auto window = cut_window_ = std::make_shared<CutWindow>(CutWindow{to, s, host_.runtime().now()});
+  note_changed();  // a tick forgets it if no truncation follows
+  load_segment(s, {.service = ServiceClass::in_sync}, [this, window](const Status&) { read_cut_window(window); });
+  return false;
+}
+
+void PartitionLogImpl::read_cut_window(const std::shared_ptr<CutWindow>& window) {
+  const Segment& s = *window->segment;
+  window->has_ended = true;
+  if (retired_ || window != cut_window_ || !s.file || !s.indexes_loaded) return;
+  const Stretch part = s.stretch_around(window->to);
+  const FilePos from = std::min(part.pos, part.end_pos);
+  window->pos = from - std::min(from, kCutWindowLead);
+  const size_t size = std::min(part.end_pos - window->pos, kCutWindowMax);
+  const auto read = [file = s.file->id, pos = window->pos, size](io::FileSystem& fs) -> Result<Buffer> {
+    Buffer bytes = Buffer::allocate(size);
+    TRY_ASSIGN(const size_t got, fs.read_now(file, pos, bytes.mutable_bytes()));
+    return bytes.slice(0, got);
+  };
+  window->has_ended = false;
+  host_.file_work().get<Buffer>(id_.dir, read, [window, kept_open = s.file](Result<Buffer> bytes) {
+    if (bytes) window->bytes = std::move(*bytes);
+    window->has_ended = true;
+  });
 }
 
 struct PartitionLogImpl::SettingAside {
@@ -130,7 +168,7 @@ Result<Offset> PartitionLogImpl::cut_memory(Offset to) {
   change.dropped.assign(contents_.segments.begin() + static_cast<ptrdiff_t>(keep) + 1, contents_.segments.end());
   contents_.segments.resize(keep + 1);
   s.sealed = s.indexes_final = false;
-  s.index_files_synced = 0;
+  ++s.cuts;
   s.size = pos;
   s.end = end;
   s.records_end = records_end;
@@ -169,6 +207,7 @@ void PartitionLogImpl::restart_memory(Offset to, ConstBytes producers) {
   // Recovery points may now never reach what these wait for, so their segments are dropped with the rest.
   store_.hand_over_removals(change);
   contents_.segments.clear();
+  cut_window_.reset();
   aborted_list_suspect_ = producers_suspect_ = false;
   producer_doubt_ = ProducerDoubt::none;
   contents_.segments.push_back(std::make_shared<Segment>(to));
@@ -255,8 +294,9 @@ Status PartitionLogImpl::refresh_max_timestamp(Segment& segment) {
     }
     return true;
   }));
-  segment.first_timestamp = -1;
-  if (segment.max_timestamp < 0) return {};
+  // Otherwise the batch with the first timestamp has stayed.
+  if (segment.max_timestamp < 0) segment.first_timestamp = -1;
+  if (segment.max_timestamp < 0 || segment.first_timestamp >= 0) return {};
   return for_each_batch(segment.base, segment.end, [&](BatchHeader b, Segment&, FilePos) {
     segment.first_timestamp = b.max_timestamp();
     return segment.first_timestamp < 0;
@@ -274,6 +314,10 @@ std::optional<Offset> PartitionLogImpl::load_snapshot(Offset end) {
     const bool in_memory = unsaved != contents_.segments.rend() && (!on_disk || later[-1] <= (*unsaved)->base);
     if (!in_memory && !on_disk) return std::nullopt;
     const Offset at = in_memory ? (*unsaved)->base : later[-1];
+    if (!in_memory && store_.is_writing_snapshot(at)) {
+      end = at - 1;
+      continue;
+    }
     auto bytes = in_memory ? Result<std::vector<uint8_t>>(*(*unsaved)->producers->bytes())
                            : files_.read_named(files_.path(segment_file_name(at, ".snapshot")));
     auto state = bytes ? ProducerState::decode(*bytes, at) : Result<ProducerState>(bytes.error());

@@ -34,14 +34,8 @@ CheckpointTexts checkpoint_texts(const LogState& state) {
   return texts;
 }
 
-void write_checkpoint_texts(io::Disk& disk, const std::string& dir, const CheckpointTexts& texts) {
-  for (const auto& [name, text] : texts) {
-    const auto file = disk.open(dir + "/" + name, io::OpenMode::read_write);
-    if (!file) continue;
-    // Emptying the file first would free its block, which can make this thread wait for the disk.
-    if (disk.write_now(*file, 0, as_bytes(text))) (void)disk.truncate(*file, text.size()).ok();
-    disk.close(*file);
-  }
+void write_checkpoint_texts(io::FileSystem& fs, const std::string& dir, const CheckpointTexts& texts) {
+  for (const auto& [name, text] : texts) (void)fs.write_file(dir + "/" + name, 0, as_bytes(text)).ok();
 }
 
 }  // namespace weir::log

@@ -12,6 +12,6 @@ namespace weir::log {
 using CheckpointTexts = std::map<std::string, std::string>;
 CheckpointTexts checkpoint_texts(const LogState& state);
 /// They are only for people and Kafka's tools; the state is authoritative. So there is no sync, and errors are ignored.
-void write_checkpoint_texts(io::Disk& disk, const std::string& dir, const CheckpointTexts& texts);
+void write_checkpoint_texts(io::FileSystem& fs, const std::string& dir, const CheckpointTexts& texts);
 
 }  // namespace weir::log

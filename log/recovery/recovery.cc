@@ -221,10 +221,10 @@ Status Recovery::set_strays_aside() {
       const auto& [id, key] = owner.second;
       return !set_aside_.contains(key) && !(named && is_other_topic(*named, id));
     });
-    if (!owned) TRY(set_.set_files_aside(name, "this node has no such log"));
+    if (!owned) TRY(set_.setting_aside(name, "this node has no such log").take(set_.runtime_.disk()));
   }
   // The state that this start writes must not find them in the place of its logs.
-  return set_.state_.sync_removals_now();
+  return set_.state_.syncing_removals().take(set_.runtime_.disk());
 }
 
 Status Recovery::open_journal(bool fresh) {

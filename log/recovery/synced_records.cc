@@ -31,7 +31,8 @@ Status PartitionRecovery::take_synced(const SyncedEnd& end) {
 Status PartitionRecovery::read_synced(Segment& s, const SyncedEnd& end) {
   const WallMillis now = host_.runtime().wall_now();
   // Nobody is likely to read them again soon, and pages that are new to the cache are expensive.
-  TRY_ASSIGN(s.file, files_.open_past_cache(s));
+  const auto open = [&] { return open_past_cache(host_.runtime().disk(), files_.name_of(s)); };
+  TRY_ASSIGN(s.file, with_descriptors(host_, open));
   const DamageScan scan{[&](BatchHeader b) { log_.add_batch(b, now); },
                         [&](const Damage& damage) { return take_damaged(s, damage); }};
   Status scanned = scan_past_damage(host_.runtime().disk(), s.file->id, {s.size, end.place.position, s.end, end.offset},

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 
 #include "log/faults.h"
 #include "log/partition/partition_log_impl.h"
@@ -25,8 +26,19 @@ void take_over(Segment& fresh, const Segment& first, const Segment& last) {
 void save_indexes_again(Segment& s) {
   s.indexes_final = false;
   s.indexes_rebuilt = true;
-  s.index_files_synced = 0;
   s.index_on_disk = s.times_on_disk = 0;
+}
+
+/// A file that is missing or short enough stays as it is.
+FileStep shortening(std::string path, uint64_t size) {
+  return {[path = std::move(path), size](io::FileSystem& fs) -> Status {
+    TRY_ASSIGN(const bool there, fs.exists(path));
+    if (!there) return {};
+    TRY_ASSIGN(const io::FileId id, fs.open(path, io::OpenMode::read_write));
+    const OpenFile closing(fs, id, false);
+    TRY_ASSIGN(const uint64_t have, fs.size(id));
+    return have > size ? fs.truncate(id, size) : Status();
+  }};
 }
 
 }  // namespace
@@ -104,47 +116,26 @@ void SegmentStore::doom_files(FileChange& change) {
   if (!files_.made()) doomed_files_.clear();
 }
 
-Status SegmentStore::apply_file_change(FileChange& change) {
+FileStep SegmentStore::cutting(const FileChange& change) {
   CHECK(!busy_, "files change under an operation");
-  io::Disk& disk = host_.runtime().disk();
-  auto run = [&]() -> Status {
-    for (const SegmentPtr& s : change.dropped) TRY(files_.remove(s->base));
-    for (Offset at : change.snapshots) {
-      if (files_.has_snapshot(at)) continue;
-      TRY(files_.remove_named(files_.path(segment_file_name(at, ".snapshot"))));
-      files_.names_changed();
-    }
-    if (!change.cut) return {};
-    auto cut = [&](const char* suffix, uint64_t size) -> Status {
-      std::string name = files_.path(segment_file_name(change.cut->base, suffix));
-      TRY_ASSIGN(bool there, disk.exists(name));
-      if (!there) return {};
-      TRY_ASSIGN(io::FileId file, files_.open_named(name));
-      auto have = disk.size(file);
-      Status done = !have ? Status(have.error()) : *have > size ? disk.truncate(file, size) : Status();
-      disk.close(file);
-      return done;
-    };
-    TRY(cut(".log", change.cut_size));
-    change.cut->cut_unsynced = true;
-    change.cut->padded = false;
-    size_t txns = static_cast<size_t>(std::count_if(
-        contents_.aborted.begin(), contents_.aborted.end(),
-        [&](const AbortedTxnEntry& e) { return e.last_offset >= change.cut->base && e.last_offset < change.end; }));
-    if (change.cut->txns_on_disk > txns) {
-      TRY(cut(".txnindex", txns * kTxnEntrySize));
-      TRY(files_.sync_now(*change.cut, ".txnindex"));
-      change.cut->txns_on_disk = txns;
-    }
-    TRY(cut(".index", change.cut->index_on_disk * OffsetIndex::kEntrySize));
-    return cut(".timeindex", change.cut->times_on_disk * TimeIndex::kEntrySize);
+  if (!change.cut) return {};
+  const Segment& s = *change.cut;
+  FileStep step = shortening(files_.name_of(s), change.cut_size);
+  const auto txns = static_cast<size_t>(std::ranges::count_if(contents_.aborted, [&](const AbortedTxnEntry& e) {
+    return e.last_offset >= s.base && e.last_offset < change.end;
+  }));
+  if (s.txns_on_disk > txns) {
+    const std::string path = files_.name_of(s, ".txnindex");
+    step = both(std::move(step), both(shortening(path, txns * kTxnEntrySize), syncing(path)));
+  }
+  step = both(std::move(step), shortening(files_.name_of(s, ".index"), s.index_on_disk * OffsetIndex::kEntrySize));
+  step = both(std::move(step), shortening(files_.name_of(s, ".timeindex"), s.times_on_disk * TimeIndex::kEntrySize));
+  step.then = [cut = change.cut, txns] {
+    cut->cut_unsynced = true;
+    cut->padded = false;
+    cut->txns_on_disk = std::min(cut->txns_on_disk, txns);
   };
-  Status done = run();
-  if (done.code() == ErrorCode::limit_reached || done.code() == ErrorCode::not_found ||
-      done.code() == ErrorCode::no_space)
-    return done;
-  if (!done) host_.storage_failed(done.error());
-  return {};
+  return step;
 }
 
 Status SegmentStore::apply_cuts_now() {
@@ -157,8 +148,12 @@ Status SegmentStore::apply_cuts_now() {
       later.push_back(std::move(change));
       continue;
     }
-    TRY(apply_file_change(change));
-    if (host_.offline()) return Error(ErrorCode::io_error, "recovery", id_.tp.to_string());
+    doom_files(change);
+    for (const std::string& name : std::exchange(doomed_files_, {})) {
+      TRY(files_.remove_named(files_.path(name)));
+      files_.names_changed();
+    }
+    TRY(files_.take(cutting(change)));
   }
   file_changes_ = std::move(later);
   return {};
@@ -192,7 +187,10 @@ std::vector<SegmentPtr>::iterator SegmentStore::find_replaced() {
 /// it replaces (PartitionRecovery::remove_merged).
 bool SegmentStore::pump_replacement() {
   if (!replacement_) return false;
-  if (replacement_->stage == Replacement::Stage::begun && !prepare_replacement()) return end_replacement(false), true;
+  if (replacement_->stage == Replacement::Stage::begun) {
+    if (!prepare_replacement()) end_replacement(false);
+    return true;
+  }
   begin_io(IoKind::replace, replacement_->old.front());
   host_.runtime().disk().sync_dir(id_.dir, io_);
   return true;
@@ -201,26 +199,69 @@ bool SegmentStore::pump_replacement() {
 /// The index files are deleted first, and that is synced: with those of the old segment, a start would look for batches
 /// in the wrong places of the new one. Without any, it rebuilds them.
 bool SegmentStore::prepare_replacement() {
-  Segment& first = *replacement_->old.front();
-  if (find_replaced() == contents_.segments.end() || replacement_->old.back()->end > first_needed_segment() ||
-      !files_.load_indexes(first))
+  Replacement& r = *replacement_;
+  Segment& first = *r.old.front();
+  if (r.is_given_up || find_replaced() == contents_.segments.end() || r.old.back()->end > first_needed_segment())
     return false;
-  save_indexes_again(first);  // in case the segment stays
-  for (const char* suffix : {".index", ".timeindex"}) {
-    if (mutations().compact_with_old_indexes) break;
-    if (!files_.remove_named(files_.path(segment_file_name(first.base, suffix)))) return false;
+  FileStep step = files_.loading_indexes(first);
+  if (!step) {
+    save_indexes_again(first);  // in case the segment stays
+    const auto files = std::make_shared<std::array<std::shared_ptr<OpenFile>, 2>>();
+    const auto open = [files, fresh = r.path, old = files_.name_of(first)](io::FileSystem& fs) -> Status {
+      TRY_ASSIGN(const io::FileId id, fs.open(fresh, io::OpenMode::read_only));
+      files->at(0) = std::make_shared<OpenFile>(fs, id, false);
+      if (auto replaced = open_past_cache(fs, old)) files->at(1) = std::move(*replaced);
+      return {};
+    };
+    const auto then = [&r, files] {
+      r.fresh->file = std::move(files->at(0));
+      r.replaced = std::move(files->at(1));
+      r.stage = Replacement::Stage::cleared;
+    };
+    step = both(mutations().compact_with_old_indexes ? FileStep() : files_.removing_indexes(first), {open, then});
   }
-  return true;
+  // A failure only ends the replacement.
+  const auto result = std::make_shared<Status>();
+  const auto work = [result, work = std::move(step.work)](io::FileSystem& fs) {
+    *result = work(fs);
+    return Status();
+  };
+  return start(IoKind::files, r.old.front(),
+               {work, [this, result, then = std::move(step.then)] { *result ? then() : end_replacement(false); }});
+}
+
+/// The new segment is in memory first, and is read through its open file. So whatever happens to the log meanwhile
+/// happens to that one, and reaches the files after the rename.
+bool SegmentStore::pump_rename() {
+  if (!is_renaming()) return false;
+  Replacement& r = *replacement_;
+  if (r.replaced) host_.free_gradually(id_.dir, {segment_file_name(r.fresh->base, ".log")});
+  const auto then = [this, &r] {
+    r.fresh->file.reset();  // it has the old name
+    // The owner notes that the old records are gone, so the rename must be durable before it is told.
+    const bool leaves_files = r.old.size() > 1 || r.old.front()->txns_on_disk > r.fresh->txns_on_disk;
+    r.stage = leaves_files ? Replacement::Stage::renamed : Replacement::Stage::removed;
+    files_.names_changed();
+  };
+  return start(
+      IoKind::files, nullptr,
+      {[from = r.path, to = files_.name_of(*r.fresh)](io::FileSystem& fs) { return fs.rename(from, to); }, then});
+}
+
+void SegmentStore::discard_rewrite(const std::string& path) {
+  if (replacement_ && replacement_->path == path) {
+    if (replacement_->stage >= Replacement::Stage::placed) return;
+    replacement_->is_given_up = true;
+  }
+  removing({path}).begin(host_.file_work(), id_.dir);  // or else a start does it
 }
 
 void SegmentStore::replacement_synced() {
   using Stage = Replacement::Stage;
   Replacement& r = *replacement_;
-  if (r.stage == Stage::begun) {
+  if (r.stage == Stage::cleared) {
     if (!put_in_place()) return end_replacement(false);
-    // The owner notes that the old records are gone, so the rename must be durable before it is told.
-    const bool leaves_files = r.old.size() > 1 || r.old.front()->txns_on_disk > r.fresh->txns_on_disk;
-    r.stage = leaves_files ? Stage::renamed : Stage::removed;
+    r.stage = Stage::placed;
   } else if (r.stage == Stage::renamed) {
     for (const SegmentPtr& s : r.old)
       if (r.rewrite == Rewrite::compacted && s->txns_on_disk > 0)
@@ -237,12 +278,7 @@ void SegmentStore::replacement_synced() {
 bool SegmentStore::put_in_place() {
   const auto at = find_replaced();
   Replacement& r = *replacement_;
-  if (auto file = files_.open_past_cache(*r.old.front()); file && at != contents_.segments.end()) {
-    r.replaced = std::move(*file);
-    host_.free_gradually(files_.name_of(*r.old.front()));
-  }
-  const bool replaced = at != contents_.segments.end() &&
-                        host_.runtime().disk().rename(r.path, files_.name_of(*r.old.front())).ok();
+  const bool replaced = at != contents_.segments.end() && !r.is_given_up;
   if (replaced) {
     take_over(*r.fresh, *r.old.front(), *r.old.back());
     *at = r.fresh;
@@ -270,8 +306,7 @@ void SegmentStore::forget_aborted(Segment& compacted) {
 void SegmentStore::renew_indexes(Segment& segment, Segment fresh) {
   CHECK(segment.sealed && segment.indexes_final, "indexes that are not in their files yet", segment.base);
   // If the process ends before the checkpoint, a start finds no index files and rebuilds them, too.
-  for (const char* suffix : {".index", ".timeindex"})
-    (void)files_.remove_named(files_.path(segment_file_name(segment.base, suffix))).ok();
+  files_.removing_indexes(segment).begin(host_.file_work(), id_.dir);
   files_.names_changed();
   segment.index = std::move(fresh.index);
   segment.times = std::move(fresh.times);

@@ -14,11 +14,11 @@ namespace weir::log {
 struct OpenFile {
   static constexpr size_t kBlock = 4096;  // of direct I/O: positions, sizes and addresses are multiples of it
 
-  OpenFile(io::Disk& d, io::FileId i, bool without_cache) : disk(d), id(i), direct(without_cache) {}
+  OpenFile(io::FileSystem& d, io::FileId i, bool without_cache) : disk(d), id(i), direct(without_cache) {}
   ~OpenFile() { disk.close(id); }
   OpenFile(const OpenFile&) = delete;
   OpenFile& operator=(const OpenFile&) = delete;
-  io::Disk& disk;
+  io::FileSystem& disk;
   const io::FileId id;
   const bool direct;
   std::shared_ptr<io::FileReader> reader;  // once locate() has needed it
@@ -58,11 +58,12 @@ struct Segment {
   Offset max_timestamp_offset = kNoOffset;  // last offset of the first batch that has it
   uint64_t bytes_since_index_entry = 0;
   bool sealed = false;
-  bool damaged = false;            // some of its records cannot be read from the file
-  bool indexes_final = false;      // sealed, and the index files are synced
-  uint8_t index_files_synced = 0;  // how many of .index and .timeindex are synced in their final form
-  bool indexes_rebuilt = false;    // a start would trust its index files, so they get their names only after their sync
+  bool damaged = false;          // some of its records cannot be read from the file
+  bool indexes_final = false;    // sealed, and the index files are synced
+  bool indexes_rebuilt = false;  // a start would trust its index files, so they get their names only after their sync
   bool indexes_loaded = true;
+  uint32_t awaited = 0;       // by so many readers, for whom its file and indexes are being loaded
+  uint32_t cuts = 0;          // tells whether it was truncated while a file thread worked for it
   bool cut_unsynced = false;  // the file was truncated, and a power failure could undo it
   /// The producer state before `base` (format.md §7), until it is synced in its .snapshot.
   std::shared_ptr<ProducerSnapshot> producers;

@@ -1,6 +1,7 @@
 #include "log/segment/segment_files.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "base/util/check.h"
 
@@ -9,7 +10,68 @@ namespace {
 
 constexpr size_t kScanChunk = 256 * 1024, kScanChunkMax = 8 << 20;
 
+Status read_if_there(io::FileSystem& fs, const std::string& path, std::optional<std::vector<uint8_t>>& bytes) {
+  auto read = fs.read_file(path);
+  if (read) bytes = std::move(*read);
+  return read || read.code() == ErrorCode::not_found ? Status() : read.error();
+}
+
+FileStep renaming(std::string from, std::string to) {
+  return {[from = std::move(from), to = std::move(to)](io::FileSystem& fs) { return fs.rename(from, to); }};
+}
+
 }  // namespace
+
+FileStep writing(std::string path, FilePos at, std::vector<uint8_t> bytes) {
+  return {[path = std::move(path), at, bytes = std::move(bytes)](io::FileSystem& fs) {
+    return fs.write_file(path, at, bytes);
+  }};
+}
+
+FileStep syncing(std::string path) {
+  return {[path = std::move(path)](io::FileSystem& fs) { return sync_file(fs, path); }};
+}
+
+FileStep removing(std::vector<std::string> paths) {
+  return {[paths = std::move(paths)](io::FileSystem& fs) -> Status {
+    for (const std::string& path : paths) TRY(fs.remove_if_there(path));
+    return {};
+  }};
+}
+
+FileStep opening_empty(std::string path, std::function<void(std::shared_ptr<OpenFile>)> opened) {
+  const auto file = std::make_shared<std::shared_ptr<OpenFile>>();
+  return {[path = std::move(path), file](io::FileSystem& fs) -> Status {
+            TRY_ASSIGN(const io::FileId id, fs.open(path, io::OpenMode::read_write));
+            *file = std::make_shared<OpenFile>(fs, id, false);
+            return fs.truncate(id, 0);
+          },
+          [file, opened = std::move(opened)] { opened(std::move(*file)); }};
+}
+
+Result<std::shared_ptr<OpenFile>> open_past_cache(io::FileSystem& fs, const std::string& path) {
+  TRY_ASSIGN(const bool there, fs.exists(path));
+  if (!there) return Error(ErrorCode::not_found, "segment", "the file was deleted");
+  auto direct = fs.open(path, io::OpenMode::read_write_direct);
+  if (direct) return std::make_shared<OpenFile>(fs, *direct, true);
+  TRY_ASSIGN(const io::FileId cached, fs.open(path, io::OpenMode::read_only));
+  return std::make_shared<OpenFile>(fs, cached, false);
+}
+
+Status SegmentFiles::take(const FileStep& step) {
+  return with_descriptors(host_, [&] { return step.take(host_.runtime().disk()); });
+}
+
+void SegmentFiles::begin(FileStep step, io::FileWork::Done done) {
+  const auto ended = [&host = host_, dir = id_.dir, step, done = std::move(done)](const Status& result) {
+    if (result.code() == ErrorCode::limit_reached) {
+      host.close_unused_files();  // unless another failure has done that meanwhile
+      return FileStep(step).begin(host.file_work(), dir, done);
+    }
+    if (done) done(result);
+  };
+  std::move(step).begin(host_.file_work(), id_.dir, ended);
+}
 
 Status SegmentFiles::look() {
   io::Disk& disk = host_.runtime().disk();
@@ -18,7 +80,7 @@ Status SegmentFiles::look() {
   if (!made_) return {};
   // A power failure before the first checkpoint may have left it empty. Nothing here depends on it, so ignore errors.
   auto metadata = read_named(metadata_path());
-  if (!metadata || as_string(*metadata) != metadata_text()) (void)write_metadata().ok();
+  if (!metadata || as_string(*metadata) != metadata_text()) (void)take(writing_metadata()).ok();
   return {};
 }
 
@@ -29,7 +91,7 @@ bool SegmentFiles::was_removed() const {
 }
 
 Status SegmentFiles::discard() {
-  TRY(host_.delete_log_files(id_.tp, id_.topic_id));
+  TRY(take(host_.delete_log_files(id_.tp, id_.topic_id)));
   made_ = names_changed_ = names_unsure_ = metadata_unsynced_ = false;
   return {};
 }
@@ -48,44 +110,34 @@ Status SegmentFiles::sync_names_now() {
   return {};
 }
 
-Status SegmentFiles::open(Segment& segment) {
+FileStep SegmentFiles::opening(Segment& segment, Missing missing) {
   host_.note_file_used(id_.number);
   if (segment.file) return {};
   CHECK(!host_.memory_only(), "a file of a memory-only log");
-  io::Disk& disk = host_.runtime().disk();
-  if (!made_) {
-    TRY(host_.before_directory_made(id_.tp));
-    TRY(disk.make_dirs(id_.dir));
-    TRY(write_metadata());
+  struct Opened {
+    std::shared_ptr<OpenFile> file;
+    bool is_new = false;
+  };
+  const auto opened = std::make_shared<Opened>();
+  const auto work = [opened, name = name_of(segment), direct = host_.direct_segments(),
+                     needed = missing == Missing::fail && segment.written > 0](io::FileSystem& fs) -> Status {
+    TRY_ASSIGN(const bool there, fs.exists(name));
+    if (!there && needed) return Error(ErrorCode::not_found, "segment", name);
+    opened->is_new = !there;
+    TRY_ASSIGN(io::FileId id, fs.open(name, direct ? io::OpenMode::read_write_direct : io::OpenMode::read_write));
+    opened->file = std::make_shared<OpenFile>(fs, id, direct);
+    return {};
+  };
+  const auto then = [this, &segment, opened, makes_directory = !made_] {
+    // A segment that is being loaded has nothing written either, but its name is not new.
+    if (opened->is_new && segment.written == 0) names_changed();
+    if (!segment.file) segment.file = std::move(opened->file);
+    host_.note_file_used(id_.number);
+    if (!makes_directory) return;
     made_ = own_name_unsynced_ = true;
     names_changed();
-  }
-  // A segment that is being loaded has nothing written either, but its name is not new.
-  if (segment.written == 0) {
-    TRY_ASSIGN(const bool there, disk.exists(name_of(segment)));
-    if (!there) names_changed();
-  }
-  const bool direct = host_.direct_segments();
-  TRY_ASSIGN(io::FileId id,
-             open_named(name_of(segment), direct ? io::OpenMode::read_write_direct : io::OpenMode::read_write));
-  segment.file = std::make_shared<OpenFile>(disk, id, direct);
-  return {};
-}
-
-Status SegmentFiles::reopen(Segment& segment) {
-  if (!segment.file && was_removed(segment)) return Error(ErrorCode::not_found, "segment", name_of(segment));
-  return open(segment);
-}
-
-Result<std::shared_ptr<OpenFile>> SegmentFiles::open_past_cache(const Segment& segment) {
-  io::Disk& disk = host_.runtime().disk();
-  const std::string name = name_of(segment);
-  TRY_ASSIGN(const bool there, disk.exists(name));
-  if (!there) return Error(ErrorCode::not_found, "segment", "the file was deleted");
-  auto direct = open_named(name, io::OpenMode::read_write_direct);
-  if (direct) return std::make_shared<OpenFile>(disk, *direct, true);
-  TRY_ASSIGN(const io::FileId cached, open_named(name, io::OpenMode::read_only));
-  return std::make_shared<OpenFile>(disk, cached, false);
+  };
+  return both(made_ ? FileStep() : both(host_.make_directory(id_.tp), writing_metadata()), {work, then});
 }
 
 bool SegmentFiles::was_removed(const Segment& segment) const {
@@ -100,85 +152,87 @@ Result<bool> SegmentFiles::has_index_files(const Segment& segment) const {
   return offsets ? host_.runtime().disk().exists(name_of(segment, ".timeindex")) : false;
 }
 
-Status SegmentFiles::load_indexes(Segment& segment) {
+FileStep SegmentFiles::loading_indexes(Segment& segment) {
   if (segment.indexes_loaded) return {};
-  auto index = read_named(name_of(segment, ".index"));
-  auto times = read_named(name_of(segment, ".timeindex"));
-  if (!index && index.code() != ErrorCode::not_found) return index.error();
-  if (!times && times.code() != ErrorCode::not_found) return times.error();
-  if ((!index || !times) && segment.sealed) host_.check_soon(id_.tp, segment.base);
-  segment.index = OffsetIndex::decode(segment.base, index ? ConstBytes(*index) : ConstBytes(), segment.written);
-  segment.times = TimeIndex::decode(segment.base, times ? ConstBytes(*times) : ConstBytes(), segment.end);
-  segment.index_on_disk = segment.index.entries();
-  segment.times_on_disk = segment.times.entries();
-  segment.indexes_loaded = true;
-  CHECK(segment.index.last_position() <= segment.written, "index reaches over its segment",
-        segment.index.last_position(), segment.written);
-  return {};
+  struct Read {
+    std::optional<std::vector<uint8_t>> index, times;
+  };
+  const auto read = std::make_shared<Read>();
+  const auto work = [read, index = name_of(segment, ".index"),
+                     times = name_of(segment, ".timeindex")](io::FileSystem& fs) -> Status {
+    TRY(read_if_there(fs, index, read->index));
+    return read_if_there(fs, times, read->times);
+  };
+  const auto then = [this, &segment, read] {
+    if (segment.indexes_loaded) return;
+    const auto& [index, times] = *read;
+    if ((!index || !times) && segment.sealed) host_.check_soon(id_.tp, segment.base);
+    segment.index = OffsetIndex::decode(segment.base, index ? ConstBytes(*index) : ConstBytes(), segment.written);
+    segment.times = TimeIndex::decode(segment.base, times ? ConstBytes(*times) : ConstBytes(), segment.end);
+    segment.index_on_disk = segment.index.entries();
+    segment.times_on_disk = segment.times.entries();
+    segment.indexes_loaded = true;
+    CHECK(segment.index.last_position() <= segment.written, "index reaches over its segment",
+          segment.index.last_position(), segment.written);
+  };
+  return {work, then};
 }
 
 template <class Index>
-Status SegmentFiles::save_index(Offset base, const char* suffix, const Index& index, size_t entries, size_t& on_disk) {
+FileStep SegmentFiles::saving_index(const Segment& s, const char* suffix, const Index& index, size_t entries,
+                                    size_t& on_disk) {
+  CHECK(s.indexes_loaded, "saving indexes that are not in memory", s.base);
   std::vector<uint8_t> bytes;
   index.encode(on_disk, bytes);
   bytes.resize((entries - on_disk) * Index::kEntrySize);
-  TRY(write_named(path(segment_file_name(base, suffix)), on_disk * Index::kEntrySize, bytes));
-  if (std::exchange(on_disk, entries) == 0) names_changed();
-  return {};
+  if (on_disk == 0) names_changed();
+  FileStep step = writing(name_of(s, suffix), on_disk * Index::kEntrySize, std::move(bytes));
+  // The cut takes from the file whatever is not counted.
+  step.then = [&s, cuts = s.cuts, &on_disk, entries] {
+    if (s.cuts == cuts) on_disk = entries;
+  };
+  return step;
 }
 
-Status SegmentFiles::save_indexes(Segment& s, Offset written) {
-  CHECK(s.indexes_loaded, "saving indexes that are not in memory", s.base);
+FileStep SegmentFiles::saving_indexes(Segment& s, Offset written) {
   const size_t offsets = s.index.entries_below(s.written), times = s.times.entries_below(written);
-  if (offsets > s.index_on_disk) TRY(save_index(s.base, ".index", s.index, offsets, s.index_on_disk));
-  return times > s.times_on_disk ? save_index(s.base, ".timeindex", s.times, times, s.times_on_disk) : Status();
+  return both(offsets > s.index_on_disk ? saving_index(s, ".index", s.index, offsets, s.index_on_disk) : FileStep(),
+              times > s.times_on_disk ? saving_index(s, ".timeindex", s.times, times, s.times_on_disk) : FileStep());
 }
 
-Status SegmentFiles::save_final_indexes(Segment& s) {
-  CHECK(s.indexes_loaded, "saving indexes that are not in memory", s.base);
-  names_changed();  // unlike those of the newest segment, these files must not be missing after a crash
-  size_t offsets = 0, times = 0;
-  const auto suffixes = final_index_files(s);
-  TRY(save_index(s.base, suffixes[0], s.index, s.index.entries(), s.indexes_rebuilt ? offsets : s.index_on_disk));
-  return save_index(s.base, suffixes[1], s.times, s.times.entries(), s.indexes_rebuilt ? times : s.times_on_disk);
-}
-
-std::span<const char* const, 2> SegmentFiles::final_index_files(const Segment& s) {
-  return s.indexes_rebuilt ? kNewIndexFiles : kIndexFiles;
-}
-
-Status SegmentFiles::commit_final_indexes(Segment& s) {
+FileStep SegmentFiles::saving_final_indexes(Segment& s, io::SyncList* unsynced) {
   CHECK(s.sealed, "final indexes of a segment that is not sealed", s.base);
-  s.index_files_synced = 0;  // after a failure they are saved again
-  if (s.indexes_rebuilt) {
-    names_changed();
-    for (size_t i = 0; i < std::size(kIndexFiles); ++i)
-      TRY(host_.runtime().disk().rename(name_of(s, kNewIndexFiles[i]), name_of(s, kIndexFiles[i])));
+  names_changed();  // unlike those of the newest segment, these files must not be missing after a crash
+  size_t none = 0;
+  const bool rebuilt = s.indexes_rebuilt;
+  const auto& suffixes = rebuilt ? kNewIndexFiles : kIndexFiles;
+  FileStep step = both(saving_index(s, suffixes[0], s.index, s.index.entries(), rebuilt ? none : s.index_on_disk),
+                       saving_index(s, suffixes[1], s.times, s.times.entries(), rebuilt ? none : s.times_on_disk));
+  for (const char* suffix : suffixes) {
+    if (unsynced && !rebuilt)
+      unsynced->files.push_back(name_of(s, suffix));
+    else
+      step = both(std::move(step), syncing(name_of(s, suffix)));
+  }
+  for (size_t i = 0; rebuilt && i < std::size(kIndexFiles); ++i)
+    step = both(std::move(step), renaming(name_of(s, kNewIndexFiles[i]), name_of(s, kIndexFiles[i])));
+  const auto then = [&s, cuts = s.cuts] {
+    if (s.cuts != cuts) return;
     s.index_on_disk = s.index.entries();
     s.times_on_disk = s.times.entries();
-  }
-  s.indexes_rebuilt = false;
-  s.indexes_final = true;
-  return {};
+    s.indexes_rebuilt = false;
+    s.indexes_final = true;
+  };
+  return {std::move(step.work), then};
 }
 
-Status SegmentFiles::save_producers(const Segment& s) {
-  TRY(write_named(name_of(s, ".snapshot"), 0, *s.producers->bytes()));
-  add_snapshot(s.base);
-  return {};
+FileStep SegmentFiles::removing_indexes(const Segment& s) const {
+  return removing({name_of(s, ".index"), name_of(s, ".timeindex")});
 }
 
 void SegmentFiles::add_snapshot(Offset at) {
   if (!has_snapshot(at)) snapshots.insert(std::ranges::upper_bound(snapshots, at), at);
   names_changed();
-}
-
-Status SegmentFiles::sync_now(const Segment& segment, const char* suffix) {
-  io::Disk& disk = host_.runtime().disk();
-  TRY_ASSIGN(io::FileId file, open_named(name_of(segment, suffix)));
-  Status synced = disk.sync_now(file);
-  disk.close(file);
-  return synced;
 }
 
 Status SegmentFiles::remove(Offset base) {
@@ -241,15 +295,6 @@ Result<std::vector<uint8_t>> SegmentFiles::read_named(const std::string& name) {
   return with_descriptors(host_, [&] { return host_.runtime().disk().read_file(name); });
 }
 
-Status SegmentFiles::write_named(const std::string& name, FilePos at, ConstBytes bytes) {
-  io::Disk& disk = host_.runtime().disk();
-  TRY_ASSIGN(io::FileId file, open_named(name));
-  Status done = disk.write_now(file, at, bytes);
-  if (done) done = disk.truncate(file, at + bytes.size());
-  disk.close(file);
-  return done;
-}
-
 Result<bool> SegmentFiles::last_entry(const std::string& name, Bytes entry) {
   io::Disk& disk = host_.runtime().disk();
   TRY_ASSIGN(bool there, disk.exists(name));
@@ -262,17 +307,13 @@ Result<bool> SegmentFiles::last_entry(const std::string& name, Bytes entry) {
   return got && *got == entry.size();
 }
 
-Status SegmentFiles::remove_named(const std::string& name) {
-  Status removed = host_.runtime().disk().remove(name);
-  return removed || removed.code() == ErrorCode::not_found ? Status() : removed;
-}
+Status SegmentFiles::remove_named(const std::string& name) { return host_.runtime().disk().remove_if_there(name); }
 
 bool SegmentFiles::has_snapshot(Offset at) const { return std::binary_search(snapshots.begin(), snapshots.end(), at); }
 
-Status SegmentFiles::write_metadata() {
-  TRY(write_named(path(kMetadataName), 0, as_bytes(metadata_text())));
-  metadata_unsynced_ = true;
-  return {};
+FileStep SegmentFiles::writing_metadata() {
+  const std::string text = metadata_text();
+  return {writing(metadata_path(), 0, {text.begin(), text.end()}).work, [this] { metadata_unsynced_ = true; }};
 }
 
 }  // namespace weir::log

@@ -1,6 +1,5 @@
 #pragma once
 #include <functional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -10,8 +9,9 @@
 
 namespace weir::log {
 
-/// The directory of one log: its segments with their indexes, the producer snapshots and `partition.metadata`. What is
-/// done here blocks; the hot path reads and writes open segments through Disk (segment_reader.cc, segment_store.cc).
+/// The directory of one log: its segments with their indexes, the producer snapshots and `partition.metadata`. A
+/// FileStep does nothing until it is taken, and its segment must live until it has ended. All else that touches the
+/// disk here blocks. The hot path reads and writes open segments through Disk (segment_reader.cc, segment_store.cc).
 class SegmentFiles {
  public:
   SegmentFiles(LogHost& host, const LogIdentity& id) : host_(host), id_(id) {}
@@ -20,6 +20,12 @@ class SegmentFiles {
   std::string name_of(const Segment& segment, const char* suffix = ".log") const {
     return path(segment_file_name(segment.base, suffix));
   }
+
+  /// Blocks.
+  Status take(const FileStep& step);
+  /// Takes the step on a file thread, after all earlier ones for this directory. If descriptors are lacking, it closes
+  /// other files and tries once more. `done` may be null; the log may be gone by then, unless `done` holds it.
+  void begin(FileStep step, io::FileWork::Done done = nullptr);
 
   // --- the directory
   /// Finds out whether it exists, and checks `partition.metadata`. A start begins with this.
@@ -48,32 +54,27 @@ class SegmentFiles {
   void metadata_synced() { metadata_unsynced_ = false; }
 
   // --- segments
+  /// What opening does about a file that was removed while it was closed: creates it again, or fails with not_found.
+  enum class Missing { create, fail };
   /// Opens the segment's file if it is not open, and creates the directory if need be.
-  Status open(Segment& segment);
-  /// The same, but a file that was removed while it was closed is not created again. Errors: not_found.
-  Status reopen(Segment& segment);
-  /// Opens the segment's file once more, to read what is on the disk instead of what is in the page cache, if the file
-  /// system allows it. Errors: not_found if it was deleted.
-  Result<std::shared_ptr<OpenFile>> open_past_cache(const Segment& segment);
+  FileStep opening(Segment& segment, Missing missing);
+  Status open(Segment& segment) { return take(opening(segment, Missing::create)); }
+  Status reopen(Segment& segment) { return take(opening(segment, Missing::fail)); }
   /// Whether the segment had a file that was moved or deleted.
   bool was_removed(const Segment& segment) const;
   /// Whether both exist.
   Result<bool> has_index_files(const Segment& segment) const;
-  Status load_indexes(Segment& segment);
+  FileStep loading_indexes(Segment& segment);
+  Status load_indexes(Segment& segment) { return take(loading_indexes(segment)); }
   /// Saves the index entries of the batches that are in the file, which end at offset `written`. Kafka's tools fail on
   /// an entry that points past the end of the file.
-  Status save_indexes(Segment& segment, Offset written);
-  /// Saves all entries of a sealed segment. Both files exist afterwards, even if they are empty.
-  Status save_final_indexes(Segment& segment);
-  /// The suffixes of the two files that save_final_indexes() writes.
-  static std::span<const char* const, 2> final_index_files(const Segment& segment);
-  /// Call when those are synced.
-  Status commit_final_indexes(Segment& segment);
-  /// Writes the producer state before the segment to its .snapshot.
-  Status save_producers(const Segment& segment);
+  FileStep saving_indexes(Segment& segment, Offset written);
+  /// Saves all entries of a sealed segment. Both files exist afterwards, even if they are empty. It syncs them, unless
+  /// it may leave that to the owner of `unsynced`.
+  FileStep saving_final_indexes(Segment& segment, io::SyncList* unsynced = nullptr);
+  FileStep removing_indexes(const Segment& segment) const;
   /// The .snapshot of this offset was created.
   void add_snapshot(Offset at);
-  Status sync_now(const Segment& segment, const char* suffix);
   Status remove(Offset base);
   using OnBatch = std::function<bool(BatchHeader, Segment&, FilePos)>;  // false: stop
   /// Scans the batches at [from, to) in the segment's file. Errors: io_error; corrupt_message if they are not batches.
@@ -82,8 +83,6 @@ class SegmentFiles {
   // --- any file of the directory, by its path
   Result<io::FileId> open_named(const std::string& name, io::OpenMode mode = io::OpenMode::read_write);
   Result<std::vector<uint8_t>> read_named(const std::string& name);
-  /// Writes `bytes` at `at` and truncates the file after them.
-  Status write_named(const std::string& name, FilePos at, ConstBytes bytes);
   /// Reads the last whole entry of an index file into `entry`. False: there is none, or it cannot be read.
   Result<bool> last_entry(const std::string& name, Bytes entry);
   /// Removes the file if it exists.
@@ -97,10 +96,10 @@ class SegmentFiles {
   /// Tells people and tools which topic the directory belongs to.
   static constexpr const char* kMetadataName = "partition.metadata";
   std::string metadata_text() const { return "version: 0\ntopic_id: " + id_.topic_id.to_string() + "\n"; }
-  Status write_metadata();
+  FileStep writing_metadata();
   /// Extends the segment's file with this suffix from `on_disk` entries to `entries`, and updates `on_disk`.
   template <class Index>
-  Status save_index(Offset base, const char* suffix, const Index& index, size_t entries, size_t& on_disk);
+  FileStep saving_index(const Segment& s, const char* suffix, const Index& index, size_t entries, size_t& on_disk);
 
   LogHost& host_;
   const LogIdentity& id_;
@@ -118,6 +117,17 @@ inline constexpr const char* kIndexFiles[] = {".index", ".timeindex"};
 /// Rebuilt indexes, until they are synced.
 inline constexpr const char* kNewIndexFiles[] = {".index.new", ".timeindex.new"};
 inline constexpr const char* kSegmentFiles[] = {".log", ".index", ".timeindex", ".txnindex"};
+
+/// Writes `bytes` at `at` and truncates the file after them.
+FileStep writing(std::string path, FilePos at, std::vector<uint8_t> bytes);
+FileStep syncing(std::string path);
+/// Removes those that exist.
+FileStep removing(std::vector<std::string> paths);
+/// Opens an empty file to rewrite segments in, and gives it to `opened`.
+FileStep opening_empty(std::string path, std::function<void(std::shared_ptr<OpenFile>)> opened);
+/// Opens a segment's file to read what is on the disk instead of what is in the page cache, if the file system allows
+/// it. Errors: not_found if it was deleted.
+Result<std::shared_ptr<OpenFile>> open_past_cache(io::FileSystem& fs, const std::string& path);
 
 using OnFileBatch = std::function<bool(BatchHeader, FilePos)>;  // false: stop
 /// SegmentFiles::scan() for any file of batches.

@@ -40,9 +40,9 @@ void SegmentStore::checkpoint(std::function<void()> done) {
 void SegmentStore::pump() {
   if (pumping_ || busy_ || stopped_ || recovering_ || host_.memory_only() || host_.offline()) return;
   pumping_ = true;
-  while (
-      !busy_ && !stopped_ &&
-      (pump_removals() || pump_file_changes() || pump_replacement() || pump_sync() || pump_through() || pump_write())) {
+  while (!busy_ && !stopped_ &&
+         (pump_rename() || pump_removals() || pump_file_changes() || pump_replacement() || pump_sync() ||
+          pump_through_file() || pump_through() || pump_write())) {
   }
   if (!busy_) through_claim_.turn = sync_claim_.turn = background_claim_.turn = nullptr;
   if (!goes_through_) round_ = nullptr;
@@ -71,18 +71,60 @@ bool SegmentStore::has_turn(Claim& claim, DiskScheduler::Kind kind, uint64_t byt
 }
 
 void SegmentStore::use_turn(Claim& claim) {
-  if (!busy_) return;
+  if (!busy_ || io_kind_ == IoKind::files) return;
   io_turn_ = std::move(claim.turn);
   io_turn_->use(io_bytes_);
 }
 
+bool SegmentStore::start(IoKind kind, SegmentPtr segment, FileStep step) {
+  if (!step) return false;
+  begin_io(kind, std::move(segment));
+  host_.file_work().run(id_.dir, std::move(step.work),
+                        [this, then = std::move(step.then)](const Status& result) { step_done(result, then); });
+  return true;
+}
+
+bool SegmentStore::start_opening(const SegmentPtr& segment) {
+  return start(IoKind::files, segment, files_.opening(*segment, SegmentFiles::Missing::fail));
+}
+
+void SegmentStore::step_done(const Status& result, const std::function<void()>& then) {
+  const std::shared_ptr<PartitionLogImpl> log = std::move(log_in_io_);
+  const SegmentPtr segment = std::move(io_segment_);
+  busy_ = false;
+  io_kind_ = IoKind::none;
+  io_snapshot_at_ = kNoOffset;
+  io_turn_.reset();
+  if (stopped_) {
+    if (checkpoint_done_) std::exchange(checkpoint_done_, nullptr)();
+    return;
+  }
+  if (result) {
+    if (then) then();
+    return pump();
+  }
+  through_claim_.turn = background_claim_.turn = nullptr;
+  if (result.code() == ErrorCode::not_found && segment && report_if_removed(*segment)) return;
+  disk_refused(result.error());
+}
+
 bool SegmentStore::pump_removals() {
   if (doomed_files_.empty()) return false;
-  for (const std::string& name : doomed_files_)
-    if (name.ends_with(".log")) host_.free_gradually(files_.path(name));
-  begin_io(IoKind::remove, nullptr);
-  host_.runtime().disk().remove_files(id_.dir, doomed_files_, io_);
-  return true;
+  std::vector<std::string> paths, segments;
+  for (const std::string& name : doomed_files_) {
+    paths.push_back(files_.path(name));
+    if (name.ends_with(".log")) segments.push_back(name);
+  }
+  host_.free_gradually(id_.dir, std::move(segments));
+  const auto then = [this] {
+    doomed_files_.clear();
+    files_.names_changed();
+  };
+  return start(IoKind::files, nullptr, {removing(std::move(paths)).work, then});
+}
+
+bool SegmentStore::pump_through_file() {
+  return goes_through_ && !first_held_segment()->file && start_opening(first_held_segment());
 }
 
 bool SegmentStore::pump_file_changes() {
@@ -98,13 +140,17 @@ bool SegmentStore::pump_file_changes() {
     if (allowed) {
       doom_files(*change);
       if (!doomed_files_.empty()) return true;  // the rest of the change comes after that
-      FileChange now = std::move(*change);
-      change = file_changes_.erase(change);
-      Status applied = apply_file_change(now);
-      if (applied) return true;
-      file_changes_.insert(change, std::move(now));
-      disk_refused(applied.error());
-      return false;
+      FileStep step = cutting(*change);
+      if (!step) {
+        file_changes_.erase(change);
+        return true;
+      }
+      // It stays in the list until then, so that nothing is written behind the cut.
+      step.then = [this, change, then = std::move(step.then)] {
+        then();
+        file_changes_.erase(change);
+      };
+      return start(IoKind::files, nullptr, std::move(step));
     }
     if (allowed_by(recovery_point_, *change)) host_.store_points_soon();
     // Segments below the log start wait for a checkpoint; a cut must not wait behind them, since the checkpoint may
@@ -127,12 +173,7 @@ bool SegmentStore::pump_write() {
     }
   }
   if (!has_turn(background_claim_, DiskScheduler::Kind::behind, dirty_bytes_ - held_bytes_)) return false;
-  if (!segment->file && report_if_removed(*segment)) return false;  // opening it would create an empty file
-  Status opened = files_.open(*segment);
-  if (!opened) {
-    disk_refused(opened.error());
-    return false;
-  }
+  if (start_opening(segment)) return true;
   write_entries(IoKind::write, segment, i, write_goal_, std::min<size_t>(background_claim_.turn->bytes(), kWriteBytes));
   use_turn(background_claim_);
   return true;
@@ -204,18 +245,18 @@ void SegmentStore::keep_last_block(Segment& s, const Buffer& blocks) {
   s.last_block.assign(block, block + (s.written - begin));
 }
 
-Status SegmentStore::trim(Segment& s) {
-  if (!s.padded) return {};
-  TRY(files_.reopen(s));
-  TRY(host_.runtime().disk().truncate(s.file->id, s.written));
-  s.padded = false;
-  s.last_block = std::vector<uint8_t>();
-  s.cut_unsynced = true;
-  return {};
+FileStep SegmentStore::trimming(Segment& s) {
+  return {[file = s.file->id, size = s.written](io::FileSystem& fs) { return fs.truncate(file, size); },
+          [&s, file = s.file] {
+            s.padded = false;
+            s.last_block = std::vector<uint8_t>();
+            s.cut_unsynced = true;
+          }};
 }
 
 void SegmentStore::trim_files() {
-  if (!busy_ && !stopped_) (void)trim(contents_.active()).ok();  // the padding does no harm
+  Segment& s = contents_.active();
+  if (!busy_ && !stopped_ && s.padded && files_.reopen(s)) (void)files_.take(trimming(s)).ok();  // padding does no harm
 }
 
 bool SegmentStore::pump_sync() {
@@ -227,13 +268,8 @@ bool SegmentStore::pump_sync() {
   if (syncing_point_.offset < 0) {
     syncing_point_ = take_point();
   }
-  auto started = sync_step();
-  if (!started) {
-    disk_refused(started.error());
-    return false;
-  }
-  if (*started) return use_turn(background_claim_), true;
-  save_epochs();
+  if (sync_step()) return use_turn(background_claim_), true;
+  if (FileStep epochs = saving_epochs()) std::move(epochs).begin(host_.file_work(), id_.dir);
   if (syncing_point_.entry > recovery_point_.entry || syncing_point_.offset >= recovery_point_.offset) {
     note_epochs(syncing_point_);
     recovery_point_ = syncing_point_;
@@ -257,7 +293,6 @@ void SegmentStore::begin_io(IoKind kind, SegmentPtr segment) {
   io_kind_ = kind;
   io_bytes_ = 0;
   io_segment_ = std::move(segment);
-  io_generation_ = journal_.generation();
   busy_ = true;
   log_in_io_ = log_.shared_from_this();
   io_.done = [](io::Completion& c, int32_t result) noexcept { static_cast<Io&>(c).store->io_done(result); };
@@ -274,24 +309,21 @@ void SegmentStore::io_done(int32_t result) {
   if (kind != IoKind::read) turn.reset();
   const bool wrote = kind == IoKind::write || kind == IoKind::through || kind == IoKind::gathered;
   Buffer blocks = std::exchange(io_blocks_, {});
-  if (kind == IoKind::remove && result == -ENOENT) result = 0;  // the whole directory is gone: check_files() tells
   if (stopped_) {
     if (checkpoint_done_) std::exchange(checkpoint_done_, nullptr)();
     return;
   }
-  if (kind == IoKind::snapshot_write) return end_snapshot_write(segment, result);
   if (result < 0) {
     Error error = io::error_of_errno(result,
-                                     wrote                    ? "segment write"
-                                     : kind == IoKind::read   ? "segment read"
-                                     : kind == IoKind::remove ? "segment removal"
-                                                              : "segment sync",
+                                     wrote                  ? "segment write"
+                                     : kind == IoKind::read ? "segment read"
+                                                            : "segment sync",
                                      id_.tp.to_string());
-    if (kind == IoKind::remove || error.code == ErrorCode::not_found) return disk_refused(error);
+    if (error.code == ErrorCode::not_found) return disk_refused(error);
     if ((kind == IoKind::dir_sync || kind == IoKind::parent_sync || kind == IoKind::replace) &&
         error.code == ErrorCode::limit_reached) {
       files_.names_changed();  // the directory could not even be opened: nothing was synced, but nothing was lost
-      if (kind == IoKind::replace && replacement_->stage == Replacement::Stage::begun) end_replacement(false);
+      if (kind == IoKind::replace && replacement_->stage == Replacement::Stage::cleared) end_replacement(false);
       return disk_refused(error);
     }
     // What a failed sync lost is unknown, whatever the reason.
@@ -321,17 +353,10 @@ void SegmentStore::io_done(int32_t result) {
     if (report_if_removed(*segment)) return;
     segment->synced = std::max(segment->synced, std::min(io_end_, segment->written));
     confirm_through();
-  } else if (kind == IoKind::remove) {
-    doomed_files_.clear();
-    files_.names_changed();
   } else if (kind == IoKind::parent_sync) {
     files_.own_name_synced();
   } else if (kind == IoKind::replace) {
     replacement_synced();
-  } else if (kind == IoKind::snapshot_sync) {
-    segment->producers.reset();
-  } else if (kind == IoKind::index_sync && io_generation_ == journal_.generation()) {
-    ++segment->index_files_synced;  // after a cut the segment is no longer sealed
   }
   pump();
 }
@@ -358,7 +383,7 @@ bool SegmentStore::report_if_removed(const Segment& segment) {
 }
 
 void SegmentStore::check_files() {
-  if (stopped_ || !files_.made()) return;
+  if (stopped_ || !files_.made() || is_renaming()) return;
   const Segment& newest = contents_.active();
   if (newest.file || newest.written > 0) {
     report_if_removed(newest);
@@ -390,7 +415,7 @@ Status SegmentStore::start_over() {
 }
 
 size_t SegmentStore::close_files(Closing which) {
-  if (busy_ || stopped_) return 0;
+  if (busy_ || stopped_ || is_renaming()) return 0;
   size_t closed = 0;
   for (const SegmentPtr& s : contents_.segments) {
     if (!s->file) continue;
@@ -407,6 +432,7 @@ void SegmentStore::close_idle_files() {
   // Releases the descriptors and indexes of sealed segments; the next read loads them again.
   for (const SegmentPtr& s : contents_.segments) {
     if (!s->sealed || !s->indexes_final || s->synced < s->size || host_.memory_only() || s == io_segment_) continue;
+    if (s->awaited > 0 || s->file.use_count() > 1) continue;  // it is being read
     s->file.reset();
     if (s->indexes_loaded && s->index_on_disk == s->index.entries() && s->times_on_disk == s->times.entries()) {
       s->index = OffsetIndex(s->base);

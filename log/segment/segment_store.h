@@ -50,8 +50,10 @@ class SegmentStore {
   uint64_t dirty_bytes() const { return dirty_bytes_; }
   /// Everything below is in the files, and journaled.
   Offset written() const { return written_; }
-  /// Writes the producer state at the log end, which saves a start from reading the last segment.
+  /// Writes the producer state at the log end, which saves a start from reading the last segment. Blocks: for a stop.
   void write_snapshot();
+  /// Whether the file of the snapshot at that offset may be missing or incomplete for now.
+  bool is_writing_snapshot(Offset at) const { return io_snapshot_at_ == at; }
   /// The log was removed or has lost its files: nothing is written any more, and checkpoints end at once.
   void stop();
   /// Deletes the remaining files and resumes writing. Call it after stop(), just before the log is emptied.
@@ -106,6 +108,10 @@ class SegmentStore {
   /// once that is durable, and `done(false)` on failure, if the store is stopped, or if another is running.
   void replace(Rewrite rewrite, std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path,
                std::function<void(bool)> done);
+  /// Deletes the file of a rewrite that is given up, unless it is too late for that.
+  void discard_rewrite(const std::string& path);
+  /// Whether a rewritten segment has taken its place in memory, while its name may still lead to the old file.
+  bool is_renaming() const { return replacement_ && replacement_->stage == Replacement::Stage::placed; }
 
   /// The index files of a sealed segment were lost or damaged: the next checkpoint writes those of `fresh`.
   void renew_indexes(Segment& segment, Segment fresh);
@@ -154,13 +160,9 @@ class SegmentStore {
     through,
     gathered,
     sync,
-    remove,
-    index_sync,
+    files,       // a FileStep that only prepares for another operation, and leaves the turn to that
+    files_sync,  // one that waits for the disk itself
     snapshot_encoding,
-    snapshot_write,
-    snapshot_sync,
-    txns_sync,
-    metadata_sync,
     dir_sync,
     parent_sync,
     replace
@@ -182,6 +184,13 @@ class SegmentStore {
   bool pump_removals();
   bool pump_file_changes();
   bool pump_write();
+  /// Opens the file that the held appends are written through to.
+  bool pump_through_file();
+  /// Begins the step as the store's operation. Returns false if there is nothing to do.
+  bool start(IoKind kind, SegmentPtr segment, FileStep step);
+  /// Returns false if the file is open.
+  bool start_opening(const SegmentPtr& segment);
+  void step_done(const Status& result, const std::function<void()>& then);
   /// Begins to write the tail's entries from `first` on that end at or below `goal`, or about `bytes_max` of them.
   void write_entries(IoKind kind, const SegmentPtr& segment, size_t first, Offset goal, size_t bytes_max);
   void start_write(IoKind kind, const SegmentPtr& segment, FilePos at, const std::vector<ConstBytes>& slices);
@@ -191,10 +200,12 @@ class SegmentStore {
   void fill_blocks(Segment& segment, const std::vector<ConstBytes>& slices, size_t bytes);
   /// Keeps the last block for the next write.
   void keep_last_block(Segment& segment, const Buffer& blocks);
-  /// Ends the file where its records do. It then has to be synced before a recovery point passes it.
-  Status trim(Segment& segment);
+  /// Ends the open file where its records do. It then has to be synced before a recovery point passes it.
+  FileStep trimming(Segment& segment);
   bool pump_sync();
   bool pump_replacement();
+  bool pump_rename();
+  /// Takes the next step before the new segment's place is free. Returns false if it cannot be replaced.
   bool prepare_replacement();
   void replacement_synced();
   bool put_in_place();
@@ -236,38 +247,35 @@ class SegmentStore {
   bool allowed_by(const RecoveryPoint& point, const FileChange& change) const;
   /// Notes the files that `change` deletes; pump_removals() deletes them in the background.
   void doom_files(FileChange& change);
-  /// Errors: limit_reached if no file could be opened; the change can then be applied again. not_found if the directory
-  /// is gone. Any other failure has already been reported to the host.
-  Status apply_file_change(FileChange& change);
+  /// Truncates the files of the segment that `change` cuts, if there is one. It can be taken again after a failure.
+  FileStep cutting(const FileChange& change);
   Offset first_waiting_cut() const;
 
   // syncs
-  Result<bool> sync_step();
-  Result<bool> sync_final_indexes(const SegmentPtr& segment);
-  Result<bool> sync_txn_indexes();
+  bool sync_step();
+  bool sync_txn_indexes();
   void start_segment_sync(const SegmentPtr& segment);
   void start_names_sync();
-  Status start_sync(IoKind kind, const SegmentPtr& segment, const std::string& name);
-  Status save_txn_index(Segment& segment, Offset below);
-  Status save_txn_indexes(Offset below);
-  void save_epochs();
+  FileStep saving_txn_index(Segment& segment, Offset below);
+  /// Those of all segments that the recovery point does not cover yet.
+  FileStep saving_txn_indexes(Offset below);
+  FileStep saving_epochs();
 
   // snapshots of the producers (snapshot_files.cc)
   /// Begins the next step that makes the snapshot of the segment's base durable.
-  Status save_base_snapshot(const SegmentPtr& segment);
+  void save_base_snapshot(const SegmentPtr& segment);
   /// Writes a snapshot inside a segment if one is due. Returns true if it started an operation.
   bool save_inner_snapshot();
   bool may_write_inner_snapshot(Offset at) const;
   void start_snapshot_encoding(const std::shared_ptr<ProducerSnapshot>& snapshot);
-  /// `segment` is null for a snapshot inside a segment.
-  Status start_snapshot_write(const std::shared_ptr<ProducerSnapshot>& snapshot, const SegmentPtr& segment);
-  void end_snapshot_write(const SegmentPtr& segment, int32_t result);
-  void discard_inner_snapshot(Offset at, const Error& why);
+  /// It does not fail: such a snapshot is only a help.
+  FileStep writing_inner_snapshot(const std::shared_ptr<ProducerSnapshot>& snapshot);
+  void release_in_pool(std::shared_ptr<ProducerSnapshot> snapshot);
   /// Deletes the snapshots below `end` that belong to no segment.
   void doom_inner_snapshots(Offset end);
   /// Snapshots inside a segment only save a start from reading it, so just the newest are kept. The file of an older
   /// one becomes `next`.
-  void retire_old_snapshots(const std::string& next);
+  FileStep retiring_old_snapshots(const std::string& next);
 
   // the recovery point
   /// End of the newest image of the log that is completely written: above `written_` if it ends with skipped offsets.
@@ -293,7 +301,6 @@ class SegmentStore {
   IoKind io_kind_ = IoKind::none;
   SegmentPtr io_segment_;
   uint64_t io_end_ = 0, io_bytes_ = 0;
-  uint64_t io_generation_ = 0;  // of the journal's cursor when the operation began
   std::vector<Buffer> io_buffers_;
   Buffer io_blocks_;  // of a direct read or write
   FilePos io_blocks_at_ = 0;
@@ -317,7 +324,7 @@ class SegmentStore {
   bool snapshot_outdated_ = false;                    // a start would bring back a producer that was forgotten
   bool may_take_snapshot_ = false;                    // once in each checkpoint
   std::shared_ptr<ProducerSnapshot> inner_snapshot_;  // a large one, until its write begins
-  std::shared_ptr<ProducerSnapshot> io_snapshot_;     // being written
+  Offset io_snapshot_at_ = kNoOffset;                 // of the one inside a segment that is being written
   Offset own_snapshots_from_ = INT64_MAX;             // those from here on were written since the start
   bool sync_wanted_ = false;
   bool indexes_due_ = false;  // the checkpoint saves them although the records were synced without it
@@ -337,8 +344,11 @@ class SegmentStore {
     SegmentPtr fresh;
     std::string path;
     std::function<void(bool)> done;
-    enum class Stage { begun, renamed, removed } stage = Stage::begun;  // each is synced before the next begins
+    /// The old indexes are gone; the new segment is in memory; it has its name; the other old files are gone. Each
+    /// change of names is synced before the next begins.
+    enum class Stage { begun, cleared, placed, renamed, removed } stage = Stage::begun;
     std::shared_ptr<OpenFile> replaced{};  // while it is open, its blocks are not freed: a crash could undo the rename
+    bool is_given_up = false;
   };
   /// The first of the segments to be replaced; the end if they are not there as they were.
   std::vector<SegmentPtr>::iterator find_replaced();

@@ -6,15 +6,6 @@
 
 namespace weir::log {
 
-Status SegmentStore::start_sync(IoKind kind, const SegmentPtr& segment, const std::string& name) {
-  io::Disk& disk = host_.runtime().disk();
-  TRY_ASSIGN(io::FileId file, files_.open_named(name));
-  begin_io(kind, segment);
-  disk.sync(file, io_);
-  disk.close(file);  // the descriptor stays open until the sync has ended
-  return {};
-}
-
 void SegmentStore::start_segment_sync(const SegmentPtr& s) {
   s->cut_unsynced = false;
   io_end_ = s->written;
@@ -28,70 +19,51 @@ void SegmentStore::start_names_sync() {
   host_.runtime().disk().sync_dir(id_.dir, io_);
 }
 
-/// The indexes of a sealed segment are not rebuilt after a crash, so they are synced with it. Returns true if it
-/// started a sync.
-Result<bool> SegmentStore::sync_final_indexes(const SegmentPtr& s) {
-  if (s->indexes_final) return false;
-  if (s->index_files_synced == 0) TRY(files_.save_final_indexes(*s));
-  if (s->index_files_synced < 2) {
-    const char* suffix = SegmentFiles::final_index_files(*s)[s->index_files_synced];
-    TRY(start_sync(IoKind::index_sync, s, files_.name_of(*s, suffix)));
-    return true;
-  }
-  TRY(files_.commit_final_indexes(*s));
-  return false;
-}
-
-Result<bool> SegmentStore::sync_txn_indexes() {
+bool SegmentStore::sync_txn_indexes() {
   if (!files_.made()) return false;
-  TRY(save_txn_indexes(syncing_point_.offset));
-  for (const SegmentPtr& s : contents_.segments) {
-    if (!s->txns_unsynced) continue;
-    TRY(start_sync(IoKind::txns_sync, s, files_.name_of(*s, ".txnindex")));
-    s->txns_unsynced = false;
-    return true;
-  }
-  return false;
+  if (start(IoKind::files, nullptr, saving_txn_indexes(syncing_point_.offset))) return true;
+  const auto found = std::ranges::find_if(contents_.segments, [](const SegmentPtr& s) { return s->txns_unsynced; });
+  if (found == contents_.segments.end()) return false;
+  const SegmentPtr& s = *found;
+  return start(IoKind::files_sync, s,
+               {syncing(files_.name_of(*s, ".txnindex")).work, [s] { s->txns_unsynced = false; }});
 }
 
 /// Syncs the next thing that the recovery point depends on and that may only be in the page cache. Returns true if it
 /// started a sync, false if nothing is left.
-Result<bool> SegmentStore::sync_step() {
+bool SegmentStore::sync_step() {
   // Until a restart is journaled, the files are those of the log before it, and the recovery point has the state.
   const bool restarts = journal_.restarts();
   for (const SegmentPtr& s : contents_.segments) {
     if (s->base > syncing_point_.segment_base) break;
     if (s->producers && files_.made() && !restarts) {
-      TRY(save_base_snapshot(s));
+      save_base_snapshot(s);
       return true;
     }
     const bool sealed = s->base < syncing_point_.segment_base;
     const uint64_t need = sealed ? s->written : std::min(syncing_point_.position, s->written);
     if (sealed) {
-      TRY_ASSIGN(bool started, sync_final_indexes(s));
-      if (started) return true;
+      // The indexes of a sealed segment are not rebuilt after a crash, so they are synced with it.
+      if (!s->indexes_final) return start(IoKind::files_sync, s, files_.saving_final_indexes(*s));
       // A start takes a sealed segment as long as its file.
-      TRY(trim(*s));
+      if (s->padded) return start_opening(s) || start(IoKind::files, s, trimming(*s));
     } else if (std::exchange(indexes_due_, false) || s->synced < need) {
-      if (s->written > 0 && s->indexes_loaded) TRY(files_.save_indexes(*s, written_));
+      if (s->written > 0 && s->indexes_loaded && start(IoKind::files, s, files_.saving_indexes(*s, written_)))
+        return true;
     }
     if (s->synced >= need && !s->cut_unsynced) continue;
-    TRY(files_.reopen(*s));
+    if (start_opening(s)) return true;
     return start_segment_sync(s), true;
   }
-  TRY_ASSIGN(bool started, sync_txn_indexes());
-  if (started) return true;
-  if (save_inner_snapshot()) return true;
-  if (files_.metadata_unsynced()) {
-    TRY(start_sync(IoKind::metadata_sync, nullptr, files_.metadata_path()));
-    files_.metadata_synced();
-    return true;
-  }
+  if (sync_txn_indexes() || save_inner_snapshot()) return true;
+  if (files_.metadata_unsynced())
+    return start(IoKind::files_sync, nullptr,
+                 {syncing(files_.metadata_path()).work, [this] { files_.metadata_synced(); }});
   if (!files_.names_unsynced()) return false;
   return start_names_sync(), true;
 }
 
-Status SegmentStore::save_txn_index(Segment& s, Offset below) {
+FileStep SegmentStore::saving_txn_index(Segment& s, Offset below) {
   // Entries are only appended. Those of truncated records stay until the files are cut, since until then a start may
   // bring the records back.
   std::vector<uint8_t> bytes;
@@ -110,18 +82,23 @@ Status SegmentStore::save_txn_index(Segment& s, Offset below) {
   }
   if (bytes.empty()) return {};
   if (s.txns_on_disk == 0) files_.names_changed();
-  TRY(files_.write_named(files_.name_of(s, ".txnindex"), s.txns_on_disk * kTxnEntrySize, bytes));
-  s.txns_on_disk = n;
-  s.txns_unsynced = true;
-  return {};
+  // Also if it was cut meanwhile: the cut goes by what the file has.
+  const auto then = [&s, n] {
+    s.txns_on_disk = n;
+    s.txns_unsynced = true;
+  };
+  return {writing(files_.name_of(s, ".txnindex"), s.txns_on_disk * kTxnEntrySize, std::move(bytes)).work, then};
 }
 
-Status SegmentStore::save_txn_indexes(Offset below) {
-  if (contents_.aborted.empty()) return {};
+FileStep SegmentStore::saving_txn_indexes(Offset below) {
+  FileStep all;
+  if (contents_.aborted.empty()) return all;
   for (const SegmentPtr& s : contents_.segments) {
-    if (s->base < below && s->end > recovery_point_.segment_base) TRY(save_txn_index(*s, below));
+    if (s->base >= below || s->end <= recovery_point_.segment_base) continue;
+    FileStep one = saving_txn_index(*s, below);
+    if (one) all = both(std::move(all), {std::move(one.work), [s, then = std::move(one.then)] { then(); }});
   }
-  return {};
+  return all;
 }
 
 std::optional<AbortedDigest> SegmentStore::aborted_digest() const {
@@ -134,18 +111,18 @@ Status SegmentStore::rewrite_txn_indexes() {
   for (const SegmentPtr& s : contents_.segments) {
     TRY(files_.remove_named(files_.name_of(*s, ".txnindex")));
     s->txns_on_disk = 0;
-    TRY(save_txn_index(*s, contents_.end()));
-    if (std::exchange(s->txns_unsynced, false)) TRY(files_.sync_now(*s, ".txnindex"));
+    TRY(files_.take(saving_txn_index(*s, contents_.end())));
+    if (std::exchange(s->txns_unsynced, false)) TRY(files_.take(syncing(files_.name_of(*s, ".txnindex"))));
   }
   return files_.sync_names_now();
 }
 
-void SegmentStore::save_epochs() {
+FileStep SegmentStore::saving_epochs() {
   // Only for people and Kafka's tools: a start reads the epochs from the state (format.md §8), so there is no sync, and
   // errors are ignored.
-  if (!files_.made() || !epochs_dirty_) return;
-  std::string text = contents_.epochs.to_text();
-  (void)files_.write_named(files_.path("leader-epoch-checkpoint"), 0, as_bytes(text)).ok();
+  if (!files_.made() || !epochs_dirty_) return {};
+  const std::string text = contents_.epochs.to_text();
+  return writing(files_.path("leader-epoch-checkpoint"), 0, {text.begin(), text.end()});
 }
 
 Offset SegmentStore::written_end() const {
@@ -290,21 +267,16 @@ Status SegmentStore::write_now() {
 Status SegmentStore::complete_files(io::SyncList& unsynced) {
   for (const SegmentPtr& s : contents_.segments) {
     if (s->producers && files_.made()) {
-      TRY(files_.save_producers(*s));
+      TRY(files_.take(writing(files_.name_of(*s, ".snapshot"), 0, *s->producers->bytes())));
+      files_.add_snapshot(s->base);
       unsynced.files.push_back(files_.name_of(*s, ".snapshot"));
       s->producers.reset();
     }
-    if (s->sealed && !s->indexes_final) {
-      TRY(files_.save_final_indexes(*s));
-      for (const char* suffix : SegmentFiles::final_index_files(*s)) {
-        if (s->indexes_rebuilt)
-          TRY(files_.sync_now(*s, suffix));
-        else
-          unsynced.files.push_back(files_.name_of(*s, suffix));
-      }
-      TRY(files_.commit_final_indexes(*s));
+    if (s->sealed && !s->indexes_final) TRY(files_.take(files_.saving_final_indexes(*s, &unsynced)));
+    if (s->sealed && s->padded) {
+      TRY(files_.reopen(*s));
+      TRY(files_.take(trimming(*s)));
     }
-    if (s->sealed) TRY(trim(*s));
     if (s->synced == s->written && !(s->cut_unsynced && s->sealed)) continue;
     if (s->synced == 0) files_.names_changed();
     s->cut_unsynced = false;
@@ -312,13 +284,13 @@ Status SegmentStore::complete_files(io::SyncList& unsynced) {
     TRY(files_.open(*s));
     unsynced.files.push_back(files_.name_of(*s));
     s->synced = s->written;
-    if (!s->sealed) TRY(files_.save_indexes(*s, written_));
+    if (!s->sealed) TRY(files_.take(files_.saving_indexes(*s, written_)));
   }
-  if (files_.made()) TRY(save_txn_indexes(contents_.end()));
+  if (files_.made()) TRY(files_.take(saving_txn_indexes(contents_.end())));
   for (const SegmentPtr& s : contents_.segments) {
     if (std::exchange(s->txns_unsynced, false)) unsynced.files.push_back(files_.name_of(*s, ".txnindex"));
   }
-  save_epochs();
+  (void)files_.take(saving_epochs()).ok();
   files_.hand_over_names(unsynced);
   return {};
 }

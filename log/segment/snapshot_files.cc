@@ -1,5 +1,4 @@
-// The .snapshot files of a log (format.md §7). A small snapshot is written at once. The pool of threads encodes a large
-// one, and it is written in the background.
+// The .snapshot files of a log (format.md §7). The pool of threads encodes a large snapshot.
 #include <algorithm>
 #include <utility>
 
@@ -18,14 +17,23 @@ std::string snapshot_name(Offset at) { return segment_file_name(at, ".snapshot")
 
 }  // namespace
 
-Status SegmentStore::save_base_snapshot(const SegmentPtr& segment) {
-  if (!segment->producers->is_large()) {
-    TRY(files_.save_producers(*segment));
-    return start_sync(IoKind::snapshot_sync, segment, files_.name_of(*segment, ".snapshot"));
-  }
-  if (segment->producers->is_encoded()) return start_snapshot_write(segment->producers, segment);
-  start_snapshot_encoding(segment->producers);
-  return {};
+void SegmentStore::save_base_snapshot(const SegmentPtr& segment) {
+  const std::shared_ptr<ProducerSnapshot>& snapshot = segment->producers;
+  if (snapshot->is_large() && !snapshot->is_encoded()) return start_snapshot_encoding(snapshot);
+  files_.add_snapshot(segment->base);  // now, so that a truncation removes it
+  const auto work = [path = files_.name_of(*segment, ".snapshot"),
+                     bytes = snapshot->bytes()](io::FileSystem& fs) -> Status {
+    TRY(fs.write_file(path, 0, *bytes));
+    return sync_file(fs, path);
+  };
+  start(IoKind::files_sync, segment,
+        {work, [this, segment] { release_in_pool(std::exchange(segment->producers, nullptr)); }});
+}
+
+/// Even freeing that much memory takes milliseconds.
+void SegmentStore::release_in_pool(std::shared_ptr<ProducerSnapshot> snapshot) {
+  if (!snapshot || !snapshot->is_large()) return;
+  host_.run_in_pool([snapshot = std::move(snapshot)]() mutable { snapshot.reset(); }, [] {});
 }
 
 void SegmentStore::producer_forgotten(Offset changed_at) {
@@ -39,26 +47,20 @@ bool SegmentStore::save_inner_snapshot() {
   const ProducerState& producers = contents_.producers;
   const uint64_t appended_max = std::max(host_.bytes_per_snapshot(), kAppendedPerProducer * producers.size());
   if (std::exchange(may_take_snapshot_, false) && (snapshot_outdated_ || bytes_since_snapshot_ > appended_max)) {
-    if (producers.size() <= kFewProducers)
-      write_snapshot();
-    else if (may_write_inner_snapshot(contents_.end()))
-      inner_snapshot_ = producers.snapshot(contents_.end());
+    if (may_write_inner_snapshot(contents_.end())) inner_snapshot_ = producers.snapshot(contents_.end());
     snapshot_outdated_ = false;
     bytes_since_snapshot_ = 0;
   }
   if (!inner_snapshot_) return false;
-  if (!inner_snapshot_->is_encoded()) {
+  if (inner_snapshot_->is_large() && !inner_snapshot_->is_encoded()) {
     start_snapshot_encoding(inner_snapshot_);
     return true;
   }
   const auto snapshot = std::exchange(inner_snapshot_, nullptr);
   const Offset at = snapshot->offset();
   if (at < contents_.segments.front()->base || !may_write_inner_snapshot(at)) return false;
-  retire_old_snapshots(files_.path(snapshot_name(at)));
-  const Status started = start_snapshot_write(snapshot, nullptr);
-  if (!started) discard_inner_snapshot(at, started.error());
-  own_snapshots_from_ = std::min(own_snapshots_from_, at);
-  return started.ok();
+  io_snapshot_at_ = at;
+  return start(IoKind::files, nullptr, writing_inner_snapshot(snapshot));
 }
 
 bool SegmentStore::may_write_inner_snapshot(Offset at) const {
@@ -74,20 +76,35 @@ bool SegmentStore::may_write_inner_snapshot(Offset at) const {
 
 void SegmentStore::write_snapshot() {
   const Offset at = contents_.end();
-  if (!may_write_inner_snapshot(at)) return;
-  const std::string path = files_.path(snapshot_name(at));
-  retire_old_snapshots(path);
-  const Status written = files_.write_named(path, 0, contents_.producers.encode(at));
-  if (!written) return discard_inner_snapshot(at, written.error());
-  CHECK(files_.snapshots.empty() || files_.snapshots.back() < at, "snapshots do not grow", at);
-  files_.snapshots.push_back(at);
-  own_snapshots_from_ = std::min(own_snapshots_from_, at);
+  if (io_snapshot_at_ != kNoOffset || !may_write_inner_snapshot(at)) return;
+  const auto bytes = std::make_shared<std::vector<uint8_t>>(contents_.producers.encode(at));
+  (void)files_.take(writing_inner_snapshot(std::make_shared<ProducerSnapshot>(at, bytes))).ok();
 }
 
-void SegmentStore::discard_inner_snapshot(Offset at, const Error& why) {
-  if (why.code != ErrorCode::no_space) WEIR_WARN("{}: no producer snapshot: {}", id_.tp.to_string(), why.message());
-  (void)files_.remove_named(files_.path(snapshot_name(at))).ok();
-  std::erase(files_.snapshots, at);
+FileStep SegmentStore::writing_inner_snapshot(const std::shared_ptr<ProducerSnapshot>& snapshot) {
+  const Offset at = snapshot->offset();
+  const std::string path = files_.path(snapshot_name(at));
+  FileStep retiring = retiring_old_snapshots(path);
+  // It counts from now on, so that a truncation removes it.
+  files_.snapshots.insert(std::ranges::upper_bound(files_.snapshots, at), at);
+  own_snapshots_from_ = std::min(own_snapshots_from_, at);
+  const bool large = snapshot->is_large();
+  if (large) files_.names_changed();
+  const auto written = std::make_shared<Status>();
+  const auto work = [path, large, written, bytes = snapshot->bytes()](io::FileSystem& fs) {
+    *written = fs.write_file(path, 0, *bytes);
+    if (*written && large) *written = sync_file(fs, path);
+    if (!*written) (void)fs.remove(path).ok();
+    return Status();
+  };
+  const auto then = [this, at, written, kept = snapshot]() mutable {
+    release_in_pool(std::move(kept));
+    if (*written) return;
+    if (written->code() != ErrorCode::no_space)
+      WEIR_WARN("{}: no producer snapshot: {}", id_.tp.to_string(), written->error().message());
+    std::erase(files_.snapshots, at);
+  };
+  return both(std::move(retiring), {work, then});
 }
 
 void SegmentStore::start_snapshot_encoding(const std::shared_ptr<ProducerSnapshot>& snapshot) {
@@ -100,34 +117,6 @@ void SegmentStore::start_snapshot_encoding(const std::shared_ptr<ProducerSnapsho
                     });
 }
 
-Status SegmentStore::start_snapshot_write(const std::shared_ptr<ProducerSnapshot>& snapshot,
-                                          const SegmentPtr& segment) {
-  io::Disk& disk = host_.runtime().disk();
-  TRY_ASSIGN(const io::FileId file, files_.open_named(files_.path(snapshot_name(snapshot->offset()))));
-  files_.add_snapshot(snapshot->offset());
-  Status emptied = disk.truncate(file, 0);
-  if (emptied) {
-    io_snapshot_ = snapshot;
-    begin_io(IoKind::snapshot_write, segment);
-    disk.writev_durable(file, 0, {ConstBytes(*snapshot->bytes())}, io_);
-  }
-  disk.close(file);  // the descriptor stays open until the write has ended
-  return emptied;
-}
-
-void SegmentStore::end_snapshot_write(const SegmentPtr& segment, int32_t result) {
-  std::shared_ptr<ProducerSnapshot> snapshot = std::exchange(io_snapshot_, nullptr);
-  if (result < 0) {
-    const Error error = io::error_of_errno(result, "snapshot write", id_.tp.to_string());
-    if (segment) return disk_refused(error);
-    discard_inner_snapshot(snapshot->offset(), error);
-  }
-  if (segment) segment->producers.reset();
-  // Even freeing that much memory takes milliseconds.
-  host_.run_in_pool([snapshot = std::move(snapshot)]() mutable { snapshot.reset(); }, [] {});
-  pump();
-}
-
 void SegmentStore::doom_inner_snapshots(Offset end) {
   std::erase_if(files_.snapshots, [&](Offset at) {
     if (at >= end || contents_.is_segment_base(at)) return false;
@@ -136,18 +125,23 @@ void SegmentStore::doom_inner_snapshots(Offset end) {
   });
 }
 
-void SegmentStore::retire_old_snapshots(const std::string& next) {
+FileStep SegmentStore::retiring_old_snapshots(const std::string& next) {
+  FileStep all;
   size_t kept = 1;  // the next one
   for (size_t i = files_.snapshots.size(); i-- > 0;) {
     if (contents_.is_segment_base(files_.snapshots[i]) || ++kept <= kSnapshotsKept) continue;
     // Creating a file costs far more than renaming one. Until it is overwritten, its offset shows that it is invalid.
     const std::string old = files_.path(snapshot_name(files_.snapshots[i]));
     // One that a start found may hold a later offset than its name says, from records that were cut since.
-    if (files_.snapshots[i] < own_snapshots_from_ || !host_.runtime().disk().rename(old, next))
-      (void)files_.remove_named(old).ok();
+    const auto retire = [old, next, is_own = files_.snapshots[i] >= own_snapshots_from_](io::FileSystem& fs) {
+      if (!is_own || !fs.rename(old, next)) (void)fs.remove(old).ok();
+      return Status();
+    };
+    all = both(std::move(all), {retire});
     files_.names_changed();  // a later truncation does not remove it again
     files_.snapshots.erase(files_.snapshots.begin() + static_cast<ptrdiff_t>(i));
   }
+  return all;
 }
 
 }  // namespace weir::log

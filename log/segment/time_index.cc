@@ -8,7 +8,7 @@ Offset TimeIndex::lookup(WallMillis timestamp) const {
   // Strictly below: an entry has the last offset of its batch, where earlier records may share the timestamp.
   auto at = std::lower_bound(entries_.begin(), entries_.end(), timestamp,
                              [](const Entry& e, WallMillis t) { return e.timestamp < t; });
-  return at == entries_.begin() ? base_ : base_ + (at - 1)->relative;
+  return at == entries_.begin() ? base_ : base_ + (at - 1)->relative + 1;
 }
 
 void TimeIndex::append(WallMillis timestamp, Offset offset) {

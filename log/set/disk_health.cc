@@ -8,6 +8,8 @@ namespace weir::log {
 namespace {
 
 constexpr uint64_t kReserveBytesPerLog = 32 << 10;  // a block for each of its files
+// Work on files that was under way fails, too, and finds nothing left to close. So it is repeated for a while.
+constexpr Duration kRetryFilesAfter = 10ms, kRetryFilesFor = 1s;
 constexpr Duration kSayFilesEvery = std::chrono::minutes(1);
 
 }  // namespace
@@ -32,13 +34,14 @@ void LogSetImpl::tell(const DiskSpace::Change& change) {
     runtime_.defer(lifetime_.guard([this] { options_.on_storage_changed(); }));
 }
 
-void LogSetImpl::restore_reserve() {
+void LogSetImpl::restore_reserve(bool blocks) {
   if (!waiting_.empty() || state_.waits_for_room() || journal_.waits_for_room()) return;
   if (const auto space = runtime_.disk().space(options_.dir); space && options_.reserve_bytes > 0) {
     // Segments are deleted only after a checkpoint, which may have to write all that the journal holds.
     const uint64_t wanted = options_.reserve_bytes + journal_.ring_bytes() +
                             std::bit_ceil(logs_.size() | 15) * kReserveBytesPerLog;
-    if (!reserve_.fill(std::min(wanted, space->total_bytes / 8), space_.room_for_reserve(space->free_bytes))) return;
+    if (!reserve_.fill(std::min(wanted, space->total_bytes / 8), space_.room_for_reserve(space->free_bytes), blocks))
+      return;
   }
   if (!space_.is_full()) return;
   check_free_space();
@@ -133,15 +136,19 @@ bool LogSetImpl::close_unused_files() {
         "are needed, which costs time. Raise the limit on open files (ulimit -n, LimitNOFILE in a systemd unit)",
         options_.dir, closed);
   }
+  if (closed > 0) retry_files_until_ = runtime_.now() + kRetryFilesFor;
   return closed > 0;
 }
 
 void LogSetImpl::out_of_files(PartitionLogImpl& log, const Error& error) {
   const bool closed = close_unused_files();
-  if (!closed && closing_) return give_up_closing(error);
+  const auto is_busy = [](const auto& other) { return other.second->store().busy(); };
+  const bool may_get_one = runtime_.now() < retry_files_until_ || std::ranges::any_of(logs_, is_busy);
+  if (!may_get_one && closing_) return give_up_closing(error);
   waiting_[log.identity().number] = std::static_pointer_cast<PartitionLogImpl>(log.shared_from_this());
-  if (!closed) return;  // the next tick tries again
-  runtime_.defer(lifetime_.guard([this] { try_again(); }));
+  // Otherwise the next tick tries again.
+  if (closed || (may_get_one && !files_timer_.armed()))
+    runtime_.arm_in(files_timer_, closed ? Duration{0} : kRetryFilesAfter);
 }
 
 void LogSetImpl::give_up_closing(const Error& error) {

@@ -13,63 +13,88 @@ constexpr Duration kFreedWithin = 10s;
 
 }  // namespace
 
-FileRemover::FileRemover(io::Runtime& runtime, DiskScheduler& scheduler, std::function<bool()> short_of_space)
+FileRemover::FileRemover(io::Runtime& runtime, io::FileWork& files, DiskScheduler& scheduler,
+                         std::function<bool()> short_of_space)
     : runtime_(runtime),
+      files_(files),
       scheduler_(scheduler),
       short_of_space_(std::move(short_of_space)),
       retry_([this] { next_step(); }),
       work_(runtime) {}
 
 void FileRemover::tick() {
-  std::erase_if(leftovers_, [this](const auto& leftover) {
-    return runtime_.disk().remove_tree(leftover.first).ok() || runtime_.now() >= leftover.second;
-  });
+  for (auto& leftover : std::exchange(leftovers_, {})) {
+    files_.run(
+        leftover.first, [dir = leftover.first](io::FileSystem& fs) { return fs.remove_tree(dir); },
+        [this, leftover](const Status& removed) {
+          if (!removed && runtime_.now() < leftover.second) leftovers_.push_back(leftover);
+        });
+  }
   next_directory();
+}
+
+size_t FileRemover::room() const {
+  return short_of_space_() ? 0 : kHeldMax - std::min(kHeldMax, held_.size() + promised_);
+}
+
+void FileRemover::hold(const std::string& dir, size_t most, std::function<Status(io::FileSystem&, Files&)> work,
+                       io::FileWork::Done done) {
+  const auto files = std::make_shared<Files>();
+  promised_ += most;
+  files_.run(
+      dir, [files, work = std::move(work)](io::FileSystem& fs) { return work(fs, *files); },
+      [this, files, most, done = std::move(done)](const Status& result) {
+        promised_ -= most;
+        for (auto& file : *files) held_.push_back({std::move(file), runtime_.now()});
+        if (!retry_.armed()) next_step();
+        if (done) done(result);
+      });
 }
 
 void FileRemover::next_directory() {
-  if (dirs_.empty() || removal_ || held_.size() > kHeldMax / 2) return;
-  removal_ = std::make_unique<Removal>();
-  removal_->remover = this;
-  removal_->dir = std::move(dirs_.front());
+  if (dirs_.empty() || removing_ || held_.size() > kHeldMax / 2) return;
+  removing_ = true;
+  scheduler_.ask(
+      DiskScheduler::Kind::background, kHeldBytesMin,
+      [this, dir = std::move(dirs_.front())](DiskScheduler::Turn turn) { remove_files(dir, std::move(turn)); });
   dirs_.pop_front();
-  removal_->done = [](io::Completion& c, int32_t result) noexcept {
-    static_cast<Removal&>(c).remover->files_removed(result);
-  };
-  scheduler_.ask(DiskScheduler::Kind::background, kHeldBytesMin,
-                 [this](DiskScheduler::Turn turn) { remove_files(std::move(turn)); });
 }
 
-void FileRemover::remove_files(DiskScheduler::Turn turn) {
-  removal_->turn = std::move(turn);
-  removal_->turn->use(0);
-  std::vector<std::string> names;
-  if (const auto entries = runtime_.disk().list(removal_->dir)) {
+void FileRemover::remove_files(const std::string& dir, DiskScheduler::Turn turn) {
+  turn->use(0);
+  const size_t most = std::min(room(), kHeldMax / 2);
+  const auto work = [dir, most](io::FileSystem& fs, Files& held) -> Status {
+    const auto entries = fs.list(dir);
+    if (!entries) return fs.remove_tree(dir);
     for (const io::DirEntry& e : *entries) {
-      removal_->all = e.size < kHeldBytesMin || held_.size() < kHeldMax;
-      if (!removal_->all) break;
-      if (e.size >= kHeldBytesMin) free_gradually(removal_->dir + "/" + e.name);
-      names.push_back(e.name);
+      if (e.size < kHeldBytesMin || most == 0) continue;
+      if (held.size() == most) return ErrorCode::operation_not_attempted;
+      if (auto file = fs.hold(dir + "/" + e.name, kHeldBytesMin)) held.push_back(std::move(file));
+      TRY(fs.remove_if_there(dir + "/" + e.name));
     }
-  }
-  runtime_.disk().remove_files(removal_->dir, std::move(names), *removal_);
+    return fs.remove_tree(dir);
+  };
+  hold(dir, most, work, [this, dir, turn = std::move(turn)](const Status& removed) {
+    removing_ = false;
+    if (removed.code() == ErrorCode::operation_not_attempted)
+      dirs_.push_back(dir);  // the rest has to wait for room
+    else if (!removed)
+      leftovers_.emplace_back(dir, runtime_.now() + kLeftoversFor);
+    next_directory();
+  });
 }
 
-void FileRemover::files_removed(int32_t result) {
-  const std::unique_ptr<Removal> ended = std::move(removal_);
-  if (!ended->all && result >= 0)
-    dirs_.push_back(ended->dir);
-  else if (!runtime_.disk().remove_tree(ended->dir))
-    leftovers_.emplace_back(ended->dir, runtime_.now() + kLeftoversFor);
-  next_directory();
-}
-
-void FileRemover::free_gradually(const std::string& path) {
-  if (held_.size() >= kHeldMax || short_of_space_()) return;
-  auto file = io::DoomedFile::hold(runtime_, path, kHeldBytesMin);
-  if (!file) return;
-  held_.push_back({std::move(file), runtime_.now()});
-  if (!retry_.armed()) next_step();
+void FileRemover::free_gradually(const std::string& dir, std::vector<std::string> names) {
+  const size_t most = std::min(room(), names.size());
+  if (most == 0) return;
+  const auto work = [dir, most, names = std::move(names)](io::FileSystem& fs, Files& held) {
+    for (const std::string& name : names) {
+      if (held.size() == most) break;
+      if (auto file = fs.hold(dir + "/" + name, kHeldBytesMin)) held.push_back(std::move(file));
+    }
+    return Status();
+  };
+  hold(dir, most, work, nullptr);
 }
 
 void FileRemover::next_step() {

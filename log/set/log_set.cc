@@ -74,8 +74,8 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
            [this](const JournalMark& m) { recycle_early(m); },
            [this](const JournalMark& m, std::function<void(Status)> done) { state_.store(&m, false, std::move(done)); },
            [this](const Error& e) { storage_failed(e); }}),
-      remover_(runtime, scheduler_, [this] { return space_.is_short(); }),
-      reserve_(runtime, path("reserve")),
+      remover_(runtime, file_work_, scheduler_, [this] { return space_.is_short(); }),
+      reserve_(runtime, file_work_, path("reserve")),
       compactor_(runtime, scheduler_, options_.compactor),
       scrubber_(runtime, scheduler_, logs_, options_.scrub,
                 {[this] { return read_cell(kScrubCell); },
@@ -125,11 +125,11 @@ Status LogSetImpl::start(RecoveryReport& report) {
     log->restore_history(read_cell(compaction_cell(tp)));
     log->restore_damage(read_cell(damage_cell(tp)));
   }
-  list_strays();
+  (void)listing_strays().take(runtime_.disk()).ok();
   if (strays_ > 0)
     WEIR_WARN("{}: directories that were set aside (*-stray): {}. {}", options_.dir, strays_, kStrayAdvice);
   check_free_space();
-  restore_reserve();
+  restore_reserve(/*blocks=*/true);
   check_invariants();
   return {};
 }
@@ -177,7 +177,7 @@ Result<PartitionLog*> LogSetImpl::create(const TopicPartition& tp, const Uuid& t
       if (!log)
         return Error(ErrorCode::kafka_storage_error, "create log",
                      path(tp.to_string()) + " is in the way and is not a log of this node; move it elsewhere");
-      TRY(set_files_aside(tp.to_string(), "a new log has its name"));
+      TRY(setting_aside(tp.to_string(), "a new log has its name").take(runtime_.disk()));
     }
   }
   clear_cell(compaction_cell(tp));  // a crash may have kept the removal of an earlier log from clearing it
@@ -223,14 +223,20 @@ Status LogSetImpl::end_log(const TopicPartition& tp, bool keep_files) {
     // new log of the same name creates its files even later.
     removals_pending_.insert(tp);
     e.done = [this, tp, keep_files, id = log->topic_id()](Status journaled) {
-      removals_pending_.erase(removals_pending_.find(tp));
-      if (!journaled) return;
-      const Status renamed = keep_files
-                                 ? set_files_aside(tp.to_string(), "the cluster's metadata does not account for it")
+      if (!journaled) {
+        removals_pending_.erase(removals_pending_.find(tp));
+        return;
+      }
+      FileStep step = keep_files ? setting_aside(tp.to_string(), "the cluster's metadata does not account for it")
                                  : delete_log_files(tp, id);
-      if (renamed) return;
-      WEIR_WARN("removing {}: {}", tp.to_string(), renamed.error().message());
-      if (keep_files && logs_.contains(tp)) storage_failed(renamed.error());  // the new log would overwrite the files
+      state_.begin_directory_removal();
+      std::move(step).begin(file_work_, path(tp.to_string()), [this, tp, keep_files](const Status& renamed) {
+        removals_pending_.erase(removals_pending_.find(tp));
+        if (!renamed) WEIR_WARN("removing {}: {}", tp.to_string(), renamed.error().message());
+        // The new log would overwrite the files.
+        if (!renamed && keep_files && logs_.contains(tp)) storage_failed(renamed.error());
+        state_.end_directory_removal();
+      });
     };
   }
   journal_.add(std::move(e));
@@ -314,65 +320,97 @@ Result<bool> LogSetImpl::holds_log(const std::string& dir) {
   return false;
 }
 
-Status LogSetImpl::set_files_aside(const std::string& name, std::string_view why) {
-  io::Disk& disk = runtime_.disk();
-  TRY_ASSIGN(const bool there, disk.exists(path(name)));
-  if (!there) return {};
-  state_.note_directory_removed();
-  if (const auto entries = disk.list(path(name)); entries && entries->empty()) return disk.remove(path(name));
-  TRY(set_directory_aside(disk, path(name), why));
-  ++strays_;
-  return {};
+struct LogSetImpl::Cleared {
+  bool is_gone = false, is_stray = false;
+  std::string doomed;  // its new name, if it is to be deleted
+
+  Status set_aside(io::FileSystem& fs, const std::string& dir, const char* why) {
+    TRY_ASSIGN(const bool there, fs.exists(dir));
+    if (!there) return {};
+    is_gone = true;
+    if (const auto entries = fs.list(dir); entries && entries->empty()) return fs.remove(dir);
+    TRY(set_directory_aside(fs, dir, why));
+    is_stray = true;
+    return {};
+  }
+};
+
+FileStep LogSetImpl::clearing(std::function<Status(io::FileSystem&, Cleared&)> clear) {
+  const auto cleared = std::make_shared<Cleared>();
+  return {[cleared, clear = std::move(clear)](io::FileSystem& fs) { return clear(fs, *cleared); },
+          [this, cleared] {
+            if (cleared->is_gone) state_.note_directory_removed();
+            if (cleared->is_stray) count_strays();
+            if (!cleared->doomed.empty()) remover_.remove_directory(cleared->doomed);
+          }};
+}
+
+FileStep LogSetImpl::setting_aside(const std::string& name, const char* why) {
+  return clearing(
+      [dir = path(name), why](io::FileSystem& fs, Cleared& cleared) { return cleared.set_aside(fs, dir, why); });
 }
 
 void LogSetImpl::count_strays() {
   ++strays_;
   next_stray_count_ = runtime_.now();
-  if (logs_.size() <= options_.logs_at_once) list_strays();
+  if (started_ && logs_.size() <= options_.logs_at_once) listing_strays().begin(file_work_, options_.dir);
 }
 
-void LogSetImpl::list_strays() {
+FileStep LogSetImpl::listing_strays() {
   next_stray_count_ = runtime_.now() + kCountStraysEvery;
-  io::Disk& disk = runtime_.disk();
-  if (strays_ > 0 && strays_ == listed_strays_.size()) {  // there are no new ones, and a listing looks at every log
-    std::erase_if(listed_strays_, [&](const std::string& name) {
-      const auto there = disk.exists(path(name));
-      return there && !*there;
-    });
-  } else {
-    const auto entries = disk.list(options_.dir);
-    if (!entries) return;
-    listed_strays_.clear();
-    for (const io::DirEntry& entry : *entries)
-      if (is_stray(entry.name)) listed_strays_.push_back(entry.name);
-  }
-  strays_ = listed_strays_.size();
+  const auto names = std::make_shared<std::vector<std::string>>(listed_strays_);
+  const bool are_known = strays_ > 0 && strays_ == listed_strays_.size();  // a listing looks at every log
+  const auto work = [names, are_known, dir = options_.dir](io::FileSystem& fs) -> Status {
+    if (are_known) {
+      std::erase_if(*names, [&](const std::string& name) {
+        const auto there = fs.exists(dir + "/" + name);
+        return there && !*there;
+      });
+      return {};
+    }
+    TRY_ASSIGN(const auto entries, fs.list(dir));
+    names->clear();
+    for (const io::DirEntry& entry : entries)
+      if (is_stray(entry.name)) names->push_back(entry.name);
+    return {};
+  };
+  const auto then = [this, names, counted = strays_] {
+    if (strays_ > counted) return;  // the listing may lack one, and another follows
+    listed_strays_ = std::move(*names);
+    strays_ = listed_strays_.size();
+  };
+  return {work, then};
 }
 
-Status LogSetImpl::delete_log_files(const TopicPartition& tp, const Uuid& topic_id) {
+FileStep LogSetImpl::delete_log_files(const TopicPartition& tp, const Uuid& topic_id) {
   // As in Kafka: renamed at once, so that the name is free, and deleted later.
-  io::Disk& disk = runtime_.disk();
-  TRY_ASSIGN(bool there, disk.exists(path(tp.to_string())));
-  if (!there) return {};
-  if (const auto named = topic_of_directory(disk, path(tp.to_string())); named && is_other_topic(*named, topic_id))
-    return set_files_aside(tp.to_string(), "it belongs to another topic");
   char unique[24];
   std::snprintf(unique, sizeof unique, ".%016llx", static_cast<unsigned long long>(runtime_.random().next()));
   // Cut the name: with the longest topic name it would be too long for a file system.
-  std::string doomed = path(tp.to_string().substr(0, 200) + unique + "-delete");
-  const Status renamed = disk.rename(path(tp.to_string()), doomed);
-  // Even a new name may need room.
-  TRY(renamed.code() == ErrorCode::no_space ? disk.remove_tree(path(tp.to_string())) : renamed);
-  if (renamed) remover_.remove_directory(doomed);
-  state_.note_directory_removed();
-  return {};
+  const std::string dir = path(tp.to_string()), doomed = path(tp.to_string().substr(0, 200) + unique + "-delete");
+  return clearing([dir, doomed, topic_id](io::FileSystem& fs, Cleared& cleared) -> Status {
+    TRY_ASSIGN(bool there, fs.exists(dir));
+    if (!there) return {};
+    if (const auto named = topic_of_directory(fs, dir); named && is_other_topic(*named, topic_id))
+      return cleared.set_aside(fs, dir, "it belongs to another topic");
+    const Status renamed = fs.rename(dir, doomed);
+    if (renamed) cleared.doomed = doomed;
+    cleared.is_gone = true;
+    // Even a new name may need room.
+    return renamed.code() == ErrorCode::no_space ? fs.remove_tree(dir) : renamed;
+  });
 }
 
-Status LogSetImpl::before_directory_made(const TopicPartition& tp) {
-  const auto has_records = [](const io::DirEntry& e) { return e.name.ends_with(".log") && e.size > 0; };
-  if (const auto found = runtime_.disk().list(path(tp.to_string())); found && std::ranges::any_of(*found, has_records))
-    TRY(set_files_aside(tp.to_string(), "a new log has its name"));
-  return state_.before_directory_made();
+FileStep LogSetImpl::make_directory(const TopicPartition& tp) {
+  const std::string dir = path(tp.to_string());
+  FileStep cleared = clearing([dir, parent = options_.dir](io::FileSystem& fs, Cleared& done) -> Status {
+    const auto has_records = [](const io::DirEntry& e) { return e.name.ends_with(".log") && e.size > 0; };
+    if (const auto found = fs.list(dir); !found || std::ranges::none_of(*found, has_records)) return {};
+    TRY(done.set_aside(fs, dir, "a new log has its name"));
+    return fs.sync_dir_now(parent);
+  });
+  FileStep made{[dir](io::FileSystem& fs) { return fs.make_dirs(dir); }, [this] { state_.note_directory_made(); }};
+  return both(std::move(cleared), both(state_.syncing_removals(), std::move(made)));
 }
 
 void LogSetImpl::write_cell(const std::string& name, ConstBytes value, std::function<void(Status)> done) {
@@ -584,7 +622,7 @@ void LogSetImpl::tick() {
   huge_pages::trim();
   if (memory_only()) return;
   if (runtime_.clock().doubt_ms() == 0) cells_.set_number(kSureTimeCell, runtime_.sure_now());
-  restore_reserve();
+  restore_reserve(/*blocks=*/space_.is_full());
   if (cache_.expire(runtime_.now(), evictor())) give_back_memory();
   try_again();
   line_.look();
@@ -592,7 +630,7 @@ void LogSetImpl::tick() {
   scrubber_.tick();
   check_free_space();
   remover_.tick();
-  if (strays_ > 0 && runtime_.now() >= next_stray_count_) list_strays();
+  if (strays_ > 0 && runtime_.now() >= next_stray_count_) listing_strays().begin(file_work_, options_.dir);
   if (flush_.anything_dirty()) flush_.write_all();
   const bool checkpoint_due = std::exchange(compaction_waits_, false) ||
                               runtime_.now() - last_timed_checkpoint_ > checkpoint_interval();
@@ -636,7 +674,9 @@ void LogSetImpl::finish_close() {
       flush_.stop();
       scheduler_.stop();
       compactor_.when_idle([this, written] {
-        if (close_done_) std::exchange(close_done_, nullptr)(written);
+        file_work_.when_idle([this, written] {
+          if (close_done_) std::exchange(close_done_, nullptr)(written);
+        });
       });
     });
   });

@@ -64,6 +64,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   ProducerCounts producer_counts() const override { return producers_.counts(); }
   ScrubCounts scrubbed() const override { return scrubber_.counts(); }
   uint64_t strays() const override { return strays_; }
+  std::vector<std::string> stray_names() const override { return listed_strays_; }
   uint64_t tail_cache_used() const override { return cache_.used(); }
   uint64_t read_cache_used() const override { return read_cache_.used(); }
   void set_cache_limits(uint64_t tail_bytes, uint64_t read_bytes) override;
@@ -80,6 +81,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
 
   // LogHost
   io::Runtime& runtime() override { return runtime_; }
+  io::FileWork& file_work() override { return file_work_; }
   CommitJournal& journal() override { return journal_; }
   JournalLine& journal_line() override { return line_; }
   TailCache& cache() override { return cache_; }
@@ -105,15 +107,17 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   }
   void store_history(const PartitionLogImpl& log, std::function<void(Status)> done) override;
   void note_state_changed(PartitionLogImpl& log) override;
-  Status before_directory_made(const TopicPartition& tp) override;
+  FileStep make_directory(const TopicPartition& tp) override;
   void store_points_soon() override { state_.store_soon(); }
   void checkpoint_soon() override;
-  void free_gradually(const std::string& path) override { remover_.free_gradually(path); }
+  void free_gradually(const std::string& dir, std::vector<std::string> names) override {
+    remover_.free_gradually(dir, std::move(names));
+  }
   void disk_full(PartitionLogImpl& log, const Error& error) override;
   bool close_unused_files() override;
   void out_of_files(PartitionLogImpl& log, const Error& error) override;
   void on_files_removed(PartitionLogImpl& log, const Error& error) override;
-  Status delete_log_files(const TopicPartition& tp, const Uuid& topic_id) override;
+  FileStep delete_log_files(const TopicPartition& tp, const Uuid& topic_id) override;
   void storage_failed(const Error& error) override;
   // JournalOwner
   void on_journal_progress() override;
@@ -167,7 +171,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   /// Call when a write has found the disk full. It is repeated at once with room from the reserve, or else each tick.
   void wait_for_room(const Error& error);
   /// Fills the reserve, and ends the refusals of a full disk once it has room.
-  void restore_reserve();
+  void restore_reserve(bool blocks);
   /// Logs a change of the disk's space, and tells the node of it.
   void tell(const DiskSpace::Change& change);
   void try_again();
@@ -175,13 +179,16 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   void finish_close();
   Status end_log(const TopicPartition& tp, bool keep_files);
   /// Sets the directory `name` aside, if there is one. An empty one is removed.
-  Status set_files_aside(const std::string& name, std::string_view why);
+  FileStep setting_aside(const std::string& name, const char* why);
+  /// What a step has done to a log's directory.
+  struct Cleared;
+  FileStep clearing(std::function<Status(io::FileSystem&, Cleared&)> clear);
   void count_strays() override;
   void before_first_append(PartitionLogImpl& log, LeaderEpoch epoch) override;
   void note_truncation(PartitionLogImpl& log, Offset to) override;
   /// The log can no longer take its missing files back. `continued_in`: the epoch of a new history, if one begins.
   void stop_awaiting(PartitionLogImpl& log, LeaderEpoch continued_in);
-  void list_strays();
+  FileStep listing_strays();
   static LogKey key_of(const TopicPartition& tp, const Uuid& topic_id);
   LogPtr make_log(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config);
   LogPtr by_key(const LogKey& key);
@@ -204,6 +211,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   CommitJournal journal_;
   JournalLine line_;
   FlushScheduler flush_;
+  io::FileWork file_work_{runtime_.disk()};
   FileRemover remover_;
   DiskReserve reserve_;
   Compactor compactor_;
@@ -217,7 +225,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   std::map<uint64_t, PartitionLogImpl*> by_number_;
   std::map<LogKey, LogPtr> by_key_;
   StateWriter state_{runtime_, {*this, *this, logs_, cells_}, options_.dir, options_.logs_at_once};
-  std::multiset<TopicPartition> removals_pending_;  // their entries are not durable yet
+  std::multiset<TopicPartition> removals_pending_;  // their directories are not gone yet
   std::vector<LogPtr> to_notify_;
   std::vector<LogPtr> retired_;
   Lifetime lifetime_;
@@ -252,7 +260,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   MonoTime last_timed_checkpoint_{0};
   const MonoTime opened_at_ = runtime_.now();
   MonoTime next_retention_{0};
-  MonoTime files_said_next_{INT64_MIN / 2};
+  MonoTime files_said_next_{INT64_MIN / 2}, retry_files_until_{INT64_MIN / 2};
+  io::Timer files_timer_{[this] { try_again(); }};
   std::function<void(Status)> close_done_;
   std::optional<Error> failure_;
 

@@ -52,11 +52,15 @@ Status StateWriter::sync_names_now() {
   return with_descriptors(set_.host, [&] { return runtime_.disk().sync_dir_now(dir_); });
 }
 
-Status StateWriter::before_directory_made() {
-  TRY(sync_removals_now());
-  names_removed_ = false;
-  names_changed_ = true;
-  return {};
+void StateWriter::end_directory_removal() {
+  --removals_under_way_;
+  begin_write();
+}
+
+FileStep StateWriter::syncing_removals() {
+  if (removals_ == removals_synced_ && removals_under_way_ == 0) return {};
+  return {[dir = dir_](io::FileSystem& fs) { return fs.sync_dir_now(dir); },
+          [this, removals = removals_] { removals_synced_ = std::max(removals_synced_, removals); }};
 }
 
 std::shared_ptr<StateWriter::Write> StateWriter::gather() {
@@ -133,7 +137,7 @@ void StateWriter::try_again() {
 }
 
 void StateWriter::begin_write() {
-  if (write_ || !wanted_ || failure_) return;
+  if (write_ || !wanted_ || failure_ || removals_under_way_ > 0) return;
   const auto w = write_ = gather();
   w->done = [](io::Completion& c, int32_t result) noexcept {
     auto& write = static_cast<Write&>(c);
@@ -141,7 +145,7 @@ void StateWriter::begin_write() {
   };
   // A recovery point depends on its segment, so the directory names on the way to it are synced first.
   if (std::exchange(names_changed_, false)) w->step = Write::Step::names;
-  // The texts are written on this thread, so long ones not with every checkpoint.
+  // Long texts are not written with every checkpoint.
   const bool many = set_.logs.size() > logs_at_once_;
   const bool with_texts = w->recycle &&
                           (!many || runtime_.now() >= next_texts_ || set_.owner.texts_interval() == Duration{0});
@@ -193,7 +197,10 @@ void StateWriter::end_write(const Status& result) {
     changes_stored_ = w->changes;
     if (w->recycle) {
       set_.owner.on_mark_stored(last.journal);
-      write_checkpoint_texts(runtime_.disk(), dir_, w->encoding->texts);
+      set_.host.file_work().run(dir_, [dir = dir_, texts = std::move(w->encoding->texts)](io::FileSystem& fs) {
+        write_checkpoint_texts(fs, dir, texts);
+        return Status();
+      });
     }
   } else {
     changed_ = true;
@@ -213,8 +220,9 @@ void StateWriter::end_write(const Status& result) {
 
 Status StateWriter::write_now() {
   CHECK(!write_, "a state is being written");
-  if (names_changed_ || names_removed_) TRY(sync_names_now());
-  names_changed_ = names_removed_ = false;
+  if (names_changed_ || removals_ != removals_synced_) TRY(sync_names_now());
+  names_changed_ = false;
+  removals_synced_ = removals_;
   // A start changes logs and cells without telling.
   whole_ = std::make_shared<LogState>(LogState{.cells = set_.cells.all()});
   for (const auto& [tp, log] : set_.logs) log->note_changed();

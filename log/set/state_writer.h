@@ -56,14 +56,21 @@ class StateWriter {
   void note_changed() { changed_ = true; }
   bool has_changed() const { return changed_; }
   void note_log_removed(const TopicPartition& tp) { removed_logs_.insert(tp); }
-  void note_directory_removed() { names_changed_ = names_removed_ = true; }
+  void note_directory_made() { names_changed_ = true; }
+  void note_directory_removed() {
+    names_changed_ = true;
+    ++removals_;
+  }
   /// A directory is gone, but no recovery point depends on that.
-  void note_directory_missing() { names_removed_ = true; }
-  /// The removal of an old directory must be durable before a new one of the same name is created.
-  Status before_directory_made();
-  /// These two block.
+  void note_directory_missing() { ++removals_; }
+  /// No write begins between these two: the journal has to keep the removal of a log while its directory is there.
+  void begin_directory_removal() { ++removals_under_way_; }
+  void end_directory_removal();
+  /// The removal of an old directory must be durable before a new one of the same name is created. This covers those
+  /// that end before the step is taken.
+  FileStep syncing_removals();
+  /// Blocks.
   Status sync_names_now();
-  Status sync_removals_now() { return names_removed_ ? sync_names_now() : Status(); }
 
   /// Writes the state in the background, with the recovery points as of the beginning of the write. With a `mark`, the
   /// journal is then recycled up to it. `done` may be null.
@@ -101,7 +108,9 @@ class StateWriter {
   uint64_t changes_stored_ = 0;
   mutable uint64_t checked_sequence_ = 0;
   bool changed_ = false;
-  bool names_changed_ = false, names_removed_ = false;  // in the log directory, since its last sync
+  bool names_changed_ = false;                   // in the log directory, since its last sync
+  uint64_t removals_ = 0, removals_synced_ = 0;  // count directories there
+  size_t removals_under_way_ = 0;
   MonoTime next_texts_{0};
 
   /// What the next write is for.

@@ -111,7 +111,7 @@ struct Compactor::Pass : io::Completion {
   // the segments that are being rewritten as one
   std::vector<SegmentPtr> old;
   std::string path;
-  io::FileId file = -1;
+  std::shared_ptr<OpenFile> file;
   uint64_t written = 0;
   bool complete = false, syncing = false;
 };
@@ -296,17 +296,15 @@ void Compactor::next_segment() {
   if (p.old.empty()) return finish();
   SegmentFiles& files = p.log->store().files();
   p.path = files.path(segment_file_name(p.old.front()->base, kCompactedSuffix));
-  auto file = files.open_named(p.path);
-  if (!file) return give_up(file.error());
-  p.file = *file;
-  if (Status emptied = runtime_.disk().truncate(p.file, 0); !emptied) return give_up(emptied.error());
   p.work->fresh = std::make_shared<Segment>(p.old.front()->base);
   p.cursor = p.old.front()->base;
   p.written = 0;
   p.work->purged_offset = 0;
   p.work->changed = p.old.size() > 1 || !p.log->contents().aborted_between(p.cursor, p.old.back()->end).empty();
   p.complete = p.syncing = false;
-  step_later();
+  files.begin(
+      opening_empty(p.path, in_this_pass([this](std::shared_ptr<OpenFile> file) { pass_->file = std::move(file); })),
+      in_this_pass([this](const Status& opened) { opened ? step_later() : give_up(opened.error()); }));
 }
 
 void Compactor::rewrite(ReadResult read) {
@@ -335,8 +333,8 @@ void Compactor::write(DiskScheduler::Turn turn) {
   const ConstBytes bytes = p.next_write();
   p.turn->use(bytes.size());
   // Left to the last sync, the whole file would reach the disk at once. But one that does not change is thrown away.
-  if (p.work->changed) return runtime_.disk().writev_durable(p.file, p.written, {bytes}, completion());
-  runtime_.disk().write(p.file, p.written, bytes, completion());
+  if (p.work->changed) return runtime_.disk().writev_durable(p.file->id, p.written, {bytes}, completion());
+  runtime_.disk().write(p.file->id, p.written, bytes, completion());
 }
 
 void Compactor::written(int32_t result) {
@@ -352,7 +350,7 @@ void Compactor::written(int32_t result) {
   // If the log start has passed the end of the segment meanwhile, its last batch was not read.
   if (!p.work->changed || p.log->log_start_offset() >= p.old.back()->records_end) return finish_segment(false);
   p.syncing = true;
-  runtime_.disk().sync(p.file, completion());
+  runtime_.disk().sync(p.file->id, completion());
 }
 
 void Compactor::synced() {
@@ -391,9 +389,9 @@ void Compactor::finish_segment(bool replaced) {
 
 void Compactor::close_file(bool renamed) {
   Pass& p = *pass_;
-  if (p.file < 0) return;
-  runtime_.disk().close(std::exchange(p.file, -1));
-  if (!renamed) (void)p.log->store().files().remove_named(p.path).ok();  // else a start does it
+  const std::string path = std::exchange(p.path, {});
+  p.file.reset();
+  if (!renamed && !path.empty()) p.log->store().discard_rewrite(path);
 }
 
 void Compactor::finish() {

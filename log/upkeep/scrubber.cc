@@ -98,7 +98,7 @@ void Scrubber::check_soon(const TopicPartition& tp, Offset segment) {
 }
 
 void Scrubber::tick() {
-  if (stopped_ || work_ || timer_.armed()) return;
+  if (stopped_ || work_ || opening_ || timer_.armed()) return;
   if (!urgent_.empty()) return step();
   if (options_.bytes_per_second == 0) return;
   if (!place_) place_ = ScrubPlace::decode(hooks_.read_place());
@@ -111,60 +111,78 @@ void Scrubber::tick() {
   step();
 }
 
-/// Opens the next segment. Returns false if there is nothing to do now.
-bool Scrubber::begin_next() {
+/// Opens the next segment, if there is one now.
+void Scrubber::begin_next() {
   while (!urgent_.empty()) {
     const auto [tp, base] = urgent_.front();
     urgent_.pop_front();
     const auto log = logs_.find(tp);
     if (log == logs_.end()) continue;
     for (const SegmentPtr& s : log->second->contents().segments) {
-      if (s->base == base && s->size > 0 && complete(*s) && begin(log->second, s, true)) return true;
+      if (s->base == base && s->size > 0 && complete(*s)) return begin(log->second, s, true);
     }
   }
-  if (!place_ || place_->ended()) return false;
+  if (!place_ || place_->ended()) return;
   size_t passed = 0;
   for (auto log = logs_.lower_bound(place_->tp); log != logs_.end(); ++log) {
     if (log->first != place_->tp) place_->tp = log->first, place_->from = 0;
-    if (++passed > kLogsAStep) return step_after(kOpeningBytes), false;
+    if (++passed > kLogsAStep) return step_after(kOpeningBytes);
     // A node whose metadata log is damaged ends, to be started again. Each start reads all of it anyway.
     if (log->second->topic_id() == kMetadataTopicId || log->second->files_removed()) continue;
     for (const SegmentPtr& s : log->second->contents().segments) {
-      if (s->base >= place_->from && s->synced > 0 && !s->damaged && begin(log->second, s, false)) return true;
+      if (s->base >= place_->from && s->synced > 0 && !s->damaged) return begin(log->second, s, false);
     }
   }
   *place_ = {place_->began, {}, 0};
   ++counts_.rounds;
   buffer_ = {};
   note_place(true);
-  return false;
 }
 
-bool Scrubber::begin(const std::shared_ptr<PartitionLogImpl>& log, const SegmentPtr& segment, bool urgent) {
+void Scrubber::begin(const std::shared_ptr<PartitionLogImpl>& log, const SegmentPtr& segment, bool urgent) {
+  struct Opened {
+    std::shared_ptr<OpenFile> file;
+    SegmentCheck::IndexFiles indexes{.missing = true};
+  };
+  const auto opened = std::make_shared<Opened>();
   SegmentFiles& files = log->store().files();
-  auto file = files.open_past_cache(*segment);
-  // The removal of the whole directory is for the log set to report.
-  if (file.code() == ErrorCode::not_found && !files.was_removed()) {
-    ++counts_.damaged;
-    log->note_damage(*segment, 0, file.error());
-    return false;
-  }
-  if (!file) return false;  // out of file descriptors, for example: the next round reads it
-  SegmentCheck::IndexFiles indexes{.missing = true};
-  if (complete(*segment)) {
-    auto offsets = files.read_named(files.path(segment_file_name(segment->base, ".index")));
-    auto times = files.read_named(files.path(segment_file_name(segment->base, ".timeindex")));
-    if (offsets && times) indexes = {std::move(*offsets), std::move(*times)};
-  }
-  work_ = std::make_shared<Work>(Work{this, log, segment, std::move(*file),
-                                      SegmentCheck(*segment, std::move(indexes), log->config().index_interval_bytes),
-                                      log->generation(), segment->synced, complete(*segment), segment->indexes_final,
-                                      urgent, std::move(buffer_)});
-  return true;
+  const bool whole = complete(*segment);
+  const auto open = [opened, whole, path = files.name_of(*segment), index = files.name_of(*segment, ".index"),
+                     time_index = files.name_of(*segment, ".timeindex")](io::FileSystem& fs) -> Status {
+    if (whole) {
+      auto offsets = fs.read_file(index);
+      auto times = fs.read_file(time_index);
+      if (offsets && times) opened->indexes = {std::move(*offsets), std::move(*times)};
+    }
+    TRY_ASSIGN(opened->file, open_past_cache(fs, path));
+    return {};
+  };
+  opening_ = true;
+  files.begin({open}, [=, this, generation = log->generation(), end = segment->synced,
+                       indexes_final = segment->indexes_final](const Status& result) {
+    opening_ = false;
+    if (stopped_) return;
+    const bool stale = log->changed_since(generation) || !log->contents().has(segment) || log->store().is_renaming();
+    if (result && !stale) {
+      work_ = std::make_shared<Work>(
+          Work{this, log, segment, std::move(opened->file),
+               SegmentCheck(*segment, std::move(opened->indexes), log->config().index_interval_bytes), generation, end,
+               whole, indexes_final, urgent, std::move(buffer_)});
+      return step();
+    }
+    // The removal of the whole directory is for the log set to report. After other errors, the next round reads it.
+    if (!stale && result.code() == ErrorCode::not_found && !log->store().files().was_removed()) {
+      ++counts_.damaged;
+      log->note_damage(*segment, 0, result.error());
+    }
+    if (!urgent) place_->from = segment->base + 1;
+    step_after(0);
+  });
 }
 
 void Scrubber::step() {
-  if (stopped_ || (!work_ && !begin_next())) return;
+  if (stopped_) return;
+  if (!work_) return begin_next();
   scheduler_.ask(DiskScheduler::Kind::background, kChunk, [work = work_](DiskScheduler::Turn turn) {
     if (work->scrubber) work->scrubber->read(std::move(turn));
   });

@@ -50,8 +50,8 @@ class Scrubber {
  private:
   struct Work;
   struct Read;
-  bool begin_next();
-  bool begin(const std::shared_ptr<PartitionLogImpl>& log, const SegmentPtr& segment, bool urgent);
+  void begin_next();
+  void begin(const std::shared_ptr<PartitionLogImpl>& log, const SegmentPtr& segment, bool urgent);
   void step();
   void step_after(size_t bytes);
   void read(DiskScheduler::Turn turn);
@@ -76,6 +76,7 @@ class Scrubber {
   std::shared_ptr<Work> work_;
   Buffer buffer_;  // for the next segment
   ScrubCounts counts_;
+  bool opening_ = false;  // the next segment
   bool stopped_ = false;
 };
 

@@ -42,11 +42,14 @@ bool SegmentRepair::stale() const { return log_->changed_since(generation_) || !
 
 void SegmentRepair::start() {
   CHECK(log_->store().replaceable(*segment_), "a repair of a segment that a start may need", segment_->base);
-  const auto file = log_->store().files().open_named(path_);
-  if (!file) return file.code() == ErrorCode::limit_reached ? finish({}) : give_up(file.error().message());
-  file_ = std::make_unique<OpenFile>(runtime_.disk(), *file, false);
-  if (Status emptied = runtime_.disk().truncate(*file, 0); !emptied) return give_up(emptied.error().message());
-  step();
+  const auto opened = [weak = weak_from_this()](std::shared_ptr<OpenFile> file) {
+    if (const auto self = weak.lock(); self && self->running()) self->file_ = std::move(file);
+  };
+  log_->store().files().begin(opening_empty(path_, opened), unless_stale([this](const Status& result) {
+                                if (result) return step();
+                                result.code() == ErrorCode::limit_reached ? finish({})
+                                                                          : give_up(result.error().message());
+                              }));
 }
 
 void SegmentRepair::stop() {
@@ -54,7 +57,7 @@ void SegmentRepair::stop() {
   runtime_.disarm(timer_);
   if (!in_flight_) file_.reset();
   // A new log of the same name may have the directory by now. Whatever stays is removed by the next start.
-  if (!log_->retired()) (void)log_->store().files().remove_named(path_).ok();
+  if (!log_->retired()) log_->store().discard_rewrite(path_);
 }
 
 void SegmentRepair::step() {

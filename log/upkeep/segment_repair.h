@@ -57,7 +57,7 @@ class SegmentRepair final : public std::enable_shared_from_this<SegmentRepair>, 
   Offset cursor_;
   bool fetched_ = false;              // another replica has provided batches
   std::optional<RepairResult> hole_;  // the first one
-  std::unique_ptr<OpenFile> file_;
+  std::shared_ptr<OpenFile> file_;
   std::vector<uint8_t> out_;  // being written; empty during the final sync
   std::shared_ptr<SegmentRepair> in_flight_;
 };

@@ -442,6 +442,7 @@ std::optional<Duration> Replica::leader_said(const LeaderSaid& said, Buffer reco
     return step ? Duration(1ms) : failed("records that the leader lacks cannot be set aside", step);
   }
   if (effects.truncate_to) {
+    if (!log_->prepare_truncation(*effects.truncate_to)) return 5ms;  // the leader's next response asks again
     WEIR_INFO("{}: truncating to {} from {}: the leader of epoch {} differs", tp_.to_string(), *effects.truncate_to,
               log.log_end, leader_epoch_);
     if (Status s = log_->truncate_to(*effects.truncate_to); !s) {

@@ -9,7 +9,15 @@ namespace weir::replication {
 
 namespace {
 constexpr auto by_offset = [](const LogEnd& a, const LogEnd& b) { return a.offset < b.offset; };
+
+Result<SnapshotPiece> read_piece(io::FileSystem& fs, io::FileId file, int64_t position, size_t bytes_max) {
+  TRY_ASSIGN(const uint64_t size, fs.size(file));
+  if (position < 0 || static_cast<uint64_t>(position) >= size) return Error(ErrorCode::position_out_of_range);
+  Buffer bytes = Buffer::allocate(std::min<uint64_t>(bytes_max, size - static_cast<uint64_t>(position)));
+  TRY_ASSIGN(const size_t got, fs.read_now(file, static_cast<FilePos>(position), bytes.mutable_bytes()));
+  return SnapshotPiece{size, bytes.slice(0, got)};
 }
+}  // namespace
 
 Status SnapshotStore::open() {
   if (!enabled()) return {};
@@ -37,27 +45,10 @@ Result<Buffer> SnapshotStore::load(const LogEnd& id) {
   return Buffer::copy_of(bytes);
 }
 
-io::Completion& SnapshotStore::operation(std::function<void(int32_t)> then) {
-  Operation& o = operations_.emplace_back();
-  o.store = this;
-  o.self = std::prev(operations_.end());
-  o.then = std::move(then);
-  o.done = [](io::Completion& c, int32_t result) noexcept {
-    auto& ended = static_cast<Operation&>(c);
-    SnapshotStore& store = *ended.store;
-    auto then = std::move(ended.then);
-    store.operations_.erase(ended.self);
-    then(result);
-    if (!store.operations_.empty() || !store.stopped_) return;
-    std::exchange(store.stopped_, nullptr)();
-  };
-  return o;
-}
-
-io::Completion& SnapshotStore::step(const char* what, std::function<void()> then) {
-  return operation([this, what, then = std::move(then)](int32_t result) {
-    if (result < 0) return end_write(io::error_of_errno(result, what));
-    if (stopping_) return end_write(Error(ErrorCode::cancelled, what));
+void SnapshotStore::step(io::FileWork::Work work, std::function<void()> then) {
+  work_.run(dir_, std::move(work), [this, then = std::move(then)](const Status& done) {
+    if (!done) return end_write(done);
+    if (stopping_) return end_write(Error(ErrorCode::cancelled, "metadata snapshot"));
     then();
   });
 }
@@ -66,77 +57,60 @@ void SnapshotStore::write(LogEnd id, std::function<Buffer()> next, std::function
   CHECK(enabled() && !write_, "one snapshot is written at a time", id.offset);
   if (stopping_) return done(Error(ErrorCode::cancelled));
   write_ = Write{.id = id, .next = std::move(next), .done = std::move(done)};
-  io::Disk& disk = runtime_.disk();
-  // A follower that joins has no file of this log yet, and so no directory. If the log directory itself is gone, it
-  // stays so.
-  auto there = disk.exists(log_dir_);
-  if (!there || !*there) return end_write(Error(ErrorCode::not_found, "metadata snapshot", log_dir_));
-  if (Status made = disk.make_dirs(dir_); !made) return end_write(made);
-  auto file = disk.open(temporary(), io::OpenMode::read_write);
-  if (!file) return end_write(file.error());
-  write_->file = *file;
-  if (Status emptied = disk.truncate(*file, 0); !emptied) return end_write(emptied);
-  write_piece();
+  const auto begin = [log_dir = log_dir_, dir = dir_, temporary = temporary()](io::FileSystem& fs) -> Status {
+    // A follower that joins has no file of this log yet, and so no directory. If the log directory itself is gone, it
+    // stays so.
+    const auto there = fs.exists(log_dir);
+    if (!there || !*there) return Error(ErrorCode::not_found, "metadata snapshot", log_dir);
+    TRY(fs.make_dirs(dir));
+    return fs.write_file(temporary, 0, {});
+  };
+  step(begin, [this] { write_piece(); });
 }
 
 void SnapshotStore::write_piece() {
-  write_->piece = write_->next();
-  if (write_->piece.empty())
-    return runtime_.disk().sync(write_->file, step("sync of a metadata snapshot", [this] { publish(); }));
-  const FilePos at = write_->end;
-  write_->end += write_->piece.size();
-  runtime_.disk().write(write_->file, at, write_->piece.bytes(),
-                        step("write of a metadata snapshot", [this] { write_piece(); }));
+  const Buffer piece = write_->next();
+  if (piece.empty()) return publish();
+  const FilePos at = std::exchange(write_->end, write_->end + piece.size());
+  step([piece, at, temporary = temporary()](io::FileSystem& fs) { return fs.write_file(temporary, at, piece.bytes()); },
+       [this] { write_piece(); });
 }
 
 void SnapshotStore::publish() {
-  io::Disk& disk = runtime_.disk();
-  disk.close(std::exchange(write_->file, -1));
-  if (Status renamed = disk.rename(temporary(), path(write_->id)); !renamed) return end_write(renamed);
   // The name of the directory may not be durable either.
-  disk.sync_dir(dir_, step("sync of the snapshots' directory", [this] {
-                  runtime_.disk().sync_dir(log_dir_, step("sync of the log directory", [this] { end_write({}); }));
-                }));
+  const auto rename = [from = temporary(), to = path(write_->id), dir = dir_,
+                       log_dir = log_dir_](io::FileSystem& fs) -> Status {
+    TRY(fs.sync_all_now({.files = {from}, .dirs = {}}));
+    TRY(fs.rename(from, to));
+    TRY(fs.sync_dir_now(dir));
+    return fs.sync_dir_now(log_dir);
+  };
+  step(rename, [this] { end_write({}); });
 }
 
 void SnapshotStore::end_write(Status status) {
-  Write w = std::move(*write_);
-  write_.reset();
-  io::Disk& disk = runtime_.disk();
-  if (w.file >= 0) disk.close(w.file);
+  const auto end = [this, status](const Status&) { std::exchange(write_, std::nullopt)->done(status); };
   if (status) {
-    ignore(w.id);
-    ids_.insert(std::upper_bound(ids_.begin(), ids_.end(), w.id, by_offset), w.id);
-  } else {
-    // Whichever of them exists. A file that stays is whole under its final name, and replaced by the next write
-    // otherwise.
-    for (const std::string& name : {temporary(), path(w.id)}) (void)disk.remove(name).ok();
+    ignore(write_->id);
+    ids_.insert(std::upper_bound(ids_.begin(), ids_.end(), write_->id, by_offset), write_->id);
+    return end({});
   }
-  w.done(std::move(status));
+  // Whichever of them exists. A file that stays is whole under its final name, and replaced by the next write
+  // otherwise.
+  remove_files({kTemporary, snapshot_file_name(write_->id)}, end);
 }
 
 void SnapshotStore::read(const LogEnd& id, int64_t position, size_t bytes_max,
                          std::function<void(Result<SnapshotPiece>)> done) {
   if (stopping_) return done(Error(ErrorCode::cancelled));
   if (std::find(ids_.begin(), ids_.end(), id) == ids_.end()) return done(Error(ErrorCode::snapshot_not_found));
-  io::Disk& disk = runtime_.disk();
-  auto file = disk.open(path(id), io::OpenMode::read_only);
-  if (!file) return done(file.error());
-  auto size = disk.size(*file);
-  if (!size || position < 0 || static_cast<uint64_t>(position) >= *size) {
-    disk.close(*file);
-    return done(size ? Error(ErrorCode::position_out_of_range) : size.error());
-  }
-  SnapshotPiece piece{.file_bytes = *size};
-  piece.bytes = Buffer::allocate(std::min<uint64_t>(bytes_max, *size - static_cast<uint64_t>(position)));
-  const Bytes into = piece.bytes.mutable_bytes();
-  disk.read(*file, static_cast<FilePos>(position), into,
-            operation([&disk, file = *file, piece = std::move(piece), done = std::move(done)](int32_t result) mutable {
-              disk.close(file);
-              if (result < 0) return done(io::error_of_errno(result, "read of a metadata snapshot"));
-              piece.bytes = piece.bytes.slice(0, static_cast<size_t>(result));
-              done(std::move(piece));
-            }));
+  const auto read = [name = path(id), position, bytes_max](io::FileSystem& fs) -> Result<SnapshotPiece> {
+    TRY_ASSIGN(const io::FileId file, fs.open(name, io::OpenMode::read_only));
+    Result<SnapshotPiece> piece = read_piece(fs, file, position, bytes_max);
+    fs.close(file);
+    return piece;
+  };
+  work_.get<SnapshotPiece>(dir_, read, std::move(done));
 }
 
 void SnapshotStore::remove_below(Offset offset) {
@@ -154,14 +128,17 @@ void SnapshotStore::remove(const LogEnd& id) {
 }
 
 /// What cannot be removed now is found and removed by the next start.
-void SnapshotStore::remove_files(std::vector<std::string> names) {
-  runtime_.disk().remove_files(dir_, std::move(names), operation([](int32_t) {}));
+void SnapshotStore::remove_files(std::vector<std::string> names, io::FileWork::Done done) {
+  const auto remove = [dir = dir_, names = std::move(names)](io::FileSystem& fs) {
+    for (const std::string& name : names) (void)fs.remove(dir + "/" + name).ok();
+    return Status();
+  };
+  work_.run(dir_, remove, std::move(done));
 }
 
 void SnapshotStore::stop(std::function<void()> done) {
   stopping_ = true;
-  if (operations_.empty()) return done();
-  stopped_ = std::move(done);
+  work_.when_idle(std::move(done));
 }
 
 }  // namespace weir::replication

@@ -1,9 +1,9 @@
 #pragma once
 #include <functional>
-#include <list>
 #include <string>
 #include <vector>
 
+#include "base/io/file_work.h"
 #include "base/io/runtime.h"
 #include "replication/quorum/snapshot_file.h"
 
@@ -50,27 +50,18 @@ class SnapshotStore {
   void stop(std::function<void()> done);
 
  private:
-  struct Operation : io::Completion {
-    SnapshotStore* store = nullptr;
-    std::list<Operation>::iterator self;
-    std::function<void(int32_t)> then;
-  };
   struct Write {
     LogEnd id;
     std::function<Buffer()> next;
     std::function<void(Status)> done;
-    io::FileId file = -1;
     FilePos end = 0;
-    Buffer piece;
   };
 
   std::string path(const LogEnd& id) const { return dir_ + "/" + snapshot_file_name(id); }
   std::string temporary() const { return dir_ + "/" + kTemporary; }
-  /// A completion that calls `then` with the result, and lives until then.
-  io::Completion& operation(std::function<void(int32_t)> then);
-  /// The same for a step of the write: `then` is called only if the step succeeded.
-  io::Completion& step(const char* what, std::function<void()> then);
-  void remove_files(std::vector<std::string> names);
+  /// A step of the write: `then` is called only if it succeeded.
+  void step(io::FileWork::Work work, std::function<void()> then);
+  void remove_files(std::vector<std::string> names, io::FileWork::Done done = nullptr);
   void write_piece();
   void publish();
   void end_write(Status status);
@@ -82,9 +73,8 @@ class SnapshotStore {
   const std::string dir_;
   std::vector<LogEnd> ids_;
   std::optional<Write> write_;
-  std::list<Operation> operations_;
+  io::FileWork work_{runtime_.disk()};
   bool stopping_ = false;
-  std::function<void()> stopped_;
 };
 
 }  // namespace weir::replication

@@ -68,6 +68,7 @@ TEST_F(Strays, ACopyIsSetAsideAndNoEarlierOneIsOverwritten) {
   ASSERT_TRUE(disk().remove_tree(path("t-backup-0.1-stray")).ok());
   logs().run(std::chrono::minutes(1));
   logs().set->tick();
+  logs().run();
   EXPECT_EQ(logs().set->strays(), 1U);
 }
 

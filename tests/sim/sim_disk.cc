@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <utility>
 
 #include "base/util/check.h"
 #include "tests/sim/sim_fs.h"
@@ -22,7 +23,7 @@ size_t total(const std::vector<ConstBytes>& slices) {
 bool aligned(uint64_t v) { return v % kDirectAlignment == 0; }
 }  // namespace
 
-SimDisk::~SimDisk() = default;
+SimDisk::~SimDisk() { operations_.clear(); }  // work may own files
 
 SimFs& SimDisk::fs() { return runtime_.node().fs(); }
 
@@ -81,9 +82,30 @@ void SimDisk::begin(Operation started, Duration latency) {
     if (it == operations_.end()) return;
     Operation operation = std::move(it->second);
     operations_.erase(it);
+    if (operation.kind == Kind::work) return do_work(operation);
     const int32_t result = carry_out(operation);
     runtime_.world().trace(static_cast<uint64_t>(result));
     runtime_.ready(*operation.completion, result);
+  });
+}
+
+void SimDisk::run(std::function<void(io::FileSystem&)> work, std::function<void()> done) {
+  if (runtime_.dead()) return;
+  begin(Operation{Kind::work, nullptr, 0, {}, {}, 0, nullptr, {}, std::move(work), std::move(done)},
+        runtime_.world().latency(runtime_.world().profile().disk_write));
+}
+
+/// All calls take effect at once. The event loop goes on both before that and before it hears of it.
+void SimDisk::do_work(Operation& operation) {
+  SimWorld& world = runtime_.world();
+  work_takes_ = world.latency(world.profile().disk_write);
+  is_working_ = true;
+  std::exchange(operation.work, nullptr)(*this);
+  is_working_ = false;
+  const uint64_t ticket = next_operation_++;
+  operations_[ticket] = std::move(operation);
+  world.schedule_in(work_takes_, Trace::disk, runtime_.node().index(), [this, ticket] {
+    if (auto ended = operations_.extract(ticket)) runtime_.post(std::move(ended.mapped().done));
   });
 }
 
@@ -106,16 +128,6 @@ int32_t SimDisk::write_slices(Operation& operation) {
   if (fails) operation.file->fail_sync(operation.file->sync_mark());
   runtime_.node().disk_changes();
   return fails ? -EIO : static_cast<int32_t>(bytes);
-}
-
-int32_t SimDisk::remove_now(const Operation& operation) {
-  for (const auto& [path, file] : operation.removed) {
-    auto now = fs().open(path, false);
-    if (!now || *now != file) continue;  // the directory was renamed, and this is a file of a new one
-    if (!fs().remove(path)) return -EIO;
-    runtime_.node().disk_changes();
-  }
-  return 0;
 }
 
 namespace {
@@ -145,7 +157,6 @@ class SimFileReader final : public io::FileReader {
 }  // namespace
 
 int32_t SimDisk::carry_out(Operation& operation) {
-  if (operation.kind == Kind::remove) return remove_now(operation);
   if (operation.kind == Kind::sync_dir) {
     if (fs().fail_syncs > 0) return --fs().fail_syncs, -EIO;
     // If the directory was removed or renamed meanwhile, there is nothing to make durable under this name.
@@ -170,7 +181,7 @@ int32_t SimDisk::carry_out(Operation& operation) {
       runtime_.node().disk_changes();
       return 0;
     case Kind::sync_dir:
-    case Kind::remove:
+    case Kind::work:
       break;  // above
   }
   return -EINVAL;
@@ -179,10 +190,9 @@ int32_t SimDisk::carry_out(Operation& operation) {
 void SimDisk::die() {
   Random& random = fs().random();
   for (auto& [ticket, operation] : operations_) {
-    if (operation.kind == Kind::read || random.chance(1, 2)) continue;
+    if (operation.kind == Kind::read || operation.kind == Kind::work || random.chance(1, 2)) continue;
     if (operation.kind == Kind::write_durable && random.chance(1, 2))
       operation.kind = Kind::write;  // only in the cache, so it may tear
-    if (operation.kind == Kind::remove) operation.removed.resize(random.below(operation.removed.size() + 1));
     carry_out(operation);
   }
   operations_.clear();
@@ -216,17 +226,6 @@ void SimDisk::sync_dir(const std::string& dir, io::Completion& completion) {
         runtime_.world().latency(runtime_.world().profile().disk_sync));
 }
 
-void SimDisk::remove_files(const std::string& dir, std::vector<std::string> names, io::Completion& completion) {
-  if (runtime_.dead()) return;
-  if (!fs().is_dir(dir)) return runtime_.ready(completion, -ENOENT);
-  Operation operation{Kind::remove, nullptr, 0, {}, {}, 0, &completion};
-  for (const std::string& name : names) {
-    const std::string path = dir + "/" + name;
-    if (auto file = fs().open(path, false)) operation.removed.emplace_back(path, std::move(*file));
-  }
-  begin(std::move(operation), runtime_.world().latency(runtime_.world().profile().disk_write));
-}
-
 // --- blocking calls. They take effect at once, and a dead process's calls do nothing. Those that a kernel answers from
 // its caches are free: close, size, is_in_place, exists, reader and space.
 
@@ -234,6 +233,11 @@ void SimDisk::wait_for_device(uint64_t bytes) {
   if (!runtime_.in_turn()) return;
   ++waits_;
   runtime_.hold_up(fs().device.carry(bytes, runtime_.world().now()));
+}
+
+void SimDisk::wait_for_transfer(uint64_t bytes) {
+  if (is_working_) work_takes_ += fs().device.carry(bytes, runtime_.world().now());
+  wait_for_device(bytes);
 }
 
 Result<io::FileId> SimDisk::open(const std::string& path, io::OpenMode mode) {
@@ -287,7 +291,7 @@ Result<size_t> SimDisk::read_now(io::FileId file, FilePos pos, Bytes into) {
   Handle* handle = find(file);
   if (!handle || handle->is_lock) return Error(ErrorCode::closed, "read");
   fs().bytes_read += into.size();
-  wait_for_device(std::min<uint64_t>(into.size(), handle->file->data().size()));
+  wait_for_transfer(std::min<uint64_t>(into.size(), handle->file->data().size()));
   Operation operation{Kind::read, handle->file, pos, into, {}, 0, nullptr};
   const int32_t n = carry_out(operation);
   if (n < 0) return io::error_of_errno(n, "read", handle->path);
@@ -312,7 +316,7 @@ Status SimDisk::write_now(io::FileId file, FilePos pos, ConstBytes bytes) {
 Status SimDisk::sync_now(io::FileId file) {
   Handle* handle = find(file);
   if (int32_t error = refuse(handle, Kind::sync, 0, {})) return io::error_of_errno(error, "sync");
-  wait_for_device();
+  wait_for_transfer();
   Operation operation{Kind::sync, handle->file, 0, {}, {}, handle->file->sync_mark(), nullptr};
   const int32_t n = carry_out(operation);
   return n < 0 ? Status(io::error_of_errno(n, "sync", handle->path)) : Status();
@@ -359,7 +363,7 @@ Status SimDisk::rename(const std::string& from, const std::string& to) {
 
 Status SimDisk::sync_dir_now(const std::string& dir) {
   if (runtime_.dead()) return ErrorCode::closed;
-  wait_for_device();
+  wait_for_transfer();
   TRY(fs().sync_dir(dir));
   runtime_.node().disk_changes();
   return {};

@@ -25,7 +25,6 @@ class SimDisk final : public io::Disk {
                       io::Completion& completion) override;
   void sync(io::FileId file, io::Completion& completion) override;
   void sync_dir(const std::string& dir, io::Completion& completion) override;
-  void remove_files(const std::string& dir, std::vector<std::string> names, io::Completion& completion) override;
 
   Result<io::FileId> open(const std::string& path, io::OpenMode mode) override;
   void close(io::FileId file) override;
@@ -46,6 +45,9 @@ class SimDisk final : public io::Disk {
   Status sync_all_now(const io::SyncList& list) override;
   Result<io::FileId> lock(const std::string& path) override;
   Result<io::DiskSpace> space(const std::string& path) override;
+  Status preallocate(const std::string& /*path*/, uint64_t /*bytes*/) override { return ErrorCode::unsupported; }
+  std::shared_ptr<io::DoomedFile> hold(const std::string& /*path*/, uint64_t /*bytes_min*/) override { return nullptr; }
+  void run(std::function<void(io::FileSystem&)> work, std::function<void()> done) override;
 
   size_t in_flight() const { return operations_.size(); }
   size_t open_files() const { return handles_.size(); }
@@ -55,7 +57,7 @@ class SimDisk final : public io::Disk {
   void die();
 
  private:
-  enum class Kind : uint8_t { read, write, write_durable, sync, sync_dir, remove };
+  enum class Kind : uint8_t { read, write, write_durable, sync, sync_dir, work };
   struct Handle {
     std::shared_ptr<SimFile> file;
     std::string path;
@@ -71,7 +73,8 @@ class SimDisk final : public io::Disk {
     uint64_t sync_mark = 0;
     io::Completion* completion = nullptr;
     std::string dir{};
-    std::vector<std::pair<std::string, std::shared_ptr<SimFile>>> removed{};  // paths and what they named
+    std::function<void(io::FileSystem&)> work{};
+    std::function<void()> done{};
   };
   SimFs& fs();
   Handle* find(io::FileId file);
@@ -82,8 +85,10 @@ class SimDisk final : public io::Disk {
   void begin(Operation operation, Duration latency);
   /// A blocking call reaches the device. Outside a turn, as for a start or a checker, that takes no time.
   void wait_for_device(uint64_t bytes = 0);
+  /// The same for a read or a sync. Only these add to the time of a file thread's work, which is one operation.
+  void wait_for_transfer(uint64_t bytes = 0);
+  void do_work(Operation& operation);
   int32_t carry_out(Operation& operation);
-  int32_t remove_now(const Operation& operation);
   int32_t write_slices(Operation& operation);
 
   SimRuntime& runtime_;
@@ -92,6 +97,8 @@ class SimDisk final : public io::Disk {
   std::map<uint64_t, Operation> operations_;
   uint64_t next_operation_ = 1;
   uint64_t waits_ = 0;
+  bool is_working_ = false;  // as a file thread
+  Duration work_takes_{0};   // beyond its first operation
 };
 
 }  // namespace weir::sim

@@ -24,6 +24,9 @@ ssize_t write_some(int fd, const iovec* slices, size_t count, off_t pos, bool du
 }
 }  // namespace
 
+PosixDisk::PosixDisk(ThreadRuntime& runtime, std::function<void()> wake)
+    : OsDisk(runtime), runtime_(runtime), wake_(std::move(wake)) {}
+
 PosixDisk::~PosixDisk() {
   {
     std::lock_guard lock(mutex_);
@@ -34,7 +37,7 @@ PosixDisk::~PosixDisk() {
 }
 
 void PosixDisk::start(Kind kind, FileId file, FilePos pos, const ConstBytes* slices, size_t count,
-                      Completion& completion, std::vector<std::string> names) {
+                      Completion& completion) {
   const int fd = begin_operation(file);
   if (fd < 0) return runtime_.complete_later(completion, -EBADF);
   std::unique_ptr<Operation> op;
@@ -49,7 +52,6 @@ void PosixDisk::start(Kind kind, FileId file, FilePos pos, const ConstBytes* sli
   op->fd = fd;
   op->pos = pos;
   op->completion = &completion;
-  op->names = std::move(names);
   op->slices.clear();
   for (size_t i = 0; i < count; ++i) op->slices.push_back({const_cast<uint8_t*>(slices[i].data()), slices[i].size()});
   if (threads_.empty()) {
@@ -86,20 +88,7 @@ void PosixDisk::sync_dir(const std::string& dir, Completion& completion) {
   close(opened);  // when the sync has ended
 }
 
-void PosixDisk::remove_files(const std::string& dir, std::vector<std::string> names, Completion& completion) {
-  const FileId opened = open_dir(dir);
-  if (opened < 0) return runtime_.complete_later(completion, opened);
-  start(Kind::remove, opened, 0, nullptr, 0, completion, std::move(names));
-  close(opened);  // when the last file is deleted
-}
-
 int32_t PosixDisk::carry_out(Operation& op) {
-  if (op.kind == Kind::remove) {
-    for (const std::string& name : op.names) {
-      if (::unlinkat(op.fd, name.c_str(), 0) != 0 && errno != ENOENT) return -errno;
-    }
-    return 0;
-  }
   if (op.kind == Kind::sync) return ::fdatasync(op.fd) == 0 ? 0 : -errno;
   if (op.kind == Kind::sync_dir) return ::fsync(op.fd) == 0 ? 0 : -errno;  // not fdatasync: a name is metadata
   int32_t total = 0;

@@ -17,7 +17,7 @@ class ThreadRuntime;
 class PosixDisk final : public OsDisk {
  public:
   /// `wake` is called from those threads when dispatch() has something to do again.
-  PosixDisk(ThreadRuntime& runtime, std::function<void()> wake) : runtime_(runtime), wake_(std::move(wake)) {}
+  PosixDisk(ThreadRuntime& runtime, std::function<void()> wake);
   ~PosixDisk() override;
 
   void read(FileId file, FilePos pos, Bytes into, Completion& completion) override;
@@ -26,26 +26,23 @@ class PosixDisk final : public OsDisk {
   void writev_durable(FileId file, FilePos pos, const std::vector<ConstBytes>& slices, Completion& completion) override;
   void sync(FileId file, Completion& completion) override;
   void sync_dir(const std::string& dir, Completion& completion) override;
-  void remove_files(const std::string& dir, std::vector<std::string> names, Completion& completion) override;
 
   /// Calls the completions of operations that have ended.
   void dispatch();
 
  private:
   static constexpr int kThreads = 3;
-  enum class Kind : uint8_t { read, write, write_durable, sync, sync_dir, remove };
+  enum class Kind : uint8_t { read, write, write_durable, sync, sync_dir };
   struct Operation {
     Kind kind = Kind::read;
     FileId file = -1;
     int fd = -1;
     FilePos pos = 0;
     std::vector<iovec> slices;
-    std::vector<std::string> names;  // remove: files in the directory `fd`
     Completion* completion = nullptr;
     int32_t result = 0;
   };
-  void start(Kind kind, FileId file, FilePos pos, const ConstBytes* slices, size_t count, Completion& completion,
-             std::vector<std::string> names = {});
+  void start(Kind kind, FileId file, FilePos pos, const ConstBytes* slices, size_t count, Completion& completion);
   static int32_t carry_out(Operation& operation);
   void work();
 

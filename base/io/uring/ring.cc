@@ -177,9 +177,6 @@ void Ring::prepare(io_uring_sqe* sqe, UringOp& op) {
     case Kind::sync_dir:
       io_uring_prep_fsync(sqe, op.fd, 0);  // not fdatasync: a name is metadata
       break;
-    case Kind::remove:
-      io_uring_prep_unlinkat(sqe, op.fd, op.names[op.at].c_str(), 0);
-      break;
     case Kind::recv:
       io_uring_prep_recv(sqe, op.fd, op.slices[0].iov_base, op.slices[0].iov_len, 0);
       if (op.poll_first) sqe->ioprio |= IORING_RECVSEND_POLL_FIRST;

@@ -15,20 +15,7 @@ namespace weir::io {
 /// One request to the kernel, from push() to its last completion. Its address is the `user_data` of its entries.
 /// Recycled, never freed in between.
 struct UringOp {
-  enum class Kind : uint8_t {
-    read,
-    write,
-    write_durable,
-    sync,
-    sync_dir,
-    remove,
-    recv,
-    send,
-    accept,
-    connect,
-    wakeup,
-    cancel
-  };
+  enum class Kind : uint8_t { read, write, write_durable, sync, sync_dir, recv, send, accept, connect, wakeup, cancel };
   Kind kind = Kind::read;
   bool queued = false;         // pushed, not yet seen by the kernel
   bool dropped = false;        // cancelled while queued
@@ -41,8 +28,7 @@ struct UringOp {
   FilePos pos = 0;
   int32_t total = 0;  // bytes transferred so far, if rounds were short
   std::vector<iovec> slices;
-  std::vector<std::string> names;  // remove: files in the directory `fd`
-  size_t at = 0;                   // first unfinished slice or name
+  size_t at = 0;  // first unfinished slice or name
   msghdr message{};
   void* target = nullptr;  // connect: the sockaddr; cancel: the UringOp
   uint32_t target_size = 0;

@@ -57,26 +57,8 @@ void UringDisk::sync_dir(const std::string& dir, Completion& completion) {
   close(opened);  // takes effect when the sync has ended
 }
 
-void UringDisk::remove_files(const std::string& dir, std::vector<std::string> names, Completion& completion) {
-  const FileId opened = open_dir(dir);
-  if (opened < 0) return runtime_.complete_later(completion, opened);
-  if (names.empty()) return close(opened), runtime_.complete_later(completion, 0);
-  UringOp* op = ring_.take();
-  op->kind = Kind::remove;
-  op->fd = begin_operation(opened);
-  op->id = opened;
-  op->completion = &completion;
-  op->names = std::move(names);
-  ring_.push(op);
-  close(opened);  // takes effect when the last file is deleted
-}
-
 void UringDisk::ended(UringOp* op, int32_t result) {
   if (result == -EINTR || result == -EAGAIN) return ring_.push(op);
-  if (op->kind == Kind::remove) {
-    if (result == -ENOENT) result = 0;
-    if (result == 0 && ++op->at < op->names.size()) return ring_.push(op);
-  }
   if (op->kind == Kind::write_durable && result == -EOPNOTSUPP) {
     // RWF_DSYNC is not supported here: write to the page cache, then sync. `total` stays, so that the sync can report
     // how much was written.

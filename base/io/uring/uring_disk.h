@@ -10,7 +10,7 @@ namespace weir::io {
 /// Asynchronous file I/O with io_uring. Short reads and writes are continued until done or at the end of the file.
 class UringDisk final : public OsDisk {
  public:
-  UringDisk(ThreadRuntime& runtime, Ring& ring) : runtime_(runtime), ring_(ring) {}
+  UringDisk(ThreadRuntime& runtime, Ring& ring) : OsDisk(runtime), runtime_(runtime), ring_(ring) {}
 
   void read(FileId file, FilePos pos, Bytes into, Completion& completion) override;
   void write(FileId file, FilePos pos, ConstBytes bytes, Completion& completion) override;
@@ -18,7 +18,6 @@ class UringDisk final : public OsDisk {
   void writev_durable(FileId file, FilePos pos, const std::vector<ConstBytes>& slices, Completion& completion) override;
   void sync(FileId file, Completion& completion) override;
   void sync_dir(const std::string& dir, Completion& completion) override;
-  void remove_files(const std::string& dir, std::vector<std::string> names, Completion& completion) override;
 
   void ended(UringOp* op, int32_t result);
 

@@ -38,7 +38,6 @@ class UringRuntime final : public ThreadRuntime {
         case Kind::write_durable:
         case Kind::sync:
         case Kind::sync_dir:
-        case Kind::remove:
           return disk_.ended(op, result);
         case Kind::recv:
         case Kind::send:

@@ -16,7 +16,6 @@
 #include "broker/security/listener_security.h"
 #include "broker/security/login_watch.h"
 #include "broker/setup/log_dir.h"
-#include "log/strays.h"
 #include "replication/quorum/quorum_driver.h"
 
 namespace weir::broker {
@@ -145,20 +144,17 @@ NodeState NodeStatus::answer(const wire::WeirNodeViewRequest& request) {
   return out;
 }
 
-void NodeStatus::list_strays(uint64_t strays) {
+std::string NodeStatus::stray_paths() {
   constexpr size_t kNamedMax = 5;
-  if (std::exchange(strays_listed_, strays) == strays) return;
   const std::string& dir = log_dir_of(node_.services().config);
   std::vector<std::string> paths;
-  if (const auto entries = runtime_.disk().list(dir))
-    for (const io::DirEntry& entry : *entries)
-      if (log::is_stray(entry.name)) paths.push_back(dir + "/" + entry.name);
+  for (const std::string& name : node_.services().logs.stray_names()) paths.push_back(dir + "/" + name);
   std::ranges::sort(paths);
   if (paths.empty() || paths.size() > kNamedMax) {
     paths.resize(std::min(paths.size(), kNamedMax));
     paths.push_back(dir + "/*-stray");
   }
-  stray_paths_ = fmt::format("{}", fmt::join(paths, ", "));
+  return fmt::format("{}", fmt::join(paths, ", "));
 }
 
 NodeState NodeStatus::local_state() {
@@ -177,11 +173,10 @@ NodeState NodeStatus::local_state() {
   for (service::Service* service : services_) service->add_findings(findings);
   node_.services().security->add_findings(findings);
   const uint64_t strays = node_.services().logs.strays();
-  list_strays(strays);
   if (strays > 0)
     findings.found.push_back({.kind = "records_set_aside",
                               .subject = std::to_string(node_.services().config.node_id),
-                              .detail = stray_paths_,
+                              .detail = stray_paths(),
                               .severity = service::Severity::info,
                               .count = static_cast<int64_t>(strays)});
   if (const auto step = clock_step_text(runtime_.clock()))

@@ -52,8 +52,8 @@ class NodeStatus final : public service::Backend {
 
   /// What this node tells the others, and itself. Its findings go into the lists.
   NodeState local_state();
-  /// Looks for the paths of the directories that were set aside, if their number has changed.
-  void list_strays(uint64_t strays);
+  /// Names the first few directories that were set aside.
+  std::string stray_paths();
   NodeState answer(const wire::WeirNodeViewRequest& request);
   void tick();
   /// Also hands the diagnosis to the services, if it has a new incident or their next one is nearly due.
@@ -81,8 +81,6 @@ class NodeStatus final : public service::Backend {
   size_t incidents_ = 0;  // of the last diagnosis
   RollingReadiness rolling_;
   std::string logged_obstacle_;
-  std::string stray_paths_;
-  uint64_t strays_listed_ = 0;
   MonoTime next_obstacle_log_;
   OwnState own_;
   LatencyWatch latencies_{node_.services()};

@@ -225,14 +225,16 @@ class EventStore::Part final : public CoordinatorRuntime {
     }
     if (!loaded()) return r->reply(failure(Error(ErrorCode::not_leader_or_follower)));
     const auto self = std::static_pointer_cast<Part>(shared_from_this());
-    partition().read(r->offsets[r->next], kReadBytes, true, replication::Isolation::read_uncommitted,
-                     [self, r, subject = store_.subject_](const Result<log::ReadResult>& read) {
-                       if (!read && read.code() != ErrorCode::offset_out_of_range)
-                         return r->reply(failure(read.error()));
-                       self->node().runtime.post([self, r, subject, batches = read ? read->batches : BufferChain()] {
-                         serve_events(*subject, r->reply, [&] { collect(*r, batches), self->read_events(r); });
-                       });
-                     });
+    const log::ReadRequest request{.from = r->offsets[r->next],
+                                   .up_to = partition().high_watermark(),
+                                   .max_bytes = kReadBytes,
+                                   .service = ServiceClass::light};
+    partition().log().read(request, [self, r, subject = store_.subject_](const Result<log::ReadResult>& read) {
+      if (!read && read.code() != ErrorCode::offset_out_of_range) return r->reply(failure(read.error()));
+      self->node().runtime.post([self, r, subject, batches = read ? read->batches : BufferChain()] {
+        serve_events(*subject, r->reply, [&] { collect(*r, batches), self->read_events(r); });
+      });
+    });
   }
 
   /// Takes the events that are wanted out of what was read. Those that compaction or retention has removed are left

@@ -2,6 +2,7 @@
 
 #include <cerrno>
 
+#include "base/io/file_work.h"
 #include "tests/base/io/backend.h"
 
 namespace weir::io {
@@ -157,33 +158,35 @@ TEST_P(DiskTest, ManyFilesAndDirectoriesAreSyncedInOneCall) {
   EXPECT_EQ(disk().sync_all_now(list).code(), ErrorCode::not_found);
 }
 
-TEST_P(DiskTest, FilesAreDeletedInTheBackground) {
-  for (const char* name : {"a", "b", "c"}) disk().close(open(name));
-  Op removed, nothing, no_directory;
-  disk().remove_files(dir(), {"a", "missing", "c"}, removed);
-  EXPECT_EQ(removed.times, 0);
-  disk().remove_files(dir(), {}, nothing);
-  disk().remove_files(dir() + "/none", {"b"}, no_directory);
-  EXPECT_EQ(result_of(removed), 0);
-  EXPECT_EQ(result_of(nothing), 0);
-  EXPECT_EQ(result_of(no_directory), -ENOENT);
-  EXPECT_FALSE(disk().exists(dir() + "/a").value());
-  EXPECT_TRUE(disk().exists(dir() + "/b").value());
-  EXPECT_FALSE(disk().exists(dir() + "/c").value());
+TEST_P(DiskTest, WorkWithOneNameBeginsWhenTheEarlierHasBeenHeardOf) {
+  FileWork work(disk());
+  const std::string path = dir() + "/a";
+  std::vector<std::string> heard;
+  work.run(
+      "a", [path](FileSystem& fs) { return fs.write_file(path, 0, as_bytes("one")); },
+      [&](const Status& written) {
+        heard.emplace_back(written ? "written" : "failed");
+        EXPECT_TRUE(disk().write_file(path, 3, as_bytes("two")).ok());
+      });
+  work.get<std::vector<uint8_t>>(
+      "a", [path](FileSystem& fs) { return fs.read_file(path); },
+      [&](const Result<std::vector<uint8_t>>& read) { heard.emplace_back(as_string(*read)); });
+  work.run(
+      "a", [path](FileSystem& fs) { return fs.remove(path + "/none"); },
+      [&](const Status& removed) { heard.emplace_back(removed ? "removed" : "failed"); });
+  work.when_idle([&] { heard.emplace_back("idle"); });
+  EXPECT_TRUE(heard.empty());
+  ASSERT_TRUE(run_until([&] { return heard.size() == 4; }));
+  EXPECT_EQ(heard, (std::vector<std::string>{"written", "onetwo", "failed", "idle"}));
 }
 
-TEST_P(DiskTest, ADeletionDoesNotReachADirectoryThatTakesThePlaceOfTheOldOne) {
-  auto make = [&] {
-    ASSERT_TRUE(disk().make_dirs(dir() + "/x").ok());
-    disk().close(open("x/a"));
-  };
-  make();
-  Op removed;
-  disk().remove_files(dir() + "/x", {"a"}, removed);
-  ASSERT_TRUE(disk().rename(dir() + "/x", dir() + "/y").ok());
-  make();
-  EXPECT_EQ(result_of(removed), 0);
-  EXPECT_TRUE(disk().exists(dir() + "/x/a").value());
+TEST_P(DiskTest, WorkThatHasNotBegunEndsWithItsOwner) {
+  auto work = std::make_unique<FileWork>(disk());
+  work->run(
+      "a", [](FileSystem&) { return Status(); }, [&](const Status&) { work.reset(); });
+  work->run("a", [path = dir() + "/a"](FileSystem& fs) { return fs.make_dirs(path); });
+  ASSERT_TRUE(run_until([&] { return !work; }));
+  EXPECT_FALSE(disk().exists(dir() + "/a").value());
 }
 
 TEST_P(DiskTest, PlainCalls) {

@@ -107,10 +107,12 @@ class FakeLog final : public log::PartitionLog {
   int reads = 0;
   bool is_light(Offset) const override { return light; }
   bool light = false;
-  void offset_for_timestamp(WallMillis, Offset, std::function<void(Result<log::TimestampOffset>)> done) override {
+  void offset_for_timestamp(WallMillis, Offset, std::function<void(Result<log::TimestampOffset>)> done,
+                            std::optional<Lifetime::Watch>) override {
     done(log::TimestampOffset{});
   }
-  void offset_of_max_timestamp(std::function<void(Result<log::TimestampOffset>)> done) override {
+  void offset_of_max_timestamp(std::function<void(Result<log::TimestampOffset>)> done,
+                               std::optional<Lifetime::Watch>) override {
     done(log::TimestampOffset{});
   }
   log::EpochEnd epoch_end(LeaderEpoch epoch) const override {

@@ -33,6 +33,59 @@ TEST(SegmentReader, AReadFromAGapFindsTheRecordsThatAreNotWrittenYet) {
   }
 }
 
+/// A closed log of 200 batches of 16 KB in several segments. Batch i has the timestamp 1000 + i.
+void make_old_log(SimLogs& s) {
+  s.options.direct_segments = true;
+  s.config.segment_bytes = 1 << 20;
+  ASSERT_TRUE(s.open().ok());
+  s.make();
+  for (int i = 0; i < 200; ++i)
+    ASSERT_TRUE(s.log().append_as_leader(make_batch({.timestamp = 1000 + i, .value_size = 16'000}), 1).ok());
+  ASSERT_TRUE(s.close_and_reopen().ok());
+}
+
+TEST(SegmentReader, ASearchByTimeReadsLittleMoreThanItsBatch) {
+  SimLogs s("/data");
+  make_old_log(s);
+  const uint64_t before = s.world->node(0).fs().bytes_read;
+  Offset found = kNoOffset;
+  s.log().offset_for_timestamp(1020, INT64_MAX, [&](Result<TimestampOffset> at) { found = at.value().offset; });
+  s.run();
+  EXPECT_EQ(found, 20);
+  EXPECT_LT(s.world->node(0).fs().bytes_read - before, 40'000U);
+}
+
+TEST(SegmentReader, APreparedTruncationReadsNothing) {
+  for (const Offset to : {1, 197}) {
+    SimLogs s("/data");
+    make_old_log(s);
+    EXPECT_FALSE(s.log().prepare_truncation(to));
+    s.run();
+    ASSERT_TRUE(s.log().prepare_truncation(to));
+    const uint64_t before = s.world->node(0).fs().bytes_read;
+    ASSERT_TRUE(s.log().truncate_to(to).ok());
+    EXPECT_EQ(s.world->node(0).fs().bytes_read, before) << to;
+    EXPECT_EQ(s.log().log_end_offset(), to);
+    EXPECT_EQ(s.log().segments().back().max_timestamp, 1000 + to - 1);
+  }
+}
+
+TEST(SegmentReader, ASearchByTimeEndsWhenItsClientHasLeft) {
+  for (const WallMillis timestamp : {1020, 1199}) {  // with and without an index to load
+    SimLogs s("/data");
+    make_old_log(s);
+    const uint64_t before = s.world->node(0).fs().bytes_read;
+    Lifetime client;
+    ErrorCode code = ErrorCode::none;
+    s.log().offset_for_timestamp(
+        timestamp, INT64_MAX, [&](Result<TimestampOffset> at) { code = at.code(); }, client.watch());
+    client.end();
+    s.run();
+    EXPECT_EQ(code, ErrorCode::cancelled);
+    EXPECT_EQ(s.world->node(0).fs().bytes_read, before);
+  }
+}
+
 TEST(SegmentReader, ASequentialReaderOfLargeBatchesReadsEachOnce) {
   SimLogs s("/data");
   s.options.direct_segments = true;

@@ -16,10 +16,10 @@ TEST(TimeIndex, LookupNeverSkipsARecordAtOrAfterTheTime) {
   const TimeIndex index = make();
   EXPECT_EQ(index.lookup(999), 100);
   EXPECT_EQ(index.lookup(1000), 100) << "the batch that ends with 109 may begin with it";
-  EXPECT_EQ(index.lookup(1001), 109);
-  EXPECT_EQ(index.lookup(2000), 109);
-  EXPECT_EQ(index.lookup(2001), 119);
-  EXPECT_EQ(index.lookup(9999), 129);
+  EXPECT_EQ(index.lookup(1001), 110);
+  EXPECT_EQ(index.lookup(2000), 110);
+  EXPECT_EQ(index.lookup(2001), 120);
+  EXPECT_EQ(index.lookup(9999), 130);
 }
 
 TEST(TimeIndex, OnlyLargerTimestampsAreEntered) {

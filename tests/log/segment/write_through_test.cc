@@ -229,7 +229,7 @@ TEST(WriteThroughAndCheckpoints, ALogThatFallsSilentKeepsItsLastRecords) {
 
 /// Cuts at the base of a segment and appends come at any moment of the checkpoints that the rolls start.
 void cut_during_checkpoints() {
-  for (uint64_t seed = 1; seed <= 20; ++seed) {
+  for (uint64_t seed = 1; seed <= 60; ++seed) {
     SimLogs s("/data/log", seed);
     s.options.through_bytes_min = flow::kOperationBytes;
     s.config.segment_bytes = 2 * kLarge + 5000;

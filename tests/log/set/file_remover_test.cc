@@ -35,7 +35,8 @@ class FileRemoval : public ::testing::Test {
   std::unique_ptr<io::Backend> backend_ = io::make_backend("posix");
   std::string dir_ = backend_->dir();
   DiskScheduler scheduler_{backend_->runtime(), {[] { return false; }, [] {}}};
-  FileRemover remover_{backend_->runtime(), scheduler_, [] { return false; }};
+  io::FileWork files_{backend_->runtime().disk()};
+  FileRemover remover_{backend_->runtime(), files_, scheduler_, [] { return false; }};
 };
 
 TEST_F(FileRemoval, OneTickDeletesAllDirectoriesHoweverManyFilesTheyHave) {
@@ -51,7 +52,10 @@ TEST_F(FileRemoval, ALargeFileShrinksInStepsButNotOneThatSomebodyStillHas) {
   const std::string stays = make("stays"), linked = make("linked"), open = make("open"), alone = make("alone");
   files::create_hard_link(linked, dir_ + "/backup");
   const int reader = ::open(open.c_str(), O_RDONLY), watcher = watch(alone);
-  for (const std::string& path : {stays, linked, open, alone}) remover_.free_gradually(path);
+  remover_.free_gradually(dir_, {"stays", "linked", "open", "alone"});
+  bool are_held = false;
+  files_.when_idle([&] { are_held = true; });
+  ASSERT_TRUE(backend_->run_until([&] { return are_held; }));
   for (const std::string& path : {linked, open, alone}) files::remove(path);
   ASSERT_TRUE(backend_->run_until([&] { return size_of(watcher) < kFileBytes; }));
   EXPECT_GT(size_of(watcher), 0);

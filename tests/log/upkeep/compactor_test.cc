@@ -512,6 +512,50 @@ class InterruptedMerge : CompactedLogs {
 
 constexpr Duration kPhase = std::chrono::microseconds(100);
 
+/// File threads replace a segment in several steps, between which the log goes on.
+class LogInReplacement : CompactedLogs {
+ public:
+  /// Runs until so long after the first segment has lost its indexes.
+  LogInReplacement(uint64_t seed, Duration delay) : CompactedLogs(seed) {
+    EXPECT_TRUE(s_.open().ok());
+    s_.make();
+    for (int i = 0; i < 200; ++i) write(i % 2 == 0 ? "often" : "k" + std::to_string(i), "value " + std::to_string(i));
+    const sim::SimFs& fs = s_.world->node(0).fs();
+    const std::string first = "/data/log/t-0/" + segment_file_name(0, "");
+    const auto has_begun = [&] { return fs.exists(first + ".compacted") && !fs.exists(first + ".index"); };
+    s_.log().set_listener(&listener_);
+    for (int tick = 0; tick < 100 && !has_begun(); ++tick) {
+      s_.log().set_high_watermark(s_.log().durable_offset());
+      s_.set->tick();
+      (void)s_.world->run_until(has_begun, milliseconds(200));
+    }
+    EXPECT_TRUE(has_begun());
+    s_.run(delay);
+  }
+  void cut_and_crash(bool power) {
+    ASSERT_TRUE(s_.log().truncate_to(11).ok());
+    s_.run(seconds(1));
+    const auto left = records();
+    EXPECT_TRUE(left.contains(9));
+    ASSERT_TRUE(s_.crash(power).ok());
+    EXPECT_FALSE(s_.log().damaged());
+    EXPECT_EQ(records(), left);
+  }
+  void stop() {
+    ASSERT_TRUE(s_.close_and_reopen().ok());
+    EXPECT_TRUE(s_.report.clean_shutdown);
+    expect_whole();
+  }
+};
+
+TEST(InterruptedCompaction, ACutOrAStopMayComeBetweenTheStepsOfAReplacement) {
+  for (uint64_t step = 0; step < 30; ++step) {
+    const std::chrono::microseconds delay(step * step * 3);
+    LogInReplacement(step + 1, delay).cut_and_crash(step % 2 == 0);
+    LogInReplacement(step + 1, delay).stop();
+  }
+}
+
 TEST(InterruptedCompaction, AMergeMayEndInAnyPhase) {
   int phases = 0;
   while (!HasFailure() && InterruptedMerge().run(kPhase * phases, phases % 2 == 0)) ++phases;
