@@ -183,10 +183,11 @@ void QuorumDriver::handle(const wire::FetchSnapshotRequest& request, Reply<wire:
 void QuorumDriver::replace_if_damaged(const LogEnd& id) {
   if (runtime_.now() < snapshot_check_next_ || snapshots_.ids().empty() || snapshots_.ids().back() != id) return;
   snapshot_check_next_ = runtime_.now() + kCheckEvery;
-  const auto file = snapshots_.load(id);
-  if (file || file.code() == ErrorCode::limit_reached) return;
-  WEIR_ERROR("quorum: {} is damaged, so a new snapshot is taken: {}", snapshot_file_name(id), file.error().message());
-  take_snapshot();
+  snapshots_.check(id, lifetime_.guard([this, id](const Status& file) {
+    if (file || file.code() == ErrorCode::limit_reached) return;
+    WEIR_ERROR("quorum: {} is damaged, so a new snapshot is taken: {}", snapshot_file_name(id), file.error().message());
+    take_snapshot();
+  }));
 }
 
 // --- fetching one

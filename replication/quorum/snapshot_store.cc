@@ -45,6 +45,15 @@ Result<Buffer> SnapshotStore::load(const LogEnd& id) {
   return Buffer::copy_of(bytes);
 }
 
+void SnapshotStore::check(const LogEnd& id, io::FileWork::Done done) {
+  if (stopping_) return;
+  const auto read = [name = path(id)](io::FileSystem& fs) -> Status {
+    TRY_ASSIGN(const auto bytes, fs.read_file(name));
+    return check_snapshot(bytes);
+  };
+  work_.run(dir_, read, std::move(done));
+}
+
 void SnapshotStore::step(io::FileWork::Work work, std::function<void()> then) {
   work_.run(dir_, std::move(work), [this, then = std::move(then)](const Status& done) {
     if (!done) return end_write(done);

@@ -33,6 +33,8 @@ class SnapshotStore {
   const std::vector<LogEnd>& ids() const { return ids_; }
   /// Blocks. Errors: corrupt_message (check_snapshot); the disk's.
   Result<Buffer> load(const LogEnd& id);
+  /// Reads the file in the background, and gives `done` the errors of load().
+  void check(const LogEnd& id, io::FileWork::Done done);
   /// Leaves the file where it is, but no longer counts it.
   void ignore(const LogEnd& id) { std::erase(ids_, id); }
 

@@ -330,6 +330,7 @@ constexpr const char* kMetadataFile = "/data/__cluster_metadata-0/00000000000000
 /// The first start moves the records from the journal to the log's own file, after the second none are in memory.
 void settle_on_disk(SimCluster& c) {
   for (int i = 0; i < 2; i++) {
+    c.world().run_for(Millis(500));  // a node with a new disk does not vote until it has caught up
     for (auto& [id, m] : c.members()) c.kill(id);
     c.start_all();
     ASSERT_TRUE(c.until([&] { return c.settled(); }));

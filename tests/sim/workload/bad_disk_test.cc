@@ -144,6 +144,7 @@ TEST_F(BadDisk, NothingIsLostWhenAllDisksAreFull) {
 TEST_F(BadDisk, OthersLeadWhileADiskStandsStill) {
   const int stuck = t(0, 0).leader - 1, other = (stuck + 1) % 3;
   fs(stuck).slow_factor = 100'000;  // a sync takes 15 s and more
+  fs(stuck).slowed_max = 60s;
   EXPECT_LT(longest_gap(10s), 3s);
   for (PartitionId p = 0; p < kPartitions; ++p) EXPECT_NE(t(p, other).leader, stuck + 1);
   fs(stuck).slow_factor = 1;
