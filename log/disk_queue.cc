@@ -12,7 +12,7 @@ bool is_new_record(ServiceClass service) {
   return service == ServiceClass::light || service == ServiceClass::in_sync || service == ServiceClass::bulk;
 }
 
-uint64_t weighted(ServiceClass service, uint64_t bytes) { return bytes / flow::kWeights[static_cast<size_t>(service)]; }
+uint64_t weighted(ServiceClass service, uint64_t bytes) { return bytes / flow::weight_of(service); }
 
 }  // namespace
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/util/check.h"
+#include "log/faults.h"
 
 namespace weir::log {
 
@@ -10,7 +11,7 @@ DiskScheduler::DiskScheduler(io::Runtime& runtime, Hooks hooks)
     : runtime_(runtime),
       hooks_(std::move(hooks)),
       drain_([this] {
-        probe();
+        end_drain();  // a probe behind long operations would only measure those
         grant();
       }),
       idle_([this] {
@@ -82,11 +83,15 @@ void DiskScheduler::grant_reads_beside_stuck_entries() {
   }
 }
 
-/// What follows the probe does not delay it, so the disk is idle only while it drains.
-void DiskScheduler::probe() {
+void DiskScheduler::end_drain() {
   runtime_.disarm(drain_);
   queue_.set_draining(false);
   queue_.model().probe_began(runtime_.now());
+}
+
+/// What follows the probe does not delay it, so the disk is idle only while it drains.
+void DiskScheduler::probe() {
+  end_drain();
   is_probing_ = true;
   if (!stopped_) hooks_.write_probe();
   is_probing_ = false;
@@ -135,8 +140,9 @@ void DiskScheduler::ended(const Step& step) {
     queue_.ended(DiskQueue::Work::operation, step.service_, step.queued_bytes_, now);
   if (was_used) {
     const Duration took = now - step.began_;
+    const bool is_kept = mutations().latency_never_rises && model().latency() > Duration{0} && took > model().latency();
     const bool shows_latency = step.used_bytes_ <= flow::kLightBytes || took < model().latency();
-    if (step.kind_ == Kind::journal && step.alone_ && shows_latency) queue_.model().measured(took, now);
+    if (step.kind_ == Kind::journal && step.alone_ && shows_latency && !is_kept) queue_.model().measured(took, now);
     const bool for_producers = step.kind_ != Kind::read && step.service_ < ServiceClass::catching_up;
     choice_.measured({step.used_bytes_, for_producers, step.began_, now});
     if (in_flight_.begin()->first == step.number_) {

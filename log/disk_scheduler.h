@@ -85,6 +85,7 @@ class DiskScheduler {
   void grant();
   void give_turn(const Request& request, uint64_t bytes_max);
   void grant_reads_beside_stuck_entries();
+  void end_drain();
   void probe();
   void used(Step& step, uint64_t bytes);
   void ended(const Step& step);

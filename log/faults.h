@@ -7,6 +7,7 @@ namespace weir::log {
 /// turns it on. Process-wide; set before logs are opened, and only by tests and `weir-lab`.
 struct Mutations {
   bool no_least_shares = false;            // catching up and upkeep get only what producers leave of the disk
+  bool latency_never_rises = false;        // the model of a disk keeps the least latency that it has seen
   bool one_class = false;                  // light appends wait behind all others
   bool read_before_fit = false;            // a batch is read whole, to find out whether it is wanted and fits
   bool reads_outlive_changes = false;      // the read cache keeps records that were truncated or rewritten

@@ -6,7 +6,7 @@
 namespace weir::log {
 
 void WriteChoice::measured(const Operation& operation) {
-  const Duration due_after = flow::kWritesInARow * (disk_.latency() + flow::kNoise);
+  const Duration due_after = flow::kWritesInARow * (model_.latency() + flow::kNoise);
   const MonoTime late_from = std::max(late_until_, operation.began + due_after);
   if (operation.ended > late_from) {
     interval_.late += operation.ended - late_from;
@@ -46,8 +46,8 @@ bool WriteChoice::in_shortage(MonoTime now) const {
 WriteChoice::Way WriteChoice::way(ServiceClass service, uint64_t waiting_bytes, MonoTime now) const {
   const bool is_awaited = service < ServiceClass::catching_up;
   const bool is_short = in_shortage(now);
-  const bool latency_counts = is_awaited && !is_short && disk_.latency() >= flow::kNoise;
-  const auto added_us = static_cast<uint64_t>((flow::kWritesInARow - 1) * disk_.latency() / 1us);
+  const bool latency_counts = is_awaited && !is_short && model_.latency() >= flow::kNoise;
+  const auto added_us = static_cast<uint64_t>((flow::kWritesInARow - 1) * model_.latency() / 1us);
   const uint64_t quicker_from = latency_counts ? added_us * flow::kBytesWorthAMillisecond / 1000 : 0;
   const uint64_t least = fixed_.through_bytes_min > 0 ? fixed_.through_bytes_min
                                                       : std::max(flow::kOperationBytes, quicker_from);

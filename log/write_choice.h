@@ -14,7 +14,7 @@ namespace weir::log {
 /// wins. In a **shortage**, appends would wait anyway, so they are gathered, and the cheaper way wins.
 class WriteChoice {
  public:
-  explicit WriteChoice(const ResourceModel& disk) : disk_(disk) {}
+  explicit WriteChoice(const ResourceModel& model) : model_(model) {}
 
   /// For tests. Zero leaves a figure to the measurement.
   struct Fixed {
@@ -37,7 +37,7 @@ class WriteChoice {
   bool grant_write(uint64_t bytes);
   bool in_shortage(MonoTime now) const;
   /// Whether the writes in a row take longer than the queue. The disk is then idle unless the syncs of logs overlap.
-  bool has_slow_syncs() const { return flow::kWritesInARow * disk_.latency() > flow::kDisk.queue_time; }
+  bool has_slow_syncs() const { return flow::kWritesInARow * model_.latency() > flow::kDisk.queue_time; }
 
  private:
   struct Interval {
@@ -49,7 +49,7 @@ class WriteChoice {
   /// What the disk can move for each operation that it can do.
   uint64_t operation_bytes() const;
 
-  const ResourceModel& disk_;
+  const ResourceModel& model_;  // the disk's
   Fixed fixed_;
   Interval interval_;
   MonoTime late_until_{INT64_MIN / 2}, saturated_at_{INT64_MIN / 2}, busy_at_{INT64_MIN / 2};

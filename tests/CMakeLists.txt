@@ -64,6 +64,10 @@ weir_seeds(some_overload_seeds quick ${sim} --seed 1 --runs 10 --overload)
 foreach(seed 14 86 105 184)  # a reader of old records, acks=1 with small and large batches, a slow replica
   weir_seeds(overload_seed_${seed} quick ${sim} --seed ${seed} --overload)
 endforeach()
+weir_seeds(some_hardware_seeds quick ${sim} --seed 1 --runs 12 --hardware)
+foreach(seed 31 45 63 125)  # thin links, large requests, equal shares, a link that gets long
+  weir_seeds(hardware_seed_${seed} quick ${sim} --seed ${seed} --hardware)
+endforeach()
 weir_seeds(some_disaster_seeds quick ${sim} --seed 1 --runs 12 --disasters)
 weir_seeds(some_new_seeds long ${new_seeds} 0.1)
 weir_seeds(fixed_seeds full ${sim} --seed 500014 --runs 130)
@@ -73,6 +77,7 @@ weir_seeds(mirror_seeds full ${sim} --seed 500004 --runs 30 --mirror)
 weir_seeds(security_seeds full ${sim} --seed 500005 --runs 20 --security)
 weir_seeds(flow_seeds full ${sim} --seed 21 --runs 200 --flow)
 weir_seeds(overload_seeds full ${sim} --seed 11 --runs 100 --overload)
+weir_seeds(hardware_seeds full ${sim} --seed 13 --runs 200 --hardware)
 weir_seeds(disaster_seeds full ${sim} --seed 13 --runs 200 --disasters)
 weir_seeds(new_seeds full ${new_seeds})
 # Disks that lose what they had synced, which the faults of "all" leave out.

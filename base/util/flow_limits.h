@@ -56,10 +56,13 @@ inline constexpr Duration kLatencyMax = 400ms;
 
 // --- The disk
 
-/// By ServiceClass. A node with three replicas writes two bytes as a follower for each that it leads. A third lets
-/// followers catch up, and still leaves the node with the slowest disk three quarters of a leader's share. Catching up
-/// keeps a fiftieth of the disk, also if the journal's own writes take a quarter of it.
-inline constexpr std::array<uint64_t, kServiceClasses> kWeights = {256, 128, 96, 64, 32, 6, 1};
+/// By ServiceClass.
+/// - A node with three replicas writes two bytes as a follower for each that it leads. A third lets followers catch up,
+///   and still leaves the node with the slowest disk three quarters of a leader's share.
+/// - Flushing finishes what both have begun, and compaction reads each of their bytes twice.
+/// - Catching up keeps a fiftieth of the disk, also if the journal's own writes take a quarter of it.
+inline constexpr std::array<uint64_t, kServiceClasses> kWeights = {1024, 512, 96, 320, 32, 13, 2};
+constexpr uint64_t weight_of(ServiceClass service) { return kWeights[static_cast<size_t>(service)]; }
 /// For so long after a new record, work that nobody waits for may not queue. Producers seldom pause for longer.
 inline constexpr Duration kProducersLast = 1s;
 /// For so long after a light append, other records may queue only up to the disk's first window.
@@ -115,8 +118,9 @@ static_assert(kUnwrittenTime > 2 * kDisk.queue_time && 2 * kUnwrittenTime < kLan
               "one leader fills a disk, but not the lanes of all");
 static_assert(kKeptFor > 3 * kLane.queue_time && kKeptFor < kShortageLasts, "a figure outlasts its measurement");
 static_assert(kRoundPauseMax < kDisk.queue_time && kGroupWaitMax < kRoundPauseMax, "gathering is quicker than a queue");
-static_assert(kWeights[static_cast<size_t>(ServiceClass::in_sync)] >
-                  2 * kWeights[static_cast<size_t>(ServiceClass::bulk)],
-              "two followers would fall behind for each leader");
+static_assert(weight_of(ServiceClass::in_sync) > 2 * weight_of(ServiceClass::bulk), "followers would fall behind");
+static_assert(weight_of(ServiceClass::flushing) >
+                  2 * (weight_of(ServiceClass::in_sync) + weight_of(ServiceClass::bulk)),
+              "compaction would fall behind");
 
 }  // namespace weir::flow

@@ -56,10 +56,9 @@ void ResourceModel::end_interval(MonoTime now) {
   set_window();
 }
 
-/// The fixed part lets the smaller of two users of one disk grow, until their shares are equal.
 void ResourceModel::set_window() {
   const bool has_shown_its_rate = interval_.began - full_at_ < flow::kKeptFor;
-  const uint64_t bytes = figures_.bytes_in(interval_time()) + flow::kStepBytesMin;
+  const uint64_t bytes = figures_.bytes_in(interval_time());
   window_ = std::clamp(bytes, has_shown_its_rate ? flow::kWindowMin : limits_.first_bytes, limits_.most_bytes);
 }
 

@@ -9,7 +9,7 @@ namespace weir {
 
 /// What a disk or a link has shown lately. Zero is unknown.
 struct ResourceFigures {
-  Duration latency{0};            // of a little work that waits for nothing
+  Duration latency{0};            // how long a little work takes if it waits for nothing
   uint64_t bytes_per_second = 0;  // it may deliver more if it has room
 
   uint64_t bytes_in(Duration time) const {
@@ -46,7 +46,7 @@ class ResourceModel {
   uint64_t window() const { return window_; }
   /// What may be under way if it should hardly wait at all.
   uint64_t pipe_bytes() const;
-  /// Whether it was busy for most of the last interval.
+  /// Whether it has lately been busy for most of an interval.
   bool is_saturated(MonoTime now) const { return now < saturated_until_; }
 
  private:

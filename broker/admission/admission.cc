@@ -7,8 +7,9 @@
 
 namespace weir::broker {
 
+/// The fixed part lets the smaller of two leaders that share a disk grow, until their shares are equal.
 size_t Admission::allowance(const State& lane) const {
-  return std::min<size_t>(lane.model.window(), bytes_max_ / std::max<size_t>(busy_lanes_, 1));
+  return std::min<size_t>(lane.model.window() + flow::kWindowMin, bytes_max_ / std::max<size_t>(busy_lanes_, 1));
 }
 
 /// With one request at a time, the disks and links would wait for each other.
@@ -29,12 +30,14 @@ bool Admission::ask(Request& request, Sender& sender, MonoTime now) {
                       std::max<size_t>(lane.model.window() / 8, flow::kOperationBytes);
   sender = {request.lane, request.finish};
   if (lane.line.empty() && has_room(lane)) {
-    lane.virtual_time = request.finish;
+    lane.virtual_time = start;
   } else if (!request.light) {
     // A sender has one request in the line. If its requests are small, it would get one for each large one that ends.
-    const bool is_first = !lane.line.empty() && request.finish < lane.line.begin()->second.finish;
+    const uint64_t next_finish = lane.line.empty() ? 0 : lane.line.begin()->second.finish;
+    const bool is_first = request.finish < std::max(next_finish, lane.last_finish);
     if (!is_first || lane.under_way + request.bytes > 2 * allowance(lane)) {
       lane.line.emplace(std::pair(request.finish, request.id), request);
+      lane.senders = lane.line.size();
       return false;
     }
     lane.virtual_time += request.bytes / (lane.line.size() + 1);
@@ -45,6 +48,7 @@ bool Admission::ask(Request& request, Sender& sender, MonoTime now) {
 
 void Admission::begin(State& lane, Request& request, MonoTime now) {
   lane.last_used = now;
+  lane.last_finish = std::max(lane.last_finish, request.finish);
   busy_lanes_ += ++lane.requests == 1 ? 1 : 0;
   lane.light_requests += request.light ? 1 : 0;
   lane.light_bytes += request.light ? request.bytes : 0;
@@ -63,9 +67,8 @@ void Admission::resize(Request& request, size_t bytes, MonoTime now) {
 std::optional<Admission::Request> Admission::next(MonoTime now) {
   for (auto& [key, lane] : lanes_) {
     if (lane.line.empty() || !has_room(lane)) continue;
-    const size_t senders = lane.line.size();
     Request request = lane.line.extract(lane.line.begin()).mapped();
-    lane.virtual_time += request.bytes / senders;
+    lane.virtual_time += request.bytes / lane.senders;
     begin(lane, request, now);
     return request;
   }

@@ -68,6 +68,8 @@ class Admission {
     ResourceModel model{flow::kLane};
     std::map<std::pair<uint64_t, uint64_t>, Request> line;  // by their finish and id
     uint64_t virtual_time = 0;                              // the bytes that a sender who always waits has got
+    uint64_t last_finish = 0;                               // the highest among the requests that have begun
+    size_t senders = 1;  // in the line when it last grew; those that have begun since will soon be back
     size_t under_way = 0, requests = 0, light_requests = 0, light_bytes = 0;
     MonoTime last_used{0};
   };

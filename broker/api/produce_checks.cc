@@ -54,16 +54,17 @@ std::shared_ptr<ProduceChecks> ProduceChecks::plan(const ApiRequest& request, co
   if (cost < request.node.pool_bytes_min) return nullptr;
   auto checks = std::make_shared<ProduceChecks>();
   checks->now_ = request.node.runtime.wall_now();
-  for_each_led([&](auto place, Buffer records, const log::LogConfig& config, size_t) {
+  for_each_led([&](auto place, Buffer records, const log::LogConfig& config, size_t most_bytes) {
     const auto batch = log::frame_batch(records, 0);
-    if (batch && batch->size() == records.size()) checks->checks_.push_back({place, config, std::move(records)});
+    if (batch && batch->size() == records.size())
+      checks->checks_.push_back({place, config, std::move(records), most_bytes});
   });
   return checks;
 }
 
 size_t ProduceChecks::bytes() const {
   size_t bytes = 0;
-  for (const Check& check : checks_) bytes += check.batch ? check.batch->size() : 0;
+  for (const Check& check : checks_) bytes += check.batch ? check.batch->size() : check.most_bytes;
   return bytes;
 }
 

@@ -10,7 +10,7 @@ namespace weir::broker {
 
 /// The batches of a produce request from `begin` to before `end`.
 struct BatchRange {
-  using Place = std::pair<size_t, size_t>;  // of a topic, and of a partition in it
+  using Place = std::pair<size_t, size_t>;  // the indexes of a topic, and of a partition in it
   Place begin{0, 0}, end{SIZE_MAX, 0};
 
   /// Calls `visit(place, topic, data)` for each of them, while it returns true.
@@ -34,7 +34,7 @@ class ProduceChecks {
                                              const BatchRange& range);
   /// On any thread.
   void run();
-  /// After that: what the logs will get.
+  /// After that: the most that the logs will get.
   size_t bytes() const;
   /// The batch of partition `partition` of topic `topic` in the request, if it is ready for a log with this config.
   std::optional<Buffer> take(size_t topic, size_t partition, const log::LogConfig& config);
@@ -44,6 +44,7 @@ class ProduceChecks {
     BatchRange::Place place;
     log::LogConfig config;
     std::optional<Buffer> batch;
+    size_t most_bytes;
   };
   std::vector<Check> checks_;  // sorted by place
   WallMillis now_ = 0;

@@ -64,7 +64,7 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
     : runtime_(runtime),
       options_(std::move(options)),
       cache_({options_.tail_cache_bytes, options_.tail_cache_unread_bytes}),
-      scheduler_(runtime, {[this] { return hurried(); }, [this] { journal_.write_probe(); }}),
+      scheduler_(runtime, {[this] { return hurried(); }, [this] { write_probe(); }}),
       journal_(runtime, scheduler_, *this, journal_options(options_)),
       line_(runtime, journal_, scheduler_, options_.tail_cache_bytes,
             [this](JournalLine::Lack lack) { make_room_for_appends(lack); }),
@@ -538,6 +538,11 @@ void LogSetImpl::set_cache_limits(uint64_t tail_bytes, uint64_t read_bytes) {
   cache_.set_bytes(tail_bytes);
   line_.set_unwritten_bytes_max(tail_bytes);
   if (cache_.over_budget() && !offline() && !closing_) trim_cache();
+}
+
+/// A group behind the last checkpoint would make a clean stop look like a crash.
+void LogSetImpl::write_probe() {
+  if (!closing_) journal_.write_probe();
 }
 
 bool LogSetImpl::hurried() const {

@@ -135,6 +135,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   void recycle_early(const JournalMark& mark);
   /// Whether clients would soon wait for background work.
   bool hurried() const;
+  void write_probe();
   /// Retention waits a while after a start, but a restart in that time does not begin the wait again.
   void plan_first_retention();
   /// Tells the node's clock of the sure time that the state has.

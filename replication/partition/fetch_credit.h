@@ -59,7 +59,7 @@ class FetchCredit {
   Bytes asked_, unwritten_;
   size_t batch_bytes_ = 0;
   MonoTime asked_at_{0};
-  double ahead_bytes_ = 0;        // of the pace, at that time
+  double ahead_bytes_ = 0;        // how far it was ahead of the pace at that time
   bool leader_has_more_ = false;  // the last response has used most of its credit
 };
 

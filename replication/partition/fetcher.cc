@@ -139,16 +139,16 @@ void Fetcher::show_life() {
 /// leader must not take that for silence.
 void Fetcher::watch_writing() {
   if (writing_ == 0) return;
-  const uint64_t before = std::exchange(disk_bytes_, options_.disk().bytes);
-  if (in_flight_ == 0 && disk_bytes_ - before >= flow::kWindowMin) show_life();
+  const uint64_t before = std::exchange(disk_bytes_, options_.disk_counts().bytes);
+  if (in_flight_ == 0 && disk_bytes_ > before) show_life();
   runtime_.arm_in(writing_timer_, kShowLifeEvery);
 }
 
 FetchCredit::Limits Fetcher::limits() const {
   const auto link_bytes = static_cast<size_t>(transport_.request_bytes(options_.leader, Lane::fetch, INT32_MAX));
   const uint64_t link_rate = link_.figures().bytes_per_second * std::min(link_bytes, link_.window()) / link_.window();
-  const ResourceFigures disk = options_.disk().figures;
-  const uint64_t disk_bytes = disk.bytes_in(flow::kUnwrittenTime + link_.latency() + flow::kDisk.trips * disk.latency);
+  const ResourceFigures own = options_.disk_counts().figures;
+  const uint64_t disk_bytes = own.bytes_in(flow::kUnwrittenTime + link_.latency() + flow::kDisk.trips * own.latency);
   return {.share = env_.fetch_budget.share(),
           .request_bytes = static_cast<size_t>(options_.response_max_bytes),
           .link_bytes = link_bytes,
@@ -217,8 +217,6 @@ bool Fetcher::name(const Key& key, Followed& f, std::map<Uuid, size_t>& topics, 
   asked.last_fetched_epoch = at.last_epoch;
   asked.log_start_offset = at.log_start;
   asked.partition_max_bytes = options_.partition_max_bytes;
-  // A backlog gets records once until they are durable, so the setting alone would tie its rate to the latencies.
-  if (!f.replica->in_sync()) asked.partition_max_bytes = std::max(asked.partition_max_bytes, request.backlog_max_bytes);
   if (const Throttle* throttle = f.replica->follower_throttle())
     asked.partition_max_bytes = std::min(asked.partition_max_bytes, throttle->portion_bytes());
   request.topics[it->second].partitions.push_back(asked);
@@ -239,8 +237,8 @@ void Fetcher::send() {
   wire::FetchRequest request;
   request.replica_state.replica_id = options_.self;
   request.replica_state.replica_epoch = env_.self_epoch;
-  request.latency_us = static_cast<int32_t>((link_.latency() + flow::kWritesInARow * options_.disk().figures.latency) /
-                                            1us);
+  request.latency_us = static_cast<int32_t>(
+      (link_.latency() + flow::kWritesInARow * options_.disk_counts().figures.latency) / 1us);
   request.min_bytes = 1;
   // Up to release 0.4.0, a leader forgets what has no room in a response. A smaller request would make that likelier.
   const int32_t max_bytes = leader_owes_ ? static_cast<int32_t>(credit.all) : options_.response_max_bytes;
@@ -322,7 +320,7 @@ void Fetcher::answered(uint64_t number, MonoTime sent_at, Result<wire::FetchResp
     paused_until_ = runtime_.now() + 5ms;
   }
   if (got_records && writing_ > 0 && !writing_timer_.armed()) {
-    disk_bytes_ = options_.disk().bytes;
+    disk_bytes_ = options_.disk_counts().bytes;
     runtime_.arm_in(writing_timer_, kShowLifeEvery);
   }
   pace_.answered(got_records, runtime_.now());

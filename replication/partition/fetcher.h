@@ -23,7 +23,7 @@ struct FetcherOptions {
   Duration wait_max{500'000'000};
   int32_t response_max_bytes = 10 << 20;
   int32_t partition_max_bytes = 1 << 20;
-  std::function<log::DiskCounts()> disk = [] { return log::DiskCounts(); };  // this node's
+  std::function<log::DiskCounts()> disk_counts = [] { return log::DiskCounts(); };  // this node's
 };
 
 /// Fetches all partitions that this shard follows from one leader node, in one pipelined fetch session (KIP-227). Lives

@@ -400,7 +400,7 @@ void ShardReplicas::follow(Replica& replica, const PartitionImage& partition) {
     options.wait_max = options_.replica_fetch_wait_max;
     options.partition_max_bytes = options_.replica_fetch_max_bytes;
     options.response_max_bytes = options_.replica_fetch_response_max_bytes;
-    options.disk = [this] { return logs_.disk_counts(); };
+    options.disk_counts = [this] { return logs_.disk_counts(); };
     fetcher = std::make_unique<Fetcher>(runtime_, transport_, env_, options);
   }
   fetched_from_[&replica] = partition.leader;

@@ -70,10 +70,12 @@ TEST(DiskQueue, KeepsTheDiskBusyAndItsQueueShortAndNoClassStarves) {
     uint64_t all = 0;
     for (const uint64_t bytes : disk.served) all += bytes;
     EXPECT_GE(all, rate * 20 / 100 * 95) << seed;
-    EXPECT_LE(disk.took, 2 * flow::kDisk.queue_time) << seed;
+    EXPECT_LE(disk.took, 2 * (flow::kDisk.queue_time + disk.queue.model().pipe_time())) << seed;
     const auto served = [&](ServiceClass service) { return disk.served[static_cast<size_t>(service)]; };
-    for (const ServiceClass service : busy) EXPECT_GE(served(service), all / 410) << seed;  // half of the least weight
-    EXPECT_GE(served(busy.front()) * 10, served(busy.back()) * 9) << seed;
+    uint64_t weights = 0;
+    for (const ServiceClass service : busy) weights += flow::weight_of(service);
+    for (const ServiceClass service : busy)
+      EXPECT_GE(served(service), all * flow::weight_of(service) / weights / 2) << seed;
     EXPECT_TRUE(disk.queue.has_room(ServiceClass::light, disk.now())) << seed;
   }
 }

@@ -130,17 +130,16 @@ TEST_F(IdleDiskTurns, ABusyDiskDrainsForAProbeWhenItsLatencyHasExpired) {
   EXPECT_NEAR(scheduler_.model().latency() / 1ms, 30, 1);
 }
 
-TEST_F(IdleDiskTurns, AnOperationThatDoesNotEndDelaysAProbeOnlyForAWhile) {
+TEST_F(IdleDiskTurns, AnOperationThatDoesNotEndKeepsADiskDrainingOnlyForAWhile) {
   ask(Kind::read, kMiB);
   pass(flow::kKeptFor);
-  ask(Kind::through, kMiB, 5);
-  const size_t granted = turns_.size();
-  turns_.pop_back();
+  ask(Kind::through, kMiB / 8, 20);
+  turns_.resize(1);
   pass(flow::kLatencyMax / 2);
-  EXPECT_EQ(turns_.size(), granted - 1);
+  EXPECT_EQ(turns_.size(), 1u);
   pass(flow::kLatencyMax);
-  EXPECT_TRUE(probe_);
-  EXPECT_GE(turns_.size(), granted);
+  EXPECT_FALSE(probe_) << "it would not be alone";
+  EXPECT_GT(turns_.size(), 1u);
 }
 
 TEST_F(DiskTurns, ReadsAreLimitedAndResumeAfterAStop) {

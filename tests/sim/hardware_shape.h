@@ -10,7 +10,7 @@ namespace weir::sim {
 struct Hardware {
   struct Part {
     uint64_t bytes_per_second = 0;
-    Duration latency{0};  // of a link: the round trip
+    Duration latency{0};  // for a link, the round trip
   };
   std::array<Part, 3> disks;
   Part link;  // each direction of each pair

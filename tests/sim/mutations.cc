@@ -187,6 +187,8 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return log::mutations().one_class; }},
       {"no-least-shares", "reads of old records get only what producers leave of the disk (--overload)",
        +[]() -> bool& { return log::mutations().no_least_shares; }},
+      {"latency-never-rises", "a node trusts the latency that its disk had on a good day (--hardware)",
+       +[]() -> bool& { return log::mutations().latency_never_rises; }},
   };
   return all;
 }

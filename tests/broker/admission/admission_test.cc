@@ -99,6 +99,17 @@ TEST(Admission, ALaneThatFinishesNothingStaysSmallAndHoldsUpNoOther) {
   EXPECT_EQ(load.admission.full_lanes().front(), 1u);
 }
 
+TEST(Admission, ALaneHoldsMoreIfOneOfItsNodesSaysThatItTakesLong) {
+  for (const size_t slow_bit : {1U, 2U}) {
+    AdmittedLoad load;
+    load.admission.set_latency(slow_bit, 250ms);
+    load.rates = {{0b11, 10'000'000}};
+    for (int i = 0; i < 4; ++i) load.sources.push_back({0b11, 100'000});
+    load.run(10s);
+    EXPECT_NEAR(static_cast<double>(load.admission.unfinished_bytes()), slow_bit == 1 ? 10.3e6 : 2.8e6, 5e5);
+  }
+}
+
 TEST(Admission, AQuietSenderFindsRoomAfterAnotherLaneHasHalvedTheAllowance) {
   Admission admission;
   admission.set_bytes_max(1'200'000);

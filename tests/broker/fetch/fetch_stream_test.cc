@@ -80,6 +80,17 @@ TEST_F(FetchStream, ANewSessionContinuesAtTheReceivedOffset) {
   EXPECT_EQ(static_cast<ErrorCode>(data_.error_code), ErrorCode::offset_out_of_range);
 }
 
+TEST_F(FetchStream, AFetchWithoutCreditDoesNotMakeTheLeaderForgetAStream) {
+  append();
+  report(0, 0);
+  EXPECT_EQ(fetch(), 1U);
+  append();
+  request_.max_bytes = kFetchNoRecords;
+  EXPECT_EQ(fetch(), 0U);
+  request_.max_bytes = 1 << 20;
+  EXPECT_EQ(fetch(), 1U);
+}
+
 TEST_F(FetchStream, WithoutCreditLightRecordsWaitForTheAcknowledgment) {
   static_cast<FakeLog&>(partition().log()).light = true;
   request_.max_bytes = kFetchNoRecords;

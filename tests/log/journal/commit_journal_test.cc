@@ -123,6 +123,31 @@ class SmallRing : public ::testing::Test, public JournalOwner {
   int durable_ = 0, refused_ = 0, blocked_ = 0, half_full_ = 0, failures_ = 0;
 };
 
+TEST_F(SmallRing, AStartReadsOnBehindAProbe) {
+  const JournalMark start = journal_.durable_mark();
+  add();
+  journal_.write_probe();
+  run();
+  EXPECT_EQ(journal_.groups_written(), 2U);
+  EXPECT_GT(scheduler_.model().latency(), Duration{0});
+  int found = 0;
+  JournalScan scan(disk(), file_, journal_.ring_bytes());
+  ASSERT_TRUE(scan.run(start,
+                       [&](const StoredEntry&) {
+                         ++found;
+                         return Status();
+                       })
+                  .ok());
+  EXPECT_EQ(found, 1);
+}
+
+TEST_F(SmallRing, AProbeTakesNoRoomThatIsKeptForOthers) {
+  fill(7);
+  journal_.write_probe();
+  EXPECT_TRUE(journal_.idle());
+  EXPECT_EQ(blocked_, 0);
+}
+
 TEST_F(SmallRing, AsksForRoomWhenMoreThanHalfIsInUse) {
   fill(4);
   EXPECT_EQ(half_full_, 0);
@@ -184,6 +209,7 @@ TEST_F(SmallRing, AFailedSyncOfItsGrowthIsFinal) {
 
 TEST_F(SmallRing, AFailedWriteRefusesAllGroupsInFlight) {
   world_->node(0).fs().fail_syncs = 1;
+  world_->node(0).fs().device.latency = 2 * flow::kGroupWaitMax;
   add(2), add(2), add(2);
   run();
   EXPECT_EQ(journal_.groups_written(), 2u) << "two entries exceed the size of a group";

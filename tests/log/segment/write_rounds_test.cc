@@ -31,6 +31,23 @@ TEST(WriteRounds, AllAreSyncedWhenTheLastHasWrittenOrTheTimeIsUp) {
   }
 }
 
+TEST(WriteRounds, ALogThatKeepsItsSyncsTurnDelaysTheNextRoundOnlyForAWhile) {
+  const auto world = sim::SimWorld::single();
+  DiskScheduler scheduler(world->runtime(), {[] { return false; }, [] {}});
+  WriteRounds rounds(world->runtime(), scheduler);
+  DiskScheduler::Turn kept;
+  int writes = 0;
+  rounds.ask_for_sync([&](DiskScheduler::Turn turn) { kept = std::move(turn); });
+  world->run_for(20ms);
+  rounds.join([&](const WriteRounds::Place&) { ++writes; });
+  world->run_for(20ms);
+  EXPECT_EQ(writes, 0);
+  world->run_for(flow::kLane.queue_time);
+  EXPECT_EQ(writes, 1);
+  kept = nullptr;
+  world->run_for(20ms);
+}
+
 /// Each log has a producer with five batches under way, on a disk whose bytes limit them.
 class Gathering : public ::testing::Test {
  protected:

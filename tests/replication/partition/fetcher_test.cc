@@ -258,7 +258,7 @@ TEST_F(FetcherTest, TheFirstFetchNamesEverythingAndTheNextOnesWhatChanged) {
 }
 
 TEST_F(FetcherTest, AFetchTellsTheLeaderWhereTheFollowerIs) {
-  EXPECT_EQ(request(0).max_bytes, 10 << 20);
+  EXPECT_EQ(request(0).max_bytes, flow::kDisk.first_bytes / 4) << "the disk has not shown its rate yet";
   ASSERT_EQ(request(0).topics.size(), 1u);
   EXPECT_EQ(request(0).topics[0].topic_id, kTopic);
   for (const auto& p : request(0).topics[0].partitions) {

@@ -21,6 +21,7 @@ struct Case {
   bool mirror = false;
   bool flow = false;
   bool overload = false;
+  bool hardware = false;
   bool disasters = false;
 };
 
@@ -53,6 +54,7 @@ TEST_P(Mutated, IsCaught) {
                               .mirror = c.mirror,
                               .flow = c.flow,
                               .overload = c.overload,
+                              .hardware = c.hardware,
                               .disasters = c.disasters};
     auto broken = simulate_isolated(options);
     ASSERT_TRUE(broken.ok()) << broken.error().message();
@@ -100,7 +102,9 @@ INSTANTIATE_TEST_SUITE_P(
         of_alerts("emptied-group-forgotten", "none"), of_alerts("silences-forgotten", "kill"),
         of_flow("owed-below-watermark"), of_flow("served-keeps-its-turn"), of_flow("read-before-fit", 96),
         of_overload("admit-everything"), of_overload("one-lane", 5), of_overload("one-class"),
-        of_overload("no-least-shares", 53), Case{"ready-out-of-sync", "kill,slow", 1, 40},
+        of_overload("no-least-shares", 53),
+        Case{.mutation = "latency-never-rises", .faults = "all", .first_seed = 1, .runs = 20, .hardware = true},
+        Case{"ready-out-of-sync", "kill,slow", 1, 40},
         Case{.mutation = "empty-log-wins", .faults = "all", .first_seed = 1, .runs = 20, .disasters = true},
         Case{.mutation = "copy-resumes-at-end", .faults = "kill", .first_seed = 1, .runs = 3, .mirror = true},
         Case{.mutation = "snapshot-without-acls", .faults = "kill", .first_seed = 1, .runs = 7, .security = true}),
