@@ -252,10 +252,11 @@ class NodeImpl final : public Node, public replication::MetadataListener {
       if (problem == StorageProblem::none)
         WEIR_WARN("this node can write again ({} is over): it may lead and be in sync", storage_problem_name(before));
       else
-        WEIR_ERROR(
-            "this node cannot write ({}): other in-sync replicas lead its partitions; it serves reads and returns by "
-            "itself when it can write again",
-            storage_problem_name(problem));
+        WEIR_ERROR("this node cannot write ({}): {}", storage_problem_name(problem),
+                   services_->image().brokers.size() > 1
+                       ? "other in-sync replicas lead its partitions; it serves reads and returns by itself when it "
+                         "can write again"
+                       : "it is the only broker. No other node can take over, so check the disk");
       quorum_->report_storage(problem == StorageProblem::none);
     }
     replicas_->set_disk_stuck(storage_.stuck());

@@ -242,7 +242,7 @@ def frozen_alone_test():
     with disk_or_skip(256) as disk, Node(disk) as node, node.connect() as c:
         with frozen(disk):
             c.send(wire.PRODUCE, 8, wire.produce_body(TOPIC, 0, BATCHES[0]))
-            wait_for("the node's report", 60, lambda: "the disk does not answer" in node.cluster.log_of(1))
+            wait_for("the node's report", 60, lambda: "cannot write (disk stalled)" in node.cluster.log_of(1))
         c.recv()
         assert "No other node can take over" in node.cluster.log_of(1)
 
