@@ -99,6 +99,15 @@ TEST_F(IdleDiskTurns, WriteBehindHurriesWhenItFallsBehind) {
   EXPECT_EQ(turns_.size(), 9u);
 }
 
+TEST_F(IdleDiskTurns, WriteBehindStopsHurryingWhenNothingWaits) {
+  ask(Kind::behind, 2 * flow::kBehindBytesMax);
+  ASSERT_EQ(turns_.size(), 1u);
+  ASSERT_LT(turns_[0]->bytes(), flow::kBehindBytesMax) << "a turn is smaller than its request";
+  turns_.clear();
+  ask(Kind::behind, kMiB / 4, 10);
+  EXPECT_EQ(turns_.size(), 2u);
+}
+
 TEST_F(DiskTurns, BesideLightAppendsWriteThroughHasALimitOfItsOwn) {
   ask(Kind::background, kMiB);
   EXPECT_FALSE(scheduler_.write_pending_since());

@@ -94,6 +94,23 @@ TEST(ResourceModel, ForgetsItsRateAfterAPause) {
   EXPECT_EQ(disk.model.window(), flow::kDisk.first_bytes);
 }
 
+TEST(ResourceModel, ItsRateOutlastsALullButExpiresUnderALightLoad) {
+  ModelledDisk disk;
+  disk.rate = 500'000'000;
+  disk.latency = 1ms;
+  disk.run(1s);
+  const auto trickle = [&](Duration time) {
+    for (const MonoTime end = disk.now + time; disk.now < end; disk.now = disk.now + 10ms) {
+      disk.model.progress(0, 10'000, disk.now);
+      disk.model.progress(10'000, 0, disk.now + 1ms);
+    }
+  };
+  trickle(flow::kKeptFor / 2);
+  EXPECT_GT(disk.model.window(), 4 * flow::kDisk.first_bytes);
+  trickle(flow::kKeptFor);
+  EXPECT_EQ(disk.model.window(), flow::kDisk.first_bytes) << "the disk may have become slower meanwhile";
+}
+
 TEST(ResourceModel, AQuickMomentIsNoProofOfARate) {
   ResourceModel model(flow::kLink);
   for (MonoTime now{0}; now < MonoTime{0} + 1s; now = now + 10ms) {

@@ -24,9 +24,9 @@ struct ThinLink : testing::Test {
     return batch.build();
   }
   template <class Request>
-  void send(const Request& request, int16_t version) {
+  void send(const Request& request, int16_t version, replication::Lane lane = replication::Lane::read) {
     client.send(
-        1, replication::Lane::read, Request::kApiKey, version,
+        1, lane, Request::kApiKey, version,
         [&](int32_t correlation) { return wire::encode_request(request, version, correlation, "test"); }, 2s,
         [this](Result<Buffer> body) { outcomes.push_back(std::move(body)); });
   }
@@ -38,7 +38,8 @@ struct ThinLink : testing::Test {
 
   NodeWorld w;
   sim::SimNode& machine = w.world.add_node("far");
-  PeerClient client{machine.start_shard()};
+  io::Runtime& runtime = machine.start_shard();
+  PeerClient client{runtime};
   std::vector<Result<Buffer>> outcomes;
   int signs_of_life = 0;
 };
@@ -81,6 +82,22 @@ TEST_F(ThinLink, SilenceWithinAResponseIsAFailure) {
   const MonoTime cut_at = w.world.now();
   EXPECT_EQ(await(), ErrorCode::request_timed_out);
   EXPECT_LE(w.world.now() - cut_at, 2s);
+}
+
+TEST_F(ThinLink, AResponseThatBrokeOffDoesNotKeepTheLinkBusy) {
+  ASSERT_EQ(w.produce("t", large_batch()).error_code, 0);
+  fetch();
+  w.world.run_for(3s);
+  ASSERT_TRUE(client.link(1).is_saturated(runtime.now()));
+  w.world.network().cut(0, machine.index());
+  ASSERT_EQ(await(), ErrorCode::request_timed_out);
+  w.world.network().heal_all();
+  for (int i = 0; i < 50; ++i) {
+    send(wire::FetchRequest{}, 12, replication::Lane::view);
+    w.world.run_for(flow::kKeptFor / 10);
+  }
+  ASSERT_EQ(outcomes.back().code(), ErrorCode::none);
+  EXPECT_FALSE(client.link(1).is_saturated(runtime.now())) << "a follower would be paced at the rate of a trickle";
 }
 
 TEST_F(ThinLink, FurtherRequestsToAFrozenNodeDoNotKeepTheFirstAlive) {
