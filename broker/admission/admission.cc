@@ -40,7 +40,6 @@ bool Admission::ask(Request& request, Sender& sender, MonoTime now) {
       lane.senders = lane.line.size();
       return false;
     }
-    lane.virtual_time += request.bytes / (lane.line.size() + 1);
   }
   begin(lane, request, now);
   return true;

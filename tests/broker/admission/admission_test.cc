@@ -79,7 +79,7 @@ TEST(Admission, SendersShareTheFullRateByBytesAndQuietOnesGoFirst) {
     uint64_t finished = 0;
     for (uint64_t i = 0; i < loud; ++i) {
       finished += load.sources[i].finished;
-      EXPECT_GE(load.sources[i].finished, rate * 20 / loud / 2) << seed;
+      EXPECT_GE(load.sources[i].finished, rate * 20 / loud * 4 / 5) << seed;
     }
     EXPECT_GE(finished, rate * 20 / 100 * 95) << seed;
     EXPECT_LE(load.admission.unfinished_bytes(), rate / 2 + 2'000'000) << seed;
