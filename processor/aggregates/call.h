@@ -21,6 +21,7 @@ struct AggregateCall {
   ExprPtr otherwise;              // LAG: the constant for the first rows; null: NULL
   std::string text;               // LISTAGG: the separator
   bool keeps_null = false;        // JSON_ARRAYAGG: NULL ON NULL
+  bool counts_late = false;       // COUNT_LATE: only the rows that their window has taken from a closed one
   // Over rows that change: what computes the result from the values that are left (follow_changes()), each taken once.
   const AggregateKernel* of_values = nullptr;
   bool each_once = false;

@@ -30,6 +30,11 @@ Status bind(const AggregateArguments& args, AggregateCall& out) {
   return {};
 }
 
+Status bind_late(const AggregateArguments& args, AggregateCall& out) {
+  out.counts_late = true;
+  return bind(args, out);
+}
+
 }  // namespace
 
 constexpr AggregateKernel kCountKernel{
@@ -38,5 +43,13 @@ const AggregateFunction kCountAggregate{.name = "COUNT",
                                         .bind = bind,
                                         .usage = "COUNT(*), COUNT([DISTINCT] x)",
                                         .text = "Number of rows, or of values that are not null"};
+const AggregateFunction kCountLateAggregate{.name = "COUNT_LATE",
+                                            .arguments_min = 0,
+                                            .arguments_max = 0,
+                                            .bind = bind_late,
+                                            .usage = "COUNT_LATE()",
+                                            .text =
+                                                "Number of rows that count in this window because [their own had "
+                                                "closed](../use/sql.md#counting-late-records). Not in Flink"};
 
 }  // namespace weir::processor

@@ -8,6 +8,7 @@ namespace {
 
 /// In the order of docs/reference/functions.md.
 const AggregateFunction* const kFunctions[] = {&kCountAggregate,
+                                               &kCountLateAggregate,
                                                &kSumAggregate,
                                                &kAvgAggregate,
                                                &kMinAggregate,

@@ -67,6 +67,10 @@ Status check_steps_for_flink(const CompiledJob& job) {
   if (declares_functions(job.sql)) return handover_refusal("the script declares functions, which Flink does not have");
   if (const std::string name = log_function_in(job.sql); !name.empty())
     return handover_refusal("Flink has no function " + name, kChangeScript);
+  for (const InputPlan& input : job.inputs)
+    if (input.table.source.late_max_ms > 0 || input.table.source.holds_backlog)
+      return handover_refusal("Flink would drop the late records of `" + input.table.name + "`, which the job counts",
+                              kChangeScript);
   if (job.released && !job.warnings.empty())
     return handover_refusal("the release that started the job ignored parts of its script, which Flink would follow",
                             kChangeScript);

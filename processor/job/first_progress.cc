@@ -45,6 +45,7 @@ Result<std::vector<PartitionProgress>> first_progress(const SourceOptions& sourc
       out[p].next_offset = log.committed_offset;
     else if (source.needs_commit)
       return no_commit(source.group, name, partition, log);
+    if (source.holds_backlog) out[p].backlog_end = log.high_watermark;
     if (source.bounded == BoundedMode::latest) out[p].end_offset = topic.partitions[p].high_watermark;
     if (source.bounded != BoundedMode::specific_offsets) continue;
     auto it = source.bounded_offsets.find(partition);

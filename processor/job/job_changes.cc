@@ -216,6 +216,8 @@ bool JobChanges::apply(const Change& c) {
     core.expire_state();
   } else if (c.kind == ceiling) {
     core.set_watermark_ceiling(WindowWait::ceiling_at(core.event_time_at(run_.runtime.lasting_now())));
+  } else if (c.kind == backlog) {
+    core.end_backlogs();
   } else if (c.kind == waited) {
     const auto overdue = overdue_partitions(c.input);  // records may have come meanwhile
     for (const auto& [p, watermark] : overdue) core.raise_watermark(static_cast<int>(c.input), p, watermark);

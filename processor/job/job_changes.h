@@ -7,8 +7,8 @@
 namespace weir::processor {
 
 /// Decides when changes that depend on time reach a job's core: a partition becomes idle or active again, an input
-/// grows, is recreated or has lost records, windows have waited long enough, windows over processing time end, keys
-/// expire, unused notes of the journal are dropped.
+/// grows, is recreated or has lost records, windows have waited long enough, a backlog outgrows the memory, windows
+/// over processing time end, keys expire, unused notes of the journal are dropped.
 ///
 /// They are applied at a barrier: no records enter the core, and no row that depends on the change is written, until a
 /// checkpoint with the change is durable. After a restart they wait until every row that an earlier host wrote has been

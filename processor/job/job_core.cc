@@ -4,6 +4,7 @@
 
 #include "base/util/check.h"
 #include "base/util/codec.h"
+#include "base/util/memory_account.h"
 #include "base/wire/record_batch.h"
 #include "processor/faults.h"
 #include "processor/job/intake.h"
@@ -220,11 +221,13 @@ int64_t JobCore::event_time_watermark(int input) const {
   int64_t idle_high = kNoWatermark;
   for (const PartitionProgress& p : partitions) {
     ended = ended && p.status == PartitionStatus::ended;
-    if (p.status == PartitionStatus::active)
-      active = true, low = faults().watermark_of_fastest && low != kEndOfInput ? std::max(low, p.event_time_watermark)
-                                                                               : std::min(low, p.event_time_watermark);
-    else
-      idle_high = std::max(idle_high, p.event_time_watermark);
+    const int64_t own = p.effective_watermark();
+    if (p.status == PartitionStatus::active) {
+      active = true;
+      low = faults().watermark_of_fastest && low != kEndOfInput ? std::max(low, own) : std::min(low, own);
+    } else {
+      idle_high = std::max(idle_high, own);
+    }
   }
   if (ended) return kEndOfInput;
   // Without an active partition, the highest watermark of the others counts.
@@ -244,7 +247,9 @@ WindowWait::Look JobCore::look_at_windows(int input) const {
     reads_input[n] = scan ? scan->input == input : std::ranges::any_of(node.inputs, [&](int from) -> bool {
       return reads_input[static_cast<size_t>(from)];
     });
-    if (reads_input[n] && !graph_->lives_by_clock(static_cast<int>(n))) out.due = std::min(out.due, graph_->due(n));
+    if (!reads_input[n] || graph_->lives_by_clock(static_cast<int>(n)) || graph_->due(n) >= out.due) continue;
+    out.due = graph_->due(n);
+    out.late_window_ms = graph_->step(n).late_window_ms();
   }
   return out;
 }
@@ -252,6 +257,21 @@ WindowWait::Look JobCore::look_at_windows(int input) const {
 void JobCore::raise_watermark(int input, PartitionId partition, int64_t watermark) {
   PartitionProgress& p = partitions_[static_cast<size_t>(input)][static_cast<size_t>(partition)];
   p.event_time_watermark = std::max(p.event_time_watermark, watermark);
+}
+
+bool JobCore::is_backlog_too_large() const {
+  const auto holds = [](const auto& of_input) {
+    return std::ranges::any_of(of_input, &PartitionProgress::is_in_backlog);
+  };
+  if (std::ranges::none_of(partitions_, holds)) return false;
+  // All these windows become rows at once, and the records of one more round may come first.
+  const size_t bytes_max = std::min(static_cast<size_t>(options_.state_bytes_max) / 4, read_ahead_allowance());
+  return static_cast<size_t>(graph_->stats().state_bytes) > bytes_max;
+}
+
+void JobCore::end_backlogs() {
+  for (std::vector<PartitionProgress>& of_input : partitions_)
+    for (PartitionProgress& p : of_input) p.backlog_end = std::min(p.backlog_end, p.next_offset);
 }
 
 void JobCore::set_watermark_ceiling(int64_t ms) { intake_->rows().watermark_ceiling = ms; }
@@ -357,6 +377,7 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
       out.i64(p.event_time_watermark);
       out.u8(static_cast<uint8_t>(p.status));
       if (job_->inputs[i].table.source.max_wait_ms > 0) out.i64(p.offered_watermark);
+      if (job_->inputs[i].table.source.holds_backlog) out.i64(p.backlog_end);
     }
     if (job_->inputs[i].table.source.max_wait_ms > 0) out.i64(watermark_ceiling());
   }
@@ -384,7 +405,8 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
   if (in.count() != partitions_.size()) return bad;
   for (size_t i = 0; i < partitions_.size(); ++i) {
     std::vector<PartitionProgress>& partitions = partitions_[i];
-    const bool has_wait = (writer ? *writer : *job_).inputs[i].table.source.max_wait_ms > 0;
+    const SourceOptions& written = (writer ? *writer : *job_).inputs[i].table.source;
+    const bool has_wait = written.max_wait_ms > 0;
     uint64_t n = in.count(25);
     partitions.clear();
     for (uint64_t p = 0; p < n; ++p) {
@@ -396,6 +418,8 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
       if (status > 2) return bad;
       progress.status = static_cast<PartitionStatus>(status);
       progress.offered_watermark = has_wait ? in.i64() : progress.event_time_watermark;
+      const Offset backlog_end = written.holds_backlog ? in.i64() : 0;
+      if (job_->inputs[i].table.source.holds_backlog) progress.backlog_end = backlog_end;
       partitions.push_back(progress);
     }
     if (has_wait) set_watermark_ceiling(in.i64());

@@ -58,6 +58,12 @@ struct PartitionProgress {
   /// With 'scan.watermark.max-wait', a record only offers a watermark, and the next one that offers any confirms it. So
   /// one wrong time makes no other record late.
   int64_t offered_watermark = INT64_MIN;
+  /// With 'scan.watermark.hold-backlog', the partition ended here when the job began. Its watermark takes effect only
+  /// from this offset on, so no earlier record is late.
+  Offset backlog_end = 0;
+
+  bool is_in_backlog() const { return next_offset < backlog_end; }
+  int64_t effective_watermark() const { return is_in_backlog() ? INT64_MIN : event_time_watermark; }
 };
 
 struct JobStats {
@@ -203,6 +209,10 @@ class JobCore {
   Status set_idle(int input, PartitionId partition, bool idle);
   /// Raises the watermark of a partition that a window no longer waits for. Fires no windows: advance() does.
   void raise_watermark(int input, PartitionId partition, int64_t watermark);
+  /// Whether a partition holds its watermark for its backlog, and the open windows take more memory than they may.
+  bool is_backlog_too_large() const;
+  /// Ends all backlogs where the partitions stand. Like raise_watermark(), it depends on time and fires no windows.
+  void end_backlogs();
   /// With 'scan.watermark.max-wait', records that lie beyond this time do not move a watermark. It follows the clock,
   /// so a sender whose clock is ahead makes no record late. Like raise_watermark(), a change depends on time.
   void set_watermark_ceiling(int64_t ms);

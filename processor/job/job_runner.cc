@@ -15,6 +15,7 @@ namespace weir::processor {
 
 constexpr int64_t kWindowRowsInFlight = 50'000;          // more rows of a window on disk wait
 constexpr int64_t kRoundPerWait = 4, kWaitMsMax = 1000;  // see on_records()
+constexpr Duration kWaitForRoom = std::chrono::minutes(1);
 
 JobRunner::JobRunner(io::Runtime& on, std::string job_id, std::shared_ptr<const CompiledJob> compiled, Source& source,
                      Sink& sink, CheckpointStore& store, JobRunnerOptions with, Observer observer)
@@ -137,6 +138,8 @@ void JobRunner::on_records() {
   const int64_t took_ms = std::max<int64_t>(runtime.lasting_now() - began_ms, 0);
   info_.busy_ms += took_ms;
   checkpoint_wait_ = std::chrono::milliseconds(std::min(took_ms / kRoundPerWait, kWaitMsMax));
+  // The barrier that lets the windows close has to wait for the checkpoint, and the state must not grow meanwhile.
+  if (running() && core->is_backlog_too_large()) checkpoint_wait_ = kWaitForRoom;
 }
 
 void JobRunner::process(const InputReader::Round& round) {
@@ -156,6 +159,7 @@ void JobRunner::process(const InputReader::Round& round) {
   if (!caught_up_ && inputs_.lag() == 0) caught_up_ = true, info_.since_ms = runtime.wall_now();
   if (job->early_fire_ms > 0 && !early_timer_.armed())
     runtime.arm_in(early_timer_, std::chrono::milliseconds(job->early_fire_ms));
+  if (core->is_backlog_too_large()) request({Change::Kind::backlog});
   changes_.watch_clock();
   send_more();
   changes_.apply();

@@ -93,7 +93,7 @@ PartitionProgress RowLane::follow_watermark(int input, const DecodedRows& from, 
   int64_t w = progress.event_time_watermark, offered = progress.offered_watermark;
   size_t latest = 0;
   from.readable.each([&](size_t i) {
-    watermark_before_[i] = w;
+    watermark_before_[i] = from.offsets[i] < progress.backlog_end ? kNoWatermark : w;
     if (!from.watermark || from.watermark->null[i]) return;
     int64_t own = from.watermark->ints[i];
     if (confirms) {

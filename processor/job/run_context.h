@@ -39,7 +39,7 @@ class RunContext {
   };
   /// A change that depends on time and must become part of the job's state.
   struct Change {
-    enum class Kind : uint8_t { idle, active, topology, lost, clock, expiry, waited, ceiling } kind;
+    enum class Kind : uint8_t { idle, active, topology, lost, clock, expiry, waited, ceiling, backlog } kind;
     size_t input = 0, partition = 0;
     TopicBounds bounds{};    // topology
     Offset next_offset = 0;  // lost

@@ -138,7 +138,8 @@ std::vector<int> strip_numbers(Step& step) {
     if (step.windowed) take(step.window, 0);
   if constexpr (std::is_same_v<Step, WindowAggregateNode>) {
     if (step.window.kind == WindowKind::given) take(step.given, 0);
-    step.early = false;  // leaves no trace in the state
+    step.early = false;  // these two leave no trace in the state
+    step.late_max_ms = 0;
   }
   if constexpr (requires { step.left_columns; }) step.left_columns = 0;
   if constexpr (requires { step.time_name; }) step.time_name.clear();

@@ -17,8 +17,16 @@ int64_t WindowWait::follow(const Look& at) {
   return std::min(newest_ + silence / std::chrono::milliseconds(1), at.wall_ms);
 }
 
+bool WindowWait::has_held_late_records(const Look& at) {
+  if (at.late_window_ms == 0) return false;
+  if (!late_since_ || late_since_->up_to != at.due) late_since_ = {at.now, at.due};
+  const Duration held_max = std::chrono::milliseconds(at.late_window_ms + at.late_window_ms / 4);
+  return at.now - late_since_->at >= std::max(wait_, held_max) && at.due <= at.wall_ms;
+}
+
 std::optional<int64_t> WindowWait::look(const Look& at) {
   const int64_t reached = follow(at);
+  if (has_held_late_records(at)) return at.due;
   if (reached < at.due) {
     ended_.reset();
     return std::nullopt;

@@ -13,6 +13,9 @@ namespace weir::processor {
 /// event time passes with the clock from the newest record on, so a sender that is always late loses nothing by its
 /// pauses. Records that were there before the job, or a minute ago, are taken to be the last ones. A window that has
 /// ended closes after the wait.
+///
+/// When all requests hang, their records come late and hold event time back. So a window that has taken late records
+/// stays open for little more than its length. That is slower than the records advance, so they catch up with it.
 class WindowWait {
  public:
   struct Look {
@@ -21,6 +24,7 @@ class WindowWait {
     int64_t highest = INT64_MIN;  // watermark of a partition
     int64_t newest = INT64_MIN;   // watermark of a record; see PartitionProgress::offered_watermark
     int64_t due = INT64_MAX;      // the watermark at which the next window closes
+    int64_t late_window_ms = 0;   // the length of that window, if it has taken late records
     bool has_read_all = false;
   };
   static constexpr Duration kLongSilence = std::chrono::minutes(1);
@@ -42,6 +46,7 @@ class WindowWait {
  private:
   /// How far event time has come for the fastest partition.
   int64_t follow(const Look& at);
+  bool has_held_late_records(const Look& at);
 
   struct Ended {
     MonoTime at;
@@ -51,7 +56,7 @@ class WindowWait {
   bool only_old_records_, has_caught_up_ = false;
   int64_t newest_ = INT64_MIN;
   MonoTime silent_since_{};
-  std::optional<Ended> ended_;
+  std::optional<Ended> ended_, late_since_;
 };
 
 }  // namespace weir::processor

@@ -38,11 +38,13 @@ GroupedInput::GroupedInput(const WindowAggregateNode& node)
       parts_(node.partition_by),
       parts_are_keys_(same(node.partition_by, node.keys)) {
   if (node.time) time_expr_.emplace(node.time);
+  if (node.late_max_ms > 0) late_.emplace(kBoolean);
   for (const AggregateCall& a : node.aggregates) {
     Argument arg;
+    arg.counts_late = a.counts_late;
     const auto first = std::ranges::find_if(node.aggregates, [&](const AggregateCall& other) {
       const auto equal = [](const ExprPtr& x, const ExprPtr& y) { return x && y ? same_expr(*x, *y) : x == y; };
-      return equal(a.argument, other.argument) && equal(a.filter, other.filter);
+      return equal(a.argument, other.argument) && equal(a.filter, other.filter) && a.counts_late == other.counts_late;
     });
     if (&*first != &a) arg.twin = static_cast<size_t>(first - node.aggregates.begin());
     if (a.argument && !arg.twin) arg.expr.emplace(a.argument);
@@ -62,6 +64,7 @@ void GroupedInput::take(const RowBatch& rows, EvalContext& context) {
         context.fail(i, "the event time `" + time_name_ + "` is null");
     });
   }
+  if (late_) std::fill_n(late_->ints.begin(), size_, 0);
   keys_.eval(rows, context);
   if (!parts_are_keys_) parts_.eval(rows, context);
   for (Argument& a : arguments_) {
@@ -71,6 +74,7 @@ void GroupedInput::take(const RowBatch& rows, EvalContext& context) {
       continue;
     }
     a.passes = a.filter ? &a.filter->eval(rows.columns, rows.rows, context) : nullptr;
+    if (a.counts_late) a.passes = &*late_;
     if (!a.expr) continue;
     // FILTER guards its argument: SUM(x / y) FILTER (WHERE y <> 0) must not fail.
     std::vector<uint16_t> passing;

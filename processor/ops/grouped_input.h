@@ -27,6 +27,8 @@ class GroupedInput {
   std::string_view partition_key(size_t row) { return parts().encoded.of(row); }
   uint64_t partition_hash(size_t row) { return parts().hashes[row]; }
   bool is_taken_back(size_t row) const { return taken_back_ && taken_back_[row]; }
+  /// COUNT_LATE() counts this row.
+  void mark_late(size_t row) { late_->ints[row] = 1; }
   /// Adds each row to its state, or takes it back; rows with a null state are skipped.
   void update(Aggregates& aggregates, uint64_t* const* states) const;
 
@@ -46,6 +48,7 @@ class GroupedInput {
   struct Argument {
     std::optional<Evaluator> expr, filter;
     std::optional<size_t> twin;  // an earlier aggregate with the same argument and filter, which evaluates them
+    bool counts_late = false;
     const Vector* values = nullptr;
     const Vector* passes = nullptr;
   };
@@ -63,6 +66,7 @@ class GroupedInput {
   size_t size_ = 0;
   const Vector* time_ = nullptr;
   const uint8_t* taken_back_ = nullptr;
+  std::optional<Vector> late_;  // if the windows take late rows
 };
 
 }  // namespace weir::processor

@@ -76,6 +76,8 @@ class Operator {
 
   /// The smallest watermark at which rows will be released, if no more rows arrive.
   virtual int64_t due() const { return kEndOfInput; }
+  /// The step from one window to the next, if the one that is due has taken rows of closed ones; else 0.
+  virtual int64_t late_window_ms() const { return 0; }
   /// Sends the rows that the watermark `w` releases. All inputs have the same watermark, and it never skips a due().
   virtual void watermark(int64_t /*w*/, EvalContext& /*context*/) {}
 

@@ -17,6 +17,7 @@ WindowAggregate::WindowAggregate(const WindowAggregateNode& node, int64_t state_
       lanes_(groups_.aggregates().order_matters()),
       early_(node.early),
       over_changes_(node.over_changes),
+      late_max_ms_(node.late_max_ms),
       states_(kBatchRows),
       placed_(kBatchRows) {}
 
@@ -85,15 +86,20 @@ size_t WindowAggregate::place_rows(const RowBatch& rows) {
       placed_[n++] = {last.table, i};
       continue;
     }
-    const int64_t slice = slices_.slice_of(t);
-    if (slices_.last_end(slice) - 1 <= w) {
+    const int64_t closed_at = slices_.last_end(slices_.slice_of(t)) - 1;
+    const bool is_late = closed_at <= w;
+    if (is_late && (late_max_ms_ == 0 || closed_at + late_max_ms_ < w)) {
       if (rows.late) rows.late->push_back(static_cast<uint16_t>(i));
       if (!input_.is_taken_back(i)) ++progress_.late_rows;
       continue;
     }
+    const int64_t slice = slices_.slice_of(is_late ? w + 1 : t);
     // A row is taken back from the pane that has it. Changes come when their watermark has fired (held_changes.h).
     const int64_t first_end = over_changes_ ? slice + slice_ms : slices_.first_end(slice, w);
-    placed_[n] = {pane_for(slice, first_end, lane)->groups.get(), i};
+    const Pane* pane = pane_for(slice, first_end, lane);
+    pane->has_late |= is_late;
+    if (is_late) input_.mark_late(i);
+    placed_[n] = {pane->groups.get(), i};
     if (first_end == slice + slice_ms) recent[1] = std::exchange(recent[0], {slice, placed_[n].table});
     ++n;
   }
@@ -123,6 +129,12 @@ void WindowAggregate::merge(WindowAggregate& part, int64_t watermark_before) {
     }
   }
   keep_to_budget();
+}
+
+int64_t WindowAggregate::late_window_ms() const {
+  for (auto p = panes_.begin(); late_max_ms_ > 0 && p != panes_.end() && p->slice < next_end_; ++p)
+    if (p->has_late) return slices_.window.slice_ms;
+  return 0;
 }
 
 void WindowAggregate::keep_to_budget() {

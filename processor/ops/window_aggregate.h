@@ -20,6 +20,7 @@ namespace weir::processor {
 /// panes when they fire. A row that is late for the first windows of its slice goes into a separate pane that counts
 /// only for later windows. Lateness is judged by the watermark of the row's own partition (`watermark_before`), so
 /// what a window holds depends on the logs and not on how the partitions interleave.
+/// If the plan allows it, a row that is late for all its windows counts as if its time were just after that watermark.
 /// With sums of reals each partition has its own panes (Aggregates::order_matters).
 /// With a disk, panes may be larger than the memory; a window that has groups there is sent batch by batch.
 class WindowAggregate : public Operator {
@@ -30,6 +31,7 @@ class WindowAggregate : public Operator {
   void prepare(int /*port*/, const RowBatch& rows, EvalContext& context) override { input_.take(rows, context); }
   void batch(int port, const RowBatch& rows) override;
   int64_t due() const override { return next_end_ == kEndOfInput ? kEndOfInput : next_end_ - 1; }
+  int64_t late_window_ms() const override;
   void watermark(int64_t w, EvalContext& context) override;
   void rewind() override { progress_.fired = kNoWatermark; }
   void early(EvalContext& context) override;
@@ -58,7 +60,8 @@ class WindowAggregate : public Operator {
     int64_t first_end = 0;  // first window end that its rows count for
     int64_t lane = 0;
     std::unique_ptr<GroupTable> groups{};
-    mutable bool changed = false;  // since early()
+    mutable bool changed = false;   // since early()
+    mutable bool has_late = false;  // not checkpointed
     bool operator<(const Pane& p) const {
       return std::tie(slice, first_end, lane) < std::tie(p.slice, p.first_end, p.lane);
     }
@@ -95,6 +98,7 @@ class WindowAggregate : public Operator {
   ExprPtr time_;
   ResultRows results_;
   bool lanes_, early_, over_changes_;
+  int64_t late_max_ms_;
 
   std::set<Pane> panes_;  // very many may wait for the watermark, so firing looks only at the first ones
   EventTimeProgress progress_;

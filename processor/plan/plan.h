@@ -93,6 +93,8 @@ struct WindowAggregateNode {
   std::vector<AggregateCall> aggregates;
   bool over_changes = false;  // the input takes rows back; the last aggregate is COUNT(*)
   bool early = false;         // also gives the present results of open windows, every early_fire_ms
+  /// A row whose windows have closed no longer ago than this counts in the oldest open ones. 0: no row does.
+  int64_t late_max_ms = 0;
 };
 enum class RankKind { row_number, rank, dense_rank };
 /// ROW_NUMBER() within a window, or another rank. Gives the columns of the input and the number, and only rows up to

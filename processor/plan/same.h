@@ -12,7 +12,7 @@ inline bool same(const AggregateCall& a, const AggregateCall& b) {
   return a.kernel == b.kernel && a.distinct == b.distinct && same(a.argument, b.argument) && same(a.filter, b.filter) &&
          a.fraction == b.fraction && a.fractions == b.fractions && a.offset == b.offset &&
          same(a.otherwise, b.otherwise) && a.text == b.text && a.keeps_null == b.keeps_null &&
-         a.of_values == b.of_values && a.each_once == b.each_once && a.type == b.type;
+         a.counts_late == b.counts_late && a.of_values == b.of_values && a.each_once == b.each_once && a.type == b.type;
 }
 inline bool same(const WindowRankNode::SortKey& a, const WindowRankNode::SortKey& b) {
   return same(a.expr, b.expr) && a.descending == b.descending && a.nulls_first == b.nulls_first;

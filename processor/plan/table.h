@@ -73,6 +73,8 @@ struct SourceOptions {
   std::map<PartitionId, Offset> bounded_offsets;
   int64_t idle_timeout_ms = 0;            // 0: a silent partition holds back the watermark forever
   int64_t max_wait_ms = 0;                // see WindowWait; 0: only records close windows
+  int64_t late_max_ms = 0;                // see WindowAggregateNode
+  bool holds_backlog = false;             // see PartitionProgress::backlog_end
   int64_t partition_discovery_ms = 5000;  // how often to look for new partitions; 0: never
   int64_t delay_ms = 0;                   // records are read once they are so old
   bool gives_old_rows = false;            // an update takes its old row back even if the PRIMARY KEY stays

@@ -50,6 +50,8 @@ Result<AggregateCall> bind_aggregate(const ast::Expr& e, Scope& before) {
     args.positions.push_back(a->at);
   }
   TRY(f.bind(args, call));
+  if (call.counts_late && (call.filter || call.distinct))
+    return sql_error(e.at, e.text + " takes no FILTER or DISTINCT");
   return call;
 }
 

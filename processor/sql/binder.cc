@@ -8,6 +8,7 @@
 #include "processor/plan/topic_set.h"
 #include "processor/sql/change_plan.h"
 #include "processor/sql/file_table.h"
+#include "processor/sql/late_rows.h"
 #include "processor/sql/outside_options.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/punctuation.h"
@@ -165,6 +166,7 @@ Status ScriptBinder::finish() {
   warn_of_uncommitted_partitions(job_);
   TRY(finish_stamps(job_));
   plan_changes(job_);
+  TRY(plan_late_rows(job_));
   for (InputPlan& input : job_.inputs)
     if (input.table.source.idle_timeout_ms == 0 && !input.table.has_files())
       input.table.source.idle_timeout_ms = idle_timeout_ms_;

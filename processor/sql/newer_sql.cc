@@ -17,12 +17,23 @@ bool precedes_a_table(const Token& token) {
                              [&](const char* word) { return token.is(word); });
 }
 
-bool sets_max_wait(std::string_view script) {
-  const auto tokens = tokenize(script);
-  const auto is_option = [](const Token& key, const Token& next) {
-    return key.kind == TokenKind::string && key.text == kMaxWait && next.is("=");
+struct NewerOption {
+  const char* key;
+  WeirVersion level;
+};
+/// The highest level comes first.
+constexpr NewerOption kNewerOptions[] = {{kLateMaxAge, kLevel0_6}, {kHoldBacklog, kLevel0_6}, {kMaxWait, kLevel0_5}};
+
+bool sets_option(const std::vector<Token>& tokens, std::string_view name) {
+  const auto is_option = [name](const Token& key, const Token& next) {
+    return key.kind == TokenKind::string && key.text == name && next.is("=");
   };
-  return tokens && std::ranges::adjacent_find(*tokens, is_option) != tokens->end();
+  return std::ranges::adjacent_find(tokens, is_option) != tokens.end();
+}
+
+Error needs_level(const std::string& what, WeirVersion level) {
+  return Error::complete(ErrorCode::unsupported_version, "job",
+                         what + " needs weir.version " + std::to_string(level) + ": " + kLevelAdvice);
 }
 
 }  // namespace
@@ -43,10 +54,13 @@ std::string log_function_in(std::string_view script) {
 }
 
 Status check_level_of_script(std::string_view script, WeirVersion level) {
-  if (level >= kLevel0_5) return {};
-  const std::string what = sets_max_wait(script) ? "'" + std::string(kMaxWait) + "'" : log_function_in(script);
-  if (what.empty()) return {};
-  return Error::complete(ErrorCode::unsupported_version, "job", what + " needs weir.version 5: " + kLevelAdvice);
+  if (level >= kNewestLevel) return {};
+  const auto tokens = tokenize(script);
+  for (const NewerOption& option : kNewerOptions)
+    if (level < option.level && tokens && sets_option(*tokens, option.key))
+      return needs_level("'" + std::string(option.key) + "'", option.level);
+  const std::string function = level < kLevel0_5 ? log_function_in(script) : "";
+  return function.empty() ? Status() : needs_level(function, kLevel0_5);
 }
 
 }  // namespace weir::processor

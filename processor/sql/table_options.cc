@@ -45,6 +45,12 @@ constexpr KnownOption kOptions[] = {
     {kMaxWait, nullptr,
      "`'10 s'`: a window that has ended waits this long for partitions that are silent or behind, and closes also when "
      "traffic ends, see [below](#windows-that-close-by-themselves). Not in Flink"},
+    {kLateMaxAge, nullptr,
+     "`'1 h'`: a record whose window has closed no longer ago counts in the oldest open one, see "
+     "[below](#counting-late-records). Not in Flink"},
+    {kHoldBacklog, nullptr,
+     "`'true'`: the records that exist at the job's start may lie in any order, see [below](#counting-late-records). "
+     "Not in Flink"},
     {kScanDelay, nullptr,
      "`'5 min'`: records are read once they are so old, by their timestamp, see [below](sinks.md#retries). Not in "
      "Flink"},
@@ -268,10 +274,13 @@ Status apply(const ast::Option& o, Table& t, bool& connector, Dialect dialect) {
     auto ms = parse_duration_ms(o.value);
     if (!ms) return bad_value(o, {"a duration such as '10 s'", "0"});
     t.source.partition_discovery_ms = *ms;
-  } else if (key == kScanDelay || key == kMaxWait) {
+  } else if (key == kScanDelay || key == kMaxWait || key == kLateMaxAge) {
     auto ms = parse_duration_ms(o.value);
     if (!ms || *ms > kDelayMsMax) return bad_value(o, {"a duration of up to 365 days, such as '5 min'"});
-    (key == kScanDelay ? t.source.delay_ms : t.source.max_wait_ms) = *ms;
+    (key == kScanDelay ? t.source.delay_ms : key == kMaxWait ? t.source.max_wait_ms : t.source.late_max_ms) = *ms;
+  } else if (key == kHoldBacklog) {
+    t.source.holds_backlog = equals_ignore_case(o.value, "true");
+    if (!t.source.holds_backlog && !equals_ignore_case(o.value, "false")) return bad_value(o, {"true", "false"});
   } else if (key == kUnreadableTopic || key == kLateTopic) {
     if (!is_topic_name(o.value)) return sql_error(o.value_at, "'" + o.value + "' is not a topic name");
   } else if (key == "key.fields") {

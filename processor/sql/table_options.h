@@ -16,6 +16,8 @@ namespace weir::processor {
 inline constexpr const char* kUnreadableTopic = kErrorTopic;
 inline constexpr const char* kLateTopic = "scan.watermark.late-records.topic";
 inline constexpr const char* kMaxWait = "scan.watermark.max-wait";
+inline constexpr const char* kLateMaxAge = "scan.watermark.late-records.max-age";
+inline constexpr const char* kHoldBacklog = "scan.watermark.hold-backlog";
 /// The age at which records are read.
 inline constexpr const char* kScanDelay = "scan.delay";
 

@@ -23,6 +23,10 @@ Status SelectCore::begin(const std::vector<TopicBounds>& topics, WallMillis now)
 Result<std::vector<OutputRow>> SelectCore::step(WallMillis now) {
   if (job_.busy()) TRY(job_.resume());
   job_.set_watermark_ceiling(WindowWait::ceiling_at(job_.event_time_at(now)));
+  if (!job_.busy() && job_.is_backlog_too_large()) {
+    job_.end_backlogs();
+    TRY(job_.advance());
+  }
   if (job_.has_clock() && !job_.busy()) {
     job_.set_clock(job_.ended() ? kEndOfInput : now);
     TRY(job_.advance());

@@ -5,6 +5,14 @@
 namespace weir::processor {
 namespace {
 
+TEST(NewerSql, CountingLateRecordsNeedsLevel6) {
+  for (const char* script : {"CREATE TABLE t (a INT) WITH ('scan.watermark.late-records.max-age' = '1 h')",
+                             "CREATE TABLE t (a INT) WITH ('scan.watermark.hold-backlog' = 'true')"}) {
+    EXPECT_EQ(check_level_of_script(script, kLevel0_5).code(), ErrorCode::unsupported_version) << script;
+    EXPECT_TRUE(check_level_of_script(script, kLevel0_6).ok()) << script;
+  }
+}
+
 TEST(NewerSql, NeedsLevel5) {
   for (const char* script : {"SELECT log_time(t, 'UTC') FROM a", "CREATE TABLE a (n AS `LOG_NUMBER` (s))",
                              "SELECT * FROM a /*+ OPTIONS('scan.watermark.max-wait' = '0 s') */"}) {
