@@ -12,7 +12,7 @@ from node import eventually, running
 
 HERE = Path(__file__).resolve().parent
 WEIR = Path(os.environ.get("WEIR_BIN", HERE.parents[1] / "build/release/weir"))
-NEWEST_LEVEL = 5
+NEWEST_LEVEL = 6
 LOG_SCRIPT = """
 CREATE TABLE lines (s STRING) WITH ('connector' = 'kafka', 'topic' = 'kept', 'format' = 'raw');
 CREATE TABLE numbers (n DOUBLE) WITH ('connector' = 'kafka', 'topic' = 'numbers', 'format' = 'json');
@@ -96,6 +96,14 @@ class Upgrade(Checks):
                 self.assert_eventually(node.level, 4)
                 with self.assertRaisesRegex(RuntimeError, "LOG_NUMBER needs weir.version 5"):
                     node.weir("sql", "-e", LOG_SCRIPT)
+            with running(WEIR, data, level_max=5) as node:
+                self.assert_eventually(node.level, 5)
+                with self.assertRaisesRegex(RuntimeError, "hold-backlog' needs weir.version 6"):
+                    node.weir("sql", "-e", LOG_SCRIPT.replace("'raw'", "'raw', 'scan.watermark.hold-backlog' = 'true'"))
+                rules = Path(folder, "windows.yml")
+                rules.write_text("groups: [{name: g, rules: [{alert: A, expr: m > 1, windows: {length: 1m}}]}]")
+                with self.assertRaisesRegex(RuntimeError, "`windows` needs weir.version 6"):
+                    node.weir("alert", "apply", str(rules))
             with running(WEIR, data) as node:
                 self.assert_eventually(node.level, NEWEST_LEVEL)
                 node.weir("sql", "-e", LOG_SCRIPT)

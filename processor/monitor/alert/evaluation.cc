@@ -128,6 +128,11 @@ class Evaluation {
   std::vector<Finding> findings_;
 };
 
+/// Wraps a selector of a rule so that it finds the newest window, however long windows are.
+std::string newest_window_of(const Rule& rule) {
+  return fmt::format("last_over_time({}[{}ms])", rule.compared_expr, rule.windows->lasts_ms());
+}
+
 /// What a rule records may go to the nodes' own topic, so it cannot be refused later.
 Status check_recorded_labels(Labels labels) {
   normalize(labels);
@@ -145,7 +150,8 @@ Result<std::vector<Finding>> evaluate(const Rule& rule, int64_t time_ms, int64_t
 }
 
 std::optional<MissingData> missing_data_for(const Rule& rule, int64_t time_ms, Expressions& expressions) {
-  std::optional<MissingData> missing = expressions.missing_data(rule.expr, time_ms);
+  std::optional<MissingData> missing = expressions.missing_data(rule.windows ? newest_window_of(rule) : rule.expr,
+                                                                time_ms);
   // This detector waits for series to stop, but it cannot miss one that has never existed.
   if (rule.detector.kind == Detector::Kind::absent) return missing && missing->stopped ? std::nullopt : missing;
   if (!rule.min_count || (missing && !missing->partial)) return missing;
@@ -195,7 +201,8 @@ Result<std::set<uint64_t>> ended_without_samples(const RuleState& state, const s
   std::set<uint64_t> out;
   const Rule& rule = state.rule();
   if (rule.compared_expr.empty() || ended.empty()) return out;
-  TRY_ASSIGN(const std::vector<Series> present, expressions.evaluate(rule.compared_expr, {time_ms, time_ms, 1}));
+  const std::string compared = rule.windows ? newest_window_of(rule) : rule.compared_expr;
+  TRY_ASSIGN(const std::vector<Series> present, expressions.evaluate(compared, {time_ms, time_ms, 1}));
   LabelSubsets there;
   for (const Series& s : present) there.add(s.labels, rule.labels);  // which may have replaced some of the series'
   for (const uint64_t id : ended)

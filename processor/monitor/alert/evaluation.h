@@ -28,6 +28,11 @@ class Expressions {
   };
   /// The values at each step, as in a range query; one step for an instant. Errors: invalid_argument, with the reason.
   virtual Result<std::vector<Series>> evaluate(const std::string& expr, Range range) = 0;
+  /// Hands over the series of a selector with their samples at these times. Errors: as evaluate().
+  virtual Status each_series(const std::string& /*selector*/, SampleTimes /*times*/,
+                             const SeriesSource::Take& /*take*/) {
+    return ErrorCode::unsupported;
+  }
   /// From now on, evaluations fail with request_timed_out once they have taken this long together.
   virtual void limit_time(int64_t /*ms*/) {}
   /// Nothing if it has data, or if that is not known.

@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -32,6 +33,16 @@ struct MinCount {
   double least = 0;
 };
 
+/// The samples that a rule compares are the windows of a job, each at its end. See WindowJudge.
+struct RuleWindows {
+  int64_t length_ms = 0;
+  int64_t delay_ms = 0;        // how long after its end a window usually arrives
+  int64_t empty_up_to_ms = 0;  // a gap of up to this length between two windows counts as a window with the value 0
+
+  /// For how long a window tells the present state: at least as long as any other sample does.
+  int64_t lasts_ms() const { return std::max<int64_t>(length_ms + delay_ms, 300'000); }
+};
+
 /// A rule of a Prometheus rule file, with our extensions.
 struct Rule {
   std::string name;  // of the alert, or of the recorded metric
@@ -46,12 +57,18 @@ struct Rule {
   double threshold = 0;  // the number
   std::optional<MinCount> min_count;
   Detector detector;
+  std::optional<RuleWindows> windows;
   int64_t for_ms = 0;
   int64_t keep_firing_for_ms = 0;
   /// With those of its group; templates, unless it records. An empty value removes that label of the series.
   Labels labels;
   Labels annotations;  // templates
 
+  /// Whether `value` meets that comparison.
+  bool holds_for(double value) const {
+    if (sign == "==" || sign == "!=") return (value == threshold) == (sign == "==");
+    return (sign[0] == '<' ? value < threshold : value > threshold) || (sign.size() == 2 && value == threshold);
+  }
   std::vector<std::string> expressions() const {
     std::vector<std::string> all = {expr};
     if (!hold_expr.empty()) all.push_back(hold_expr);

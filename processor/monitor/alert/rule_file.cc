@@ -122,6 +122,25 @@ class RuleReader {
       rule_.min_count = MinCount{expression("min_count", count.text("expr")), count.number("least", 0)};
       count.done();
     }
+    if (fields_.has("windows") && fields_.has("expr")) read_windows();
+  }
+
+  void read_windows() {
+    constexpr int64_t kSpanMsMax = int64_t{366} * 86'400'000;
+    YamlFields windows(fields_.node("windows"), "`windows`", mistake_);
+    windows.require("length");
+    const RuleWindows& read = rule_.windows.emplace(RuleWindows{
+        windows.duration_ms("length", 0), windows.duration_ms("delay", 0), windows.duration_ms("empty_up_to", 0)});
+    if (read.length_ms <= 0 ||
+        std::max({read.length_ms, read.delay_ms, read.empty_up_to_ms, rule_.for_ms}) > kSpanMsMax)
+      fields_.mistake("windows", "`windows` needs a `length` above 0, and no duration above a year");
+    windows.done();
+    // Only a selector can have a range.
+    if (rule_.sign.empty() || !check_(rule_.compared_expr + "[1s]").empty() || rule_.min_count ||
+        !rule_.hold_expr.empty())
+      fields_.mistake("windows",
+                      "`windows` needs an `expr` that compares a metric with a number, such as `errors > 5`, and no "
+                      "`clear`, `min_count` or detector");
   }
 
   void read_comparison() {

@@ -73,9 +73,9 @@ std::vector<SeriesPattern> ActiveGroup::series_of(const Rule& rule) const {
 
 bool RuleSet::has_records_like(const std::string& key) {
   const auto begins = [&](const char* kind) { return key.starts_with(kind); };
-  return key == "paused" ||
-         std::ranges::any_of(std::array{"rules/", "state/", "health/", "evaluated/", "failed/", "sources/", "missing/"},
-                             begins);
+  return key == "paused" || std::ranges::any_of(std::array{"rules/", "state/", "health/", "evaluated/", "failed/",
+                                                           "sources/", "missing/", "judged/"},
+                                                begins);
 }
 
 Status RuleSet::replay(const AlertRecord& record) {
@@ -91,6 +91,9 @@ Status RuleSet::replay(const AlertRecord& record) {
     refresh(name);
   } else if (kind == "missing") {
     put_record_text(missing_, name, record.value);
+    refresh(name);
+  } else if (kind == "judged") {
+    put_record_text(marks_, name, record.value);
     refresh(name);
   } else if (kind == "health") {
     put_record_text(healths_, name, record.value);
@@ -271,6 +274,7 @@ void RuleSet::refresh(const std::string& file, ActiveRule& rule) const {
   rule.sources = sources_.contains(rule.id) ? sources_.at(rule.id) : "";
   rule.has_health = health != healths_.end();
   rule.evaluated = rule.has_health || !rule.problem.empty();
+  if (!marks_.contains(rule.id) || !from_json(marks_.at(rule.id), rule.mark)) rule.mark = {};
   rule.missing.reset();
   MissingRecord missing;
   if (missing_.contains(rule.id) && from_json(missing_.at(rule.id), missing) && missing.expr == rule.state.rule().expr)
@@ -371,6 +375,7 @@ void RuleSet::delete_records(const std::string& id, const RuleAlerts& alerts, st
   if (evaluated_.contains(id)) emit("evaluated/" + id, {}, out);
   if (sources_.contains(id)) emit("sources/" + id, {}, out);
   if (missing_.contains(id)) emit("missing/" + id, {}, out);
+  if (marks_.contains(id)) emit("judged/" + id, {}, out);
 }
 
 Result<RuleSet::Change> RuleSet::apply(const std::string& file, const std::string& text,
@@ -395,6 +400,7 @@ Result<RuleSet::Change> RuleSet::apply(const std::string& file, const std::strin
   (void)replay(out.records.back());
   for (const Former& f : former) {
     if (!f.rule.sources.empty()) emit("sources/" + f.rule.id, {}, out.records);
+    if (marks_.contains(f.rule.id)) emit("judged/" + f.rule.id, {}, out.records);
     set_missing(f.rule, std::nullopt, out.records);
   }
   earlier_.erase(file);
@@ -430,7 +436,7 @@ void RuleSet::drop_orphans(Change& change) {
     add_firing(alerts, change.ended);
     delete_records(id, alerts, change.records);
   }
-  for (const auto& records : {healths_, evaluated_, sources_, missing_})
+  for (const auto& records : {healths_, evaluated_, sources_, missing_, marks_})
     for (const auto& [id, value] : records)
       if (!rules_.contains(id)) delete_records(id, {}, change.records);
 }

@@ -12,6 +12,7 @@
 #include "processor/monitor/alert/recorded_series.h"
 #include "processor/monitor/alert/rule_file.h"
 #include "processor/monitor/alert/rule_state.h"
+#include "processor/monitor/alert/window_judge.h"
 
 namespace weir::processor::alert {
 
@@ -59,7 +60,10 @@ struct ActiveRule {
   std::string changing_label{};              // why its alerts may stay pending (changing_labels.h)
   std::optional<MissingData> missing{};      // has only `why` and `no_such_metric`
 
+  WindowMark mark{};
+
   // Known only to the leader.
+  WindowJudge judge{};
   RecordedSeries::Owner owner = 0;
   bool reported = false;                // the notifier has all its alerts
   int64_t noted_ms = 0, series_ms = 0;  // when `evaluated/` and ALERTS were last written
@@ -90,6 +94,7 @@ struct ActiveGroup {
 ///   missing/RULE             why the rule finds no data; releases up to 0.4.0 ignore it
 ///   sources/RULE             see ActiveRule; only with an authorizer
 ///   evaluated/RULE           a recent time at which the rule was evaluated, while it has pending alerts
+///   judged/RULE              the WindowMark of a rule with `windows`; it begins again when the file is applied
 ///   failed/FILE              why reading the file has crashed a node
 ///   failed/FILE/RULE         why evaluating the rule has crashed a node
 ///   paused                   why the leader evaluates no rule
@@ -181,7 +186,7 @@ class RuleSet {
   std::map<std::string, Place> rules_;                   // by id
   std::set<std::pair<std::string, std::string>> names_;  // with the ids
   std::map<std::string, RuleAlerts> orphans_;            // by the id of a rule that is not in force, or not yet
-  std::map<std::string, std::string> healths_, evaluated_, sources_, missing_;  // records of all rules
+  std::map<std::string, std::string> healths_, evaluated_, sources_, missing_, marks_;  // records of all rules
   std::map<std::string, std::string> failed_;
   std::string paused_;
   RecordedSeries::Owner owners_ = 0;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/time_text.h"
 #include "base/util/check.h"
 #include "base/util/time_marks.h"
 #include "processor/monitor/alert/alert_labels.h"
@@ -48,7 +49,8 @@ std::set<uint64_t> RuleState::pull_back(int64_t now) {
   last_ms_ = std::min(last_ms_, now);
   evaluated_ms_ = std::min(evaluated_ms_, now);
   for (auto& [id, a] : alerts_) {
-    for (int64_t* time_ms : {&a.active_ms, &a.fired_ms, &a.resolved_ms, &a.keep_firing_since}) {
+    for (int64_t* time_ms :
+         {&a.active_ms, &a.fired_ms, &a.resolved_ms, &a.keep_firing_since, &a.window.end_ms, &a.window.judged_ms}) {
       if (*time_ms > now) changed.insert(id);
       *time_ms = std::min(*time_ms, now);
     }
@@ -60,16 +62,33 @@ bool RuleState::has_in(Phase phase) const {
   return std::ranges::any_of(alerts_, [phase](const auto& a) { return a.second.phase == phase; });
 }
 
+Labels RuleState::alert_labels(const Finding& f, const TemplateContext& context) const {
+  Labels labels = f.labels;
+  set_label(labels, kMetricName, "");
+  for (const auto& [name, text] : labels_) set_label(labels, name, text.render(f.labels, f.value, context));
+  set_label(labels, kAlertName, rule_.name);
+  return labels;
+}
+
+const RuleAlert* RuleState::alert_of(const Labels& series, const TemplateContext& context) const {
+  const auto found = alerts_.find(fingerprint(alert_labels({.labels = series}, context)));
+  return found == alerts_.end() ? nullptr : &found->second;
+}
+
 RuleAlert RuleState::describe(const Finding& f, const TemplateContext& context) const {
-  auto render = [&](const Template& t) { return t.render(f.labels, f.value, context); };
   RuleAlert a;
-  a.labels = f.labels;
-  set_label(a.labels, kMetricName, "");
-  for (const auto& [name, text] : labels_) set_label(a.labels, name, render(text));
-  set_label(a.labels, kAlertName, rule_.name);
-  for (const auto& [name, text] : annotations_) set_label(a.annotations, name, render(text));
-  if (!f.reason.empty()) set_label(a.annotations, "reason", f.reason);
+  a.labels = alert_labels(f, context);
   a.value = f.value;
+  a.window = f.window;
+  if (f.has_lasted) a.phase = Phase::firing;
+  if (rule_.windows) {
+    set_label(a.annotations, "window_start", rfc3339(f.window.end_ms - rule_.windows->length_ms));
+    set_label(a.annotations, "window_end", rfc3339(f.window.end_ms));
+  }
+  Labels shown = f.labels;
+  for (const Label& bound : a.annotations) set_label(shown, bound.name, bound.value);
+  for (const auto& [name, text] : annotations_) set_label(a.annotations, name, text.render(shown, f.value, context));
+  if (!f.reason.empty()) set_label(a.annotations, "reason", f.reason);
   return a;
 }
 
@@ -131,8 +150,11 @@ Result<std::set<uint64_t>> RuleState::step(int64_t time_ms, const std::vector<Fi
   evaluated_ms_ = counted_ms;
   for (auto it = alerts_.begin(); it != alerts_.end();) {
     const auto next = std::next(it);
-    const bool kept = circumstances.keeps_alerts && it->second.phase == Phase::firing;
-    if (!kept && !seen.contains(it->first) && not_found(it->second, time_ms)) {
+    const auto is_kept = [&] {
+      const bool awaited = rule_.windows && circumstances.is_unannounced && circumstances.is_unannounced(it->first);
+      return it->second.phase == Phase::firing && (circumstances.keeps_alerts || awaited);
+    };
+    if (!seen.contains(it->first) && !is_kept() && not_found(it->second, time_ms)) {
       changed.insert(it->first);
       const RuleAlert& a = it->second;
       if (a.phase == Phase::pending || (a.phase == Phase::resolved && a.resolved_ms < time_ms)) alerts_.erase(it);
@@ -150,6 +172,7 @@ bool RuleState::found(uint64_t id, RuleAlert&& seen, int64_t time_ms, int64_t co
   auto [it, starts] = alerts_.try_emplace(id);
   RuleAlert& a = it->second;
   starts |= a.phase == Phase::resolved;
+  const bool windows_lasted = std::exchange(seen.phase, Phase::pending) == Phase::firing;
   bool changed = starts;
   if (starts) {
     a = std::move(seen);
@@ -158,11 +181,12 @@ bool RuleState::found(uint64_t id, RuleAlert&& seen, int64_t time_ms, int64_t co
     const bool same_value = a.value == seen.value || (std::isnan(a.value) && std::isnan(seen.value));
     if (!same_value || a.annotations != seen.annotations) drifted_.insert(id);
     a.value = seen.value;
+    a.window = seen.window;
     a.annotations = std::move(seen.annotations);
     changed = std::exchange(a.keep_firing_since, 0) != 0 || a.sources != seen.sources;
     a.sources = std::move(seen.sources);
   }
-  if (a.phase == Phase::pending && time_ms - a.active_ms >= rule_.for_ms) {
+  if (a.phase == Phase::pending && (rule_.windows ? windows_lasted : time_ms - a.active_ms >= rule_.for_ms)) {
     a.phase = Phase::firing;
     a.fired_ms = time_ms;
     changed = true;

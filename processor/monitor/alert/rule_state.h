@@ -13,6 +13,12 @@
 
 namespace weir::processor::alert {
 
+/// The window that a finding or an alert of a rule with `windows` is about.
+struct JudgedWindow {
+  int64_t end_ms = 0;     // 0: there is none
+  int64_t judged_ms = 0;  // when the rule first saw it
+};
+
 /// A series for which a rule holds at the time of an evaluation.
 struct Finding {
   Labels labels;
@@ -20,6 +26,8 @@ struct Finding {
   /// False: it keeps an active alert, but does not start one (hysteresis).
   bool starts = true;
   std::string reason;  // of a detector: "3.2 is above the band 0.4 to 1.9 (…)"
+  JudgedWindow window{};
+  bool has_lasted = false;  // the windows up to that one have met the condition for `for`
 };
 
 /// An alert of a rule. It exists from its first finding until 15 minutes after its end, as in Prometheus.
@@ -34,6 +42,7 @@ struct RuleAlert {
   int64_t resolved_ms = 0;        // 0: it has not ended
   int64_t keep_firing_since = 0;  // no finding since then, while `keep_firing_for` lasts; 0: there is one
   std::string sources;            // of the latest finding (sources.h)
+  JudgedWindow window{};          // of the latest finding
 
   template <class V>
   void fields(V& v) {
@@ -48,6 +57,8 @@ struct RuleAlert {
     v.field("resolved_ms", resolved_ms);
     v.field("keep_firing_since", keep_firing_since);
     v.field("sources", sources);
+    v.field("window_ms", window.end_ms);
+    v.field("judged_ms", window.judged_ms);
   }
 };
 using RuleAlerts = std::map<uint64_t, RuleAlert>;  // by the fingerprint of their labels
@@ -60,6 +71,8 @@ struct Circumstances {
   TemplateContext templates{};
   std::function<std::string()> sources{};  // of the findings, and of what the templates have read so far
   bool keeps_alerts = false;               // findings may be missing only because of the clock
+  /// Whether the receivers have yet to learn of a firing alert. An alert about a window does not end before that.
+  std::function<bool(uint64_t fingerprint)> is_unannounced{};
 };
 
 /// The alerts of one rule from evaluation to evaluation. All times are those of the evaluations, so the same findings
@@ -78,6 +91,8 @@ class RuleState {
 
   const Rule& rule() const { return rule_; }
   const RuleAlerts& alerts() const { return alerts_; }
+  /// The alert that a finding with these labels belongs to; null if there is none.
+  const RuleAlert* alert_of(const Labels& series, const TemplateContext& context) const;
   bool has_pending() const { return has_in(RuleAlert::Phase::pending); }
   bool has_firing() const { return has_in(RuleAlert::Phase::firing); }
   /// Returns the alerts whose value or annotations have changed since step() or this function last named them.
@@ -97,6 +112,7 @@ class RuleState {
 
  private:
   bool has_in(RuleAlert::Phase phase) const;
+  Labels alert_labels(const Finding& finding, const TemplateContext& context) const;
   RuleAlert describe(const Finding& finding, const TemplateContext& context) const;
   Result<RuleAlerts> describe_all(const std::vector<Finding>& findings, const TemplateContext& given) const;
   bool postpone(RuleAlert& pending, int64_t now, const Circumstances& circumstances) const;

@@ -204,8 +204,11 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
   auto groups = parse_rules(*text, check);
   if (!groups) return fail(groups.error());
   service::Access access;
-  for (const RuleGroup& group : *groups)
+  for (const RuleGroup& group : *groups) {
     if (std::ranges::any_of(group.rules, &Rule::records)) access.writes = {desk.rules().options().recorded_topic};
+    if (call.level < kLevel0_6 && std::ranges::any_of(group.rules, [](const Rule& r) { return r.windows.has_value(); }))
+      return fail(409, "unsupported_version", std::string("`windows` needs weir.version 6: ") + kLevelAdvice);
+  }
   if (const Status allowed = access.require(call.rights); !allowed) return fail(allowed.error());
   ApiReply reply = write_file(call, desk, {.apply = call.name, .text = *text});
   if (reply.status == 200) reply.rules = std::move(*groups);

@@ -52,11 +52,14 @@ bool looks_for_absence(const Rule& rule) {
          rule.expr.find("time()") != std::string::npos;
 }
 
-/// The page that shows a rule's expression. Every alert has a copy, so a long expression is left out.
-std::string generator_url(std::string base, const Rule& rule) {
+/// The page that shows an alert's records, or else its rule's expression. Every alert has a copy, so a long expression
+/// is left out.
+std::string generator_url(std::string base, const Rule& rule, const RuleAlert& alert) {
   constexpr size_t kExprBytesMax = 1000;
   while (base.ends_with('/')) base.pop_back();
   if (base.empty()) return base;
+  const std::string_view records = label_value(alert.annotations, "records_url");
+  if (rule.windows && records.starts_with(base + "/")) return std::string(records);
   return base + (rule.expr.size() > kExprBytesMax ? "/alerts" : "/query?expr=" + url_encoded(rule.expr));
 }
 
@@ -401,7 +404,7 @@ void AlertDesk::share_values(ActiveRule& rule, int64_t time_ms, std::vector<Aler
 
 Alert AlertDesk::report_for(const ActiveRule& rule, const RuleAlert& alert) const {
   Alert report = report_of(alert);
-  report.generator_url = generator_url(rules_.options().external_url, rule.state.rule());
+  report.generator_url = generator_url(rules_.options().external_url, rule.state.rule(), alert);
   if (rule.acts_for) report.sender = rule.acts_for->principal;
   return report;
 }
@@ -470,8 +473,12 @@ Status AlertDesk::find_alerts(const ActiveGroup& group, ActiveRule& rule, Expres
     for (Series& s : found) samples.push_back({std::move(s.labels), s.samples.back().value});
     return samples;
   };
+  circumstances.is_unannounced = [this](uint64_t id) { return notifier_.is_unannounced(fingerprint_text(id)); };
+  WindowMark mark = rule.mark;
   TRY_ASSIGN(std::vector<Finding> findings,
-             alert::evaluate(rule.state.rule(), sample_ms, group.interval_ms(), expressions));
+             rule.state.rule().windows
+                 ? rule.judge.find(rule.state, mark, sample_ms, expressions, circumstances.templates)
+                 : alert::evaluate(rule.state.rule(), sample_ms, group.interval_ms(), expressions));
   circumstances.keeps_alerts = notifier_.doubt().holds_alerts();
   if (circumstances.keeps_alerts && looks_for_absence(rule.state.rule())) findings.clear();
   TRY_ASSIGN(const std::set<uint64_t> changed, rule.state.step(time_ms, findings, circumstances));
@@ -483,6 +490,7 @@ Status AlertDesk::find_alerts(const ActiveGroup& group, ActiveRule& rule, Expres
     out.records.push_back({state_key(rule, id), json});
     if (a != alerts.end() && a->second.phase == RuleAlert::Phase::resolved) ended.insert(id);
   }
+  if (mark != rule.mark) rules_.emit("judged/" + rule.id, to_json(mark), out.records);
   // A failover costs a pending alert the time since this record.
   const int64_t note_every_ms = std::clamp<int64_t>(rule.state.rule().for_ms / 20, 1000, 30'000);
   if (rule.state.evaluated_ms() - rule.noted_ms >= note_every_ms && rule.state.has_pending()) {

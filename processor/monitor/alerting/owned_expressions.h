@@ -21,6 +21,9 @@ class OwnedExpressions final : public alert::Expressions {
   Result<std::vector<Series>> evaluate(const std::string& expr, Range range) override {
     return promql_.evaluate(expr, range);
   }
+  Status each_series(const std::string& selector, SampleTimes times, const SeriesSource::Take& take) override {
+    return promql_.each_series(selector, times, take);
+  }
   void limit_time(int64_t ms) override { promql_.limit_time(ms); }
   std::optional<alert::MissingData> missing_data(const std::string& expr, int64_t time_ms) override;
   Status act_for(const std::optional<auth::Identity>& owner, const std::string& known, bool records) override;

@@ -85,6 +85,16 @@ std::string PromqlExpressions::check(const std::string& expr) {
   return query ? "" : query.error().detail;
 }
 
+Status PromqlExpressions::each_series(const std::string& selector, SampleTimes times, const SeriesSource::Take& take) {
+  TRY_ASSIGN(const promql::Query* query, parsed(selector));
+  const auto* plain = std::get_if<promql::Selector>(&query->tree().node);
+  if (!plain) return Error(ErrorCode::invalid_argument, "alert rule", "`" + selector + "` is not the name of a metric");
+  return source_->each(plain->matchers, times, limits_.samples_max, [&](Series& series) -> Status {
+    if (limits_.proceed) TRY(limits_.proceed(0));
+    return take(series);
+  });
+}
+
 Result<std::vector<Series>> PromqlExpressions::evaluate(const std::string& expr, Range range) {
   if (limits_.proceed) TRY(limits_.proceed(0));
   TRY_ASSIGN(const promql::Query* known, parsed(expr));

@@ -23,6 +23,7 @@ class PromqlExpressions final : public processor::alert::Expressions {
   void read_from(const processor::SeriesSource& source) { source_ = &source; }
   void limit_time(int64_t ms) override;
   Result<std::vector<processor::Series>> evaluate(const std::string& expr, Range range) override;
+  Status each_series(const std::string& selector, SampleTimes times, const SeriesSource::Take& take) override;
   /// Without a catalog, missing_data() finds nothing.
   void consult(const MetricCatalog* catalog) { catalog_ = catalog; }
   std::optional<alert::MissingData> missing_data(const std::string& expr, int64_t time_ms) override;

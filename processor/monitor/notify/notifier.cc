@@ -500,6 +500,24 @@ void Notifier::add_told(const std::string& id, const std::string& group, Alert& 
       alert.told.push_back(channel_name(of->second.receiver, channel));
 }
 
+bool Notifier::is_unannounced(const std::string& id) const {
+  constexpr int64_t kReportMs = 2000;  // A flush this soon after the start may have come before the report.
+  const auto alert = alerts_.find(id);
+  if (alert == alerts_.end()) return false;
+  const auto names_it = [&](const Notice& notice) {
+    return std::ranges::any_of(notice.firing, [&](const std::string& entry) { return entry.starts_with(id); });
+  };
+  for (const std::string& key : alert->second.groups) {
+    const auto group = groups_.find(key);
+    if (group == groups_.end() || group->second.flushed_ms > alert->second.starts_ms + kReportMs) continue;
+    for (const Channel& channel : channels_of(group->second)) {
+      const Told& known = told(channel_key(key, channel));
+      if (!names_it(known.delivered) && !names_it(known.sending) && !names_it(known.failed)) return true;
+    }
+  }
+  return false;
+}
+
 /// Counts an alert that is given up, for each channel that has failed to deliver its start or its end.
 void Notifier::count_untold(const std::string& id, const std::string& group, Decision& out) const {
   const auto of = groups_.find(group);

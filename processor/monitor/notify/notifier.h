@@ -103,6 +103,8 @@ class Notifier {
   /// The firing alerts that are not silenced, inhibited or acknowledged.
   std::vector<const Alert*> unattended(int64_t now) const;
   size_t firing(int64_t now) const;
+  /// Whether the alert waits for the first notification of one of its groups since it started.
+  bool is_unannounced(const std::string& fingerprint) const;
   /// By fingerprint, including those whose end has not been sent yet.
   const std::map<std::string, Alert>& alerts() const { return alerts_; }
   size_t alerts_dropped() const { return alerts_dropped_; }
