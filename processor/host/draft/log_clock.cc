@@ -324,15 +324,9 @@ Result<LogClock> LogClock::find(const LogFields& fields, const SampledRecords& r
                                       count_text(static_cast<int64_t>(future), "sampled record")));
   const std::vector<int64_t> disorders = disorders_of(timed, records);
   clock.delay_s = delay_s_for(disorders);
-  if (const ptrdiff_t late = disorders.end() - std::ranges::upper_bound(disorders, kDisorderMsMax); late > 0)
-    clock.notes.push_back(
-        fmt::format("Left out: {} whose time is over 10 minutes behind the others. If a sender's clock "
-                    "is behind, correct it.",
-                    count_text(late, "sampled record")));
+  clock.far_behind = disorders.end() - std::ranges::upper_bound(disorders, kDisorderMsMax);
   clock.lag_s = steady_lag_s_of(timed, records);
   clock.wait_s += batching_s_of(timed, records);
-  clock.notes.push_back(fmt::format("Records may be {} s out of order, and a window waits {} s for its last ones.",
-                                    clock.delay_s, clock.wait_s));
   return clock;
 }
 

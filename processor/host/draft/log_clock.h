@@ -15,6 +15,7 @@ struct LogClock {
   int64_t delay_s = 0;            // how far out of order records may be
   int64_t wait_s = 10;            // how long a window that has ended waits for its last records
   int64_t lag_s = 0;              // how late the sender always is
+  int64_t far_behind = 0;         // sampled records that no delay would wait for
   std::vector<std::string> notes{};
 
   /// Takes the field that the request names, or else the one that looks most like the time of the events. Errors: the

@@ -1,5 +1,7 @@
 #include "processor/host/draft/monitor_api.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/text/json_fields.h"
@@ -36,6 +38,14 @@ Result<TopicSample> decoded_sample(const SelectHost::Found& found) {
   return out;
 }
 
+/// The sample comes from both ends of each partition.
+bool is_large(const std::vector<SampledBatches>& sample) {
+  constexpr Offset kPreviewedMax = 250'000;  // in a partition
+  if (sample.empty()) return false;
+  const auto [first, last] = std::ranges::minmax_element(sample, {}, &SampledBatches::from);
+  return last->from - first->from > kPreviewedMax;
+}
+
 Result<MonitorDraft> draft_from(const MonitorRequest& request, const SelectHost::Found& found) {
   if (!found.tables.table(request.topic))
     return Error(ErrorCode::not_found, "monitor",
@@ -43,7 +53,8 @@ Result<MonitorDraft> draft_from(const MonitorRequest& request, const SelectHost:
                              name_hint(request.topic, {found.topics.begin(), found.topics.end()})));
   TRY_ASSIGN(const TopicSample decoded, found.sample.has_schema() ? decoded_sample(found) : TopicSample());
   const TopicSample& values = found.sample.has_schema() ? decoded : found.sample;
-  TRY_ASSIGN(MonitorDraft draft, draft_monitor(request, values, found.sample, wall_clock_ms()));
+  TRY_ASSIGN(MonitorDraft draft,
+             draft_monitor(request, values, found.sample, wall_clock_ms(), {found.level, is_large(found.batches)}));
   // A monitor's job creates both topics.
   if (found.topics.contains(draft.name) && !found.topics.contains(draft.left_out_topic))
     return bad_monitor(

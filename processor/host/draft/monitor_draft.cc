@@ -17,6 +17,7 @@
 #include "processor/sql/binder.h"
 #include "processor/sql/flink_script.h"
 #include "processor/sql/table_names.h"
+#include "processor/sql/table_options.h"
 
 namespace weir::processor::host {
 namespace {
@@ -25,9 +26,9 @@ constexpr size_t kMonitorKeysMax = 8, kMonitorAlertsMax = 20, kConditionBytesMax
 constexpr int64_t kRowDelayS = 10;  // more than a row takes from its closed window to the series
 constexpr int kPreviewRows = 10;
 /// A key cannot have the name of another column, or of an alert's own label.
-constexpr std::string_view kTakenNames[] = {"window_start", "window_end", "window_time", "records",
-                                            "throughput",   "errors",     "error_rate",  "sum",
-                                            "avg",          "p95",        "max",         "alertname"};
+constexpr std::string_view kTakenNames[] = {"window_start", "window_end", "window_time", "records", "throughput",
+                                            "errors",       "error_rate", "sum",         "avg",     "p95",
+                                            "max",          "alertname",  "late"};
 
 Status check_limits(const MonitorRequest& request) {
   if (request.window_ms < 1000 || request.window_ms > kMillisPerDay || request.window_ms % 1000 != 0)
@@ -65,8 +66,9 @@ int64_t distinct_values(const SampledField& field) {
 /// Builds the statements of one monitor.
 class MonitorWriter {
  public:
-  MonitorWriter(const MonitorRequest& request, const TopicSample& values, const TopicSample& table)
-      : request_(request), values_(values), table_(table), fields_(values, table) {}
+  MonitorWriter(const MonitorRequest& request, const TopicSample& values, const TopicSample& table,
+                const MonitorSetting& setting)
+      : request_(request), values_(values), table_(table), setting_(setting), fields_(values, table) {}
 
   Result<MonitorDraft> write(int64_t now_ms) {
     TRY_ASSIGN(draft_.name, monitor_name(request_));
@@ -75,14 +77,21 @@ class MonitorWriter {
     TRY(describe_sample());
     TRY_ASSIGN(clock_, LogClock::find(fields_, values_.records(), request_, now_ms));
     draft_.notes.insert(draft_.notes.end(), clock_.notes.begin(), clock_.notes.end());
+    describe_lateness();
     for (const std::string& key : request_.by) TRY(add_key(key));
     add_figure("records", "COUNT(*)");
     add_figure("throughput", fmt::format("CAST(COUNT(*) AS DOUBLE) / {}", request_.window_ms / 1000));
     if (!request_.error.empty()) TRY(add_errors());
     if (!request_.value.empty()) TRY(add_value());
+    if (counts_late()) add_figure("late", "COUNT_LATE()");
     TRY(write_scripts());
-    TRY_ASSIGN(draft_.rules, monitor_rules(request_, draft_, keys_,
-                                           (clock_.lag_s + clock_.delay_s + clock_.wait_s + kRowDelayS) * 1000));
+    const RuledTable ruled{.job = draft_.name,
+                           .table = draft_.name,
+                           .keys = keys_,
+                           .window_ms = request_.window_ms,
+                           .delay_ms = (clock_.lag_s + clock_.delay_s + clock_.wait_s + kRowDelayS) * 1000,
+                           .level = setting_.level};
+    TRY_ASSIGN(draft_.rules, monitor_rules(request_, draft_, ruled));
     return std::move(draft_);
   }
 
@@ -112,6 +121,20 @@ class MonitorWriter {
                                          values_.others() == 1 ? "is not a JSON object" : "are not JSON objects",
                                          example_of_others()));
     return {};
+  }
+
+  bool counts_late() const { return setting_.level >= kLevel0_6; }
+
+  void describe_lateness() {
+    if (clock_.far_behind > 0)
+      draft_.notes.push_back(fmt::format(
+          "{} {} whose time is over 10 minutes behind the others. If a sender's clock is behind, correct it.",
+          counts_late() ? "Their own windows count" : "Left out:", count_text(clock_.far_behind, "sampled record")));
+    draft_.notes.push_back(fmt::format(
+        "Records may be {} s out of order, and a window waits {} s for its last ones. {}", clock_.delay_s,
+        clock_.wait_s,
+        counts_late() ? "Later ones count in the oldest open window."
+                      : "Later ones are left out; run this again once the cluster has weir.version 6, to count them."));
   }
 
   std::string example_of_others() const {
@@ -222,6 +245,15 @@ class MonitorWriter {
         fmt::arg("selected", each_after(",\n  ", selected_)));
   }
 
+  /// While the watermark is held, no row comes before the whole topic is read.
+  std::string late_options(bool holds_backlog) const {
+    if (!counts_late()) return "";
+    return fmt::format("  '{}' = '1 h',  -- a late record counts in the oldest open window\n", kLateMaxAge) +
+           (holds_backlog ? fmt::format("  '{}' = 'true',  -- what the topic has at the start may lie in any order\n",
+                                        kHoldBacklog)
+                          : "");
+  }
+
   std::string query() const {
     std::vector<std::string> keys;
     std::ranges::transform(keys_, std::back_inserter(keys), quoted_name);
@@ -240,9 +272,10 @@ class MonitorWriter {
         "-- file with `weir sql -f`.\nSET 'pipeline.name' = '{2}';\n\n{3}\n"
         "-- Each number is a metric, such as {4}. The throughput is in records per second.\n"
         "CREATE TABLE `{2}` WITH ('connector' = 'kafka', 'topic' = '{2}', 'format' = 'json') AS\n{5};\n",
-        kMonitorMark, request_.topic, draft_.name, source(""), draft_.metrics.back(), query());
-    draft_.preview = fmt::format("{}{}\nLIMIT {};\n", source("  'scan.bounded.mode' = 'latest-offset',\n"), query(),
-                                 kPreviewRows);
+        kMonitorMark, request_.topic, draft_.name, source(late_options(true)), draft_.metrics[0], query());
+    draft_.preview = fmt::format(
+        "{}{}\nLIMIT {};\n", source(late_options(!setting_.is_large) + "  'scan.bounded.mode' = 'latest-offset',\n"),
+        query(), kPreviewRows);
     const Result<CompiledJob> job = compile(draft_.script);
     if (job) return {};
     return bad_monitor(fmt::format("{}{}", request_.error.empty() ? "the job cannot be written: " : "--error: ",
@@ -264,6 +297,7 @@ class MonitorWriter {
 
   const MonitorRequest& request_;
   const TopicSample &values_, &table_;
+  const MonitorSetting setting_;
   LogFields fields_;
   LogClock clock_;
   MonitorDraft draft_;
@@ -275,9 +309,9 @@ class MonitorWriter {
 }  // namespace
 
 Result<MonitorDraft> draft_monitor(const MonitorRequest& request, const TopicSample& values, const TopicSample& table,
-                                   int64_t now_ms) {
+                                   int64_t now_ms, const MonitorSetting& setting) {
   TRY(check_limits(request));
-  return MonitorWriter(request, values, table).write(now_ms);
+  return MonitorWriter(request, values, table, setting).write(now_ms);
 }
 
 }  // namespace weir::processor::host

@@ -1,12 +1,19 @@
 #pragma once
+#include "base/util/version_levels.h"
 #include "processor/host/draft/monitor_messages.h"
 #include "processor/sql/topic_sample.h"
 
 namespace weir::processor::host {
 
+/// What a draft needs to know besides the sample.
+struct MonitorSetting {
+  WeirVersion level = kNewestLevel;  // of the cluster
+  bool is_large = false;             // the topic has too many records for the preview to read them all
+};
+
 /// Writes the job and the rules that monitor a topic. Pure. `table` is the topic's sample; `values` has its records as
 /// JSON objects, and is the same one unless they have a schema. Errors: invalid_argument, with the option to change.
 Result<MonitorDraft> draft_monitor(const MonitorRequest& request, const TopicSample& values, const TopicSample& table,
-                                   int64_t now_ms);
+                                   int64_t now_ms, const MonitorSetting& setting = {});
 
 }  // namespace weir::processor::host

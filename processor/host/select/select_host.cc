@@ -125,6 +125,7 @@ void SelectHost::begin(const auth::Rights& rights, bool counts, SelectRun::Done 
   const QueryPtr query = open_.emplace_back(std::make_shared<Query>(Query{counts, std::move(done), user}));
   query->scripts = jobs_.scripts(rights);
   query->found.rights = rights;
+  query->found.level = node_.weir_version();
   query->found.registries = Registries::of(node_, rights, jobs_.file_access());
   query->has_registry = node_.weir_version() >= kLevel0_3;
   query->found.topics = node_.topic_names();

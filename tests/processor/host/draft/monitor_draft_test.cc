@@ -8,6 +8,7 @@
 
 #include "processor/job/job_core.h"
 #include "processor/sql/binder.h"
+#include "processor/sql/newer_sql.h"
 
 namespace weir::processor::host {
 namespace {
@@ -58,10 +59,11 @@ TEST(MonitorDraft, GivesAllFiguresOfADirtyLog) {
                 {line("06/May/2024:15:08:01", "200", "9.5"), future, R"({"time_local":"06/M)",
                  line("06/May/2024:15:08:02", "502", "10.5"), "  at Main.run(Main.java:7)",
                  line("06/May/2024:15:08:03", "99", "-"), line("06/May/2024:15:08:04", "-", "NaN"), R"({"a":1})"}),
-      ElementsAre("left out: " + future, R"(left out: {"time_local":"06/M)", "left out:   at Main.run(Main.java:7)",
-                  R"(left out: {"a":1})",
-                  testing::MatchesRegex(R"(07:08:10","host":"a","records":4,"throughput":0.4,"errors":1,)"
-                                        R"("error_rate":0.25,"sum":20.0,"avg":10.0,"p95":[0-9.]+,"max":10.5\})")));
+      ElementsAre(
+          "left out: " + future, R"(left out: {"time_local":"06/M)", "left out:   at Main.run(Main.java:7)",
+          R"(left out: {"a":1})",
+          testing::MatchesRegex(R"(07:08:10","host":"a","records":4,"throughput":0.4,"errors":1,)"
+                                R"("error_rate":0.25,"sum":20.0,"avg":10.0,"p95":[0-9.]+,"max":10.5,"late":0\})")));
 }
 
 TEST(MonitorDraft, ReadsEveryNumberAsStrtodDoes) {
@@ -98,8 +100,13 @@ TEST(MonitorDraft, RulesLookBackAsFarAsTheSenderLags) {
     sample.add(fmt::format(R"({{"severity":"INFO","ts":{}}})", kShippedMs + s * 1000), kShippedMs + (s + 480) * 1000);
   const MonitorRequest request{.topic = "t", .by = {"severity"}, .alerts = {"records > 9"}};
   EXPECT_THAT(draft_monitor(request, sample, sample, kShippedMs + 800'000).value().rules,
-              testing::AllOf(HasSubstr("last_over_time(t_monitor_records[9m25s]) > 9"), Not(HasSubstr("severity:")),
-                             HasSubstr("records of t for {{ $labels.severity }} is")));
+              testing::AllOf(HasSubstr("windows: {length: 1m, delay: 8m25s}"), Not(HasSubstr("severity:")),
+                             HasSubstr(R"(records of t for {{ index $labels \"severity\" }} is)")));
+  const MonitorDraft held = draft_monitor(request, sample, sample, kShippedMs + 800'000, {.level = kLevel0_5}).value();
+  EXPECT_THAT(held.rules, testing::AllOf(HasSubstr("last_over_time(t_monitor_records[9m25s]) > 9"),
+                                         Not(HasSubstr("windows:")), Not(HasSubstr("left_out"))));
+  EXPECT_TRUE(check_level_of_script(held.script, kLevel0_5).ok()) << held.script;
+  EXPECT_THAT(held.notes, testing::Contains(HasSubstr("Later ones are left out")));
 }
 
 TEST(MonitorDraft, EachMentionOfAFieldHasTheTypeOfItsUse) {
@@ -183,9 +190,12 @@ TEST(MonitorDraft, WritesARuleForEachAlertThatCanFire) {
     return draft ? draft->rules : draft.error().detail;
   };
   EXPECT_THAT(rules("error_rate>5%"), HasSubstr("expr: web_1_error_rate > 0.05\n"));
-  EXPECT_THAT(rules("errors > 9", 3'600'000), HasSubstr("expr: last_over_time(web_1_errors[1h25s]) > 9\n"));
+  EXPECT_THAT(rules("errors > 9", 3'600'000),
+              HasSubstr("expr: web_1_errors > 9\n        windows: {length: 1h, delay: 25s}\n"));
+  EXPECT_THAT(drafted({}, log).value().rules,
+              HasSubstr(R"(max(weir_job_left_out_ratio{job="access_monitor"}) > 0.01)"));
   EXPECT_THAT(rules("records < 1"), testing::AllOf(HasSubstr("unless last_over_time(web_1_records[1m25s])"),
-                                                   HasSubstr("absent_over_time"), Not(HasSubstr("< 1"))));
+                                                   HasSubstr("absent_over_time"), HasSubstr("empty_up_to: 35s")));
   EXPECT_THAT(rules("throughput < 2"),
               testing::AllOf(HasSubstr("web_1_throughput < 2"), HasSubstr("absent_over_time")));
   EXPECT_THAT(rules("error_rate > 5"), HasSubstr("can never fire"));
