@@ -200,7 +200,7 @@ void InputReader::adopt(size_t i, const TopicBounds& topic) {
     const bool continues = p < in.partitions && same_lineage(in.id, topic.id);
     if (there && !continues) {
       at.next_offset = topic.partitions[p].log_start_offset;
-      at.backlog_end = 0;
+      at.backlog_end = at.first_backlog_end = 0;
     }
     run_.core->set_partition(static_cast<int>(i), static_cast<PartitionId>(p), at);
     in.parts[p] = {.life = in.parts[p].life + 1, .next_fetch = at.next_offset};

@@ -119,13 +119,11 @@ class Intake::Slot {
     Piece all{task.pieces[0].input, task.pieces[0].partition};
     ScannedGroupsWriter& grouper = get_or_create(input(all).grouper, intake_.job_, plan(all));
     grouper.groups().clear();  // a failure may have ended the last round before they were taken
-    dropped_ = 0;
     for (const Piece& piece : task.pieces) {
       PieceReader& reader = begin(piece);
       do {
         reader.read(1);
         if (reader.size() > 0 && !grouper.add(reader.rows(0))) return std::nullopt;
-        if (reader.size() > 0) dropped_ += reader.rows(0).dropped;
         if (grouper.groups().windows().stats().state_bytes > kTaskStateBytesMax) return std::nullopt;
       } while (reader.more());
       if (reader.failure() || !loaded(piece).damage.empty()) return std::nullopt;
@@ -144,7 +142,6 @@ class Intake::Slot {
     if (!merges || bytes > std::max(kSmallStateBytes, groups.rows_read() * kGroupBytesMax))
       intake_.backoff_rounds_[static_cast<size_t>(first.input)] = kBackoffRounds;
     if (merges) intake_.rows_grouped_ += groups.rows_read();
-    if (merges) intake_.lane_.rows_dropped += dropped_;
     const bool taken = merges ? intake_.lane_.take(*summary_, groups, plan(first).to_windows.back())
                               : take_as_rows(task);
     groups.clear();
@@ -170,7 +167,6 @@ class Intake::Slot {
   Buffer bytes_;  // of a piece whose batches were in a file
   Piece loaded_;  // that piece with its batches
   std::optional<Piece> summary_;
-  int64_t dropped_ = 0;  // of its records
 };
 
 /// Tasks on their way through the workers.
@@ -180,7 +176,7 @@ class Intake::Round final : public PipelineSteps {
       : intake_(intake), tasks_(tasks), batches_ahead_(batches_ahead), on_step_(on_step) {}
   void read(size_t task, size_t slot) override { intake_.slots_[slot]->read(tasks_[task], batches_ahead_); }
   bool take(size_t task, size_t slot) override {
-    if (!intake_.slots_[slot]->take(tasks_[task])) return false;
+    if (!intake_.take_and_count(*intake_.slots_[slot], tasks_[task])) return false;
     step_bytes_ += tasks_[task].bytes;
     if (step_bytes_ < kStepBytes || task + 1 == tasks_.size()) return true;
     step_bytes_ = 0;
@@ -208,8 +204,29 @@ Intake::Intake(const CompiledJob& job, const JobCoreOptions& options, OperatorGr
 
 Intake::~Intake() = default;
 
+RecordCounts Intake::counts() const {
+  return {lane_.rows_in + lane_.rows_skipped, graph_.stats().late_rows, lane_.rows_dropped + lane_.rows_set_aside};
+}
+
+/// Also notes in the task's partition what is left out of it. False after a failure.
+bool Intake::take_and_count(Slot& slot, const Task& task) {
+  const Piece& piece = task.pieces[0];
+  PartitionProgress& progress = partitions_[static_cast<size_t>(piece.input)][static_cast<size_t>(piece.partition)];
+  const bool is_backlog = progress.next_offset < progress.old_records_end();
+  const RecordCounts before = counts();
+  const bool taken = slot.take(task);
+  const RecordCounts added = counts() - before;
+  if (is_backlog) {
+    backlog_ += added;
+  } else if (added.left_out() > 0) {
+    progress.left_out += added.left_out();
+    progress.left_out_at = progress.next_offset - 1;
+  }
+  return taken;
+}
+
 /// Cuts what was fetched into pieces of about kBatchRows records. They do not depend on the number of workers, so the
-/// operators get the same batches of rows from any.
+/// operators get the same batches of rows from any. A piece lies either in the partition's backlog or after it.
 std::vector<Piece> Intake::cut(const std::vector<FetchedBatches>& fetched) const {
   std::vector<Piece> pieces;
   std::map<std::pair<int, PartitionId>, Offset> next;
@@ -240,7 +257,9 @@ std::vector<Piece> Intake::cut(const std::vector<FetchedBatches>& fetched) const
     wire::BatchIterator batches(f.bytes.bytes());
     while (auto batch = batches.next()) {
       if (batch->end_offset() <= from) continue;
-      if (!pieces.back().batches.empty() && records + batch->records_count() > static_cast<int64_t>(kBatchRows)) {
+      const bool ends_backlog = pieces.back().from < progress.old_records_end() && from >= progress.old_records_end();
+      if (!pieces.back().batches.empty() &&
+          (ends_backlog || records + batch->records_count() > static_cast<int64_t>(kBatchRows))) {
         pieces.push_back(begin);
         pieces.back().from = from;
         records = 0;

@@ -26,6 +26,8 @@ class Intake {
   RowLane& rows() { return lane_; }
   /// How many rows the workers have grouped.
   int64_t rows_grouped() const { return rows_grouped_; }
+  /// See JobStats.
+  const RecordCounts& backlog() const { return backlog_; }
 
  private:
   class Round;
@@ -35,6 +37,8 @@ class Intake {
   bool can_group(int input) const;
   std::vector<Piece> in_turns(std::vector<Piece> pieces) const;
   std::vector<Task> plan_tasks(const std::vector<Piece>& pieces, bool share) const;
+  RecordCounts counts() const;
+  bool take_and_count(Slot& slot, const Task& task);
 
   const CompiledJob& job_;
   const JobCoreOptions& options_;
@@ -46,6 +50,7 @@ class Intake {
   std::vector<std::unique_ptr<Slot>> slots_;  // of the pipeline
   std::vector<int> backoff_rounds_;           // by input: rounds until grouping is tried again
   int64_t rows_grouped_ = 0;
+  RecordCounts backlog_;
 };
 
 }  // namespace weir::processor

@@ -271,7 +271,10 @@ bool JobCore::is_backlog_too_large() const {
 
 void JobCore::end_backlogs() {
   for (std::vector<PartitionProgress>& of_input : partitions_)
-    for (PartitionProgress& p : of_input) p.backlog_end = std::min(p.backlog_end, p.next_offset);
+    for (PartitionProgress& p : of_input) {
+      p.first_backlog_end = p.old_records_end();
+      p.backlog_end = std::min(p.backlog_end, p.next_offset);
+    }
 }
 
 void JobCore::set_watermark_ceiling(int64_t ms) { intake_->rows().watermark_ceiling = ms; }
@@ -444,6 +447,8 @@ JobStats JobCore::stats() const {
   s.rows_grouped = intake_->rows_grouped();
   s.rows_skipped = intake_->rows().rows_skipped;
   s.rows_dropped = intake_->rows().rows_dropped;
+  s.rows_set_aside = intake_->rows().rows_set_aside;
+  s.backlog = intake_->backlog();
   s.misfits = intake_->rows().misfits;
   s.emptied = intake_->rows().null_columns.emptied();
   for (size_t o = 0; o < job_->outputs.size(); ++o)

@@ -12,6 +12,7 @@
 #include "base/util/version_levels.h"
 #include "processor/job/misfits.h"
 #include "processor/job/null_columns.h"
+#include "processor/job/record_counts.h"
 #include "processor/job/record_range.h"
 #include "processor/job/side_records.h"
 #include "processor/job/window_wait.h"
@@ -55,13 +56,20 @@ struct PartitionProgress {
   Offset latest_first = kNoOffset, latest_last = kNoOffset;  // around the record that set the watermark; not
                                                              // checkpointed
   OriginPtr origin{};                                        // checkpointed by the InputReader
+  /// How many records of this run were late or unreadable, and the last record that was read together with one of them.
+  /// Not checkpointed.
+  int64_t left_out = 0;
+  Offset left_out_at = kNoOffset;
   /// With 'scan.watermark.max-wait', a record only offers a watermark, and the next one that offers any confirms it. So
   /// one wrong time makes no other record late.
   int64_t offered_watermark = INT64_MIN;
   /// With 'scan.watermark.hold-backlog', the partition ended here when the job began. Its watermark takes effect only
   /// from this offset on, so no earlier record is late.
   Offset backlog_end = 0;
+  Offset first_backlog_end = 0;  // from before end_backlogs() has lowered that; not checkpointed
 
+  /// The records before this offset existed when the job began.
+  Offset old_records_end() const { return backlog_end > first_backlog_end ? backlog_end : first_backlog_end; }
   bool is_in_backlog() const { return next_offset < backlog_end; }
   int64_t effective_watermark() const { return is_in_backlog() ? INT64_MIN : event_time_watermark; }
 };
@@ -69,9 +77,11 @@ struct PartitionProgress {
 struct JobStats {
   int64_t rows_in = 0, rows_skipped = 0, rows_late = 0, rows_refused = 0, rows_out = 0;
   int64_t groups = 0, state_bytes = 0;
-  int64_t rows_grouped = 0;  // how many of rows_in the workers grouped; not checkpointed
-  int64_t rows_dropped = 0;  // how many of rows_skipped were broken, and are in no other topic; not checkpointed
-  Misfits misfits{};         // not checkpointed
+  int64_t rows_grouped = 0;    // how many of rows_in the workers grouped; not checkpointed
+  int64_t rows_dropped = 0;    // how many of rows_skipped were broken, and are in no other topic; not checkpointed
+  int64_t rows_set_aside = 0;  // how many of rows_skipped were broken, and went to another topic; not checkpointed
+  RecordCounts backlog{};      // see PartitionProgress::old_records_end(); not checkpointed
+  Misfits misfits{};           // not checkpointed
   std::optional<NullColumns::Column> emptied{};
   std::optional<LookupStats> lookups{};
 };

@@ -119,6 +119,7 @@ bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionPr
   if (n == 0) {
     rows_skipped += from.skipped;
     rows_dropped += from.dropped;
+    rows_set_aside += std::ssize(from.unreadable);
     return true;
   }
   RowBatch rows;
@@ -137,8 +138,10 @@ bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionPr
   progress.next_offset = std::max(progress.next_offset, from.offsets[n - 1] + 1);
   if (progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
   rows_in += static_cast<int64_t>(rows.rows.count);
-  rows_skipped += from.skipped + static_cast<int64_t>(from.readable.count - rows.rows.count);
+  const auto failed = static_cast<int64_t>(from.readable.count - rows.rows.count);
+  rows_skipped += from.skipped + failed;
   rows_dropped += from.dropped;
+  rows_set_aside += std::ssize(from.unreadable) + failed;
   misfits.add(from.misfits);
   for (size_t i = 0; i < n; i += n / NullColumns::kSampleRows + 1)
     if (from.deletes.empty() || from.deletes[i] != 1)
@@ -156,7 +159,7 @@ bool RowLane::take(const Piece& piece, const ScannedBatch& scanned, int filter) 
   for (size_t i = 0; i < rows.size; ++i)
     watermark_before_[i] = std::max(progress.event_time_watermark, scanned.watermark_before()[i]);
   if (rows.size > 0 && !send(piece, rows, scanned.offsets(), filter)) return false;
-  move(piece, scanned.watermark(), scanned.rows_read(), scanned.records_skipped());
+  move(piece, scanned.watermark(), scanned.rows_read(), scanned.records_skipped(), scanned.records_dropped());
   if (rows.size > 0) progress.next_offset = std::max(progress.next_offset, scanned.offsets()[rows.size - 1] + 1);
   return true;
 }
@@ -171,12 +174,12 @@ bool RowLane::take(const Piece& piece, ScannedGroups& groups, int windows) {
   }
   const bool late_count = faults().late_rows_counted || faults().late_groups_counted;
   graph_.merge(windows, groups.windows(), late_count ? kNoWatermark : progress.event_time_watermark);
-  move(piece, groups.watermark(), groups.rows_read(), groups.records_skipped());
+  move(piece, groups.watermark(), groups.rows_read(), groups.records_skipped(), groups.records_dropped());
   return true;
 }
 
 /// Moves the partition past what its leader has read.
-void RowLane::move(const Piece& piece, int64_t watermark, int64_t rows_read, int64_t skipped) {
+void RowLane::move(const Piece& piece, int64_t watermark, int64_t rows_read, int64_t skipped, int64_t dropped) {
   PartitionProgress& progress = partitions_[static_cast<size_t>(piece.input)][static_cast<size_t>(piece.partition)];
   if (watermark > progress.event_time_watermark)
     progress.latest_first = progress.next_offset, progress.latest_last = kNoOffset;
@@ -189,6 +192,7 @@ void RowLane::move(const Piece& piece, int64_t watermark, int64_t rows_read, int
   if (rows_read > 0 && progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
   rows_in += rows_read;
   rows_skipped += skipped;
+  rows_dropped += dropped;
   io::give_way();
 }
 

@@ -44,7 +44,7 @@ class RowLane {
 
   std::optional<Failure> failure;
   int64_t rows_in = 0, rows_skipped = 0;
-  int64_t rows_dropped = 0;  // see JobStats
+  int64_t rows_dropped = 0, rows_set_aside = 0;  // see JobStats
   Misfits misfits;
   int64_t watermark_ceiling = INT64_MAX;  // see JobCore::set_watermark_ceiling()
   NullColumns null_columns;
@@ -60,7 +60,7 @@ class RowLane {
   /// Takes the row at which an expression has failed out of `rows`. False: the job has failed.
   bool leave_out_failed_row(const Piece& piece, const std::vector<Offset>& offsets, Selection& rows);
   void repeat_failure(const Piece& piece, const std::vector<Offset>& offsets, Selection rows);
-  void move(const Piece& piece, int64_t watermark, int64_t rows_read, int64_t skipped);
+  void move(const Piece& piece, int64_t watermark, int64_t rows_read, int64_t skipped, int64_t dropped);
   bool fail(const Piece& piece, Offset from, Offset end, const std::string& why);
 
   const CompiledJob& job_;

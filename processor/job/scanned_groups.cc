@@ -48,6 +48,7 @@ ScannedGroupsWriter::ScannedGroupsWriter(const CompiledJob& job, const ScanPlan&
 bool ScannedGroupsWriter::add(const DecodedRows& from) {
   groups_.read_ += static_cast<int64_t>(from.readable.count);
   groups_.skipped_ += from.skipped;
+  groups_.dropped_ += from.dropped;
   if (from.readable.count == 0) return true;
   int64_t w = groups_.watermark_;
   from.readable.each([&](size_t i) {
@@ -72,6 +73,7 @@ Buffer ScannedGroupsWriter::finish(const ScannedRange& range) {
   section.i64(groups_.watermark_);
   section.count(static_cast<uint64_t>(groups_.read_));
   section.count(static_cast<uint64_t>(groups_.skipped_));
+  section.count(static_cast<uint64_t>(groups_.dropped_));
   groups_.windows().checkpoint(section);
   groups_.clear();
   std::vector<uint8_t> message(kScannedHeaderBytes + kSectionSizeBytes);
@@ -84,7 +86,7 @@ ScannedGroups::ScannedGroups(const CompiledJob& job, const ScanPlan& plan) : win
 
 void ScannedGroups::clear() {
   windows_->clear();
-  watermark_ = kNoWatermark, read_ = skipped_ = 0;
+  watermark_ = kNoWatermark, read_ = skipped_ = dropped_ = 0;
 }
 
 void ScannedGroups::read(ConstBytes section) {
@@ -93,6 +95,7 @@ void ScannedGroups::read(ConstBytes section) {
   watermark_ = in.i64();
   read_ = static_cast<int64_t>(in.count(0));
   skipped_ = static_cast<int64_t>(in.count(0));
+  dropped_ = static_cast<int64_t>(in.count(0));
   sound_ = in.ok() && windows_->restore(in) && in.at_end();
 }
 

@@ -23,12 +23,13 @@ class ScannedGroups {
   int64_t watermark() const { return watermark_; }  // the highest one
   int64_t rows_read() const { return read_; }       // before WHERE
   int64_t records_skipped() const { return skipped_; }
+  int64_t records_dropped() const { return dropped_; }  // see DecodedRows
 
  private:
   friend class ScannedGroupsWriter;
   std::unique_ptr<WindowAggregate> windows_;
   bool sound_ = true;
-  int64_t watermark_ = kNoWatermark, read_ = 0, skipped_ = 0;
+  int64_t watermark_ = kNoWatermark, read_ = 0, skipped_ = 0, dropped_ = 0;
 };
 
 /// Runs the steps from the scan to the windows. `plan` has such steps.

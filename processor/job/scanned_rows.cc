@@ -200,7 +200,7 @@ ColumnView take_column(Cursor& in, Type type, size_t rows) {
 }
 
 struct SectionHead {
-  uint32_t rows = 0, read = 0, skipped = 0, unmarked = 0;
+  uint32_t rows = 0, read = 0, skipped = 0, dropped = 0, unmarked = 0;
   int64_t watermark = 0;
   Numbers watermark_before, offsets;
 };
@@ -211,6 +211,7 @@ SectionHead take_head(Cursor& in) {
   out.rows = in.value<uint32_t>();
   out.read = in.value<uint32_t>();
   out.skipped = in.value<uint32_t>();
+  out.dropped = in.value<uint32_t>();
   out.watermark = in.value<int64_t>();
   out.unmarked = in.value<uint32_t>();
   if (out.rows > kBatchRows || out.unmarked > out.rows) return in.take(SIZE_MAX), SectionHead{};
@@ -263,6 +264,7 @@ void ScannedRowsWriter::add(const DecodedRows& rows, Selection passing) {
   if (offsets_.size() + passing.count > kBatchRows) end_section();
   read_ += static_cast<uint32_t>(rows.readable.count);
   skipped_ += static_cast<uint32_t>(rows.skipped);
+  dropped_ += static_cast<uint32_t>(rows.dropped);
   const Vector* marks = rows.watermark;
   int64_t w = watermark_;
   size_t at = offsets_.size(), next = 0;
@@ -349,6 +351,7 @@ void ScannedRowsWriter::end_section() {
   put(out_, static_cast<uint32_t>(offsets_.size()));
   put(out_, std::exchange(read_, 0));
   put(out_, std::exchange(skipped_, 0));
+  put(out_, std::exchange(dropped_, 0));
   put(out_, watermark_);
   const auto marked = std::find_if(watermark_before_.begin(), watermark_before_.end(),
                                    [](int64_t w) { return w != kNoWatermark; });
@@ -441,6 +444,7 @@ void ScannedBatch::read(ConstBytes section) {
   size_ = head.rows;
   read_ = head.read;
   skipped_ = head.skipped;
+  dropped_ = head.dropped;
   watermark_ = head.watermark;
   std::fill_n(watermark_before_.begin(), head.unmarked, kNoWatermark);
   expand(head.watermark_before, watermark_before_.data() + head.unmarked);

@@ -53,7 +53,7 @@ class ScannedRowsWriter {
   // Of the current section:
   std::vector<Column> columns_;
   std::vector<int64_t> watermark_before_, offsets_;
-  uint32_t read_ = 0, skipped_ = 0;
+  uint32_t read_ = 0, skipped_ = 0, dropped_ = 0;
 };
 
 /// Checks a message from another node, on which the functions below rely, but not what is in its groups. Errors:
@@ -79,6 +79,7 @@ class ScannedBatch {
   int64_t watermark() const { return watermark_; }
   int64_t rows_read() const { return read_; }  // before WHERE
   int64_t records_skipped() const { return skipped_; }
+  int64_t records_dropped() const { return dropped_; }  // see DecodedRows
 
  private:
   const ScanPlan& plan_;
@@ -86,7 +87,7 @@ class ScannedBatch {
   std::vector<const Vector*> columns_;
   std::vector<Offset> offsets_;
   std::vector<int64_t> watermark_before_, sizes_;
-  int64_t watermark_ = 0, read_ = 0, skipped_ = 0;
+  int64_t watermark_ = 0, read_ = 0, skipped_ = 0, dropped_ = 0;
   size_t size_ = 0;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/text/counts.h"
 #include "base/text/duration.h"
@@ -13,6 +14,7 @@
 #include "base/text/url_text.h"
 #include "base/util/own_topics.h"
 #include "base/util/wrong_times.h"
+#include "base/views/left_out.h"
 #include "base/views/partition_judge.h"
 #include "broker/diagnosis/health/problem_list.h"
 #include "broker/diagnosis/health/recurrence.h"
@@ -27,7 +29,10 @@ using service::WaitKind;
 /// A fault is a problem after the first time. What may be slow but healthy gets the second.
 constexpr int64_t kJobWaitMs = 4000, kJobPatienceMs = 30'000;
 constexpr int64_t kJobStretchTimes = 5, kOverdueMs = 10'000;
-constexpr int64_t kLostRowsMin = 10, kAllLostMs = 3000, kManyLostMs = 10'000, kRefusedMs = 60'000;
+/// Late records are critical once nearly all have been late for the first time, until others have come for the second.
+constexpr int64_t kAllLateMs = 3000, kRecoveredMs = 10'000;
+constexpr int64_t kRefusedMs = 60'000;
+constexpr size_t kNamedPartitionsMax = 5;
 constexpr int64_t kHandoverMs = 300'000, kFlinkSilentMs = 120'000;
 /// A backlog matters if it is so much work. A job is saturated if it computes for this share of the time.
 constexpr int64_t kJobBacklogMs = 5000, kBusyPercent = 80;
@@ -64,10 +69,10 @@ std::string command_to_read(const JobInputView& in, Offset from, Offset end) {
   return command_on(fmt::format("consume -p {} -o {} --to {}", in.partition, from, end), in.topic);
 }
 
-/// Makes the next step show the last records that the job has read from a partition.
-void offer_last_records(ProblemView& p, const JobInputView& in) {
+/// Makes the next step show the last records of a partition before an offset.
+void offer_records_before(ProblemView& p, const JobInputView& in, std::optional<Offset> end) {
   constexpr Offset kShown = 10;
-  if (in.position > 0) p.next = command_to_read(in, std::max<Offset>(0, *in.position - kShown), *in.position);
+  if (end > 0) p.next = command_to_read(in, std::max<Offset>(0, *end - kShown), *end);
 }
 
 std::string with_full_stop(std::string text) { return text.ends_with('.') ? std::move(text) : text + "."; }
@@ -134,7 +139,7 @@ class JobProblems {
   void offer_newest_records(ProblemView& p, std::string_view topic = "") const {
     const auto in = std::ranges::max_element(
         job_.inputs, {}, [topic](const JobInputView& i) { return std::pair(i.topic == topic, i.position); });
-    if (in != job_.inputs.end()) offer_last_records(p, *in);
+    if (in != job_.inputs.end()) offer_records_before(p, *in, in->position);
   }
 
   std::optional<Recurrence::Series> recurring(const std::vector<WallMillis>& times) const {
@@ -200,31 +205,59 @@ class JobProblems {
 
   void add_lost_rows() {
     const service::JobTrendsView& t = job_.trends;
-    add_late_rows();
-    if (t.skipped_rows >= kLostRowsMin && age(t.skipped_since_ms) - age(t.skipped_last_ms) >= kAllLostMs &&
-        age(t.skipped_last_ms) <= service::kLateStretchMs)
-      offer_newest_records(add("job_skips_records", t.skipped_since_ms, {{{"rows", t.skipped_rows}}}));
+    add_left_out_records();
     // A wrong time harms only a job that waits for its watermark.
     if (job_.due_ms || job_.late_rows > 0) add_wrong_times();
     if (t.refused_ms && age(t.refused_ms) <= kRefusedMs)
       add("sink_refusing", std::nullopt, {{{"rows", job_.refused_rows.value_or(0)}}});
   }
 
-  void add_late_rows() {
+  /// Late and unreadable records count together. The rarer of the two is a problem only if it would be one by itself.
+  void add_left_out_records() {
     const service::JobTrendsView& t = job_.trends;
-    if (t.late_rows < kLostRowsMin || age(t.late_since_ms) < kAllLostMs ||
-        age(t.late_last_ms) > service::kLateStretchMs)
-      return;
+    const bool too_many = service::left_out_ratio(t, facts_.cluster.time_ms) > service::kLeftOutRatioMax;
+    const auto matters = [&](int64_t rows, int64_t of_rows, bool is_more_common) {
+      return too_many && (is_more_common || service::left_out_ratio(rows, of_rows) > service::kLeftOutRatioMax);
+    };
+    const bool all_late = drops_all_as_late();
+    if (all_late || matters(t.late_rows, t.late_of_rows, t.late_rows >= t.skipped_rows)) {
+      ProblemView& p = add("job_drops_late", t.late_since_ms,
+                           {{{"late", t.late_rows},
+                             {"rows", t.late_of_rows},
+                             {"watermark", rfc3339(job_.watermark_ms.value_or(0) / 1000 * 1000)}}});
+      if (!all_late) p.severity = Severity::warning;
+      point_to_left_out_records(p);
+    }
+    if (matters(t.skipped_rows, t.skipped_of_rows, t.skipped_rows > t.late_rows))
+      point_to_left_out_records(
+          add("job_skips_records", t.skipped_since_ms, {{{"rows", t.skipped_rows}, {"of", t.skipped_of_rows}}}));
+  }
+
+  bool drops_all_as_late() const {
+    const service::JobTrendsView& t = job_.trends;
+    if (t.late_rows < service::kLeftOutRecordsMin || age(t.late_last_ms) > service::kLateStretchMs) return false;
     // A WHERE takes records away before they can be late, so their share alone does not tell.
-    const bool all = t.late_rows * 10 >= t.late_of_rows * 9 || (!job_.due_ms && stretch_lasts(job_.progress.silent));
-    const bool many = t.late_rows * 5 >= t.late_of_rows && age(t.late_since_ms) - age(t.late_last_ms) >= kManyLostMs;
-    if (!all && !many) return;
-    ProblemView& p = add("job_drops_late", t.late_since_ms,
-                         {{{"late", t.late_rows},
-                           {"rows", t.late_of_rows},
-                           {"watermark", rfc3339(job_.watermark_ms.value_or(0) / 1000 * 1000)}}});
-    if (!all) p.severity = job_.progress.keeps_late ? Severity::info : Severity::warning;
+    if (!job_.due_ms && stretch_lasts(job_.progress.silent)) return true;
+    return t.late_rows * 10 >= t.late_of_rows * 9 && age(t.late_since_ms) - age(t.late_last_ms) >= kAllLateMs &&
+           t.input_ms <= t.late_last_ms.value_or(0) + kRecoveredMs;
+  }
+
+  /// Names the partitions, and makes the next step show the records.
+  void point_to_left_out_records(ProblemView& p) const {
     offer_newest_records(p);
+    std::vector<std::string> names;
+    for (const JobInputView& in : job_.inputs) {
+      if (!in.broken_at || std::ranges::count(names, input_name(in)) > 0) continue;
+      if (names.empty()) offer_records_before(p, in, *in.broken_at + 1);
+      names.push_back(input_name(in));
+    }
+    if (job_.left_out_topics.size() == 1) p.next = command_on("consume -o -10 -e", job_.left_out_topics[0]);
+    if (names.empty()) return;
+    const size_t named = std::min(names.size(), kNamedPartitionsMax);
+    std::string list = fmt::format("{}", fmt::join(std::span(names).first(named), ", "));
+    if (named < names.size()) list += fmt::format(" and {} more", names.size() - named);
+    p.message += fmt::format(" The records are from {}.", list);
+    p.values.all.emplace_back("origins", list);
   }
 
   bool is_in_future(std::optional<WallMillis> watermark_ms) const {
@@ -234,7 +267,6 @@ class JobProblems {
   /// Each partition's own watermark decides which of its records are late, so one partition in the future is enough.
   /// Only the clock tells that it is: in a backfill, a partition may rightly be far ahead of the others.
   void add_wrong_times() {
-    constexpr size_t kNamedMax = 5;
     std::vector<const JobInputView*> ahead;
     for (const JobInputView& in : job_.inputs)
       if (is_in_future(in.watermark_ms)) ahead.push_back(&in);
@@ -242,13 +274,13 @@ class JobProblems {
     std::ranges::stable_sort(ahead, std::ranges::greater(), &JobInputView::watermark_ms);
     const JobInputView& worst = *ahead[0];
     std::string records, offsets;
-    for (const JobInputView* in : std::span(ahead).first(std::min(ahead.size(), kNamedMax))) {
+    for (const JobInputView* in : std::span(ahead).first(std::min(ahead.size(), kNamedPartitionsMax))) {
       records += (records.empty() ? "" : ", ") + latest_record_of(*in);
       if (in->topic == worst.topic && in->latest_first)
         offsets += fmt::format("{}partition:{},offset:{}", offsets.empty() ? "" : ";", in->partition,
                                in->latest_last.value_or(*in->latest_first) + 1);
     }
-    if (ahead.size() > kNamedMax) records += fmt::format(" and {} more", ahead.size() - kNamedMax);
+    if (ahead.size() > kNamedPartitionsMax) records += fmt::format(" and {} more", ahead.size() - kNamedPartitionsMax);
     ProblemView& p = add("job_watermark_ahead", std::nullopt,
                          {{{"ahead_ms", -age(worst.watermark_ms)}, {"record", records}}});
     if (!is_in_future(job_.watermark_ms) && job_.late_rows.value_or(0) == 0) p.severity = Severity::info;
@@ -402,7 +434,7 @@ class JobProblems {
                                    : add("job_held_by_partition", std::nullopt, {{{"partition", input_name(*in)}}});
     if (!in_seconds && *fastest - kOverdueMs < *job_.due_ms) p.severity = Severity::info;
     p.next = command_on("topic describe", in->topic);
-    if (has_old_times) offer_last_records(p, *in);
+    if (has_old_times) offer_records_before(p, *in, in->position);
     return true;
   }
 

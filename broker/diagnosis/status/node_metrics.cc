@@ -5,6 +5,7 @@
 #include "base/metrics/exposition.h"
 #include "base/util/own_topics.h"
 #include "base/util/version.h"
+#include "base/views/left_out.h"
 #include "broker/diagnosis/status/process_usage.h"
 #include "broker/fetch/fetch_handler.h"
 #include "broker/security/throttles.h"
@@ -100,6 +101,7 @@ void add_jobs(Exposition& out, const service::JobsView& jobs, Services& node) {
     add(Metric::job_rows_out, job.rows_out);
     add(Metric::job_late_rows, job.late_rows);
     add(Metric::job_skipped, job.dropped_rows);
+    out.add(Metric::job_left_out_ratio, service::left_out_ratio(job.trends, jobs.time_ms), {job.name});
     add(Metric::job_refused_rows, job.refused_rows);
     add(Metric::job_lookup_keys, job.lookup_keys);
     add(Metric::job_lookup_cache_hits, job.lookup_cache_hits);

@@ -50,6 +50,7 @@ struct JobStatus {
     std::optional<BrokerId> node;          // that reads it
     Number end_offset{};                   // of a bounded input
     Number latest_first{}, latest_last{};  // see PartitionProgress
+    Number left_out_at{};                  // the same; only if the recent losses of its job are about this partition
     /// Age at `now` of the newest record read; 0 without lag.
     Number lag_ms(WallMillis now) const;
     template <class V>
@@ -57,6 +58,7 @@ struct JobStatus {
       v.field("topic", topic).field("partition", partition).field("position", position).field("lag", lag);
       v.field("read_ms", read_ms).field("watermark_ms", watermark_ms).field("idle", idle).field("node", node);
       v.field("end_offset", end_offset).field("latest_first", latest_first).field("latest_last", latest_last);
+      v.field("left_out_at", left_out_at);
     }
   };
   struct Output {

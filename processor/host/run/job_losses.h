@@ -1,9 +1,10 @@
 #pragma once
-#include <array>
+#include <map>
 #include <vector>
 
 #include "base/views/problems.h"
 #include "processor/host/jobs/job_status.h"
+#include "processor/host/run/recent_records.h"
 #include "processor/job/job_info.h"
 
 namespace weir::processor::host {
@@ -12,25 +13,26 @@ namespace weir::processor::host {
 /// after a restart are not new. Pure.
 class JobLosses {
  public:
-  enum class Reason : uint8_t { late, unreadable, deleted, refused, count };
-
   /// Before each run. `last`: the job's latest status, from any node; empty if it has none.
   void begin_run(const JobStatus& last);
-  /// The losses since the previous report, for LossTally::count().
+  /// The losses since the previous report that no topic keeps, for LossTally::count().
   std::vector<service::Loss> look(const JobInfo& info, WallMillis now);
+  const RecentRecords& recent() const { return recent_; }
 
  private:
-  int64_t take_new(Reason reason, const JobInfo& info);
+  RecentRecords::PartitionLosses take_partitions(const JobInfo& info);
 
   // The highest totals so far. They go back with a checkpoint.
   int64_t read_ = 0, late_ = 0, skipped_ = 0, refused_ = 0;
-  // Totals of the present run.
-  int64_t dropped_ = 0, gone_ = 0;
-  bool restored_ = false;
-  // Sums in which the past fades.
-  int64_t recently_read_ = 0;
-  std::array<int64_t, static_cast<size_t>(Reason::count)> recently_lost_{};
-  WallMillis faded_ms_ = 0;
+  /// Totals of the present run.
+  struct RunTotals {
+    bool has_reported = false;
+    int64_t dropped = 0, set_aside = 0, gone = 0;
+    RecordCounts backlog{};
+    std::map<std::pair<size_t, TopicPartition>, int64_t> left_out{};  // by input and partition
+  };
+  RunTotals run_;
+  RecentRecords recent_;
 };
 
 }  // namespace weir::processor::host

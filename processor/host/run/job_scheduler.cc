@@ -6,6 +6,7 @@
 
 #include "base/util/diag.h"
 #include "base/util/gather.h"
+#include "processor/host/draft/outdated_monitor.h"
 #include "processor/host/run/job_trends.h"
 #include "processor/host/run/job_view.h"
 #include "processor/sql/passwords.h"
@@ -212,9 +213,13 @@ void JobScheduler::on_info(const std::string& name, processor::JobInfo info) {
   info.failure = processor::hide_url_passwords(std::move(info.failure));
   if (info.wait) info.wait->text = processor::hide_url_passwords(std::move(info.wait->text));
   for (service::Loss& loss : slot.losses.look(info, loop_.wall_now())) losses_.count(std::move(loss), loop_.wall_now());
-  JobStatus status = status_of(parts_.table.find(name)->definition, info, parts_.node.node_id());
+  const JobDefinition& job = parts_.table.find(name)->definition;
+  if (std::string note = outdated_monitor_note(job.sql, parts_.node.weir_version()); !note.empty())
+    info.warnings.push_back({.kind = service::WarningKind::job, .text = std::move(note)});
+  JobStatus status = status_of(job, info, parts_.node.node_id());
   status.progress = slot.progress.look(info, loop_.wall_now());
   status.trends = job_trends(parts_.table.status(name), status, loop_.wall_now());
+  slot.losses.recent().add_to(status);
   report(slot, std::move(status));
 }
 

@@ -130,6 +130,7 @@ service::JobView job_view(const JobDefinition& job, const JobStatus& s, WallMill
     i.idle = in.idle;
     i.latest_first = in.latest_first;
     i.latest_last = in.latest_last;
+    if (s.state != "failed") i.broken_at = in.left_out_at;
     if (s.broken && s.broken->range.topic == in.topic && s.broken->range.partition == in.partition)
       i.broken_at = s.broken->range.from;
   }

@@ -248,6 +248,33 @@ TEST(JobCoreStats, OnlyBrokenRecordsCountAsDropped) {
   }
 }
 
+TEST(JobCoreStats, WhatIsLeftOutIsCountedByPartitionAndApartFromTheBacklog) {
+  JobCore core(std::make_shared<const CompiledJob>(compile(R"(
+    CREATE TABLE ev (ts BIGINT, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK FOR et AS et) WITH ('connector' = 'kafka',
+      'topic' = 'ev', 'format' = 'json', 'scan.watermark.hold-backlog' = 'true', 'errors.deadletterqueue.topic.name' = 'bad');
+    CREATE TABLE counts (n BIGINT) WITH ('connector' = 'print');
+    INSERT INTO counts SELECT COUNT(*) FROM TABLE(TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '1' SECOND))
+    GROUP BY window_start, window_end;)")
+                                                       .value()));
+  core.set_partitions(0, {{}, {.backlog_end = 3}});
+  BufferChain batches;
+  Offset offset = 0;
+  for (const std::vector<std::string>& values :
+       {std::vector<std::string>{R"({"ts":9000})", "old", "old"}, {"new", "", R"({"ts":1})"}}) {
+    wire::RecordBatchBuilder batch({.base_offset = offset});
+    for (const std::string& value : values) batch.append_at(offset++, 0, std::nullopt, as_bytes(value));
+    batches.push_back(batch.build());
+  }
+  const std::string fetched = std::string(as_string(batches[0].bytes())).append(as_string(batches[1].bytes()));
+  ASSERT_TRUE(core.add_batches(0, 1, Buffer::copy_of(as_bytes(fetched))));
+  EXPECT_EQ(core.stats().rows_set_aside, 3);
+  EXPECT_EQ(core.stats().backlog.records, 3);
+  EXPECT_EQ(core.stats().backlog.unreadable, 2);
+  EXPECT_EQ(core.partitions(0)[0].left_out, 0);
+  EXPECT_EQ(core.partitions(0)[1].left_out, 2) << "one is unreadable, and one is late";
+  EXPECT_EQ(core.partitions(0)[1].left_out_at, 5);
+}
+
 TEST(JobCoreStats, AColumnIsEmptiedOnlyIfItWasHardlyEverNull) {
   const Batch whole{0, std::vector<std::string>(12, R"({"ts":1,"v":1})")};
   const Batch renamed{0, std::vector<std::string>(12, R"({"ts":1,"w":1})")};

@@ -20,17 +20,17 @@ struct JobLossesTest : testing::Test {
   WallMillis now = 0;
 };
 
-TEST_F(JobLossesTest, ATrickleIsANoteAndOneInTenAWarning) {
+TEST_F(JobLossesTest, ATrickleIsANoteAndOneInFiftyAWarning) {
   for (int i = 0; i < 3600; ++i) {
     info.stats.rows_late += 1;
     ASSERT_EQ(second(200), "1 late");
   }
   std::string last;
   for (int i = 0; i < 30; ++i) {
-    info.stats.rows_late += 20;
+    info.stats.rows_late += 4;
     last = second(200);
   }
-  EXPECT_EQ(last, "20 late!");
+  EXPECT_EQ(last, "4 late!");
 }
 
 TEST_F(JobLossesTest, TombstonesAndRecordsInASideTopicAreNotLost) {

@@ -111,18 +111,13 @@ TEST_F(JobProgressTest, AColumnThatStaysNullIsNamedAlthoughRowsFlow) {
   EXPECT_THAT(after(35, empty), testing::StartsWith("not_advancing: The column `amount` of job j is now always NULL"));
 }
 
-TEST_F(JobProgressTest, ALargeShareOfLateRecordsWarnsAndAFewDoNot) {
-  const auto late = [&](int64_t rows) {
-    return [this, rows] {
-      info.stats.rows_late += rows;
-      write();
-    };
-  };
-  EXPECT_EQ(after(60, late(1)), "");
-  EXPECT_THAT(after(15, late(7)), HasSubstr("105 of the last 150"));
-  info.keeps_late = true;
-  EXPECT_EQ(after(1, late(7)), "note");
-  EXPECT_EQ(flowing(12), "");
+TEST_F(JobProgressTest, AWatermarkThatWaitsForTheBacklogIsNoWarning) {
+  info.catching_up = true;
+  info.inputs[0].partitions.emplace_back().progress.status = PartitionStatus::idle;
+  info.steps[0].due = event_ms() = now - 86'400'000;
+  partition().lag = partition().progress.backlog_end = 5000;
+  partition().read_timestamp = event_ms();
+  for (int i = 0; i < 400; ++i) ASSERT_THAT(after(1, [&] { partition().lag -= 10; }), testing::AnyOf("", "note")) << i;
 }
 
 TEST_F(JobProgressTest, CheckpointsHaveToAdvance) {

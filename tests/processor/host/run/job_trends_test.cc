@@ -16,54 +16,20 @@ struct ReportingJob {
                    .inputs = {{"t", 0, 40, 0}}};
   WallMillis now = 0;
 
-  const service::JobTrendsView& report(int64_t rows, int64_t late, int64_t watermark_moves_ms) {
+  const service::JobTrendsView& report(int64_t rows, int64_t watermark_moves_ms) {
     const JobStatus before = status;
     *status.rows_in += rows;
     *status.inputs[0].position += rows;
-    *status.late += late;
     *status.watermark_ms += watermark_moves_ms;
     return status.trends = job_trends(before, status, now += 1000);
   }
 };
 
-TEST(JobTrends, LateRowsCountWhileTheyAreMany) {
-  ReportingJob job;
-  job.status.keys = 1;
-  EXPECT_EQ(job.report(100, 3, 1000).late_rows, 0);
-  EXPECT_EQ(job.report(100, 75, 1000).late_since_ms, 2000);
-  job.report(0, 0, 0);
-  EXPECT_EQ(job.report(100, 7, 1000).late_rows, 82);
-  EXPECT_EQ(job.status.trends.late_of_rows, 200);
-  for (int i = 0; i < 10; ++i) job.report(100, 3, 1000);
-  EXPECT_EQ(job.status.trends.late_since_ms, std::nullopt);
-}
-
-TEST(JobTrends, FewLateRowsCountInAJobWithoutResults) {
-  ReportingJob job;
-  EXPECT_EQ(job.report(100, 7, 1000).late_rows, 7) << "a WHERE has taken the others";
-}
-
-TEST(JobTrends, SkippedRecordsCountWhileHardlyAnyIsRead) {
-  ReportingJob job;
-  const auto skip = [&](int64_t read, int64_t skipped) {
-    const JobStatus before = job.status;
-    *job.status.rows_in += read;
-    job.status.skipped = before.skipped.value_or(0) + skipped;
-    return (job.status.trends = job_trends(before, job.status, job.now += 1000)).skipped_rows;
-  };
-  EXPECT_EQ(skip(50, 50), 0);
-  EXPECT_EQ(skip(0, 3), 3);
-  EXPECT_EQ(skip(0, 0), 3);
-  EXPECT_EQ(skip(1, 20), 23);
-  EXPECT_EQ(job.status.trends.skipped_since_ms, 2000);
-  EXPECT_EQ(skip(1, 0), 0);
-}
-
 TEST(JobTrends, OfAnIdleJobDoNotChange) {
   ReportingJob job;
-  job.report(5, 0, 1000);
+  job.report(5, 1000);
   const std::string written = job.status.to_json();
-  for (int i = 0; i < 100; ++i) job.report(0, 0, 0);
+  for (int i = 0; i < 100; ++i) job.report(0, 0);
   EXPECT_EQ(job.status.to_json(), written);
   EXPECT_EQ(JobStatus::parse(written)->trends.input_ms, 1000);
 }

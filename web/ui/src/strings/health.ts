@@ -27,7 +27,7 @@ export const problemsZh: Record<string, string> = {
     '节点 {node} 上有记录损坏（{names}），且没有可用于修复的同步副本。如有其他副本，请将其启动；否则请让消费者跳过损坏处，保留期会将其删除。最后的办法是 `weir topic truncate`，它也会删除损坏处之前的所有记录。',
   job_failed: '作业 {job} 已失败：{why}',
   job_drops_late: '作业 {job} 正把记录当作迟到数据丢弃：最近 {rows} 条中有 {late} 条。其水位线位于 {watermark}。',
-  job_skips_records: '作业 {job} 跳过了几乎所有记录，因为它们无法解析或没有值：目前 {rows} 条。',
+  job_skips_records: '作业 {job} 正在跳过无法读取的记录：最近 {of} 条中有 {rows} 条。',
   node_flapping: '节点 {node} 反复出现故障（{what}）：{span_ms}内 {times} 次。',
   controller_flapping: '元数据仲裁反复选举控制器：{span_ms}内 {times} 次。请检查各投票者及其间的网络。',
   disk_slow: '写入缓慢：节点 {node} 的磁盘耗时 {took}。请检查该磁盘及其他使用它的程序。',
@@ -189,7 +189,7 @@ export const effectsZh: Record<string, string> = {
   unknown: '集群的一部分可能无法正常工作。',
 };
 
-const counts = ['n', 'records', 'rows', 'late'];
+const counts = ['n', 'records', 'rows', 'late', 'of'];
 const abortCaution = '如果其生产者不会结束该事务，请将其中止；中止会丢弃该事务的记录。';
 
 /** A text made of the problem's values; undefined for a kind without a translation. */
@@ -201,6 +201,7 @@ export function problemInChinese({ kind, values, next }: ProblemView): string | 
   ]);
   let text = fill(problemsZh[kind], Object.fromEntries(shown));
   if (values.uncommitted) text += fill(zh.lagUncommitted, { n: int(Number(values.uncommitted)) });
+  if (values.origins) text += `这些记录来自 ${values.origins}。`;
   if (next.startsWith('weir transaction abort')) text += abortCaution;
   return text;
 }
