@@ -13,9 +13,24 @@ namespace weir::processor {
 
 namespace {
 
-ValueBag& bag_of(const AggregateContext& context, uint64_t* s) {
-  auto*& bag = pointer<ValueBag>(s);
-  if (!bag) bag = new ValueBag(context.external_bytes), *context.external_bytes += kObjectBytes;
+/// Also knows the least and the largest value from before they were rounded.
+struct PercentileBag : ValueBag {
+  using ValueBag::ValueBag;
+
+  void include(double v) {
+    if (v < least) least = v;
+    if (v > largest) largest = v;
+  }
+  /// NaN stays NaN.
+  double within_bounds(double v) const { return v < least ? least : v > largest ? largest : v; }
+  double bounded_percentile(double fraction) const { return within_bounds(percentile(fraction)); }
+
+  double least = HUGE_VAL, largest = -HUGE_VAL;
+};
+
+PercentileBag& bag_of(const AggregateContext& context, uint64_t* s) {
+  auto*& bag = pointer<PercentileBag>(s);
+  if (!bag) bag = new PercentileBag(context.external_bytes), *context.external_bytes += kObjectBytes;
   return *bag;
 }
 
@@ -55,7 +70,9 @@ void update_percentile(const AggregateContext& context, const AggregateInput& in
   };
   in.each_value([&](uint64_t* s, size_t i) {
     const double value = real ? v.reals[i] : static_cast<double>(v.ints[i]);
-    block[n] = {&bag_of(context, s), kApprox ? rounded(value) : value};
+    PercentileBag& bag = bag_of(context, s);
+    bag.include(value);
+    block[n] = {&bag, kApprox ? rounded(value) : value};
     block[n].first->prefetch(block[n].second);
     if (++n == kBlock) flush();
   });
@@ -63,16 +80,21 @@ void update_percentile(const AggregateContext& context, const AggregateInput& in
 }
 
 void merge_percentile(const AggregateContext& context, uint64_t* into, const uint64_t* from) {
-  if (const auto* bag = pointer<ValueBag>(from)) bag_of(context, into).merge(*bag);
+  const auto* bag = pointer<PercentileBag>(from);
+  if (!bag) return;
+  PercentileBag& both = bag_of(context, into);
+  both.merge(*bag);
+  both.least = std::min(both.least, bag->least);
+  both.largest = std::max(both.largest, bag->largest);
 }
 
 void finish_percentile(const AggregateContext& context, const uint64_t* s, Vector& out, size_t row) {
-  if (const auto* bag = pointer<ValueBag>(s)) set_real(out, row, bag->percentile(context.call->fraction));
+  if (const auto* bag = pointer<PercentileBag>(s)) set_real(out, row, bag->bounded_percentile(context.call->fraction));
 }
 
 /// Of an ARRAY of fractions. The second word points to the text of the result.
 void finish_several(const AggregateContext& context, const uint64_t* s, Vector& out, size_t row) {
-  const auto* bag = pointer<ValueBag>(s);
+  const auto* bag = pointer<PercentileBag>(s);
   if (!bag) return;
   auto*& text = pointer<std::string>(const_cast<uint64_t*>(s) + 1);
   if (!text) text = new std::string;
@@ -80,28 +102,36 @@ void finish_several(const AggregateContext& context, const uint64_t* s, Vector& 
   Vector value(kDouble, 1);
   for (double fraction : context.call->fractions) {
     if (text->size() > 1) *text += ',';
-    set_real(value, 0, bag->percentile(fraction));
+    set_real(value, 0, bag->bounded_percentile(fraction));
     append_json_value(*text, value, 0, {});
   }
   out.null[row] = 0, out.strings[row] = *text += ']';
 }
 
+/// A bound matters only where a rounded value lies beyond it, and is then stored in place of that value.
 void save_percentile(const AggregateContext&, const uint64_t* s, StateWriter& out) {
-  std::vector<ValueBag::Run> runs;
-  if (const auto* bag = pointer<ValueBag>(s)) runs = bag->runs();
+  const auto* bag = pointer<PercentileBag>(s);
+  const std::vector<ValueBag::Run> runs = bag ? bag->runs() : std::vector<ValueBag::Run>();
   out.count(runs.size());
-  for (auto [v, n] : runs) out.u64(word_of(v)), out.count(n);
+  for (auto [v, n] : runs) out.u64(word_of(bag->within_bounds(v))), out.count(n);
 }
 
+template <bool kApprox>
 void load_percentile(const AggregateContext& context, uint64_t* s, StateReader& in) {
+  std::vector<ValueBag::Run> runs;
   for (uint64_t n = in.count(9); n > 0 && in.ok(); --n) {
-    double v = real_of(in.u64());
-    if (!bag_of(context, s).append_run(v, in.count(0))) in.fail();
+    const double stored = real_of(in.u64()), v = kApprox ? rounded(stored) : stored;
+    bag_of(context, s).include(stored);
+    // Releases up to 0.5.0 keep a stored bound apart from the other values of its bucket.
+    if (!kApprox || runs.empty() || runs.back().first != v) runs.emplace_back(v, 0);
+    runs.back().second += in.count(0);
   }
+  for (const auto& [v, times] : runs)
+    if (!bag_of(context, s).append_run(v, times)) in.fail();
 }
 
 void release(const AggregateContext& context, uint64_t* s) {
-  auto*& bag = pointer<ValueBag>(s);
+  auto*& bag = pointer<PercentileBag>(s);
   if (bag) *context.external_bytes -= kObjectBytes;
   delete bag;
   bag = nullptr;
@@ -120,7 +150,7 @@ constexpr AggregateKernel kSeveral{.words = 2,
                                    .merge = merge_percentile,
                                    .finish = finish_several,
                                    .save = save_percentile,
-                                   .load = load_percentile,
+                                   .load = load_percentile<kApprox>,
                                    .release = release_several};
 template <bool kApprox>
 constexpr AggregateKernel kKernel{.words = 1,
@@ -128,7 +158,7 @@ constexpr AggregateKernel kKernel{.words = 1,
                                   .merge = merge_percentile,
                                   .finish = finish_percentile,
                                   .save = save_percentile,
-                                  .load = load_percentile,
+                                  .load = load_percentile<kApprox>,
                                   .release = release};
 
 template <bool kApprox>
@@ -169,6 +199,7 @@ const AggregateFunction kApproxPercentileAggregate{
     .bind = bind<true>,
     .usage = "APPROX_PERCENTILE(number, fraction)",
     .text =
-        "Percentile that is at most 1.1 % off and needs little memory, whatever the number of values. Not in Flink"};
+        "Percentile that is at most 1.1 % off, and never beyond the least or the largest value. It needs little "
+        "memory, whatever the number of values. Not in Flink"};
 
 }  // namespace weir::processor

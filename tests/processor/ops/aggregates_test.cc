@@ -183,6 +183,24 @@ TEST(Aggregates, JsonArrays) {
             R"("[1.0E+10,-0.00010,2.5E-7,12345678,12345678.5]")");
 }
 
+TEST(Aggregates, AnApproximatePercentileLiesBetweenTheLeastAndTheLargestValue) {
+  const auto percentile = [](const std::string& fraction, const std::vector<double>& values) {
+    std::vector<std::string> records;
+    for (const double v : values) records.push_back("\"d\":" + std::to_string(v));
+    return std::stod(value_of("DOUBLE", "APPROX_PERCENTILE(d, " + fraction + ")", records));
+  };
+  EXPECT_EQ(percentile("0.95", {900, 900, 900}), 900);
+  EXPECT_EQ(percentile("0.95", {917}), 917) << "it is rounded to 908.9, as 900 is";
+  EXPECT_EQ(percentile("0.5", {-900}), -900);
+  for (const std::vector<double>& values :
+       {std::vector<double>{900, 901, 917}, {917, 916, 900}, {901, 900, 5}, {917, 3000}, {916, 917, 915}})
+    for (const char* fraction : {"0.0", "0.5", "1.0"}) {
+      EXPECT_GE(percentile(fraction, values), std::ranges::min(values));
+      EXPECT_LE(percentile(fraction, values), std::ranges::max(values));
+    }
+  EXPECT_EQ(value_of("ARRAY<DOUBLE>", "APPROX_PERCENTILE(i, ARRAY[0.5, 0.95])", {R"("i":900)"}), "[900.0,900.0]");
+}
+
 TEST(Aggregates, Approximations) {
   std::vector<std::string> r;
   for (int i = 0; i < 59; ++i)
