@@ -143,7 +143,20 @@ bool ResultReader::is_written_alike(const wire::RecordView& record) {
     writer_->append_change(value, values, 0, row_.deleted ? RowKind::deletion : RowKind::insert);
   else
     writer_->append(value, values, 0);
+  if (std::holds_alternative<JsonFormat>(table_.format)) drop_newer_numbers(value, as_string(*record.value));
   return value == as_string(*record.value);
+}
+
+/// Takes the numbers that the other job did not have out of a row in JSON.
+void ResultReader::drop_newer_numbers(std::string& row, std::string_view other) const {
+  for (const size_t c : shape_.numbers) {
+    if (reader_->columns()[c]->null[0] == 0) continue;
+    std::string field = ",";
+    append_json_string(field, table_.columns[c].name);
+    field += ":null";
+    if (const size_t at = row.find(field); at != std::string::npos && other.find(field) == std::string_view::npos)
+      row.erase(at, field.size());
+  }
 }
 
 /// The bound of the window that a column holds, on the clock of the job's zone.

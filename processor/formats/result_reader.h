@@ -37,7 +37,8 @@ std::optional<std::string> result_key_text(const Table& table, size_t column, co
 /// Reads the topic of a job's output back, with the job's own formats. Not thread-safe.
 ///
 /// The topic may also hold the rows of other jobs, such as the one that this job has replaced. Those are read only if
-/// this job would have written the same bytes for them. Otherwise they have other columns, and mean something else.
+/// this job would have written the same bytes for them. Otherwise they have other columns, and mean something else. In
+/// JSON, they may lack numbers that this job has added.
 class ResultReader {
  public:
   /// The registries of the output must be connected, and must not register schemas. Then read() may throw
@@ -55,6 +56,7 @@ class ResultReader {
   std::optional<int64_t> read_headers(const wire::RecordView& record);
   bool decode(const wire::RecordView& record);
   bool is_written_alike(const wire::RecordView& record);
+  void drop_newer_numbers(std::string& row, std::string_view other) const;
   std::optional<int64_t> local_time_in(std::optional<size_t> column) const;
   bool find_window(std::optional<int64_t> told_end);
   int64_t start_before(int64_t local_end) const;

@@ -1,12 +1,13 @@
 """`weir monitor add` over dirty logs in the formats of well-known programs: right figures, the right alert, and a count of what was left out.
 
-  monitor_add_test.py [-k logs|replacing|restart]
+  monitor_add_test.py [-k logs|replacing|restart|blindness|renewing]
 """
 import collections
 import datetime
 import io
 import json
 import os
+import pathlib
 import random
 import struct
 import tempfile
@@ -124,6 +125,9 @@ class Node:
     def job(self, name):
         return next(job for job in json.loads(get(self.cluster, 1, "/v1/jobs"))["jobs"] if job["name"] == name)
 
+    def problems(self, node=1):
+        return {p["kind"]: p for p in json.loads(get(self.cluster, node, "/v1/health"))["problems"]}
+
     def promql(self, query, at_ms):
         reply = json.loads(get(self.cluster, 1, "/api/v1/query?" + urllib.parse.urlencode({"query": query, "time": at_ms / 1000})))
         return [float(r["value"][1]) for r in reply["data"]["result"]]
@@ -217,5 +221,71 @@ def restart():
         node.await_figures("app_monitor", "hostname", figures_of(node.events))
 
 
+def blindness():
+    """Records that a monitor leaves out raise one warning and one alert, also when its job moves; older ones raise none."""
+    with Cluster(3, settings={"weir.metrics.interval.ms": 1000}) as cluster, tempfile.TemporaryDirectory() as folder:
+        node = Node(cluster, folder)
+        assert node.send("access", LOGS["caddy"][0]) > len(node.events) / 100
+        node.add("access", "--by", "request.host", "--error", "status >= 500", "--window", "10s")
+        wait_for("the last window", 90, lambda: sum(r["records"] for r in node.rows("access_monitor")) >= len(node.events), every=0.5)
+        gauge = "max(max_over_time(weir_job_left_out_ratio{job='access_monitor'}[5m]))"
+        wait_for("the gauge", 30, lambda: node.promql(gauge, time.time() * 1000) == [0])
+        assert not {"job_drops_late", "job_skips_records"} & set(node.problems()) and node.firing() == [], node.problems()
+        assert "WITHOUT DATA" not in node.weir("alert", "ls").stdout
+
+        for _ in range(6):
+            node.producer.produce("access", "panic: out of memory", partition=2)
+        assert node.producer.flush(30) == 0
+        warning = wait_for("the warning", 30, lambda: node.problems().get("job_skips_records"))
+        assert warning["severity"] == "warning" and "6 of the last 6. The records are from access-2." in warning["message"], warning
+        assert "panic" in node.weir(*warning["next"].split()[1:]).stdout, warning
+        wait_for("the alert", 30, lambda: len(node.firing()) == 1)
+
+        host = node.job("access_monitor")["node"]
+        other = host % 3 + 1
+        cluster.kill(host)
+
+        def reporters():
+            reply = json.loads(get(cluster, other, "/api/v1/query?query=weir_job_left_out_ratio"))
+            return [(int(r["metric"]["node"]) == host, r["value"][1]) for r in reply["data"]["result"]]
+
+        wait_for("the gauge from the job's new node only", 90, lambda: reporters() == [(False, "1")], every=0.5)
+        assert node.problems(other)["job_skips_records"]["message"] == warning["message"]
+        wait_for("one alert", 60, lambda: [a["state"] for a in json.loads(get(cluster, other, "/api/v1/alerts"))["data"]["alerts"]] == ["firing"], every=0.5)
+
+
+def renewing():
+    """A monitor that drops late records gets a note, and the same command renews it with the windows whose input is gone."""
+    with Cluster(1, settings={"weir.version.max": 5}) as cluster, tempfile.TemporaryDirectory() as folder:
+        node = Node(cluster, folder)
+        record_of, words, error = LOGS["pino"]
+        command = ("app", *words.split(), "--error", error, "--window", "10s")
+        half, expected = len(node.events) // 2, figures_of(node.events)
+        node.send("app", record_of, node.events[:half], dirt=False)
+        node.add(*command)
+        node.await_figures("app_monitor", "hostname", figures_of(node.events[:half]))
+        node.weir("topic", "truncate", "app", "--yes")
+        node.send("app", record_of, [node.events[0]._replace(ms=node.events[0].ms - 86_400_000), *node.events[half:]], dirt=False)
+        node.await_figures("app_monitor", "hostname", expected)
+        assert "job_warning" not in node.problems()
+
+        cluster.kill(1)
+        settings = pathlib.Path(cluster.dir, "node-1.properties")
+        settings.write_text(settings.read_text().replace("weir.version.max=5", ""))
+        cluster.start(1)
+        note = wait_for("the note", 60, lambda: node.problems().get("job_warning"))
+        assert note["severity"] == "info" and "weir monitor add" in note["message"], note
+        assert "is replaced" in node.add(*command).stdout
+        wait_for("the new job's last row", 60, lambda: sum(r["records"] for r in node.rows("app_monitor") if "late" in r) == half + 1, every=0.5)
+        assert "job_warning" not in node.problems()
+        end_ms = node.start_ms + WINDOWS * WINDOW_MS
+        wait_for("the new series", 30, lambda: node.promql("count(count_over_time(app_monitor_late[1s]))", end_ms) == [2])
+        assert node.promql("sum(sum_over_time(app_monitor_records[5m]))", end_ms) == [len(node.events)]
+        history = json.loads(get(cluster, 1, f"/v1/jobs/app_monitor/results?from_ms={node.start_ms}&to_ms={end_ms}&step_ms={WINDOW_MS}"))
+        assert len(history["rows"]) == len(expected), history
+        wait_for("all windows on the wall", 30,
+                 lambda: sum(row[3] > node.start_ms for row in json.loads(get(cluster, 1, "/v1/series"))["rows"]) == len(expected))
+
+
 if __name__ == "__main__":
-    main([logs, replacing, restart])
+    main([logs, replacing, restart, blindness, renewing])

@@ -42,7 +42,8 @@ void ResultSearch::read(PartitionId /*partition*/, const Buffer& batches, Partit
     at.enough = reader_->shape().by_window_end && !shared_ && row->writer == table_.job.id &&
                 row->end_ms > range_.to_ms && at.end - record.offset > kLookBack;
     const JobSuccession::Verdict verdict = shared_ ? JobSuccession::Verdict() : table_.admit(jobs_, *row);
-    if (verdict.replaces()) erase(verdict.after_ms, verdict.until_ms);
+    for (const JobSuccession::Span& span : verdict.replaced)
+      if (span.until_ms >= from_ms() && span.after_ms < range_.to_ms) erase(span.after_ms, span.until_ms);
     if (verdict.counts && row->end_ms >= from_ms() && row->end_ms <= range_.to_ms) add(*row);
   };
   service::each_record(batches.bytes(), at.next, take_record, [](const auto&, const Error&) {});

@@ -2,6 +2,7 @@
 
 #include <xxhash.h>
 
+#include <algorithm>
 #include <bit>
 
 #include <fmt/format.h>
@@ -29,6 +30,12 @@ void take_sample_back(SeriesStore& store, Labels labels, WallMillis time_ms) {
   if (store.last_sample(labels, time_ms, time_ms)) store.append(labels, {time_ms, std::bit_cast<double>(kStaleBits)});
 }
 
+bool passes_every_window(const PlanNode& node) {
+  if (const auto* calc = node.as<CalcNode>()) return !calc->where;
+  if (const auto* windows = node.as<WindowAggregateNode>()) return is_aligned(windows->window.kind);
+  return node.as<ScanNode>() != nullptr || node.as<SinkNode>() != nullptr;
+}
+
 }  // namespace
 
 std::string result_metric(std::string_view table, std::string_view column) {
@@ -50,7 +57,8 @@ std::vector<ResultTable> ResultTable::of(const std::shared_ptr<const CompiledJob
                       .updating = written.updating,
                       .takes_over = written.updating && !savepoint_of(*plan).empty(),
                       .plan = plan,
-                      .output = o};
+                      .output = o,
+                      .is_dense = std::ranges::all_of(plan->nodes, passes_every_window)};
     for (const size_t c : shape.keys) table.keys.push_back(written.table.columns[c].name);
     for (const size_t c : shape.numbers) table.metrics.push_back(written.table.columns[c].name);
     out.push_back(std::move(table));
@@ -58,10 +66,13 @@ std::vector<ResultTable> ResultTable::of(const std::shared_ptr<const CompiledJob
   return out;
 }
 
-JobSuccession::Verdict ResultTable::admit(JobSuccession& jobs, const ResultRow& row) const {
+JobSuccession::Verdict ResultTable::admit(JobSuccession& jobs, const ResultRow& row, bool may_stray) const {
   // Flink writes no such header after a handover.
   if (row.writer.empty() || (takes_over && row.writer == job.id)) return {};
-  return jobs.admit({row.writer, row.written_ms, row.previous_end_ms, row.end_ms});
+  // The gaps that a filter leaves are results, too.
+  constexpr int64_t kHourMs = 3'600'000;
+  const int64_t gap_ms = is_dense ? kHourMs : JobSuccession::kAncientMs;
+  return jobs.admit({row.writer, row.written_ms, row.previous_end_ms, row.end_ms, gap_ms, may_stray});
 }
 
 void ResultTable::add(SeriesStore& store, const ResultRow& row) const {

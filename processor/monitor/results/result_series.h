@@ -26,13 +26,14 @@ struct ResultTable {
   bool takes_over = false;                     // it updates the open windows of a savepoint, whose rows stay valid
   std::shared_ptr<const CompiledJob> plan{};
   size_t output = 0;
+  bool is_dense = false;  // its job gives a row for each window that has a record
 
   /// The outputs that write windows or groups to topics. Other rows would each be a series of their own. To be read,
   /// the plan must come from Registries::for_reading().
   static std::vector<ResultTable> of(const std::shared_ptr<const CompiledJob>& plan, const ResultJob& job = {});
   std::unique_ptr<ResultReader> reader() const { return std::make_unique<ResultReader>(*plan, output, job.id); }
   /// Whether a row counts among those of the jobs that have written to the topic, and which it replaces.
-  JobSuccession::Verdict admit(JobSuccession& jobs, const ResultRow& row) const;
+  JobSuccession::Verdict admit(JobSuccession& jobs, const ResultRow& row, bool may_stray = true) const;
 
   /// Adds one sample for each number of a row.
   void add(SeriesStore& store, const ResultRow& row) const;

@@ -1,6 +1,7 @@
 #include "processor/monitor/results/result_topic.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -76,19 +77,43 @@ Status ResultTopic::read(const wire::RecordView& record, const Targets& to) {
 }
 
 void ResultTopic::store_row(const ResultTable& table, const ResultRow& row, const Targets& to) {
-  // One window of a record from 1970 must not erase the whole history.
-  if (!is_shared() && !to.store->is_too_old(row.end_ms)) {
-    const JobSuccession::Verdict verdict = table.admit(*to.stored_jobs, row);
-    if (verdict.replaces()) to.store->erase_samples(verdict.after_ms, verdict.until_ms);
-    if (!verdict.counts) return;
-  }
-  table.add(*to.store, row);
+  if (is_shared() || to.store->is_too_old(row.end_ms)) return add_row(table, row, *to.store);
+  constexpr size_t kWaitingRowsMax = 50'000;
+  if (!waiting_.empty() && waiting_.back().writer != row.writer) settle(table, *to.store);
+  const JobSuccession::Verdict verdict = table.admit(*to.stored_jobs, row, waiting_.size() < kWaitingRowsMax);
+  note_replaced(verdict.replaced);
+  if (!verdict.is_stray) settle(table, *to.store);
+  if (verdict.counts) verdict.is_stray ? waiting_.push_back(row) : add_row(table, row, *to.store);
+}
+
+void ResultTopic::add_row(const ResultTable& table, const ResultRow& row, SeriesStore& store) {
+  table.add(store, row);
   first_end_ms_ = std::min(first_end_ms_, row.end_ms);
+}
+
+void ResultTopic::note_replaced(const std::vector<JobSuccession::Span>& spans) {
+  for (const JobSuccession::Span& span : spans) {
+    if (!replaced_.empty() && replaced_.back().until_ms == span.after_ms)
+      replaced_.back().until_ms = span.until_ms;
+    else
+      replaced_.push_back(span);
+  }
+}
+
+/// Erases what has been replaced, and adds the rows that have waited.
+void ResultTopic::settle(const ResultTable& table, SeriesStore& store) {
+  if (replaced_.empty() && waiting_.empty()) return;
+  // The latest first, so that less has to be written again.
+  for (; !replaced_.empty(); replaced_.pop_back())
+    store.erase_samples(replaced_.back().after_ms, replaced_.back().until_ms);
+  store.allow_rewriting(true);
+  for (const ResultRow& row : std::exchange(waiting_, {})) add_row(table, row, store);
+  store.allow_rewriting(false);
 }
 
 void ResultTopic::show_row(const ResultTable& table, const ResultRow& row, ShownRows& shown) {
   const JobSuccession::Verdict verdict = is_shared() ? JobSuccession::Verdict() : table.admit(shown_jobs_, row);
-  if (verdict.replaces()) shown.replaces = true;
+  if (!verdict.replaced.empty()) shown.replaces = true;
   if (verdict.counts) shown.rows.push_back(table.shown(row));
 }
 

@@ -28,12 +28,19 @@ class ResultTopic final : public RowReader {
   bool is_shared() const { return tables_.size() > 1; }
   ResultReader& reader(size_t table);
   void store_row(const ResultTable& table, const ResultRow& row, const Targets& to);
+  void add_row(const ResultTable& table, const ResultRow& row, SeriesStore& store);
+  void note_replaced(const std::vector<JobSuccession::Span>& spans);
+  void settle(const ResultTable& table, SeriesStore& store);
   void show_row(const ResultTable& table, const ResultRow& row, ShownRows& shown);
 
   const std::vector<ResultTable> tables_;
   const uint64_t hash_;
   std::vector<std::unique_ptr<ResultReader>> readers_;  // by table; null until the first record
   JobSuccession shown_jobs_;
+  /// A job's first rows wait until it is known whether they are strays, because a store is slow to take a sample
+  /// before later ones. So do the windows that they replace.
+  std::vector<ResultRow> waiting_;
+  std::vector<JobSuccession::Span> replaced_;
   WallMillis first_end_ms_ = INT64_MAX;
 };
 

@@ -214,7 +214,8 @@ std::optional<SampleOutcome> SeriesStore::refuse_time(int64_t time_ms) const {
 
 SampleOutcome SeriesStore::store(Stored& series, Sample sample, size_t metric_series_max) {
   make_way(series, sample.time_ms);
-  if (sample.time_ms <= series.packed_to_ms) return SampleOutcome::too_old;
+  if (sample.time_ms <= series.packed_to_ms)
+    return rewrites_ ? insert_among_packed(series, sample) : SampleOutcome::too_old;
   const bool live = sample.time_ms >= series.latest.time_ms ? !is_stale(sample.value) : series.live;
   if (live && !series.live && !revive(series, sample.time_ms, metric_series_max)) return SampleOutcome::too_many;
   if (series.latest.time_ms == INT64_MIN) note_first_sample(series);

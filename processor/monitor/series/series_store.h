@@ -130,6 +130,8 @@ class SeriesStore final : public SeriesSource {
   /// Removes the samples in (after_ms, until_ms] from all series of the present source, so that others can take their
   /// place.
   void erase_samples(int64_t after_ms, int64_t until_ms);
+  /// Whether the samples that follow are taken even if later ones of their series are compressed. That is slow.
+  void allow_rewriting(bool allowed) { rewrites_ = allowed; }
 
   /// `labels` as in series.h, after keep_apart(). A new series is refused if its metric has, from this source,
   /// `metric_series_max` already; by default, the limits alone decide.
@@ -310,6 +312,7 @@ class SeriesStore final : public SeriesSource {
 
   // series_store_rewrite.cc
   std::optional<std::vector<Sample>> tail_from(const Stored& series, int64_t from_ms, size_t bytes_max) const;
+  SampleOutcome insert_among_packed(Stored& series, Sample sample);
   Status replace_tail(Stored& series, int64_t first_ms, std::span<const Sample> samples);
   Status unpack_from(Stored& series, int64_t first_ms);
 
@@ -347,7 +350,7 @@ class SeriesStore final : public SeriesSource {
   std::array<uint64_t, kSampleOutcomes.size()> samples_{};
   SeriesUsage::Cuts cut_at_age_ms_{};
   uint64_t replaced_ = 0;
-  bool updates_expected_ = false, uses_reserve_ = false;
+  bool updates_expected_ = false, uses_reserve_ = false, rewrites_ = false;
   std::string replaced_metric_, advice_;
   std::set<uint64_t> full_columns_;  // sources
 };

@@ -1,4 +1,4 @@
-// Takes samples out of a series again, even if they are compressed or on disk.
+// Takes samples out of a series or puts them in between, even if they are compressed or on disk.
 #include <algorithm>
 #include <bit>
 #include <utility>
@@ -22,6 +22,15 @@ void SeriesStore::erase_samples(int64_t after_ms, int64_t until_ms) {
     else if (series->latest.time_ms <= after_ms)
       list(*series, false, series->latest.time_ms);
   }
+}
+
+SampleOutcome SeriesStore::insert_among_packed(Stored& series, Sample sample) {
+  auto tail = tail_from(series, sample.time_ms, SIZE_MAX);
+  if (!tail || tail->empty()) return SampleOutcome::too_old;
+  const int64_t first_ms = tail->front().time_ms;
+  std::erase_if(*tail, [&](const Sample& other) { return other.time_ms == sample.time_ms; });
+  tail->insert(std::ranges::upper_bound(*tail, sample.time_ms, {}, &Sample::time_ms), sample);
+  return replace_tail(series, first_ms, *tail) ? SampleOutcome::added : SampleOutcome::too_old;
 }
 
 /// The samples of all blocks that reach `from_ms`, and all that are not compressed. None if they cannot be read, or
