@@ -12,6 +12,7 @@
 #include "processor/functions/registry.h"
 #include "processor/job/input_topics.h"
 #include "processor/outside_wait.h"
+#include "processor/plan/output_shape.h"
 #include "processor/plan/touches.h"
 #include "processor/plan/values.h"
 #include "processor/sql/parser.h"
@@ -240,7 +241,10 @@ bool SelectRun::add(std::vector<processor::OutputRow> rows) {
 
 std::string SelectRun::result() {
   if (select_.keeps_rows()) rows_ = select_.take_final_rows();
-  std::string out = "{\"columns\":" + columns_json(query_->outputs[0].table.columns) + ",\"rows\":[";
+  std::string out = "{\"columns\":" + columns_json(query_->outputs[0].table.columns);
+  if (const processor::OutputShape shape = shape_of(*query_, 0); shape.windowed && is_aligned(shape.window.kind))
+    out += fmt::format(R"(,"window_ms":{})", shape.window.size_ms);
+  out += ",\"rows\":[";
   size_t shown = 0, bytes = 0;
   bool complete = !full_ || rows_.size() == static_cast<size_t>(query_->rows_max.value_or(-1));
   for (const processor::OutputRow& row : rows_) {

@@ -26,6 +26,7 @@ paths:
                   resultType: {type: string}
                   result: {type: array}
                   columns: {type: array}
+                  window_ms: {type: integer, description: 'The length of the windows, if the SELECT has windows of fixed times.'}
                   rows: {type: array, items: {type: array}}
                   records: {type: integer}
                   complete: {type: boolean}
@@ -67,6 +68,7 @@ paths:
                   resultType: {type: string}
                   result: {type: array}
                   columns: {type: array}
+                  window_ms: {type: integer, description: 'The length of the windows, if the SELECT has windows of fixed times.'}
                   rows: {type: array, items: {type: array}}
                   records: {type: integer}
                   complete: {type: boolean}

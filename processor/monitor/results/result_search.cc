@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/service/partitions.h"
+#include "processor/plan/count_columns.h"
 
 namespace weir::processor::monitor {
 
@@ -100,6 +101,10 @@ void ResultSearch::write(JsonWriter& out, std::vector<std::string>& caveats) {
     }
   }
   out.end_array();
+  std::vector<std::string> counts;
+  for (const size_t c : count_columns(*table_.plan, table_.output))
+    counts.push_back(table_.plan->outputs[table_.output].table.columns[c].name);
+  if (!counts.empty()) out.field("counts", counts).field("slide_ms", reader_->shape().window.slice_ms);
   if (keys_left_out_) caveats.emplace_back("keys");
 }
 

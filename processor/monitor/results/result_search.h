@@ -16,7 +16,8 @@ namespace weir::processor::monitor {
 /// range.
 ///
 /// The result has `keys`, `metrics` and `rows`: [{"key":[…],"start_ms","end_ms","windows","mean":[…],"max":[…]}], by
-/// key and time. The times are those of the step's last window.
+/// key and time. The times are those of the step's last window. If the table has count_columns(), `counts` names them,
+/// and `slide_ms` is the time between the ends of two windows.
 class ResultSearch final : public TopicSearch {
  public:
   /// Keys for whose steps there might be no room are left out, with the caveat "keys".

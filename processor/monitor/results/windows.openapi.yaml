@@ -37,6 +37,8 @@ paths:
                         windows: {type: integer}
                         mean: {type: array, items: {type: [number, 'null']}}
                         max: {type: array, items: {type: [number, 'null']}}
+                  counts: {type: array, items: {type: string}, description: 'The columns that are zero in a window without a row, if there are any.'}
+                  slide_ms: {type: integer, description: 'With `counts`: the time between the ends of two windows.'}
                   caveats: {$ref: '#/components/schemas/Caveats'}
         default: {$ref: '#/components/responses/Error'}
   /v1/jobs/{job}/window:

@@ -6,13 +6,12 @@ import {
   columnOf,
   ownColumn,
   shownKeysMax,
-  thin,
-  withGaps,
   withPast,
   type Row,
   type TableSeries,
 } from '../../../web/ui/src/frame';
 import { hasLayout, isOfRequests } from '../../../web/ui/src/layouts';
+import { minuteAgo, thin, trendWithGaps, withGaps } from '../../../web/ui/src/points';
 
 function tableOf(metrics: string[], rows: Record<string, Row[]>): TableSeries {
   const keys = new Map(Object.entries(rows).map(([label, r]) => [label, { label, rows: r }]));
@@ -130,7 +129,7 @@ test('digits beyond a number are kept for the table', () => {
 
 test('thinned, counts are means, the error rate is that of all requests, p95 the largest', () => {
   const rows = Array.from({ length: 100 }, (_, i) => served((i + 1) * 2000, i % 2 ? 30 : 10, i % 2 ? 3 : 0, 1, i));
-  const frame = thin(frameOf(tableOf(demo, { a: rows }), 3_600_000), 10);
+  const frame = thin(frameOf(tableOf(demo, { a: rows }), 3_600_000), 20_000);
   assert.ok(frame.xs.length <= 11);
   const at = 5;
   assert.deepEqual([frame.columns.get('count')![0][at], frame.columns.get('error_rate')![0][at]], [20, 0.075]);
@@ -141,11 +140,42 @@ test('a line does not lead over windows that never came', () => {
   const ends = [2000, 4000, 6000, 20_000, 22_000];
   const rows = ends.map((end) => ({ ...row(end, end), exact: { 0: `${end}.` } }));
   const frame = withGaps(frameOf(tableOf(['ledger'], { a: rows }), 60_000));
-  assert.deepEqual(frame.xs, [2, 4, 6, 8, 20, 22]);
+  assert.deepEqual(frame.xs, [2, 4, 6, 13, 20, 22]);
   assert.deepEqual(frame.columns.get(ownColumn('ledger')), [[2000, 4000, 6000, null, 20_000, 22_000]]);
   assert.deepEqual([...frame.exact.get(ownColumn('ledger'))!.keys()], ['0/0', '0/1', '0/2', '0/4', '0/5']);
   const whole = frameOf(tableOf(['ledger'], { a: rows.slice(0, 3) }), 60_000);
   assert.equal(withGaps(whole), whole);
+});
+
+const counting = { counts: ['n'], slide_ms: 2000 };
+const lineOf = (rows: Row[], stepMs: number, how = {}) =>
+  withGaps(thin(frameOf(tableOf(['n'], { a: rows }), Infinity), stepMs, how), stepMs).columns.get(ownColumn('n'))![0];
+
+test('gaps are measured by the length of a window, however regular they are', () => {
+  const bursts = [60_000, 120_000, 180_000].map((end) => row(end, 20));
+  for (const stepMs of [1000, 4000, 30_000])
+    assert.deepEqual(lineOf(bursts, stepMs, counting), [20, null, 20, null, 20]);
+  assert.deepEqual(lineOf([row(2000, 1), row(4000, 2), row(8000, 3)], 1000), [1, 2, null, 3]);
+  const long = bursts.map((burst) => ({ ...burst, start: burst.end - 60_000 }));
+  assert.deepEqual(lineOf(long, 1000), [20, 20, 20]);
+  const withoutWindows = [1, 3, 4, 30].map((s) => ({ start: s * 1000, end: s * 1000, metrics: [s] }));
+  assert.deepEqual(lineOf(withoutWindows, 1), [1, 3, 4, null, 30]);
+});
+
+test('where a line leads over windows without a row, a count has them as zero', () => {
+  const bursts = [20_000, 40_000, 60_000].map((end) => row(end, 20));
+  assert.deepEqual(lineOf(bursts, 20_000, counting), [20, 2, 2]);
+  assert.deepEqual(lineOf(bursts, 20_000), [20, 20, 20]);
+  const fromTopic = bursts.map((burst) => ({ ...burst, windows: 5 }));
+  assert.deepEqual(lineOf(fromTopic, 20_000, counting), [20, 10, 10]);
+  assert.deepEqual(lineOf(bursts, 20_000, { ...counting, slide_ms: 1 }), [20, 20, 20], 'rows may have been skipped');
+});
+
+test('a tile has the gaps of its chart, and compares only with a window that had a row', () => {
+  const frame = frameOf(tableOf(['n'], { a: [row(2000, 1), row(200_000, 2)] }), Infinity);
+  const { xs, trend } = trendWithGaps(frame, frame.totals.of.get(ownColumn('n'))!);
+  assert.deepEqual([trend, minuteAgo(xs, trend)], [[1, null, 2], null]);
+  assert.equal(minuteAgo([0, 60, 120], [1, 2, 3]), 2);
 });
 
 test('rows from the topic come before those of the page, and no window counts twice', () => {
@@ -169,6 +199,6 @@ test('rows from the topic come before those of the page, and no window counts tw
 
 test('with a step, points lie at fixed times; a time without rows keeps its charts', () => {
   const table = tableOf(['x'], { a: [2, 4, 6, 8, 10].map((s) => row(1.8e12 + s * 1000, s)) });
-  assert.deepEqual(thin(frameOf(table, 60_000), 100, 4000).columns.get(ownColumn('x')), [[3, 7, 10]]);
+  assert.deepEqual(thin(frameOf(table, 60_000), 4000).columns.get(ownColumn('x')), [[3, 7, 10]]);
   assert.deepEqual([...frameOf(withPast(table, [], 1, 0, 5), 5).columns.keys()], [ownColumn('x')]);
 });

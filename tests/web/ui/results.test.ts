@@ -79,6 +79,8 @@ test('rows with a time are series', () => {
     table.keys.get('api')!.rows.map((r) => r.metrics),
     [[1], [2]],
   );
+  const [{ start, end }] = tableOf({ ...result, window_ms: 60_000 })!.keys.get('api')!.rows;
+  assert.equal(end - start, 60_000);
   assert.equal(table.newestEnd, Date.UTC(2026, 0, 1, 0, 1));
   assert.equal(tableOf({ ...result, rows: result.rows.slice(1) }), null, 'one time is no line');
   assert.equal(tableOf({ ...result, rows: [...result.rows, ...result.rows] }), null, 'events are no line');

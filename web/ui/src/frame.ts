@@ -2,11 +2,13 @@
 import { layoutOf, roles, type Role } from './layouts';
 import type { SeriesTable } from './live';
 
-type Value = number | null;
+export type Value = number | null;
 export interface Row {
   start: number;
   end: number;
   metrics: Value[];
+  /** How many windows it stands for, if several. `start` and `end` are those of the last. */
+  windows?: number;
   /** Digits of integers that a number cannot hold, by the metric's index. */
   exact?: Record<number, string>;
 }
@@ -49,6 +51,10 @@ export interface Frame {
   keys: string[][];
   /** Ends of windows, seconds. */
   xs: number[];
+  /** Aligned with xs: when the earliest of these windows starts. It is the end if the rows have no windows. */
+  starts: number[];
+  /** By label, aligned with xs: how many windows with a row a point stands for. */
+  windows: number[][];
   windowMs: number;
   /** By role or by `ownColumn`: one array per label, aligned with xs. */
   columns: Map<string, Value[][]>;
@@ -65,7 +71,7 @@ export const columnOf = (table: SeriesTable, id: string) =>
 
 export const shownKeysMax = 8;
 /** Several keys or windows together have the largest of these values: percentiles do not add up. */
-const largestRoles: Role[] = ['p95', 'max'];
+export const largestRoles: Role[] = ['p95', 'max'];
 
 /** The windows of one key that end in one step of time (GET /v1/jobs/NAME/results). Long integers come as text. */
 export interface PastRow {
@@ -83,14 +89,14 @@ export function withPast(table: TableSeries, past: PastRow[], step: number, from
   const [count, errors, errorRate] = [placeOf('count'), placeOf('errors'), placeOf('error_rate')];
   const ofLargest = largestRoles.map(placeOf);
   const keys = new Map<string, KeySeries>();
-  for (const { key, start_ms: start, end_ms: end, mean, max } of past) {
+  for (const { key, start_ms: start, end_ms: end, windows, mean, max } of past) {
     const id = JSON.stringify(key);
     if (!keys.has(id)) keys.set(id, { label: key.length ? key.join(' · ') : table.schema.table, key, rows: [] });
     const metrics = mean.map((v, m) => (v === null ? v : Number(ofLargest.includes(m) ? max[m] : v)));
     if (errorRate >= 0 && metrics[count]) metrics[errorRate] = (metrics[errors] ?? 0) / metrics[count];
     // The table may lack the first windows of the step in which its own rows begin.
     const own = table.keys.get(id)?.rows[0]?.end ?? Infinity;
-    if (Math.ceil(end / step) <= Math.ceil(own / step)) keys.get(id)!.rows.push({ start, end, metrics });
+    if (Math.ceil(end / step) <= Math.ceil(own / step)) keys.get(id)!.rows.push({ start, end, metrics, windows });
   }
   for (const [id, own] of table.keys) {
     const older = keys.get(id)?.rows ?? [];
@@ -114,15 +120,15 @@ export function frameOf(table: TableSeries, rangeMs: number, labels?: string[]):
     (recent.length > shownKeysMax ? [...recent].sort((a, b) => weight(b) - weight(a)).slice(0, shownKeysMax) : recent);
   shown.sort((a, b) => a.label.localeCompare(b.label));
 
-  const ends = new Set<number>();
+  const startOf = new Map<number, number>();
   let windowMs = 0;
   for (const series of recent)
     for (const row of series.rows)
       if (row.end > from) {
-        ends.add(row.end);
+        startOf.set(row.end, Math.min(row.start, startOf.get(row.end) ?? Infinity));
         windowMs = row.end - row.start;
       }
-  const endList = [...ends].sort((a, b) => a - b);
+  const endList = [...startOf.keys()].sort((a, b) => a - b);
   const position = new Map(endList.map((end, i) => [end, i]));
 
   const columns = new Map<string, Value[][]>();
@@ -136,10 +142,12 @@ export function frameOf(table: TableSeries, rangeMs: number, labels?: string[]):
   // A time without rows has empty charts.
   if (!endList.length)
     schema.metrics.forEach((name, m) => columns.set(roles[reader.places.indexOf(m)] ?? ownColumn(name), []));
+  const windows = shown.map(() => endList.map(() => 0));
   shown.forEach((series, k) => {
     for (const row of series.rows) {
       const i = position.get(row.end);
       if (i === undefined) continue;
+      windows[k][i] = row.windows ?? 1;
       const figures = reader.read(row);
       for (const role of roles) put(role, k, i, figures[role]);
       for (const [name, m] of reader.others) {
@@ -156,6 +164,8 @@ export function frameOf(table: TableSeries, rangeMs: number, labels?: string[]):
     keyCount: recent.length,
     keys: shown.map((s) => s.key ?? []),
     xs: endList.map((e) => e / 1000),
+    starts: endList.map((e) => startOf.get(e)! / 1000),
+    windows,
     windowMs,
     columns,
     exact,
@@ -192,7 +202,7 @@ function totalsOf(all: KeySeries[], reader: ReturnType<typeof readerOf>, positio
         if (i === n - 1) highest.set(id, series.label);
       };
       const f = reader.read(row);
-      for (const role of ['count', 'errors', 'success', 'throughput', 'sum'] as const) add(role, f[role]);
+      for (const role of ['count', 'errors', 'success', 'throughput', 'sum', 'late'] as const) add(role, f[role]);
       for (const role of largestRoles) keepLargest(role, f[role]);
       for (const [name, m] of reader.others) keepLargest(ownColumn(name), row.metrics[m] ?? null);
       if (f.avg === null) continue;
@@ -208,74 +218,4 @@ function totalsOf(all: KeySeries[], reader: ReturnType<typeof readerOf>, positio
   if (of.has('avg')) of.set('avg', ratio('avg', weights)!);
   if (of.has('errors')) of.set('error_rate', ratio('errors', counts)!);
   return { of, highest, successRate: ratio('success', counts) };
-}
-
-/**
- * The frame for a chart: where windows lie closer than lines can show, neighbours become one point, cut at fixed times
- * so that points do not wander. Counts and rates become means, the error rate that of all records, p95 and max the largest.
- * With `stepMs`, each such step of time becomes one point.
- */
-export function thin(frame: Frame, pointsMax: number, stepMs?: number): Frame {
-  const { xs } = frame;
-  const per = Math.ceil(xs.length / pointsMax);
-  if (!stepMs && (per <= 1 || !frame.windowMs)) return frame;
-  const width = stepMs ? stepMs / 1000 : (per * (xs[xs.length - 1] - xs[0])) / (xs.length - 1);
-  const groups: number[][] = [];
-  let last = NaN;
-  xs.forEach((x, i) => {
-    const bucket = Math.ceil(Math.round(x * 1000) / (width * 1000));
-    if (bucket !== last) groups.push([]);
-    last = bucket;
-    groups[groups.length - 1].push(i);
-  });
-  if (groups.length === xs.length) return frame;
-  const counts = frame.columns.get('count'),
-    errors = frame.columns.get('errors');
-  const merge = (name: string, values: Value[], k: number, group: number[]): Value => {
-    const known = group.filter((i) => values[i] !== null);
-    const sum = (of: Value[]) => known.reduce((s, i) => s + (of[i] ?? 0), 0);
-    if (!known.length) return null;
-    if (largestRoles.includes(name as Role)) return Math.max(...known.map((i) => values[i]!));
-    if (name === 'error_rate' && counts && errors) {
-      const all = sum(counts[k]);
-      return all ? sum(errors[k]) / all : 0;
-    }
-    return sum(values) / known.length;
-  };
-  const columns = new Map<string, Value[][]>();
-  for (const [name, series] of frame.columns)
-    columns.set(
-      name,
-      series.map((values, k) => groups.map((group) => merge(name, values, k, group))),
-    );
-  return { ...frame, xs: groups.map((g) => xs[g[g.length - 1]]), columns, exact: new Map() };
-}
-
-/** A line does not lead over windows that never came: where much more time than usual lies between two, there is a gap. */
-export function withGaps(frame: Frame): Frame {
-  const { xs } = frame;
-  const steps = xs.slice(1).map((x, i) => x - xs[i]);
-  const usual = [...steps].sort((a, b) => a - b)[steps.length >> 1];
-  // Where each point comes from; null: from nowhere.
-  const from: (number | null)[] = [];
-  xs.forEach((_, i) => {
-    if (i && steps[i - 1] > 2.5 * usual) from.push(null);
-    from.push(i);
-  });
-  if (from.length === xs.length) return frame;
-  const columns = new Map<string, Value[][]>();
-  for (const [name, series] of frame.columns)
-    columns.set(
-      name,
-      series.map((values) => from.map((i) => (i === null ? null : values[i]))),
-    );
-  const exact: Frame['exact'] = new Map();
-  for (const [name, digits] of frame.exact) {
-    const moved = [...digits].map(([place, text]): [string, string] => {
-      const [k, i] = place.split('/').map(Number);
-      return [`${k}/${from.indexOf(i)}`, text];
-    });
-    exact.set(name, new Map(moved));
-  }
-  return { ...frame, xs: from.map((i, n) => (i === null ? xs[from[n - 1]!] + usual : xs[i])), columns, exact };
 }

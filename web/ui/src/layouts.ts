@@ -1,7 +1,18 @@
 // What the columns of a table of results mean. Pure.
 import type { SeriesTable } from './live';
 
-export const roles = ['count', 'success', 'errors', 'avg', 'p95', 'throughput', 'error_rate', 'sum', 'max'] as const;
+export const roles = [
+  'count',
+  'success',
+  'errors',
+  'avg',
+  'p95',
+  'throughput',
+  'error_rate',
+  'sum',
+  'max',
+  'late',
+] as const;
 export type Role = (typeof roles)[number];
 /** The column that has each role. */
 export type Layout = Partial<Record<Role, string>>;
@@ -27,6 +38,7 @@ const known: Layout[][] = [
     { count: 'records', throughput: 'throughput' },
     { errors: 'errors', error_rate: 'error_rate' },
     { sum: 'sum', avg: 'avg', p95: 'p95', max: 'max' },
+    { late: 'late' },
   ],
 ];
 

@@ -2,13 +2,14 @@
 import { useRef } from 'preact/hooks';
 import type { PastRow, TableSeries } from './frame';
 import type { SeriesTable } from './live';
+import type { Counting } from './points';
 import { readNarrowed } from './ranges';
 import { useAnswer } from './poll';
 import { readTopics } from './reads';
 import { api } from './request';
 import { t, type Key } from './strings';
 
-export interface Results {
+export interface Results extends Counting {
   rows: PastRow[];
   caveats: string[];
 }

@@ -118,6 +118,8 @@ export type SqlRow = Record<string, unknown>;
 export interface SqlResult {
   columns: SqlColumn[];
   rows: SqlRow[];
+  /** The length of the SELECT's own windows. */
+  window_ms?: number;
   /** How many were read. */
   records: number;
   /** False: there are more rows than are shown. */
@@ -146,9 +148,10 @@ const timeOf = (value: unknown) => {
 };
 
 /** Rows over time as a table of series, like those of a job; null if they are none, but single events for example. */
-export function tableOf({ columns, rows }: SqlResult): TableSeries | null {
+export function tableOf({ columns, rows, window_ms = 0 }: SqlResult): TableSeries | null {
   const times = columns.filter((c) => isTime(c.type));
   const time = times.find((c) => /end/i.test(c.name)) ?? times[times.length - 1];
+  const begins = times.find((c) => c !== time && /start/i.test(c.name));
   const metrics = columns.filter((c) => isNumber(c.type)).map((c) => c.name);
   const keys = columns.filter((c) => c.type === 'STRING').map((c) => c.name);
   if (!time || !metrics.length) return null;
@@ -166,7 +169,8 @@ export function tableOf({ columns, rows }: SqlResult): TableSeries | null {
     const line = table.keys.get(label) ?? { label, rows: [] };
     table.keys.set(label, line);
     const values = metrics.map((m) => (row[m] === null || row[m] === undefined ? null : Number(row[m])));
-    line.rows.push({ start: end, end, metrics: values });
+    const start = begins ? timeOf(row[begins.name]) : NaN;
+    line.rows.push({ start: start < end ? start : end - window_ms, end, metrics: values });
     table.newestEnd = Math.max(table.newestEnd, end);
   }
   const series = [...table.keys.values()];

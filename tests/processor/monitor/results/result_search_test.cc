@@ -32,6 +32,22 @@ TEST(ResultSearch, WindowsOfAStepBecomeOneRowAndARepeatedOneReplacesTheFirst) {
             R"({"key":["a"],"start_ms":3000,"end_ms":4000,"windows":1,"mean":[null],"max":[null]}],"caveats":[]})");
 }
 
+TEST(ResultSearch, NamesTheColumnsThatAreZeroWithoutARow) {
+  const auto reply = [](const std::string& having) {
+    const auto plan = connected_plan(std::string(kCalls) + R"(
+      CREATE TABLE t WITH ('connector' = 'kafka', 'topic' = 't', 'format' = 'json') AS
+      SELECT window_end, host, MAX(x) AS most, COUNT(*) AS n, CAST(COUNT(*) AS DOUBLE) / 4 AS rate, COUNT(*) + 1 AS more,
+        COUNT(*) FILTER (WHERE x > 1) / COUNT(*) AS share, COUNT(DISTINCT x) AS kinds
+      FROM TABLE(HOP(TABLE calls, DESCRIPTOR(et), INTERVAL '2' SECOND, INTERVAL '4' SECOND))
+      GROUP BY window_start, window_end, host )" +
+                                     having);
+    ResultSearch search(ResultTable::of(plan, {"job", "1"}).at(0), {0, 1000, 1000});
+    return search_log(search, {{"no JSON"}});
+  };
+  EXPECT_TRUE(reply("").ends_with(R"("counts":["n","rate","kinds"],"slide_ms":2000,"caveats":[]})")) << reply("");
+  EXPECT_TRUE(reply("HAVING COUNT(*) > 5").ends_with(R"("rows":[],"caveats":[]})"));
+}
+
 TEST(ResultSearch, SaysWhatIsMissing) {
   ResultSearch deleted = room_search(1000, 5000, 1000), kept = room_search(2000, 5000, 1000);
   EXPECT_TRUE(search_log(deleted, {{result_row("a", 2, "1")}}, 7).ends_with(R"("caveats":["deleted"]})"));

@@ -113,11 +113,13 @@ function useCharted(table: TableSeries | undefined, spanMs: number) {
   const charted = useMemo(() => {
     if (!table) return null;
     const { from, to } = zoomed ?? { from: table.newestEnd - spanMs, to: table.newestEnd };
-    const frame = frameOf(withPast(table, past?.value.rows ?? [], past?.step ?? 1, from, to), to - from);
-    const step = Math.max(past?.step ?? 0, stepOf(zoomed ? to - from : to - (frame.xs[0] ?? Infinity) * 1000));
+    const pastStep = past?.step ?? 1;
+    const frame = frameOf(withPast(table, past?.value.rows ?? [], pastStep, from, to), to - from);
+    // No step of the past may lie in two points.
+    const step = Math.ceil(stepOf(zoomed ? to - from : to - (frame.xs[0] ?? Infinity) * 1000) / pastStep) * pastStep;
     // It does not matter what the topic lacks, if the page has these rows by itself.
     const whole = [...table.keys.values()].some((s) => s.rows[0].start <= from);
-    return { frame, step, whole };
+    return { frame, step, whole, counting: past?.value };
   }, [seriesVersion.value, table, spanMs, zoomed, past]);
   const missing = error ? t('pastUnread', { why: error }) : (past?.value.caveats.map(caveatText).join(' ') ?? '');
   return charted && { ...charted, missing: charted.whole ? '' : missing };
@@ -215,6 +217,7 @@ export function Wall() {
                 <JobCharts
                   frame={charted.frame}
                   step={charted.step}
+                  counting={charted.counting}
                   range={spanMs / 1000}
                   until={age === null ? null : nodeTime() / 1000}
                 />

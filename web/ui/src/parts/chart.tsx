@@ -429,26 +429,27 @@ export function Chart(given: ChartProps) {
   );
 }
 
-/** A small line without axes, for a tile. */
-export function Spark({ values }: { values: (number | null)[] }) {
-  const points = values.slice(-90);
+/** A small line without axes, for a tile. It is broken where values are missing, and a single one is a dot. */
+export function Spark({ xs, values }: { xs: number[]; values: (number | null)[] }) {
+  const [times, points] = [xs.slice(-90), values.slice(-90)];
   const known = points.filter((v): v is number => v !== null);
   if (known.length < 10) return <svg class="spark" aria-hidden="true" />;
   const low = Math.min(...known),
     high = Math.max(...known),
     span = high - low || Math.abs(high) || 1;
-  const at = points
-    .map((v, i) =>
-      v === null
-        ? null
-        : `${((i / (points.length - 1)) * 100).toFixed(2)},${(26 - ((v - low) / span) * 22).toFixed(2)}`,
-    )
-    .filter(Boolean);
-  const first = at[0]!.split(',')[0];
+  const runs: [x: string, y: string][][] = [];
+  points.forEach((v, i) => {
+    if (v === null) return;
+    if (!i || points[i - 1] === null) runs.push([]);
+    const x = ((times[i] - times[0]) / (times.at(-1)! - times[0])) * 100;
+    runs.at(-1)!.push([x.toFixed(2), (26 - ((v - low) / span) * 22).toFixed(2)]);
+  });
+  const path = (of: (run: string[][]) => string) => runs.map(of).join('');
   return (
     <svg class="spark" viewBox="0 0 100 28" preserveAspectRatio="none" aria-hidden="true">
-      <polygon points={`${first},28 ${at.join(' ')} 100,28`} />
-      <polyline points={at.join(' ')} vector-effect="non-scaling-stroke" />
+      <path class="area" d={path((run) => `M${run[0][0]},28 ${run.join(' ')}V28z`)} />
+      <path d={path((run) => `M${run.join(' ')}`)} />
+      <path class="dots" d={path((run) => (run.length === 1 ? `M${run[0]}h0` : ''))} />
     </svg>
   );
 }

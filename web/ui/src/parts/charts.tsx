@@ -1,12 +1,13 @@
 // The wall's trends: the figures of the job's table by key, then those of the cluster by node.
 import { useMemo, useState } from 'preact/hooks';
 import { byteRate, compact, moment, ms, num, pct, plain, rate, duration, timeUnits } from '../fmt';
-import { columnOf, ownColumn, thin, withGaps, type Frame } from '../frame';
+import { columnOf, ownColumn, type Frame } from '../frame';
 import type { History, NodeFigure, TopicFigure } from '../history';
 import { isOfRequests, type Role } from '../layouts';
 import type { SeriesTable } from '../live';
 import { may } from '../login';
 import { labelOf, lineName, metricOf, newestOf } from '../metrics';
+import { thin, withGaps, type Counting } from '../points';
 import { useAnswer } from '../poll';
 import { readSeries } from '../reads';
 import { align, linesOf } from '../results';
@@ -19,7 +20,6 @@ import type { ChartProps } from './chart';
 import { LimitedChart } from './limits';
 import { WindowDialog, type Point } from './window';
 
-const pointsMax = 160;
 /** Fewer charts than this leave the wall empty: the cluster's fill it up. */
 const chartsMin = 4;
 
@@ -72,6 +72,8 @@ function looks(frame: Frame): [string, Look][] {
     titled('max', valued),
     titled('sum', { ...valued, unit: perWindow }),
   ];
+  // Hardly any record is late while all is well.
+  if (frame.totals.of.get('late')?.some(Boolean)) known.push(titled('late', counted));
   for (const name of frame.extra) known.push([ownColumn(name), { title: name, ...unitless }]);
   return known.filter(([id]) => frame.columns.has(id));
 }
@@ -83,12 +85,13 @@ interface JobChartsProps {
   until: number | null;
   /** Milliseconds that a point stands for. With it, the frame is a job's, and a point can be opened. */
   step?: number;
+  counting?: Counting;
   /** The query, if the frame is that of a SELECT. */
   select?: string;
 }
 
-export function JobCharts({ frame: all, range, until, step, select }: JobChartsProps) {
-  const frame = useMemo(() => withGaps(thin(all, pointsMax, step)), [all, step]);
+export function JobCharts({ frame: all, range, until, step, counting, select }: JobChartsProps) {
+  const frame = useMemo(() => withGaps(step ? thin(all, step, counting) : all, step), [all, step, counting]);
   const [point, setPoint] = useState<Point | null>(null);
   const { table } = frame;
   const last = frame.xs[frame.xs.length - 1] ?? 0;

@@ -2,13 +2,14 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { int, moment, plain } from '../fmt';
-import { columnOf, frameOf, shownKeysMax, thin, withGaps } from '../frame';
+import { columnOf, frameOf, shownKeysMax } from '../frame';
 import { hasLabels } from '../limits';
 import { stylesOf } from '../linestyles';
 import { rangeMs } from '../ranges';
 import { useAnswer } from '../poll';
 import { readSeries, readTopics } from '../reads';
 import { api } from '../request';
+import { withGaps } from '../points';
 import { align, linesOf, lookOfQuery, subjectOfQuery, tableOf, type PromResult, type SqlResult } from '../results';
 import { nodeTime } from '../status';
 import { rangeText, t } from '../strings';
@@ -64,7 +65,7 @@ function linesOfRows(result: SqlResult, query: string): Lines | undefined {
   // Whole records have a time and numbers, too.
   const table = grouped || result.columns.length <= 3 ? tableOf(result) : null;
   if (!table?.keys.size) return;
-  const frame = withGaps(thin(frameOf(table, Infinity), 240));
+  const frame = withGaps(frameOf(table, Infinity));
   const { keys } = table.schema;
   const all = [...frame.columns].flatMap(([id, columns]) =>
     columns.map((values, k) => {

@@ -4,6 +4,7 @@ import { ownColumn, type Frame } from '../frame';
 import type { History } from '../history';
 import { isOfRequests, type Role } from '../layouts';
 import type { Counts } from '../overview';
+import { minuteAgo, trendWithGaps } from '../points';
 import { t } from '../strings';
 import type { HealthView } from '../types';
 import { Spark } from './chart';
@@ -27,11 +28,10 @@ interface TileProps {
 
 /** The change against one minute ago, as a share of it; for ratios in percentage points. */
 function change(trend: Trend, xs: number[], ratio?: boolean): { text: string; way: number } | null {
-  const end = xs.length - 1;
-  if (end < 1 || xs[0] > xs[end] - 60) return null; // there is no minute of history yet
-  const now = trend[end] ?? null,
-    then = trend[xs.findIndex((x) => x >= xs[end] - 60)] ?? null;
-  if (now === null || then === null) return null;
+  const now = trend[xs.length - 1] ?? null;
+  const then = minuteAgo(xs, trend);
+  // A rise from nothing is no share of it.
+  if (now === null || then === null || (!ratio && then === 0 && now !== 0)) return null;
   const d = ratio ? (now - then) * 100 : then === 0 ? 0 : ((now - then) / Math.abs(then)) * 100;
   if (Math.abs(d) < (ratio ? 0.005 : 0.5)) return { text: t('steady'), way: 0 };
   return {
@@ -63,7 +63,7 @@ function Tile({ label, text, note, trend, xs, good, ratio, live, short }: TilePr
           </span>
         )}
       </div>
-      {trend && <Spark values={trend} />}
+      {trend && xs && <Spark xs={xs} values={trend} />}
     </div>
   );
 }
@@ -73,12 +73,13 @@ type Format = (v: number | null) => string;
 const last = (trend: Trend) => trend[trend.length - 1] ?? null;
 const perSecond: Format = (v) => rate(v).replace('/', ' /');
 
-function jobTiles({ table, totals, xs, keyCount, extra, windowMs }: Frame): TileProps[] {
+function jobTiles(frame: Frame): TileProps[] {
+  const { table, totals, keyCount, extra, windowMs } = frame;
   const requests = isOfRequests(table);
   const tile = (id: string, format: Format, more: Omit<TileProps, 'text'>, trend = totals.of.get(id)): TileProps[] => {
     const key = keyCount > 1 && totals.highest.get(id);
     const note = key ? t(requests && id === 'p95' ? 'slowest' : 'highestKey', { s: key }) : undefined;
-    return trend ? [{ text: format(last(trend)), trend, xs, note, ...more }] : [];
+    return trend ? [{ text: format(last(trend)), ...trendWithGaps(frame, trend), note, ...more }] : [];
   };
   // Less is better for a time, but not for an amount.
   const valued = (role: Role) =>

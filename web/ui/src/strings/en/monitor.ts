@@ -4,6 +4,7 @@ export const en = {
   figure_avg: 'Average',
   figure_p95: '95th percentile',
   figure_max: 'Maximum',
+  figure_late: 'Late records',
   ofRecords: 'of records',
   highestKey: 'highest: {s}',
   leftOut: '{n|record|records} left out',

@@ -6,6 +6,7 @@ export const zh: Record<keyof typeof en, string> = {
   figure_avg: '平均值',
   figure_p95: '95 分位数',
   figure_max: '最大值',
+  figure_late: '迟到记录',
   ofRecords: '占全部记录',
   highestKey: '最高：{s}',
   leftOut: '{n} 条记录未计入',
