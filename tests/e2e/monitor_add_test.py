@@ -1,6 +1,6 @@
 """`weir monitor add` over dirty logs in the formats of well-known programs: right figures, the right alert, and a count of what was left out.
 
-  monitor_add_test.py [-k logs|replacing|restart|blindness|renewing]
+  monitor_add_test.py [-k logs|replacing|without_rules|restart|blindness|renewing]
 """
 import collections
 import datetime
@@ -19,6 +19,7 @@ import zoneinfo
 from confluent_kafka import Producer
 
 from harness import WEIR, Cluster, get, main, run, wait_for
+from secured import SecuredCluster
 
 WINDOWS, WINDOW_MS, PARTITIONS = 6, 10_000, 4
 Event = collections.namedtuple("Event", "ms key failed value")
@@ -181,7 +182,8 @@ def replacing():
         node = Node(cluster, folder)
         node.send("access", LOGS["caddy"][0])
         node.weir("topic", "create", "orders")
-        assert "Nothing was written" in node.add("access", "--dry-run").stdout and os.listdir(folder) == []
+        said = node.add("access", "--dry-run").stdout
+        assert "Nothing was written" in said and "add --error 'status >= 500'" in said and os.listdir(folder) == [], said
         assert "does not belong to a monitor" in node.add("access", "--name", "orders", check=False).stdout
 
         def total():
@@ -197,13 +199,36 @@ def replacing():
         assert "is not a monitor of other" in node.add("other", "--name", "web", check=False).stdout
 
         said = node.add("access", "--name", "web", "--by", "status", "--window", "20s")
-        assert "is replaced" in said.stdout and sorted(os.listdir(folder)) == ["web.sql", "web.sql.old", "web.yaml.old"], (said, os.listdir(folder))
+        assert "is replaced" in said.stdout and "earlier alerts" in said.stdout, said
+        assert sorted(os.listdir(folder)) == ["web.sql", "web.sql.old", "web.yaml", "web.yaml.old"], os.listdir(folder)
         wait_for("the new job's last row", 60, lambda: sum(r["records"] for r in node.rows("web") if "status" in r) == len(node.events), every=0.5)
         wait_for("the new series", 30, lambda: node.promql("count(web_records{status='200'})", node.start_ms + 60_000))
         wait_for("each record once in the series", 30, lambda: total() == [len(node.events)])
         history = json.loads(get(cluster, 1, f"/v1/jobs/web/results?from_ms={node.start_ms}&to_ms={node.start_ms + 60_000}&step_ms=60000"))
         assert round(sum(r["mean"][0] * r["windows"] for r in history["rows"])) == len(node.events), history
         wait_for("the end of the alerts", 30, lambda: node.firing() == [])
+
+
+def without_rules():
+    """A monitor without alerts runs although its rule file cannot be written, and says what it lacks."""
+    with SecuredCluster(1) as cluster, tempfile.TemporaryDirectory() as folder:
+        def weir(user, *words, **more):
+            return run([WEIR, *words, "-b", cluster.bootstrap, "--command-config", cluster.command_config(user)], **more)
+
+        weir("admin", "produce", "app", input='{"n":1}\n')
+        cluster.allow("alice", "topic", "app", "all", prefixed=True)
+        cluster.allow("alice", "cluster", "weir:jobs", "alter")
+        for name in ("app_blind", "app_describing"):
+            said = weir("alice", "monitor", "add", "app", "--name", name, "--to", folder).stdout
+            assert "no alert on blindness" in said and "is running" in said and "  Rules  " not in said, said
+            cluster.allow("alice", "cluster", "weir:rules", "describe")
+        with open(f"{folder}/app_taken.yaml", "w") as theirs:
+            theirs.write("groups: [{name: g, rules: [{alert: Theirs, expr: up == 0}]}]")
+        weir("admin", "alert", "apply", theirs.name)
+        taken = ("admin", "monitor", "add", "app", "--name", "app_taken", "--to", f"{folder}/own")
+        assert weir(*taken, "--alert", "records > 1", check=False).returncode == 1
+        assert "no alert on blindness" in weir(*taken).stdout
+        assert "Theirs" in weir("admin", "alert", "show", "app_taken").stdout and os.listdir(f"{folder}/own") == ["app_taken.sql"]
 
 
 def restart():
@@ -288,4 +313,4 @@ def renewing():
 
 
 if __name__ == "__main__":
-    main([logs, replacing, restart, blindness, renewing])
+    main([logs, replacing, without_rules, restart, blindness, renewing])

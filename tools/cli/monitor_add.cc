@@ -28,7 +28,6 @@
 namespace weir::cli {
 namespace {
 
-using processor::host::kMonitorMark;
 using processor::host::MonitorDraft;
 
 struct MonitorAddArgs {
@@ -74,10 +73,17 @@ Status replace_file(const std::filesystem::path& file, const std::string& text, 
   return out.flush() ? Status() : cannot();
 }
 
+size_t count_alert_rules(const std::string& rules) {
+  size_t count = 0;
+  for (size_t at = rules.find("- alert:"); at != std::string::npos; at = rules.find("- alert:", at + 1)) ++count;
+  return count;
+}
+
 /// What runs in the cluster under a monitor's name.
 class RunningMonitor {
  public:
-  RunningMonitor(client::Client& client, const MonitorDraft& draft) : client_(client), draft_(draft) {}
+  RunningMonitor(client::Client& client, const MonitorDraft& draft, bool has_alerts)
+      : client_(client), draft_(draft), has_alerts_(has_alerts) {}
 
   /// Errors: the job or the rules of this name are not those of an earlier monitor of the same topic.
   Status look(const std::string& topic) {
@@ -89,16 +95,20 @@ class RunningMonitor {
                                 "--name, or end it with `weir job drop {0}`",
                                 draft_.name, topic),
                     ErrorCode::already_exists);
-    // A monitor without alerts needs no right to the rules.
+    // A monitor without alerts runs also if it cannot have its rule file.
     const Result<std::string> rules = rules_in_force(client_, draft_.rules_file);
-    if (!rules && !draft_.rules.empty()) return rules.error();
-    has_rules_ = rules && first_line(*rules).find(kMonitorMark) != std::string::npos;
-    if (rules && !rules->empty() && !has_rules_ && !draft_.rules.empty())
-      return failed(
-          fmt::format("the rules `{0}` exist, and are not those of a monitor; choose another name with --name, "
-                      "or delete them with `weir alert drop {0}`",
-                      draft_.rules_file),
-          ErrorCode::already_exists);
+    if (!rules && has_alerts_) return rules.error();
+    if (!rules) {
+      why_no_rules_ = rules.error().detail;
+    } else if (rules->empty() || processor::host::is_monitor_file(*rules)) {
+      old_rules_ = *rules;
+    } else {
+      why_no_rules_ = fmt::format(
+          "the rules `{0}` exist, and are not those of a monitor; choose another name with --name, "
+          "or delete them with `weir alert drop {0}`",
+          draft_.rules_file);
+      if (has_alerts_) return failed(why_no_rules_, ErrorCode::already_exists);
+    }
     return {};
   }
 
@@ -111,28 +121,52 @@ class RunningMonitor {
       fmt::print(stderr, "Job {} is replaced. The new one reads all records that its topic still has.\n", draft_.name);
     }
     if (!runs) TRY(start_job(client_, cluster, draft_.script, plan));
-    if (!draft_.rules.empty() || has_rules_) TRY(call_rules(draft_.rules.empty() ? "DELETE" : "POST", draft_.rules));
-    if (draft_.rules.empty() && has_rules_)
-      fmt::print(stderr, "The earlier rules `{}` are deleted, because there is no --alert.\n", draft_.rules_file);
+    if (why_no_rules_.empty()) TRY(replace_rules());
+    if (why_no_rules_.empty()) return {};
+    if (!old_rules_.empty())
+      fmt::print(stderr, "The earlier rules `{}` stay as they are: {}.\n", draft_.rules_file, printable(why_no_rules_));
+    else if (!draft_.rules.empty())
+      fmt::print(stderr, "The monitor has no alert on blindness, which fires when it leaves records out: {}.\n",
+                 printable(why_no_rules_));
     return {};
   }
 
+  /// The draft's rules, or nothing if they are not put in force.
+  std::string rules() const { return why_no_rules_.empty() ? draft_.rules : ""; }
+
  private:
-  Result<std::string> call_rules(const char* method, const std::string& body) {
-    return client::call_route(
+  Status replace_rules() {
+    if (draft_.rules.empty() && old_rules_.empty()) return {};
+    const Result<std::string> written = client::call_route(
         client_, kAlertsTopic,
-        {method, "/v1/alerts/rules", "file=" + url_encoded(draft_.rules_file), body, "application/yaml"});
+        {draft_.rules.empty() ? "DELETE" : "POST", "/v1/alerts/rules", "file=" + url_encoded(draft_.rules_file),
+         draft_.rules, "application/yaml"});
+    if (!written && (has_alerts_ || written.code() != ErrorCode::cluster_authorization_failed)) return written.error();
+    if (!written)
+      why_no_rules_ = written.error().detail;
+    else if (!has_alerts_ && count_alert_rules(old_rules_) > count_alert_rules(draft_.rules))
+      fmt::print(stderr, "The earlier alerts in the rules `{}` are deleted, because there is no --alert.\n",
+                 draft_.rules_file);
+    return {};
   }
 
   client::Client& client_;
   const MonitorDraft& draft_;
+  const bool has_alerts_;
   std::optional<JobDetails> job_;
-  bool has_rules_ = false;
+  std::string old_rules_;
+  std::string why_no_rules_;  // empty if the rule file can be written
 };
+
+/// In double quotes if that spares the escaping of single ones.
+std::string condition_as_argument(const std::string& condition) {
+  const bool is_plain = condition.find_first_of("\"$`\\!") == std::string::npos;
+  return is_plain && condition.find('\'') != std::string::npos ? '"' + condition + '"' : shell_word(condition);
+}
 
 void print_outcome(const MonitorDraft& draft, const std::string& script_file, const std::string& rules_file) {
   fmt::print("\nJob {} is running.\n  SQL       {}\n", draft.name, printable(script_file));
-  if (!draft.rules.empty())
+  if (!rules_file.empty())
     fmt::print("  Rules     {}; {}\n", printable(rules_file), runnable("`weir alert ls` shows what fires"));
   fmt::print("  Metrics   {}\n", fmt::join(draft.metrics, "\n            "));
   fmt::print("  Left out  {}\n", runnable(fmt::format("`weir consume {}` shows these records", draft.left_out_topic)));
@@ -145,7 +179,7 @@ Status monitor_topic(MonitorAddArgs args) {
   TRY_ASSIGN(const MonitorDraft draft, ask_for_draft(client, args.request));
   TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
   TRY(processor::check_level_of_script(draft.script, level));
-  RunningMonitor running(client, draft);
+  RunningMonitor running(client, draft, !args.request.alerts.empty());
   TRY(running.look(args.request.topic));
   const bool json = args.cluster.json;
   const std::filesystem::path stem = std::filesystem::path(args.dir) / draft.name;
@@ -153,6 +187,8 @@ Status monitor_topic(MonitorAddArgs args) {
   if (!json) {
     fmt::print("Sampled {} of {}.\n", count_text(draft.sampled, "record"), args.request.topic);
     for (const std::string& note : draft.notes) fmt::print("  {}\n", printable(note));
+    if (args.request.error.empty() && !draft.suggested.error.empty())
+      fmt::print("  To count failures, add --error {}\n", printable(condition_as_argument(draft.suggested.error)));
     if (args.dry_run) fmt::print("\n==> {} <==\n{}", printable(script_file), printable(draft.script, "\n"));
     if (args.dry_run && !draft.rules.empty())
       fmt::print("\n==> {} <==\n{}", printable(rules_file), printable(draft.rules, "\n"));
@@ -160,7 +196,7 @@ Status monitor_topic(MonitorAddArgs args) {
   }
   if (!args.dry_run) {
     TRY(replace_file(script_file, draft.script, json));
-    TRY(replace_file(rules_file, draft.rules, json));
+    TRY(replace_file(rules_file, running.rules(), json));
     TRY(running.replace(args.cluster));
   }
   if (json)
@@ -168,7 +204,7 @@ Status monitor_topic(MonitorAddArgs args) {
   else if (args.dry_run)
     fmt::print("\nNothing was written or started.\n");
   else
-    print_outcome(draft, script_file, rules_file);
+    print_outcome(draft, script_file, running.rules().empty() ? "" : rules_file);
   return {};
 }
 

@@ -44,7 +44,9 @@
 #include "broker/setup/log_dir.h"
 #include "broker/setup/roles.h"
 #include "processor/functions/user_function.h"
+#include "processor/host/draft/chart_rule_api.h"
 #include "processor/host/draft/monitor_api.h"
+#include "processor/host/draft/monitor_list.h"
 #include "processor/host/jobs/job_host.h"
 #include "processor/monitor/alerting/alert_host.h"
 #include "processor/monitor/host/monitoring.h"
@@ -595,6 +597,8 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
   monitor::add_window_routes(local.routes, rt, jobs, selects);
   std::string dashboard_url;
   processor::host::add_monitor_routes(local.routes, selects, dashboard_url);
+  processor::host::add_monitor_list_route(local.routes, rt, jobs);
+  processor::host::add_chart_rule_route(local.routes, local, jobs);
   console::add_action_routes(local.routes, client_work, options.config);
   for (service::Service* service : services) service->add_routes(local.routes);
   mutes.add_routes(local.routes);

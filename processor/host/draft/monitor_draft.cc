@@ -13,7 +13,9 @@
 #include "processor/expr/text.h"
 #include "processor/host/draft/log_clock.h"
 #include "processor/host/draft/log_condition.h"
+#include "processor/host/draft/monitor_choices.h"
 #include "processor/host/draft/monitor_rules.h"
+#include "processor/host/draft/monitor_suggestions.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/flink_script.h"
 #include "processor/sql/table_names.h"
@@ -23,7 +25,6 @@ namespace weir::processor::host {
 namespace {
 
 constexpr size_t kMonitorKeysMax = 8, kMonitorAlertsMax = 20, kConditionBytesMax = 2000;
-constexpr int64_t kRowDelayS = 10;  // more than a row takes from its closed window to the series
 constexpr int kPreviewRows = 10;
 /// A key cannot have the name of another column, or of an alert's own label.
 constexpr std::string_view kTakenNames[] = {"window_start", "window_end", "window_time", "records", "throughput",
@@ -63,6 +64,15 @@ int64_t distinct_values(const SampledField& field) {
   return std::ssize(seen);
 }
 
+std::vector<MonitorDraft::Column> possible_columns(const std::vector<std::string>& present) {
+  std::vector<MonitorDraft::Column> all = {{"records", ""},         {"throughput", ""}, {"errors", "error"},
+                                           {"error_rate", "error"}, {"sum", "value"},   {"avg", "value"},
+                                           {"p95", "value"},        {"max", "value"}};
+  for (const std::string& name : present)
+    if (std::ranges::count(all, name, &MonitorDraft::Column::name) == 0) all.push_back({name, ""});
+  return all;
+}
+
 /// Builds the statements of one monitor.
 class MonitorWriter {
  public:
@@ -75,6 +85,7 @@ class MonitorWriter {
     draft_.rules_file = draft_.name;
     draft_.left_out_topic = draft_.name + "_left_out";
     TRY(describe_sample());
+    draft_.suggested = suggest_monitor(fields_, draft_.sampled_fields, draft_.sampled);
     TRY_ASSIGN(clock_, LogClock::find(fields_, values_.records(), request_, now_ms));
     draft_.notes.insert(draft_.notes.end(), clock_.notes.begin(), clock_.notes.end());
     describe_lateness();
@@ -84,12 +95,13 @@ class MonitorWriter {
     if (!request_.error.empty()) TRY(add_errors());
     if (!request_.value.empty()) TRY(add_value());
     if (counts_late()) add_figure("late", "COUNT_LATE()");
+    draft_.possible_columns = possible_columns(draft_.columns);
     TRY(write_scripts());
     const RuledTable ruled{.job = draft_.name,
                            .table = draft_.name,
                            .keys = keys_,
                            .window_ms = request_.window_ms,
-                           .delay_ms = (clock_.lag_s + clock_.delay_s + clock_.wait_s + kRowDelayS) * 1000,
+                           .delay_ms = (clock_.lag_s + clock_.delay_s + clock_.wait_s) * 1000 + kRowDelayMs,
                            .level = setting_.level};
     TRY_ASSIGN(draft_.rules, monitor_rules(request_, draft_, ruled));
     return std::move(draft_);
@@ -266,13 +278,14 @@ class MonitorWriter {
 
   Status write_scripts() {
     draft_.script = fmt::format(
-        "-- {0} for the topic {1}.\n"
+        "-- {0} for the topic {1}.\n{6}"
         "-- To change the job, run that command again with other options. Or edit this file, drop the job and submit "
         "the\n"
         "-- file with `weir sql -f`.\nSET 'pipeline.name' = '{2}';\n\n{3}\n"
         "-- Each number is a metric, such as {4}. The throughput is in records per second.\n"
         "CREATE TABLE `{2}` WITH ('connector' = 'kafka', 'topic' = '{2}', 'format' = 'json') AS\n{5};\n",
-        kMonitorMark, request_.topic, draft_.name, source(late_options(true)), draft_.metrics[0], query());
+        kMonitorMark, request_.topic, draft_.name, source(late_options(true)), draft_.metrics[0], query(),
+        setting_.level >= kLevel0_6 ? choices_comment(request_) : "");
     draft_.preview = fmt::format(
         "{}{}\nLIMIT {};\n", source(late_options(!setting_.is_large) + "  'scan.bounded.mode' = 'latest-offset',\n"),
         query(), kPreviewRows);

@@ -24,7 +24,26 @@ struct MonitorRequest {
   }
 };
 
+/// What a request for a log would usually have. Empty texts: the sample suggests nothing.
+struct MonitorSuggestions {
+  std::vector<std::string> by;  // each would do as a key, the best first
+  std::string value, error, alert;
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("by", by).field("value", value).field("error", error).field("alert", alert);
+  }
+};
+
 struct MonitorDraft {
+  struct Column {
+    std::string name;
+    std::string needs;  // the field of the request without which the result lacks it; empty: none
+    template <class V>
+    void fields(V& v) const {
+      v.field("name", name).field("needs", needs);
+    }
+  };
   struct Field {
     std::string name, kind;  // "number", "text", "boolean" or "time"
     int64_t distinct = 0;    // values in the sample
@@ -45,17 +64,23 @@ struct MonitorDraft {
   std::string rules_file, left_out_topic;
   std::vector<std::string> columns, metrics;  // the numbers of the result, and the name of the metric of each
   std::string wall;                           // its address; empty if the node has no dashboard
+  std::vector<Column> possible_columns;       // `columns`, and those that other requests would give
+  MonitorSuggestions suggested;
 
   template <class V>
   void fields(V& v) const {
     v.field("name", name).field("sampled", sampled).field("fields", sampled_fields).field("notes", notes);
     v.field("script", script).field("preview", preview).field("rules", rules).field("rules_file", rules_file);
     v.field("left_out_topic", left_out_topic).field("columns", columns).field("metrics", metrics).field("wall", wall);
+    v.field("possible_columns", possible_columns).field("suggested", suggested);
   }
 };
 
 /// The first line of a draft's script and of its rules has these words behind the sign of a comment.
 inline constexpr const char* kMonitorMark = "Written by `weir monitor add`";
+inline bool is_monitor_file(const std::string& text) {
+  return text.substr(0, text.find('\n')).find(kMonitorMark) != std::string::npos;
+}
 
 inline Error bad_monitor(std::string why) { return {ErrorCode::invalid_argument, "monitor", std::move(why)}; }
 

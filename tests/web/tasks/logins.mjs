@@ -166,6 +166,20 @@ await withCluster(['--secure'], async ({ dir, weir, page, go, url, look }) => {
     await button('Cancel').click();
   });
 
+  await test('without the right to change rules, a monitor starts, and the form says what it lacks', async () => {
+    await weir(['produce', 'app'], '{"status":200}\n');
+    await weir(['acl', 'allow', 'alice', '--topic', 'app', '--prefix', '--operation', 'All']);
+    await weir(['acl', 'allow', 'alice', '--permission', 'jobs']);
+    await go('/topics/app');
+    await button('Monitor this topic').click();
+    await page.getByText('gets no alert on blindness').waitFor();
+    await look('monitor-without-rules');
+    await button('Start monitoring').click();
+    await page.waitForURL(/job=app_monitor/);
+    await weir(['acl', 'rm', 'alice', '--topic', 'app', '--prefix', '--yes']);
+    await tab('Topics');
+  });
+
   await test('the page leaves a killed node, and asks for the login there', async () => {
     await weir(['cluster', 'kill', 1]);
     await page.getByText('Node 1 does not respond').waitFor();

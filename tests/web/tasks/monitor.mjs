@@ -32,7 +32,6 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     await go('/topics/access');
     await page.getByRole('button', { name: 'Monitor this topic' }).click();
     await dialog.getByLabel('host', { exact: true }).check();
-    await dialog.getByLabel('Number to describe').selectOption('request_time');
     await dialog.locator('th', { hasText: 'p95' }).waitFor();
     assert.equal(await dialog.getByLabel('A record is an error if').inputValue(), 'status >= 500');
     assert.equal(await dialog.getByLabel('id', { exact: true }).count(), 0);
@@ -78,7 +77,7 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     assert.deepEqual([texts.length, texts.includes(before[0].text)], [2, true]);
     await until('the alert', async () =>
       (await get('/v1/alerts')).alerts.some((a) =>
-        /^95th percentile \(search\) is 0[.]\d+, above 0.3.$/.test(a.annotations.summary),
+        /^95th percentile \(search\) is 0[.]\d+, above 0.3 in the 1m from /.test(a.annotations.summary),
       ),
     );
   });
@@ -108,17 +107,104 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
   await test('monitoring the topic again says what it replaces', async () => {
     await go('/topics/access');
     await page.getByRole('button', { name: 'Monitor this topic' }).click();
+    assert.ok(await dialog.getByLabel('host', { exact: true }).isChecked());
     await dialog.getByLabel('A record is an error if').fill('stauts >= 500');
-    await dialog.locator('.error', { hasText: 'stauts' }).waitFor();
+    await dialog.locator('.error', { hasText: /^“A record is an error if”: .*stauts/ }).waitFor();
     await dialog.getByLabel('A record is an error if').fill('');
-    await dialog.getByText(/job access_monitor exists.*rule file access_monitor will be deleted/).waitFor();
+    await dialog.getByText(/job access_monitor exists.*rule file access_monitor /).waitFor();
     await press('Replace');
     await chart('Records').locator('canvas').waitFor();
     await until('the new columns', async () => !(await chart('Error rate').count()));
     await tile('Records').getByText('3.0').waitFor();
+    const rules = (await ruleFiles()).flatMap((file) => file.rules.map((rule) => rule.name));
     assert.deepEqual(
-      (await ruleFiles()).map((file) => file.name),
-      ['chart-access_monitor_p95_high', 'typo'],
+      ['access_monitor_error_rate_high', 'access_monitor_p95_high'].map((name) => rules.includes(name)),
+      [false, true],
     );
+  });
+
+  const openForm = async (topic) => {
+    await go(`/topics/${topic}`);
+    await page.getByRole('button', { name: 'Monitor this topic' }).click();
+    await dialog.locator('table').waitFor();
+  };
+  const produce = (topic, records) => weir(['produce', topic], records.map((r) => JSON.stringify(r) + '\n').join(''));
+  const choicesOf = async (topic) => (await get(`/v1/monitors?topic=${topic}`)).monitors[0]?.choices;
+
+  await test("any field can be a key, and syslog's errors are counted", async () => {
+    const start = Date.now() - 5 * minute;
+    const line = (_, i) => ({
+      ...{ time: new Date(start + 100 * i), severity: ['info', 'err', 'notice', 'crit'][i % 4] },
+      ...{ host: `web${i % 60}`, path: `/item/${i % 300}` },
+    });
+    await produce('syslog', Array.from({ length: 600 }, line));
+    await openForm('syslog');
+    await dialog.getByLabel('host', { exact: true }).check();
+    await dialog.getByLabel('Another field').fill('path');
+    await dialog.getByLabel('Another field').press('Enter');
+    await dialog.locator('th', { hasText: 'path' }).waitFor();
+    await look('monitor-syslog');
+    await press('Start monitoring');
+    assert.deepEqual((await until('the monitor', () => choicesOf('syslog'))).by, ['host', 'path']);
+    await until('all errors', async () => {
+      const rows = (await weir(['consume', 'syslog_monitor', '--exit'])).trim().split('\n');
+      return rows.reduce((sum, row) => sum + JSON.parse(row).errors, 0) === 300;
+    });
+  });
+
+  await test("the form opens the command's monitor, and a new threshold leaves its job running", async () => {
+    const alerts = ['error_rate >= 0.1', 'records > 500', 'records < 1'];
+    const options = ['--name', 'mine', '--by', 'status', '--error', 'status = 502', '--window', '45s'];
+    await weir(['job', 'drop', 'access_monitor', '--yes']);
+    await weir(['monitor', 'add', 'access', ...options, ...alerts.flatMap((alert) => ['--alert', alert])]);
+    const jobId = async () => (await get('/v1/job-details?job=mine')).jobs[0].id;
+    const [before, id] = [await until('the monitor', () => choicesOf('access')), await jobId()];
+    assert.deepEqual(before.alerts, alerts);
+    await openForm('access');
+    await dialog.getByText('Name, window and time').click();
+    assert.equal(await dialog.getByLabel('Window').inputValue(), '45000');
+    await dialog.getByLabel('Threshold (%)').fill('20');
+    await dialog.getByText('The rule file mine exists').waitFor();
+    await look('monitor-opened');
+    await press('Replace');
+    await chart('Records').waitFor();
+    assert.deepEqual(await choicesOf('access'), { ...before, alerts: ['error_rate >= 0.2', ...alerts.slice(1)] });
+    assert.equal(await jobId(), id);
+  });
+
+  await test('bursts are drawn as bursts', async () => {
+    const end = Math.floor(Date.now() / minute) * minute - 5 * minute;
+    const line = (_, i) => ({ time: new Date(end - (10 - Math.floor(i / 20)) * 30 * minute + i) });
+    await produce('bursts', Array.from({ length: 220 }, line));
+    await weir(['monitor', 'add', 'bursts']);
+    await go('/?job=bursts_monitor&range=6h');
+    await until(
+      'eleven points and ten gaps',
+      async () => (await chart('Records').getAttribute('data-points')) === '21',
+    );
+    assert.equal(await chart('Late records').count(), 0);
+    await look('bursts');
+  });
+
+  await test('"below" on a count fires in silence, and the dialog says where it does not', async () => {
+    await produce('quiet', [{ ms: 1 }]);
+    await weir(['monitor', 'add', 'quiet', '--window', '2s', '--value', 'ms']);
+    await go('/?job=quiet_monitor');
+    const below = async (title) => {
+      await chart(title).getByRole('button', { name: 'Alert on this' }).click();
+      await dialog.getByLabel('When it is').selectOption('<');
+      await dialog.getByLabel('Threshold').fill('1');
+    };
+    await below('Average');
+    await dialog.getByText('will not fire when no records arrive').waitFor();
+    await press('Cancel');
+    await below('Records');
+    await dialog.getByText('also fires when no records arrive').waitFor();
+    await look('alert-on-silence');
+    await press('Save the rule');
+    await press('Close');
+    await chart('Records').locator('figcaption', { hasText: 'records_low < 1' }).waitFor({ state: 'attached' });
+    const isIt = (a) => a.labels.alertname === 'quiet_monitor_records_low_stopped' && a.state === 'firing';
+    await until('the alert', async () => (await get('/api/v1/alerts')).data.alerts.some(isIt));
   });
 });

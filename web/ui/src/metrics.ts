@@ -7,14 +7,18 @@ import type { JobView } from './types';
 export const selectorOf = (metric: string) =>
   /^[a-zA-Z_:][\w:]*$/.test(metric) ? metric : `{${JSON.stringify(metric)}}`;
 
-const lookBackMs = 300_000;
-/** How long after its end a window's row may come. */
-const delayMs = 60_000;
-/** The newest value of a metric. A selector alone would lose it between the rows of long windows. */
-export const newestOf = (metric: string, windowMs: number) =>
-  windowMs + delayMs < lookBackMs
-    ? selectorOf(metric)
-    : `last_over_time(${selectorOf(metric)}[${Math.ceil((windowMs + delayMs) / 1000)}s])`;
+/** What a chart shows, as a rule can judge it. */
+export interface Subject {
+  title: string;
+  /** PromQL. */
+  expr: string;
+  /** The labels that tell its series apart. */
+  labels?: string[];
+  /** Its values are shares, which people read and type in percent. */
+  percent?: boolean;
+  /** The number of a job's result that `expr` selects, if it is one. */
+  result?: { job: string; table: string; column: string };
+}
 
 /** A node of an older release does not list the metrics of a job. */
 export function metricOf({ table }: SeriesTable, column: string, job?: JobView): string {

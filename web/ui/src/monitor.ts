@@ -1,54 +1,80 @@
-// What POST /v1/monitors/draft says about a topic, and what the form suggests. Pure.
-import { sqlName } from './scripts';
-
-export interface TopicField {
+// The choices of the form "Monitor this topic", and the documents of /v1/monitors that they come from and go to. Pure.
+export interface MonitorRequest {
+  topic: string;
   name: string;
-  kind: 'number' | 'text' | 'boolean' | 'time';
-  distinct: number;
-  example: string;
+  by: string[];
+  value: string;
+  error: string;
+  time: string;
+  zone: string;
+  window_ms: number;
+  alerts: string[];
 }
 export interface MonitorDraft {
   name: string;
-  sampled: number;
-  fields: TopicField[];
+  fields: { name: string; kind: 'number' | 'text' | 'boolean' | 'time'; example: string }[];
   notes: string[];
   script: string;
   preview: string;
   rules: string;
   rules_file: string;
-  columns: string[];
-  metrics: string[];
+  possible_columns: { name: string; needs: '' | 'error' | 'value' }[];
+  suggested: { by: string[]; value: string; error: string; alert: string };
+}
+export interface ExistingMonitor {
+  choices: MonitorRequest;
+  notes: string[];
 }
 
-const keyValuesMax = 50;
-const keysMax = 12;
+export interface Condition {
+  sign: string;
+  /** As it is typed: in percent if the values are shares. */
+  threshold: string;
+}
+/** Without a column, it is no alert. */
+export type ColumnAlert = Condition & { column: string };
+export type Choices = Omit<MonitorRequest, 'alerts'> & { alerts: ColumnAlert[]; silence: boolean };
 
-/** The fields whose values repeat. Those that make several groups come first, and texts before numbers. */
-export function keyFields({ fields, sampled }: Pick<MonitorDraft, 'fields' | 'sampled'>) {
-  const limit = Math.min(keyValuesMax, Math.max(5, sampled / 2));
-  const rank = ({ kind, distinct }: TopicField) => (distinct > 1 ? 0 : 2) + (kind === 'text' ? 0 : 1);
-  return fields
-    .filter(({ kind, distinct }) => kind !== 'time' && distinct <= limit)
-    .sort((a, b) => rank(a) - rank(b))
-    .slice(0, keysMax);
+export const noAlert: ColumnAlert = { column: '', sign: '>', threshold: '' };
+const onSilence = 'records < 1';
+export const isShare = (column: string) => column === 'error_rate';
+const scaled = (text: string, factor: number) => (factor === 1 ? Number(text) : +(+text * factor).toPrecision(12));
+export const thresholdOf = ({ threshold }: Condition, percent?: boolean) => scaled(threshold, percent ? 0.01 : 1);
+
+/** The node writes an alert as three words. */
+export function alertOf(text: string): ColumnAlert {
+  const [column, sign, number] = text.split(' ');
+  return { column, sign, threshold: String(scaled(number, isShare(column) ? 100 : 1)) };
 }
 
-const errorSigns: [name: RegExp, fits: (field: TopicField) => boolean, condition: (field: string) => string][] = [
-  [/(status|code)$/i, (f) => f.kind === 'number' && /^"?[1-5]\d\d"?$/.test(f.example), (f) => `${f} >= 500`],
-  [/(^|[._])(error|failed)$/i, (f) => f.kind === 'boolean', (f) => f],
-  [/(^|[._])(ok|success)$/i, (f) => f.kind === 'boolean', (f) => `NOT ${f}`],
-  [
-    /(level|levelname|severity|status)$/i,
-    (f) => f.kind === 'text',
-    (f) => `LOWER(${f}) IN ('error', 'fatal', 'failed')`,
-  ],
-];
-
-/** The condition that logs with such fields usually have for a failure; empty if there is none. */
-export function usualError(fields: TopicField[]): string {
-  for (const [name, fits, condition] of errorSigns) {
-    const field = fields.find((f) => name.test(f.name) && fits(f));
-    if (field) return condition(sqlName(field.name));
-  }
-  return '';
+export function choicesOf(topic: string, request: Partial<MonitorRequest> = {}): Choices {
+  const { alerts = [], ...rest } = request;
+  return {
+    ...{ topic, name: '', by: [], value: '', error: '', time: '', zone: '', window_ms: 60_000, ...rest },
+    alerts: alerts.filter((text) => text !== onSilence).map(alertOf),
+    silence: alerts.includes(onSilence),
+  };
 }
+
+/** Whether the result lacks a column, because the choice that adds it is empty. */
+export const lacksColumn = (choices: Choices, column: string, known?: MonitorDraft) =>
+  !!known?.possible_columns.some(({ name, needs }) => name === column && needs && !choices[needs].trim());
+
+/** Alerts that are incomplete, or whose column is gone, are left out. */
+export function requestOf(choices: Choices, known?: MonitorDraft): MonitorRequest {
+  const { silence, name, error, zone, ...rest } = choices;
+  const alerts = choices.alerts
+    .filter(({ column, threshold }) => column && threshold && !lacksColumn(choices, column, known))
+    .map((alert) => `${alert.column} ${alert.sign} ${thresholdOf(alert, isShare(alert.column))}`);
+  return {
+    ...{ ...rest, name: name.trim(), error: error.trim() && error, zone: zone.trim() },
+    alerts: silence ? [...alerts, onSilence] : alerts,
+  };
+}
+
+/** The node names choices as the command does. `labelOf` gives the form's name for one. */
+export const withLabels = (message: string, labelOf: (option: string) => string) =>
+  message.replace(/(?<=^|\s)--(by|value|error|alert|time|zone|window|name)\b/g, (_, option) => `“${labelOf(option)}”`);
+
+/** As `is_monitor_file` on the node. */
+export const isMonitorFile = (text: string) => text.split('\n')[0].includes('Written by `weir monitor add`');

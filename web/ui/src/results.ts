@@ -1,7 +1,7 @@
 // Results of queries as what charts and tables need. Pure.
 import { byteRate, bytes, compact, duration, ms, num } from './fmt';
 import type { TableSeries } from './frame';
-import type { Subject } from './newrule';
+import type { Subject } from './metrics';
 import type { AssumedTable } from './scripts';
 
 type Value = number | null;

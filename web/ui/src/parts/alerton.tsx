@@ -1,37 +1,40 @@
 // "Alert on this": a form that makes a rule of what a chart shows.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { rulesOf } from '../alerts';
 import { timeUnits } from '../fmt';
 import { makeJobOf } from '../jobdetails';
 import { may } from '../login';
-import {
-  comparison,
-  fileNameOf,
-  ruleFile,
-  ruleNameOf,
-  summaryParts,
-  unusedName,
-  type Condition,
-  type Subject,
-} from '../newrule';
-import { rulePoll, usePoll } from '../poll';
+import type { Subject } from '../metrics';
+import { thresholdOf, type Condition } from '../monitor';
+import { rulePoll } from '../poll';
+import { rangeMs } from '../ranges';
+import { change, type Refusal } from '../request';
 import { t } from '../strings';
 import { Prose } from './bits';
-import { Dialog, Field, FormDialog } from './forms';
-import { into } from './preview';
-import { absent, postRules, readFiles } from './rulefiles';
+import { Dialog, Failure, Field, FormDialog } from './forms';
+import { into, usePreview } from './preview';
+import { absent, postRules } from './rulefiles';
 
 const holdTimes = ['1m', '5m', '15m', '1h'];
+const draftPath = '/v1/rules/draft';
+
+interface ChartRule {
+  name: string;
+  condition: string;
+  rules: string;
+  rules_file: string;
+  fires_in_silence: boolean;
+}
 
 export function ConditionFields(props: { value: Condition; percent?: boolean; onChange: (next: Condition) => void }) {
   const { value, onChange } = props;
   return (
     <>
       <Field label={t('alertSide')}>
-        <select value={value.sign} onChange={into((sign) => onChange({ ...value, sign: sign as Condition['sign'] }))}>
+        <select value={value.sign} onChange={into((sign) => onChange({ ...value, sign }))}>
           <option value=">">{t('alertAbove')}</option>
           <option value="<">{t('alertBelow')}</option>
+          {!['>', '<'].includes(value.sign) && <option>{value.sign}</option>}
         </select>
       </Field>
       <Field label={t('alertThreshold') + (props.percent ? ' (%)' : '')}>
@@ -73,41 +76,32 @@ function Saved({ name, warnings, onClose }: { name: string; warnings: string[]; 
 }
 
 function RuleDialog({ subjects, onClose }: { subjects: Subject[]; onClose: () => void }) {
-  const groups = usePoll(rulePoll);
   const [line, setLine] = useState(0);
   const [condition, setCondition] = useState<Condition>({ sign: '>', threshold: '' });
   const [saved, setSaved] = useState<{ name: string; warnings: string[] }>();
+  const { title, expr, labels, percent, result } = subjects[line];
+  const request = {
+    ...(result ?? { expr, labels }),
+    ...{ title, percent, sign: condition.sign, threshold: thresholdOf(condition, percent) },
+    summary: t(condition.sign === '>' ? 'alertSummaryAbove' : 'alertSummaryBelow'),
+  };
+  const { answer: draft, error } = usePreview<ChartRule>(saved ? '' : draftPath, request);
   if (saved) return <Saved {...saved} onClose={onClose} />;
-  const subject = subjects[line];
-  const taken = groups ? rulesOf(groups).map((rule) => rule.name) : [];
-  const usualName = unusedName(ruleNameOf(subject.expr, condition.sign), taken);
+  const silenceOf = (rule: ChartRule) =>
+    t(rule.fires_in_silence ? 'alertInSilence' : result ? 'alertNotInSilence' : 'alertNotWithoutSamples');
   const save = async ({ name: typed, holdsFor }: Record<string, string>) => {
-    const name = typed.trim() || usualName;
-    const files = await readFiles();
-    // Rules of the same name would share their alerts.
-    if (files.some((file) => file.rules?.some((rule) => rule.name === name)))
-      throw new Error(t('alertNameTaken', { name }));
-    const fileName = fileNameOf(
-      name,
-      files.map((file) => file.name),
-    );
-    const summary = t(
-      condition.sign === '>' ? 'alertSummaryAbove' : 'alertSummaryBelow',
-      summaryParts(subject, condition),
-    );
-    const text = ruleFile({ name, expr: comparison(subject, condition), holdsFor, summary });
-    const { warnings = [] } = await postRules(absent(fileName), text, false);
+    const chosen = { ...request, name: typed.trim(), for_ms: rangeMs(holdsFor) };
+    const rule = await change<ChartRule>('POST', draftPath, chosen).catch((why: Refusal) => {
+      throw why.code === 'already_exists' ? new Error(t('alertNameTaken', { name: chosen.name })) : why;
+    });
+    const { name } = rule;
+    const { warnings = [] } = await postRules(absent(rule.rules_file), rule.rules, false);
     setSaved({ name, warnings });
     void rulePoll.ask();
     return false;
   };
   return (
-    <FormDialog
-      title={t('alertOn', { title: subject.title })}
-      submit={t('alertSave')}
-      onSubmit={save}
-      onClose={onClose}
-    >
+    <FormDialog title={t('alertOn', { title })} submit={t('alertSave')} onSubmit={save} onClose={onClose}>
       {subjects.length > 1 && (
         <Field label={t('alertLine')}>
           <select value={line} onChange={into((k) => setLine(Number(k)))}>
@@ -120,7 +114,7 @@ function RuleDialog({ subjects, onClose }: { subjects: Subject[]; onClose: () =>
         </Field>
       )}
       <div class="form-row">
-        <ConditionFields value={condition} percent={subject.percent} onChange={setCondition} />
+        <ConditionFields value={condition} percent={percent} onChange={setCondition} />
         <Field label={t('alertFor')}>
           <select name="holdsFor">
             <option value="">{t('alertAtOnce')}</option>
@@ -133,11 +127,11 @@ function RuleDialog({ subjects, onClose }: { subjects: Subject[]; onClose: () =>
         </Field>
       </div>
       <Field label={t('alertName')}>
-        <input class="field" name="name" placeholder={usualName} autocomplete="off" />
+        <input class="field" name="name" placeholder={draft?.name} autocomplete="off" />
       </Field>
-      <code class="rule-text">
-        {condition.threshold ? comparison(subject, condition) : `${subject.expr} ${condition.sign} …`}
-      </code>
+      <code class="rule-text">{(condition.threshold && draft?.condition) || `${expr} ${condition.sign} …`}</code>
+      {condition.sign === '<' && <p class="muted rule-silence">{condition.threshold && draft && silenceOf(draft)}</p>}
+      <Failure text={error ?? ''} />
     </FormDialog>
   );
 }

@@ -6,7 +6,7 @@ import type { History, NodeFigure, TopicFigure } from '../history';
 import { isOfRequests, type Role } from '../layouts';
 import type { SeriesTable } from '../live';
 import { may } from '../login';
-import { labelOf, lineName, metricOf, newestOf } from '../metrics';
+import { lineName, metricOf, selectorOf } from '../metrics';
 import { thin, withGaps, type Counting } from '../points';
 import { useAnswer } from '../poll';
 import { readSeries } from '../reads';
@@ -100,8 +100,8 @@ export function JobCharts({ frame: all, range, until, step, counting, select }: 
   const job = channel('jobs').get<JobView>(`job/${table.job}`);
   const subjectOf = (id: string, title: string) => ({
     title,
-    expr: newestOf(metricOf(table, columnOf(table, id), job), frame.windowMs),
-    labels: table.keys.map(labelOf),
+    expr: selectorOf(metricOf(table, columnOf(table, id), job)),
+    result: { job: table.job, table: table.table, column: columnOf(table, id) },
     percent: id === 'error_rate',
   });
   const pick = (id: string, i: number, k: number) => {

@@ -1,11 +1,10 @@
 // What a job's rows become, and which records it has left out.
 import { int } from '../fmt';
-import { labelOf, newestOf, selectorOf } from '../metrics';
+import { labelOf, selectorOf, type Subject } from '../metrics';
 import { api } from '../request';
 import { seriesVersion, tables } from '../series';
 import { t } from '../strings';
 import type { JobResultView, JobView } from '../types';
-import { windowOf } from '../wall';
 import { useAlertOn } from './alerton';
 import { Icon, Panel, Prose } from './bits';
 
@@ -30,8 +29,8 @@ export function LeftOut({ job, orElse }: { job: JobView; orElse?: string }) {
   );
 }
 
-function Metric({ name, keys, windowMs }: { name: string; keys: string[]; windowMs: number }) {
-  const { button, dialog } = useAlertOn([{ title: name, expr: newestOf(name, windowMs), labels: keys.map(labelOf) }]);
+function Metric({ name, result }: { name: string; result: Subject['result'] }) {
+  const { button, dialog } = useAlertOn([{ title: name, expr: selectorOf(name), result }]);
   return (
     <li>
       <a href={api`/query?expr=${selectorOf(name)}`}>
@@ -43,7 +42,7 @@ function Metric({ name, keys, windowMs }: { name: string; keys: string[]; window
   );
 }
 
-function Result({ job, result: { table, keys, metrics, left_out } }: { job: string; result: JobResultView }) {
+function Result({ job, result: { table, keys, columns, metrics, left_out } }: { job: string; result: JobResultView }) {
   void seriesVersion.value; // `tables` is no signal
   const rows = [...tables.values()].find(({ schema }) => schema.job === job && schema.table === table);
   return (
@@ -55,8 +54,8 @@ function Result({ job, result: { table, keys, metrics, left_out } }: { job: stri
       </p>
       {metrics.length > 0 && (
         <ul>
-          {metrics.map((name) => (
-            <Metric key={name} name={name} keys={keys} windowMs={rows ? windowOf(rows) : 0} />
+          {metrics.map((name, m) => (
+            <Metric key={name} name={name} result={{ job, table, column: columns[m] }} />
           ))}
         </ul>
       )}
