@@ -170,6 +170,8 @@ Result<FileId> OsDisk::open(const std::string& path, OpenMode mode) {
     }
     return last_error("open", path);
   }
+  // A read that changes the time of access may wait for the disk on the event loop. Only the file's owner may ask this.
+  (void)::fcntl(fd, F_SETFL, flags | O_NOATIME);
   struct stat st;
   if (::fstat(fd, &st) == 0 && S_ISDIR(st.st_mode)) {
     ::close(fd);

@@ -169,6 +169,9 @@ void Ring::prepare(io_uring_sqe* sqe, UringOp& op) {
       else
         io_uring_prep_writev(sqe, op.fd, &op.slices[op.at], static_cast<unsigned>(std::min(count, kMaxIov)), pos);
       if (op.kind == Kind::write_durable) sqe->rw_flags = RWF_DSYNC;
+      // A write changes the file's times. On ext4, the thread that submits it may then wait for a commit of the file
+      // system's journal, even though the kernel was asked not to block.
+      sqe->flags |= IOSQE_ASYNC;
       break;
     }
     case Kind::sync:
