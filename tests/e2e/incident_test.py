@@ -37,6 +37,7 @@ HAPROXY = """
 global
   log stdout format raw local0
   maxconn 400
+  nbthread 1  # threads drop lines that they cannot write at once
 listen shop
   mode http
   bind 127.0.0.1:{port}

@@ -64,7 +64,8 @@ TEST(LateRecords, AreShownSoonEvenIfAllAreLateAndThenCatchUp) {
     if (s == 1) w.arrive({record(kStartMs), record(kStartMs + 1)});
     if (s >= 26) w.arrive({record(kStartMs + (s - 25) * 1000)});
     for (int half = 0; half < 2; ++half) w.runtime.advance(500ms);
-    if (s == 25 || s == 26 + 13) EXPECT_EQ(w.rows().size(), s == 25 ? 1U : 2U);
+    if (s != 25 && s != 26 + 13) continue;
+    EXPECT_EQ(w.rows().size(), s == 25 ? 1U : 2U);
   }
   EXPECT_THAT(w.rows().back(), HasSubstr(R"("n":10,"d":0.0)"));
 }
