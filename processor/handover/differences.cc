@@ -97,6 +97,8 @@ void add_input_differences(const InputPlan& in, bool timed, bool ignores_errors,
            "Flink needs the whole old row in the change events of " + name +
                ", does not convert values by an event's schema, and subtracts rows that it never saw.");
   const auto* json = std::get_if<JsonFormat>(&table.format);
+  list.add(json && json->repairs,
+           "Flink has no 'json.repair', so it takes dirty records of " + name + " for broken ones.");
   const auto is_unread = [&](const RecordField& f) {
     return f.column->fields.empty() && f.column->type.kind != TypeKind::string &&
            std::ranges::count(in.columns, f.number) == 0;

@@ -94,6 +94,7 @@ struct JsonFormat {
   // For reading.
   bool ignore_parse_errors = false;
   bool fail_on_missing_field = false;
+  bool repairs = false;  // see json_repair.h
   // For writing.
   bool ignore_null_fields = false;
   bool plain_decimals = false;  // 100000 instead of 1E+5

@@ -28,7 +28,7 @@ class UseFinder {
   void operator()(const ast::SetOption&) {}
 
   ColumnUses finish() {
-    for (Names* names : {&uses_.as_number, &uses_.ordered, &uses_.as_text}) follow_aliases(*names);
+    for (Names* names : {&uses_.as_number, &uses_.ordered, &uses_.as_text, &uses_.as_boolean}) follow_aliases(*names);
     uses_.ordered.insert(uses_.as_number.begin(), uses_.as_number.end());
     return std::move(uses_);
   }
@@ -79,6 +79,7 @@ class UseFinder {
       if (item.expr) aliases_.emplace(titles[i].text, item.expr.get());
       expression(item.expr);
     }
+    if (s.where) add_sources(*s.where, uses_.as_boolean);
     expression(s.where);
     expression(s.having);
     for (const ast::ExprPtr& key : s.group_by) expression(key);
@@ -121,6 +122,9 @@ class UseFinder {
     if (e->kind == like || (e->kind == binary && e->text == "||")) add_sources(e->args, uses_.as_text);
     if ((e->kind == binary || e->kind == unary) && is_word_among(e->text, {"+", "-", "*", "/", "%"}))
       add_sources(e->args, uses_.as_number);
+    if ((e->kind == binary || e->kind == unary || e->kind == is) &&
+        is_word_among(e->text, {"AND", "OR", "NOT", "TRUE", "FALSE"}))
+      add_sources(e->args, uses_.as_boolean);
     if (e->kind == between || (e->kind == binary && is_word_among(e->text, {"<", "<=", ">", ">="})))
       compare(e->args, &uses_.ordered);
     if (e->kind == in || (e->kind == binary && is_word_among(e->text, {"=", "<>"}))) compare(e->args, nullptr);
@@ -141,6 +145,7 @@ class UseFinder {
     if (by_size) add_sources(operands, *by_size);
     if (has(ast::ExprKind::integer) || has(ast::ExprKind::decimal)) add_sources(operands, uses_.as_number);
     if (has(ast::ExprKind::string)) add_sources(operands, uses_.as_text);
+    if (has(ast::ExprKind::boolean)) add_sources(operands, uses_.as_boolean);
   }
 
   void function(const ast::Expr& call) {

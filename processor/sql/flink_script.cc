@@ -108,7 +108,8 @@ std::string sql_literal(std::string_view text) {
 
 bool is_flink_option(std::string_view key) {
   return key != kUnreadableTopic && key != kLateTopic && key != kErrorTolerance && key != kScanDelay &&
-         key != kMaxWait && key != kLateMaxAge && key != kHoldBacklog && key != "password-file" && key != "timeout";
+         key != kMaxWait && key != kLateMaxAge && key != kHoldBacklog && !key.ends_with(kJsonRepair) &&
+         key != "password-file" && key != "timeout";
 }
 
 std::vector<std::string> missing_registry_urls(const std::vector<ast::Option>& options) {

@@ -11,6 +11,7 @@
 #include "processor/formats/raw/raw_format.h"
 #include "processor/formats/registered_writer.h"
 #include "processor/sql/registry_options.h"
+#include "processor/sql/table_options.h"
 
 namespace weir::processor {
 
@@ -22,6 +23,9 @@ constexpr const char* kNoArrays = "there are no ARRAY or ROW columns in CSV";
 constexpr KnownOption kFormatOptions[] = {
     {"json.ignore-parse-errors", nullptr, "broken records are skipped, and values of the wrong type become NULL"},
     {"json.fail-on-missing-field", nullptr, "every record must have every column"},
+    {kJsonRepair, nullptr,
+     "bytes that are not UTF-8 become U+FFFD, unknown escapes are accepted, and a value such as `NaN` or `007` is a "
+     "text. Not in Flink"},
     {"json.timestamp-format.standard", nullptr, "`SQL`, `ISO-8601`"},
     {"json.encode.ignore-null-fields", nullptr, "NULLs are omitted from the result"},
     {"json.encode.decimal-as-plain-number", nullptr, "`100000` instead of `1E+5`"},
@@ -99,6 +103,8 @@ Status apply_json(const ast::Option& o, std::string_view key, JsonFormat& f) {
     TRY_ASSIGN(f.ignore_parse_errors, boolean_option(o));
   } else if (key == "json.fail-on-missing-field") {
     TRY_ASSIGN(f.fail_on_missing_field, boolean_option(o));
+  } else if (key == kJsonRepair) {
+    TRY_ASSIGN(f.repairs, boolean_option(o));
   } else if (key == "json.encode.ignore-null-fields") {
     TRY_ASSIGN(f.ignore_null_fields, boolean_option(o));
   } else if (key == "json.encode.decimal-as-plain-number") {

@@ -22,11 +22,12 @@ struct NewerOption {
   WeirVersion level;
 };
 /// The highest level comes first.
-constexpr NewerOption kNewerOptions[] = {{kLateMaxAge, kLevel0_6}, {kHoldBacklog, kLevel0_6}, {kMaxWait, kLevel0_5}};
+constexpr NewerOption kNewerOptions[] = {
+    {kLateMaxAge, kLevel0_6}, {kHoldBacklog, kLevel0_6}, {kJsonRepair, kLevel0_6}, {kMaxWait, kLevel0_5}};
 
 bool sets_option(const std::vector<Token>& tokens, std::string_view name) {
   const auto is_option = [name](const Token& key, const Token& next) {
-    return key.kind == TokenKind::string && key.text == name && next.is("=");
+    return key.kind == TokenKind::string && key.text.ends_with(name) && next.is("=");
   };
   return std::ranges::adjacent_find(tokens, is_option) != tokens.end();
 }

@@ -12,11 +12,6 @@ namespace {
 
 constexpr size_t kSampledNameBytesMax = 200, kSampledTextBytesMax = 120;
 
-bool is_placeholder(std::string_view text) {
-  return std::ranges::any_of(std::initializer_list<std::string_view>{"", "-", "n/a", "null", "none", "nan"},
-                             [&](std::string_view word) { return equals_ignore_case(text, word); });
-}
-
 void count_number(SampledField& field, const JsonReader::Value& number, int64_t& count) {
   ++count;
   field.has_fractions |= number.kind == JsonReader::Kind::real;
@@ -30,7 +25,7 @@ void count_text(SampledField& field, const std::string& text) {
   if (!text.empty() && is_digit(text.back()) && inner.value(number) && inner.at_end())
     count_number(field, number, field.quoted);
   else
-    ++(is_placeholder(text) ? field.placeholders : field.texts);
+    ++(SampledField::is_placeholder(text) ? field.placeholders : field.texts);
 }
 
 bool add_fields(SampledField& object, std::string_view json, size_t record, size_t& all_fields, int depth) {
@@ -68,6 +63,8 @@ void add_elements(SampledField& array, std::string_view json, size_t record, siz
 }  // namespace
 
 bool SampledField::add(std::string_view json, size_t record, size_t& all_fields, int depth) {
+  if (objects + arrays == 0 && (json.starts_with('{') || json.starts_with('[')))
+    first_composite = json.substr(0, kSampledTextBytesMax);
   if (JsonReader(json).accept('{')) {
     ++objects;
     return depth < kDepthMax && add_fields(*this, json, record, all_fields, depth);
@@ -88,6 +85,11 @@ bool SampledField::add(std::string_view json, size_t record, size_t& all_fields,
     count_number(*this, value, numbers);
   scalars.push_back({record, value.text.substr(0, kSampledTextBytesMax)});
   return true;
+}
+
+bool SampledField::is_placeholder(std::string_view text) {
+  return std::ranges::any_of(std::initializer_list<std::string_view>{"", "-", "n/a", "null", "none", "nan"},
+                             [&](std::string_view word) { return equals_ignore_case(text, word); });
 }
 
 SampledField::Kind SampledField::kind() const {

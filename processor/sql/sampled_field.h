@@ -23,6 +23,9 @@ struct SampledField {
   /// that cannot be a column.
   bool add(std::string_view json, size_t record, size_t& all_fields, int depth = 0);
 
+  /// Whether logs write this for no value, such as "-".
+  static bool is_placeholder(std::string_view text);
+
   /// What most values are, with or without quotes. Placeholders have no vote. Without a majority, it is text.
   Kind kind() const;
   int64_t values() const { return booleans + numbers + quoted + texts + placeholders + objects + arrays; }
@@ -33,10 +36,11 @@ struct SampledField {
   std::string type{};  // if a schema tells it
   int64_t booleans = 0, numbers = 0, texts = 0, objects = 0, arrays = 0;
   int64_t quoted = 0;        // numbers in quotes
-  int64_t placeholders = 0;  // what logs write for no value, such as "-"
+  int64_t placeholders = 0;  // see is_placeholder()
   bool has_fractions = false;
   bool only_text_fits = false;  // it has an integer beyond BIGINT, or parts that cannot be columns
   std::vector<Scalar> scalars{};
+  std::string first_composite{};        // the first object or array, cut if it is long
   std::vector<SampledField> fields{};   // those inside the objects
   std::vector<SampledField> element{};  // one, if an array has any
 };

@@ -10,6 +10,7 @@
 #include "base/text/ascii.h"
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_reader.h"
+#include "processor/formats/json/json_repair.h"
 #include "processor/sql/table_names.h"
 
 namespace weir::processor {
@@ -148,6 +149,22 @@ void TopicSample::add(std::optional<std::string_view> value, int64_t timestamp_m
   }
   needs_value_ = true;
   if (!is_blank && others_++ == 0) first_other_ = value->substr(0, kShownBytes);
+}
+
+void TopicSample::add_as_read(std::optional<std::string_view> value, int64_t timestamp_ms, bool repairs) {
+  constexpr int kElementsMax = 100;
+  std::string text;
+  if (value && !to_utf8(*value, text)) text = *value;
+  if (repairs) text = repaired_json(text);
+  const std::string_view first = JsonReader(text).raw_value();
+  if (first.starts_with('{')) return add(first, timestamp_ms);
+  JsonReader elements(first);
+  if (!elements.accept('[') || !JsonReader(elements).accept('{')) return add(value, timestamp_ms);
+  ++arrays_;
+  for (int n = 0; n < kElementsMax && !elements.accept(']'); ++n) {
+    if (const std::string_view element = elements.raw_value(); element != "null") add(element, timestamp_ms);
+    elements.accept(',');
+  }
 }
 
 int64_t TopicSample::disorder_ms() const {

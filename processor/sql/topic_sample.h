@@ -27,6 +27,8 @@ class TopicSample {
   /// The records that follow are consecutive ones of a partition.
   void begin_run() { begins_run_ = true; }
   void add(std::optional<std::string_view> value, int64_t timestamp_ms);
+  /// Adds a record as a job reads it, with or without 'json.repair'. Each object of an array becomes a record.
+  void add_as_read(std::optional<std::string_view> value, int64_t timestamp_ms, bool repairs);
   /// Takes the columns from schemas instead of the values. Call it last.
   void use_schemas(const SchemaColumns& values, SchemaColumns keys);
 
@@ -40,6 +42,8 @@ class TopicSample {
   /// How many records are neither blank nor JSON objects, and the beginning of the first.
   int64_t others() const { return others_; }
   const std::string& first_other() const { return first_other_; }
+  /// How many records add_as_read() has taken apart.
+  int64_t arrays() const { return arrays_; }
   bool has_schema() const { return format_ != "json"; }
   /// The options of a table that reads the values, each followed by a comma.
   std::string format_options() const;
@@ -58,7 +62,7 @@ class TopicSample {
   SchemaColumns keys_;
   bool begins_run_ = true;
   bool needs_value_ = false;  // the fields do not show all of a record
-  int64_t others_ = 0;
+  int64_t others_ = 0, arrays_ = 0;
   size_t fields_ = 0;
 };
 

@@ -8,6 +8,7 @@
 #include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
 #include "processor/formats/json/json_reader.h"
+#include "processor/formats/json/json_repair.h"
 #include "processor/formats/json/json_scan.h"
 #include "processor/formats/json/json_values.h"
 
@@ -180,7 +181,7 @@ struct JsonDecoder::Impl {
   const char* end = nullptr;  // of the record being read
   // The record that JsonReader reads, and the position in its array of rows.
   std::optional<JsonReader> text;
-  std::string converted;  // what `text` reads if the record was not plain UTF-8
+  std::string converted;  // what `text` reads if the record was not plain UTF-8, or had to be repaired
   bool more = false, stray_element = false;
   bool misfit = false;  // see RecordDecoder::has_misfit()
 
@@ -576,6 +577,10 @@ struct JsonDecoder::Impl {
   Outcome decode_exactly(std::string_view value, size_t row) {
     const bool has_schema_id = value.size() > 5 && value[0] == 0 && value[1] == 0;
     if (to_utf8(value, converted)) value = converted;
+    if (format.repairs) {
+      value = converted = repaired_json(value);
+      if (decode_quickly(value, value.size(), row)) return Outcome::decoded;
+    }
     text.emplace(value);
     if (format.exact_types) {
       if (JsonReader first(value); first.skip_value() && !first.at_end()) return broken("text follows its first value");

@@ -5,8 +5,10 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "base/text/counts.h"
 #include "processor/host/draft/monitor_messages.h"
 #include "processor/sql/column_uses.h"
+#include "processor/sql/flink_script.h"
 #include "processor/sql/lexer.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/table_names.h"
@@ -66,7 +68,7 @@ SplitCondition split_at_fields(std::string_view text, const LogFields& fields) {
   while (!text.empty()) {
     std::string name = field_at(text, fields);
     text.remove_prefix(name.size());
-    if (name.empty() && text[0] == '`') name = take_quoted_name(text);
+    if (name.empty() && text[0] == '`' && text.find('`', 1) != std::string_view::npos) name = take_quoted_name(text);
     if (!name.empty()) {
       out.fields.push_back(std::move(name));
       out.sql.emplace_back();
@@ -117,6 +119,37 @@ Status check_case(const std::string& query, const std::vector<std::string>& name
   return other_case;
 }
 
+/// The next step for values that a condition cannot read as numbers or booleans.
+std::string misfit_advice(const std::string& name, const SampledField& values, const LogFields::Misfits& misfits) {
+  if (misfits.text) return fmt::format("compare it with a text, as in {} = {}", name, sql_literal(*misfits.text));
+  if (!values.fields.empty()) return fmt::format("name one of its fields, such as {}.{}", name, values.fields[0].name);
+  if (values.objects + values.arrays > 0) return fmt::format("match its JSON, as in {} LIKE '%…%'", name);
+  return fmt::format("compare it with a text, as in {} = '{}'", name,
+                     misfits.example.substr(1, misfits.example.size() - 2));
+}
+
+/// Adds a note if some sampled values of the field cannot be read `as` that. Errors: none can.
+Status check_values(const std::string& name, const SampledField& values, SampledField::Kind as,
+                    std::vector<std::string>& notes) {
+  const LogFields::Misfits misfits = LogFields::misfits(values, as);
+  if (misfits.count == 0) return {};
+  const char* type = as == SampledField::Kind::number    ? "number"
+                     : as == SampledField::Kind::boolean ? "boolean"
+                                                         : "text";
+  const std::string advice = misfit_advice(name, values, misfits);
+  const bool is_text = as == SampledField::Kind::text;
+  if (!is_text && misfits.count == values.values() &&
+      values.texts + values.booleans + values.numbers + values.quoted > 0)
+    return bad_monitor(fmt::format("--error: `{}` holds no {}s, but {}; {}", name, type, misfits.example, advice));
+  const std::string note = fmt::format(
+      "--error cannot read {} of {} of `{}` as a {}, such as {}. {}", grouped(misfits.count),
+      count_text(values.values(), "sampled value"), name, type, misfits.example,
+      is_text ? "It compares their JSON; " + advice + "."
+              : "No comparison holds for those; if they are failures, also " + advice + ".");
+  if (std::ranges::count(notes, note) == 0) notes.push_back(note);
+  return {};
+}
+
 }  // namespace
 
 Result<std::string> condition_sql(const std::string& condition, LogFields& fields, std::vector<std::string>& notes) {
@@ -153,13 +186,16 @@ Result<std::string> condition_sql(const std::string& condition, LogFields& field
     if (as_number && as_text)
       return bad_monitor(
           fmt::format("--error: `{}` holds numbers, so write what it is compared with without quotes", name));
-    if (as_number && sampled && sampled->numbers + sampled->quoted == 0 && sampled->texts + sampled->booleans > 0)
-      return bad_monitor(
-          fmt::format("--error: `{0}` holds no numbers, but \"{1}\"; compare it with a text, as in {0} = '{1}'", name,
-                      sampled->scalars.back().text));
-    values[i] = as_number                                         ? fields.number_of(name)
-                : kind == SampledField::Kind::boolean && !as_text ? fields.boolean_of(name)
-                                                                  : fields.text_of(name);
+    const bool as_boolean = !as_number && !as_text &&
+                            (kind == SampledField::Kind::boolean || uses.as_boolean.contains(mentions[i]));
+    // IS NULL and its like read any value.
+    if (sampled && (as_number || as_boolean || as_text))
+      TRY(check_values(name, *sampled,
+                       as_number    ? SampledField::Kind::number
+                       : as_boolean ? SampledField::Kind::boolean
+                                    : SampledField::Kind::text,
+                       notes));
+    values[i] = as_number ? fields.number_of(name) : as_boolean ? fields.boolean_of(name) : fields.text_of(name);
   }
   return split.with(values);
 }

@@ -1,16 +1,37 @@
 #include "processor/host/draft/log_fields.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/ascii.h"
+#include "base/text/characters.h"
 #include "base/text/name_hint.h"
+#include "base/text/printable.h"
+#include "processor/expr/cast.h"
+#include "processor/expr/text.h"
 #include "processor/host/draft/monitor_messages.h"
 #include "processor/sql/flink_script.h"
 #include "processor/sql/table_names.h"
 
 namespace weir::processor::host {
+namespace {
+
+bool can_be_read_as(std::string_view text, SampledField::Kind kind) {
+  if (kind == SampledField::Kind::text) return true;
+  if (Vector value(kBoolean, 1); kind == SampledField::Kind::boolean) return parse_value(value, text, 0);
+  text = trim_blanks(text);
+  return !text.empty() && is_digit(text.back()) && std::isfinite(parse_double(text).value_or(NAN));
+}
+
+bool has_field_inside(const SampledField& outer, std::string_view name) {
+  const auto has = [name](const SampledField& inner) { return inner.name == name || has_field_inside(inner, name); };
+  return std::ranges::any_of(outer.fields, has) || std::ranges::any_of(outer.element, has);
+}
+
+}  // namespace
 
 LogFields::LogFields(const TopicSample& values, const TopicSample& table)
     : table_(table), objects_(values.top().objects) {
@@ -45,6 +66,12 @@ Result<const LogFields::Field*> LogFields::require(const std::string& name, std:
   std::vector<std::string> names;
   for (const Field& field : all_)
     if (field.values && !field.values->scalars.empty()) names.push_back(field.name);
+  const std::string_view last_part = std::string_view(name).substr(name.rfind('.') + 1);
+  for (const Field& field : all_)
+    if (const std::string batch = batch_advice(field);
+        !batch.empty() && (names.empty() || has_field_inside(*field.values, last_part)))
+      return bad_monitor(fmt::format("{}: no sampled record has a field `{}` of its own. {}", option, name, batch));
+  if (names.empty()) std::ranges::transform(all_, std::back_inserter(names), &Field::name);
   const auto nested = std::ranges::find_if(names, [&](const std::string& n) { return n.ends_with("." + name); });
   const std::string near = nested != names.end() ? *nested : nearest_name(name, names);
   const bool cut = names.size() > kListedMax;
@@ -52,6 +79,32 @@ Result<const LogFields::Field*> LogFields::require(const std::string& name, std:
   return bad_monitor(fmt::format("{}: no sampled record has a field `{}`; {}", option, name,
                                  near.empty() ? fmt::format("they have {}{}", fmt::join(names, ", "), cut ? ", …" : "")
                                               : "did you mean `" + near + "`?"));
+}
+
+std::string LogFields::batch_advice(const Field& field) const {
+  if (!field.values || 2 * field.values->arrays <= objects_ || field.values->element.empty()) return "";
+  const SampledField& element = field.values->element[0];
+  if (element.objects == 0) return "";
+  return fmt::format(
+      "A record is a batch, with objects in the array `{}`, and counts as one. To monitor the events in it, let the "
+      "sender write each as a record, or write a job that takes the array apart with CROSS JOIN UNNEST.",
+      field.name);
+}
+
+LogFields::Misfits LogFields::misfits(const SampledField& values, SampledField::Kind as) {
+  static constexpr int64_t kShownCharacters = 60;
+  const auto shown = [](std::string_view text) {
+    const size_t size = byte_of_character(text, kShownCharacters);
+    return printable(text.substr(0, size)) + (size < text.size() ? "…" : "");
+  };
+  Misfits out{values.objects + values.arrays, shown(values.first_composite)};
+  for (const SampledField::Scalar& value : values.scalars) {
+    if (can_be_read_as(value.text, as)) continue;
+    const bool says_something = !SampledField::is_placeholder(value.text);
+    if (out.count++ == 0 || (says_something && !out.text)) out.example = "\"" + shown(value.text) + "\"";
+    if (says_something && !out.text) out.text = value.text;
+  }
+  return out;
 }
 
 void LogFields::assume(const std::string& name) {

@@ -1,4 +1,5 @@
 #pragma once
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,13 @@ class LogFields {
     const SampledField* values;  // null: the sample lacks it
   };
 
+  /// The sampled values of a field that do not have the type that is needed.
+  struct Misfits {
+    int64_t count = 0;
+    std::string example{};              // in quotes if it is a scalar
+    std::optional<std::string> text{};  // the example's value, if it is a scalar that says something
+  };
+
   /// `values` are the records as JSON objects, and `table` has the types of their schema, if any. Both must outlive
   /// this object.
   LogFields(const TopicSample& values, const TopicSample& table);
@@ -29,6 +37,8 @@ class LogFields {
   const Field* find(std::string_view name) const;
   /// Errors: the sample lacks it; `option` is what has named it.
   Result<const Field*> require(const std::string& name, std::string_view option) const;
+  /// What to say if the field is an array of objects that most records have, as a batch of events is; else empty.
+  std::string batch_advice(const Field& field) const;
   /// Takes a field that only later records may have.
   void assume(const std::string& name);
 
@@ -36,6 +46,8 @@ class LogFields {
   std::string text_of(const std::string& name);
   std::string number_of(const std::string& name) { return "LOG_NUMBER(" + text_of(name) + ")"; }
   std::string boolean_of(const std::string& name) { return "TRY_CAST(" + text_of(name) + " AS BOOLEAN)"; }
+  /// The values for which number_of() or boolean_of() gives NULL, or that text_of() gives as JSON.
+  static Misfits misfits(const SampledField& values, SampledField::Kind as);
 
   /// The columns for those expressions, each on a line that ends with a comma.
   std::string columns() const;

@@ -15,6 +15,19 @@
 namespace weir::processor::host {
 namespace {
 
+/// The sample of a topic without schemas, as a monitor's job reads it.
+TopicSample json_sample(const SelectHost::Found& found) {
+  TopicSample out;
+  for (const SampledBatches& batches : found.batches) {
+    out.begin_run();
+    each_sampled(batches, [&](const wire::RecordView& r) {
+      out.add_as_read(r.value ? std::optional(as_string(*r.value)) : std::nullopt, r.timestamp,
+                      repairs_json(found.level));
+    });
+  }
+  return out;
+}
+
 /// The sample of a topic with schemas as JSON objects: the rows of `SELECT *`.
 Result<TopicSample> decoded_sample(const SelectHost::Found& found) {
   TRY_ASSIGN(CompiledJob plan, compile_select(found.tables, 0));
@@ -51,8 +64,7 @@ Result<MonitorDraft> draft_from(const MonitorRequest& request, const SelectHost:
     return Error(ErrorCode::not_found, "monitor",
                  fmt::format("there is no topic `{}`{}", request.topic,
                              name_hint(request.topic, {found.topics.begin(), found.topics.end()})));
-  TRY_ASSIGN(const TopicSample decoded, found.sample.has_schema() ? decoded_sample(found) : TopicSample());
-  const TopicSample& values = found.sample.has_schema() ? decoded : found.sample;
+  TRY_ASSIGN(const TopicSample values, found.sample.has_schema() ? decoded_sample(found) : json_sample(found));
   TRY_ASSIGN(MonitorDraft draft,
              draft_monitor(request, values, found.sample, wall_clock_ms(), {found.level, is_large(found.batches)}));
   // A monitor's job creates both topics.

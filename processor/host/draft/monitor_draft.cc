@@ -113,11 +113,7 @@ class MonitorWriter {
     if (draft_.sampled == 0)
       return bad_monitor(
           fmt::format("topic {} has no records to take the fields from; send some first", request_.topic));
-    if (fields_.all().empty())
-      return bad_monitor(
-          fmt::format("the records of {} are not JSON objects and have no schema{}; let the sender write "
-                      "JSON, or write a job that takes them apart with REGEXP_EXTRACT",
-                      request_.topic, example_of_others()));
+    if (fields_.all().empty()) return lack_of_fields();
     for (const LogFields::Field& field : fields_.all()) {
       const SampledField& values = *field.values;
       if (values.scalars.empty() || fields_.find(field.name) != &field) continue;
@@ -128,6 +124,7 @@ class MonitorWriter {
                                                                         : "text";
       draft_.sampled_fields.push_back({field.name, kind, distinct_values(values), values.scalars.back().text});
     }
+    describe_batches();
     if (values_.others() > 0)
       draft_.notes.push_back(fmt::format("Left out: {} that {}{}.", count_text(values_.others(), "sampled record"),
                                          values_.others() == 1 ? "is not a JSON object" : "are not JSON objects",
@@ -151,6 +148,28 @@ class MonitorWriter {
 
   std::string example_of_others() const {
     return values_.others() == 0 ? "" : ", such as \"" + printable(values_.first_other()) + "\"";
+  }
+
+  Error lack_of_fields() const {
+    if (fields_.objects() > values_.others())
+      return bad_monitor(fmt::format("the records of {} are JSON objects without fields", request_.topic));
+    const std::string_view first = trim_blanks(values_.first_other());
+    return bad_monitor(fmt::format(
+        "the records of {} are not JSON objects and have no schema{}; {}", request_.topic, example_of_others(),
+        first == "{" || first == "["
+            ? "if these are the lines of indented JSON, send each object as one line, as `jq -c` writes it"
+            : "let the sender write JSON, or write a job that takes them apart with REGEXP_EXTRACT"));
+  }
+
+  /// An event may have a list, too, but it also has a time.
+  void describe_batches() {
+    if (values_.arrays() > 0)
+      draft_.notes.push_back(fmt::format("Each object of an array counts as a record; the sample has {}.",
+                                         count_text(values_.arrays(), "such array")));
+    if (std::ranges::count(draft_.sampled_fields, "time", &MonitorDraft::Field::kind) > 0) return;
+    for (const LogFields::Field& field : fields_.all())
+      if (std::string advice = fields_.batch_advice(field); !advice.empty())
+        return draft_.notes.push_back(std::move(advice));
   }
 
   Status add_key(const std::string& name) {
@@ -198,19 +217,18 @@ class MonitorWriter {
   Status add_value() {
     TRY_ASSIGN(const LogFields::Field* field, fields_.require(request_.value, "--value"));
     const SampledField& values = *field->values;
-    const int64_t numbers = values.numbers + values.quoted;
-    if (2 * numbers < values.values() - values.placeholders || numbers == 0) {
-      const auto text = std::ranges::find_if(values.scalars,
-                                             [](const auto& value) { return !parse_double(value.text); });
+    const LogFields::Misfits misfits = LogFields::misfits(values, SampledField::Kind::number);
+    const int64_t numbers = values.values() - misfits.count;
+    if (2 * numbers < values.values() - values.placeholders || numbers == 0)
       return bad_monitor(
           fmt::format("--value: `{}` does not hold numbers{}; name a field whose values are numbers "
                       "without a unit",
-                      field->name, text == values.scalars.end() ? "" : ", but \"" + text->text + "\""));
-    }
+                      field->name, misfits.count == 0 ? "" : ", but " + misfits.example));
     std::string note = fmt::format("The value `{}` is a number{}", field->name, values.quoted > 0 ? " in quotes" : "");
     if (const int64_t without = fields_.objects() - numbers; without > 0)
-      note += fmt::format("; records without one ({} in the sample) are counted, but left out of sum, avg, p95 and max",
-                          grouped(without));
+      note += fmt::format(
+          "; records without one ({} in the sample{}) are counted, but left out of sum, avg, p95 and max",
+          grouped(without), misfits.count == 0 ? "" : ", such as " + misfits.example);
     draft_.notes.push_back(note + ".");
     const std::string amount = select(fields_.number_of(field->name), "amount");
     add_figure("sum", "SUM(" + amount + ")");
@@ -218,6 +236,12 @@ class MonitorWriter {
     add_figure("p95", "APPROX_PERCENTILE(" + amount + ", 0.95)");
     add_figure("max", "MAX(" + amount + ")");
     return {};
+  }
+
+  std::string format_options() const {
+    if (table_.has_schema() || !repairs_json(setting_.level)) return table_.format_options();
+    return fmt::format("{}  'value.{}' = 'true',  -- a NaN or a byte that is not UTF-8 does not spoil its record\n",
+                       table_.format_options(), kJsonRepair);
   }
 
   /// The table of the records, and the view of what the figures need of them.
@@ -252,7 +276,7 @@ class MonitorWriter {
                      : "-- Fields are read as text, so that one of another type does not spoil its record.\n"),
         fmt::arg("name", draft_.name), fmt::arg("columns", fields_.columns()), fmt::arg("event_time", event_time),
         fmt::arg("time", time), fmt::arg("watermark", watermark), fmt::arg("delay", interval(clock_.delay_s)),
-        fmt::arg("topic", request_.topic), fmt::arg("format", table_.format_options()), fmt::arg("more", more_options),
+        fmt::arg("topic", request_.topic), fmt::arg("format", format_options()), fmt::arg("more", more_options),
         fmt::arg("wait", clock_.wait_s), fmt::arg("left_out", draft_.left_out_topic),
         fmt::arg("selected", each_after(",\n  ", selected_)));
   }

@@ -11,8 +11,11 @@ struct MonitorSetting {
   bool is_large = false;             // the topic has too many records for the preview to read them all
 };
 
+/// Whether a monitor reads its JSON with 'json.repair'.
+inline bool repairs_json(WeirVersion level) { return level >= kLevel0_6; }
+
 /// Writes the job and the rules that monitor a topic. Pure. `table` is the topic's sample; `values` has its records as
-/// JSON objects, and is the same one unless they have a schema. Errors: invalid_argument, with the option to change.
+/// the JSON objects that the job reads. Errors: invalid_argument, with the option to change.
 Result<MonitorDraft> draft_monitor(const MonitorRequest& request, const TopicSample& values, const TopicSample& table,
                                    int64_t now_ms, const MonitorSetting& setting = {});
 

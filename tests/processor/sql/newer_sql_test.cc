@@ -13,6 +13,12 @@ TEST(NewerSql, CountingLateRecordsNeedsLevel6) {
   }
 }
 
+TEST(NewerSql, RepairingJsonNeedsLevel6) {
+  const char* script = "CREATE TABLE t (a INT) WITH ('value.json.repair' = 'true')";
+  EXPECT_EQ(check_level_of_script(script, kLevel0_5).code(), ErrorCode::unsupported_version);
+  EXPECT_TRUE(check_level_of_script(script, kLevel0_6).ok());
+}
+
 TEST(NewerSql, NeedsLevel5) {
   for (const char* script : {"SELECT log_time(t, 'UTC') FROM a", "CREATE TABLE a (n AS `LOG_NUMBER` (s))",
                              "SELECT * FROM a /*+ OPTIONS('scan.watermark.max-wait' = '0 s') */"}) {

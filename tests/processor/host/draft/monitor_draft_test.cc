@@ -5,9 +5,12 @@
 #include <random>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "processor/host/draft/outdated_monitor.h"
 #include "processor/job/job_core.h"
 #include "processor/sql/binder.h"
+#include "processor/sql/flink_script.h"
 #include "processor/sql/newer_sql.h"
 
 namespace weir::processor::host {
@@ -22,7 +25,7 @@ constexpr int64_t kShippedMs = 1'714'979'310'000;  // 2024-05-06 07:08:30 UTC, t
 
 Result<MonitorDraft> drafted(MonitorRequest request, const LogLines& log) {
   TopicSample sample;
-  for (const std::string& line : log) sample.add(line, kShippedMs);
+  for (const std::string& line : log) sample.add_as_read(line, kShippedMs, true);
   request.topic = "access";
   return draft_monitor(request, sample, sample, kShippedMs);
 }
@@ -128,6 +131,87 @@ TEST(MonitorDraft, EachMentionOfAFieldHasTheTypeOfItsUse) {
     EXPECT_THAT(refusal({.error = condition}, log), testing::StartsWith("--error: ")) << condition;
 }
 
+std::string notes_of(const MonitorRequest& request, const LogLines& log) {
+  const Result<MonitorDraft> draft = drafted(request, log);
+  return draft ? fmt::format("{}", fmt::join(draft->notes, "\n")) : "refused: " + draft.error().detail;
+}
+
+TEST(MonitorDraft, DirtInAFieldThatIsNotUsedCostsNothing) {
+  LogLines log;
+  for (const char* dirt : {"\"caf\xE9\"", "\"\xF0\x9F\"", "\"a\tb\x01\"", R"("\x22 \' \u12")", R"("\ud800")", "NaN",
+                           "-Infinity", "1e999", "007", ".5", "+1", "-", "", "502, 502"})
+    for (const char* place :
+         {R"({{"x":{0},"http":{{"status":500}}}})", R"({{"http":{{"x":[1,{{"y":{0}}}],"status":500}}}})",
+          R"({{"http":{{"status":500}},"x":{0}}})"})
+      log.push_back(fmt::format(fmt::runtime(place), dirt));
+  log.emplace_back("{\"n\xE4me\\x41\":1,\"http\":{\"\xFF\x02\":2,\"status\":500}}");
+  const MonitorRequest request{.error = "http.status >= 500"};
+  EXPECT_THAT(monitored(request, log), ElementsAre(testing::ContainsRegex(R"("records":43,.*"errors":43,)")));
+  EXPECT_THAT(notes_of(request, log), Not(HasSubstr("Left out")));
+}
+
+TEST(MonitorDraft, DirtInAFieldThatIsUsedCostsOnlyThatValue) {
+  EXPECT_THAT(monitored({.by = {"host"}, .value = "ms"},
+                        {"{\"host\":\"caf\xE9\",\"ms\":NaN}", "{\"host\":\"caf\xE9\",\"ms\":007}",
+                         R"({"host":"caf\xE9","ms":Infinity})"}),
+              ElementsAre(testing::AllOf(HasSubstr("\"host\":\"caf\uFFFD\",\"records\":3,"),
+                                         HasSubstr(R"("sum":7.0,"avg":7.0,)"))));
+}
+
+TEST(MonitorDraft, RepairsJsonOnlyWhereThatIsUnderstood) {
+  TopicSample sample;
+  sample.add_as_read(R"({"a":1})", kShippedMs, false);
+  sample.add_as_read(R"({"a":NaN})", kShippedMs, false);
+  const MonitorDraft older = draft_monitor({.topic = "t"}, sample, sample, kShippedMs, {kLevel0_5}).value();
+  EXPECT_THAT(older.script, Not(HasSubstr("json.repair")));
+  EXPECT_THAT(older.notes, testing::Contains(HasSubstr("Left out: 1 sampled record")));
+  const std::string script = drafted({}, {R"({"a":1})"}).value().script;
+  EXPECT_THAT(script, HasSubstr("json.repair"));
+  EXPECT_THAT(flink_script(script, "localhost:9092").value(), Not(HasSubstr("json.repair")));
+}
+
+TEST(MonitorDraft, SaysWhichValuesAConditionCannotRead) {
+  const LogLines log = {R"({"up":"200","ok":true,"tags":["a"],"e":{"code":1},"flag":"yes"})",
+                        R"({"up":"-","ok":false,"tags":["b"],"e":7,"flag":"no"})",
+                        R"({"up":"502, 502","ok":"maybe","tags":[],"e":8,"flag":"no"})"};
+  const auto said = [&](const char* condition) { return notes_of({.error = condition}, log); };
+  EXPECT_THAT(said("up >= 500"),
+              HasSubstr("cannot read 2 of 3 sampled values of `up` as a number, such as \"502, 502\"."));
+  EXPECT_THAT(said("up >= 500"), HasSubstr("as in up = '502, 502'"));
+  EXPECT_THAT(said("NOT ok"), HasSubstr("1 of 3 sampled values of `ok` as a boolean, such as \"maybe\""));
+  EXPECT_THAT(said("e > 5"), testing::AllOf(HasSubstr(R"(such as {"code":1})"), HasSubstr("such as e.code")));
+  EXPECT_THAT(said("tags = 'a'"), HasSubstr(R"(3 of 3 sampled values of `tags` as a text, such as ["a"])"));
+  EXPECT_THAT(said("tags > 0"), HasSubstr("tags LIKE"));
+  EXPECT_THAT(said("up = TRUE"), HasSubstr("refused: --error: `up` holds no booleans"));
+  for (const char* condition : {"up LIKE '5%'", "tags IS NOT NULL", "flag", "e.code = 1"})
+    EXPECT_THAT(said(condition), Not(HasSubstr("--error"))) << condition;
+  EXPECT_THAT(monitored({.error = "flag"}, log), ElementsAre(HasSubstr(R"("errors":1,)")));
+  EXPECT_THAT(notes_of({.value = "e"}, log), HasSubstr(R"(1 in the sample, such as {"code":1})"));
+}
+
+TEST(MonitorDraft, SaysThatARecordIsABatch) {
+  const LogLines otlp = {R"({"resourceLogs":[{"scopeLogs":[{"logRecords":[{"severityText":"INFO"}]}]}]})"};
+  const LogLines trail = {R"({"owner":"me","Records":[{"eventName":"a"},{"eventName":"b"}]})"};
+  EXPECT_THAT(notes_of({}, otlp), HasSubstr("is a batch, with objects in the array `resourceLogs`"));
+  EXPECT_THAT(refusal({.by = {"service"}}, otlp), HasSubstr("is a batch"));
+  EXPECT_THAT(notes_of({}, trail), HasSubstr("array `Records`"));
+  EXPECT_THAT(refusal({.error = "eventName = 'a'"}, trail), HasSubstr("array `Records`"));
+  EXPECT_THAT(refusal({.by = {"host"}}, trail), HasSubstr("they have owner"));
+  EXPECT_THAT(notes_of({}, {R"({"time":"2024-05-06T07:08:00Z","items":[{"n":1}]})"}), Not(HasSubstr("batch")));
+  EXPECT_THAT(refusal({.by = {"host"}}, {R"({"tags":["a"],"user":null})"}), HasSubstr("they have tags, user"));
+  EXPECT_THAT(refusal({}, {"{}"}), HasSubstr("without fields"));
+  EXPECT_THAT(refusal({}, {"{", R"(  "a": 1)", "}"}), HasSubstr("indented JSON"));
+}
+
+TEST(MonitorDraft, TheSampleCountsWhatTheJobCounts) {
+  const LogLines log = {R"([{"status":500},null,{"status":200}])", R"({"status":500},)",
+                        "\xEF\xBB\xBF{\"status\":200}"};
+  const MonitorRequest request{.error = "status >= 500"};
+  EXPECT_THAT(notes_of(request, log),
+              testing::AllOf(HasSubstr("Each object of an array counts"), Not(HasSubstr("Left out"))));
+  EXPECT_THAT(monitored(request, log), ElementsAre(testing::ContainsRegex(R"("records":4,.*"errors":2,)")));
+}
+
 TEST(MonitorDraft, FindsTheTimeOfTheEventsAmongOthers) {
   const auto time_of = [](const LogLines& log) { return drafted({}, log).value().notes[0]; };
   EXPECT_THAT(time_of({R"({"born":"1990-01-01T00:00:00Z","id":1500000000,"logged":1714979301123456})"}),
@@ -203,6 +287,18 @@ TEST(MonitorDraft, WritesARuleForEachAlertThatCanFire) {
   EXPECT_THAT(rules("eror_rate > 0"), HasSubstr("did you mean `error_rate`?"));
   EXPECT_THAT(rules("p95 > 1"), HasSubstr("add --value"));
   EXPECT_THAT(rules("errors > 5ms"), HasSubstr("without a unit"));
+}
+
+TEST(MonitorDraft, AMonitorThatDropsLateRecordsIsOutdated) {
+  TopicSample sample;
+  sample.add(R"({"a":1})", kShippedMs);
+  const auto script = [&](WeirVersion level) {
+    return draft_monitor({.topic = "t"}, sample, sample, kShippedMs, {level}).value().script;
+  };
+  EXPECT_THAT(outdated_monitor_note(script(kLevel0_5), kLevel0_6), HasSubstr("`weir monitor add` again"));
+  EXPECT_EQ(outdated_monitor_note(script(kLevel0_5), kLevel0_5), "") << "the command would write the same";
+  EXPECT_EQ(outdated_monitor_note(script(kLevel0_6), kLevel0_6), "");
+  EXPECT_EQ(outdated_monitor_note("INSERT INTO a SELECT * FROM b;", kLevel0_6), "");
 }
 
 TEST(MonitorDraft, RefusesWhatCannotBeMonitored) {

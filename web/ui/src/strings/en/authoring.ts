@@ -60,7 +60,7 @@ export const en = {
   flow_late: '{n} of the last {of} records were late: their windows had closed.',
   flow_future_watermark:
     '{n} of the last {of} records were late, because a record from the future has moved the watermark to {at}.',
-  flow_unreadable: '{n} of the last {of} records were skipped: they cannot be parsed, or have no value.',
+  flow_unreadable: '{n} of the last {of} records were skipped: they cannot be read.',
   flow_refused: 'The system that the job writes to has refused {n} of its last rows.',
   flow_idle_partition:
     'No window closes, because the idle partition `{what}` holds the watermark back; the table option `scan.watermark.idle-timeout` lets a job continue without it.',

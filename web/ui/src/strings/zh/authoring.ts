@@ -57,7 +57,7 @@ export const zh: Record<keyof typeof en, string> = {
   flow_behind: '作业落后 {n} 条记录，约 {t}。',
   flow_late: '最近 {of} 条记录中有 {n} 条迟到：它们的窗口已经关闭。',
   flow_future_watermark: '最近 {of} 条记录中有 {n} 条迟到，因为一条来自未来的记录把水位线推到了 {at}。',
-  flow_unreadable: '最近 {of} 条记录中有 {n} 条被跳过：无法解析，或者没有值。',
+  flow_unreadable: '最近 {of} 条记录中有 {n} 条被跳过：无法读取。',
   flow_refused: '目标系统拒绝了作业最近写入的 {n} 行。',
   flow_idle_partition:
     '空闲分区 `{what}` 拖住了水位线，窗口无法关闭；设置表选项 `scan.watermark.idle-timeout` 可让作业不再等它。',
