@@ -85,9 +85,11 @@ void RuleWriter::add_silence(const std::string& records, const std::string& stem
       fmt::format("No record has come to {} for {}", source_, memory));
 }
 
+/// The label `node` would give a job that moves a second alert. The label `job` hides it from those who may not see
+/// that.
 void RuleWriter::add_blindness(const std::string& left_out_topic) {
-  add(series_name(left_out_topic), fmt::format("max(weir_job_left_out_ratio{{job={}}}) > 0.01", json_text(table_.job)),
-      {},
+  add(series_name(left_out_topic),
+      fmt::format("max by (job) (weir_job_left_out_ratio{{job={}}}) > 0.01", json_text(table_.job)), {},
       fmt::format("{{{{ $value | humanizePercentage }}}} of the records of {} are left out, so its monitor may miss "
                   "failures; `weir consume {}` shows them",
                   source_, left_out_topic));

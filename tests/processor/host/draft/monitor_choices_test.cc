@@ -62,7 +62,7 @@ TEST(MonitorChoices, TheAlertsAreThoseOfTheRuleFile) {
                      {"web_1_p95_high", "last_over_time(web_1_p95[1h25s]) >= 1e+20"},
                      {"web_1_records_stopped", "0 * (a unless b)"},
                      {"web_1_records_absent", "absent_over_time(web_1_records[1h])"},
-                     {"web_1_left_out", R"(max(weir_job_left_out_ratio{job="web-1"}) > 0.01)"},
+                     {"web_1_left_out", R"(max by (job) (weir_job_left_out_ratio{job="web-1"}) > 0.01)"},
                      {"Mine", "sum(web_1_errors) > 5"}}};
   ExistingMonitor monitor{{.name = "web-1"}};
   add_alerts_in_force({file}, monitor);
