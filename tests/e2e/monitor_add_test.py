@@ -92,7 +92,7 @@ class Node:
         return run([WEIR, *words, "-b", self.cluster.bootstrap], check=check)
 
     def send(self, topic, record_of, some=None, dirt=True):
-        """One partition stays empty. Returns how many records are of no use."""
+        """One partition stays empty. Returns how many records a monitor that starts afterwards leaves out."""
         self.weir("topic", "create", topic, "-p", PARTITIONS, "--if-not-exists")
         useless = 0
         for i, e in enumerate(some or self.events):
@@ -100,7 +100,7 @@ class Node:
             if dirt and i % 60 == 30:
                 wrong = [record_of(e._replace(ms=e.ms + years * 365 * 86_400_000)) for years in (5, -5)]
                 lines += [json.dumps(lines[0])[:-9], "\tat Main.run(Main.java:7)", *(record for record in wrong if record != lines[0])]
-            useless += len(lines) - 1
+                useless += 2 + (wrong[0] != lines[0])
             for line in lines:
                 self.producer.produce(topic, json.dumps(line) if isinstance(line, dict) else line, partition=i % (PARTITIONS - 1), timestamp=e.ms)
         assert self.producer.flush(30) == 0
@@ -110,7 +110,9 @@ class Node:
         return self.weir("monitor", "add", topic, "--to", self.folder, *options, check=check)
 
     def rows(self, name):
-        return [json.loads(line) for line in self.weir("consume", name, "--exit").stdout.splitlines()]
+        """Without the windows of the records that are dated years back."""
+        rows = [json.loads(line) for line in self.weir("consume", name, "--exit").stdout.splitlines()]
+        return [row for row in rows if row["window_start"] > iso(self.start_ms - 365 * 86_400_000)]
 
     def await_figures(self, name, key, expected):
         wait_for(f"the last window of {name}", 90, lambda: len(self.rows(name)) >= len(expected), every=0.5)
@@ -252,7 +254,7 @@ def blindness():
         node = Node(cluster, folder)
         assert node.send("access", LOGS["caddy"][0]) > len(node.events) / 100
         node.add("access", "--by", "request.host", "--error", "status >= 500", "--window", "10s")
-        wait_for("the last window", 90, lambda: sum(r["records"] for r in node.rows("access_monitor")) >= len(node.events), every=0.5)
+        wait_for("the last window", 90, lambda: sum(r["records"] for r in node.rows("access_monitor")) == len(node.events), every=0.5)
         gauge = "max(max_over_time(weir_job_left_out_ratio{job='access_monitor'}[5m]))"
         wait_for("the gauge", 30, lambda: node.promql(gauge, time.time() * 1000) == [0])
         assert not {"job_drops_late", "job_skips_records"} & set(node.problems()) and node.firing() == [], node.problems()

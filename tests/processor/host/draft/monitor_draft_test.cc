@@ -277,7 +277,7 @@ TEST(MonitorDraft, WritesARuleForEachAlertThatCanFire) {
   EXPECT_THAT(rules("errors > 9", 3'600'000),
               HasSubstr("expr: web_1_errors > 9\n        windows: {length: 1h, delay: 25s}\n"));
   EXPECT_THAT(drafted({}, log).value().rules,
-              HasSubstr(R"(max by (job) (weir_job_left_out_ratio{job="access_monitor"}) > 0.01)"));
+              HasSubstr(R"(max by (job) (weir_job_left_out_ratio{job=\"access_monitor\"}) > 0.01)"));
   EXPECT_THAT(rules("records < 1"), testing::AllOf(HasSubstr("unless last_over_time(web_1_records[1m25s])"),
                                                    HasSubstr("absent_over_time"), HasSubstr("empty_up_to: 35s")));
   EXPECT_THAT(rules("throughput < 2"),
