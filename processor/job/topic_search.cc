@@ -13,6 +13,7 @@ void TopicSearch::begin(const TopicBounds& bounds) {
     const Offset first = std::max(p.log_start_offset, written - kLookBack / std::ssize(bounds.partitions));
     partitions_.push_back({p.log_start_offset, first, first, p.high_watermark});
   }
+  on_begin();
 }
 
 void TopicSearch::take(PartitionId partition, const Buffer& batches) {
@@ -20,6 +21,7 @@ void TopicSearch::take(PartitionId partition, const Buffer& batches) {
   read(partition, batches, at);
   wire::BatchIterator each(batches.bytes());
   while (const auto batch = each.next()) at.next = std::max(at.next, batch->end_offset());
+  on_taken();
 }
 
 std::string TopicSearch::result() {
@@ -55,16 +57,25 @@ TopicSearchRun::TopicSearchRun(io::Runtime& runtime, std::unique_ptr<Source> sou
     if (!bounds) return finish(bounds.error());
     topic_id_ = bounds->id;
     search_->begin(*bounds);
-    for (size_t p = 0; p < bounds->partitions.size(); ++p) fetch(static_cast<PartitionId>(p));
-    finish_if_done();
+    fetching_.resize(bounds->partitions.size());
+    proceed();
   });
+}
+
+void TopicSearchRun::proceed() {
+  const std::vector<TopicSearch::Partition>& partitions = search_->partitions();
+  if (std::ranges::all_of(partitions, &TopicSearch::Partition::done)) return finish(search_->result());
+  for (size_t p = 0; p < partitions.size(); ++p) {
+    const auto partition = static_cast<PartitionId>(p);
+    if (!fetching_[p] && !partitions[p].done() && search_->wants(partition)) fetch(partition);
+  }
 }
 
 void TopicSearchRun::fetch(PartitionId partition) {
   // A read of each partition is in flight, so they share the memory.
   const size_t bytes = std::clamp<size_t>((32 << 20) / search_->partitions().size(), 16 << 10, 1 << 20);
   const TopicSearch::Partition& at = search_->partitions()[static_cast<size_t>(partition)];
-  if (at.done()) return;
+  fetching_[static_cast<size_t>(partition)] = true;
   source_->fetch(search_->topic(), *topic_id_, partition, at.next, bytes,
                  [this, partition](Result<Source::Batches> got) {
                    if (!got) return finish(got.error());
@@ -73,13 +84,9 @@ void TopicSearchRun::fetch(PartitionId partition) {
                      return Status();
                    });
                    if (!taken) return finish(taken.error());
-                   fetch(partition);
-                   finish_if_done();
+                   fetching_[static_cast<size_t>(partition)] = false;
+                   proceed();
                  });
-}
-
-void TopicSearchRun::finish_if_done() {
-  if (std::ranges::all_of(search_->partitions(), &TopicSearch::Partition::done)) finish(search_->result());
 }
 
 void TopicSearchRun::finish(Result<std::string> result) {

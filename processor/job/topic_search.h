@@ -35,6 +35,9 @@ class TopicSearch {
   /// Takes whole batches, from the one that holds the partition's `next` offset.
   void take(PartitionId partition, const Buffer& batches);
 
+  /// False while the search holds batches of the partition back until it has those of the others.
+  virtual bool wants(PartitionId /*partition*/) const { return true; }
+
   const std::string& topic() const { return topic_; }
   WallMillis from_ms() const { return from_ms_; }
   const std::vector<Partition>& partitions() const { return partitions_; }
@@ -42,8 +45,13 @@ class TopicSearch {
   std::string result();
 
  protected:
+  Partition& partition_at(PartitionId partition) { return partitions_[static_cast<size_t>(partition)]; }
+  /// Called once partitions() is known.
+  virtual void on_begin() {}
   /// Looks at the records from `at.next` to `at.end`, and sets `first_ms` and `enough`.
   virtual void read(PartitionId partition, const Buffer& batches, Partition& at) = 0;
+  /// Called after read(), once the partition's `next` offset has moved.
+  virtual void on_taken() {}
   virtual void write(JsonWriter& out, std::vector<std::string>& caveats) = 0;
 
  private:
@@ -61,8 +69,9 @@ class TopicSearchRun {
                  Duration time, Done done);
 
  private:
+  /// Reads the partitions that the search wants, or finishes.
+  void proceed();
   void fetch(PartitionId partition);
-  void finish_if_done();
   void finish(Result<std::string> result);
 
   io::Runtime& runtime_;
@@ -70,6 +79,7 @@ class TopicSearchRun {
   const std::unique_ptr<TopicSearch> search_;
   Done done_;
   std::optional<Uuid> topic_id_;
+  std::vector<bool> fetching_;  // by partition
   io::Timer timeout_;
 };
 

@@ -1,91 +1,20 @@
 #include "processor/job/window_search.h"
 
 #include <algorithm>
-#include <tuple>
 
 #include "base/service/partitions.h"
 #include "processor/formats/result_reader.h"
 #include "processor/formats/schema_source.h"
-#include "processor/functions/user_function.h"
+#include "processor/job/arrival_order.h"
+#include "processor/job/found_records.h"
 #include "processor/job/piece_reader.h"
+#include "processor/job/watermark_replay.h"
+#include "processor/job/window_trace.h"
 #include "processor/ops/calc.h"
 #include "processor/plan/output_shape.h"
-#include "processor/sql/parser.h"
 
 namespace weir::processor {
 namespace {
-
-/// How the key and the time of an output's rows come from one input.
-struct WindowTrace {
-  int input = 0;
-  std::vector<CalcNode> to_window{};  // from the input's columns to those that `time` reads
-  ExprPtr time{};
-  std::vector<CalcNode> to_key{};  // from there to the output's columns
-  std::vector<bool> known{};       // by column of the output: whether `to_key` gives it
-  std::vector<std::string> caveats{};
-};
-
-/// Adds the columns of a step that depend on the group's key alone.
-void trace_keys(const CalcNode& calc, WindowTrace& trace) {
-  CalcNode& step = trace.to_key.emplace_back();
-  for (const ExprPtr& e : calc.columns) {
-    std::vector<int> reads;
-    if (e) collect_columns(*e, reads);
-    const bool known = std::ranges::all_of(reads, [&](int c) { return trace.known[static_cast<size_t>(c)]; });
-    step.columns.push_back(known ? e : nullptr);
-  }
-  trace.known.clear();
-  for (const ExprPtr& e : step.columns) trace.known.push_back(e != nullptr);
-}
-
-/// Follows the steps from the scan to the sink. False unless they are one GROUP BY over windows in event time, with
-/// nothing but expressions before it, and expressions and ranks behind it.
-bool trace_steps(const std::vector<const PlanNode*>& path, WindowTrace& trace) {
-  for (const PlanNode* node : path) {
-    const auto* calc = node->as<CalcNode>();
-    const auto* groups = node->as<WindowAggregateNode>();
-    if (calc && !trace.time) {
-      trace.to_window.push_back(*calc);
-    } else if (groups && !trace.time && groups->time && groups->window.kind != WindowKind::rows) {
-      trace.time = groups->time;
-      std::vector<ExprPtr>& columns = trace.to_key.emplace_back().columns;
-      columns.resize(node->types.size());
-      std::ranges::copy(groups->keys, columns.begin() + kFirstKeyColumn);
-      for (const ExprPtr& e : columns) trace.known.push_back(e != nullptr);
-      if (groups->window.kind == WindowKind::session) trace.caveats = {"lateness"};
-    } else if (calc) {
-      if (!calc->columns.empty()) trace_keys(*calc, trace);
-    } else if (node->as<WindowRankNode>() && trace.time) {
-      trace.known.push_back(false);
-    } else if (!node->as<ScanNode>() && !node->as<SinkNode>()) {
-      return false;
-    }
-  }
-  return trace.time != nullptr;
-}
-
-Result<WindowTrace> trace_window(const CompiledJob& job, const OutputPlan& output) {
-  std::vector<const PlanNode*> path = {&job.nodes[static_cast<size_t>(output.node)]};
-  while (!path.back()->inputs.empty()) path.push_back(&job.nodes[static_cast<size_t>(path.back()->inputs[0])]);
-  std::ranges::reverse(path);
-  WindowTrace trace{.input = path[0]->as<ScanNode>()->input};
-  const Table& table = job.inputs[static_cast<size_t>(trace.input)].table;
-  if (!table.time || !table.watermark ||
-      std::ranges::any_of(path, [](const PlanNode* node) { return node->as<ClockNode>(); }))
-    return Error(ErrorCode::unsupported, "window", "these windows are in processing time, which records do not hold");
-  if (table.source.topics != TopicChoice::one)
-    return Error(ErrorCode::unsupported, "window", "the job's table has several topics; search each of them by time");
-  if (table.outside) return Error(ErrorCode::unsupported, "window", "the job's input is not a topic");
-  if (table.generated) return Error(ErrorCode::unsupported, "window", "the job's input is generated, and not kept");
-  const auto inserts = std::ranges::count(job.outputs, output.table.name, [](const auto& o) { return o.table.name; });
-  // Each evaluation of a user's function would start a process.
-  if (inserts > 1 || declares_functions(job.sql) || !trace_steps(path, trace))
-    return WindowTrace{.input = trace.input, .time = table.time, .caveats = {"time_only"}};
-  if (table.source.idle_timeout_ms > 0 || table.source.max_wait_ms > 0) trace.caveats = {"lateness"};
-  if (table.source.startup != StartupMode::earliest || !table.source.group.empty())
-    trace.caveats.emplace_back("job_start");
-  return trace;
-}
 
 /// A CalcNode that leaves its rows with the caller.
 class WindowStep {
@@ -112,7 +41,7 @@ class WindowSearch final : public TopicSearch {
  public:
   /// `output` is a table of the job, and `key_columns` are those of its columns that are compared.
   WindowSearch(std::shared_ptr<const CompiledJob> job, SoughtWindow window, const WindowTrace& trace,
-               const Table& output, std::vector<size_t> key_columns)
+               const Table& output, std::vector<size_t> key_columns, std::optional<ColumnCause> cause)
       : TopicSearch(job->inputs[static_cast<size_t>(trace.input)].table.topic, window.start_ms),
         job_(std::move(job)),
         window_(std::move(window)),
@@ -123,56 +52,78 @@ class WindowSearch final : public TopicSearch {
         time_(trace.time),
         output_(output),
         key_columns_(std::move(key_columns)),
+        cause_(std::move(cause)),
         has_instants_(trace.time->type.is_instant()),
         local_start_(local_time(window_.start_ms)),
         local_end_(local_time(window_.end_ms)),
-        caveats_(trace.caveats) {
+        caveats_(trace.caveats),
+        arrivals_(window_.job_created_ms),
+        replay_(*job_, trace, window_.job_created_ms),
+        counted_(window_.limit),
+        late_(window_.limit),
+        selected_(window_.limit, cause_ ? cause_->order() : ColumnCause::Order::earliest) {
     for (const CalcNode& calc : trace.to_window) to_window_.emplace_back(calc);
     for (const CalcNode& calc : trace.to_key) to_key_.emplace_back(calc);
     context_.zone = job_->zone.get();
     context_.watermark_before = watermark_before_.data();
   }
 
- private:
-  static constexpr size_t kValueBytesMax = 500;
-  struct Found {
-    int64_t count = 0;
-    std::map<std::tuple<WallMillis, PartitionId, Offset>, std::string> earliest;
-  };
+  bool wants(PartitionId partition) const override { return !arrivals_.holds(partition); }
 
+ private:
   int64_t local_time(WallMillis instant) const { return job_->zone ? job_->zone->to_local(instant) : instant; }
   WallMillis instant_of(int64_t event_time) const {
     return has_instants_ ? event_time : window_instant(job_->zone.get(), event_time);
   }
-  bool is_inside(int64_t event_time) const {
-    const int64_t local = has_instants_ ? local_time(event_time) : event_time;
-    return local >= local_start_ && local < local_end_;
-  }
-  bool closes_window(int64_t watermark) const {
-    const bool converts = has_instants_ && job_->zone && watermark != kNoWatermark;
-    return (converts ? job_->zone->passed(watermark) : watermark) >= local_end_ - 1;
-  }
+  bool is_inside(int64_t local) const { return local >= local_start_ && local < local_end_; }
+  bool closes_window(int64_t watermark) const { return replay_.local_watermark(watermark) >= local_end_ - 1; }
+
+  void on_begin() override { replay_.set_partitions(partitions().size()); }
 
   void read(PartitionId partition, const Buffer& batches, Partition& at) override {
-    Piece piece{.partition = partition, .from = at.next, .end = at.end};
+    if (!replay_.needs_time()) return read_batches(partition, batches, at.next);
+    arrivals_.add(partition, batches, at.next);
+  }
+
+  /// Reads runs in the order of their arrival, for as long as no partition can have an earlier one.
+  void on_taken() override {
+    const auto is_awaited = [&](PartitionId p) { return !partition_at(p).done() && !arrivals_.holds(p); };
+    for (PartitionId p = 0; p < std::ssize(partitions()); ++p)
+      if (is_awaited(p)) return;
+    while (!arrivals_.empty())
+      if (is_awaited(read_next_run())) return;
+  }
+
+  /// Returns the run's partition.
+  PartitionId read_next_run() {
+    const ArrivalOrder::Run run = arrivals_.pop();
+    replay_.pass_time(run.arrival_ms);
+    read_batches(run.partition, run.batches, run.from);
+    return run.partition;
+  }
+
+  void read_batches(PartitionId partition, const Buffer& batches, Offset from) {
+    Partition& at = partition_at(partition);
+    Piece piece{.partition = partition, .from = from, .end = at.end};
     piece.buffer_end = batches.data() + batches.size();
     wire::BatchIterator each(batches.bytes());
     while (const auto batch = each.next()) piece.batches.push_back(*batch);
-    const int64_t found_before = counted_.count + late_.count;
+    const int64_t found_before = counted_.count() + late_.count();
     for (reader_.begin(piece); reader_.more();) {
       reader_.read(1);
       for (size_t i = 0; i < reader_.size(); ++i) take_rows(partition, reader_.rows(i), at);
     }
-    if (reader_.failure() && std::ranges::count(caveats_, "unreadable") == 0) caveats_.emplace_back("unreadable");
-    if (counted_.count + late_.count > found_before) copy_values(partition, batches);
+    if (reader_.failure()) add_caveat("unreadable");
+    if (counted_.count() + late_.count() > found_before) copy_values(partition, batches);
+    // A job that takes late records drops only very old ones, which are not worth a long search.
+    if (replay_.takes_late() && at.end - at.next > kLookBack) at.enough = closes_window(replay_.watermark(partition));
   }
 
   void take_rows(PartitionId partition, const DecodedRows& decoded, Partition& at) {
-    int64_t& watermark = watermarks_.try_emplace(partition, kNoWatermark).first->second;
     decoded.readable.each([&](size_t i) {
-      watermark_before_[i] = watermark;
+      watermark_before_[i] = replay_.watermark(partition);
       if (decoded.watermark->null[i]) return;
-      watermark = std::max(watermark, decoded.watermark->ints[i]);
+      replay_.offer(partition, decoded.watermark->ints[i]);
       if (at.first_ms) return;
       const auto row = static_cast<uint16_t>(i);
       at.first_ms = instant_of(input_time_.eval({decoded.reader.columns()}, {&row, 1}, context_).ints[i]);
@@ -191,22 +142,45 @@ class WindowSearch final : public TopicSearch {
     for (WindowStep& step : to_window_) step.apply(columns, rows, context_);
     if (context_.failed) return false;
     const Vector& time = time_.eval(columns, rows, context_);
-    std::vector<uint16_t> inside;
-    rows.each([&](size_t i) {
-      if (!time.null[i] && is_inside(time.ints[i])) inside.push_back(static_cast<uint16_t>(i));
-    });
-    if (inside.empty()) return !context_.failed;
+    if (context_.failed) return false;
+    const std::vector<uint16_t> inside = rows_inside(time, rows);
+    if (inside.empty()) return true;
     rows = {inside.data(), inside.size()};
+    if (cause_) cause_->evaluate(columns, rows, moved_, context_);
     for (WindowStep& step : to_key_) step.apply(columns, rows, context_);
     if (context_.failed) return false;
-    for (const size_t i : inside) {
-      if (!has_key(columns, i)) continue;
-      Found& found = closes_window(watermark_before_[i]) ? late_ : counted_;
-      ++found.count;
-      found.earliest.try_emplace({instant_of(time.ints[i]), partition, decoded.offsets[i]});
-      if (found.earliest.size() > window_.limit) found.earliest.erase(std::prev(found.earliest.end()));
-    }
+    for (const size_t i : inside)
+      if (has_key(columns, i))
+        note(i, {.time_ms = instant_of(time.ints[i]), .partition = partition, .offset = decoded.offsets[i]});
     return true;
+  }
+
+  /// The rows that count for the window's time. Sets `moved_` for them.
+  std::vector<uint16_t> rows_inside(const Vector& time, Selection rows) {
+    std::vector<uint16_t> inside;
+    rows.each([&](size_t i) {
+      if (time.null[i]) return;
+      const int64_t own = replay_.local_time(time.ints[i]);
+      const int64_t placed = replay_.place(own, replay_.local_watermark(watermark_before_[i]));
+      moved_[i] = placed != own;
+      if (is_inside(placed)) inside.push_back(static_cast<uint16_t>(i));
+      const bool was_late = is_inside(own) ? closes_window(watermark_before_[i]) : is_inside(placed);
+      if (was_late && replay_.follows_clock()) add_caveat("clock");
+    });
+    return inside;
+  }
+
+  void note(size_t row, FoundRecords::Record record) {
+    if (closes_window(watermark_before_[row])) return late_.add(record);
+    record.late = moved_[row];
+    counted_.add(record);
+    if (!cause_ || !cause_->has(row)) return;
+    if (cause_->order() != ColumnCause::Order::earliest) record.ranked = cause_->ranked_value(row);
+    selected_.add(record);
+  }
+
+  void add_caveat(const char* caveat) {
+    if (std::ranges::count(caveats_, caveat) == 0) caveats_.emplace_back(caveat);
   }
 
   bool has_key(const Columns& columns, size_t row) const {
@@ -225,37 +199,38 @@ class WindowSearch final : public TopicSearch {
   }
 
   void copy_values(PartitionId partition, const Buffer& batches) {
+    // The fields that a column selects by may lie far into a line.
+    const size_t bytes_max = cause_ ? 2000 : 500;
     std::multimap<Offset, std::string*> wanted;
-    for (Found* found : {&counted_, &late_})
-      for (auto& [place, value] : found->earliest)
-        if (std::get<1>(place) == partition) wanted.emplace(std::get<2>(place), &value);
+    for (FoundRecords* found : {&counted_, &late_, &selected_}) found->add_missing_values(partition, wanted);
+    if (wanted.empty()) return;
     const auto copy = [&](const wire::RecordView& record) {
       if (!wanted.contains(record.offset)) return;
       const std::string value = shown(record.value ? as_string(*record.value) : "");
       for (auto [it, end] = wanted.equal_range(record.offset); it != end; ++it)
-        *it->second = value.substr(0, kValueBytesMax) + (value.size() > kValueBytesMax ? "…" : "");
+        *it->second = value.substr(0, bytes_max) + (value.size() > bytes_max ? "…" : "");
     };
     service::each_record(batches.bytes(), 0, copy, [](const auto&, const Error&) {});
   }
 
   void write(JsonWriter& out, std::vector<std::string>& caveats) override {
-    for (const auto& [name, found] : {std::pair("counted", &counted_), std::pair("late", &late_)}) {
-      out.key(name).begin_object().field("count", found->count).key("records").begin_array();
-      for (const auto& [place, value] : found->earliest) {
-        const auto [time_ms, partition, offset] = place;
-        out.begin_object().field("partition", partition).field("offset", offset);
-        out.field("event_time_ms", time_ms).field("value", value).end_object();
-      }
-      out.end_array().end_object();
+    while (!arrivals_.empty()) read_next_run();
+    out.field("counted", counted_).field("late", late_);
+    if (replay_.takes_late()) out.field("counts_late", true);
+    if (cause_) {
+      out.key("selected").begin_object().field("column", window_.column);
+      out.field("filter", cause_->filter()).field("order", cause_->order());
+      selected_.fields(out);
+      out.end_object();
     }
     // Behind a partition's watermark, only late records can follow.
     bool closed = true;
-    for (size_t p = 0; p < partitions().size(); ++p) {
-      const auto watermark = watermarks_.find(static_cast<PartitionId>(p));
-      closed &= partitions()[p].done() || (watermark != watermarks_.end() && closes_window(watermark->second));
-    }
+    for (PartitionId p = 0; p < std::ssize(partitions()); ++p)
+      closed &= partition_at(p).done() || closes_window(replay_.watermark(p));
     if (closed) std::ranges::replace(caveats, std::string("end"), std::string("late_end"));
-    if (std::ranges::any_of(partitions(), [](const Partition& p) { return p.begin > p.log_start; }))
+    // A record from the future does not move a watermark that follows the clock.
+    if (!replay_.follows_clock() &&
+        std::ranges::any_of(partitions(), [](const Partition& p) { return p.begin > p.log_start; }))
       caveats.emplace_back("watermark");
     caveats.insert(caveats.end(), caveats_.begin(), caveats_.end());
   }
@@ -269,14 +244,17 @@ class WindowSearch final : public TopicSearch {
   Evaluator input_time_, time_;  // before and behind to_window_
   const Table& output_;
   const std::vector<size_t> key_columns_;
+  std::optional<ColumnCause> cause_;
   const bool has_instants_;                // the event time is a TIMESTAMP_LTZ
   const int64_t local_start_, local_end_;  // Windows follow the clock of the job's zone.
   std::vector<std::string> caveats_;
   EvalContext context_;
-  std::map<PartitionId, int64_t> watermarks_;
+  ArrivalOrder arrivals_;
+  WatermarkReplay replay_;
   std::vector<int64_t> watermark_before_ = std::vector<int64_t>(kBatchRows);  // by row
+  std::vector<bool> moved_ = std::vector<bool>(kBatchRows);  // by row: it was late, and counts in a later window
   std::vector<uint16_t> readable_;
-  Found counted_, late_;
+  FoundRecords counted_, late_, selected_;
 };
 
 }  // namespace
@@ -293,16 +271,28 @@ Result<std::unique_ptr<TopicSearch>> search_window(std::shared_ptr<const Compile
 
   std::vector<size_t> key_columns;
   const std::vector<TableColumn>& columns = output->table.columns;
+  const auto column_named = [&](const std::string& name) {
+    return static_cast<size_t>(std::ranges::find(columns, name, &TableColumn::name) - columns.begin());
+  };
   for (const auto& [name, value] : window.key) {
-    const auto c = static_cast<size_t>(std::ranges::find(columns, name, &TableColumn::name) - columns.begin());
+    const size_t c = column_named(name);
     if (std::ranges::count(shape.keys, c) == 0)
       return Error(ErrorCode::invalid_argument, "window", "`" + window.table + "` has no key column `" + name + "`");
     if (c >= trace.known.size() || !trace.known[c]) continue;
     key_columns.push_back(c);
   }
   if (!trace.known.empty() && key_columns.size() < window.key.size()) trace.caveats.emplace_back("key");
-  return std::unique_ptr<TopicSearch>(
-      std::make_unique<WindowSearch>(std::move(job), window, trace, output->table, std::move(key_columns)));
+
+  std::optional<ColumnCause> cause;
+  if (!window.column.empty()) {
+    const size_t c = column_named(window.column);
+    if (c == columns.size())
+      return Error(ErrorCode::invalid_argument, "window",
+                   "`" + window.table + "` has no column `" + window.column + "`");
+    cause = trace.groups ? ColumnCause(trace.terms[c], trace.groups->aggregates) : ColumnCause({}, {});
+  }
+  return std::unique_ptr<TopicSearch>(std::make_unique<WindowSearch>(std::move(job), window, trace, output->table,
+                                                                     std::move(key_columns), std::move(cause)));
 }
 
 }  // namespace weir::processor

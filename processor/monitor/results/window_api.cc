@@ -67,8 +67,10 @@ Result<std::unique_ptr<TopicSearch>> results_search(const SearchedJob& job, cons
 }
 
 Result<std::unique_ptr<TopicSearch>> records_search(const SearchedJob& job, const std::string& query) {
-  TRY_ASSIGN(const ResultTable table, searched_table(job, query, {"start_ms", "end_ms", "limit", kKeyParameter}));
-  SoughtWindow window{table.name};
+  TRY_ASSIGN(const ResultTable table,
+             searched_table(job, query, {"start_ms", "end_ms", "column", "limit", kKeyParameter}));
+  SoughtWindow window{
+      .table = table.name, .column = query_value(query, "column"), .job_created_ms = job.identity.created_ms};
   TRY_ASSIGN(window.start_ms, search_number(query, "start_ms", -kSearchedMsMax, kSearchedMsMax));
   TRY_ASSIGN(window.end_ms, search_number(query, "end_ms", window.start_ms + 1, kSearchedMsMax));
   TRY_ASSIGN(const int64_t limit, search_number(query, "limit", 0, 1000, 100));

@@ -47,7 +47,8 @@ paths:
       tags: [Dashboard]
       description: >-
         The input records [behind the window](../monitor/dashboard.md#the-records-behind-a-point) from `start_ms` to `end_ms`: those that were
-        `counted`, and those that came `late`. `key.COLUMN=VALUE` restricts them to a key.
+        `counted`, and those that came `late`. `key.COLUMN=VALUE` restricts them to a key. With `column`, `selected` has the counted records
+        behind that column, such as the failed ones or the slowest.
       x-access: read
       x-acl: Describe on weir:jobs
       parameters:
@@ -61,6 +62,7 @@ paths:
           style: form
           explode: true
           schema: {type: object, propertyNames: {pattern: '^key\.'}, additionalProperties: {type: string}}
+        - {name: column, in: query, description: A column of the table., schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 0, maximum: 1000, default: 100}}
       responses:
         '200':
@@ -74,6 +76,16 @@ paths:
                   topic: {type: string}
                   counted: {$ref: '#/components/schemas/WindowRecords'}
                   late: {$ref: '#/components/schemas/WindowRecords'}
+                  counts_late: {const: true, description: 'The job counts late records in a later window, so `late` has only those that were too old for that.'}
+                  selected:
+                    allOf:
+                      - $ref: '#/components/schemas/WindowRecords'
+                      - type: object
+                        required: [column, filter, order]
+                        properties:
+                          column: {type: string}
+                          filter: {enum: [none, condition, late], description: What selects the records. Those without a value to rank are left out as well.}
+                          order: {enum: [earliest, largest, smallest], description: Which records come first.}
                   caveats: {$ref: '#/components/schemas/Caveats'}
         default: {$ref: '#/components/responses/Error'}
 components:
@@ -85,16 +97,18 @@ components:
         count: {type: integer}
         records:
           type: array
-          description: The earliest ones by event time.
+          description: The earliest ones by event time, unless an `order` says otherwise.
           items:
             type: object
             properties:
               partition: {type: integer}
               offset: {type: integer}
               event_time_ms: {type: integer}
-              value: {type: string, description: Its first 500 bytes.}
+              value: {type: string, description: 'Its first 500 bytes, or 2,000 with `column`.'}
+              late: {const: true, description: It counts in this window because its own had closed.}
+              ranked_value: {type: [number, 'null'], description: 'The argument of the aggregate, if the order is `largest` or `smallest`.'}
     Caveats:
       type: array
       description: What may be missing or wrong; docs/monitor/dashboard.md explains each.
       items:
-        enum: [deleted, start, end, late_end, watermark, keys, key, lateness, job_start, time_only, unreadable]
+        enum: [deleted, start, end, late_end, watermark, keys, key, lateness, clock, job_start, time_only, unreadable]

@@ -94,6 +94,7 @@ TEST(WindowSearch, SaysWhatItCannotKnow) {
     return found.starts_with('{') ? found.substr(found.rfind('[')) : found;
   };
   EXPECT_EQ(said(searched_script(kSearchedTumble, ",'scan.watermark.idle-timeout'='1 s'")), R"(["lateness"]})");
+  EXPECT_EQ(said(searched_script(kSearchedTumble, ",'scan.watermark.max-wait'='1 s'")), "[]}");
   EXPECT_EQ(said(searched_script(kSearchedTumble, ",'scan.startup.mode'='latest-offset'")), R"(["job_start"]})");
   const std::string twice = std::string("(SELECT * FROM ") + kSearchedTumble + " UNION ALL SELECT * FROM " +
                             kSearchedTumble + ")";
@@ -101,6 +102,8 @@ TEST(WindowSearch, SaysWhatItCannotKnow) {
   EXPECT_EQ(said(searched_script("TABLE(TUMBLE(TABLE v, DESCRIPTOR(pt), INTERVAL '2' SECOND))")),
             "these windows are in processing time, which records do not hold");
   EXPECT_EQ(said(searched_script(kSearchedTumble), {"o", 0, 2000, {{"n", "1"}}}), "`o` has no key column `n`");
+  EXPECT_EQ(said(searched_script(kSearchedTumble), {"o", 0, 2000, {}, 1, "m"}), "`o` has no column `m`");
+  EXPECT_EQ(said(searched_script(twice), {"o", 0, 2000, {}, 1, "n"}), R"(["time_only"]})");
   EXPECT_EQ(said(searched_script(kSearchedTumble), {"p", 0, 2000}), "the job writes no windows to a table `p`");
 }
 
