@@ -133,6 +133,24 @@ await withCluster(secure ? ['--secure'] : [], async ({ home, dir, url, start, we
     assert.deepEqual(wrong, []);
   });
 
+  await test("an alert's link opens the records of its window", async () => {
+    await weir(['topic', 'create', 'access', '-p', 1]);
+    const line = (status) => `{"time":"2024-03-01T12:00:30Z","status":${status}}\n`;
+    await weir(['produce', 'access'], line(200) + line(502));
+    await weir(['monitor', 'add', 'access', '--error', 'status >= 500', '--to', home]);
+    const path = '/?job=access_monitor&column=errors&start=2024-03-01T12:00:00Z&end=2024-03-01T12:01:00Z';
+    await page.goto(`${base}/alerts`);
+    const body = JSON.stringify([{ labels: { alertname: 'Failing' }, annotations: { records_url: url() + path } }]);
+    const init = { method: 'POST', headers: { 'Content-Type': 'application/json', 'X-Requested-With': 'test' }, body };
+    assert.equal(await page.evaluate(async (init) => (await fetch('api/v2/alerts', init)).status, init), 200);
+    await page.getByRole('link', { name: 'Show the records' }).click();
+    assert.equal(decodeURIComponent(page.url()), base + path);
+    await page.reload();
+    await page.getByRole('dialog').getByText('"status":502').waitFor();
+    await button('Close').click();
+    await until('the wall', () => page.url() === `${base}/?job=access_monitor`);
+  });
+
   await test('links, the way back, a download and a write work', async () => {
     await page.goto(`${base}/topics`);
     await page.getByRole('link', { name: 'orders', exact: true }).first().click();

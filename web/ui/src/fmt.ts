@@ -100,6 +100,8 @@ export function moment(t: N, now = Date.now()): string {
   return `${at.toLocaleDateString(dateLocale(), { day: 'numeric', month: 'short', year })} ${clock(t)}`;
 }
 export const clock = (t: N) => (known(t) ? new Date(t).toLocaleTimeString('en-GB') : unknown);
+/** 12:31:00 – 12:32:00, with the dates as in `moment`. The end has none if it is on the same day. */
+export const period = (from: number, to: number) => `${moment(from)} – ${moment(to, from)}`;
 
 /** Replaces {n} by the value of n, and {n|row|rows} by "1 row" or "2 rows". Placeholders without a value stay. */
 export function fill(text: string, values: Record<string, string | number>): string {

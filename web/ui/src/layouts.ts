@@ -43,7 +43,7 @@ const known: Layout[][] = [
 ];
 
 /** A name alone does not say what a column means. So only a complete group has roles, and only if the first one is. */
-export function layoutOf({ metrics }: SeriesTable): Layout {
+export function layoutOf({ metrics }: Pick<SeriesTable, 'metrics'>): Layout {
   const isComplete = (group: Layout) => Object.values(group).every((name) => metrics.includes(name));
   const groups = known.find(([first]) => isComplete(first)) ?? [];
   return Object.assign({}, ...groups.filter(isComplete));

@@ -10,12 +10,18 @@ import { api } from './request';
 import { t, type Key } from './strings';
 
 export interface Results extends Counting {
+  keys: string[];
+  metrics: string[];
   rows: PastRow[];
   caveats: string[];
 }
 
 /** Asks one of the routes that look into a job's table. */
-export const askJob = <T>({ job, table }: SeriesTable, what: string, query: Record<string, string | number>) =>
+export const askJob = <T>(
+  { job, table }: Pick<SeriesTable, 'job' | 'table'>,
+  what: string,
+  query: Record<string, string | number>,
+) =>
   readTopics<T>(api`/v1/jobs/${job}/${what}?` + new URLSearchParams({ ...(query as Record<string, string>), table }));
 
 export const caveatText = (caveat: string) => t(`caveat_${caveat}` as Key);
@@ -24,7 +30,7 @@ export const caveatText = (caveat: string) => t(`caveat_${caveat}` as Key);
 export function usePast(table: TableSeries | undefined, rangeMs: number, zoom: { from: number; to: number } | null) {
   const ask = () => {
     const to = Math.min(zoom?.to ?? Infinity, table!.newestEnd);
-    return readNarrowed<Results>(zoom?.from ?? to - rangeMs, to, async (from, step) => {
+    return readNarrowed<Omit<Results, 'keys' | 'metrics'>>(zoom?.from ?? to - rangeMs, to, async (from, step) => {
       const from_ms = Math.floor(from / step) * step;
       const to_ms = Math.min(Math.ceil(to / step), Math.floor((table!.newestEnd - 1) / step)) * step;
       if (to_ms <= from_ms) return [{ rows: [], caveats: [] }, undefined];

@@ -21,7 +21,7 @@ import {
 } from '../alerts';
 import { exampleCommands } from '../examples';
 import { clock, duration, moment, num } from '../fmt';
-import { AlertName, LabelList, Severity, SilenceForm, useChange } from '../parts/alerts';
+import { AlertName, AlertWindow, LabelList, Severity, SilenceForm, useChange } from '../parts/alerts';
 import { AlertChart } from '../parts/alertchart';
 import { Empty, Panel, Prose, Tag, Waiting, type Level } from '../parts/bits';
 import { RuleFiles } from '../parts/rulefiles';
@@ -231,6 +231,7 @@ const Text = ({ alert }: { alert: Pick<Alert, 'annotations' | 'labels'> }) => {
           </a>
         )}
       </p>
+      <AlertWindow annotations={alert.annotations} />
       <p class="labels">
         <LabelList labels={alert.labels} />
       </p>
@@ -323,7 +324,12 @@ const pastColumns = (now: number): Column<Alert>[] => [
       otherLabels(a.labels)
         .map(([name, value]) => `${name}=${value}`)
         .join(', '),
-    show: (a) => <LabelList labels={a.labels} />,
+    show: (a) => (
+      <>
+        <LabelList labels={a.labels} />
+        <AlertWindow annotations={a.annotations} />
+      </>
+    ),
   },
   { id: 'ended', title: t('ended'), value: (a) => a.ends_ms, show: (a) => moment(a.ends_ms, now), number: true },
   {

@@ -4,6 +4,7 @@ import { Empty, Events, Incomplete, Panel, Prose, newest } from '../parts/bits';
 import { ClusterCharts, JobCharts, chartCounts } from '../parts/charts';
 import { LeftOut } from '../parts/jobresults';
 import { KeyTable } from '../parts/keytable';
+import { LinkedWindow } from '../parts/openwindow';
 import { PinnedPanels } from '../parts/panel';
 import { PanelDialog, panelPoll } from '../parts/pin';
 import { WallHeadline } from '../parts/headline';
@@ -248,6 +249,7 @@ export function Wall() {
       ) : null}
       {panelsFirst && figures}
       {nothing && !isIncomplete() && !started && <NoTopics />}
+      <LinkedWindow />
     </div>
   );
 }

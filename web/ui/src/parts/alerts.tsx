@@ -2,10 +2,11 @@
 import { useState } from 'preact/hooks';
 import { firing, isQuiet, levelOf, nameOf, otherLabels, sentenceOf, type Labels } from '../alerts';
 import { change } from '../request';
-import { duration } from '../fmt';
+import { duration, period } from '../fmt';
 import { silencePoll, alertPoll } from '../poll';
 import { diagnosis, nodeTime } from '../status';
 import { t } from '../strings';
+import { recordsPathOf, windowOf } from '../windowlink';
 import { Panel, Tag } from './bits';
 
 export const Severity = ({ labels }: { labels: Labels }) => (
@@ -23,6 +24,18 @@ export const LabelList = ({ labels }: { labels: Labels }) => (
     ))}
   </>
 );
+
+/** The window that an alert is about, and the link to its records. */
+export function AlertWindow({ annotations }: { annotations: Labels }) {
+  const [window, path] = [windowOf(annotations), recordsPathOf(annotations)];
+  if (!window && !path) return null;
+  return (
+    <p class="alert-window">
+      {window && <span class="muted">{t('alertWindow', { period: period(window.start, window.end) })}</span>}
+      {path && <a href={path}>{t('showRecords')}</a>}
+    </p>
+  );
+}
 
 const shownMax = 5;
 const isMuted = (name: string) =>
@@ -52,6 +65,7 @@ export function FiringPanel() {
                 .join(' · ')}
             </span>
             <span class="muted">{duration(Math.max(0, now - a.starts_ms))}</span>
+            <AlertWindow annotations={a.annotations} />
           </li>
         ))}
       </ol>

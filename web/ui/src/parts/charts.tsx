@@ -15,10 +15,11 @@ import { nodeTime } from '../status';
 import { channel } from '../store';
 import { t, type Key } from '../strings';
 import type { JobView } from '../types';
+import type { Sought } from '../windowlink';
 import { zoom } from '../zoom';
 import type { ChartProps } from './chart';
 import { LimitedChart } from './limits';
-import { WindowDialog, type Point } from './window';
+import { WindowDialog } from './openwindow';
 
 /** Fewer charts than this leave the wall empty: the cluster's fill it up. */
 const chartsMin = 4;
@@ -92,7 +93,7 @@ interface JobChartsProps {
 
 export function JobCharts({ frame: all, range, until, step, counting, select }: JobChartsProps) {
   const frame = useMemo(() => withGaps(step ? thin(all, step, counting) : all, step), [all, step, counting]);
-  const [point, setPoint] = useState<Point | null>(null);
+  const [sought, setSought] = useState<Sought>();
   const { table } = frame;
   const last = frame.xs[frame.xs.length - 1] ?? 0;
   const { span, since } = extentOf(frame.xs, range);
@@ -106,8 +107,9 @@ export function JobCharts({ frame: all, range, until, step, counting, select }: 
   });
   const pick = (id: string, i: number, k: number) => {
     const to = Math.round(frame.xs[i] * 1000);
-    const metric = table.metrics.indexOf(columnOf(table, id));
-    setPoint({ table, key: frame.keys[k], metric, from: (Math.ceil(to / step!) - 1) * step!, to });
+    const key = Object.fromEntries(table.keys.map((name, n) => [name, frame.keys[k][n]]));
+    const from = (Math.ceil(to / step!) - 1) * step!;
+    setSought({ job: table.job, table: table.table, column: columnOf(table, id), key, from, end: to });
   };
   return (
     <>
@@ -127,7 +129,7 @@ export function JobCharts({ frame: all, range, until, step, counting, select }: 
           onPick={step ? (i, k) => pick(id, i, k) : undefined}
         />
       ))}
-      {point && <WindowDialog point={point} onClose={() => setPoint(null)} />}
+      {sought && <WindowDialog sought={sought} onClose={() => setSought(undefined)} />}
     </>
   );
 }

@@ -1,14 +1,17 @@
 // The row of figures on the wall: what the job's table has, filled up with what is known of the cluster.
+import { useState } from 'preact/hooks';
 import { byteRate, compact, duration, ms, pct, plain, rate, timeUnits } from '../fmt';
-import { ownColumn, type Frame } from '../frame';
+import { columnOf, ownColumn, type Frame } from '../frame';
 import type { History } from '../history';
 import { isOfRequests, type Role } from '../layouts';
 import type { Counts } from '../overview';
 import { minuteAgo, trendWithGaps } from '../points';
 import { t } from '../strings';
 import type { HealthView } from '../types';
+import type { Sought } from '../windowlink';
 import { Spark } from './chart';
 import { titleOf } from './charts';
+import { WindowDialog } from './openwindow';
 
 type Trend = (number | null)[];
 interface TileProps {
@@ -24,6 +27,7 @@ interface TileProps {
   live?: boolean;
   /** Fewer than there should be. */
   short?: boolean;
+  onOpen?: () => void;
 }
 
 /** The change against one minute ago, as a share of it; for ratios in percentage points. */
@@ -40,13 +44,16 @@ function change(trend: Trend, xs: number[], ratio?: boolean): { text: string; wa
   };
 }
 
-function Tile({ label, text, note, trend, xs, good, ratio, live, short }: TileProps) {
+function Tile({ label, text, note, trend, xs, good, ratio, live, short, onOpen }: TileProps) {
   const delta = trend && xs ? change(trend, xs, ratio) : null;
   const tone = !delta || !delta.way || !good ? '' : delta.way > 0 === (good === 'up') ? 'better' : 'worse';
   const [, value, unit] = text.match(/^(.*\d) ?(\D*)$/) ?? ['', text, ''];
   return (
-    <div class={live ? 'tile live' : 'tile'} data-kpi={label}>
-      <div class="label">{label}</div>
+    <div class={live ? 'tile live' : 'tile'} data-kpi={label} onClick={onOpen}>
+      <div class="label">
+        {/* For the keyboard. Its click reaches the tile. */}
+        {onOpen ? <button aria-label={`${label}: ${t('showRecords')}`}>{label}</button> : label}
+      </div>
       <div class={short ? 'value short' : 'value'}>
         {value}
         {unit && <small>{unit}</small>}
@@ -73,13 +80,15 @@ type Format = (v: number | null) => string;
 const last = (trend: Trend) => trend[trend.length - 1] ?? null;
 const perSecond: Format = (v) => rate(v).replace('/', ' /');
 
-function jobTiles(frame: Frame): TileProps[] {
+function jobTiles(frame: Frame, open: (sought: Sought) => void): TileProps[] {
   const { table, totals, keyCount, extra, windowMs } = frame;
   const requests = isOfRequests(table);
   const tile = (id: string, format: Format, more: Omit<TileProps, 'text'>, trend = totals.of.get(id)): TileProps[] => {
     const key = keyCount > 1 && totals.highest.get(id);
     const note = key ? t(requests && id === 'p95' ? 'slowest' : 'highestKey', { s: key }) : undefined;
-    return trend ? [{ text: format(last(trend)), ...trendWithGaps(frame, trend), note, ...more }] : [];
+    const end = Math.round(frame.xs[frame.xs.length - 1] * 1000);
+    const onOpen = () => open({ job: table.job, table: table.table, column: columnOf(table, id), key: {}, end });
+    return trend ? [{ text: format(last(trend)), ...trendWithGaps(frame, trend), note, onOpen, ...more }] : [];
   };
   // Less is better for a time, but not for an amount.
   const valued = (role: Role) =>
@@ -96,7 +105,8 @@ function jobTiles(frame: Frame): TileProps[] {
 
 export function Tiles(props: { frame: Frame | null; health?: HealthView; counts?: Counts; history: History }) {
   const { frame, health, counts, history } = props;
-  const tiles = frame ? jobTiles(frame) : [];
+  const [sought, setSought] = useState<Sought>();
+  const tiles = frame ? jobTiles(frame, setSought) : [];
   const { xs } = history;
   const records = last(history.ofTopics('records_in_rate'));
   const recordsNote =
@@ -127,10 +137,13 @@ export function Tiles(props: { frame: Frame | null; health?: HealthView; counts?
     );
   }
   return (
-    <div class="tiles">
-      {[...tiles, ...cluster.map((tile) => ({ ...tile, live: true }))].slice(0, tilesMax).map((tile) => (
-        <Tile key={`${tile.live}/${tile.label}`} {...tile} />
-      ))}
-    </div>
+    <>
+      <div class="tiles">
+        {[...tiles, ...cluster.map((tile) => ({ ...tile, live: true }))].slice(0, tilesMax).map((tile) => (
+          <Tile key={`${tile.live}/${tile.label}`} {...tile} />
+        ))}
+      </div>
+      {sought && <WindowDialog sought={sought} onClose={() => setSought(undefined)} />}
+    </>
   );
 }

@@ -1,183 +1,131 @@
-// What lies behind a point of a job's chart: the rows of its window, and the records that were counted or came late.
+// What lies behind a point of a job's chart: the windows that it stands for, and the rows of one of them.
 import { useState } from 'preact/hooks';
-import { clock, int, moment, plain } from '../fmt';
-import type { SeriesTable } from '../live';
+import { int, plain, period } from '../fmt';
+import type { PastRow } from '../frame';
 import { askJob, caveatText, type Results } from '../past';
 import { useAnswer } from '../poll';
-import { api } from '../request';
+import { highestFirst, rowOfKey, windowsOf } from '../standout';
 import { t } from '../strings';
-import { Prose, Waiting } from './bits';
-import { Dialog, Failure, Field } from './forms';
+import type { Sought } from '../windowlink';
+import { Waiting } from './bits';
+import { Failure, Field } from './forms';
+import { WindowRecords } from './windowrecords';
 
-/** It stands for the windows of one key that end in (from, to]. */
-export interface Point {
-  table: SeriesTable;
-  key: string[];
-  metric: number;
-  from: number;
-  to: number;
-}
-interface Found {
-  count: number;
-  records: { partition: number; offset: number; event_time_ms: number; value: string }[];
-}
 const rowsMax = 100;
-const same = (a: string[], b: string[]) => a.every((value, i) => value === b[i]);
-const fine = (ms: number) => `${clock(ms)}.${String(new Date(ms).getMilliseconds()).padStart(3, '0')}`;
 
-function Records({ title, found, topic }: { title: string; found: Found; topic: string }) {
-  const { count, records } = found;
+interface RowsProps {
+  results: Results;
+  rows: PastRow[];
+  chosen?: PastRow;
+  column: string;
+  choose: (row: PastRow) => void;
+}
+
+function Rows({ results: { keys, metrics }, rows, chosen, column, choose }: RowsProps) {
+  const { start_ms, end_ms } = chosen ?? rows[0];
+  const classOf = (name: string) => (name === column ? 'n sought' : 'n');
   return (
     <section>
       <h3>
-        {title}: {int(count)} {count > records.length && <small>{t('windowFirst', { n: records.length })}</small>}
+        {t('windowRows', { period: period(start_ms, end_ms) })}{' '}
+        {rows.length > rowsMax && <small>{t('panelFirstRows', { n: rowsMax })}</small>}
       </h3>
-      {count > 0 && (
-        <div class="scroll" tabIndex={0} role="group" aria-label={title}>
-          <table>
-            <thead>
-              <tr>
-                <th>{t('windowEventTime')}</th>
-                <th>{t('windowPlace')}</th>
-                <th>{t('windowValue')}</th>
-              </tr>
-            </thead>
-            <tbody>
-              {records.map(({ partition, offset, event_time_ms, value }) => (
-                <tr key={`${partition}/${offset}/${event_time_ms}`}>
-                  <td>{fine(event_time_ms)}</td>
-                  <td>
-                    <a href={api`/topics/${topic}?partition=${partition}&from=${offset}&to=${offset + 1}`}>
-                      {partition} / {offset}
-                    </a>
-                  </td>
-                  <td>
-                    <code>{value}</code>
-                  </td>
-                </tr>
+      <div class="scroll rows" tabIndex={0} role="group" aria-label={t('rows')}>
+        <table>
+          <thead>
+            <tr>
+              {keys.length > 0 && <th>{keys.join(' · ')}</th>}
+              {metrics.map((name) => (
+                <th key={name} class={classOf(name)}>
+                  {name}
+                </th>
               ))}
-            </tbody>
-          </table>
-        </div>
-      )}
+            </tr>
+          </thead>
+          <tbody>
+            {rows.slice(0, rowsMax).map((r) => (
+              <tr key={JSON.stringify(r.key)} class={r === chosen ? 'chosen' : ''}>
+                {keys.length > 0 && (
+                  <td>
+                    <label class="check">
+                      <input type="radio" name="key" checked={r === chosen} onChange={() => choose(r)} />
+                      {r.key.join(' · ') || '""'}
+                    </label>
+                  </td>
+                )}
+                {r.mean.map((v, m) => (
+                  <td key={m} class={classOf(metrics[m])} title={String(v)}>
+                    {plain(v === null ? v : Number(v))}
+                  </td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
     </section>
   );
 }
 
-function Behind({ table, values, start, end }: { table: SeriesTable; values: string[]; start: number; end: number }) {
-  const query = {
-    start_ms: start,
-    end_ms: end,
-    ...Object.fromEntries(table.keys.map((k, i) => [`key.${k}`, values[i]])),
-  };
-  const { value, error } = useAnswer(JSON.stringify(query), () =>
-    askJob<{ topic: string; counted: Found; late: Found; caveats: string[] }>(table, 'window', query),
+function Window({ sought }: { sought: Sought }) {
+  const { end, column } = sought;
+  const [key, setKey] = useState(sought.key);
+  const { value: results, error } = useAnswer(String(end), () =>
+    askJob<Results>(sought, 'results', { from_ms: end - 1, to_ms: end }),
   );
-  if (!value) return error ? <Failure text={t('windowNoRecords', { why: error })} /> : <Waiting />;
-  const { topic, counted, late, caveats } = value;
-  const of = values.length && !caveats.includes('time_only') ? ` (${values.join(' · ')})` : '';
+  if (!results && !error) return <Waiting />;
+  // A link names its window, so its records do not depend on the rows, which the user may not be allowed to read.
+  const unlisted = sought.start !== undefined && <WindowRecords sought={sought} />;
+  if (!results) return unlisted || <Failure text={error!} />;
+  const ranked = highestFirst(results, column);
+  const first = rowOfKey(results.keys, ranked, sought.key);
+  const rows = first ? [first, ...ranked.filter((r) => r !== first)] : ranked;
+  const row = rowOfKey(results.keys, rows, key);
+  const keyOf = (r: PastRow) => Object.fromEntries(results.keys.map((name, k) => [name, r.key[k]]));
   return (
     <>
-      {caveats.length > 0 && (
-        <p class="notice">
-          <Prose text={caveats.map(caveatText).join(' ')} />
-        </p>
+      {!row && <p class="notice">{[t('windowGone'), ...results.caveats.map(caveatText)].join(' ')}</p>}
+      {rows.length > 0 && <Rows {...{ results, rows, column }} chosen={row} choose={(r) => setKey(keyOf(r))} />}
+      {row ? (
+        <WindowRecords sought={{ ...sought, key: keyOf(row), start: row.start_ms }} results={results} row={row} />
+      ) : (
+        unlisted
       )}
-      <Records title={t('windowLate') + of} found={late} topic={topic} />
-      <Records title={t('windowInput') + of} found={counted} topic={topic} />
-      <a href={api`/topics/${topic}?from=${`@${start}`}&to=${`@${end}`}`}>{t('windowTopic', { topic })}</a>
     </>
   );
 }
 
-function Window({ point: { table, key }, end }: { point: Point; end: number }) {
-  const [chosen, choose] = useState(key);
-  const { value, error } = useAnswer(String(end), () =>
-    askJob<Results>(table, 'results', { from_ms: end - 1, to_ms: end }),
+export function Windows({ sought }: { sought: Sought }) {
+  const single = sought.from === undefined;
+  const { value, error } = useAnswer(single ? '' : 'windows', () =>
+    windowsOf(sought, (from_ms, to_ms, step_ms) => askJob<Results>(sought, 'results', { from_ms, to_ms, step_ms })),
   );
+  const [chosen, choose] = useState<number>();
+  if (single) return <Window sought={sought} />;
   if (!value) return error ? <Failure text={error} /> : <Waiting />;
-  const rows = [...value.rows].sort((a, b) => +same(b.key, key) - +same(a.key, key)).slice(0, rowsMax);
-  const row = rows.find((r) => same(r.key, chosen)) ?? rows[0];
-  if (!row) return <p class="notice">{[t('windowGone'), ...value.caveats.map(caveatText)].join(' ')}</p>;
+  const count = value.listed.reduce((sum, r) => sum + r.windows, 0);
+  const { highest } = value;
+  const offered = [...value.listed.filter((r) => r.end_ms !== highest?.end_ms), ...(highest ? [highest] : [])];
+  const end = chosen ?? highest?.end_ms ?? sought.end;
   return (
     <>
-      <section>
-        <h3>
-          {t('windowRows', { from: moment(row.start_ms), to: moment(end) })}{' '}
-          {value.rows.length > rowsMax && <small>{t('panelFirstRows', { n: rowsMax })}</small>}
-        </h3>
-        <div class="scroll" tabIndex={0} role="group" aria-label={t('rows')}>
-          <table>
-            <thead>
-              <tr>
-                {table.keys.length > 0 && <th>{table.keys.join(' · ')}</th>}
-                {table.metrics.map((name) => (
-                  <th key={name} class="n">
-                    {name}
-                  </th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {rows.map((r) => (
-                <tr key={JSON.stringify(r.key)} class={r === row ? 'chosen' : ''}>
-                  {table.keys.length > 0 && (
-                    <td>
-                      <label class="check">
-                        <input type="radio" name="key" checked={r === row} onChange={() => choose(r.key)} />
-                        {r.key.join(' · ') || '""'}
-                      </label>
-                    </td>
-                  )}
-                  {r.mean.map((v, m) => (
-                    <td key={m} class="n" title={String(v)}>
-                      {plain(v === null ? v : Number(v))}
-                    </td>
-                  ))}
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-      </section>
-      <Behind table={table} values={row.key} start={row.start_ms} end={end} />
-    </>
-  );
-}
-
-export function WindowDialog({ point, onClose }: { point: Point; onClose: () => void }) {
-  const { table, key, metric, from, to } = point;
-  const { value, error } = useAnswer('windows', () => askJob<Results>(table, 'results', { from_ms: from, to_ms: to }));
-  const [chosen, choose] = useState<number>();
-  const windows = value?.rows.filter((r) => same(r.key, key)) ?? [];
-  const count = windows.reduce((sum, r) => sum + r.windows, 0);
-  // Among several windows, the user is most likely looking for the one that stands out.
-  const highest = [...windows].sort((a, b) => Number(b.mean[metric]) - Number(a.mean[metric]))[0];
-  const end = chosen ?? highest?.end_ms ?? to;
-  return (
-    <Dialog wide title={t('windowTitle', { table: table.table })} onClose={onClose}>
-      <div class="form behind">
-        {count > 1 && (
-          <Field
-            label={t('windowSeveral', { n: int(count) })}
-            hint={count > windows.length ? t('windowZoomIn') : undefined}
-          >
-            <select value={end} onChange={(e) => choose(+e.currentTarget.value)}>
-              {windows.map((r) => (
+      {count > 1 && (
+        <Field
+          label={t('windowSeveral', { n: int(count) })}
+          hint={count > offered.length ? t('windowZoomIn') : undefined}
+        >
+          <select value={end} onChange={(e) => choose(+e.currentTarget.value)}>
+            {offered
+              .sort((a, b) => a.end_ms - b.end_ms)
+              .map((r) => (
                 <option key={r.end_ms} value={r.end_ms}>
-                  {moment(r.start_ms)} – {clock(r.end_ms)}
+                  {period(r.start_ms, r.end_ms)}
                 </option>
               ))}
-            </select>
-          </Field>
-        )}
-        {value ? <Window point={point} end={end} /> : error ? <Failure text={error} /> : <Waiting />}
-        <div class="form-end">
-          <button class="control" onClick={onClose}>
-            {t('close')}
-          </button>
-        </div>
-      </div>
-    </Dialog>
+          </select>
+        </Field>
+      )}
+      <Window sought={{ ...sought, end }} />
+    </>
   );
 }
