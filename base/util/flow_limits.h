@@ -98,8 +98,9 @@ inline constexpr Duration kRoundPauseMax = 12ms;
 /// A follower holds what its disk writes in this time for each leader. That is less than half of a lane, so no leader
 /// can take the disk from the others.
 inline constexpr Duration kUnwrittenTime = 100ms;
-/// A follower asks a link that is the limit for this share of its rate. The rest empties its queue.
-inline constexpr double kPace = 0.95;
+/// A follower asks a link that is the limit for this share of its rate. The rest carries requests and heartbeats, and
+/// empties its queue.
+inline constexpr double kPace = 0.9;
 /// On a fast disk, the fetch that acknowledges records is due within this time, and saves a poll.
 inline constexpr Duration kFetchGrace = 1ms;
 /// From this round trip on, a follower does not wait for a response before it sends the next fetch.

@@ -12,9 +12,9 @@ size_t Admission::allowance(const State& lane) const {
   return std::min<size_t>(lane.model.window() + flow::kWindowMin, bytes_max_ / std::max<size_t>(busy_lanes_, 1));
 }
 
-/// With one request at a time, the disks and links would wait for each other.
+/// With fewer requests, the leader's disk, the links and the followers' disks would wait for each other.
 bool Admission::has_room(const State& lane) const {
-  return lane.under_way < allowance(lane) || lane.requests - lane.light_requests < 2;
+  return lane.under_way < allowance(lane) || lane.requests - lane.light_requests < 3;
 }
 
 bool Admission::ask(Request& request, Sender& sender, MonoTime now) {

@@ -14,7 +14,7 @@ namespace weir::broker {
 /// finish soon. Pure.
 ///
 /// - Requests that wait for the same nodes share a **lane**. So a slow or failed replica holds up only its own lanes.
-/// - A lane has an allowance of bytes: the window of its model. It always takes two requests.
+/// - A lane has an allowance of bytes: the window of its model. It always takes three requests.
 /// - Beyond that, senders take turns by their bytes. One that sends little therefore goes first.
 /// - Small requests of such senders also have a least share of the allowance, and do not wait while it has room.
 class Admission {
