@@ -100,6 +100,17 @@ TEST(Backlog, CountsInItsOwnWindowsInAnyOrderAlsoAcrossARestart) {
   EXPECT_THAT(late_counts(w), ElementsAre("00:10: 3/0", "00:20: 1/0", "08:20: 1/1", "08:30: 1/0"));
 }
 
+TEST(Backlog, OfADeletedTopicHoldsNoWindowOfTheNewOne) {
+  World w({std::vector(20, record(1000))});
+  w.compiled = compile_job(counting_late(std::string(kCountsLate) + kHoldsBacklog));
+  w.start();
+  ++w.ids["in"];
+  w.inputs["in"] = {{record(15'000), record(25'000)}};
+  w.wake();
+  for (int i = 0; i < 10; ++i) w.runtime.advance(1s);
+  EXPECT_THAT(late_counts(w), ElementsAre("00:10: 20/0", "00:20: 1/0"));
+}
+
 TEST(Backlog, ThatOutgrowsTheStateLetsWindowsCloseAndLosesNothing) {
   constexpr int64_t kRecords = 20'000;
   for (uint64_t seed = 1; seed <= 3; ++seed) {

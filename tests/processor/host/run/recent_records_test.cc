@@ -129,6 +129,16 @@ TEST_F(RecentRecordsTest, AnotherNodeContinuesTheWarning) {
   EXPECT_THAT(after(1, {1, 0, 1}), HasSubstr("11 of the last 101"));
 }
 
+TEST_F(RecentRecordsTest, TheNextRunOnTheSameNodeCountsFromItsFirstRecord) {
+  after(1, {100, 0, 10});
+  losses.begin_run(status);
+  // No checkpoint has these.
+  info.stats.rows_set_aside = 0;
+  info.inputs[0].partitions[0].progress.left_out = 0;
+  after(1);
+  EXPECT_THAT(after(1, {100, 0, 5}), HasSubstr("15 of the last 200"));
+}
+
 TEST_F(RecentRecordsTest, AnIdleJobKeepsItsStatus) {
   after(1, {100, 1});
   const std::string written = status.to_json();

@@ -60,6 +60,19 @@ TEST_F(JudgedWindows, ABadOneAmongGoodOnesIsAnnouncedOnceHoweverLateItComes) {
   EXPECT_THAT(told(), IsEmpty());
 }
 
+TEST_F(JudgedWindows, ARowCountsThoughOthersOfItsWindowHaveComeEarlier) {
+  for (const double minute : {1.0, 1.25, 1.5, 1.75}) {
+    now_ = kNoonMs;
+    begin("> 5");
+    until(minute);
+    arrive(0, {1});
+    until(minute + 0.75);
+    arrive(0, {9}, "b");
+    until(5);
+    EXPECT_THAT(told(), ElementsAre("b 12:00 9")) << minute;
+  }
+}
+
 TEST_F(JudgedWindows, AnAlertWaitsForTheNextMessageOfItsGroup) {
   begin("> 5");
   until(2);
