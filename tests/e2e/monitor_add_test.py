@@ -1,6 +1,6 @@
 """`weir monitor add` over dirty logs in the formats of well-known programs: right figures, the right alert, and a count of what was left out.
 
-  monitor_add_test.py [-k logs|replacing|without_rules|restart|blindness|renewing]
+  monitor_add_test.py [-k logs|replacing|without_rules|restart|blindness|without_metrics|renewing]
 """
 import collections
 import datetime
@@ -281,6 +281,20 @@ def blindness():
         wait_for("one alert", 60, lambda: [a["state"] for a in json.loads(get(cluster, other, "/api/v1/alerts"))["data"]["alerts"]] == ["firing"], every=0.5)
 
 
+def without_metrics():
+    """The alert on blindness also fires on a node that keeps no metrics of its own."""
+    with Cluster(1, settings={"weir.metrics.interval.ms": 0}) as cluster, tempfile.TemporaryDirectory() as folder:
+        node = Node(cluster, folder)
+        node.send("access", LOGS["caddy"][0], dirt=False)
+        node.add("access", "--window", "10s")
+        wait_for("the first rows", 60, lambda: node.rows("access_monitor"), every=0.5)
+        for _ in range(20):
+            node.producer.produce("access", "panic: out of memory", partition=2)
+        assert node.producer.flush(30) == 0
+        wait_for("the alert", 60, lambda: node.firing() == [("access_monitor_left_out", "access_monitor")], every=0.5)
+        assert node.promql("count({__name__=~'weir_.+'})", time.time() * 1000) == [1]
+
+
 def renewing():
     """A monitor that drops late records gets a note, and the same command renews it with the windows whose input is gone."""
     with Cluster(1, settings={"weir.version.max": 5}) as cluster, tempfile.TemporaryDirectory() as folder:
@@ -315,4 +329,4 @@ def renewing():
 
 
 if __name__ == "__main__":
-    main([logs, replacing, without_rules, restart, blindness, renewing])
+    main([logs, replacing, without_rules, restart, blindness, without_metrics, renewing])

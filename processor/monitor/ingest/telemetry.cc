@@ -10,6 +10,22 @@
 
 namespace weir::processor::monitor {
 
+namespace {
+
+constexpr int64_t kLeftOutIntervalMs = 5000;
+
+std::string left_out_lines(std::string_view page) {
+  constexpr std::string_view kStart = "\nweir_job_left_out_ratio{";
+  std::string lines;
+  for (size_t at = page.find(kStart); at != std::string_view::npos; at = page.find(kStart, at + 1)) {
+    const std::string_view line = page.substr(at + 1, page.find('\n', at + 1) - at);
+    if (!line.ends_with(" 0\n")) lines += line;
+  }
+  return lines;
+}
+
+}  // namespace
+
 /// Decides what each round writes. Lives on the encoder's thread.
 class Telemetry::Rounds {
  public:
@@ -81,15 +97,14 @@ class Telemetry::Rounds {
 Telemetry::Telemetry(service::Node& node, io::Runtime& encoder, Duration interval, Page page)
     : node_(node),
       encoder_(encoder),
-      interval_ms_(interval / std::chrono::milliseconds(1)),
+      writes_all_(interval > Duration{0}),
+      interval_ms_(writes_all_ ? interval / std::chrono::milliseconds(1) : kLeftOutIntervalMs),
       page_(std::move(page)),
       rounds_(std::make_shared<Rounds>(Label{"node", std::to_string(node.node_id())})),
       writer_(node, encoder, kMetricsTopic),
       timer_([this] { tick(); }) {}
 
-void Telemetry::start() {
-  if (interval_ms_ > 0) arm();
-}
+void Telemetry::start() { arm(); }
 
 void Telemetry::stop() {
   lifetime_.end();
@@ -112,17 +127,19 @@ WallMillis Telemetry::slot_at(WallMillis now) const {
 void Telemetry::tick() {
   const WallMillis time = slot_at(node_.runtime.wall_now());
   arm();
-  if (busy_ || skip_-- > 0) return;
+  if (busy_ || skip_-- > 0 || (!writes_all_ && !node_.topic(kJobsTopic))) return;
   busy_ = true;
   const auto topic = node_.topic(kMetricsTopic);
   const bool continues = topic && topic->partitions == 1 && topic->id == std::exchange(written_to_, {});
   page_([this, alive = lifetime_.watch(), &encoder = encoder_, &shard = node_.runtime, rounds = rounds_, time,
-         continues](std::string page) {
+         continues, writes_all = writes_all_](std::string page) {
+    if (!writes_all) page = left_out_lines(page);
     encoder.post([this, alive, &shard, rounds, time, continues, page = std::move(page)] {
       shard.post([this, alive, round = rounds->next(page, time, continues)]() mutable {
         if (!alive) return;
         skip_ = static_cast<int64_t>(round.series) * 1000 / kSamplesPerSecondMax / interval_ms_;
-        write(std::move(round.samples), std::move(round.end));
+        busy_ = !round.samples.empty() || !round.end.empty();
+        if (busy_) write(std::move(round.samples), std::move(round.end));
       });
     });
   });

@@ -18,6 +18,9 @@ using weir::kMetricsTopic;
 /// Most series are those of partitions, and most of them stand still. Such a series is written when it changes, and
 /// otherwise every kUnchangedMsMax. One record at the end of the round stands for the others (kUnchangedSince), so
 /// queries see a sample of each series in each round.
+///
+/// Without an interval, it writes only the share of records that jobs leave out, and only while there are some. The
+/// rule of each monitor on its blindness needs that.
 class Telemetry {
  public:
   static constexpr int64_t kSamplesPerSecondMax = 2000;
@@ -44,6 +47,7 @@ class Telemetry {
 
   service::Node& node_;
   io::Runtime& encoder_;
+  const bool writes_all_;
   const int64_t interval_ms_;
   const Page page_;
   const std::shared_ptr<Rounds> rounds_;
