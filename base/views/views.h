@@ -508,7 +508,8 @@ struct JobInputView {
   std::optional<BrokerId> node;            // that reads the records: the partition's leader, or the job's own node
   /// The record with the latest event time lies from the first of these offsets to the last; only for the diagnosis.
   std::optional<Offset> latest_first{}, latest_last{};
-  std::optional<Offset> broken_at{};  // the record that has failed the job; only for the diagnosis
+  std::optional<Offset> broken_at{};  // the record that has failed the job, or the last one left out; only for the
+                                      // diagnosis
 
   template <class V>
   void fields(V& v) const {
@@ -538,11 +539,10 @@ struct JobTrendsView {
   std::optional<WallMillis> lagging_since_ms;  // it has had records to read ever since
   std::optional<WallMillis> input_ms;          // when it last read any, or started
   std::optional<WallMillis> refused_ms;        // when a sink last refused a row
-  /// The latest stretch in which it dropped many rows as late: when it began, when it last did, and how many of how
-  /// many.
+  /// The recent rows that it has dropped as late: since when, when it last did, and how many of how many by then.
   std::optional<WallMillis> late_since_ms, late_last_ms;
   int64_t late_rows = 0, late_of_rows = 0;
-  /// The same for a stretch in which it skipped nearly all records as unreadable.
+  /// The same for unreadable records.
   std::optional<WallMillis> skipped_since_ms, skipped_last_ms;
   int64_t skipped_rows = 0, skipped_of_rows = 0;
 

@@ -7,7 +7,7 @@ namespace weir::processor::host {
 
 /// What a draft needs to know besides the sample.
 struct MonitorSetting {
-  WeirVersion level = kNewestLevel;  // of the cluster
+  WeirVersion level = kNewestLevel;  // the cluster's
   bool is_large = false;             // the topic has too many records for the preview to read them all
 };
 

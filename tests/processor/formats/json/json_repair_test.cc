@@ -39,7 +39,8 @@ TEST(JsonRepair, WhatItHasMendedNeedsNoMoreRepair) {
     std::string text = R"({"a":)";
     for (size_t n = random() % 10; n > 0; --n) text += kSigns[random() % kSigns.size()];
     const std::string once = repaired_json(text + "}");
-    if (JsonReader(once).skip_value()) ASSERT_EQ(repaired_json(once), once) << text;
+    if (!JsonReader(once).skip_value()) continue;
+    ASSERT_EQ(repaired_json(once), once) << text;
   }
 }
 
