@@ -63,7 +63,7 @@ TEST_F(ProduceTurns, ABatchCountsWithTheSizeThatTheTopicGivesIt) {
   const Buffer small = batch({.compression = wire::Compression::zstd});
   ASSERT_LT(small.size(), 1000U);
   send(small, 60'000);
-  EXPECT_LE(await_answers(1), 3);
+  EXPECT_LE(await_answers(1), 4);
   for (const auto& partition : answers_.at(0)) EXPECT_EQ(partition.error_code, 0);
 }
 

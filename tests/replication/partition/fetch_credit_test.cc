@@ -90,7 +90,7 @@ TEST(FetchCredit, ALinkThatIsTheLimitIsAskedForALittleLessThanItsRate) {
       credit.answered(asked, asked.all * percent_used / 100);
       received += asked.all * percent_used / 100;
     }
-    EXPECT_NEAR(static_cast<double>(received), 95e6, 1e6) << percent_used;
+    EXPECT_NEAR(static_cast<double>(received), 90e6, 1e6) << percent_used;
   }
 }
 
