@@ -43,6 +43,10 @@ std::optional<DiskQueue::Room> DiskQueue::room_beside_urgent(ServiceClass servic
 
 bool DiskQueue::is_open(ServiceClass service, MonoTime now) const {
   if (draining_ && service > ServiceClass::light) return false;
+  const Class& flushing = of(ServiceClass::flushing);
+  if (compaction_behind_ && service > ServiceClass::light && flushing.under_way > 0 &&
+      of(service).served > flushing.served)
+    return false;
   if (const auto room = room_beside_urgent(service, now); room && room->used >= room->bytes && operations_ > 0)
     return false;
   if (under_way_ < model_.window()) return true;

@@ -43,6 +43,9 @@ class DiskQueue {
 
   /// Whether clients would soon wait for flushing and upkeep, which then give way to nobody.
   void set_hurried(bool hurried) { hurried_ = hurried; }
+  /// Compaction has one operation after the other, so it seldom waits, and the weights would give it only half of the
+  /// disk. While it is behind, they also hold against flushing that is under way.
+  void set_compaction_behind(bool behind) { compaction_behind_ = behind; }
   /// While the disk drains for a probe, only control and light work begins.
   void set_draining(bool draining) { draining_ = draining; }
   bool is_draining() const { return draining_; }
@@ -78,7 +81,7 @@ class DiskQueue {
   uint64_t under_way_ = 0, entry_bytes_ = 0;
   size_t operations_ = 0;
   MonoTime record_at_{INT64_MIN / 2}, light_at_{INT64_MIN / 2};
-  bool hurried_ = false, draining_ = false;
+  bool hurried_ = false, compaction_behind_ = false, draining_ = false;
 };
 
 }  // namespace weir::log

@@ -47,6 +47,7 @@ class DiskScheduler {
   void ask(Kind kind, uint64_t bytes, Go go);
   /// Whether an entry may go to the journal without a turn.
   bool has_room(ServiceClass service) const { return queue_.has_room(service, runtime_.now()); }
+  void set_compaction_behind(bool behind) { queue_.set_compaction_behind(behind); }
   /// The most that one operation should carry.
   uint64_t step_bytes() const { return model().window() / 2; }
   const ResourceModel& model() const { return queue_.model(); }

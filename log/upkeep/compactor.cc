@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/util/diag.h"
-#include "base/util/gather.h"
 #include "log/batch.h"
 #include "log/faults.h"
 
@@ -31,34 +30,6 @@ int64_t patience_ms(const CompactionQueue::Waiting& waiting) {
 
 Offset purgeable_below(const PartitionLogImpl& log) {
   return mutations().compact_ignores_replicas ? INT64_MAX : log.replicated_offset();
-}
-
-/// Like PartitionLog::read(), for up to kPartsMax times the bytes. One read has one operation at the disk, and so gets
-/// at most half of a busy one, whatever its class. Compaction needs more than that, because it reads each record twice.
-void read_in_parts(PartitionLogImpl& log, const ReadRequest& request, std::function<void(Result<ReadResult>)> done) {
-  constexpr size_t kPartsMax = 4;
-  const Segment& s = *log.contents().segments[log.contents().segment_of(request.from)];
-  std::vector parts{request};
-  while (s.indexes_loaded && parts.size() < kPartsMax) {
-    const FilePos begin = s.index.lookup(parts.back().from).value();
-    const uint64_t bytes = std::min<uint64_t>(request.max_bytes, (s.size - begin) / (kPartsMax + 1 - parts.size()));
-    const auto last = s.index.cut(begin, begin + bytes, std::min(s.end, request.up_to) - 1);
-    if (!last) break;
-    parts.back().up_to = parts.back().enough_at = last->offset + 1;
-    parts.back().max_bytes *= 2;  // for the batch at `last`
-    parts.emplace_back(request).from = last->offset + 1;
-  }
-  const auto read = [&](size_t i, auto ended) { log.read(parts[i], std::move(ended)); };
-  gather<ReadResult>(parts.size(), read, [parts, done = std::move(done)](Result<std::vector<ReadResult>> got) {
-    if (!got) return done(got.error());
-    ReadResult all = std::move(got->front());
-    // A part may have ended early.
-    for (size_t i = 1; i < parts.size() && all.next_offset == parts[i].from; ++i) {
-      std::ranges::move((*got)[i].batches, std::back_inserter(all.batches));
-      all.next_offset = (*got)[i].next_offset;
-    }
-    done(std::move(all));
-  });
 }
 
 }  // namespace
@@ -105,7 +76,7 @@ struct Compactor::Pass : io::Completion {
   /// Whatever was read before a truncation may be wrong now, and a repair comes first. A later tick begins again.
   bool stale() const { return log->changed_since(generation) || log->damaged(); }
 
-  /// All parts of a read in one write would hold up a slow disk.
+  /// A large batch in one write would hold up a slow disk.
   ConstBytes next_write() const { return ConstBytes(work->out).first(std::min(work->out.size(), kHurried.read_bytes)); }
 
   // the segments that are being rewritten as one
@@ -256,15 +227,15 @@ void Compactor::read() {
   const Offset up_to = keys ? p.end : p.old.back()->end;
   const ReadRequest request{
       .from = p.cursor, .up_to = up_to, .max_bytes = pace().read_bytes, .service = pace().service};
-  const auto done = in_this_pass([this, keys](Result<ReadResult> read) {
-    if (!read) return give_up(read.error());
-    const uint64_t bytes = chain_size(read->batches);
-    step_bytes_ += bytes;
-    counts_.read_bytes += bytes;
-    bytes_behind_ -= std::min(bytes_behind_, bytes);
-    keys ? map_keys(std::move(*read)) : rewrite(std::move(*read));
-  });
-  is_behind() ? read_in_parts(*p.log, request, done) : p.log->read(request, done);
+  scheduler_.set_compaction_behind(is_behind());
+  p.log->read(request, in_this_pass([this, keys](Result<ReadResult> read) {
+                if (!read) return give_up(read.error());
+                const uint64_t bytes = chain_size(read->batches);
+                step_bytes_ += bytes;
+                counts_.read_bytes += bytes;
+                bytes_behind_ -= std::min(bytes_behind_, bytes);
+                keys ? map_keys(std::move(*read)) : rewrite(std::move(*read));
+              }));
 }
 
 void Compactor::map_keys(ReadResult read) {
@@ -414,6 +385,7 @@ void Compactor::abandon() {
 
 void Compactor::end_pass() {
   pass_.reset();
+  scheduler_.set_compaction_behind(false);
   if (queue_.all().empty()) bytes_behind_ = 0;
   if (!stopped_ && !queue_.all().empty()) runtime_.arm_in(timer_, Duration{0});
 }
