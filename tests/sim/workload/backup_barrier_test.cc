@@ -153,7 +153,9 @@ CutFaults cut_under_faults(uint64_t seed, const broker::Faults& bugs = {}) {
   diag::set_level(diag::Level::off);
   broker::faults() = bugs;
   SimWorld world(seed);
+  // With one replica, several records of the chain are committed while a step of a cut crosses the slow link.
   SimCluster cluster(world, {.config = {{"num.partitions", "3"},
+                                        {"default.replication.factor", seed % 4 == 0 ? "1" : "3"},
                                         {"offsets.topic.num.partitions", "3"},
                                         {"transaction.state.log.num.partitions", "3"}}});
   cluster.start_all();
@@ -202,7 +204,6 @@ TEST(BackupBarrier, HasWholeTransactionsAndNoEffectWithoutItsCause) {
 }
 
 TEST(BackupBarrier, NeedsTheHoldAndTheFreeze) {
-  // Few seeds show the second bug, and any change of the nodes' timing moves them.
   const auto shows = [](const broker::Faults& bugs, int CutFaults::*count, uint64_t first) {
     for (uint64_t seed = first; seed < first + 40; ++seed) {
       if (cut_under_faults(seed, bugs).*count > 0) return true;
@@ -211,7 +212,7 @@ TEST(BackupBarrier, NeedsTheHoldAndTheFreeze) {
     return false;
   };
   EXPECT_TRUE(shows({.cut_without_hold = true}, &CutFaults::torn, 1));
-  EXPECT_TRUE(shows({.cut_without_freeze = true}, &CutFaults::ahead, 12));
+  EXPECT_TRUE(shows({.cut_without_freeze = true}, &CutFaults::ahead, 4));
 }
 
 }  // namespace
