@@ -16,11 +16,16 @@ struct MonitorRequest {
   std::string value{}, error{}, time{}, zone{};
   int64_t window_ms = 60'000;
   std::vector<std::string> alerts{};
+  std::string format{}, pattern{}, in{}, dates{};  // how a line is split
+  std::string where{}, unit{};
+  int64_t min_records = 0, for_ms = 0;  // of the alerts
 
   template <class V>
   void fields(V& v) const {
     v.field("topic", topic).field("name", name).field("by", by).field("value", value).field("error", error);
     v.field("time", time).field("zone", zone).field("window_ms", window_ms).field("alerts", alerts);
+    v.field("format", format).field("pattern", pattern).field("in", in).field("dates", dates).field("where", where);
+    v.field("unit", unit).field("min_records", min_records).field("for_ms", for_ms);
   }
 };
 
