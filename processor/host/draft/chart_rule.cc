@@ -76,15 +76,15 @@ std::string unused_name(const std::string& name, const std::set<std::string>& ta
 }
 
 /// The request's sentence as a template.
-std::string chart_summary(const ChartRuleRequest& request, const RuledValues& values) {
+std::string chart_summary(const ChartRuleRequest& request, const RuledValues& values, const Threshold& threshold) {
+  const std::string unit = request.percent ? "%" : values.unit;
   std::vector<std::string> keys;
   for (const std::string& key : values.table.keys) keys.push_back("{{ " + key_in_template(key) + " }}");
   const std::pair<std::string_view, std::string> parts[] = {
       {"{what}", text_in_template(request.title.empty() ? request.column + request.expr : request.title) +
                      (keys.empty() ? "" : fmt::format(" ({})", fmt::join(keys, " · ")))},
-      {"{value}", request.percent ? "{{ $value | humanizePercentage }}" : R"({{ printf "%.6g" $value }})"},
-      {"{limit}",
-       request.percent ? fmt::format("{:.12g}%", request.threshold * 100) : fmt::format("{}", request.threshold)}};
+      {"{value}", value_in_template(unit, values.table.level)},
+      {"{limit}", text_in_template(threshold.limit_text(unit))}};
   const std::string usual = fmt::format("{{what}} is {{value}}, {} {{limit}}", request.sign == ">" ? "above" : "below");
   std::string_view rest = request.summary.empty() ? usual : request.summary;
   std::string out;
@@ -95,7 +95,7 @@ std::string chart_summary(const ChartRuleRequest& request, const RuledValues& va
     out += fills ? part->second : text_in_template(rest.substr(0, 1));
     rest.remove_prefix(fills ? part->first.size() : 1);
   }
-  return out;
+  return out + window_in_template(values.table);
 }
 
 }  // namespace
@@ -160,7 +160,7 @@ Result<ChartRule> draft_chart_rule(const ChartRuleRequest& request, const RuledV
   out.condition = threshold.metric + " " + threshold.text();
   out.fires_in_silence = threshold.holds_in_silence();
   RuleWriter rules(values.table, text_in_template(values.table.table));
-  rules.add_threshold(threshold, out.name, chart_summary(request, values), request.for_ms);
+  rules.add_threshold(threshold, out.name, chart_summary(request, values, threshold), request.for_ms);
   if (out.fires_in_silence) rules.add_silence(values.expr, out.name, request.for_ms);
   out.rules = rules.file("Written by \"Alert on this\".", out.name);
   // Each rule has a file of its own, so that saving it rewrites no other.

@@ -47,6 +47,7 @@ struct RuledValues {
   RuledTable table;
   std::string expr;
   bool is_count = false;  // it is zero in a window without a row
+  std::string unit{};     // as quantity_text() takes it
 };
 
 /// Errors: invalid_argument. The functions below take only requests that have passed.
@@ -55,8 +56,8 @@ Status check_chart_rule(const ChartRuleRequest& request);
 /// The column that the request names. Errors: not_found.
 Result<RuledValues> ruled_column(const ChartRuleRequest& request, const CompiledJob& plan, const service::JobView& job,
                                  WallMillis now_ms, WeirVersion level);
-inline RuledValues ruled_expression(const ChartRuleRequest& request) {
-  return {{.keys = request.labels}, request.expr};
+inline RuledValues ruled_expression(const ChartRuleRequest& request, WeirVersion level = kNewestLevel) {
+  return {{.keys = request.labels, .level = level}, request.expr};
 }
 
 /// Errors: already_exists if a rule in `files` has the requested name.

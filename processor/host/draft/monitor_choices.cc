@@ -1,6 +1,7 @@
 #include "processor/host/draft/monitor_choices.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -115,6 +116,12 @@ void add_alerts_in_force(const std::vector<RulesInForce>& files, ExistingMonitor
     if (Threshold t; RE2::FullMatch(rule.expr, threshold, &t.column, &t.op, &t.value)) {
       t.is_count = counts_all_records(t.column);
       watches_silence |= t.holds_in_silence();
+      if (!alerts.empty() && rule.for_ms != monitor.choices.for_ms)
+        monitor.notes.push_back(
+            fmt::format("The rule `{}` has a `for` of its own, which is lost if the monitor is replaced.", rule.name));
+      if (alerts.empty()) monitor.choices.for_ms = rule.for_ms;
+      if (t.column == "error_rate")
+        monitor.choices.min_records = static_cast<int64_t>(std::clamp(std::ceil(rule.min_count), 0.0, 1e9));
       alerts.push_back(t.column + " " + t.text());
     } else if (rule.name == prefix + "records_stopped") {
       if (!watches_silence) alerts.emplace_back("records < 1");

@@ -9,6 +9,8 @@
 
 #include "base/text/ascii.h"
 #include "base/text/name_hint.h"
+#include "processor/expr/calendar.h"
+#include "processor/host/draft/alert_sentence.h"
 
 namespace weir::processor::host {
 namespace {
@@ -53,22 +55,43 @@ Result<Threshold> parse_threshold(const std::string& alert, const MonitorDraft& 
   return t;
 }
 
+Status check_alert_choices(const MonitorRequest& request) {
+  constexpr int64_t kMinRecordsMax = 1'000'000'000;
+  if (!RE2::FullMatch(request.unit, "|ns|us|ms|s|bytes")) return bad_monitor("--unit takes ns, us, ms, s or bytes");
+  if (request.min_records < 0 || request.min_records > kMinRecordsMax)
+    return bad_monitor("--min-records takes a number from 0 to a billion");
+  if (request.for_ms < 0 || request.for_ms > kMillisPerDay) return bad_monitor("--for takes up to 1d");
+  return {};
+}
+
 }  // namespace
 
 bool counts_all_records(std::string_view column) { return column == "records" || column == "throughput"; }
 
-Result<std::string> monitor_rules(const MonitorRequest& request, const MonitorDraft& draft, const RuledTable& table) {
+Result<std::string> monitor_rules(const MonitorRequest& request, MonitorDraft& draft, RuledTable table) {
+  TRY(check_alert_choices(request));
+  const AlertSentence sentence(request, draft, table);
+  table.zone = request.zone;
+  table.noun = sentence.noun();
   RuleWriter rules(table, request.topic);
   bool watches_silence = false;
+  bool watches_rate = false;
   for (const std::string& alert : request.alerts) {
-    TRY_ASSIGN(const Threshold t, parse_threshold(alert, draft));
+    TRY_ASSIGN(Threshold t, parse_threshold(alert, draft));
     watches_silence |= t.holds_in_silence();
-    rules.add_threshold(
-        t, t.rule_name(t.metric),
-        fmt::format("{} of {} is {{{{ printf \"%.4g\" $value }}}} ({})", t.column, rules.subject(), t.text()));
+    if (t.column == "error_rate") {
+      watches_rate = true;
+      t.count_metric = draft.metrics[0];
+      t.count_min = request.min_records;
+    }
+    rules.add_threshold(t, t.rule_name(t.metric), sentence.of(t), request.for_ms);
   }
-  if (watches_silence) rules.add_silence(draft.metrics[0], draft.metrics[0]);
-  if (rules.judges_windows()) rules.add_blindness(draft.left_out_topic);
+  if (request.min_records > 0 && !watches_rate)
+    draft.notes.emplace_back("--min-records has no effect without an --alert on error_rate.");
+  if (request.for_ms > 0 && request.alerts.empty()) draft.notes.emplace_back("--for has no effect without --alert.");
+  if (!request.unit.empty() && request.value.empty()) draft.notes.emplace_back("--unit has no effect without --value.");
+  if (watches_silence) rules.add_silence(draft.metrics[0], draft.metrics[0], request.for_ms);
+  if (table.is_judged_by_window()) rules.add_blindness(draft.left_out_topic);
   return rules.file(fmt::format("{}. After an edit, `weir alert apply` puts this file in force.", kMonitorMark),
                     draft.name);
 }

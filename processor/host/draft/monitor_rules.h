@@ -8,8 +8,9 @@
 namespace weir::processor::host {
 
 /// The rule file for the request's alerts over the metrics of `draft`, and for the records that the monitor leaves out.
-/// Empty if there is no rule. Errors: an alert is no column with a threshold, or can never fire.
-Result<std::string> monitor_rules(const MonitorRequest& request, const MonitorDraft& draft, const RuledTable& table);
+/// Empty if there is no rule. The draft gets a note on each choice that has no effect. Errors: an alert is no column
+/// with a threshold, or can never fire; the unit, the least number of records or the duration is out of range.
+Result<std::string> monitor_rules(const MonitorRequest& request, MonitorDraft& draft, RuledTable table);
 
 /// Whether a monitor's alert on this column is also about silence, if zero meets it.
 bool counts_all_records(std::string_view column);

@@ -9,6 +9,7 @@
 #include "base/text/duration.h"
 #include "base/text/json_text.h"
 #include "base/text/printable_json.h"
+#include "base/text/quantity.h"
 #include "base/text/url_text.h"
 
 namespace weir::processor::host {
@@ -38,7 +39,9 @@ bool Threshold::holds_for(double x) const {
   return (op[0] == '<' ? x < value : x > value) || (op.size() == 2 && x == value);
 }
 
-std::string Threshold::text() const { return fmt::format("{} {}", op, value); }
+std::string Threshold::text() const { return op + " " + exact_decimal(value); }
+
+std::string Threshold::limit_text(std::string_view unit) const { return quantity_text(value, unit, 6); }
 
 std::string Threshold::rule_name(const std::string& stem) const {
   if (op == "==" || op == "!=") return stem;
@@ -51,22 +54,23 @@ RuleWriter::RuleWriter(const RuledTable& table, std::string source)
     subject_ += fmt::format("{} {{{{ {} }}}}", &key == table.keys.data() ? " for" : ",", key_in_template(key));
 }
 
-void RuleWriter::add_threshold(const Threshold& t, const std::string& name, std::string summary, int64_t for_ms) {
+void RuleWriter::add_threshold(const Threshold& t, const std::string& name, const std::string& summary,
+                               int64_t for_ms) {
   std::vector<std::string> fields;
   if (for_ms > 0) fields.push_back("for: " + duration_text(for_ms));
-  if (!judges_windows()) {
-    const std::string last = table_.window_ms == 0 || row_gap_ms() < kLookBackMs
-                                 ? t.metric
-                                 : fmt::format("last_over_time({}[{}])", t.metric, duration_text(row_gap_ms()));
-    return add(name, last + " " + t.text(), fields, summary);
-  }
+  const auto newest = [this](const std::string& metric) {
+    const bool is_found = table_.is_judged_by_window() || table_.window_ms == 0 || row_gap_ms() < kLookBackMs;
+    return is_found ? metric : fmt::format("last_over_time({}[{}])", metric, duration_text(row_gap_ms()));
+  };
+  if (t.count_min > 0)
+    fields.push_back(
+        fmt::format("min_count: {{expr: {}, least: {}}}", quoted_for_yaml(newest(t.count_metric)), t.count_min));
+  if (!table_.is_judged_by_window()) return add(name, newest(t.metric) + " " + t.text(), fields, summary);
   // Longer gaps are found by the rule on silence, while they last.
   const std::string gaps = t.holds_in_silence() ? ", empty_up_to: " + duration_text(table_.delay_ms + kOverdueMs) : "";
   const std::string length = duration_text(table_.window_ms);
   fields.push_back(fmt::format("windows: {{length: {}, delay: {}{}}}", length, duration_text(table_.delay_ms), gaps));
   fields.push_back("keep_firing_for: " + duration_text(kKeepFiringMs));
-  summary += table_.has_one_length ? " in the " + length + " from {{ $labels.window_start }}"
-                                   : " in the window until {{ $labels.window_end }}";
   add(name, t.metric + " " + t.text(), fields, summary);
   text_ += fmt::format("          records_url: {}\n", quoted_for_yaml(records_url(t.column)));
 }
@@ -80,9 +84,9 @@ void RuleWriter::add_silence(const std::string& records, const std::string& stem
   add(stem + "_stopped",
       fmt::format("0 * (last_over_time({0}[{1}]) unless last_over_time({0}[{2}]))", records, memory, gap),
       {"for: " + duration_text(std::max(kOverdueMs, for_ms))},
-      fmt::format("Records of {} have stopped coming", subject_));
+      fmt::format("The {} of {} have stopped coming", table_.noun, subject_));
   add(stem + "_absent", fmt::format("absent_over_time({}[{}])", records, memory), {"for: " + gap},
-      fmt::format("No record has come to {} for {}", source_, memory));
+      fmt::format("No {} have come to {} for {}", table_.noun, source_, memory));
 }
 
 /// The label `node` would give a job that moves a second alert. The label `job` hides it from those who may not see
@@ -90,9 +94,9 @@ void RuleWriter::add_silence(const std::string& records, const std::string& stem
 void RuleWriter::add_blindness(const std::string& left_out_topic) {
   add(series_name(left_out_topic),
       fmt::format("max by (job) (weir_job_left_out_ratio{{job={}}}) > 0.01", json_text(table_.job)), {},
-      fmt::format("{{{{ $value | humanizePercentage }}}} of the records of {} are left out, so its monitor may miss "
+      fmt::format("{} of the records of {} are left out, so its monitor may miss "
                   "failures; `weir consume {}` shows them",
-                  source_, left_out_topic));
+                  value_in_template("%", table_.level), source_, left_out_topic));
 }
 
 std::string RuleWriter::file(const std::string& comment, const std::string& group) const {
@@ -128,6 +132,27 @@ std::string series_name(std::string name) {
 }
 
 std::string key_in_template(const std::string& key) { return "index $labels " + json_text(series_name(key)); }
+
+std::string value_in_template(std::string_view unit, WeirVersion level) {
+  if (level >= kLevel0_6) return "{{ $value | humanizeUnit " + json_text(unit) + " }}";
+  if (unit == "%") return "{{ $value | humanizePercentage }}";
+  return R"({{ printf "%f" $value | reReplaceAll "[.]?0+$" "" }})" + fmt::format("{}{}", unit.empty() ? "" : " ", unit);
+}
+
+std::string window_in_template(const RuledTable& table) {
+  constexpr int64_t kLongWindowMs = 6 * 3'600'000;
+  if (!table.is_judged_by_window()) return "";
+  const bool has_day = table.window_ms >= kLongWindowMs;
+  const std::string layout = fmt::format("{}15:04{}", has_day ? "2 Jan " : "",
+                                         table.window_ms % 60'000 == 0 ? "" : ":05");
+  const std::string zone = table.zone.empty() ? "UTC" : table.zone;
+  return fmt::format(" {} {{{{ $labels.window_{} | localTime {} {} }}}}{}",
+                     !table.has_one_length ? "in the window until"
+                     : has_day             ? "in the window from"
+                                           : "at",
+                     table.has_one_length ? "start" : "end", json_text(layout), json_text(zone),
+                     zone == "UTC" ? " UTC" : "");
+}
 
 std::string text_in_template(std::string_view text) {
   // A brace at the end could meet one of the text that follows.

@@ -20,17 +20,25 @@ struct RuledTable {
   int64_t delay_ms = 0;              // how long after its end a window's row usually comes, at most
   WeirVersion level = kNewestLevel;  // The cluster has this level.
   bool has_one_length = true;        // otherwise a window may begin more than `window_ms` before its end
+  std::string zone{};                // Messages give times in it; empty: UTC.
+  std::string noun = "records";
+
+  bool is_judged_by_window() const { return level >= kLevel0_6 && window_ms > 0; }
 };
 
 struct Threshold {
   std::string column, metric, op;
   double value = 0;
   bool is_count = false;
+  std::string count_metric{};  // Only windows in which it is at least `count_min` are judged.
+  int64_t count_min = 0;
 
   bool holds_for(double x) const;
   /// A window without records has no row, although its count is zero.
   bool holds_in_silence() const { return is_count && holds_for(0); }
   std::string text() const;
+  /// The value for people, as quantity_text() writes it.
+  std::string limit_text(std::string_view unit) const;
   std::string rule_name(const std::string& stem) const;
 };
 
@@ -40,12 +48,7 @@ class RuleWriter {
   /// `source` names where the records come from. `table` must outlive this object.
   RuleWriter(const RuledTable& table, std::string source);
 
-  /// The source with the keys of an alert.
-  const std::string& subject() const { return subject_; }
-  bool judges_windows() const { return table_.level >= kLevel0_6 && table_.window_ms > 0; }
-
-  /// The summary gains the window that the alert is about.
-  void add_threshold(const Threshold& t, const std::string& name, std::string summary, int64_t for_ms = 0);
+  void add_threshold(const Threshold& t, const std::string& name, const std::string& summary, int64_t for_ms = 0);
   /// Adds two rules, whose names begin with `stem`. `records` is a metric that each row has.
   void add_silence(const std::string& records, const std::string& stem, int64_t for_ms = 0);
   void add_blindness(const std::string& left_out_topic);
@@ -62,7 +65,7 @@ class RuleWriter {
 
   const RuledTable& table_;
   const std::string source_;
-  std::string subject_;
+  std::string subject_;  // the source, with the keys of an alert
   std::string text_;
   std::map<std::string, int> uses_;  // by the name of a rule
 };
@@ -71,6 +74,10 @@ class RuleWriter {
 std::string series_name(std::string name);
 /// A template's expression for the value of a key.
 std::string key_in_template(const std::string& key);
+/// A template for the alert's value in a unit of quantity_text().
+std::string value_in_template(std::string_view unit, WeirVersion level);
+/// A template for the window that an alert is about: " at 14:03 UTC". Empty unless the rules judge windows.
+std::string window_in_template(const RuledTable& table);
 /// A template that gives this text.
 std::string text_in_template(std::string_view text);
 

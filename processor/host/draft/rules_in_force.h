@@ -11,9 +11,11 @@ namespace weir::processor::host {
 struct RulesInForce {
   struct Rule {
     std::string name, expr;
+    int64_t for_ms = 0;
+    double min_count = 0;
     template <class V>
     void fields(V& v) const {
-      v.field("name", name).field("expr", expr);
+      v.field("name", name).field("expr", expr).field("for_ms", for_ms).field("min_count", min_count);
     }
   };
   std::string name, text;

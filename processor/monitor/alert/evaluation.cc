@@ -129,8 +129,8 @@ class Evaluation {
 };
 
 /// Wraps a selector of a rule so that it finds the newest window, however long windows are.
-std::string newest_window_of(const Rule& rule) {
-  return fmt::format("last_over_time({}[{}ms])", rule.compared_expr, rule.windows->lasts_ms());
+std::string newest_window_of(const Rule& rule, const std::string& selector) {
+  return fmt::format("last_over_time({}[{}ms])", selector, rule.windows->lasts_ms());
 }
 
 /// What a rule records may go to the nodes' own topic, so it cannot be refused later.
@@ -150,12 +150,14 @@ Result<std::vector<Finding>> evaluate(const Rule& rule, int64_t time_ms, int64_t
 }
 
 std::optional<MissingData> missing_data_for(const Rule& rule, int64_t time_ms, Expressions& expressions) {
-  std::optional<MissingData> missing = expressions.missing_data(rule.windows ? newest_window_of(rule) : rule.expr,
-                                                                time_ms);
+  std::optional<MissingData> missing = expressions.missing_data(
+      rule.windows ? newest_window_of(rule, rule.compared_expr) : rule.expr, time_ms);
   // This detector waits for series to stop, but it cannot miss one that has never existed.
   if (rule.detector.kind == Detector::Kind::absent) return missing && missing->stopped ? std::nullopt : missing;
   if (!rule.min_count || (missing && !missing->partial)) return missing;
-  const std::optional<MissingData> count = expressions.missing_data(rule.min_count->expr, time_ms);
+  const std::string& counted = rule.min_count->expr;
+  const std::optional<MissingData> count = expressions.missing_data(
+      rule.windows ? newest_window_of(rule, counted) : counted, time_ms);
   return count ? count : missing;
 }
 
@@ -201,7 +203,7 @@ Result<std::set<uint64_t>> ended_without_samples(const RuleState& state, const s
   std::set<uint64_t> out;
   const Rule& rule = state.rule();
   if (rule.compared_expr.empty() || ended.empty()) return out;
-  const std::string compared = rule.windows ? newest_window_of(rule) : rule.compared_expr;
+  const std::string compared = rule.windows ? newest_window_of(rule, rule.compared_expr) : rule.compared_expr;
   TRY_ASSIGN(const std::vector<Series> present, expressions.evaluate(compared, {time_ms, time_ms, 1}));
   LabelSubsets there;
   for (const Series& s : present) there.add(s.labels, rule.labels);  // which may have replaced some of the series'

@@ -136,11 +136,12 @@ class RuleReader {
       fields_.mistake("windows", "`windows` needs a `length` above 0, and no duration above a year");
     windows.done();
     // Only a selector can have a range.
-    if (rule_.sign.empty() || !check_(rule_.compared_expr + "[1s]").empty() || rule_.min_count ||
-        !rule_.hold_expr.empty())
+    if (rule_.sign.empty() || !check_(rule_.compared_expr + "[1s]").empty() || !rule_.hold_expr.empty())
       fields_.mistake("windows",
                       "`windows` needs an `expr` that compares a metric with a number, such as `errors > 5`, and no "
-                      "`clear`, `min_count` or detector");
+                      "`clear` or detector");
+    if (rule_.min_count && !check_(rule_.min_count->expr + "[1s]").empty())
+      fields_.mistake("min_count", "with `windows`, the `expr` of `min_count` has to be a metric of the same windows");
   }
 
   void read_comparison() {

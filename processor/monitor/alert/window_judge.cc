@@ -1,7 +1,9 @@
 #include "processor/monitor/alert/window_judge.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <set>
 
 #include "base/util/check.h"
 #include "base/util/time_marks.h"
@@ -23,14 +25,49 @@ Result<WindowMark> skip_history(const Rule& rule, WindowMark mark, int64_t time_
   return WindowMark{std::max(mark.after_ms, std::min(newest_ms, mark.began_ms) - 1), 0};
 }
 
+/// The windows in which a series of a rule's `min_count` is high enough.
+class FullWindows {
+ public:
+  Status read(const MinCount& min_count, SampleTimes times, Expressions& expressions) {
+    return expressions.each_series(min_count.expr, times, [&](Series& counts) {
+      set_label(counts.labels, kMetricName, "");
+      std::vector<std::string> names;
+      std::ranges::transform(counts.labels, std::back_inserter(names), &Label::name);
+      label_names_.insert(std::move(names));
+      std::vector<int64_t>& ends = ends_[counts.labels];
+      for (const Sample& count : counts.samples)
+        if (count.value >= min_count.least) ends.push_back(count.time_ms);
+      return Status();
+    });
+  }
+
+  /// Their ends, sorted. A count belongs to a series that has all its labels.
+  std::vector<int64_t> of(const Labels& series) const {
+    std::vector<int64_t> all;
+    for (const std::vector<std::string>& names : label_names_) {
+      Labels part;
+      for (const std::string& name : names) set_label(part, name, label_value(series, name));
+      const auto ends = part.size() == names.size() ? ends_.find(part) : ends_.end();
+      if (ends != ends_.end()) all.insert(all.end(), ends->second.begin(), ends->second.end());
+    }
+    std::ranges::sort(all);
+    return all;
+  }
+
+ private:
+  std::set<std::vector<std::string>> label_names_;
+  std::map<Labels, std::vector<int64_t>> ends_;
+};
+
 /// Judges the windows of one series.
 class SeriesJudge {
  public:
-  /// `alert` is that of the series, if it has one.
-  SeriesJudge(const Rule& rule, const RuleAlert* alert, int64_t after_ms, int64_t time_ms)
+  /// `alert` is that of the series, if it has one. `full` is FullWindows::of() the series.
+  SeriesJudge(const Rule& rule, const RuleAlert* alert, std::vector<int64_t> full, int64_t after_ms, int64_t time_ms)
       : rule_(rule),
         windows_(*rule.windows),
         alert_(alert),
+        full_(std::move(full)),
         judged_to_ms_(std::max(after_ms, alert ? alert->window.end_ms : 0)),
         time_ms_(time_ms) {}
 
@@ -55,7 +92,7 @@ class SeriesJudge {
   void take(const Sample& window, int64_t start_ms) {
     CHECK(window.time_ms > last_.time_ms, "windows come in order", window.time_ms, last_.time_ms);
     if (!holds_ || start_ms > last_.time_ms) holds_since_ms_ = start_ms;
-    holds_ = rule_.holds_for(window.value);
+    holds_ = rule_.holds_for(window.value) && (!rule_.min_count || std::ranges::binary_search(full_, window.time_ms));
     last_ = window;
     if (holds_ && window.time_ms > judged_to_ms_ && window.time_ms - holds_since_ms_ >= rule_.for_ms) lasted_ = window;
   }
@@ -67,6 +104,7 @@ class SeriesJudge {
   const Rule& rule_;
   const RuleWindows& windows_;
   const RuleAlert* const alert_;
+  const std::vector<int64_t> full_;
   const int64_t judged_to_ms_, time_ms_;
   Sample last_{INT64_MIN / 2, 0};
   bool holds_ = false;  // for `last_`
@@ -86,6 +124,8 @@ Result<std::vector<Finding>> WindowJudge::find(const RuleState& state, WindowMar
       from_ms = std::min(from_ms, alert.window.end_ms);
   from_ms -= rule.for_ms + rule.windows->empty_up_to_ms;
 
+  FullWindows full;
+  if (rule.min_count) TRY(full.read(*rule.min_count, {from_ms, time_ms}, expressions));
   std::vector<Finding> findings;
   int64_t newest_ms = 0;
   TRY(expressions.each_series(rule.compared_expr, {from_ms, time_ms}, [&](Series& series) {
@@ -93,7 +133,8 @@ Result<std::vector<Finding>> WindowJudge::find(const RuleState& state, WindowMar
     if (series.samples.empty()) return Status();
     newest_ms = std::max(newest_ms, series.samples.back().time_ms);
     const RuleAlert* alert = state.alerts().empty() ? nullptr : state.alert_of(series.labels, templates);
-    if (std::optional<Finding> found = SeriesJudge(rule, alert, next.after_ms, time_ms).run(series.samples)) {
+    SeriesJudge judge(rule, alert, full.of(series.labels), next.after_ms, time_ms);
+    if (std::optional<Finding> found = judge.run(series.samples)) {
       found->labels = std::move(series.labels);
       findings.push_back(std::move(*found));
     }

@@ -7,6 +7,9 @@
 
 #include "base/text/characters.h"
 #include "base/text/ip_address.h"
+#include "base/text/quantity.h"
+#include "base/text/time_text.h"
+#include "base/text/time_zone.h"
 #include "base/text/url_text.h"
 #include "processor/monitor/template/functions.h"
 #include "processor/monitor/template/go_text.h"
@@ -113,6 +116,21 @@ Result<Value> in_title_case(Expansion&, Arguments a) {
   return Value::of_text(std::move(out));
 }
 
+Result<Value> number_with_unit(Expansion&, Arguments a) {
+  if (!a[1].is(Value::Kind::number)) return call_error("humanizeUnit takes a unit and a float, such as $value");
+  return Value::of_text(quantity_text(a[1].number(), a[0].text(), a[0].text().empty() ? 4 : 3));
+}
+
+/// Unlike `tz`, it takes the zones of SQL, such as "+08:00".
+Result<Value> time_on_local_clock(Expansion& expansion, Arguments a) {
+  TRY(expansion.spend(20));
+  const std::unique_ptr<TimeZone> zone = TimeZone::compile(a[1].text());
+  if (!zone) return call_error("unknown time zone " + a[1].text());
+  const std::optional<int64_t> time_ms = parse_time(a[2].text());
+  if (!time_ms) return call_error(go_quote(a[2].text()) + " is not a time of RFC 3339");
+  return Value::of_text(GoTime::of_ms(zone->to_local(*time_ms)).format(a[0].text()));
+}
+
 GoTime sending_time(const Expansion& expansion) { return GoTime::of_ms(expansion.environment().now_ms); }
 
 constexpr Function kPrometheusFunctions[] = {
@@ -124,6 +142,8 @@ constexpr Function kPrometheusFunctions[] = {
     {"sortByLabel", "sv", sorted_by_label},
     {"args", "a*", numbered_arguments},
     {"now", "", evaluation_time},
+    {"humanizeUnit", "sa", number_with_unit},
+    {"localTime", "sss", time_on_local_clock},
     {"title", "s", with_capitals},
     {"stripPort", "s",
      [](Expansion&, Arguments a) -> Result<Value> { return Value::of_text(HostAndPort::of(a[0].text()).host); }},

@@ -77,7 +77,7 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     assert.deepEqual([texts.length, texts.includes(before[0].text)], [2, true]);
     await until('the alert', async () =>
       (await get('/v1/alerts')).alerts.some((a) =>
-        /^95th percentile \(search\) is 0[.]\d+, above 0.3 in the 1m from /.test(a.annotations.summary),
+        /^95th percentile \(search\) is [\d.]+( m?s)?, above (0.3|300 ms) at \d\d:\d\d UTC/.test(a.annotations.summary),
       ),
     );
   });

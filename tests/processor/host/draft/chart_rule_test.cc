@@ -71,6 +71,11 @@ TEST(ChartRule, ComparesTheWholeExpression) {
   EXPECT_EQ(above(R"(histogram_quantile(0.99, sum by (le) (rate(took_bucket{a="b"}[1m]))))").name, "took_bucket_high");
 }
 
+TEST(ChartRule, WritesNoExponents) {
+  EXPECT_THAT(rule_on_expression({.expr = "x", .threshold = 1e-7, .percent = true}).value().rules,
+              AllOf(HasSubstr("x > 0.0000001"), HasSubstr("humanizeUnit"), HasSubstr("above 0.00001 %")));
+}
+
 TEST(ChartRule, TakesNoNameThatARuleOrFileHas) {
   const std::vector<RulesInForce> files = {{"chart-x_high_2", "", {{"x_high", "x > 1"}}}};
   const ChartRule rule = rule_on_expression({.expr = "x"}, files).value();

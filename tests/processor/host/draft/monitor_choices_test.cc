@@ -58,21 +58,24 @@ TEST(MonitorChoices, WithoutTheCommentTheyComeFromTheSql) {
 TEST(MonitorChoices, TheAlertsAreThoseOfTheRuleFile) {
   RulesInForce file{"web-1",
                     "# Written by `weir monitor add`.\n",
-                    {{"web_1_error_rate_high", "web_1_error_rate > 0.05"},
-                     {"web_1_p95_high", "last_over_time(web_1_p95[1h25s]) >= 1e+20"},
+                    {{"web_1_error_rate_high", "web_1_error_rate > 0.05", 60'000, 20},
+                     {"web_1_p95_high", "last_over_time(web_1_p95[1h25s]) >= 1e+20", 60'000},
                      {"web_1_records_stopped", "0 * (a unless b)"},
                      {"web_1_records_absent", "absent_over_time(web_1_records[1h])"},
                      {"web_1_left_out", R"(max by (job) (weir_job_left_out_ratio{job="web-1"}) > 0.01)"},
                      {"Mine", "sum(web_1_errors) > 5"}}};
   ExistingMonitor monitor{{.name = "web-1"}};
   add_alerts_in_force({file}, monitor);
-  EXPECT_THAT(monitor.choices.alerts, testing::ElementsAre("error_rate > 0.05", "p95 >= 1e+20", "records < 1"));
+  EXPECT_THAT(monitor.choices.alerts,
+              testing::ElementsAre("error_rate > 0.05", "p95 >= 100000000000000000000", "records < 1"));
+  EXPECT_EQ(monitor.choices.for_ms, 60'000);
+  EXPECT_EQ(monitor.choices.min_records, 20);
   EXPECT_THAT(monitor.notes, testing::ElementsAre(testing::HasSubstr("`Mine`")));
 
   file.rules[0].expr = "web_1_throughput < 2";
   ExistingMonitor quiet{{.name = "web-1"}};
   add_alerts_in_force({file}, quiet);
-  EXPECT_THAT(quiet.choices.alerts, testing::ElementsAre("throughput < 2", "p95 >= 1e+20"));
+  EXPECT_THAT(quiet.choices.alerts, testing::ElementsAre("throughput < 2", "p95 >= 100000000000000000000"));
 
   file.text = "groups: []";
   ExistingMonitor other{{.name = "web-1"}};

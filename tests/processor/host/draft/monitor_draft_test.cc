@@ -104,7 +104,7 @@ TEST(MonitorDraft, RulesLookBackAsFarAsTheSenderLags) {
   const MonitorRequest request{.topic = "t", .by = {"severity"}, .alerts = {"records > 9"}};
   EXPECT_THAT(draft_monitor(request, sample, sample, kShippedMs + 800'000).value().rules,
               testing::AllOf(HasSubstr("windows: {length: 1m, delay: 8m25s}"), Not(HasSubstr("severity:")),
-                             HasSubstr(R"(records of t for {{ index $labels \"severity\" }} is)")));
+                             HasSubstr(R"(records with severity {{ or (index $labels \"severity\"))")));
   const MonitorDraft held = draft_monitor(request, sample, sample, kShippedMs + 800'000, {.level = kLevel0_5}).value();
   EXPECT_THAT(held.rules, testing::AllOf(HasSubstr("last_over_time(t_monitor_records[9m25s]) > 9"),
                                          Not(HasSubstr("windows:")), Not(HasSubstr("left_out"))));

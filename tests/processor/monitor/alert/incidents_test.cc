@@ -224,7 +224,7 @@ class Incidents {
   /// Whether the receiver learns of an alert about this window or a later one, or knows of one when the row arrives.
   bool is_announced(const Row& row) const {
     bool knows = false;
-    for (const auto& [time_ms, item] : rules_->messages) {
+    for (const auto& [time_ms, item, receiver] : rules_->messages) {
       if (label_value(item.alert.labels, "host") != row.host) continue;
       const auto window_ms = parse_time(label_value(item.alert.annotations, "window_end"));
       if (window_ms >= row.end_ms && (knows || !item.resolved)) return true;

@@ -17,6 +17,7 @@ class RuledSeries {
   struct Message {
     int64_t time_ms;
     Notification::Item item;
+    std::string receiver;
   };
 
   RuledSeries(const std::string& rules, int64_t now) {
@@ -57,7 +58,7 @@ class RuledSeries {
   void carry_out(const AlertDesk::Decision& decision, int64_t now) {
     for (const AlertRecord& record : decision.records) log_[record.key] = record.value;
     for (const Notification& sent : decision.notifications) {
-      for (const Notification::Item& item : sent.alerts) messages.push_back({now, item});
+      for (const Notification::Item& item : sent.alerts) messages.push_back({now, item, sent.receiver});
       carry_out(desk->notifier().finished({sent.channel, sent.id}, now), now);
     }
   }

@@ -34,7 +34,7 @@ class JudgedWindows : public testing::Test {
   /// "KEY HH:MM VALUE" of each firing alert that was sent since the last call.
   std::vector<std::string> told() {
     std::vector<std::string> out;
-    for (const auto& [time_ms, item] : std::exchange(ruled_->messages, {})) {
+    for (const auto& [time_ms, item, receiver] : std::exchange(ruled_->messages, {})) {
       const std::string summary(label_value(item.alert.annotations, "summary"));
       if (!item.resolved) out.push_back(summary.substr(0, 2) + summary.substr(13, 5) + summary.substr(22));
     }
@@ -149,6 +149,22 @@ TEST_F(JudgedWindows, ForCountsWindowsInARowAndNotTheClock) {
   EXPECT_THAT(told(), ElementsAre("a 12:08 8"));
 }
 
+TEST_F(JudgedWindows, OneCountsOnlyIfItsOwnCountIsHighEnough) {
+  begin("> 5", "min_count: {expr: n, least: 20}, ");
+  const auto count = [this](int64_t minute, double value, const char* key) {
+    ruled_->store.append({{kMetricName, "n"}, {"k", key}}, {kNoonMs + (minute + 1) * kMinuteMs, value});
+  };
+  until(10);
+  arrive(0, {7, 8, 9, 1});
+  arrive(0, {9, 9}, "b");
+  count(0, 20, "a");
+  count(1, 19, "a");
+  count(3, 50, "a");
+  count(0, 1, "b");
+  until(12);
+  EXPECT_THAT(told(), ElementsAre("a 12:00 7"));
+}
+
 TEST_F(JudgedWindows, ShortGapsCountAsZeroIfTheRuleSaysSo) {
   begin("< 1", "", ", empty_up_to: 2m");
   until(10);
@@ -170,7 +186,8 @@ TEST(WindowsOfARule, NeedOneMetricAndOneNumber) {
   for (const char* rule : {"expr: m, windows: {length: 1s}", "expr: sum(m) > 1, windows: {length: 1s}",
                            "expr: m offset 1m > 1, windows: {length: 1s}", "expr: m > 1, windows: {length: 0s}",
                            "expr: m > 1, windows: {delay: 1s}", "expr: m > 1, windows: {length: 1s}, clear: 0",
-                           "expr: m > 1, windows: {length: 99y}", "expr: m, windows: {length: 1s}, absent: 1m"})
+                           "expr: m > 1, windows: {length: 99y}", "expr: m, windows: {length: 1s}, absent: 1m",
+                           "expr: m > 1, windows: {length: 1s}, min_count: {expr: sum(n), least: 2}"})
     EXPECT_FALSE(parses(rule)) << rule;
 }
 
