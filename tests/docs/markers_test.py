@@ -49,6 +49,7 @@ SECRETS = {
     "a secret file of a job": "M4RK-file",
     "a secret file of a receiver": "M4RK-receiver",
     "a secret variable of a receiver": "M4RK-variable",
+    "the URL of a monitor's receiver": "M4RK-notified",
     "the login of a scrape": "M4RK-scrape",
     "a parameter of a scrape": "M4RK-params",
     "a password in a setting's URL": "M4RK-setting",
@@ -149,6 +150,8 @@ def plant(cluster, old, sink, registry):
     rules = {"groups": [{"name": "g", "interval": "1s", "rules": [{"alert": "Seen", "expr": "counts_n", "annotations": {"summary": "{{ $labels.k }}"}}]}]}
     for name, file in (("notifications", receivers), ("first", rules)):
         assert (said := admin.call("POST", f"/v1/alerts/rules?file={name}", file)).startswith("200"), said
+    said = admin.call("POST", "/v1/monitors/notify", {"name": "first", "urls": [sink.url + "/M4RK-notified"]})
+    assert said.startswith("200") and "M4RK" not in said, said
     assert admin.call("POST", "/v1/panels", {"id": "p", "query": "SELECT * FROM vault"}).startswith("200")
     Asker(old, "admin").weir("topic", "create", "moved", "-p", 1)
     said = admin.weir("mirror", "start", "m", "--from", old.bootstrap, "--from-config", old.command_config("mover"), "--topics", "moved")

@@ -69,6 +69,7 @@ std::string other_labels(processor::Labels labels) {
 struct AlertReply {
   struct Row {
     std::string fingerprint, state, why;
+    std::vector<std::string> receivers;
     processor::Labels labels;
     int64_t starts_ms = 0, ends_ms = 0, active_ms = 0;
     bool flapping = false;
@@ -77,6 +78,7 @@ struct AlertReply {
       v.field("fingerprint", fingerprint);
       v.field("state", state);
       v.field("why", why);
+      v.field("receivers", receivers);
       v.field("labels", labels);
       v.field("starts_ms", starts_ms);
       v.field("ends_ms", ends_ms);
@@ -155,6 +157,10 @@ void show_alerts(AlertReply& reply) {
     fmt::print("{}\n", runnable("There are no rules; `weir alert apply FILE` adds some."));
   else
     fmt::print("No alert is firing.\n");
+  // Without a configuration, the only receiver has no name.
+  if (std::ranges::count(reply.alerts, std::vector<std::string>{""}, &AlertReply::Row::receivers) > 0)
+    fmt::print(stderr,
+               "To be notified, add --notify URL to `weir monitor add`, or apply a configuration of receivers.\n");
   if (ended.size() > kEndedMax)
     fmt::print("{} more were resolved within a day; --json lists them.\n", ended.size() - kEndedMax);
   for (const std::string& problem : reply.problems) fmt::print("{}\n", printable(problem));

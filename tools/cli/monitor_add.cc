@@ -21,6 +21,7 @@
 #include "tools/admin/client/versions.h"
 #include "tools/cli/alert_files.h"
 #include "tools/cli/job_client.h"
+#include "tools/cli/monitor_notify.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/select.h"
 #include "tools/cli/submit.h"
@@ -35,6 +36,7 @@ struct MonitorAddArgs {
   processor::host::MonitorRequest request;
   std::string window = "1m", dir = "monitoring";
   bool dry_run = false;
+  MonitorNotify notify;
 };
 
 Result<MonitorDraft> ask_for_draft(client::Client& client, const processor::host::MonitorRequest& request) {
@@ -82,8 +84,8 @@ size_t count_alert_rules(const std::string& rules) {
 /// What runs in the cluster under a monitor's name.
 class RunningMonitor {
  public:
-  RunningMonitor(client::Client& client, const MonitorDraft& draft, bool has_alerts)
-      : client_(client), draft_(draft), has_alerts_(has_alerts) {}
+  RunningMonitor(client::Client& client, const MonitorDraft& draft, bool has_alerts, bool notifies)
+      : client_(client), draft_(draft), has_alerts_(has_alerts), needs_rules_(has_alerts || notifies) {}
 
   /// Errors: the job or the rules of this name are not those of an earlier monitor of the same topic.
   Status look(const std::string& topic) {
@@ -97,7 +99,7 @@ class RunningMonitor {
                     ErrorCode::already_exists);
     // A monitor without alerts runs also if it cannot have its rule file.
     const Result<std::string> rules = rules_in_force(client_, draft_.rules_file);
-    if (!rules && has_alerts_) return rules.error();
+    if (!rules && needs_rules_) return rules.error();
     if (!rules) {
       why_no_rules_ = rules.error().detail;
     } else if (rules->empty() || processor::host::is_monitor_file(*rules)) {
@@ -107,7 +109,7 @@ class RunningMonitor {
           "the rules `{0}` exist, and are not those of a monitor; choose another name with --name, "
           "or delete them with `weir alert drop {0}`",
           draft_.rules_file);
-      if (has_alerts_) return failed(why_no_rules_, ErrorCode::already_exists);
+      if (needs_rules_) return failed(why_no_rules_, ErrorCode::already_exists);
     }
     return {};
   }
@@ -141,7 +143,7 @@ class RunningMonitor {
         client_, kAlertsTopic,
         {draft_.rules.empty() ? "DELETE" : "POST", "/v1/alerts/rules", "file=" + url_encoded(draft_.rules_file),
          draft_.rules, "application/yaml"});
-    if (!written && (has_alerts_ || written.code() != ErrorCode::cluster_authorization_failed)) return written.error();
+    if (!written && (needs_rules_ || written.code() != ErrorCode::cluster_authorization_failed)) return written.error();
     if (!written)
       why_no_rules_ = written.error().detail;
     else if (!has_alerts_ && count_alert_rules(old_rules_) > count_alert_rules(draft_.rules))
@@ -152,7 +154,7 @@ class RunningMonitor {
 
   client::Client& client_;
   const MonitorDraft& draft_;
-  const bool has_alerts_;
+  const bool has_alerts_, needs_rules_;
   std::optional<JobDetails> job_;
   std::string old_rules_;
   std::string why_no_rules_;  // empty if the rule file can be written
@@ -175,12 +177,14 @@ void print_outcome(const MonitorDraft& draft, const std::string& script_file, co
 
 Status monitor_topic(MonitorAddArgs args) {
   TRY_ASSIGN(args.request.window_ms, parse_duration_ms(args.window));
+  TRY(args.notify.read_options(args.request));
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(const MonitorDraft draft, ask_for_draft(client, args.request));
   TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
   TRY(processor::check_level_of_script(draft.script, level));
-  RunningMonitor running(client, draft, !args.request.alerts.empty());
+  RunningMonitor running(client, draft, !args.request.alerts.empty(), args.notify.has_urls());
   TRY(running.look(args.request.topic));
+  TRY(args.notify.check(client, draft.name));
   const bool json = args.cluster.json;
   const std::filesystem::path stem = std::filesystem::path(args.dir) / draft.name;
   const std::string script_file = stem.string() + ".sql", rules_file = stem.string() + ".yaml";
@@ -198,14 +202,16 @@ Status monitor_topic(MonitorAddArgs args) {
     TRY(replace_file(script_file, draft.script, json));
     TRY(replace_file(rules_file, running.rules(), json));
     TRY(running.replace(args.cluster));
+    TRY(args.notify.apply(client, draft.name));
   }
   if (json)
-    fmt::print("{}\n", printable_json(JsonWriter().value(draft).take()));
+    fmt::print("{}\n", printable_json(args.notify.with_answers(JsonWriter().value(draft).take())));
   else if (args.dry_run)
     fmt::print("\nNothing was written or started.\n");
   else
     print_outcome(draft, script_file, running.rules().empty() ? "" : rules_file);
-  return {};
+  if (!json && !args.dry_run) args.notify.print(client, draft.name);
+  return args.notify.outcome();
 }
 
 }  // namespace
@@ -227,6 +233,7 @@ void add_monitor_add(Command& monitor) {
                   "Column and threshold, such as 'error_rate > 0.05', or 'records < 1' for silence; may be repeated")
       ->value_name("CONDITION")
       ->one_value_each();
+  args->notify.add_options(*cmd, request);
   cmd->add_option("--time", &request.time,
                   "Field with the event time (default: found in the sample, or else the record's timestamp)")
       ->value_name("FIELD");

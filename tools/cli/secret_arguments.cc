@@ -17,7 +17,7 @@ std::vector<std::string> take_secret_arguments(std::span<char*> arguments) {
       return words[i - 1] == option || word.starts_with(option + "=");
     };
     const std::string script = word.substr(word.starts_with("--execute=") ? 2 : 0);  // or it would be a comment
-    if ((is_value_of("--registry") && hide_url_passwords(word) != word) ||
+    if (is_value_of("--notify") || (is_value_of("--registry") && hide_url_passwords(word) != word) ||
         (is_job && (is_value_of("--set") || ((is_value_of("--flink") || is_value_of("--flink-registry")) &&
                                              word.find('@') != std::string::npos))) ||
         (is_sql && (is_value_of("--var") || processor::hide_passwords(script) != script)))

@@ -84,7 +84,8 @@ std::string input_summary(const service::Request& request) {
   constexpr std::string_view kJobs = "/v1/jobs/";
   // Any field of these bodies may be a secret or a record, whatever its name.
   const std::string path = path_decode(request.path);
-  const bool opaque = path.starts_with("/v1/alerts/rules") || path.ends_with("/records") ||
+  const bool opaque = path.starts_with("/v1/alerts/rules") || path == "/v1/monitors/notify" ||
+                      path.ends_with("/records") ||
                       (path.starts_with(kJobs) && path.find("/handover/", kJobs.size()) != std::string::npos);
   simdjson::dom::parser parser;
   simdjson::dom::element body;

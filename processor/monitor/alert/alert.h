@@ -24,6 +24,7 @@ struct Alert {
   std::string sources;              // sources.h
   std::string sender{};             // whose share it takes (AlertShares)
   std::string id{};                 // its fingerprint, if that leaves out external labels
+  std::string file{};               // It has the alert's rule; empty if no rule has raised it.
 
   std::string identity() const { return id.empty() ? fingerprint_text(fingerprint(labels)) : id; }
   bool resolved(int64_t now) const { return ends_ms != 0 && ends_ms <= now; }
@@ -45,6 +46,7 @@ struct Alert {
     v.field("sources", sources);
     v.field("sender", sender);
     v.field("id", id);
+    v.field("file", file);
   }
 };
 
@@ -64,13 +66,15 @@ struct Notification {
   std::optional<service::Owner> owner{};  // of the configuration
   std::string alertmanager_key{};         // of the group, exactly as Alertmanager would have it
   bool released_incident_key = false;     // PagerDuty knows the group by the key of 0.2.0 and before
+  bool of_monitor = false;                // It goes to a MonitorReceiver, and has that one's owner.
 };
 
 /// What became of a notification.
 struct Outcome {
-  std::string channel, id;  // of the notification
-  std::string problem;      // why it was not delivered; empty: it was
-  bool retrying = false;    // only an attempt has failed, and another outcome follows
+  std::string channel, id;   // of the notification
+  std::string problem;       // why it was not delivered; empty: it was
+  bool retrying = false;     // only an attempt has failed, and another outcome follows
+  unsigned http_status = 0;  // The reply had this status, if it was delivered.
 };
 
 /// A record of the alerts' topic, which is compacted. Without a value it deletes the key.

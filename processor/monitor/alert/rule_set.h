@@ -136,6 +136,8 @@ class RuleSet {
 
   /// Whether a rule records this metric.
   bool records(const std::string& metric) const;
+  /// Precondition: the rule is in force.
+  const std::string& file_of(const ActiveRule& rule) const { return rules_.at(rule.id).file; }
   /// Whether a rule has a firing alert with these labels.
   bool fires(const Labels& labels) const;
   /// What keeps rules from working, in sentences for people. `error_of` stands in for a rule's `error`.

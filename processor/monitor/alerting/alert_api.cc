@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include <re2/re2.h>
+
 #include "base/service/routes.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
@@ -11,6 +13,7 @@
 #include "processor/monitor/alerting/alertmanager_api.h"
 #include "processor/monitor/alerting/editable_file.h"
 #include "processor/monitor/alerting/prometheus_rules.h"
+#include "processor/monitor/alerting/test_messages.h"
 #include "processor/monitor/host/query_replies.h"
 #include "processor/monitor/notify/secrets.h"
 
@@ -111,6 +114,15 @@ std::string latest_json(const AlertDesk& desk, const AlertViewer& viewer, int64_
   return w.end_array().take();
 }
 
+/// The kinds of a monitor's channels. Their URLs are never shown.
+std::vector<std::string> notified_services(const AlertDesk& desk, const std::string& file) {
+  const auto& monitors = desk.notifier().monitors();
+  std::vector<std::string> kinds;
+  if (const auto monitor = monitors.find(MonitorReceiver::key_of(file)); monitor != monitors.end())
+    std::ranges::transform(monitor->second->receiver.channels, std::back_inserter(kinds), &Channel::kind);
+  return kinds;
+}
+
 std::string files_json(const ApiCall& call, const AlertDesk& desk) {
   const bool with_rules = may_describe(call, auth::kRules);
   JsonWriter w;
@@ -118,12 +130,15 @@ std::string files_json(const ApiCall& call, const AlertDesk& desk) {
   for (const auto& [name, text] : desk.files()) {
     if (!with_rules) break;
     w.begin_object().field("name", name).field("text", text).field("version", version_of(text));
+    if (may_describe(call, auth::kReceivers)) w.field("notifies", notified_services(desk, name));
     w.key("rules").begin_array();
     for (const AlertDesk::ActiveGroup& g : desk.groups()) {
       if (g.file != name) continue;
       for (const auto& rule : g.rules) {
         w.begin_object().field("group", g.group.name).field("name", rule->state.rule().name);
         w.field("expr", rule->state.rule().expr).field("problem", call.viewer.problem_of(*rule));
+        const std::optional<MinCount>& min_count = rule->state.rule().min_count;
+        w.field("for_ms", rule->state.rule().for_ms).field("min_count", min_count ? min_count->least : 0.0);
         w.field("cannot_fire", call.viewer.why_it_cannot_fire(*rule));
         const auto seen = [&](const auto& entry) { return call.viewer.sees(entry.second); };
         w.field("alerts", std::ranges::count_if(rule->state.alerts(), seen)).end_object();
@@ -174,6 +189,13 @@ std::string kind_beyond(WeirVersion level, const NotifyConfig& config) {
   return {};
 }
 
+/// A node below kLevel0_6 would skip the file of such a rule.
+bool has_newer_function(const Rule& rule) {
+  static const RE2 kCall(R"(\{\{[^}]*\b(humanizeUnit|localTime)\s+")");
+  const auto calls = [](const Label& text) { return RE2::PartialMatch(text.value, kCall); };
+  return !rule.records && (std::ranges::any_of(rule.labels, calls) || std::ranges::any_of(rule.annotations, calls));
+}
+
 ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check) {
   const Result<std::string> text = clean_yaml(call.body);
   if (!text) return fail(text.error());
@@ -208,11 +230,31 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
     if (std::ranges::any_of(group.rules, &Rule::records)) access.writes = {desk.rules().options().recorded_topic};
     if (call.level < kLevel0_6 && std::ranges::any_of(group.rules, [](const Rule& r) { return r.windows.has_value(); }))
       return fail(409, "unsupported_version", std::string("`windows` needs weir.version 6: ") + kLevelAdvice);
+    if (call.level < kLevel0_6 && std::ranges::any_of(group.rules, has_newer_function))
+      return fail(409, "unsupported_version",
+                  std::string("`humanizeUnit` and `localTime` need weir.version 6: ") + kLevelAdvice);
   }
   if (const Status allowed = access.require(call.rights); !allowed) return fail(allowed.error());
   ApiReply reply = write_file(call, desk, {.apply = call.name, .text = *text});
   if (reply.status == 200) reply.rules = std::move(*groups);
   return reply;
+}
+
+ApiReply set_monitor_urls(const ApiCall& call, const AlertDesk& desk) {
+  std::string name;
+  std::optional<std::vector<std::string>> urls;
+  const Status read = JsonFields::parse(call.body, JsonFields::Check::names,
+                                        [&](JsonFields& in) { in.field("name", name).field("urls", urls); });
+  if (!read) return fail(read.error());
+  if (!is_record_name(name) || !urls)
+    return fail(400, "invalid_argument", "give the monitor as 'name', and a list as 'urls'; an empty one removes all");
+  const Result<std::vector<Channel>> channels = channels_of_urls(*urls);
+  if (!channels) return fail(channels.error());
+  for (const Channel& channel : *channels)
+    if (const Status allowed = access_of(channel).require(call.rights); !allowed) return fail(allowed.error());
+  if (call.level < kLevel0_6)
+    return fail(409, "unsupported_version", std::string("a monitor's receivers need weir.version 6: ") + kLevelAdvice);
+  return write_file(call, desk, {.monitor = name, .urls = *urls}, R"({"receivers":[]})");
 }
 
 ApiReply add_silence(const ApiCall& call, const AlertDesk& desk, int64_t now) {
@@ -247,7 +289,8 @@ ApiReply refusal(const Error& why) {
 
 Status require_permission(const ApiCall& call) {
   const bool reads = call.method == "GET", of_files = call.path == "/v1/alerts/rules";
-  const bool of_receivers = of_files && (reads ? may_describe(call, auth::kReceivers) : call.name == "notifications");
+  const bool of_receivers = call.path == monitor::kMonitorNotifyPath ||
+                            (of_files && (reads ? may_describe(call, auth::kReceivers) : call.name == "notifications"));
   return call.rights.require(reads ? auth::Operation::describe : auth::Operation::alter, auth::ResourceType::cluster,
                              of_receivers ? auth::kReceivers : auth::kRules);
 }
@@ -262,6 +305,7 @@ ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression chec
     if (!desk.files().contains(call.name)) return fail(404, "not_found", "there is no rule file " + call.name);
     return write_file(call, desk, {.apply = call.name});
   }
+  if (call.path == monitor::kMonitorNotifyPath) return set_monitor_urls(call, desk);
   if (route == "GET /v1/alerts/silences") return {200, silences_json(desk, now)};
   if (route == "POST /v1/alerts/silences") return add_silence(call, desk, now);
   if (const auto id = rest_of(route, "DELETE /v1/alerts/silences/")) {

@@ -210,6 +210,7 @@ Result<AlertDesk::Decision> AlertDesk::request(const AlertRequest& r, int64_t no
   TRY(check_unchanged(r));
   if (!r.notifications.empty()) return configure(r, now);
   if (!r.apply.empty()) return apply(r, now);
+  if (!r.monitor.empty()) return set_monitor(r, now);
   if (!r.silence.matchers.empty()) return notifier_.silence(r.silence, now);
   if (!r.expire_silence.empty()) return notifier_.expire_silence(r.expire_silence, now);
   if (!r.acknowledge.empty()) return notifier_.acknowledge(r.acknowledge, r.by, now);
@@ -238,6 +239,13 @@ Result<AlertDesk::Decision> AlertDesk::configure(const AlertRequest& request, in
   return out;
 }
 
+Result<AlertDesk::Decision> AlertDesk::set_monitor(const AlertRequest& request, int64_t now) {
+  if (!request.urls.empty() && !files().contains(request.monitor))
+    return Error(ErrorCode::not_found, "alerts",
+                 fmt::format("there is no monitor `{}` with rules; add it first", request.monitor));
+  return notifier_.set_monitor(request.monitor, request.urls, request.owner, now);
+}
+
 Result<AlertDesk::Decision> AlertDesk::apply(const AlertRequest& request, int64_t now) {
   const std::string &file = request.apply, &text = request.text;
   if (!text.empty() && (!is_record_name(file) || file == kConfigKey))
@@ -250,7 +258,10 @@ Result<AlertDesk::Decision> AlertDesk::apply(const AlertRequest& request, int64_
   TRY_ASSIGN(RuleSet::Change change, rules_.apply(file, text, request.owner));
   RuleSchedule::begin(rules_.groups(), now);
   latest_ = {};  // a file that could not be read brings stored times
-  return carry_out(std::move(change), now);
+  Decision out = carry_out(std::move(change), now);
+  // A later file of this name must not inherit the receivers.
+  if (text.empty()) append(out, *notifier_.set_monitor(file, {}, std::nullopt, now));
+  return out;
 }
 
 /// Ends the series and the alerts of rules that no longer exist.
@@ -405,6 +416,7 @@ void AlertDesk::share_values(ActiveRule& rule, int64_t time_ms, std::vector<Aler
 Alert AlertDesk::report_for(const ActiveRule& rule, const RuleAlert& alert) const {
   Alert report = report_of(alert);
   report.generator_url = generator_url(rules_.options().external_url, rule.state.rule(), alert);
+  report.file = rules_.file_of(rule);
   if (rule.acts_for) report.sender = rule.acts_for->principal;
   return report;
 }

@@ -15,12 +15,14 @@ namespace weir::processor::alert {
 /// leader of the topic carries it out. So a request survives a change of leader. If the leader refuses it, the record
 /// `refused/ID` comes before its deletion, with the HTTP status and JSON of the reply, and is itself deleted at once.
 struct AlertRequest {
-  std::string notifications;              // the configuration of notifications
-  std::string apply, text;                // a rule file and its name; without text, the file is deleted
-  std::string version;                    // of the file or configuration that it replaces; empty: any
-  Silence silence;                        // new or changed
-  std::string expire_silence;             // id
-  std::string acknowledge, by;            // fingerprint
+  std::string notifications;    // the configuration of notifications
+  std::string apply, text;      // a rule file and its name; without text, the file is deleted
+  std::string version;          // of the file or configuration that it replaces; empty: any
+  Silence silence;              // new or changed
+  std::string expire_silence;   // id
+  std::string acknowledge, by;  // fingerprint
+  std::string monitor{};        // It gets these `urls` as its receivers.
+  std::vector<std::string> urls{};
   std::vector<Alert> alerts;              // reported by other programs
   std::optional<service::Owner> owner{};  // of the file or configuration, with which it is stored
   std::string stored_owner{};             // `owner` in the record; empty: it is a comment
@@ -39,6 +41,8 @@ struct AlertRequest {
     v.field("expire_silence", expire_silence);
     v.field("acknowledge", acknowledge);
     v.field("by", by);
+    v.field("monitor", monitor);
+    v.field("urls", urls);
     v.field("alerts", alerts);
     v.field("owner", stored_owner);
   }
@@ -109,6 +113,7 @@ class AlertDesk {
  private:
   void read_config();
   Result<Decision> configure(const AlertRequest& request, int64_t now);
+  Result<Decision> set_monitor(const AlertRequest& request, int64_t now);
   Result<Decision> apply(const AlertRequest& request, int64_t now);
   Decision carry_out(RuleSet::Change change, int64_t now);
   void pull_back(int64_t now, Decision& out);

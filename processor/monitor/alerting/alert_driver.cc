@@ -203,10 +203,11 @@ int64_t AlertDriver::follow_clock() {
 
 void AlertDriver::set_owner(std::vector<Notification>& notifications,
                             const std::optional<service::Owner>& owner) const {
-  if (!owner || notifications.empty()) return;
-  const AlertViewer viewer = viewer_for(service::rights_of(node_, owner));
+  if (notifications.empty()) return;
+  const AlertViewer usual = viewer_for(service::rights_of(node_, owner));
   for (Notification& n : notifications) {
-    n.owner = owner;
+    if (!n.of_monitor) n.owner = owner;
+    const AlertViewer viewer = n.of_monitor ? viewer_for(service::rights_of(node_, n.owner)) : usual;
     std::erase_if(n.alerts, [&](const Notification::Item& item) { return !viewer.sees(item.alert); });
   }
 }

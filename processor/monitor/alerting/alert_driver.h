@@ -68,7 +68,7 @@ class AlertDriver {
   int64_t follow_clock();
 
   processor::alert::AlertViewer viewer_for(const auth::Rights& rights) const;
-  /// Leaves out the alerts that the owner of the configuration may not see.
+  /// Leaves out the alerts that the owner of the configuration, or of a monitor's receiver, may not see.
   void set_owner(std::vector<processor::alert::Notification>& notifications,
                  const std::optional<service::Owner>& owner) const;
   void replay(const processor::alert::AlertRecord& record);

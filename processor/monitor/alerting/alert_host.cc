@@ -76,6 +76,7 @@ void AlertHost::stop(std::function<void()> done) {
     log_->stop();
     routes_.stop();
     job_wait_.stop();
+    test_messages_.cut_short();
     own_writer_.stop();
     node_.runtime.disarm(mark_timer_);
     run([](AlertDriver& d) { d.reset(); });
@@ -89,6 +90,10 @@ void AlertHost::add_routes(service::RouteTable& routes) {
     route.body_types.emplace_back("application/yaml");
     routes.add(std::move(route));
   };
+  routes.add(
+      routes_.route("POST", kMonitorNotifyPath,
+                    service::writes(auth::Operation::alter, service::cluster(auth::kReceivers), auth::Quota::time),
+                    std::bind_front(&AlertHost::take_request, this)));
   // Rules or receivers: require_permission() decides.
   constexpr service::Resource kEither{auth::ResourceType::cluster, service::Resource::Named::each, auth::kRules};
   for (const char* path : {"/v1/alerts/*", "/api/v1/rules", "/api/v1/alerts", "/api/v2/*"}) {
@@ -136,6 +141,7 @@ void AlertHost::on_reset() {
   findings_.reset();
   current_.clear();
   sender_.withdraw_all();
+  test_messages_.cut_short();
   run([](AlertDriver& d) { d.reset(); });
 }
 
@@ -214,7 +220,8 @@ std::string AlertHost::obstacle_to(const Notification& n) const {
   access.uses.insert(auth::kReceivers);
   const std::string right = access.lacking(service::rights_of(node_, n.owner), &node_);
   if (right.empty() && !n.alerts.empty()) return {};
-  return fmt::format("{}, who has applied the configuration, {}", n.owner->who.principal,
+  return fmt::format("{}, who has {}, {}", n.owner->who.principal,
+                     n.of_monitor ? "set the monitor's receivers" : "applied the configuration",
                      right.empty() ? "may not see these alerts" : "lacks " + right);
 }
 
@@ -259,8 +266,18 @@ void AlertHost::write_state(std::function<void(Status)> done) {
 
 Status AlertHost::take_request(const service::Request& r, const service::Respond& respond) {
   ApiCall call{r.method, path_decode(r.path), query_value(r.query, "file"), r.body, r.query, r.rights};
-  const auto once = [called = std::make_shared<std::atomic_flag>(), respond](ApiReply reply) {
-    if (!called->test_and_set()) respond({reply.status, std::move(reply.json)});
+  const auto test = lifetime_.guard(
+      [this, respond](const AlertRequest& done) {
+        test_messages_.send(done.monitor, *channels_of_urls(done.urls), respond);
+      },
+      [respond] { respond(ask_again(ErrorCode::broker_not_available, "this node is stopping; ask another")); });
+  const auto once = [called = std::make_shared<std::atomic_flag>(), &loop = node_.runtime, test,
+                     respond](ApiReply reply) {
+    if (called->test_and_set()) return;
+    // A request that was refused is not in the reply.
+    if (reply.request && !reply.request->monitor.empty())
+      return loop.post(std::bind_front(test, std::move(*reply.request)));
+    respond({reply.status, std::move(reply.json)});
   };
   if (const Status allowed = require_permission(call); !allowed) {
     once(refusal(allowed.error()));

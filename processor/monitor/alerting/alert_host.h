@@ -14,6 +14,7 @@
 #include "processor/monitor/alerting/alert_figures.h"
 #include "processor/monitor/alerting/job_wait.h"
 #include "processor/monitor/alerting/metric_catalog.h"
+#include "processor/monitor/alerting/test_messages.h"
 #include "processor/monitor/host/monitor.h"
 #include "processor/monitor/ingest/metric_writer.h"
 #include "processor/monitor/notify/notification_sender.h"
@@ -86,6 +87,7 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   const std::unique_ptr<service::StateLog> log_;
   service::LoopRoutes routes_;
   JobWait job_wait_{node_};
+  TestMessages test_messages_{node_.runtime, sender_};
   Records replayed_;                                   // that the driver has not had yet
   std::map<std::string, alert::AlertRecord> current_;  // the newest record of each key
   uint64_t term_ = 0, terms_ = 0;  // the number of the present one, 0 if this node does not lead; how many there were

@@ -143,7 +143,7 @@ Result<ApiReply> get_alert_groups(const ApiCall& call, const Notifier& notifier,
   TRY_ASSIGN(const bool with_muted, is_included(call.query, "muted"));
   std::map<std::tuple<Labels, std::string, std::string>, std::set<const Notifier::Status*>> groups;
   for (const Notifier::Status& s : selection.alerts) {
-    for (const Route* route : notifier.config().route.match(s.alert->labels))
+    for (const Route* route : notifier.routes_of(*s.alert))
       if (selection.has_receiver(route->receiver) && (with_muted || !notifier.muted(*route, now)))
         groups[{route->group_labels(s.alert->labels), route->receiver, route->key}].insert(&s);
   }
@@ -276,10 +276,11 @@ Result<ApiReply> one_silence(const std::string& method, const std::string& id, c
 
 // The server.
 
-ApiReply get_receivers(const NotifyConfig& config) {
+ApiReply get_receivers(const Notifier& notifier) {
   JsonWriter w;
   w.begin_array();
-  for (const auto& [name, receiver] : config.receivers) write_receiver(w, name);
+  for (const auto& [name, receiver] : notifier.config().receivers) write_receiver(w, name);
+  for (const auto& [name, monitor] : notifier.monitors()) write_receiver(w, name);
   return {200, w.end_array().take()};
 }
 
@@ -313,7 +314,7 @@ std::optional<ApiReply> answer_as_alertmanager(const ApiCall& call, const Notifi
     return reply ? std::move(*reply) : refusal(reply.error());
   }
   if (route == "GET /api/v2/status") return get_status(call, notifier);
-  if (route == "GET /api/v2/receivers") return get_receivers(notifier.config());
+  if (route == "GET /api/v2/receivers") return get_receivers(notifier);
   if (route == "GET /api/v2/alerts") return with_text_error(get_alerts(call, notifier, now));
   if (route == "GET /api/v2/alerts/groups") return with_text_error(get_alert_groups(call, notifier, now));
   if (route == "GET /api/v2/silences") return with_text_error(get_silences(call.query, silences, now));

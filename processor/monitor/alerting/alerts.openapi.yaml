@@ -162,6 +162,45 @@ paths:
       responses:
         '200': {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/AlertChange'}}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/monitors/notify:
+    post:
+      operationId: notifyOfMonitor
+      tags: [Alerts]
+      x-access: write
+      x-acl: Alter on weir:receivers
+      description: Replaces the [receivers of a monitor](../monitor/notifications.md#a-monitors-receivers), and sends each a test message. They stay also if it is not delivered. A URL also needs Alter on `weir:network`, and the monitor's rules must be in force.
+      parameters:
+        - {name: check, in: query, description: 'Only check the URLs and the rights; change and send nothing.', schema: {type: boolean}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name, urls]
+              additionalProperties: false
+              properties:
+                name: {type: string}
+                urls: {type: array, maxItems: 10, items: {type: string}, description: An empty list removes the receivers.}
+            example: {name: access_monitor, urls: []}
+      responses:
+        '200':
+          description: What became of each test message, in the order of the URLs.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [receivers]
+                properties:
+                  receivers:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        service: {type: string, description: 'The kind of receiver, such as `slack` or `webhook`.'}
+                        delivered: {type: boolean}
+                        answer: {type: string, description: 'Its status, such as `200 OK`, or why the message was not delivered.'}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/rules:
     get:
       operationId: listPrometheusRules

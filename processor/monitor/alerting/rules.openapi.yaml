@@ -22,6 +22,7 @@ paths:
                         name: {type: string}
                         text: {type: string}
                         version: {type: string}
+                        notifies: {type: array, items: {type: string}, description: 'The services that a monitor notifies; it needs Describe on `weir:receivers`.'}
                         rules: {type: array, items: {type: object}}
                   notifications: {type: string}
                   notifications_version: {type: string}

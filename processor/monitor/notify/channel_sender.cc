@@ -26,6 +26,7 @@
 #include "processor/monitor/notify/mail_sender.h"
 #include "processor/monitor/notify/record_sender.h"
 #include "processor/monitor/notify/secrets.h"
+#include "processor/monitor/notify/url_channel.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -162,6 +163,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
 
   Result<ChannelRequest> build() {
     const processor::alert::Channel& channel = notification_.settings;
+    for (std::string& secret : processor::alert::quotable_secrets(channel)) secrets_.insert(std::move(secret));
     const processor::alert::SettingValue setting = [&](const std::string& name) {
       Result<std::string> value = processor::alert::setting_value(channel, name);
       if (value && !value->empty() && !channel.settings.contains(name)) secrets_.insert(*value);
@@ -194,6 +196,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   }
 
   void judge(const Result<HttpReply>& reply) {
+    if (reply) http_status_ = reply->status;
     Attempt attempt;
     const Status judged = subject_->attempt([&] { attempt = judge_reply(notification_.settings.kind, reply); });
     conclude(judged ? attempt : Attempt{judged.error().detail});
@@ -241,7 +244,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   }
 
   void finish(const std::string& problem) {
-    if (withdrawn_ == core_.withdrawn) done_({notification_.channel, notification_.id, problem});
+    if (withdrawn_ == core_.withdrawn) done_({notification_.channel, notification_.id, problem, false, http_status_});
     lane_.deliveries.erase(shared_from_this());
   }
 
@@ -256,6 +259,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   const std::function<void(Outcome)> done_;
   asio::steady_timer timer_;
   int64_t pause_ms_ = kPauseFirstMs;
+  unsigned http_status_ = 0;
   std::string reported_;           // why the last attempt failed
   std::set<std::string> secrets_;  // the worker's, until it is joined
   std::thread worker_;

@@ -114,6 +114,8 @@ void Notifier::replay(const AlertRecord& record) {
     if (record.value) disabled_[*receiver] = *record.value;
   } else if (record.key == "notifications") {
     replay_config(record.value);
+  } else if (record.key.starts_with(MonitorReceiver::kPrefix)) {
+    replay_monitor(record.key, record.value);
   }
 }
 
@@ -164,6 +166,16 @@ void Notifier::replay_config(const std::optional<std::string>& text) {
     routes_[{route->key, route->receiver}].push_back(route);
     for (const Route& child : route->routes) open.push_back(&child);
   }
+  for (const auto& [key, monitor] : monitors_) routes_[{key, key}] = {&monitor->route};
+}
+
+void Notifier::replay_monitor(const std::string& key, const std::optional<std::string>& json) {
+  routes_.erase({key, key});
+  monitors_.erase(key);
+  std::shared_ptr<const MonitorReceiver> monitor = json ? MonitorReceiver::of_record(key, *json) : nullptr;
+  if (!monitor) return;
+  routes_[{key, key}] = {&monitor->route};
+  monitors_[key] = std::move(monitor);
 }
 
 void Notifier::emit(std::string key, std::optional<std::string> value, Decision& out) {
@@ -203,6 +215,7 @@ weir::Status Notifier::take(Alert a, int64_t now, Decision& out) {
   if (active) {                                       // even if the external labels have changed
     a.labels = active->labels;
     if (a.id.empty()) a.id = active->id;
+    if (!active->file.empty()) a.file = active->file;  // Rules of several files may share an alert.
   }
   if (text_bytes(a.labels) > kTextBytesMax)
     return Error(ErrorCode::invalid_argument, "alerts",
@@ -229,7 +242,7 @@ weir::Status Notifier::take(Alert a, int64_t now, Decision& out) {
                           duration_text(config_->flapping.within_ms)));
   }
   if (active && a.ends_ms == active->ends_ms && a.starts_ms == active->starts_ms &&
-      a.annotations == active->annotations && a.sources == active->sources)
+      a.annotations == active->annotations && a.sources == active->sources && a.file == active->file)
     return {};
   if (!active && known != alerts_.end()) {  // it starts again before everybody knows of its end
     Alert before = known->second;
@@ -257,7 +270,7 @@ void Notifier::count_start(const std::string& id, Alert& alert, int64_t now, Dec
 /// Finds the groups of an alert, and creates those that do not exist.
 void Notifier::join_groups(Alert& alert, int64_t now, Decision& out) {
   std::set<std::string> keys;
-  for (const Route* route : config_->route.match(alert.labels)) {
+  for (const Route* route : routes_of(alert)) {
     Group group{route->key, route->receiver, route->group_labels(alert.labels), INT64_MAX};
     group.hashed_key = !released_incident_keys_;
     const std::string key = group.key();
@@ -373,6 +386,7 @@ void Notifier::plan_retry(const std::string& key, int64_t time_ms, Decision& out
 /// A new configuration is most likely meant to repair the channels that fail.
 void Notifier::retry_with_new_settings(const NotifyConfig& before, int64_t now, Decision& out) {
   const auto was_configured = [&](const Notification& n) {
+    if (n.of_monitor) return true;
     const auto receiver = before.receivers.find(n.receiver);
     return receiver != before.receivers.end() && std::ranges::any_of(receiver->second.channels, [&](const Channel& c) {
              return c.id == n.settings.id && c.settings == n.settings.settings;
@@ -591,9 +605,18 @@ const Route* Notifier::find_route(const Group& group, int64_t now) const {
                        [&](const Route* route) { return !muted(*route, now); });
 }
 
+std::vector<const Route*> Notifier::routes_of(const Alert& alert) const {
+  std::vector<const Route*> routes = config_->route.match(alert.labels);
+  const auto monitor = monitors_.find(MonitorReceiver::key_of(alert.file));
+  if (monitor == monitors_.end()) return routes;
+  if (config_->receivers.empty()) routes.clear();  // Without a configuration, the only route leads nowhere.
+  routes.push_back(&monitor->second->route);
+  return routes;
+}
+
 /// The routes that lead an alert into a group.
 std::vector<const Route*> Notifier::routes_to(const Group& group, const Alert& alert) const {
-  std::vector<const Route*> routes = config_->route.match(alert.labels);
+  std::vector<const Route*> routes = routes_of(alert);
   std::erase_if(routes, [&](const Route* r) {
     return r->key != group.route || r->receiver != group.receiver || r->group_labels(alert.labels) != group.labels;
   });
@@ -626,6 +649,8 @@ Notifier::Pace Notifier::pace_of(const std::string& key, const Route& route, int
 
 const std::vector<Channel>& Notifier::channels_of(const Group& group) const {
   static const std::vector<Channel> kNone;
+  if (const auto monitor = monitors_.find(group.route); monitor != monitors_.end())
+    return monitor->second->receiver.channels;
   auto it = config_->receivers.find(group.receiver);
   return it == config_->receivers.end() ? kNone : it->second.channels;
 }
@@ -692,6 +717,10 @@ std::optional<Notification> Notifier::notification_of(const std::string& channel
   n.group_labels = group->second.labels;
   n.alertmanager_key = route->alertmanager_key + ":" + labels_text(n.group_labels);
   n.released_incident_key = !group->second.hashed_key;
+  if (const auto monitor = monitors_.find(route->key); monitor != monitors_.end()) {
+    n.of_monitor = true;
+    n.owner = monitor->second->owner;
+  }
   n.give_up_ms = std::max(is_alertmanager(*settings) ? group->second.send_ms() : group->second.next_ms,
                           now + kSendMsMin);
   auto add = [&](const std::vector<std::string>& entries, bool resolved) {
@@ -752,6 +781,18 @@ Result<Notifier::Decision> Notifier::configure(const std::string& text, int64_t 
   return out;
 }
 
+Result<Notifier::Decision> Notifier::set_monitor(const std::string& monitor, const std::vector<std::string>& urls,
+                                                 const std::optional<service::Owner>& owner, int64_t now) {
+  TRY(channels_of_urls(urls));
+  const std::string key = MonitorReceiver::key_of(monitor);
+  Decision out;
+  if (urls.empty() && !monitors_.contains(key)) return out;
+  emit(key, urls.empty() ? std::nullopt : std::optional(MonitorReceiver::stored(urls, owner)), out);
+  if (disabled_.contains(key)) emit("disabled/" + key, std::nullopt, out);
+  regroup(now, out);
+  return out;
+}
+
 // Status.
 
 std::vector<Notifier::Status> Notifier::status(int64_t now) const {
@@ -762,7 +803,7 @@ std::vector<Notifier::Status> Notifier::status(int64_t now) const {
     s.alert = &alert;
     s.silenced_by = silenced_by(alert.labels, now);
     s.inhibited_by = inhibition(now).muting(alert.labels);
-    for (const Route* route : config_->route.match(alert.labels)) s.receivers.push_back(route->receiver);
+    for (const Route* route : routes_of(alert)) s.receivers.push_back(route->receiver);
     s.why = why(s, Quotes::shown, now);
     s.unquoted_why = why(s, Quotes::hidden, now);
     out.push_back(std::move(s));

@@ -13,6 +13,7 @@
 #include "processor/monitor/alert/clock_doubt.h"
 #include "processor/monitor/notify/alert_shares.h"
 #include "processor/monitor/notify/inhibition.h"
+#include "processor/monitor/notify/monitor_receiver.h"
 #include "processor/monitor/notify/silences.h"
 
 namespace weir::processor::alert {
@@ -68,6 +69,9 @@ class Notifier {
   Result<Decision> acknowledge(const std::string& fingerprint, const std::string& by, int64_t now);
   /// Errors: invalid_argument, with line and column.
   Result<Decision> configure(const std::string& text, int64_t now);
+  /// Replaces the receiver of a monitor; without URLs, it removes it. Errors: those of channels_of_urls().
+  Result<Decision> set_monitor(const std::string& monitor, const std::vector<std::string>& urls,
+                               const std::optional<service::Owner>& owner, int64_t now);
   /// After this record, nothing is sent to the receiver until a configuration is applied. It is not a decision, because
   /// the deciding thread may never return.
   static AlertRecord disabled_record(const std::string& receiver, const std::string& why) {
@@ -95,6 +99,10 @@ class Notifier {
   const Silences& silences() const { return silences_; }
   const NotifyConfig& config() const { return *config_; }
   const std::string& config_text() const { return config_text_; }
+  /// By MonitorReceiver::key_of().
+  const std::map<std::string, std::shared_ptr<const MonitorReceiver>>& monitors() const { return monitors_; }
+  /// Those of the configuration, and that of the alert's monitor.
+  std::vector<const Route*> routes_of(const Alert& alert) const;
   /// The reasons, by receiver.
   const std::map<std::string, std::string>& disabled() const { return disabled_; }
   /// The receivers with a channel whose last attempt has failed, and why. A first notification gets ten seconds for its
@@ -188,6 +196,7 @@ class Notifier {
   void replay_alert(const std::string& id, const std::optional<std::string>& json);
   void replay_group(const std::string& key, const std::optional<std::string>& json);
   void replay_config(const std::optional<std::string>& text);
+  void replay_monitor(const std::string& key, const std::optional<std::string>& json);
   void emit(std::string key, std::optional<std::string> value, Decision& out);
 
   /// Errors: why it is dropped.
@@ -238,6 +247,7 @@ class Notifier {
   std::shared_ptr<const NotifyConfig> config_;
   std::map<std::pair<std::string, std::string>, std::vector<const Route*>> routes_;  // by key and receiver
   std::string config_text_;
+  std::map<std::string, std::shared_ptr<const MonitorReceiver>> monitors_;
   Silences silences_;
   std::map<std::string, Alert> alerts_;
   std::map<std::string, Alert> ended_;  // by "TIME-FINGERPRINT" of their ends. Record `ended/…`

@@ -15,12 +15,13 @@ namespace weir::processor::alert {
 class TemplateSet;
 
 /// One way to reach a receiver: a webhook, a Slack channel, … Its settings are strings. For a secret, they have only
-/// the name of the file or environment variable that holds it (secrets.h).
+/// the name of the file or environment variable that holds it (secrets.h). Only a monitor's channel has `secrets`.
 struct Channel {
   std::string kind;  // "webhook"
   std::string id;    // within its receiver: "webhook[0]"
   using Fields = std::map<std::string, std::string>;
   Fields settings;
+  Fields secrets;
   std::map<std::string, std::vector<Fields>> lists;  // a mapping is a list of one
   std::shared_ptr<const TemplateSet> templates;      // null: only the built-in ones
   HttpConfig http;                                   // without the password; files by their names. Mails use its TLS

@@ -121,6 +121,7 @@ std::vector<std::string> missing_secrets(const NotifyConfig& config) {
 }
 
 Result<std::string> setting_value(const Channel& channel, const std::string& name) {
+  if (const auto own = channel.secrets.find(name); own != channel.secrets.end()) return own->second;
   const auto find = [&channel](const std::string& key) {
     const auto it = channel.settings.find(key);
     return it == channel.settings.end() ? std::string() : it->second;

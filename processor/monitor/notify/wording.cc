@@ -1,5 +1,7 @@
 #include "processor/monitor/notify/wording.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -46,6 +48,27 @@ std::string alert_line(const Notification::Item& item) {
   for (const char* more : {"reason", "flapping"})
     if (const auto v = label_value(annotations, more); !v.empty()) text += fmt::format(" ({})", v);
   return text;
+}
+
+/// A link to the records that a firing alert is about, with what goes before it; empty if there is none. Anybody who
+/// reports an alert can set its URL, so only one that leads to the dashboard becomes a link.
+std::string link_to_records(const Notification::Item& item, const std::string& external_url, Dialect dialect) {
+  static const RE2 kWithoutMarkup(R"(https?://(\[[\w:.]+\])?[\w.~:/?&=%+-]+)");
+  const std::string url(label_value(item.alert.annotations, "records_url"));
+  const std::string dashboard = external_url.substr(0, external_url.find_last_not_of('/') + 1) + "/";
+  if (item.resolved || !url.starts_with(dashboard) || !RE2::FullMatch(url, kWithoutMarkup)) return "";
+  switch (dialect) {
+    case Dialect::slack:
+      return fmt::format(" <{}|Show the records>", as_text(url, dialect));
+    case Dialect::dingtalk:
+    case Dialect::wecom:
+    case Dialect::discord:
+    case Dialect::mattermost:
+    case Dialect::teams:
+      return fmt::format(" [Show the records]({})", url);
+    default:
+      return " " + as_text(url, dialect);
+  }
 }
 
 Notification with_stand_ins_in(Notification n, Dialect dialect) {
@@ -123,7 +146,8 @@ std::string Wording::body(const std::string& head, const char* bullet, Dialect d
   size_t shown = 0;
   for (; shown < std::min(count, kAlertLinesMax); ++shown) {
     std::string longer = out + (shown == 0 ? "" : "\n") + bullet +
-                         as_text(alert_line(notification.alerts[shown]), dialect);
+                         as_text(alert_line(notification.alerts[shown]), dialect) +
+                         link_to_records(notification.alerts[shown], external_url, dialect);
     if (shown > 0 && !limit.allows(longer + more(shown + 1))) break;
     out = std::move(longer);
   }

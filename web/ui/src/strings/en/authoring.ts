@@ -84,7 +84,7 @@ export const en = {
   newRuleFile: 'New rule file',
   ruleCount: '{n|rule|rules}',
   notificationsFile: 'who is notified, and how',
-  noNotificationsFile: 'nobody is notified yet',
+  noNotificationsFile: 'no routes yet; only monitors with --notify send messages',
   notificationSecrets:
     'Secrets stay on the nodes: name them with fields that end in _env or _file. A URL with *** keeps its secret as long as you leave it unchanged.',
   editFile: 'Edit',

@@ -298,7 +298,7 @@ export const en = {
   acknowledgedBy: 'acknowledged by {who}',
   flapping: 'flapping',
   firesIn: 'fires in {t}',
-  nobodyNotified: 'Nobody is notified: no receiver is configured. `weir alert apply notify.yml` adds some.',
+  nobodyNotified: 'Nobody is notified: no receiver is configured. `weir monitor add --notify URL` or `weir alert apply notify.yml` adds one.',
   acknowledge: 'Acknowledge',
   acknowledgeHint: 'Stops repeated notifications until the alert starts again',
   runbook: 'Runbook',

@@ -80,7 +80,7 @@ export const zh: Record<keyof typeof en, string> = {
   newRuleFile: '新建规则文件',
   ruleCount: '{n} 条规则',
   notificationsFile: '通知的对象和方式',
-  noNotificationsFile: '尚未配置通知',
+  noNotificationsFile: '尚未配置路由；只有带 --notify 的监控会发送消息',
   notificationSecrets:
     '密钥保存在节点上，请用以 _env 或 _file 结尾的字段引用。带 *** 的 URL 只要不改动，就会保留原有密钥。',
   editFile: '编辑',

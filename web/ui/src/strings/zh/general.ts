@@ -296,7 +296,7 @@ export const zh: Record<keyof typeof en, string> = {
   acknowledgedBy: '{who} 已确认',
   flapping: '抖动',
   firesIn: '{t}后触发',
-  nobodyNotified: '未通知任何人：没有配置接收者。用 `weir alert apply notify.yml` 添加。',
+  nobodyNotified: '未通知任何人：没有配置接收者。用 `weir monitor add --notify URL` 或 `weir alert apply notify.yml` 添加。',
   acknowledge: '确认',
   acknowledgeHint: '在告警再次触发之前不再重复通知',
   runbook: '处理手册',

@@ -1,0 +1,73 @@
+"""`weir monitor add --notify` with a receiver on loopback: the test message, the alert as a sentence, and a URL that stays secret."""
+import http.server
+import json
+import os
+import pathlib
+import re
+import tempfile
+import threading
+import time
+
+from harness import WEIR, Cluster, get, main, run, wait_for
+
+TOKEN = "M4RKtokenM4RKtoken"
+
+
+class Chat(http.server.BaseHTTPRequestHandler):
+    """It refuses what comes to Discord's path, and quotes the token."""
+
+    def do_POST(self):
+        self.server.got.append((self.path, json.loads(self.rfile.read(int(self.headers["Content-Length"])))))
+        refuses = self.path.startswith("/api/webhooks")
+        self.send_response(404 if refuses else 200)
+        self.end_headers()
+        self.wfile.write(json.dumps({"message": f"no hook {TOKEN}"}).encode() if refuses else b"ok")
+
+    def log_message(self, *_):
+        pass
+
+
+def notify():
+    with Cluster(1) as cluster, tempfile.TemporaryDirectory() as folder, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Chat) as chat:
+        chat.got = []
+        threading.Thread(target=chat.serve_forever, daemon=True).start()
+        server, said = f"http://127.0.0.1:{chat.server_port}", []
+        slack = f"{server}/services/T0/B0/{TOKEN}"
+
+        def weir(*words, **more):
+            done = run([WEIR, *words, "-b", cluster.bootstrap], **more)
+            said.append(done.stdout)
+            return done
+
+        def add(*more, check=True):
+            return weir("monitor", "add", "access", "--by", "host", "--error", "status >= 500", "--alert", "error_rate > 5%", "--window", "10s",
+                        "--min-records", "10", "--for", "10s", "--to", folder, *more, check=check)
+
+        start = int(time.time()) // 10 * 10 - 30
+        requests = [("shop.test", 502 if i < 9 else 200) for i in range(100)] + [("rare.test", 502)]
+        weir("produce", "access", input="".join(json.dumps({"ts": start, "host": host, "status": status}) + "\n" for host, status in requests))
+        assert add("--notify", slack, "--notify", f"hooks.test/{TOKEN}", check=False).returncode == 2
+        add("--notify", slack, "--dry-run")
+        assert chat.got == [] and os.listdir(folder) == [], chat.got
+
+        assert "slack; the test message was delivered: 200 OK" in add("--notify", slack).stdout, said
+        assert "This is a test" in chat.got[0][1]["attachments"][0]["text"], chat.got
+        wait_for("the alert", 90, lambda: len(chat.got) > 1)
+        sentence = f"• 9 % of the requests to shop.test failed at {time.strftime('%H:%M:%S', time.gmtime(start))} UTC (limit 5 % for 10s)"
+        link = f" <{re.escape(cluster.http(1))}/[?]job=access_monitor[^|]*key.host=shop.test[|]Show the records>"
+        assert re.fullmatch(re.escape(sentence) + link, chat.got[1][1]["attachments"][0]["text"]), chat.got
+        choices = json.loads(get(cluster, 1, "/v1/monitors"))["monitors"][0]["choices"]
+        assert (choices["min_records"], choices["for_ms"]) == (10, 10_000), choices
+        assert "slack, as before" in add().stdout, said
+
+        refused = add("--notify", f"{server}/api/webhooks/1/{TOKEN}", check=False)
+        assert refused.returncode == 1 and "(discord) was not delivered: it answered 404: no hook ***" in refused.stdout, refused
+        wait_for("the failed alert", 60, lambda: "404" in weir("alert", "ls").stdout, every=0.5)
+        said += [get(cluster, 1, path) for path in ("/v1/audit", "/v1/alerts/rules", "/v1/health", "/api/v2/status", "/metrics")]
+        assert "/v1/monitors/notify" in said[-5], said[-5]
+        said += [file.read_text() for file in (*pathlib.Path(folder).iterdir(), *pathlib.Path(cluster.dir).glob("*.log"))]
+        assert not [text for text in said if TOKEN in text]
+
+
+if __name__ == "__main__":
+    main([notify])

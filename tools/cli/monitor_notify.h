@@ -1,0 +1,38 @@
+#pragma once
+#include <string>
+#include <vector>
+
+#include "processor/host/draft/monitor_messages.h"
+#include "processor/monitor/alerting/test_messages.h"
+#include "tools/cli/session.h"
+
+namespace weir::cli {
+
+/// The options of `weir monitor add` that say when a person is told, how, and where.
+class MonitorNotify {
+ public:
+  /// This object and `request` must outlive the command.
+  void add_options(Command& command, processor::host::MonitorRequest& request);
+  /// Completes the request. Errors: an option or a URL is malformed.
+  Status read_options(processor::host::MonitorRequest& request) const;
+  bool has_urls() const { return !urls_.empty(); }
+  /// Errors: why the node would refuse the receivers. It changes and sends nothing.
+  Status check(client::Client& client, const std::string& monitor) const;
+  /// Replaces the monitor's receivers if there are URLs, and has them tested.
+  Status apply(client::Client& client, const std::string& monitor);
+  /// Prints where the alerts go, as lines of the command's outcome.
+  void print(client::Client& client, const std::string& monitor) const;
+  /// The JSON object, with the answers to the test messages as a further field if there are any.
+  std::string with_answers(std::string json) const;
+  /// Errors: a test message has not arrived.
+  Status outcome() const;
+
+ private:
+  Result<std::string> call(client::Client& client, const std::string& monitor, const char* query) const;
+
+  std::vector<std::string> urls_;
+  std::string for_;
+  processor::monitor::TestedReceivers tested_;
+};
+
+}  // namespace weir::cli
