@@ -1,6 +1,6 @@
 // The limits of the dashboard's size, gzipped.  node scripts/size.mjs [dist]
-// A first visit loads everything but the page Drills, the dialog of a window and the texts of the other language. It has
-// to stay within 160 KB in either language, and the rest within 48 KB.
+// A first visit loads everything but the page Drills, the dialog of a window, the view of a log, the form of a monitor and
+// the texts of the other language. It has to stay within 160 KB in either language, and the rest within 48 KB.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -24,7 +24,8 @@ for (const [language, other] of [
   ['English', 'zh'],
   ['Chinese', 'en'],
 ]) {
-  const isOnDemand = ([name]) => [other, 'drills', 'window'].some((part) => name.startsWith(`assets/${part}-`));
+  const isOnDemand = ([name]) =>
+    [other, 'drills', 'window', 'log', 'logtable', 'monitor'].some((part) => name.startsWith(`assets/${part}-`));
   check(
     `a first visit in ${language}`,
     sizes.filter((file) => !isOnDemand(file)),

@@ -16,6 +16,8 @@ export interface Subject {
   labels?: string[];
   /** Its values are shares, which people read and type in percent. */
   percent?: boolean;
+  /** The unit in which a threshold is typed. */
+  unit?: string;
   /** The number of a job's result that `expr` selects, if it is one. */
   result?: { job: string; table: string; column: string };
 }

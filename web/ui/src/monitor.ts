@@ -9,6 +9,14 @@ export interface MonitorRequest {
   zone: string;
   window_ms: number;
   alerts: string[];
+  format: string;
+  pattern: string;
+  in: string;
+  dates: string;
+  where: string;
+  unit: string;
+  min_records: number;
+  for_ms: number;
 }
 export interface MonitorDraft {
   name: string;
@@ -19,7 +27,12 @@ export interface MonitorDraft {
   rules: string;
   rules_file: string;
   possible_columns: { name: string; needs: '' | 'error' | 'value' }[];
-  suggested: { by: string[]; value: string; error: string; alert: string };
+  suggested: { by: string[]; value: string; error: string; alert: string } & Partial<
+    Pick<MonitorRequest, 'unit' | 'min_records' | 'in'>
+  >;
+  format: string;
+  /** The fields of one sampled line, after the line itself. */
+  split?: { name: string; value: string }[];
 }
 export interface ExistingMonitor {
   choices: MonitorRequest;
@@ -50,7 +63,8 @@ export function alertOf(text: string): ColumnAlert {
 export function choicesOf(topic: string, request: Partial<MonitorRequest> = {}): Choices {
   const { alerts = [], ...rest } = request;
   return {
-    ...{ topic, name: '', by: [], value: '', error: '', time: '', zone: '', window_ms: 60_000, ...rest },
+    ...{ topic, name: '', by: [], value: '', error: '', time: '', zone: '', window_ms: 60_000 },
+    ...{ format: '', pattern: '', in: '', dates: '', where: '', unit: '', min_records: 0, for_ms: 0, ...rest },
     alerts: alerts.filter((text) => text !== onSilence).map(alertOf),
     silence: alerts.includes(onSilence),
   };
@@ -62,19 +76,26 @@ export const lacksColumn = (choices: Choices, column: string, known?: MonitorDra
 
 /** Alerts that are incomplete, or whose column is gone, are left out. */
 export function requestOf(choices: Choices, known?: MonitorDraft): MonitorRequest {
-  const { silence, name, error, zone, ...rest } = choices;
+  const { silence, name, error, zone, where, ...rest } = choices;
   const alerts = choices.alerts
     .filter(({ column, threshold }) => column && threshold && !lacksColumn(choices, column, known))
     .map((alert) => `${alert.column} ${alert.sign} ${thresholdOf(alert, isShare(alert.column))}`);
   return {
-    ...{ ...rest, name: name.trim(), error: error.trim() && error, zone: zone.trim() },
+    ...{ ...rest, name: name.trim(), error: error.trim() && error, zone: zone.trim(), where: where.trim() && where },
+    // The form hides these choices while they have nothing to apply to.
+    unit: choices.value.trim() && choices.unit,
+    min_records: alerts.some((alert) => isShare(alertOf(alert).column)) ? choices.min_records : 0,
+    for_ms: alerts.length || silence ? choices.for_ms : 0,
     alerts: silence ? [...alerts, onSilence] : alerts,
   };
 }
 
-/** The node names choices as the command does. `labelOf` gives the form's name for one. */
-export const withLabels = (message: string, labelOf: (option: string) => string) =>
-  message.replace(/(?<=^|\s)--(by|value|error|alert|time|zone|window|name)\b/g, (_, option) => `“${labelOf(option)}”`);
+/** The node names choices as the command does. `labelOf` gives the form's name for one, if the form has it. */
+export const withLabels = (message: string, labelOf: (option: string) => string | undefined) =>
+  message.replace(/(?<=^|[\s(])--([a-z][a-z-]*)/g, (all, option) => (labelOf(option) ? `“${labelOf(option)}”` : all));
+
+/** The name in `EXPRESSION AS NAME`, or else the field. */
+export const nameOfValue = (value: string) => /\sAS\s+`?([^`()]+?)`?\s*$/i.exec(value)?.[1] ?? value;
 
 /** As `is_monitor_file` on the node. */
 export const isMonitorFile = (text: string) => text.split('\n')[0].includes('Written by `weir monitor add`');

@@ -33,6 +33,10 @@ import { useChannel } from '../store';
 import { t, type Key } from '../strings';
 import { whyPhrases } from '../strings/why';
 import { may } from '../login';
+import { isMonitorFile } from '../monitor';
+import { api } from '../request';
+import type { JobView } from '../types';
+import { recordsPathOf } from '../windowlink';
 
 const whyOf = (alert: Alert) => translatedWhy<keyof typeof whyPhrases>(alert.why, whyPhrases, t);
 const manages = () => may('Alter weir:rules');
@@ -219,6 +223,24 @@ const Value = ({ value, since }: { value: number | null; since: string }) => (
   </p>
 );
 
+/** The form of a monitor takes a URL. Other rules need the file of notifications. */
+function NobodyNotified({ alert }: { alert: Alert }) {
+  const name = new URLSearchParams(recordsPathOf(alert.annotations)?.slice(2)).get('job');
+  const job = useChannel('jobs').get<JobView>(`job/${name}`);
+  const topic = job && isMonitorFile(job.sql) && job.input_topics[0];
+  if (!may('Alter weir:receivers')) return <>{t('nobodyNotified')}</>;
+  return (
+    <>
+      {t('nobodyNotified')}{' '}
+      {topic && may('Alter weir:jobs') ? (
+        <a href={api`/topics/${topic}?monitor=${job.name}`}>{t('notifyChoose')}</a>
+      ) : (
+        t('notifyInFile')
+      )}
+    </>
+  );
+}
+
 const Text = ({ alert }: { alert: Pick<Alert, 'annotations' | 'labels'> }) => {
   const runbook = runbookOf(alert.annotations);
   return (
@@ -262,9 +284,7 @@ function Firing({ alert, rule, value, now }: FiringProps) {
           ))}
         </p>
         <Text alert={alert} />
-        <p class="why">
-          <Prose text={hasReceiver(alert) ? whyOf(alert) : t('nobodyNotified')} />
-        </p>
+        <p class="why">{hasReceiver(alert) ? <Prose text={whyOf(alert)} /> : <NobodyNotified alert={alert} />}</p>
         {problem && (
           <p class="error" role="alert">
             {problem}

@@ -26,7 +26,7 @@ interface ChartRule {
   fires_in_silence: boolean;
 }
 
-export function ConditionFields(props: { value: Condition; percent?: boolean; onChange: (next: Condition) => void }) {
+export function ConditionFields(props: { value: Condition; unit?: string; onChange: (next: Condition) => void }) {
   const { value, onChange } = props;
   return (
     <>
@@ -37,7 +37,7 @@ export function ConditionFields(props: { value: Condition; percent?: boolean; on
           {!['>', '<'].includes(value.sign) && <option>{value.sign}</option>}
         </select>
       </Field>
-      <Field label={t('alertThreshold') + (props.percent ? ' (%)' : '')}>
+      <Field label={t('alertThreshold') + (props.unit ? ` (${timeUnits(props.unit)})` : '')}>
         <input
           class="field"
           type="number"
@@ -79,7 +79,7 @@ function RuleDialog({ subjects, onClose }: { subjects: Subject[]; onClose: () =>
   const [line, setLine] = useState(0);
   const [condition, setCondition] = useState<Condition>({ sign: '>', threshold: '' });
   const [saved, setSaved] = useState<{ name: string; warnings: string[] }>();
-  const { title, expr, labels, percent, result } = subjects[line];
+  const { title, expr, labels, percent, unit, result } = subjects[line];
   const request = {
     ...(result ?? { expr, labels }),
     ...{ title, percent, sign: condition.sign, threshold: thresholdOf(condition, percent) },
@@ -114,7 +114,7 @@ function RuleDialog({ subjects, onClose }: { subjects: Subject[]; onClose: () =>
         </Field>
       )}
       <div class="form-row">
-        <ConditionFields value={condition} percent={percent} onChange={setCondition} />
+        <ConditionFields value={condition} unit={percent ? '%' : unit} onChange={setCondition} />
         <Field label={t('alertFor')}>
           <select name="holdsFor">
             <option value="">{t('alertAtOnce')}</option>

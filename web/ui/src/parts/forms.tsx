@@ -1,6 +1,6 @@
 // What every action of the page is made of: a button, a dialog that asks first, and the node's answer in place.
 import type { ComponentChildren } from 'preact';
-import { useId, useState } from 'preact/hooks';
+import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { tokenWanted } from '../request';
 import { t } from '../strings';
 import { Prose } from './bits';
@@ -54,6 +54,8 @@ export interface FormProps {
   title: string;
   /** The label of the button that does it: a verb. */
   submit: string;
+  /** The label of the other button, if it is not "Cancel". If it is empty, there is no such button. */
+  cancel?: string;
   /** It destroys something. */
   danger?: boolean;
   disabled?: boolean;
@@ -65,6 +67,8 @@ export interface FormProps {
 
 export function FormDialog(props: FormProps & { onClose: () => void }) {
   const { busy, error, run } = useAction();
+  const end = useRef<HTMLDivElement>(null);
+  useEffect(() => void (error && end.current?.scrollIntoView({ block: 'nearest' })), [error]);
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     const values = Object.fromEntries(new FormData(event.currentTarget as HTMLFormElement)) as Record<string, string>;
@@ -75,10 +79,12 @@ export function FormDialog(props: FormProps & { onClose: () => void }) {
       <form class="form" onSubmit={submit}>
         {props.children}
         <Failure text={error} />
-        <div class="form-end">
-          <button type="button" class="control" onClick={props.onClose}>
-            {t('cancel')}
-          </button>
+        <div class="form-end" ref={end}>
+          {props.cancel !== '' && (
+            <button type="button" class="control" onClick={props.onClose}>
+              {props.cancel ?? t('cancel')}
+            </button>
+          )}
           <button class={`control primary ${props.danger ? 'danger' : ''}`} disabled={busy || props.disabled}>
             {busy ? t('working') : props.submit}
           </button>

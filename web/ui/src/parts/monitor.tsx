@@ -23,7 +23,9 @@ import type { JobView } from '../types';
 import { Prose } from './bits';
 import { Sql } from './code';
 import { Failure, Field, FormDialog } from './forms';
-import { Alerts, Figures, NameAndTime } from './monitorfields';
+import { Alerts, Figures, NameAndTime, Patience } from './monitorfields';
+import { Reading, Split } from './monitorlines';
+import { NotifyField, NotifyOutcome, checkUrls, notify, type Notified } from './monitornotify';
 import { PreviewState, into, usePreview } from './preview';
 import { absent, deleteRules, postRules, readFiles, type RuleFile } from './rulefiles';
 import { SqlRows } from './sqlrows';
@@ -39,8 +41,18 @@ const labels: Record<string, Key> = {
   zone: 'monitorZone',
   window: 'monitorWindow',
   name: 'jobName',
+  format: 'monitorFormat',
+  pattern: 'monitorPattern',
+  in: 'monitorIn',
+  dates: 'monitorDates',
+  where: 'monitorWhere',
+  unit: 'monitorUnit',
+  'min-records': 'monitorMinRecords',
+  for: 'alertFor',
+  notify: 'monitorNotify',
 };
-const forForm = (message: string) => withLabels(message, (option) => t(labels[option]));
+const forForm = (message: string) =>
+  withLabels(message, (option) => (Object.hasOwn(labels, option) ? t(labels[option]) : undefined));
 
 /** One bound of the window is enough, and on a phone it must not push the figures out of sight. */
 function figuresFirst(result: SqlResult): SqlResult {
@@ -112,7 +124,6 @@ async function start({ draft: { name, script, rules }, oldJob, keepsJob, file }:
   if (!keepsJob) await change('POST', '/v1/jobs', { sql: script, name });
   if (file && rules) await postRules(file, rules, false);
   else if (file?.text) await deleteRules(file);
-  navigate(api`/?job=${name}`);
 }
 
 interface FormProps {
@@ -133,17 +144,26 @@ function MonitorForm({ topic, opened, onClose, children }: FormProps) {
   const asked = usePreview<MonitorDraft>('/v1/monitors/draft', request);
   const draft = asked.answer;
   const [more, setMore] = useState(false);
+  const [reading, setReading] = useState(!!(choices.pattern || choices.where));
+  const [suggests, setSuggests] = useState(!opened);
+  const [urls, setUrls] = useState('');
+  const [notified, setNotified] = useState<{ name: string; first: Notified }>();
   const [wasRefused, setWasRefused] = useState(false);
   useEffect(() => {
     if (asked.error && !known) {
       setWasRefused(true);
-      setMore(true); // the zone may be missing
+      // The zone, the format or the order of dates may be missing.
+      setMore(true);
+      setReading(true);
     }
     if (!draft) return;
     setKnown(draft);
-    if (known || opened) return;
-    const { value, error, alert } = draft.suggested;
-    choose({ value, error, alerts: alert && mayAlert ? [alertOf(alert)] : [] });
+    if (!suggests) return;
+    const { value, error, alert, unit = '', min_records = 0, in: inside } = draft.suggested;
+    // The other suggestions are about the fields that the text inside has.
+    if (inside && !choices.in) return choose({ in: inside });
+    setSuggests(false);
+    choose({ value, error, unit, min_records, alerts: alert && mayAlert ? [alertOf(alert)] : [] });
   }, [draft, asked.error]);
 
   const oldJob = useChannel('jobs').get<JobView>(`job/${known?.name}`);
@@ -157,6 +177,16 @@ function MonitorForm({ topic, opened, onClose, children }: FormProps) {
   // The choices of an existing monitor may be what the node refuses.
   const showsChoices = known || (opened && wasRefused);
   const parts = { choices, choose, known };
+  const showWall = (name: string) => navigate(api`/?job=${name}`);
+  const submit = async () => {
+    const { name } = plan!.draft;
+    if (urls.trim()) await checkUrls(name, urls);
+    await start(plan!);
+    if (urls.trim()) setNotified({ name, first: await notify(name, urls) });
+    else showWall(name);
+    return false;
+  };
+  if (notified) return <NotifyOutcome {...notified} urls={urls} onClose={() => showWall(notified.name)} />;
   return (
     <FormDialog
       wide
@@ -164,16 +194,31 @@ function MonitorForm({ topic, opened, onClose, children }: FormProps) {
       submit={t(plan?.replaces ? 'monitorReplace' : plan?.keepsJob ? 'saveIt' : 'monitorStart')}
       danger={plan?.replaces}
       disabled={!draft || !plan}
-      onSubmit={() => start(plan!)}
+      onSubmit={() => submit().catch(({ message }: Error) => Promise.reject(new Error(forForm(message))))}
       onClose={onClose}
     >
       {children}
+      {known && <Split draft={known} />}
       {showsChoices && <Figures {...parts} />}
       {showsChoices && mayAlert && <Alerts {...parts} />}
-      <details class="other-settings" open={more} onToggle={(e) => setMore(e.currentTarget.open)}>
-        <summary>{t('monitorMore')}</summary>
-        <NameAndTime {...parts} />
-      </details>
+      {showsChoices && mayAlert && may('Alter weir:receivers') && (
+        <NotifyField urls={urls} services={plan?.file?.notifies} onChange={setUrls} />
+      )}
+      <div>
+        <details class="other-settings monitor-folded" open={more} onToggle={(e) => setMore(e.currentTarget.open)}>
+          <summary>{t('monitorMore')}</summary>
+          <NameAndTime {...parts} />
+          {(choices.alerts.length > 0 || choices.silence) && <Patience {...parts} />}
+        </details>
+        <details
+          class="other-settings monitor-folded"
+          open={reading}
+          onToggle={(e) => setReading(e.currentTarget.open)}
+        >
+          <summary>{t('monitorReading')}</summary>
+          <Reading {...parts} />
+        </details>
+      </div>
       <section class="monitor-preview" aria-label={t('monitorPreview')}>
         <h3>
           {t('monitorPreview')} <small>{t('monitorPreviewUnit')}</small>
@@ -190,12 +235,12 @@ function MonitorForm({ topic, opened, onClose, children }: FormProps) {
   );
 }
 
-/** Opens the topic's monitor, if it has one. */
-export function MonitorDialog({ topic, onClose }: { topic: string; onClose: () => void }) {
+/** Opens the topic's monitor of this name, or else its first, if it has one. */
+export function MonitorDialog({ topic, name, onClose }: { topic: string; name: string; onClose: () => void }) {
   const { value, error } = useAnswer(topic, () =>
     read<{ monitors: ExistingMonitor[] }>(api`/v1/monitors?topic=${topic}`),
   );
-  const [place, setPlace] = useState(0);
+  const [chosen, setPlace] = useState<number>();
   if (error)
     return (
       <FormDialog
@@ -210,6 +255,12 @@ export function MonitorDialog({ topic, onClose }: { topic: string; onClose: () =
     );
   if (!value) return null;
   const { monitors } = value;
+  const place =
+    chosen ??
+    Math.max(
+      0,
+      monitors.findIndex(({ choices }) => choices.name === name),
+    );
   return (
     <MonitorForm key={place} topic={topic} opened={monitors[place]} onClose={onClose}>
       {monitors.length === 1 && (

@@ -1,13 +1,25 @@
 // The fields of the form "Monitor this topic".
 import { useId, useState } from 'preact/hooks';
 import { duration } from '../fmt';
-import { isShare, lacksColumn, noAlert, type Choices, type ColumnAlert, type MonitorDraft } from '../monitor';
+import {
+  isShare,
+  lacksColumn,
+  nameOfValue,
+  noAlert,
+  type Choices,
+  type ColumnAlert,
+  type MonitorDraft,
+} from '../monitor';
 import { t, type Key } from '../strings';
 import { ConditionFields } from './alerton';
 import { Field } from './forms';
 import { into } from './preview';
 
 const usualWindowsMs = [10_000, 60_000, 300_000, 3_600_000];
+const usualHoldsMs = [0, 60_000, 300_000, 900_000, 3_600_000];
+const units = ['ns', 'us', 'ms', 's', 'bytes'];
+/** No field has this name. */
+const anExpression = '\n';
 
 export interface PartProps {
   choices: Choices;
@@ -16,8 +28,27 @@ export interface PartProps {
   known?: MonitorDraft;
 }
 
-/** It is typed while the node has not said what there is to choose. */
-function Choice(props: { label: Key; none: Key; names?: string[]; value: string; onChange: (name: string) => void }) {
+interface InputProps {
+  label: Key;
+  value: string;
+  onChange: (value: string) => void;
+}
+
+export const Typed = ({ label, example, value, onChange }: InputProps & { example: string }) => (
+  <Field label={t(label)}>
+    <input
+      class="field code"
+      value={value}
+      title={value}
+      placeholder={example}
+      spellcheck={false}
+      onInput={into(onChange)}
+    />
+  </Field>
+);
+
+/** It is typed while the node has not said what there is to choose. `other` labels an option that is no name. */
+export function Choice(props: InputProps & { none: Key; names?: string[]; other?: Key }) {
   const { names, value, onChange } = props;
   return (
     <Field label={t(props.label)}>
@@ -29,6 +60,7 @@ function Choice(props: { label: Key; none: Key; names?: string[]; value: string;
               {name}
             </option>
           ))}
+          {props.other && <option value={anExpression}>{t(props.other)}</option>}
         </select>
       ) : (
         <input class="field" value={value} placeholder={t(props.none)} onChange={into(onChange)} />
@@ -37,8 +69,30 @@ function Choice(props: { label: Key; none: Key; names?: string[]; value: string;
   );
 }
 
+/** One of the usual times, or the one that the monitor has. */
+function TimeChoice(props: {
+  label: Key;
+  usual: number[];
+  ms: number;
+  text: (ms: number) => string;
+  onChange: (ms: number) => void;
+}) {
+  const [offered] = useState([...new Set([...props.usual, props.ms])].sort((a, b) => a - b));
+  return (
+    <Field label={t(props.label)}>
+      <select value={props.ms} onChange={into((ms) => props.onChange(Number(ms)))}>
+        {offered.map((ms) => (
+          <option key={ms} value={ms}>
+            {props.text(ms)}
+          </option>
+        ))}
+      </select>
+    </Field>
+  );
+}
+
 /** All fields, those of this kind first. */
-const fieldNames = (known: MonitorDraft | undefined, kind: string) =>
+export const fieldNames = (known: MonitorDraft | undefined, kind: string) =>
   known && [...known.fields].sort((a, b) => +(b.kind === kind) - +(a.kind === kind)).map((field) => field.name);
 
 function Keys({ choices: { by }, choose, known }: PartProps) {
@@ -75,6 +129,7 @@ function Keys({ choices: { by }, choose, known }: PartProps) {
         value={typed}
         placeholder={t('monitorOtherKey')}
         aria-label={t('monitorOtherKey')}
+        title="LOWER(host) AS site"
         autocomplete="off"
         spellcheck={false}
         onInput={into(setTyped)}
@@ -88,29 +143,56 @@ function Keys({ choices: { by }, choose, known }: PartProps) {
   );
 }
 
+function Value({ choices: { value }, choose, known }: PartProps) {
+  const [typing, setTyping] = useState(nameOfValue(value) !== value);
+  if (typing)
+    return (
+      <Typed
+        label="monitorValue"
+        example="bytes / 1024 AS kib"
+        value={value}
+        onChange={(next) => choose({ value: next })}
+      />
+    );
+  const pick = (next: string) => {
+    if (next === anExpression) return setTyping(true);
+    // The unit belongs to the field.
+    choose({ value: next, unit: (next === known?.suggested.value && known.suggested.unit) || '' });
+  };
+  const names = fieldNames(known, 'number');
+  return (
+    <Choice
+      label="monitorValue"
+      none="monitorNoValue"
+      other="monitorExpression"
+      {...{ names, value }}
+      onChange={pick}
+    />
+  );
+}
+
 export function Figures(props: PartProps) {
-  const { choices, choose, known } = props;
+  const { choices, choose } = props;
   return (
     <>
       <Keys {...props} />
       <div class="form-row monitor-figures">
-        <Choice
-          label="monitorValue"
-          none="monitorNoValue"
-          names={fieldNames(known, 'number')}
-          value={choices.value}
-          onChange={(value) => choose({ value })}
-        />
-        <Field label={t('monitorError')}>
-          <input
-            class="field code"
-            value={choices.error}
-            title={choices.error}
-            placeholder={t('monitorErrorHint')}
-            spellcheck={false}
-            onInput={into((error) => choose({ error }))}
+        <Value {...props} />
+        {choices.value && (
+          <Choice
+            label="monitorUnit"
+            none="monitorNoUnit"
+            names={units}
+            value={choices.unit}
+            onChange={(unit) => choose({ unit })}
           />
-        </Field>
+        )}
+        <Typed
+          label="monitorError"
+          example={t('monitorErrorHint')}
+          value={choices.error}
+          onChange={(error) => choose({ error })}
+        />
       </div>
     </>
   );
@@ -120,6 +202,8 @@ export function Alerts({ choices, choose, known }: PartProps) {
   const exists = (column: string) => !lacksColumn(choices, column, known);
   // An alert whose column is gone comes back with it.
   const shown = choices.alerts.filter((alert) => exists(alert.column));
+  const unitOf = (column: string) =>
+    known?.possible_columns.find(({ name }) => name === column)?.needs === 'value' ? choices.unit : '';
   const replace = (old: ColumnAlert, next: ColumnAlert) => {
     const alerts = shown.length ? choices.alerts.map((alert) => (alert === old ? next : alert)) : [next];
     choose({ alerts: alerts.filter((alert) => alert !== next || next.column) });
@@ -138,7 +222,7 @@ export function Alerts({ choices, choose, known }: PartProps) {
           {alert.column && (
             <ConditionFields
               value={alert}
-              percent={isShare(alert.column)}
+              unit={isShare(alert.column) ? '%' : unitOf(alert.column)}
               onChange={(condition) => replace(alert, { ...alert, ...condition })}
             />
           )}
@@ -159,8 +243,31 @@ export function Alerts({ choices, choose, known }: PartProps) {
   );
 }
 
+/** What keeps a single request from raising an alert. */
+export const Patience = ({ choices, choose }: PartProps) => (
+  <div class="form-row">
+    <TimeChoice
+      label="alertFor"
+      usual={usualHoldsMs}
+      ms={choices.for_ms}
+      text={(ms) => (ms ? t('alertAfter', { t: duration(ms) }) : t('alertAtOnce'))}
+      onChange={(for_ms) => choose({ for_ms })}
+    />
+    {choices.alerts.some((alert) => isShare(alert.column)) && (
+      <Field label={t('monitorMinRecords')}>
+        <input
+          class="field"
+          type="number"
+          min={0}
+          value={choices.min_records || ''}
+          onInput={into((count) => choose({ min_records: Number(count) }))}
+        />
+      </Field>
+    )}
+  </div>
+);
+
 export function NameAndTime({ choices, choose, known }: PartProps) {
-  const [windowsMs] = useState([...new Set([...usualWindowsMs, choices.window_ms])].sort((a, b) => a - b));
   return (
     <div class="form-row">
       <Field label={t('jobName')}>
@@ -171,15 +278,13 @@ export function NameAndTime({ choices, choose, known }: PartProps) {
           onInput={into((name) => choose({ name }))}
         />
       </Field>
-      <Field label={t('monitorWindow')}>
-        <select value={choices.window_ms} onChange={into((ms) => choose({ window_ms: Number(ms) }))}>
-          {windowsMs.map((ms) => (
-            <option key={ms} value={ms}>
-              {duration(ms)}
-            </option>
-          ))}
-        </select>
-      </Field>
+      <TimeChoice
+        label="monitorWindow"
+        usual={usualWindowsMs}
+        ms={choices.window_ms}
+        text={duration}
+        onChange={(window_ms) => choose({ window_ms })}
+      />
       <Choice
         label="monitorTime"
         none="monitorInferred"

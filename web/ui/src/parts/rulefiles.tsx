@@ -13,6 +13,8 @@ import { may } from '../login';
 
 export interface RuleFile {
   name: string;
+  /** The services that a monitor notifies. */
+  notifies?: string[];
   text: string;
   version: string;
   rules?: { name: string }[];

@@ -6,8 +6,8 @@ import { navigate } from '../router';
 import { t } from '../strings';
 import type { TopicView } from '../types';
 import { Action, Field, FormDialog, Opens } from './forms';
-import { MonitorDialog } from './monitor';
 import { ReplicasDialog } from './moves';
+import { OpenMonitor } from './openmonitor';
 import { Figures, PreviewState, into, usePreview } from './preview';
 import { TopicUsers } from './topicusers';
 import { may, mayOn } from '../login';
@@ -110,9 +110,7 @@ export function TopicActions({ topic, onEmptied }: { topic: TopicView; onEmptied
   const path = api`/v1/topics/${name}`;
   return (
     <div class="title-actions">
-      {mayOn(topic, 'Read') && may('Alter weir:jobs') && (
-        <Opens primary label={t('monitorTopic')} dialog={(close) => <MonitorDialog topic={name} onClose={close} />} />
-      )}
+      {mayOn(topic, 'Read') && may('Alter weir:jobs') && <OpenMonitor topic={name} />}
       {!topic.copy && mayOn(topic, 'Alter') && (
         <Action
           label={t('addPartitions')}
