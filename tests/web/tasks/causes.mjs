@@ -67,7 +67,7 @@ await withCluster(['--secure'], async ({ home, dir, start, weir, page, go, url, 
     await dialog.getByText(/This point stands for \d+ windows/).waitFor();
     await dialog.getByText('Failed records (shop): 2 of 5').waitFor();
     await press('Close');
-    await click(await page.getAttribute('[data-chart^="Max"]', 'data-chart'));
+    await click('Maximum ms');
     await dialog.getByText('the largest value first').waitFor();
     assert.match((await listed())[0], /^950.*\/slow/);
     await look('slowest');

@@ -40,7 +40,7 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
 
     await tile('Error rate').getByText('6.67').waitFor();
     assert.equal(await tile('Records').textContent(), '3.0/s');
-    assert.match(await tile('Average').textContent(), /^0[.]\d+$/, 'no unit');
+    assert.match(await tile('Average request_time').textContent(), /^0[.]\d+$/, 'no unit');
     assert.equal(await page.locator('.charts [data-chart]').count(), 8);
     await chart('Error rate')
       .locator('figcaption', { hasText: /error_rate_high > 5[.]00 %/ })
@@ -61,7 +61,7 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
   await test('a chart gives a rule, and the other rules stay', async () => {
     const before = await ruleFiles();
     await go('/');
-    await chart('95th percentile').getByRole('button', { name: 'Alert on this' }).click();
+    await chart('p95 of request_time').getByRole('button', { name: 'Alert on this' }).click();
     await dialog.getByLabel('Threshold').fill('0.3');
     await dialog.getByLabel('Name of the rule').fill('access_monitor_error_rate_high');
     await press('Save the rule');
@@ -70,14 +70,14 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     await look('alert-on-this');
     await press('Save the rule');
     await press('Close');
-    await chart('95th percentile')
+    await chart('p95 of request_time')
       .locator('figcaption', { hasText: 'access_monitor_p95_high > 0.3' })
       .waitFor({ state: 'attached' });
     const texts = (await ruleFiles()).map((file) => file.text);
     assert.deepEqual([texts.length, texts.includes(before[0].text)], [2, true]);
     await until('the alert', async () =>
       (await get('/v1/alerts')).alerts.some((a) =>
-        /^95th percentile \(search\) is [\d.]+( m?s)?, above (0.3|300 ms) at \d\d:\d\d UTC/.test(a.annotations.summary),
+        /^p95 of request_time \(search\) is [\d.]+( m?s)?, above (0.3|300 ms) at \d\d:\d\d UTC/.test(a.annotations.summary),
       ),
     );
   });
@@ -161,7 +161,7 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     const [before, id] = [await until('the monitor', () => choicesOf('access')), await jobId()];
     assert.deepEqual(before.alerts, alerts);
     await openForm('access');
-    await dialog.getByText('Name, window and time').click();
+    await dialog.getByText('Name, window, time').click();
     assert.equal(await dialog.getByLabel('Window').inputValue(), '45000');
     await dialog.getByLabel('Threshold (%)').fill('20');
     await dialog.getByText('The rule file mine exists').waitFor();
@@ -195,7 +195,7 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
       await dialog.getByLabel('When it is').selectOption('<');
       await dialog.getByLabel('Threshold').fill('1');
     };
-    await below('Average');
+    await below('Average ms');
     await dialog.getByText('will not fire when no records arrive').waitFor();
     await press('Cancel');
     await below('Records');

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  amount,
   byteRate,
   bytes,
   compact,
@@ -30,6 +31,14 @@ test('unknown is a dash, never 0', () => {
 test('a number of unknown meaning keeps its kind and size', () => {
   const shown = [5, 21.5, 0.00004, -1234.56, 150_000, 2_384_000].map(plain);
   assert.deepEqual(shown, ['5', '21.5', '0.00004', '-1,235', '150,000', '2.38 M']);
+  assert.equal(plain(1.5e-8), '0.000000015');
+});
+
+test("a monitor's value is written in the unit that suits its size", () => {
+  const times = [0, 0.0000042, 0.01289, 0.9999, 59.45, 5400].map((seconds) => amount(seconds, 's'));
+  assert.deepEqual(times, ['0 s', '4.2 µs', '12.9 ms', '1 s', '59.5 s', '1h30m']);
+  assert.deepEqual([amount(21.5e6, 'ns'), amount(21.5e6, 'bytes'), amount(21.5e6)], ['21.5 ms', '20.5 MiB', '21.5 M']);
+  assert.equal(amount(null, 'ms'), '–');
 });
 
 test('as many digits as matter', () => {

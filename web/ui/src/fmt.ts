@@ -4,6 +4,8 @@ import { signal } from '@preact/signals';
 /** strings.ts chooses it. */
 export const language = signal<'en' | 'zh'>('en');
 const unitsZh: Record<string, string> = {
+  ns: '纳秒',
+  us: '微秒',
   ms: '毫秒',
   s: '秒',
   m: '分钟',
@@ -23,6 +25,7 @@ type N = number | null | undefined;
 const known = (n: N): n is number => n !== null && n !== undefined && Number.isFinite(n);
 
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
+const fine = new Intl.NumberFormat('en', { maximumFractionDigits: 12 });
 export const int = (n: N) => (known(n) ? whole.format(n) : unknown);
 
 /** As many digits as matter, thousands separated: 2,384 · 98.4 · 0.41. */
@@ -49,7 +52,7 @@ function si(n: number): string {
 export function plain(n: N): string {
   if (!known(n)) return unknown;
   if (Math.abs(n) >= 1e6) return si(n);
-  return Number.isInteger(n) || Math.abs(n) >= 1000 ? whole.format(n) : String(+n.toPrecision(4));
+  return Number.isInteger(n) || Math.abs(n) >= 1000 ? whole.format(n) : fine.format(+n.toPrecision(4));
 }
 export const compact = (n: N) => (known(n) ? (Math.abs(n) < 10_000 ? whole.format(n) : si(n)) : unknown);
 
@@ -72,6 +75,20 @@ export function pct(n: N, digits = 2): string {
 }
 /** A latency. */
 export const ms = (n: N) => (!known(n) ? unknown : n >= 1000 ? duration(n) : timeUnits(num(n) + 'ms'));
+
+const nanosecondsOf: Record<string, number> = { s: 1e9, ms: 1e6, us: 1e3, ns: 1 };
+/** A number in one of a monitor's units, written in the unit that suits its size: 12.9 ms · 1.25 s · 21.5 MiB. */
+export function amount(n: N, unit = ''): string {
+  if (unit === 'bytes') return bytes(n);
+  if (!known(n) || !Object.hasOwn(nanosecondsOf, unit)) return plain(n);
+  const ns = +(n * nanosecondsOf[unit]).toPrecision(3);
+  if (ns >= 600e9) return duration((n * nanosecondsOf[unit]) / 1e6);
+  const [name, size] = Object.entries(nanosecondsOf).find(([, size]) => Math.abs(ns) >= size) ?? [
+    unit,
+    nanosecondsOf[unit],
+  ];
+  return `${plain(ns / size)} ${timeUnits(name).replace('us', 'µs')}`;
+}
 
 const timeSteps: [number, string][] = [
   [86_400_000, 'd'],

@@ -15,6 +15,7 @@ import { clock, duration, int, moment } from '../fmt';
 import { frameOf, withPast, type TableSeries } from '../frame';
 import { clusterHistory } from '../history';
 import { kiosk, setKiosk } from '../keys';
+import { useMeasure } from '../measure';
 import { caveatText, usePast } from '../past';
 import { usePoll } from '../poll';
 import { rangeMs, stepOf, wallRanges } from '../ranges';
@@ -154,6 +155,7 @@ export function Wall() {
   const table = showsTopics ? undefined : chosen;
   const job = table ? jobOf(table) : awaited;
   const charted = useCharted(table, spanMs);
+  const measure = useMeasure(job);
   // Tiles and the table of keys show the newest window, whatever the charts show.
   const frame = useMemo(
     () =>
@@ -181,7 +183,7 @@ export function Wall() {
           <p class="age">{t('asOf', { t: moment(table!.newestEnd, nodeTime()), ago: duration(age) })}</p>
         )}
         {job && <LeftOut job={job} orElse={api`/jobs/${job.name}`} />}
-        <Tiles frame={frame} health={health} counts={totals} history={history} />
+        <Tiles frame={frame} measure={measure} health={health} counts={totals} history={history} />
       </div>
       {nothing && <TopLists topics={userTopics} />}
     </>
@@ -213,22 +215,23 @@ export function Wall() {
         <div class="main">
           <div class="charts" style={fullGrid(counts.own + counts.cluster)}>
             <TimeAxis range={spanMs / 1000}>
-              <PinnedPanels panels={panels ?? []} wallRange={range} keys={charted?.frame.labels ?? []} />
               {charted && (
                 <JobCharts
                   frame={charted.frame}
+                  measure={measure}
                   step={charted.step}
                   counting={charted.counting}
                   range={spanMs / 1000}
                   until={age === null ? null : nodeTime() / 1000}
                 />
               )}
+              <PinnedPanels panels={panels ?? []} wallRange={range} keys={charted?.frame.labels ?? []} />
               <ClusterCharts count={counts.cluster} history={history} range={spanMs / 1000} />
             </TimeAxis>
           </div>
           <aside>
             <FiringPanel />
-            {frame && <KeyTable frame={frame} />}
+            {frame && <KeyTable frame={frame} measure={measure} />}
             <Panel
               title={t('isrStrip')}
               side={

@@ -10,9 +10,9 @@ import { clock, dateLocale, moment } from '../fmt';
 import { marks, wantMarks } from '../marks';
 import type { EventView } from '../types';
 import { resetZoom, zoom } from '../zoom';
-import { eventText } from './bits';
+import { eventText, levelOfEvent } from './bits';
 import { drawAreas, drawThresholds, withLimits, type Limits } from './drawlimits';
-import { drawMarks, followPointer, moveByKey, nearestLine } from './pointing';
+import { drawMarks, followPointer, moveByKey, nearestLine, notchSpace } from './pointing';
 import { useTimeAxis } from './timeaxis';
 
 // Okabe and Ito's palette, in an order whose neighbours differ most; the second round of every pair differs by its dashes too.
@@ -121,8 +121,11 @@ function shownTime({ end, xs, span }: ChartProps): [number, number] {
   const last = end ?? xs[xs.length - 1] ?? Date.now() / 1000;
   return zoomed ? [zoomed.from / 1000, zoomed.to / 1000] : [last - span, last];
 }
+/** Only trouble is marked. The list of events has the routine, too. */
 const marksBetween = (from: number, to: number) =>
-  marks.peek().filter((e) => e.time_ms >= from * 1000 && e.time_ms <= to * 1000);
+  marks
+    .peek()
+    .filter((e) => e.time_ms >= from * 1000 && e.time_ms <= to * 1000 && ['warn', 'crit'].includes(levelOfEvent(e)));
 
 interface Cursor {
   /** -1: the chart has events, but no points. */
@@ -277,7 +280,7 @@ export function Chart(given: ChartProps) {
             (self) => {
               const { idx, left = -1 } = self.cursor;
               if (pointed.peek() !== host || left < 0) return setCursor(null);
-              const events = marksBetween(self.posToVal(left - 6, 'x'), self.posToVal(left + 6, 'x'));
+              const events = marksBetween(self.posToVal(left - 6, 'x'), self.posToVal(left + notchSpace, 'x'));
               if (typeof idx !== 'number' && !events.length) return setCursor(null);
               // The keys put the cursor at the top, and choose the line by themselves.
               const byKey = self.cursor.top === 0;

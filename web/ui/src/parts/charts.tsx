@@ -1,11 +1,12 @@
 // The wall's trends: the figures of the job's table by key, then those of the cluster by node.
 import { useMemo, useState } from 'preact/hooks';
-import { byteRate, compact, moment, ms, num, pct, plain, rate, duration, timeUnits } from '../fmt';
+import { amount, byteRate, compact, moment, ms, num, pct, plain, rate, duration, timeUnits } from '../fmt';
 import { columnOf, ownColumn, type Frame } from '../frame';
 import type { History, NodeFigure, TopicFigure } from '../history';
 import { isOfRequests, type Role } from '../layouts';
 import type { SeriesTable } from '../live';
 import { may } from '../login';
+import type { Measure } from '../measure';
 import { lineName, metricOf, selectorOf } from '../metrics';
 import { thin, withGaps, type Counting } from '../points';
 import { useAnswer } from '../poll';
@@ -39,7 +40,11 @@ type Look = Pick<ChartProps, 'title' | 'format'> & Partial<ChartProps> & { unit:
 
 const unitless = { unit: '', format: plain, axis: (v: number) => round(plain(v)) };
 
-export function titleOf(table: SeriesTable, role: Role): string {
+/** These describe a monitor's value. */
+const valueRoles: string[] = ['avg', 'p95', 'max', 'sum'];
+
+export function titleOf(table: SeriesTable, role: Role, measure?: Measure): string {
+  if (measure && valueRoles.includes(role)) return t(`figureOf_${role}` as Key, { field: measure.name });
   const usual: Partial<Record<Role, Key>> = {
     throughput: 'throughput',
     error_rate: 'errorRate',
@@ -50,25 +55,30 @@ export function titleOf(table: SeriesTable, role: Role): string {
   return t(usual[role] ?? (`figure_${role}` as Key));
 }
 
-function looks(frame: Frame): [string, Look][] {
+function looks(frame: Frame, measure?: Measure): [string, Look][] {
   const perWindow = frame.windowMs > 0 ? t('perWindow', { w: duration(frame.windowMs) }) : '';
   const requests = isOfRequests(frame.table);
   const titled = (role: Role, look: Omit<Look, 'title'>): [string, Look] => [
     role,
-    { title: titleOf(frame.table, role), ...look },
+    { title: titleOf(frame.table, role, measure), ...look },
   ];
   const counted = { unit: perWindow, format: compact, whole: true };
-  const valued = requests ? { unit: timeUnits('ms'), format: ms, axis: compact } : unitless;
+  const format = (v: number | null) => amount(v, measure?.unit);
+  const valued = requests
+    ? { unit: timeUnits('ms'), format: ms, axis: compact }
+    : { unit: '', format, axis: (v: number) => round(format(v)), bytes: measure?.unit === 'bytes' };
+  const times = [titled('p95', valued), titled('avg', valued)];
+  const errorRate = titled('error_rate', {
+    unit: t(requests ? 'ofRequests' : 'ofRecords'),
+    format: (v) => pct(v),
+    axis: (v) => `${+(v * 100).toFixed(2)} %`,
+  });
+  const throughput = titled('throughput', { unit: t('perSecond'), format: num, axis: unitless.axis });
   const known = [
-    titled('throughput', { unit: t('perSecond'), format: num, axis: unitless.axis }),
-    titled('p95', valued),
-    titled('avg', valued),
-    titled('error_rate', {
-      unit: t(requests ? 'ofRequests' : 'ofRecords'),
-      format: (v) => pct(v),
-      axis: (v) => `${+(v * 100).toFixed(2)} %`,
-    }),
-    titled(requests ? 'success' : 'count', counted),
+    // The throughput of a monitor would only repeat its count.
+    ...(requests
+      ? [throughput, ...times, errorRate, titled('success', counted)]
+      : [errorRate, titled('count', counted), ...times]),
     titled('errors', counted),
     titled('max', valued),
     titled('sum', { ...valued, unit: perWindow }),
@@ -89,9 +99,10 @@ interface JobChartsProps {
   counting?: Counting;
   /** The query, if the frame is that of a SELECT. */
   select?: string;
+  measure?: Measure;
 }
 
-export function JobCharts({ frame: all, range, until, step, counting, select }: JobChartsProps) {
+export function JobCharts({ frame: all, range, until, step, counting, select, measure }: JobChartsProps) {
   const frame = useMemo(() => withGaps(step ? thin(all, step, counting) : all, step), [all, step, counting]);
   const [sought, setSought] = useState<Sought>();
   const { table } = frame;
@@ -104,6 +115,7 @@ export function JobCharts({ frame: all, range, until, step, counting, select }: 
     expr: selectorOf(metricOf(table, columnOf(table, id), job)),
     result: { job: table.job, table: table.table, column: columnOf(table, id) },
     percent: id === 'error_rate',
+    unit: valueRoles.includes(id) ? measure?.unit : undefined,
   });
   const pick = (id: string, i: number, k: number) => {
     const to = Math.round(frame.xs[i] * 1000);
@@ -113,7 +125,7 @@ export function JobCharts({ frame: all, range, until, step, counting, select }: 
   };
   return (
     <>
-      {looks(frame).map(([id, look]) => (
+      {looks(frame, measure).map(([id, look]) => (
         <LimitedChart
           key={id}
           {...look}

@@ -1,7 +1,8 @@
 import { levelOf, nameOf, urgent, type Alert } from '../alerts';
-import { clock, compact, moment, num, pct, plain, timeUnits } from '../fmt';
+import { amount, clock, compact, moment, num, pct, plain, timeUnits } from '../fmt';
 import { ownColumn, type Frame } from '../frame';
 import { hasLayout, isOfRequests } from '../layouts';
+import type { Measure } from '../measure';
 import { lineName } from '../metrics';
 import { alertPoll } from '../poll';
 import { t } from '../strings';
@@ -37,10 +38,10 @@ export function Legend({ label, k, alert }: { label: string; k: number; alert?: 
 }
 
 /** The newest window by key, with the totals over all keys and a mark on those with an alert; a click on a key takes its line out of the charts. */
-export function KeyTable({ frame }: { frame: Frame }) {
+export function KeyTable({ frame, measure }: { frame: Frame; measure?: Measure }) {
   const end = frame.xs.length - 1;
   const known = hasLayout(frame.table);
-  const value = isOfRequests(frame.table) ? num : brief;
+  const value = isOfRequests(frame.table) ? num : measure?.unit ? (v: number | null) => amount(v, measure.unit) : brief;
   const ofRoles: KeyColumn[] = [
     { id: 'throughput', title: timeUnits('/s'), format: num },
     { id: 'errors', title: t('errors'), format: compact },

@@ -57,14 +57,21 @@ export function moveByKey(u: uPlot, key: string): boolean {
   return true;
 }
 
-/** A notch at the upper edge for each event. The loss of a node also gets a line. */
+/** The pixels after a notch whose events it stands for. */
+export const notchSpace = 14;
+
+/** Notches at the upper edge for the events, which come oldest first. The loss of a node also gets a line. */
 export function drawMarks(u: uPlot, events: EventView[], ink: string, alarm: string) {
   const { ctx, bbox } = u;
   const dot = devicePixelRatio;
   const places = new Map<number, boolean>();
+  let last = -Infinity;
   for (const e of events) {
     const x = Math.round(u.valToPos(e.time_ms / 1000, 'x', true));
-    places.set(x, places.get(x) || e.kind === 'node_down');
+    const grave = e.kind === 'node_down';
+    if (!grave && x - last < notchSpace * dot) continue;
+    places.set(x, grave);
+    last = x;
   }
   ctx.save();
   for (const [x, grave] of [...places].sort((a, b) => +a[1] - +b[1])) {
