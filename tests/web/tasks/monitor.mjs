@@ -77,7 +77,9 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     assert.deepEqual([texts.length, texts.includes(before[0].text)], [2, true]);
     await until('the alert', async () =>
       (await get('/v1/alerts')).alerts.some((a) =>
-        /^p95 of request_time \(search\) is [\d.]+( m?s)?, above (0.3|300 ms) at \d\d:\d\d UTC/.test(a.annotations.summary),
+        /^p95 of request_time \(search\) is [\d.]+( m?s)?, above (0.3|300 ms) at \d\d:\d\d UTC/.test(
+          a.annotations.summary,
+        ),
       ),
     );
   });

@@ -104,7 +104,7 @@ await withCluster([], async ({ home, weir, attempt, start, python, page, go, get
     await go('/topics/orders');
     await find('From', '5m');
     await shows(recent);
-    await find('JSON path', 'user.id>7');
+    await find('Field', 'user.id>7');
     await shows(orders(118, 119));
     await page.reload();
     await shows(orders(118, 119));
@@ -339,7 +339,7 @@ await withCluster([], async ({ home, weir, attempt, start, python, page, go, get
     await look('schemas');
 
     await post('paid', { records: [{ value: '\0\0\0\0\x7fof another registry' }] });
-    await find('JSON path', 'id=1');
+    await find('Field', 'id=1');
     await panel.getByText(/may miss them.*id 127/).waitFor();
     await until('the hint', async () => /--encode/.test((await attempt(['produce', 'paid'], json)).err));
   });

@@ -129,10 +129,8 @@ await withCluster([], async ({ weir, attempt, page, go, get, url, look }) => {
     await chart('avg_temp').locator('.plot').focus();
     for (const key of ['End', 'ArrowLeft', 'Enter']) await page.keyboard.press(key);
     await dialog.getByText(/Late records, dropped \(\w+\): 0/).waitFor();
-    await dialog
-      .getByRole('link', { name: /^0 \/ \d+$/ })
-      .first()
-      .click();
+    await dialog.locator('.log-line').first().click();
+    await dialog.getByRole('link', { name: /: 0 \/ \d+$/ }).click();
     assert.match(page.url(), /topics\/readings\?partition=0&from=431\d/);
     const all = await get(`/v1/jobs/rooms/window?start_ms=${end - 10_000}&end_ms=${end}`, 2);
     assert.deepEqual([all.counted.count, all.late.count, all.caveats], [4, 2, []]);
@@ -180,6 +178,7 @@ await withCluster([], async ({ weir, attempt, page, go, get, url, look }) => {
       await chart('<b>Memory</b>').locator('.u-over').hover();
       return (await page.locator('.tip').allTextContents()).join().includes(lost.text);
     });
+    await page.evaluate(() => scrollTo(0, 0)); // or the header covers a part of the band
     await look('ill');
   });
 

@@ -8,6 +8,7 @@ import './styles/alerts.css';
 import './styles/forms.css';
 import './styles/health.css';
 import './styles/records.css';
+import './styles/log.css';
 import './styles/actions.css';
 import './styles/authoring.css';
 import './styles/wall.css';

@@ -21,7 +21,7 @@ interface Report {
 }
 
 export const pageRecords = 50;
-const previewBytes = 4096;
+export const previewBytes = 4096;
 const liveRecords = 100;
 /** Records a second. Above this, reading all of them would make the page slow, and late. */
 const liveRateMax = 2000;

@@ -1,6 +1,5 @@
-// The choice of JSON fields that the list of records shows as columns, and of what keys and values are. It is in the URL.
-import { useMemo } from 'preact/hooks';
-import { fieldsOf, visible, type TopicRecord } from '../records';
+// The choice of the fields that the list of records shows as columns, and of what keys and values are. It is in the URL.
+import { visible } from '../records';
 import { decode, route, setQuery } from '../router';
 import { t } from '../strings';
 import { Field } from './forms';
@@ -8,6 +7,9 @@ import { Field } from './forms';
 const offeredMax = 60;
 
 export const chosenColumns = () => route.value.query.get('columns')?.split(',').filter(Boolean).map(decode) ?? [];
+
+export const chooseColumns = (paths: string[]) =>
+  setQuery('columns', paths.map((one) => one.replace(/[%,]/g, encodeURIComponent)).join());
 
 export const chosenFormats = () =>
   Object.fromEntries([...route.value.query].filter(([name]) => /^(key|value)_format$/.test(name)));
@@ -35,17 +37,17 @@ export const FormatChoice = ({
   </div>
 );
 
-export function ColumnChoice({ records }: { records: TopicRecord[] }) {
-  const found = useMemo(
-    () => [...new Set(records.flatMap((r) => [...fieldsOf(r).keys()]))].filter(Boolean).slice(0, offeredMax),
-    [records],
-  );
-  const chosen = chosenColumns();
+/** `fields` are those of each record. */
+export function ColumnChoice(props: {
+  fields: Map<string, string>[];
+  chosen: string[];
+  onChange: (paths: string[]) => void;
+}) {
+  const { fields, chosen, onChange } = props;
+  const found = [...new Set(fields.flatMap((of) => [...of.keys()]))].filter(Boolean).slice(0, offeredMax);
   const offered = [...new Set([...found, ...chosen])];
-  const toggle = (path: string) => {
-    const paths = chosen.includes(path) ? chosen.filter((other) => other !== path) : [...chosen, path];
-    setQuery('columns', paths.map((one) => one.replace(/[%,]/g, encodeURIComponent)).join());
-  };
+  const toggle = (path: string) =>
+    onChange(chosen.includes(path) ? chosen.filter((other) => other !== path) : [...chosen, path]);
   return (
     <div class="record-note record-columns" role="group" aria-label={t('recColumns')}>
       {offered.map((path) => (

@@ -57,7 +57,7 @@ function Exact({
   );
 }
 
-function Opened({ listed, topic, actions }: { listed: TopicRecord } & Pick<Extras, 'topic' | 'actions'>) {
+export function Opened({ listed, topic, actions }: { listed: TopicRecord } & Pick<Extras, 'topic' | 'actions'>) {
   const { value, error } = useAnswer(listed.cut ? placeOf(listed) : '', () =>
     wholeRecord(topic, listed, chosenFormats()),
   );

@@ -1,18 +1,20 @@
 // The records of a topic, on its page.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { bytes, int } from '../fmt';
+import { fieldsOfLine, textOf, useLines } from '../loglines';
+import { useAnswer } from '../poll';
 import { partOf, visible, type TopicRecord } from '../records';
 import { RecordSearch, pageRecords, recordsPath } from '../recordsearch';
 import { route, setQuery } from '../router';
 import { paused } from '../store';
 import { t, type Key } from '../strings';
 import type { Maybe } from '../types';
-import { Panel, Prose } from './bits';
+import { Panel, Prose, Waiting } from './bits';
 import { Failure, Opens } from './forms';
 import { RecordForm } from './recordform';
-import { RecordList } from './recordlist';
+import { Opened, RecordList } from './recordlist';
 import { ProduceDialog, SendDialog } from './recordsend';
-import { ColumnChoice, FormatChoice, chosenColumns } from './recordcolumns';
+import { ColumnChoice, FormatChoice, chooseColumns, chosenColumns, chosenFormats } from './recordcolumns';
 
 type Query = Record<string, string>;
 
@@ -59,6 +61,16 @@ export function Records(props: { topic: string; partitions: number; total: Maybe
   const shown = useRef({ search, records: latest });
   if (!held || shown.current.search !== search) shown.current = { search, records: latest };
   const { records } = shown.current;
+
+  const { lines, format, isLog, settled } = useLines(topic, records.map(textOf));
+  // The hits of a search may all be lines without a time, as those of a stack trace are.
+  const isSearchedText = format === 'text' && !!(query.contains || query.pattern) && !records.some((r) => r.key);
+  const view = route.value.query.get('view') ?? (isLog || isSearchedText ? 'log' : 'records');
+  const { value: log, error: unloaded } = useAnswer(view === 'log' ? 'log' : '', () => import('./log'));
+  const marker = useMemo(() => log?.markerOf(query), [log, search]);
+  // The hits are counted from where the first page has ended, whatever the list reads after it.
+  const counted = useMemo(() => ({ listed: [] as TopicRecord[], next: null as string | null }), [search]);
+  if (report?.ended && !error && !counted.listed.length) Object.assign(counted, { listed: latest, next: report.next });
 
   // "No records" must not stay on the page of a topic that gets some.
   useEffect(() => {
@@ -112,6 +124,46 @@ export function Records(props: { topic: string; partitions: number; total: Maybe
       search: unfinished ? stored : undefined,
     });
 
+  const onToggle = (open: boolean) => setOpened((n) => n + (open ? 1 : -1));
+  const actions = (record: TopicRecord) => (
+    <>
+      {record.key && quiet('recSameKey', () => sameKey(record))}
+      <a class="quiet" href={`?partition=${record.partition}&from=${record.offset}`}>
+        {t('recFromHere')}
+      </a>
+      {quiet('recSendThis', () => setSending({ records: [record] }))}
+    </>
+  );
+  const list = () => {
+    const shared = { topic, records, columns: chosenColumns(), onToggle };
+    const more = !live && report?.next && (!running || records.length >= pageRecords) && (
+      <button class="control more" disabled={running} onClick={search.run}>
+        {t('recMore')}
+      </button>
+    );
+    if (!settled || (view === 'log' && !log && !unloaded)) return <Waiting />;
+    if (!log)
+      return (
+        <RecordList key={round} {...shared} actions={actions}>
+          {more}
+        </RecordList>
+      );
+    return (
+      <div class="record-list" key={round}>
+        <log.LogTable
+          {...{ ...shared, lines, marker }}
+          reading={{ ...chosenFormats(), uncommitted: query.uncommitted ?? '' }}
+          body={(listed) => <Opened {...{ listed, topic, actions }} />}
+        />
+        {more}
+      </div>
+    );
+  };
+  const switchView = () => {
+    setQuery('view', view === 'log' ? 'records' : 'log');
+    setOpened(0);
+  };
+
   return (
     <Panel
       class="records"
@@ -150,6 +202,7 @@ export function Records(props: { topic: string; partitions: number; total: Maybe
           </button>
           {records.length > 0 && (
             <>
+              {format && quiet(view === 'log' ? 'logAsRecords' : 'logAsLog', switchView)}
               <button class="quiet" aria-expanded={choosing} onClick={() => setChoosing(!choosing)}>
                 {t('recColumns')}
               </button>
@@ -207,38 +260,24 @@ export function Records(props: { topic: string; partitions: number; total: Maybe
           <FormatChoice formats={query} onChange={(name, format) => switchTo({ [name]: format })} />
         </div>
       )}
-      {choosing && records.length > 0 && <ColumnChoice records={records} />}
-      {records.length > 0 ? (
-        <RecordList
-          key={round}
-          topic={topic}
-          columns={chosenColumns()}
-          records={records}
-          onToggle={(open) => setOpened((n) => n + (open ? 1 : -1))}
-          actions={(record) => (
-            <>
-              {record.key && quiet('recSameKey', () => sameKey(record))}
-              <a class="quiet" href={`?partition=${record.partition}&from=${record.offset}`}>
-                {t('recFromHere')}
-              </a>
-              {quiet('recSendThis', () => setSending({ records: [record] }))}
-            </>
-          )}
-        >
-          {!live && report?.next && (!running || records.length >= pageRecords) && (
-            <button class="control more" disabled={running} onClick={search.run}>
-              {t('recMore')}
-            </button>
-          )}
-        </RecordList>
-      ) : (
-        !error &&
-        (live || !unfinished) && (
-          <p class="muted pad record-none">
-            {t(live ? 'recAwaiting' : mayMiss ? 'recNoDecodedMatch' : filtered ? 'recNoMatch' : 'recNone')}
-          </p>
-        )
+      {choosing && records.length > 0 && (
+        <ColumnChoice
+          fields={records.map((record) => fieldsOfLine(record, log && lines.get(textOf(record))))}
+          chosen={chosenColumns()}
+          onChange={chooseColumns}
+        />
       )}
+      {log && filtered && !live && counted.listed.length > 0 && (
+        <log.Hits key={round + JSON.stringify(query)} {...{ topic, query, ...counted }} onNarrow={change} />
+      )}
+      {records.length > 0
+        ? list()
+        : !error &&
+          (live || !unfinished) && (
+            <p class="muted pad record-none">
+              {t(live ? 'recAwaiting' : mayMiss ? 'recNoDecodedMatch' : filtered ? 'recNoMatch' : 'recNone')}
+            </p>
+          )}
       {sending && <SendDialog topic={topic} {...sending} onClose={() => setSending(undefined)} onDone={written} />}
     </Panel>
   );

@@ -1,17 +1,21 @@
 // The input records of one row of a job: those behind a column, all that were counted, and those that were dropped.
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
-import { clock, int, plain } from '../fmt';
+import { useMemo, useState } from 'preact/hooks';
+import { int } from '../fmt';
 import type { PastRow } from '../frame';
 import { layoutOf, type Layout } from '../layouts';
+import { fieldsOfLine, textOf, useLines } from '../loglines';
 import { askJob, caveatText, type Results } from '../past';
 import { useAnswer } from '../poll';
+import type { TopicRecord } from '../records';
 import { api } from '../request';
 import { t } from '../strings';
 import { keyParameters, type Sought } from '../windowlink';
 import { Prose, Waiting } from './bits';
 import { Failure } from './forms';
-import { LongText } from './recordvalue';
+import { LogTable } from './log';
+import { ColumnChoice } from './recordcolumns';
+import { RecordValue } from './recordvalue';
 
 interface Found {
   count: number;
@@ -37,11 +41,27 @@ interface Searched {
   caveats: string[];
 }
 
-const fine = (ms: number) => `${clock(ms)}.${String(new Date(ms).getMilliseconds()).padStart(3, '0')}`;
-
 function Records(props: { title: string; found: Found; topic: string; children?: ComponentChildren }) {
-  const { title, topic } = props;
-  const { count, records, order = 'earliest' } = props.found;
+  const { title, topic, found } = props;
+  const { count, order = 'earliest' } = found;
+  const records = useMemo(
+    () => found.records.map((record) => ({ ...record, timestamp: record.event_time_ms, key: null, headers: [] })),
+    [found],
+  );
+  const { lines } = useLines(topic, records.map(textOf));
+  const [choosing, setChoosing] = useState(false);
+  const [columns, setColumns] = useState<string[]>([]);
+  const body = (record: TopicRecord) => {
+    const { partition, offset } = record;
+    return (
+      <>
+        <RecordValue record={record} />
+        <a href={api`/topics/${topic}?partition=${partition}&from=${offset}&to=${offset + 1}`}>
+          {t('recPlace')}: {partition} / {offset}
+        </a>
+      </>
+    );
+  };
   const ranked = order !== 'earliest';
   const cut = count > records.length;
   const note = cut ? t(`windowFirst_${order}`, { n: records.length }) : ranked && t(`windowOrder_${order}`);
@@ -51,50 +71,32 @@ function Records(props: { title: string; found: Found; topic: string; children?:
         <h3>
           {title} <small>{note}</small>
         </h3>
+        {count > 0 && (
+          <button class="quiet" aria-expanded={choosing} onClick={() => setChoosing(!choosing)}>
+            {t('recColumns')}
+          </button>
+        )}
         {props.children}
       </header>
+      {choosing && (
+        <ColumnChoice
+          fields={records.map((record) => fieldsOfLine(record, lines.get(textOf(record))))}
+          chosen={columns}
+          onChange={setColumns}
+        />
+      )}
       {count > 0 && (
         <div class="scroll found" tabIndex={0} role="group" aria-label={title}>
-          <table>
-            <thead>
-              <tr>
-                {ranked && <th class="n">{t('windowValue')}</th>}
-                <th>{t('windowEventTime')}</th>
-                <th>{t('windowPlace')}</th>
-                <th>{t('windowRecord')}</th>
-              </tr>
-            </thead>
-            <tbody>
-              {records.map(({ partition, offset, event_time_ms, value, late, ranked_value: rank }) => (
-                <tr key={`${partition}/${offset}/${event_time_ms}`}>
-                  {ranked && (
-                    <td class="n sought" title={String(rank)}>
-                      {plain(rank === null ? rank : Number(rank))}
-                    </td>
-                  )}
-                  <td>
-                    {fine(event_time_ms)} {late && <span class="mark soft">{t('windowLateMark')}</span>}
-                  </td>
-                  <td>
-                    <a href={api`/topics/${topic}?partition=${partition}&from=${offset}&to=${offset + 1}`}>
-                      {partition} / {offset}
-                    </a>
-                  </td>
-                  <td>
-                    <code>
-                      <LongText text={value} max={400} />
-                    </code>
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
+          <LogTable {...{ topic, records, lines, columns, body }} rankedBy={ranked ? t('windowValue') : undefined} />
         </div>
       )}
       {records.some((r) => r.late) && <p class="muted">{t('windowLateWhy')}</p>}
     </section>
   );
 }
+
+/** These say how closely the search has followed the job. They are no reason for alarm. */
+const isOfLateness = (caveat: string) => caveat === 'clock' || caveat === 'lateness';
 
 /** What the records behind a column are called. */
 function nameOf({ filter }: Found, column: string, layout: Layout) {
@@ -112,9 +114,9 @@ export function WindowRecords({ sought, results, row }: { sought: Sought; result
   if (!value) return error ? <Failure text={t('windowNoRecords', { why: error })} /> : <Waiting />;
   const { topic, counted, late, selected } = value;
   const layout = results ? layoutOf(results) : {};
-  // The job's own count shows whether the search has followed the clock closely enough.
+  // The job's own count shows whether the search has followed it closely enough.
   const agrees = row?.mean[results!.metrics.indexOf(layout.count!)] === counted.count;
-  const caveats = value.caveats.filter((caveat) => caveat !== 'clock' || !agrees);
+  const caveats = value.caveats.filter((caveat) => !isOfLateness(caveat) || !agrees);
   const values = Object.values(key);
   const of = values.length && !caveats.includes('time_only') ? ` (${values.join(' · ')})` : '';
   const selects = selected && (selected.filter !== 'none' || selected.order !== 'earliest') ? selected : undefined;
@@ -126,7 +128,7 @@ export function WindowRecords({ sought, results, row }: { sought: Sought; result
   return (
     <>
       {caveats.length > 0 && (
-        <p class={caveats.join() === 'clock' ? 'muted' : 'notice'}>
+        <p class={caveats.every(isOfLateness) ? 'muted' : 'notice'}>
           <Prose text={caveats.map(caveatText).join(' ')} />
         </p>
       )}
