@@ -127,7 +127,8 @@ MAY_USE = {
     "tools/services/mirror": f"{SERVICE} base/http base/schema broker/services/mirror tools/admin/client tools/admin/copy tools/admin/manage",
     "tools/loadgen": f"{BASE} tools/admin/client tools/command",
     # Commands check scripts and rules without a node.
-    "tools/cli": "base/* processor/* tools/admin/backup tools/admin/client tools/cluster tools/command tools/admin/copy tools/drill tools/admin/manage tools/services/mirror",
+    "tools/cli": "base/* processor/* tools/admin/backup tools/admin/client tools/cluster tools/command tools/admin/copy tools/drill tools/admin/manage tools/services/mirror tools/cli/follow",
+    "tools/cli/follow": "base/* tools/cli tools/admin/client tools/admin/manage tools/cluster tools/command",
     "tools/cli/demo": "base/* processor/monitor/alert tools/cli tools/admin/client tools/cluster tools/loadgen tools/admin/manage",
 }
 EXEMPT = ("tools/weir/", "tests/", "bench/")  # tools/weir assembles the process

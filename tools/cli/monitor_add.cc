@@ -21,6 +21,7 @@
 #include "tools/admin/client/versions.h"
 #include "tools/cli/alert_files.h"
 #include "tools/cli/job_client.h"
+#include "tools/cli/monitor_follow.h"
 #include "tools/cli/monitor_notify.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/select.h"
@@ -37,6 +38,7 @@ struct MonitorAddArgs {
   std::string window = "1m", dir = "monitoring";
   bool dry_run = false;
   MonitorNotify notify;
+  follow::FollowOptions follow;
 };
 
 Result<MonitorDraft> ask_for_draft(client::Client& client, const processor::host::MonitorRequest& request) {
@@ -248,8 +250,15 @@ void add_monitor_add(Command& monitor) {
       ->value_name("DIR")
       ->show_default();
   cmd->add_flag("--dry-run", &args->dry_run, "Only print the files and the first rows");
+  follow::add_follow_options(*cmd, args->follow,
+                             "First write these files to the topic, and then go on as `weir produce --follow` does");
   add_cluster_options(*cmd, args->cluster);
-  set_action(*cmd, [args] { return monitor_topic(*args); });
+  set_action(*cmd, [args] {
+    if (args->follow.files.empty()) return monitor_topic(*args);
+    args->follow.cluster = args->cluster;
+    args->follow.topic = args->request.topic;
+    return follow_for_monitor(args->follow, args->dry_run, [&] { return monitor_topic(*args); });
+  });
 }
 
 }  // namespace weir::cli

@@ -17,6 +17,8 @@
 #include "tools/admin/manage/settings.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/console_properties.h"
+#include "tools/cli/follow/follow.h"
+#include "tools/cli/follow/unzipped.h"
 #include "tools/cli/input_decoder.h"
 #include "tools/cli/produce_input.h"
 #include "tools/cli/registry_options.h"
@@ -55,6 +57,7 @@ struct ProduceArgs {
   RegistryArgs registry;
   EncodingArgs keys, values;
   bool encode = false;
+  follow::FollowOptions follow;
 
   bool uses_schemas() const { return encode || !registry.url.empty(); }
   Encoding key_encoding() const { return keys.encoding(uses_schemas() ? Form::automatic : Form::raw); }
@@ -87,22 +90,42 @@ bool input_pauses() {
   return ::poll(&p, 1, 0) == 0;
 }
 
+constexpr size_t kInputPieceBytes = 64 << 10;
+
+/// Waits for the next bytes of standard input; there are none at its end.
+Status read_input_piece(std::string& out) {
+  out.resize(kInputPieceBytes);
+  ssize_t n = 0;
+  do {
+    n = ::read(STDIN_FILENO, out.data(), out.size());
+  } while (n < 0 && errno == EINTR);
+  if (n < 0) return failed(fmt::format("standard input: {}", std::strerror(errno)), ErrorCode::io_error);
+  out.resize(static_cast<size_t>(n));
+  return {};
+}
+
 /// Gives each line of standard input to `input`, and calls `pause` before it waits for more.
 Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::function<Status()>& pause,
                   const std::function<void(const std::string&)>& warn) {
   InputDecoder decoder;
   bool all_text = true;
-  std::string pending;
-  std::vector<char> chunk(64 << 10);
+  std::string pending, bytes;
+  bool has_ended = false;
+  const auto read_piece = [&](std::string& out) -> Status {
+    out.clear();
+    if (has_ended) return {};  // A terminal would wait again.
+    if (input_pauses()) TRY(pause());
+    TRY(read_input_piece(out));
+    has_ended = out.empty();
+    return {};
+  };
+  follow::Unzipped unzipped(read_piece, kInputPieceBytes);
   int64_t number = 0;
   for (bool more = true; more;) {
-    if (input_pauses()) TRY(pause());
-    ssize_t n = ::read(STDIN_FILENO, chunk.data(), chunk.size());
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return failed(fmt::format("standard input: {}", std::strerror(errno)), ErrorCode::io_error);
-    more = n > 0;
+    TRY(args.binary ? read_piece(bytes) : unzipped.read(bytes));
+    if (bytes.empty()) TRY(unzipped.finish(bytes));
+    more = !bytes.empty();
     size_t from = 0, end = pending.size();
-    const std::string_view bytes(chunk.data(), static_cast<size_t>(n));
     if (args.binary)
       pending += bytes;
     else
@@ -128,7 +151,7 @@ Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::funct
 /// A file is read once before anything is written, so that it can be sent again when it is mended.
 Status check_file(const ProduceArgs& args, const InputOptions& options) {
   struct stat input {};
-  if (::fstat(STDIN_FILENO, &input) != 0 || !S_ISREG(input.st_mode)) return {};
+  if (::fstat(STDIN_FILENO, &input) != 0 || !(S_ISREG(input.st_mode) || S_ISDIR(input.st_mode))) return {};
   const off_t start = ::lseek(STDIN_FILENO, 0, SEEK_CUR);
   const auto nothing = [](const auto&...) { return Status(); };
   ProduceInput trial(options, nothing);
@@ -152,6 +175,18 @@ std::string missed_encoding(const ProduceArgs& args, const schema::RegistryClien
       args.topic);
 }
 
+/// An input that never ends has its own option, which gets past these errors.
+Status with_hint_for_pipes(const Status& status) {
+  const ErrorCode code = status.code();
+  const bool is_too_long = code == ErrorCode::message_too_large || code == ErrorCode::record_list_too_large;
+  const bool is_absent = !status && error_is_retriable(code) && code != ErrorCode::unknown_topic_or_partition;
+  const bool is_pipe = ::lseek(STDIN_FILENO, 0, SEEK_CUR) < 0 && !::isatty(STDIN_FILENO);
+  if (!is_pipe || (!is_too_long && !is_absent)) return status;
+  return failed(fmt::format("{}. With `--follow -`, a pipe {}", explain(status.error()),
+                            is_too_long ? "skips a line that is too long" : "waits for the cluster without a limit"),
+                code);
+}
+
 Status run_produce(const ProduceArgs& args) {
   client::ProducerOptions options;
   if (args.acks == "all" || args.acks == "-1")
@@ -166,6 +201,17 @@ Status run_produce(const ProduceArgs& args) {
   std::vector<std::pair<std::string, std::string>> headers;
   for (const std::string& header : args.headers) {
     TRY_ASSIGN(headers.emplace_back(), parse_pair(header));
+  }
+  if (!args.follow.files.empty()) {
+    follow::FollowOptions follow = args.follow;
+    follow.cluster = args.cluster;
+    follow.topic = args.topic;
+    follow.producer = options;
+    follow.headers = std::move(headers);
+    if (args.key_option->given()) follow.key = args.key;
+    follow.partition = args.partition;
+    follow.creates_topic = !args.no_create;
+    return follow::run_follow(follow);
   }
   TRY_ASSIGN(InputOptions input_options, input_options_of(args));
   const Encoding keys = args.key_encoding(), values = args.value_encoding();
@@ -257,15 +303,23 @@ void add_produce(Command& app) {
   cmd->add_option("--skip-lines", &args->skip_lines,
                   "Lines to leave out at the start, such as the header of a CSV file")
       ->range(0, INT32_MAX);
-  cmd->add_flag("--binary", &args->binary, "Take the input as bytes instead of text: only LF ends a line");
+  cmd->add_flag("--binary", &args->binary,
+                "Take the input as bytes instead of text: only LF ends a line, and gzip stays as it is");
   cmd->add_flag("--no-create", &args->no_create, "Fail if the topic does not exist");
   cmd->add_flag("--encode", &args->encode,
                 "Encode JSON values with the topic's schema, and keys if they have one; --registry implies it");
   args->keys.add_to(*cmd, "key");
   args->values.add_to(*cmd, "value");
   args->registry.add_to(*cmd);
+  follow::add_follow_options(*cmd, args->follow,
+                             "Write the lines of these files as they grow and are rotated, or with - those of a pipe, "
+                             "and wait for the cluster without a limit");
+  for (const char* name : {"--key-separator", "--property", "--input", "--repartition", "--empty-is-null",
+                           "--skip-lines", "--binary", "--encode", "--key-format", "--key-schema", "--key-message",
+                           "--value-format", "--value-schema", "--value-message", "--registry"})
+    cmd->option("--follow")->excludes(name);
   add_cluster_options(*cmd, args->cluster);
-  set_action(*cmd, [args] { return run_produce(*args); });
+  set_action(*cmd, [args] { return with_hint_for_pipes(run_produce(*args)); });
 }
 
 }  // namespace weir::cli

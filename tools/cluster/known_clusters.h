@@ -14,6 +14,7 @@ class KnownClusters {
   /// In $XDG_STATE_HOME/weir, else in ~/.local/state/weir.
   static KnownClusters of_user();
 
+  const std::filesystem::path& home() const { return home_; }
   /// The directory of `weir cluster` without --dir; empty if the user has no home.
   std::string default_dir() const;
   bool is_default(const std::string& dir) const;

@@ -1,0 +1,90 @@
+#include "tools/cli/follow/line_cutter.h"
+
+#include <gtest/gtest.h>
+
+#include "base/util/rng.h"
+
+namespace weir::follow {
+namespace {
+
+std::string utf16_bytes(std::u16string_view text, bool is_little_endian) {
+  std::string out;
+  for (const char16_t unit : text) {
+    out += static_cast<char>(is_little_endian ? unit : unit >> 8);
+    out += static_cast<char>(is_little_endian ? unit >> 8 : unit);
+  }
+  return out;
+}
+
+TEST(LineCutter, GivesTheCleanLinesInAnyPiecesAndAfterAnyRestart) {
+  // The bytes of U+0A0D look like line ends.
+  const std::pair<const char*, const char16_t*> words[] = {
+      {"a", u"a"}, {"ö", u"ö"}, {"\u0A0D", u"\u0A0D"}, {"😀", u"😀"}};
+  const std::pair<const char*, const char16_t*> ends[] = {{"\n", u"\n"}, {"\r\n", u"\r\n"}, {"\r", u"\r"}};
+  for (uint64_t seed = 0; seed < 500; ++seed) {
+    SplitMix64 random(seed);
+    const bool has_mark = random.chance(1, 2);
+    std::string clean = "x", narrow = has_mark ? "\uFEFFx" : "x";
+    std::u16string wide = has_mark ? u"\uFEFFx" : u"x";
+    const auto& end = ends[random.below(3)];
+    for (uint64_t n = random.below(40); n > 0; --n) {
+      const bool ends_line = random.chance(1, 3);
+      const auto& part = ends_line ? end : words[random.below(4)];
+      clean += ends_line ? "\n" : part.first;
+      narrow += part.first;
+      wide += part.second;
+    }
+    if (clean.back() != '\n') clean += '\n';
+    const std::string input = seed % 3 == 0 ? narrow : utf16_bytes(wide, seed % 3 == 1);
+    LineCutter cutter;
+    Lines lines;
+    for (size_t at = 0; at < input.size();) {
+      const std::string piece = input.substr(at, 1 + random.below(9));
+      cutter.feed(piece, lines);
+      at += piece.size();
+      if (!random.chance(1, 4)) continue;
+      at = static_cast<size_t>(cutter.offset());
+      ASSERT_EQ(cutter.tail(), input.substr(0, at)) << "seed " << seed;
+      cutter = LineCutter(input, cutter.offset(), cutter.tail());
+    }
+    cutter.finish(lines);
+    ASSERT_EQ(lines.text, clean) << "seed " << seed;
+    ASSERT_EQ(cutter.offset(), std::ssize(input)) << "seed " << seed;
+  }
+}
+
+TEST(LineCutter, SkipsOnlyTheLinesAboveTheLimit) {
+  const std::string longest(kLineBytesMax, 'y');
+  const std::string input = "a\n" + std::string(kLineBytesMax + 1, 'x') + "\r\n" + longest + "\n" + longest + longest +
+                            "\nK\xF6ln\n";
+  for (const size_t piece : {size_t{70'000}, input.size()}) {
+    LineCutter cutter;
+    Lines lines;
+    for (size_t at = 0; at < input.size(); at += piece) {
+      cutter.feed(std::string_view(input).substr(at, piece), lines);
+      const auto offset = static_cast<size_t>(cutter.offset());
+      ASSERT_TRUE(std::string_view(input).substr(0, offset).ends_with(cutter.tail()));
+      ASSERT_EQ(cutter.tail().size(), std::min(offset, kTailBytes));
+    }
+    EXPECT_TRUE(lines.text == "a\n" + longest + "\nK\xF6ln\n");
+    ASSERT_EQ(lines.too_long.size(), 2U);
+    EXPECT_EQ(lines.too_long[0].offset, 2);
+    EXPECT_EQ(lines.too_long[1].bytes, 2 * std::ssize(longest));
+    EXPECT_EQ(cutter.offset(), std::ssize(input));
+  }
+}
+
+TEST(LineCutter, TellsTextFromOtherBytes) {
+  EXPECT_FALSE(looks_binary("\x1B[31mK\xF6ln\x1B[0m\tok\r\n"));
+  EXPECT_FALSE(looks_binary("a\x01z\n"));
+  EXPECT_FALSE(looks_binary({"one\0\n", 5}));
+  EXPECT_FALSE(looks_binary(utf16_bytes(u"one\r\n", true)));
+  EXPECT_TRUE(
+      looks_binary({"\x7F"
+                    "ELF\x02\x01\x01\0\0",
+                    9}));
+  EXPECT_TRUE(looks_binary("\x28\xB5\x2F\xFD\x04\x58\x21"));
+}
+
+}  // namespace
+}  // namespace weir::follow
