@@ -7,6 +7,7 @@
 
 #include "base/util/check.h"
 #include "base/util/time_marks.h"
+#include "processor/monitor/series/labels.h"
 
 namespace weir::processor::alert {
 namespace {
