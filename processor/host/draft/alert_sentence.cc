@@ -51,7 +51,7 @@ std::string AlertSentence::of(const Threshold& threshold) const {
   const std::string& column = threshold.column;
   const std::string unit = unit_of_column(request_, column);
   const std::string value = value_in_template(unit, table_.level);
-  const std::string records = noun() + scope(is_web_log_ ? "to" : "from");
+  const std::string records = subject();
   std::string fact;
   if (column == "error_rate") {
     fact = fmt::format("{} of the {} failed", value, records);
@@ -67,6 +67,10 @@ std::string AlertSentence::of(const Threshold& threshold) const {
   }
   return fmt::format("{}{} ({} {}{})", fact, window_in_template(table_), word_for_limit(threshold),
                      threshold.limit_text(unit), request_.for_ms > 0 ? " for " + duration_text(request_.for_ms) : "");
+}
+
+std::string AlertSentence::subject() const {
+  return is_web_log_ ? "requests" + scope("to") : "records" + scope("from");
 }
 
 std::string AlertSentence::scope(const char* preposition) const {

@@ -13,8 +13,8 @@ class AlertSentence {
   AlertSentence(const MonitorRequest& request, const MonitorDraft& draft, const RuledTable& table);
 
   std::string of(const Threshold& threshold) const;
-  /// "requests" or "records".
-  const char* noun() const { return is_web_log_ ? "requests" : "records"; }
+  /// What an alert is about: "requests to shop.test", "records in orders".
+  std::string subject() const;
 
  private:
   /// The keys of the alert, or else the topic. `preposition` goes before a key that names a place, such as a host.

@@ -72,8 +72,7 @@ Result<std::string> monitor_rules(const MonitorRequest& request, MonitorDraft& d
   TRY(check_alert_choices(request));
   const AlertSentence sentence(request, draft, table);
   table.zone = request.zone;
-  table.noun = sentence.noun();
-  RuleWriter rules(table, request.topic);
+  RuleWriter rules(table, request.topic, sentence.subject());
   bool watches_silence = false;
   bool watches_rate = false;
   for (const std::string& alert : request.alerts) {

@@ -48,8 +48,10 @@ std::string Threshold::rule_name(const std::string& stem) const {
   return stem + (op[0] == '>' ? "_high" : "_low");
 }
 
-RuleWriter::RuleWriter(const RuledTable& table, std::string source)
-    : table_(table), source_(std::move(source)), subject_(source_) {
+RuleWriter::RuleWriter(const RuledTable& table, std::string source, std::string subject)
+    : table_(table), source_(std::move(source)), subject_(std::move(subject)) {
+  if (!subject_.empty()) return;
+  subject_ = "records of " + source_;
   for (const std::string& key : table.keys)
     subject_ += fmt::format("{} {{{{ {} }}}}", &key == table.keys.data() ? " for" : ",", key_in_template(key));
 }
@@ -83,10 +85,9 @@ void RuleWriter::add_silence(const std::string& records, const std::string& stem
       "      # second one a topic that has long been silent.\n";
   add(stem + "_stopped",
       fmt::format("0 * (last_over_time({0}[{1}]) unless last_over_time({0}[{2}]))", records, memory, gap),
-      {"for: " + duration_text(std::max(kOverdueMs, for_ms))},
-      fmt::format("The {} of {} have stopped coming", table_.noun, subject_));
+      {"for: " + duration_text(std::max(kOverdueMs, for_ms))}, fmt::format("The {} have stopped coming", subject_));
   add(stem + "_absent", fmt::format("absent_over_time({}[{}])", records, memory), {"for: " + gap},
-      fmt::format("No {} have come to {} for {}", table_.noun, source_, memory));
+      fmt::format("No record has come to {} for {}", source_, memory));
 }
 
 /// The label `node` would give a job that moves a second alert. The label `job` hides it from those who may not see

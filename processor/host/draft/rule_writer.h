@@ -21,7 +21,6 @@ struct RuledTable {
   WeirVersion level = kNewestLevel;  // The cluster has this level.
   bool has_one_length = true;        // otherwise a window may begin more than `window_ms` before its end
   std::string zone{};                // Messages give times in it; empty: UTC.
-  std::string noun = "records";
 
   bool is_judged_by_window() const { return level >= kLevel0_6 && window_ms > 0; }
 };
@@ -45,8 +44,9 @@ struct Threshold {
 /// Summaries and sources are templates.
 class RuleWriter {
  public:
-  /// `source` names where the records come from. `table` must outlive this object.
-  RuleWriter(const RuledTable& table, std::string source);
+  /// `source` names where the records come from, and `subject` those of one alert; by default it is "records of"
+  /// the source and the keys. `table` must outlive this object.
+  RuleWriter(const RuledTable& table, std::string source, std::string subject = "");
 
   void add_threshold(const Threshold& t, const std::string& name, const std::string& summary, int64_t for_ms = 0);
   /// Adds two rules, whose names begin with `stem`. `records` is a metric that each row has.
@@ -65,7 +65,7 @@ class RuleWriter {
 
   const RuledTable& table_;
   const std::string source_;
-  std::string subject_;  // the source, with the keys of an alert
+  std::string subject_;
   std::string text_;
   std::map<std::string, int> uses_;  // by the name of a rule
 };

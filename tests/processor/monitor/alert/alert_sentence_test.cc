@@ -49,6 +49,11 @@ TEST(AlertSentence, NamesTheKeysTheFieldTheUnitAndTheTime) {
       "The rate of requests in access was 12.5 per second in the window from 6 May 14:03 UTC (limit 10 per second)");
 }
 
+TEST(AlertSentence, SilenceIsWordedLikeTheOtherAlerts) {
+  EXPECT_THAT(sentence_rules({.alerts = {"records < 1"}}).value(),
+              testing::HasSubstr("The requests in access have stopped coming"));
+}
+
 TEST(AlertSentence, NeedsNoNewFunctionAtAnOlderLevel) {
   EXPECT_EQ(worded({.value = "ms", .alerts = {"p95 > 900"}, .unit = "ms"}, 59'450'000, kLevel0_5),
             "The p95 of ms in access was 59450000 ms (limit 900 ms)");
