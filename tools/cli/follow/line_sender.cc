@@ -60,6 +60,7 @@ Status LineSender::open() {
     client::ClientOptions patient = first.options();
     patient.retry_ms = kAttemptMs;
     patient.stop = &stop_;
+    if (options_.cluster.timeout_given) patient.connection.request_timeout_ms = cluster.timeout_s * 1000;
     client_.emplace(std::move(patient));
     return {};
   }));
