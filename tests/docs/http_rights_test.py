@@ -20,7 +20,8 @@ from secured import Authority, SecuredCluster, password_of
 SECRET = "payroll"  # begins the name of each topic, group and job, and is in each record
 EXAMPLE_NAMES = r"orders|readers|copy|copies|counts|service_metrics"
 CHANNELS = ("cluster", "health", "replication", "topics", "groups", "jobs", "series")
-RESOURCES = {"the topic": "Topic", "the topic of metrics": "Topic metrics", "the group": "Group", "the cluster": "Cluster kafka-cluster"}
+RESOURCES = {"the topic": "Topic", "the topic of metrics": "Topic metrics", "the topic logs": "Topic logs",
+             "the group": "Group", "the cluster": "Cluster kafka-cluster"}
 
 
 def basic(user, password=None):

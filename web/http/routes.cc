@@ -13,6 +13,11 @@ namespace {
 
 Reply forbidden(std::string_view why) { return error_reply(403, "permission_denied", why); }
 
+/// Plain text is the only type that both a route takes and a form can send. Old browsers name no Origin for a form.
+bool may_be_form(const Route& route, const Request& request) {
+  return request.content_type.starts_with("text/plain") && std::ranges::count(route.body_types, "text/plain") > 0;
+}
+
 HttpReply reply_of(const Asset& asset) {
   HttpReply reply;
   reply.asset = &asset;
@@ -110,6 +115,8 @@ void Routes::call(Request request, const AccessRequest& access, const Caller& ca
     return done(request.path.starts_with("/v1/") ? no_such_resource()
                                                  : error_reply(404, "not_found", "there is nothing at this path"));
   }
+  if (!reads && route && may_be_form(*route, request) && !is_deliberate(access))
+    return done(forbidden("a form of another site could send text/plain; add the header 'X-Weir-Action: run'"));
   request.principal = caller.principal;
   request.rights = caller.rights;
   if (!reads && route != nullptr && !route->large_body) {

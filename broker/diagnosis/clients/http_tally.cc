@@ -39,8 +39,10 @@ void tally_exchange(Services& node, service::HttpExchange exchange) {
   if (exchange.status >= 400) {
     ClientRefusal refusal = http_refusal(exchange);
     const bool wrong_url = exchange.status == 404 && exchange.route == service::HttpExchange().route;
-    refusal.detail = wrong_url ? "it sends to an unknown path; remote write is /api/v1/write, and OTLP /v1/metrics"
-                               : message_in_body(exchange.error_body);
+    refusal
+        .detail = wrong_url
+                      ? "it sends to an unknown path; remote write is /api/v1/write, and OTLP /v1/metrics or /v1/logs"
+                      : message_in_body(exchange.error_body);
     return table.refused(client.get(), std::move(refusal), now);
   }
   if (const bool writes = exchange.purpose == Purpose::writes; writes || exchange.purpose == Purpose::reads) {

@@ -18,9 +18,19 @@ namespace {
 constexpr size_t kSummaryBytesMax = 600, kShownValueBytesMax = 120, kShownItemsMax = 8;
 constexpr int kSummaryDepthMax = 3;
 
-constexpr std::array kPathsWithoutAction = {"/v1/metrics",        "/api/v1/otlp/v1/metrics", "/api/v1/write",
-                                            "/v1/events/",        "/api/v2/alerts",          "/v1/alerts/test/",
-                                            "/v1/mirror-reports/"};
+constexpr std::array kPathsWithoutAction = {
+    "/v1/metrics",    "/api/v1/otlp/v1/metrics", "/api/v1/write",       "/v1/events/",
+    "/api/v2/alerts", "/v1/alerts/test/",        "/v1/mirror-reports/", "/v1/logs"};
+
+/// Shippers send logs every second, which would push the actions out of the audit log. Any type that begins with that
+/// of JSON may carry a list of records instead of lines.
+bool ships_logs(const service::Request& request) {
+  if (request.method != "POST" || !request.path.starts_with("/v1/topics/")) return false;
+  const std::string_view rest = std::string_view(request.path).substr(std::string_view("/v1/topics/").size());
+  const std::string_view route = rest.substr(std::min(rest.find('/'), rest.size()));
+  const bool may_be_list = request.body.empty() || request.content_type.starts_with("application/json");
+  return route == "/logs" || (route == "/records" && !may_be_list);
+}
 
 bool is_sensitive(std::string_view name) {
   constexpr std::array kParts = {"key",    "value", "header", "record",     "data",   "sql",   "query",
@@ -70,6 +80,7 @@ bool is_action(const service::Request& request) {
   if (service::is_registry_path(request.path)) return false;
   // These routes have no quota, so the request was passed on by a node that has noted it.
   if (request.charged && (request.path.starts_with("/v1/mirrors/") || request.path == "/v1/backups/last")) return false;
+  if (ships_logs(request)) return false;
   const auto covers = [&](std::string_view path) {
     return path.ends_with('/') ? request.path.starts_with(path) : request.path == path;
   };

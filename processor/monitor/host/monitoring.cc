@@ -112,6 +112,7 @@ Monitoring::Monitoring(service::Node& node, std::unique_ptr<service::ServiceThre
                                                                                   : absent_store(monitor_.runtime())),
       writer_(node, monitor_.runtime(), default_topic(node.config)),
       intake_(node, monitor_.runtime(), writer_, store_),
+      logs_(node, monitor_.runtime()),
       scraper_(node, monitor_.runtime(), writer_,
                {std::move(scrapes.targets), std::move(scrapes.files), store_.judge, std::move(scrapes.fetch)}),
       target_api_(node, scraper_),
@@ -119,6 +120,7 @@ Monitoring::Monitoring(service::Node& node, std::unique_ptr<service::ServiceThre
 
 void Monitoring::add_routes(service::RouteTable& routes) {
   intake_.add_routes(routes);
+  logs_.add_routes(routes);
   target_api_.add_routes(routes);
   history_routes_.add_routes(routes, keeps_series(node_.config));
 }
@@ -180,6 +182,7 @@ void Monitoring::stop(std::function<void()> done) {
   target_api_.stop();
   scraper_.stop();
   intake_.stop();
+  logs_.stop();
   writer_.stop();
   history_routes_.stop();
   repair_.stop();
@@ -194,6 +197,7 @@ void Monitoring::add_losses(std::vector<service::Loss>& out) {
     writer_.count_dropped(MetricWriter::Drop::statsd_packet, dropped.packets);
   }
   writer_.add_losses(out);
+  logs_.add_losses(out);
   watch_.add_losses(out, repair_.pending());
 }
 

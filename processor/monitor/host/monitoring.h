@@ -4,6 +4,7 @@
 #include "base/service/service.h"
 #include "processor/monitor/host/history_repair.h"
 #include "processor/monitor/host/series_watch.h"
+#include "processor/monitor/ingest/log_intake.h"
 #include "processor/monitor/ingest/metric_intake.h"
 #include "processor/monitor/ingest/scraper.h"
 #include "processor/monitor/ingest/statsd_listener.h"
@@ -16,7 +17,7 @@ namespace weir::processor::monitor {
 SampleStore sample_store_of(Monitor& monitor);
 
 /// Everything that a node does with metrics: it writes its own and those of other programs to their topics, and keeps
-/// the series of all topics in memory. Lives on the shard's thread.
+/// the series of all topics in memory. It also takes OpenTelemetry's logs. Lives on the shard's thread.
 class Monitoring final : public service::Service {
  public:
   /// `thread` becomes the monitor thread; `page`: see Telemetry; `directory`: see Monitor. Errors: those of the
@@ -58,6 +59,7 @@ class Monitoring final : public service::Service {
   const SampleStore store_;
   MetricWriter writer_;
   MetricIntake intake_;
+  LogIntake logs_;
   Scraper scraper_;
   TargetApi target_api_;
   Telemetry telemetry_;

@@ -25,7 +25,6 @@ struct DecodedPush {
 namespace {
 
 constexpr Duration kLoadingPoll = std::chrono::milliseconds(20), kRefusalWarning = std::chrono::minutes(10);
-constexpr Duration kResponseWait = std::chrono::milliseconds(200);  // for a response to leave before the node exits
 
 /// Refuses what the store would not keep. Returns the records to write, in order of time.
 std::vector<uint32_t> admit(DecodedPush& push, const SampleStore::Judge& judge, RecentDeltas& deltas) {
@@ -141,8 +140,7 @@ void MetricIntake::add_routes(service::RouteTable& routes) {
 
 void MetricIntake::stop() {
   lifetime_.end();
-  node_.runtime.disarm(crash_timer_);
-  if (crash_told_) std::exchange(crash_told_, nullptr)();
+  scopes_.stop();
   while (!pushes_.empty()) finish(PushPtr(*pushes_.begin()), unavailable("this node is stopping"));
 }
 
@@ -171,14 +169,9 @@ void MetricIntake::on_timer(const PushPtr& push) {
 }
 
 void MetricIntake::decode(const PushPtr& push, size_t partitions) {
-  const auto on_crash = [this, alive = lifetime_.watch(), push](const std::string& why, std::function<void()> told) {
-    if (!alive || !push->respond) return told();
-    // With 400, the sender does not try the same request on the next node.
-    finish(push, Error(ErrorCode::invalid_request, "metrics", "the request is refused because " + why));
-    crash_told_ = std::move(told);
-    node_.runtime.arm_in(crash_timer_, kResponseWait);
-  };
-  const auto subject = service::FaultScope::make(node_.runtime, "metrics push", on_crash);
+  const auto subject = scopes_.make("metrics push", [this, push](const Error& crash) {
+    if (push->respond) finish(push, crash);
+  });
   const auto on_decoded = lifetime_.guard([this, push](DecodedPush& decoded) {
     if (!push->respond) return;
     push->decoded = std::move(decoded);

@@ -4,12 +4,12 @@
 #include <set>
 #include <utility>
 
-#include "base/service/fault_scope.h"
 #include "base/service/routes.h"
 #include "base/util/lifetime.h"
 #include "base/util/shares.h"
 #include "processor/monitor/ingest/metric_writer.h"
 #include "processor/monitor/ingest/push_protocol.h"
+#include "processor/monitor/ingest/push_scopes.h"
 #include "processor/monitor/ingest/recent_deltas.h"
 #include "processor/monitor/ingest/sample_store.h"
 
@@ -55,8 +55,7 @@ class MetricIntake {
   MonoTime next_warning_{};
   bool advised_ = false;
   const std::shared_ptr<RecentDeltas> deltas_ = std::make_shared<RecentDeltas>();  // belongs to the decoder's thread
-  std::function<void()> crash_told_;  // lets the node exit after a request has crashed the decoder's thread
-  io::Timer crash_timer_{[this] { std::exchange(crash_told_, nullptr)(); }};
+  PushScopes scopes_{node_.runtime};
   Lifetime lifetime_;
 };
 

@@ -31,20 +31,6 @@ std::string attribute_number(double value) {
   return out;
 }
 
-/// The key of a KeyValue, and its AnyValue.
-std::pair<std::string_view, proto::Reader> key_and_value(proto::Reader in) {
-  std::pair<std::string_view, proto::Reader> out;
-  while (in.next()) {
-    if (in.tag_and_type() == proto::bytes(1))
-      out.first = proto::text(in);
-    else if (in.tag_and_type() == proto::bytes(2))
-      out.second = in.get_message();
-    else
-      in.skip();
-  }
-  return out;
-}
-
 /// An AnyValue as the value of a label. Lists and maps are JSON, and so is all that they hold (`depth` > 0).
 std::string attribute_text(proto::Reader in, int depth = 0) {
   const auto string = [&](std::string_view text) { return depth > 0 ? json_text(text) : std::string(text); };
@@ -67,7 +53,7 @@ std::string attribute_text(proto::Reader in, int depth = 0) {
         std::map<std::string_view, proto::Reader> sorted;
         for (proto::Reader map = in.get_message();
              sorted.size() < PushedMetrics::kLabelsReadMax && proto::next(map, 1);)
-          sorted.insert(key_and_value(map.get_message()));
+          sorted.insert(proto::key_and_value(map.get_message()));
         for (const auto& [key, value] : sorted)
           items.append(items.empty() ? "" : ",").append(json_text(key) + ":" + attribute_text(value, depth + 1));
         return "{" + items + "}";
@@ -85,7 +71,7 @@ std::string attribute_text(proto::Reader in, int depth = 0) {
 Labels read_attributes(proto::Reader in, uint32_t field) {
   Labels out;
   while (out.size() < PushedMetrics::kLabelsReadMax && proto::next(in, field)) {
-    const auto [key, value] = key_and_value(in.get_message());
+    const auto [key, value] = proto::key_and_value(in.get_message());
     if (key != kMetricName) out.push_back({std::string(key), attribute_text(value)});
   }
   return out;

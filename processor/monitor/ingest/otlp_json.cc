@@ -6,8 +6,10 @@
 
 #include <protozero/pbf_writer.hpp>
 
+#include "base/text/ascii.h"
 #include "base/text/base64.h"
 #include "processor/monitor/ingest/otlp.h"
+#include "processor/monitor/ingest/otlp_logs.h"
 
 // JSON is translated to protobuf, so that one reader decides what both mean. It follows protobuf's JSON mapping:
 // numbers may be strings, null stands for a missing field, and unknown fields are skipped.
@@ -21,7 +23,9 @@ enum class Type : uint8_t {
   string,
   bytes,
   boolean,
+  hex,
   temporality,
+  severity,
   int64,
   uint64,
   sint32,
@@ -44,6 +48,11 @@ enum class Type : uint8_t {
   summary,
   buckets,
   quantile,
+  logs_request,
+  resource_logs,
+  scope_logs,
+  scope,
+  log_record,
   key_value,
   any_value,
   list,
@@ -120,6 +129,22 @@ constexpr Field kFields[] = {
     {Type::summary, "flags", 8, Type::uint64},
     {Type::quantile, "quantile", 1, Type::real},
     {Type::quantile, "value", 2, Type::real},
+    {Type::logs_request, "resourceLogs", 1, Type::resource_logs},
+    {Type::resource_logs, "resource", 1, Type::resource},
+    {Type::resource_logs, "scopeLogs", 2, Type::scope_logs},
+    {Type::scope_logs, "scope", 1, Type::scope},
+    {Type::scope_logs, "logRecords", 2, Type::log_record},
+    {Type::scope, "name", 1, Type::string},
+    {Type::scope, "attributes", 3, Type::key_value},
+    {Type::log_record, "timeUnixNano", 1, Type::fixed64},
+    {Type::log_record, "severityNumber", 2, Type::severity},
+    {Type::log_record, "severityText", 3, Type::string},
+    {Type::log_record, "body", 5, Type::any_value},
+    {Type::log_record, "attributes", 6, Type::key_value},
+    {Type::log_record, "traceId", 9, Type::hex},
+    {Type::log_record, "spanId", 10, Type::hex},
+    {Type::log_record, "observedTimeUnixNano", 11, Type::fixed64},
+    {Type::log_record, "eventName", 12, Type::string},
 };
 
 /// `key`: in lowerCamelCase, or with underscores as in the .proto file.
@@ -149,6 +174,34 @@ bool read_number(element value, Number& out) {
   return true;
 }
 
+/// OTLP writes the ids of traces and spans in hexadecimal, unlike other bytes.
+bool add_hex(uint32_t field, element value, protozero::pbf_writer& out) {
+  std::string_view text;
+  if (value.get(text) || text.size() % 2 != 0) return false;
+  std::string bytes;
+  for (size_t i = 0; i < text.size(); i += 2) {
+    const int high = hex_digit(text[i]), low = hex_digit(text[i + 1]);
+    if (high < 0 || low < 0) return false;
+    bytes += static_cast<char>(high * 16 + low);
+  }
+  out.add_bytes(field, bytes);
+  return true;
+}
+
+/// OTLP prescribes a number, but the printers of protobuf write a name such as SEVERITY_NUMBER_ERROR2.
+bool add_severity(uint32_t field, element value, protozero::pbf_writer& out) {
+  int64_t number = 0;
+  if (std::string_view text; !value.get(text) && text.starts_with("SEVERITY_NUMBER_")) {
+    const std::string name = ascii_lower(text.substr(text.rfind('_') + 1));
+    for (size_t i = 0; i < kLogLevels.size(); ++i)
+      if (name.starts_with(kLogLevels[i])) number = static_cast<int64_t>(i * kSeveritiesPerLevel + 1);
+  } else if (!read_number(value, number)) {
+    return false;
+  }
+  out.add_int64(field, number);
+  return true;
+}
+
 /// False if the value is not of the field's type.
 bool add_scalar(const Field& field, element value, protozero::pbf_writer& out) {
   std::string_view text;
@@ -163,6 +216,10 @@ bool add_scalar(const Field& field, element value, protozero::pbf_writer& out) {
       return !value.get(text) && (out.add_string(n, text.data(), text.size()), true);
     case Type::bytes:
       return !value.get(text) && decode_base64(text, bytes) && (out.add_bytes(n, bytes), true);
+    case Type::hex:
+      return add_hex(n, value, out);
+    case Type::severity:
+      return add_severity(n, value, out);
     case Type::boolean:
       return !value.get(flag) && (out.add_bool(n, flag), true);
     case Type::temporality:
@@ -211,19 +268,26 @@ Result<std::string> translate(element json, const Field& message) {
   return bytes;
 }
 
+Result<std::string> translate_request(std::string_view request, Type type) {
+  constexpr size_t kDepthMax = 64;
+  simdjson::dom::parser parser;
+  element root;
+  auto error = parser.allocate(std::max<size_t>(request.size(), 32), kDepthMax);
+  if (!error) error = parser.parse(request.data(), request.size()).get(root);
+  if (error) return Error(ErrorCode::malformed, "otlp", simdjson::error_message(error));
+  return translate(root, {type, "request", 0, type});
+}
+
 }  // namespace otlp_json
 }  // namespace
 
 Result<PushedMetrics> parse_otlp_json(std::string_view request) {
-  constexpr size_t kDepthMax = 64;
-  simdjson::dom::parser parser;
-  simdjson::dom::element root;
-  auto error = parser.allocate(std::max<size_t>(request.size(), 32), kDepthMax);
-  if (!error) error = parser.parse(request.data(), request.size()).get(root);
-  if (error) return Error(ErrorCode::malformed, "otlp", simdjson::error_message(error));
-  constexpr auto kRequest = otlp_json::Type::request;
-  TRY_ASSIGN(const std::string bytes, otlp_json::translate(root, {kRequest, "request", 0, kRequest}));
+  TRY_ASSIGN(const std::string bytes, otlp_json::translate_request(request, otlp_json::Type::request));
   return parse_otlp(bytes);
+}
+
+Result<std::string> otlp_logs_from_json(std::string_view request) {
+  return otlp_json::translate_request(request, otlp_json::Type::logs_request);
 }
 
 }  // namespace weir::processor

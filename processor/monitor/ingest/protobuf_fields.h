@@ -1,6 +1,7 @@
 #pragma once
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <protozero/pbf_reader.hpp>
 
@@ -25,6 +26,20 @@ inline std::string_view text(Reader& in) {
 
 /// Goes to the next field with this number that is a message or a string.
 inline bool next(Reader& in, uint32_t field) { return in.next(field, protozero::pbf_wire_type::length_delimited); }
+
+/// The key of a KeyValue of OTLP, and its AnyValue.
+inline std::pair<std::string_view, Reader> key_and_value(Reader in) {
+  std::pair<std::string_view, Reader> out;
+  while (in.next()) {
+    if (in.tag_and_type() == bytes(1))
+      out.first = text(in);
+    else if (in.tag_and_type() == bytes(2))
+      out.second = in.get_message();
+    else
+      in.skip();
+  }
+  return out;
+}
 
 /// Calls `read` with a reader of the message. Errors: its own; malformed.
 template <class Read>

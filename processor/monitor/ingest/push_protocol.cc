@@ -1,51 +1,20 @@
 #include "processor/monitor/ingest/push_protocol.h"
 
 #include <re2/re2.h>
-#include <zlib.h>
-
-#include <algorithm>
 
 #include <fmt/format.h>
 #include <protozero/pbf_writer.hpp>
 
+#include "base/service/request_body.h"
 #include "base/text/characters.h"
 #include "base/text/json_writer.h"
-#include "base/wire/compress.h"
 #include "processor/monitor/ingest/otlp.h"
 #include "processor/monitor/ingest/remote_write.h"
 
 namespace weir::processor::monitor {
 namespace {
 
-constexpr size_t kProtobufBodyMax = 32 << 20;
-constexpr size_t kJsonBodyMax = 8 << 20;  // the parser needs several times as much
 constexpr const char *kProtobufType = "application/x-protobuf", *kJsonType = "application/json";
-
-/// HTTP's "deflate" is zlib's format (RFC 9110 §8.4.1.2). Errors: those of wire::decompress().
-Result<Buffer> inflate_body(ConstBytes in, size_t most) {
-  for (size_t room = std::min(most, 8 * in.size() + 64);; room = std::min(most, 4 * room)) {
-    Buffer out = Buffer::allocate(room);
-    uLongf size = room;
-    const int code = ::uncompress(out.data(), &size, in.data(), in.size());
-    if (code == Z_OK) return out.slice(0, size);
-    if (code != Z_BUF_ERROR) return ErrorCode::malformed;
-    if (room == most) return ErrorCode::limit_reached;
-  }
-}
-
-Result<Buffer> decompress_body(const std::string& encoding, ConstBytes body, size_t most) {
-  const auto codec = wire::parse_compression(encoding);
-  if (encoding != "deflate" && (!codec || *codec == wire::Compression::none)) {
-    return Error(ErrorCode::unsupported_compression_type, "metrics",
-                 "Content-Encoding must be snappy, gzip, deflate or zstd");
-  }
-  auto plain = codec ? wire::decompress(*codec, body, most) : inflate_body(body, most);
-  if (plain) return plain;
-  if (plain.code() != ErrorCode::limit_reached)
-    return Error(ErrorCode::malformed, "metrics", "the body is not valid " + encoding);
-  return Error(ErrorCode::message_too_large, "metrics",
-               fmt::format("more than {} bytes after decompression; send fewer samples at a time", most));
-}
 
 /// OTLP's request may be empty, and may have unknown fields before its one known field.
 bool is_otlp_json(std::string_view json) {
@@ -98,7 +67,7 @@ Result<PushedMetrics> decode_push(const service::Request& request, PushFormat& f
   const bool guess = encoding.empty() && format >= PushFormat::remote_write;
   Buffer storage;
   if (guess || (!encoding.empty() && encoding != "identity")) {
-    auto plain = decompress_body(guess ? "snappy" : encoding, as_bytes(body), most);
+    auto plain = service::decompress_body(guess ? "snappy" : encoding, as_bytes(body), most);
     // Some senders do not compress an empty request.
     if (!plain && (plain.code() != ErrorCode::malformed || !(guess || body.empty()))) return plain.error();
     if (plain) body = as_string((storage = std::move(*plain)).bytes());
@@ -130,6 +99,16 @@ std::string push_refusal(PushFormat format, const PushedMetrics& metrics) {
   return text;
 }
 
+service::Reply otlp_success(size_t refused, const std::string& refusal) {
+  std::string body;
+  if (!refusal.empty()) {
+    protozero::pbf_writer response(body), partial(response, 1);
+    partial.add_uint64(1, refused);
+    partial.add_string(2, refusal);
+  }
+  return {200, body, kProtobufType};
+}
+
 service::Reply push_reply(PushFormat format, const PushedMetrics& metrics) {
   const std::string refusal = metrics.why().empty() ? "" : push_refusal(format, metrics);
   const Error refused(ErrorCode::invalid_request, "metrics", refusal);
@@ -138,15 +117,7 @@ service::Reply push_reply(PushFormat format, const PushedMetrics& metrics) {
                         metrics);
   // OTLP/HTTP, "Partial Success": 200, unless nothing was taken.
   if (!refusal.empty() && (format == PushFormat::records || metrics.taken() == 0)) return push_reply(format, refused);
-  if (format == PushFormat::otlp) {
-    std::string body;
-    if (!refusal.empty()) {
-      protozero::pbf_writer response(body), partial(response, 1);
-      partial.add_uint64(1, metrics.refused());
-      partial.add_string(2, refusal);
-    }
-    return {200, body, kProtobufType};
-  }
+  if (format == PushFormat::otlp) return otlp_success(metrics.refused(), refusal);
   JsonWriter json;
   json.begin_object().field("samples", uint64_t{metrics.taken()});
   if (!refusal.empty()) {

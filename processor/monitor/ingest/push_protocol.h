@@ -9,6 +9,9 @@
 /// How the protocols that push metrics name their formats, and which responses they prescribe.
 namespace weir::processor::monitor {
 
+/// The limits of a body once it is decompressed. The parser of JSON needs several times as much.
+inline constexpr size_t kProtobufBodyMax = 32 << 20, kJsonBodyMax = 8 << 20;
+
 enum class PushFormat : uint8_t { records, otlp_json, otlp, remote_write, remote_write_2 };
 
 /// Tells the format by path and Content-Type, or returns nothing. Only decode_push() recognizes OTLP's JSON at the path
@@ -19,6 +22,8 @@ std::optional<PushFormat> push_format(const service::Request& request);
 /// unsupported_compression_type.
 Result<PushedMetrics> decode_push(const service::Request& request, PushFormat& format, WallMillis now);
 
+/// OTLP's response in protobuf, for metrics and for logs. With a `refusal`, it is a partial success.
+service::Reply otlp_success(size_t refused, const std::string& refusal);
 /// The response once the points that are not refused are stored.
 service::Reply push_reply(PushFormat format, const PushedMetrics& metrics);
 /// The response if the request has failed as a whole.

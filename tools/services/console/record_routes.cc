@@ -15,6 +15,7 @@
 #include "tools/admin/manage/record_search.h"
 #include "tools/admin/manage/record_writer.h"
 #include "tools/services/console/client_routes.h"
+#include "tools/services/console/record_lines.h"
 #include "tools/services/console/record_request.h"
 #include "tools/services/console/topic_schemas.h"
 
@@ -166,13 +167,8 @@ Status check_records_fit(client::Client& client, const std::string& name,
   return {};
 }
 
-Result<service::Reply> post_records(const RegistryChoice& outside, client::Client& client,
-                                    const service::Request& request) {
-  const std::string& topic = request.names[0];
-  TRY_ASSIGN(const WriteRequest asked, WriteRequest::parse(request.query));
-  TRY_ASSIGN(auto records, manage::parse_record_list(request.body, wall_clock_ms()));
-  TRY(check_records_fit(client, topic, records));
-  const bool reversed = is_newest_first(records);
+Status encode_records(const RegistryChoice& outside, const client::Client& client, const std::string& topic,
+                      const WriteRequest& asked, std::vector<manage::IncomingRecord>& records) {
   schema::RegistryClient registry = registry_for(client, outside);
   TRY_ASSIGN(const auto encoder, manage::RecordEncoder::open(registry, topic, asked.key, asked.value));
   size_t bytes = 0;
@@ -183,17 +179,60 @@ Result<service::Reply> post_records(const RegistryChoice& outside, client::Clien
     for (const auto* part : {&records[i].record.key, &records[i].record.value}) bytes += *part ? (*part)->size() : 0;
     if (bytes > 16 << 20) return manage::usage("the encoded records have more than 16 MiB; send fewer at a time");
   }
+  return {};
+}
+
+/// `w` has the open object with what was written.
+service::Reply write_reply(JsonWriter& w, const Status& status, uint64_t written, size_t records) {
+  if (status) return service::json_reply(w.end_object().take());
+  write_route_error(w, status.code(),
+                    fmt::format("{} of {} records were acknowledged{}: {}", written, records,
+                                error_is_retriable(status.code()) ? ", and others may have been written" : "",
+                                manage::explain(status.error())));
+  return service::json_reply(w.end_object().take(), service::http_status_of(status.code()));
+}
+
+Status write_records(client::Client& client, const std::string& topic, std::vector<manage::IncomingRecord>& records,
+                     manage::RecordWriter::Written written) {
+  manage::RecordWriter writer(client, {.delivery_timeout_ms = 25'000}, topic, std::move(written));
+  for (manage::IncomingRecord& record : records) TRY(writer.add(std::move(record)));
+  return writer.flush();
+}
+
+/// A sender's lines go to one partition. So they stay in order, and those that were acknowledged are the first ones.
+Result<service::Reply> post_lines(const RegistryChoice& outside, client::Client& client,
+                                  const service::Request& request, const WriteRequest& asked) {
+  const std::string& topic = request.names[0];
+  auto records = parse_record_lines(request, wall_clock_ms());
+  if (records.code() == ErrorCode::unsupported_compression_type)
+    return service::error_reply(415, error_name(records.code()), records.error().detail);
+  if (!records) return records.error();
+  TRY(check_records_fit(client, topic, *records));
+  TRY(encode_records(outside, client, topic, asked, *records));
+  TRY_ASSIGN(const PartitionId partition, client::Producer(client, {}).partition_for(topic, request.address));
+  for (manage::IncomingRecord& record : *records) record.partition = partition;
+  uint64_t written = 0;
+  const Status status = write_records(client, topic, *records, [&](size_t, PartitionId, Offset) { ++written; });
+  JsonWriter w;
+  return write_reply(w.begin_object().field("written", written), status, written, records->size());
+}
+
+Result<service::Reply> post_records(const RegistryChoice& outside, client::Client& client,
+                                    const service::Request& request) {
+  const std::string& topic = request.names[0];
+  TRY_ASSIGN(const WriteRequest asked, WriteRequest::parse(request.query));
+  if (has_lines(request)) return post_lines(outside, client, request, asked);
+  TRY_ASSIGN(auto records, manage::parse_record_list(request.body, wall_clock_ms()));
+  TRY(check_records_fit(client, topic, records));
+  const bool reversed = is_newest_first(records);
+  TRY(encode_records(outside, client, topic, asked, records));
   if (reversed) std::ranges::reverse(records);
   std::vector<std::optional<std::pair<PartitionId, Offset>>> places(records.size());
   uint64_t written = 0;
-  manage::RecordWriter writer(client, {.delivery_timeout_ms = 25'000}, topic,
-                              [&](size_t number, PartitionId partition, Offset offset) {
-                                places[reversed ? places.size() - 1 - number : number] = {partition, offset};
-                                ++written;
-                              });
-  Status status;
-  for (size_t i = 0; i < records.size() && status; ++i) status = writer.add(std::move(records[i]));
-  if (status) status = writer.flush();
+  const Status status = write_records(client, topic, records, [&](size_t number, PartitionId partition, Offset offset) {
+    places[reversed ? places.size() - 1 - number : number] = {partition, offset};
+    ++written;
+  });
 
   JsonWriter w;
   w.begin_object().field("written", written).key("records").begin_array();
@@ -203,13 +242,7 @@ Result<service::Reply> post_records(const RegistryChoice& outside, client::Clien
     else
       w.null();
   }
-  w.end_array();
-  if (status) return service::json_reply(w.end_object().take());
-  write_route_error(w, status.code(),
-                    fmt::format("{} of {} records were acknowledged{}: {}", written, places.size(),
-                                error_is_retriable(status.code()) ? ", and others may have been written" : "",
-                                manage::explain(status.error())));
-  return service::json_reply(w.end_object().take(), service::http_status_of(status.code()));
+  return write_reply(w.end_array(), status, written, places.size());
 }
 
 }  // namespace
@@ -229,6 +262,7 @@ void add_record_routes(service::RouteTable& routes, ClientWork& work, const Regi
   service::Route post = work.route("POST", "/v1/topics/NAME/records",
                                    service::writes(auth::Operation::write, service::kTopicInPath, auth::Quota::produce),
                                    std::bind_front(post_records, outside));
+  post.body_types.insert(post.body_types.end(), kLineTypes.begin(), kLineTypes.end());
   post.large_body = true;
   routes.add(std::move(post));
 }

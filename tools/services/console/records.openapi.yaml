@@ -67,6 +67,7 @@ paths:
       description: >-
         Writes records to an existing topic, and responds when all in-sync replicas have them. It takes what a search gave.
         If only some were written, the error comes with `records`, in which the others are null.
+        As `text/plain` or `application/x-ndjson`, [each line](../monitor/shipping.md#lines-over-http) is the value of a record.
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
         - {name: key_format, in: query, schema: {$ref: '#/components/schemas/RecordFormat'}, description: Like `value_format`.}
@@ -83,14 +84,16 @@ paths:
               properties:
                 records: {type: array, items: {$ref: '#/components/schemas/TopicRecord'}}
             example: {records: [{key: order-1, value: '{"total":12}', headers: [[source, web]]}]}
+          text/plain: {schema: {type: string}}
+          application/x-ndjson: {schema: {type: string}}
       responses:
         '200':
-          description: Where each record was written, in the order of the request.
+          description: Where each record was written, in the order of the request. The response to lines has only `written`.
           content:
             application/json:
               schema:
                 type: object
-                required: [written, records]
+                required: [written]
                 properties:
                   written: {type: integer}
                   records: {type: array, items: {type: object, properties: {partition: {type: integer}, offset: {type: integer}}}}

@@ -51,6 +51,11 @@ TEST(ActionSummary, IsShortWhateverTheInput) {
 TEST(ActionSummary, IntakeAndTestsAreNotActions) {
   for (const char* path : {"/v1/metrics", "/api/v1/write", "/v1/events/t/k", "/api/v2/alerts", "/v1/alerts/test/60"})
     EXPECT_FALSE(is_action({"POST", path})) << path;
+  EXPECT_FALSE(is_action({"POST", "/v1/logs"}));
+  EXPECT_FALSE(is_action({"POST", "/v1/topics/t/logs"}));
+  EXPECT_FALSE(is_action({"POST", "/v1/topics/t/records", "", "a line", "text/plain"}));
+  EXPECT_TRUE(is_action({"POST", "/v1/topics/t/records", "", R"({"records":[]})", "application/json"}));
+  EXPECT_TRUE(is_action({"POST", "/v1/topics/logs"}));
   EXPECT_TRUE(is_action({"POST", "/api/v2/silences"}));
   EXPECT_TRUE(is_action({"POST", "/v1/jobs/a/pause", "dry_run=true"}));  // which that route ignores
 }
