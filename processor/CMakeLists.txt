@@ -1,4 +1,4 @@
-weir_library(weir_processor HOT expr aggregates functions formats formats/json formats/csv formats/avro formats/protobuf formats/parquet formats/raw ops state job
+weir_library(weir_processor HOT expr aggregates functions formats formats/json formats/csv formats/avro formats/protobuf formats/parquet formats/raw formats/lines ops state job
   COLD sql plan sinks/connectors handover job/job_start job/input_topics job/state_* state/forks formats/*/*_columns formats/protobuf/protobuf_binding formats/protobuf/protobuf_lineage formats/parquet/parquet_options formats/parquet/parquet_schema
   DEPS weir_schema ${WEIR_SIMDJSON} ${WEIR_XXHASH} ${WEIR_ROARING} ${WEIR_RE2} ${WEIR_CRYPTO} ${WEIR_ROCKSDB})
 add_subdirectory(sinks)

@@ -11,7 +11,7 @@ weir_test(weir_log_tests DIRS log log/journal log/segment log/partition log/reco
   LONG CompactedLog.Hurries* InterruptedCompaction.*)
 weir_test(weir_replication_tests DIRS replication/quorum replication/metadata replication/controller replication/decider replication/partition
   DEPS weir_replication weir_sim_io OPTIMIZE LONG QuorumRandom.* Replicas.NothingAcknowledgedIsLost*)
-weir_test(weir_processor_tests DIRS processor processor/sql processor/plan processor/expr processor/aggregates processor/functions processor/formats processor/formats/json processor/formats/avro processor/formats/protobuf processor/formats/parquet processor/handover processor/ops processor/state processor/job sql DEPS weir_processor weir_io_backends zstd ${WEIR_SIMDJSON})
+weir_test(weir_processor_tests DIRS processor processor/sql processor/plan processor/expr processor/aggregates processor/functions processor/formats processor/formats/json processor/formats/lines processor/formats/avro processor/formats/protobuf processor/formats/parquet processor/handover processor/ops processor/state processor/job sql DEPS weir_processor weir_io_backends zstd ${WEIR_SIMDJSON})
 weir_test(weir_sinks_tests THREADS DIRS processor/sinks processor/sinks/files processor/sinks/cassandra DEPS weir_sinks weir_sim_io)
 weir_test(weir_series_tests DIRS processor/monitor/series processor/monitor/promql DEPS weir_series ${WEIR_SIMDJSON})
 weir_test(weir_alert_tests DIRS processor/monitor/template processor/monitor/alert processor/monitor/notify DEPS weir_monitor LONG Detectors.FindTheAnomalies*)

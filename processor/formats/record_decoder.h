@@ -12,9 +12,14 @@ namespace weir::processor {
 /// field. Not thread-safe.
 class RecordDecoder {
  public:
-  /// skipped: the record holds no row, like a tombstone or a comment. dropped: it is broken, and the table ignores
-  /// parse errors; that counts as a loss.
-  enum class Outcome { decoded, skipped, dropped, failed };
+  enum class Outcome {
+    decoded,
+    skipped,  // the record holds no row, like a tombstone or a comment
+    dropped,  // it is broken, and the table ignores parse errors; that counts as a loss
+    failed,
+    ignored,    // it is no event of a log, like a blank line, so it is not even counted
+    continues,  // the same for a line that belongs to the one before it, as in a stack trace
+  };
 
   virtual ~RecordDecoder() = default;
 
@@ -36,6 +41,8 @@ class RecordDecoder {
   virtual bool lacks_old_row() const { return false; }
   /// Whether a value of that row had the wrong type and became NULL; failure() then says which.
   virtual bool has_misfit() const { return false; }
+  /// Whether the record that `continues` begins with a blank.
+  virtual bool is_indented() const { return false; }
   /// A record may give several rows: true while there are more. The value must stay valid; clear() may be called in
   /// between.
   virtual bool has_more() const { return false; }

@@ -8,6 +8,7 @@
 #include "processor/formats/csv/csv_decoder.h"
 #include "processor/formats/json/change_events.h"
 #include "processor/formats/json/json_decoder.h"
+#include "processor/formats/lines/line_decoder.h"
 #include "processor/formats/protobuf/protobuf_format.h"
 #include "processor/formats/raw/raw_format.h"
 
@@ -36,6 +37,7 @@ class PrefixedJsonDecoder final : public RecordDecoder {
 std::unique_ptr<RecordDecoder> make_decoder(const Format& format, const std::vector<RecordField>& fields,
                                             size_t value_count, const std::vector<int>& wanted) {
   if (const auto* json = std::get_if<JsonFormat>(&format)) {
+    if (json->lines) return std::make_unique<LineDecoder>(*json, *json->lines, fields, value_count, wanted);
     auto plain = std::make_unique<JsonDecoder>(*json, fields, value_count, wanted);
     if (json->prefixed) return std::make_unique<PrefixedJsonDecoder>(std::move(plain));
     return plain;

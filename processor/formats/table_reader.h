@@ -48,6 +48,7 @@ class TableReader {
   bool takes_back() const { return value_->takes_back(); }
   bool lacks_old_row() const { return value_->lacks_old_row(); }
   bool has_misfit() const { return value_->has_misfit(); }
+  bool is_indented() const { return value_->is_indented(); }
   bool has_more() const { return value_->has_more(); }
   Outcome decode_next(size_t row) {
     if (needs_parts()) read_parts(row);

@@ -2,6 +2,7 @@
 
 #include "base/text/time_zone.h"
 #include "processor/expr/calendar.h"
+#include "processor/expr/date_order.h"
 #include "processor/expr/fine_time.h"
 #include "processor/expr/log_time.h"
 #include "processor/expr/text.h"
@@ -330,6 +331,12 @@ std::optional<int64_t> to_timestamp_in_zone(Row& row, Text s, Text format, Text 
 
 std::optional<int64_t> valid_millis(int64_t ms) { return is_valid_time(ms) ? std::optional(ms) : std::nullopt; }
 
+Text log_date(Row& row, Text text, Text order) {
+  const std::optional<DateOrder> known = date_order_named(order);
+  if (!known) return row.fail("LOG_DATE takes the order 'dmy', 'mdy' or 'ymd'"), Text{};
+  return row.keep(row.buffer() = ordered_date(text, *known));
+}
+
 /// A monitor calls this twice for each record, so it does without each_row(). Neighbours often have the same text.
 void log_times(FunctionCall& call) {
   const Vector &texts = *call.in[0], &zones = *call.in[1];
@@ -524,6 +531,13 @@ const std::vector<Function>& time_functions() {
                "missing year, and a time more than 10 minutes after it is NULL. Not in Flink.",
        .examples = {{"LOG_TIME('01/Jul/2024:12:00:00 +0200', 'UTC')", "2024-07-01 10:00:00.000"},
                     {"LOG_TIME('2024-07-01 18:00:00,250', 'Asia/Shanghai')", "2024-07-01 10:00:00.250"}}},
+      {.name = "LOG_DATE",
+       .parameters = "STRING, STRING",
+       .result = kString,
+       .eval = each_row<log_date>,
+       .text = "Rewrites a time whose date is ambiguous, so that `LOG_TIME` reads it. The second argument is the order "
+               "of day, month and year: `dmy`, `mdy` or `ymd`. Any other text stays as it is. Not in Flink.",
+       .examples = {{"LOG_DATE('05/06/24 07:08:09', 'dmy')", "2024-06-05 07:08:09"}}},
       {.name = "DATE_FORMAT",
        .parameters = "TIMESTAMP, STRING",
        .result = kString,

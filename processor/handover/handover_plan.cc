@@ -91,6 +91,7 @@ Status check_formats_for_flink(const Table& table) {
     const auto* csv = std::get_if<CsvFormat>(&format);
     const auto* protobuf = std::get_if<ProtobufFormat>(&format);
     const char* own = json && json->prefixed           ? "the format 'json-registry'"
+                      : json && json->lines            ? "the format 'log'"
                       : csv && csv->header             ? "'csv.header'"
                       : protobuf && protobuf->prefixed ? "'protobuf' with a schema registry"
                                                        : nullptr;

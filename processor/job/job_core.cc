@@ -381,6 +381,9 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
       out.u8(static_cast<uint8_t>(p.status));
       if (job_->inputs[i].table.source.max_wait_ms > 0) out.i64(p.offered_watermark);
       if (job_->inputs[i].table.source.holds_backlog) out.i64(p.backlog_end);
+      if (!job_->inputs[i].table.continues_lines()) continue;
+      out.i64(p.continued.since_ms);
+      out.i64(p.continued.unindented);
     }
     if (job_->inputs[i].table.source.max_wait_ms > 0) out.i64(watermark_ceiling());
   }
@@ -423,6 +426,7 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
       progress.offered_watermark = has_wait ? in.i64() : progress.event_time_watermark;
       const Offset backlog_end = written.holds_backlog ? in.i64() : 0;
       if (job_->inputs[i].table.source.holds_backlog) progress.backlog_end = backlog_end;
+      if ((writer ? *writer : *job_).inputs[i].table.continues_lines()) progress.continued = {in.i64(), in.i64()};
       partitions.push_back(progress);
     }
     if (has_wait) set_watermark_ceiling(in.i64());

@@ -10,6 +10,7 @@
 #include "base/util/result.h"
 #include "base/util/types.h"
 #include "base/util/version_levels.h"
+#include "processor/job/continued_lines.h"
 #include "processor/job/misfits.h"
 #include "processor/job/null_columns.h"
 #include "processor/job/record_counts.h"
@@ -67,6 +68,7 @@ struct PartitionProgress {
   /// from this offset on, so no earlier record is late.
   Offset backlog_end = 0;
   Offset first_backlog_end = 0;  // from before end_backlogs() has lowered that; not checkpointed
+  ContinuedLines continued{};    // since its last row
 
   /// The records before this offset existed when the job began.
   Offset old_records_end() const { return backlog_end > first_backlog_end ? backlog_end : first_backlog_end; }

@@ -63,6 +63,7 @@ DecodedRows& PieceReader::next_rows() {
   rows.misfits.count = 0;
   rows.watermark = nullptr;
   rows.unreadable.clear();
+  rows.continued.clear();
   std::fill(rows.deletes.begin(), rows.deletes.end(), uint8_t{0});
   return rows;
 }
@@ -246,7 +247,9 @@ bool PieceReader::decode(DecodedRows& rows) {
       rows.offsets[rows.count++] = offset;
       if (!tombstone && rows.reader.has_misfit())
         rows.misfits.add({1, input_, piece_->partition, offset, rows.reader.failure()});
-    } else {
+    } else if (outcome == TableReader::Outcome::continues) {
+      rows.continued.push_back({offset, piece_->batches[next_batch_ - 1].max_timestamp(), rows.reader.is_indented()});
+    } else if (outcome != TableReader::Outcome::ignored) {
       ++rows.skipped;
       if (!aside && outcome != TableReader::Outcome::skipped) ++rows.dropped;
     }

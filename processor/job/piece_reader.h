@@ -10,6 +10,7 @@
 #include "base/wire/record_batch.h"
 #include "processor/expr/evaluator.h"
 #include "processor/formats/table_reader.h"
+#include "processor/job/continued_lines.h"
 #include "processor/job/misfits.h"
 #include "processor/job/record_range.h"
 #include "processor/partition_origin.h"
@@ -52,6 +53,7 @@ struct DecodedRows {
   std::vector<uint8_t> deletes;       // by row of a table that changes: 1 if it is taken back, or kReplacesUntold
   Selection readable;                 // the rows that count
   std::vector<std::pair<Offset, std::string>> unreadable;  // records that are set aside, and why
+  std::vector<ContinuedLine> continued;
   std::vector<uint16_t> readable_rows;
 };
 

@@ -112,11 +112,26 @@ PartitionProgress RowLane::follow_watermark(int input, const DecodedRows& from, 
   return progress;
 }
 
+void RowLane::follow_continued_lines(const Piece& piece, const DecodedRows& from, ContinuedLines& run) {
+  const bool aside = side_.takes(piece.input, SideRecords::Kind::unreadable);
+  size_t row = 0;
+  for (const ContinuedLine& line : from.continued) {
+    for (; row < from.count && from.offsets[row] < line.offset; ++row) run = {};
+    if (run.add(line)) continue;
+    ++rows_skipped;
+    ++(aside ? rows_set_aside : rows_dropped);
+    if (aside)
+      side_.add(piece.input, piece.partition, line.offset, SideRecords::Kind::unreadable, ContinuedLines::kTooMany);
+  }
+  if (row < from.count) run = {};
+}
+
 bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionProgress& progress) {
   for (const auto& [offset, why] : from.unreadable)
     side_.add(piece.input, piece.partition, offset, SideRecords::Kind::unreadable, why);
   const size_t n = from.count;
   if (n == 0) {
+    follow_continued_lines(piece, from, progress.continued);
     rows_skipped += from.skipped;
     rows_dropped += from.dropped;
     rows_set_aside += std::ssize(from.unreadable);
@@ -135,6 +150,7 @@ bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionPr
     trail.note(piece.input, static_cast<size_t>(piece.partition), from.offsets[i], watermark_before_[i]);
   }
   progress = std::move(after);
+  follow_continued_lines(piece, from, progress.continued);
   progress.next_offset = std::max(progress.next_offset, from.offsets[n - 1] + 1);
   if (progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
   rows_in += static_cast<int64_t>(rows.rows.count);

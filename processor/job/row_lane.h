@@ -52,6 +52,8 @@ class RowLane {
   std::vector<LateRow> late;
 
  private:
+  /// Leaves out the lines without a time that are too many.
+  void follow_continued_lines(const Piece& piece, const DecodedRows& from, ContinuedLines& run);
   bool take_rows(const Piece& piece, const DecodedRows& from, PartitionProgress& progress);
   /// Notes the watermark before each row. Returns the partition's progress after them.
   PartitionProgress follow_watermark(int input, const DecodedRows& from, PartitionProgress progress);

@@ -97,7 +97,7 @@ std::optional<ScanPlan> scan_plan(const CompiledJob& job, size_t input) {
   const InputPlan& in = job.inputs[input];
   if (in.table.gives_changes() || in.table.source.delay_ms > 0 || in.table.source.max_wait_ms > 0 ||
       in.table.source.late_max_ms > 0 || in.table.source.holds_backlog || !in.unreadable_topic.empty() ||
-      !in.late_topic.empty())
+      !in.late_topic.empty() || in.table.continues_lines())
     return std::nullopt;
   for (size_t n = 0; n < job.nodes.size(); ++n) {
     const auto* scan = job.nodes[n].as<ScanNode>();

@@ -75,7 +75,8 @@ RegistryOptions* registry_of(Format& format) {
 
 const char* format_name(const Format& format) {
   if (const auto* json = std::get_if<JsonFormat>(&format))
-    return json->envelope == Envelope::none    ? (json->prefixed ? "json-registry" : "json")
+    return json->lines                         ? "log"
+           : json->envelope == Envelope::none  ? (json->prefixed ? "json-registry" : "json")
            : json->envelope == Envelope::canal ? "canal-json"
                                                : "debezium-json";
   if (const auto* avro = std::get_if<AvroFormat>(&format))
@@ -88,6 +89,11 @@ Envelope Table::envelope() const {
   if (const auto* avro = std::get_if<AvroFormat>(&format)) return avro->envelope;
   const auto* json = std::get_if<JsonFormat>(&format);
   return json ? json->envelope : Envelope::none;
+}
+
+bool Table::continues_lines() const {
+  const auto* json = std::get_if<JsonFormat>(&format);
+  return json && json->lines && json->lines->has_times;
 }
 
 bool Table::logs_changes() const {

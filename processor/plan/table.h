@@ -10,6 +10,7 @@
 #include "base/util/types.h"
 #include "processor/expr/expr.h"
 #include "processor/plan/generated_table.h"
+#include "processor/plan/line_format.h"
 #include "processor/plan/outside_table.h"
 
 namespace weir::processor {
@@ -88,7 +89,7 @@ enum class TimestampFormat { sql, iso_8601 };
 /// The change events around the rows of 'debezium-json', 'debezium-avro-confluent' and 'canal-json'.
 enum class Envelope : uint8_t { none, debezium, canal };
 
-/// 'format' = 'json', 'debezium-json' or 'canal-json' with its options.
+/// 'format' = 'json', 'log', 'debezium-json' or 'canal-json' with its options.
 struct JsonFormat {
   TimestampFormat timestamps = TimestampFormat::sql;
   // For reading.
@@ -105,8 +106,9 @@ struct JsonFormat {
   // No option sets it: a fraction is no integer, only true and false are BOOLEAN, and no text follows the object. For
   // tables that were inferred.
   bool exact_types = false;
-  bool plain_events = false;  // an event's schema is ignored, and `before` is needed, as up to release 0.2.0
-  bool prefixed = false;      // 'json-registry': the id of a schema comes first
+  bool plain_events = false;          // an event's schema is ignored, and `before` is needed, as up to release 0.2.0
+  bool prefixed = false;              // 'json-registry': the id of a schema comes first
+  std::optional<LineFormat> lines{};  // 'log': the fields of a line take the place of an object's
 
   bool operator==(const JsonFormat&) const = default;
 };
@@ -207,6 +209,8 @@ struct Table {
   Envelope envelope() const;
   bool has_connector(std::string_view name) const { return outside && outside->connector == name; }
   bool has_files() const { return has_connector("filesystem"); }
+  /// Whether a record may belong to the one before it; see job/continued_lines.h.
+  bool continues_lines() const;
   /// Whether the rows of its records change those before them.
   bool gives_changes() const { return upsert || envelope() != Envelope::none; }
   /// Whether it takes changing rows without a key: each change, also a row that is taken back, is written by itself.

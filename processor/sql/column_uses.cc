@@ -77,6 +77,7 @@ class UseFinder {
       const ast::SelectItem& item = s.items[i];
       if (i == titles.size()) titles.push_back(item.alias.value_or(ast::Name{item.expr ? item.expr->text : "", {}}));
       if (item.expr) aliases_.emplace(titles[i].text, item.expr.get());
+      if (item.expr && item.expr->text != titles[i].text) uses_.defined.insert(titles[i].text);
       expression(item.expr);
     }
     if (s.where) add_sources(*s.where, uses_.as_boolean);

@@ -10,6 +10,7 @@ namespace weir::processor {
 /// whether one with numbers in quotes is a number.
 struct ColumnUses {
   std::set<std::string> named{};
+  std::set<std::string> defined{};     // by AS
   std::set<std::string> ordered{};     // sorted, or compared by size; includes `as_number`
   std::set<std::string> as_number{};   // in arithmetic, or compared with a number
   std::set<std::string> as_text{};     // matched with a text, or given to a function of texts

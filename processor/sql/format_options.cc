@@ -7,6 +7,7 @@
 #include "base/schema/schema.h"
 #include "processor/expr/text.h"
 #include "processor/formats/avro/avro_format.h"
+#include "processor/formats/lines/line_splitter.h"
 #include "processor/formats/protobuf/protobuf_format.h"
 #include "processor/formats/raw/raw_format.h"
 #include "processor/formats/registered_writer.h"
@@ -32,6 +33,15 @@ constexpr KnownOption kFormatOptions[] = {
     {"json.decode.json-parser.enabled", nullptr, "`true`"},
     {"json.map-null-key.mode", nullptr, kNoNullKeys},
     {"json.map-null-key.literal", nullptr, kNoNullKeys},
+    {"log.lines", nullptr,
+     "`combined`, `syslog`, `logfmt`, `csv`, `json` or `text` (the default): [how a line is "
+     "split](../monitor/log-formats.md). Not in Flink"},
+    {"log.pattern", nullptr, "instead: a regular expression, each of whose named groups is a field"},
+    {"log.header", nullptr, "for `csv`: the line with the names"},
+    {"log.in", nullptr, "the line is the text in this field of the record"},
+    {"log.has-times", nullptr, "a line without a time belongs to the line before it"},
+    {"log.ignore-parse-errors", nullptr,
+     "every record is a row: one that does not fit has only `line`, and values of the wrong type become NULL"},
     {"debezium-json.schema-include", nullptr,
      "`true`: the events lie in `payload`, beside their schema; only for reading"},
     {"canal-json.database.include", nullptr, "a regular expression; events of other databases are skipped"},
@@ -76,7 +86,7 @@ std::string_view format_option(std::string_view key) {
   for (std::string_view part : {"key.", "value."})
     if (key.substr(0, part.size()) == part) key.remove_prefix(part.size());
   for (std::string_view format : {"json.", "debezium-json.", "canal-json.", "csv.", "avro.", "raw.", "avro-confluent.",
-                                  "debezium-avro-confluent.", "protobuf.", "json-registry."})
+                                  "debezium-avro-confluent.", "protobuf.", "json-registry.", "log."})
     if (key.substr(0, format.size()) == format) return key;
   return {};
 }
@@ -123,6 +133,27 @@ Status apply_json(const ast::Option& o, std::string_view key, JsonFormat& f) {
     f.timestamps = TimestampFormat::iso_8601;
   } else {
     return bad_value(o, {"SQL", "ISO-8601"});
+  }
+  return {};
+}
+
+Status apply_log(const ast::Option& o, std::string_view key, JsonFormat& f, LineFormat& lines) {
+  const bool names_kind = key == "log.lines" || key == "log.pattern";
+  if (names_kind && lines.kind != LineFormat::Kind::text)
+    return sql_error(o.key_at, "'log.lines' and 'log.pattern' exclude each other");
+  if (key == "log.lines") {
+    const auto& names = LineFormat::kKindNames;
+    const auto* found = std::ranges::find(names, o.value);
+    if (found == std::end(names)) return bad_value(o, {std::begin(names), std::end(names)});
+    lines.kind = static_cast<LineFormat::Kind>(found - std::begin(names));
+  } else if (key == "log.pattern") {
+    lines.kind = LineFormat::Kind::pattern;
+    lines.pattern = o.value;
+  } else if (key == "log.header" || key == "log.in") {
+    (key == "log.in" ? lines.in : lines.header) = o.value;
+  } else {
+    bool& flag = key == "log.has-times" ? lines.has_times : f.ignore_parse_errors;
+    TRY_ASSIGN(flag, boolean_option(o));
   }
   return {};
 }
@@ -207,10 +238,13 @@ Result<Format> named_format(const ast::Option& o, bool of_key, Dialect dialect) 
                             AvroFormat{.registry = RegistryOptions{}},
                             AvroFormat{.registry = RegistryOptions{}, .envelope = Envelope::debezium},
                             ProtobufFormat{},
-                            JsonFormat{.prefixed = true}};
+                            JsonFormat{.prefixed = true},
+                            JsonFormat{.repairs = true, .lines = LineFormat{}}};
   std::vector<std::string> names;
   for (const Format& format : formats) {
-    if (of_key && Table{.format = format}.envelope() != Envelope::none) continue;
+    const bool is_for_values = Table{.format = format}.envelope() != Envelope::none ||
+                               format_name(format) == kLogFormat;
+    if (of_key && is_for_values) continue;
     if (names.emplace_back(format_name(format)) != o.value) continue;
     if (!older || (!registry_of(format) && o.value != "json-registry")) return format;
     return sql_error(o.value_at, "'" + o.value + "' needs the SQL of release 0.3.0, and that release on all nodes");
@@ -290,7 +324,8 @@ Result<std::optional<Format>> bind_format(const std::vector<ast::Option>& option
       if (dialect >= Dialect::v0_3) continue;
       return sql_error(o.key_at, "option '" + o.key + "' has no effect");
     }
-    if (auto* json = std::get_if<JsonFormat>(&*out)) TRY(apply_json(o, as_json_option(key), *json));
+    if (auto* json = std::get_if<JsonFormat>(&*out))
+      TRY(json->lines ? apply_log(o, key, *json, *json->lines) : apply_json(o, as_json_option(key), *json));
     if (auto* csv = std::get_if<CsvFormat>(&*out)) TRY(apply_csv(o, key, *csv));
     if (auto* avro = std::get_if<AvroFormat>(&*out)) TRY(apply_avro(o, key, *avro));
     if (auto* raw = std::get_if<RawFormat>(&*out)) TRY(apply_raw(o, key, *raw));
@@ -308,6 +343,10 @@ Status check_format(const ast::Name& name, const Format& format, const std::vect
   if (std::holds_alternative<RawFormat>(format)) {
     if (fields.size() != 1 || !raw_holds(fields[0].column->type))
       return sql_error(name.at, "the format 'raw' holds one column, a STRING, BYTES, BOOLEAN or a number");
+  }
+  if (const auto* json = std::get_if<JsonFormat>(&format); json && json->lines) {
+    if (const Status usable = LineSplitter::check(*json->lines); !usable)
+      return sql_error(name.at, "the format 'log': " + usable.error().detail);
   }
   if (const auto* avro = std::get_if<AvroFormat>(&format)) {
     for (const RecordField& f : fields) {
@@ -329,6 +368,7 @@ std::string format_write_refusal(const Table& table) {
     const auto* json = std::get_if<JsonFormat>(&format);
     if (json && json->schema_included)
       return "change events are written without a schema; remove 'debezium-json.schema-include'";
+    if (json && json->lines) return "'log' is only for reading; write 'json', 'csv' or 'raw'";
     if (json && json->prefixed)
       return "'json-registry' is only for reading; write 'json', 'avro-confluent' or 'protobuf'";
     if (!registry_of(format)) return {};

@@ -32,6 +32,22 @@ bool sets_option(const std::vector<Token>& tokens, std::string_view name) {
   return std::ranges::adjacent_find(tokens, is_option) != tokens.end();
 }
 
+bool reads_log_format(const std::vector<Token>& tokens) {
+  for (size_t i = 2; i < tokens.size(); ++i) {
+    const Token &key = tokens[i - 2], &value = tokens[i];
+    if (key.kind == TokenKind::string && (key.text == "format" || key.text == "value.format") &&
+        tokens[i - 1].is("=") && value.text == kLogFormat)
+      return true;
+  }
+  return false;
+}
+
+/// 0 unless it is one of the functions for logs.
+WeirVersion level_of_function(std::string_view name) {
+  if (name == "LOG_DATE") return kLevel0_6;
+  return name == "LOG_TIME" || name == "LOG_NUMBER" ? kLevel0_5 : 0;
+}
+
 Error needs_level(const std::string& what, WeirVersion level) {
   return Error::complete(ErrorCode::unsupported_version, "job",
                          what + " needs weir.version " + std::to_string(level) + ": " + kLevelAdvice);
@@ -39,14 +55,14 @@ Error needs_level(const std::string& what, WeirVersion level) {
 
 }  // namespace
 
-std::string log_function_in(std::string_view script) {
+std::string log_function_in(std::string_view script, WeirVersion level) {
   const auto tokens = tokenize(script);
   if (!tokens) return "";
   std::set<std::string> declared;
   for (size_t i = 1; i + 1 < tokens->size(); ++i) {
     const Token &before = (*tokens)[i - 1], &token = (*tokens)[i], &next = (*tokens)[i + 1];
     const std::string name = token.kind == TokenKind::string ? "" : ascii_upper(token.text);
-    if (name != "LOG_TIME" && name != "LOG_NUMBER") continue;
+    if (level_of_function(name) <= level) continue;
     if (before.is("FUNCTION") || (before.is("EXISTS") && i >= 4 && (*tokens)[i - 4].is("FUNCTION")))
       declared.insert(name);
     if (next.is("(") && !precedes_a_table(before) && !declared.contains(name)) return name;
@@ -60,8 +76,9 @@ Status check_level_of_script(std::string_view script, WeirVersion level) {
   for (const NewerOption& option : kNewerOptions)
     if (level < option.level && tokens && sets_option(*tokens, option.key))
       return needs_level("'" + std::string(option.key) + "'", option.level);
-  const std::string function = level < kLevel0_5 ? log_function_in(script) : "";
-  return function.empty() ? Status() : needs_level(function, kLevel0_5);
+  if (level < kLevel0_6 && tokens && reads_log_format(*tokens)) return needs_level("the format 'log'", kLevel0_6);
+  const std::string function = log_function_in(script, level);
+  return function.empty() ? Status() : needs_level(function, level_of_function(function));
 }
 
 }  // namespace weir::processor

@@ -19,6 +19,7 @@ inline constexpr const char* kMaxWait = "scan.watermark.max-wait";
 inline constexpr const char* kLateMaxAge = "scan.watermark.late-records.max-age";
 inline constexpr const char* kHoldBacklog = "scan.watermark.hold-backlog";
 /// It belongs to a format, so it may begin with `key.` or `value.`.
+inline constexpr std::string_view kLogFormat = "log";
 inline constexpr const char* kJsonRepair = "json.repair";
 /// The age at which records are read.
 inline constexpr const char* kScanDelay = "scan.delay";

@@ -140,15 +140,21 @@ const char* watermark_delay_for(int64_t disorder_ms) {
 }  // namespace
 
 void TopicSample::add(std::optional<std::string_view> value, int64_t timestamp_ms) {
+  if (!value || !is_one_object(*value)) return add_other(value.value_or(""), timestamp_ms);
+  records_.push_back({timestamp_ms, std::exchange(begins_run_, false)});
+  needs_value_ |= !top_.add(*value, records_.size() - 1, fields_);
+}
+
+void TopicSample::add_other(std::string_view value, int64_t timestamp_ms) {
   constexpr size_t kShownBytes = 80;
   records_.push_back({timestamp_ms, std::exchange(begins_run_, false)});
-  const bool is_blank = !value || trim_blanks(*value).empty();
-  if (!is_blank && is_one_object(*value)) {
-    needs_value_ |= !top_.add(*value, records_.size() - 1, fields_);
-    return;
-  }
   needs_value_ = true;
-  if (!is_blank && others_++ == 0) first_other_ = value->substr(0, kShownBytes);
+  if (!trim_blanks(value).empty() && others_++ == 0) first_other_ = value.substr(0, kShownBytes);
+}
+
+void TopicSample::use_lines(std::string options) {
+  format_ = "log";
+  schema_option_ = std::move(options);
 }
 
 void TopicSample::add_as_read(std::optional<std::string_view> value, int64_t timestamp_ms, bool repairs) {
@@ -212,7 +218,7 @@ std::string TopicSample::format_options() const { return "  'value.format' = '" 
 
 TopicSample::Declaration TopicSample::declaration(const std::string& topic, const ColumnUses& uses) const {
   const bool shows_value = needs_value_ && uses.named.contains(free_name("value"));
-  const bool json = !top_.fields.empty() && top_.objects >= others_ && !shows_value;
+  const bool json = has_lines() || (!top_.fields.empty() && top_.objects >= others_ && !shows_value);
   const std::string value = quoted_name(free_name("value"));
   FieldTypes types(uses);
   std::string fields;
@@ -224,13 +230,14 @@ TopicSample::Declaration TopicSample::declaration(const std::string& topic, cons
                           hides_numbers ? "  -- holds numbers: make it a DOUBLE to compare them by size" : "");
   }
   if (!json) fields += "  " + value + " STRING,\n";
+  if (has_lines()) fields += "  " + value + " AS `line`,\n";
   const auto metadata = [this](const std::string& name, const char* type) {
     const std::string column = free_name(name);
     return fmt::format("  `{}` {} METADATA {}VIRTUAL,\n", column, type, column == name ? "" : "FROM '" + name + "' ");
   };
   const std::string key = declare_key(fields);
   fields += metadata("partition", "INT") + metadata("offset", "BIGINT") + metadata("timestamp", "TIMESTAMP_LTZ(3)");
-  const bool is_dirty = json && (types.has_misfits || others_ > 0);
+  const bool is_dirty = has_lines() || (json && (types.has_misfits || others_ > 0));
   std::string sql = fmt::format(
       "CREATE TABLE `{0}` (\n{1}  WATERMARK FOR `{2}` AS `{2}` - INTERVAL {3}\n) WITH (\n"
       "  'connector' = 'kafka', 'topic' = '{0}', 'value.format' = '{4}',\n"
@@ -238,7 +245,7 @@ TopicSample::Declaration TopicSample::declaration(const std::string& topic, cons
       "  'scan.watermark.idle-timeout' = '10 s'\n);",
       topic, fields, time_column(), watermark_delay_for(disorder_ms()), json ? format_ : "raw", key,
       keys_.columns.empty() ? "" : schema_option("key", keys_), schema_option_,
-      is_dirty ? "  'value.json.ignore-parse-errors' = 'true',\n" : "");
+      is_dirty ? fmt::format("  'value.{}.ignore-parse-errors' = 'true',\n", has_lines() ? format_ : "json") : "");
   return {std::move(sql), {types.notes.begin(), types.notes.end()}};
 }
 

@@ -29,6 +29,10 @@ class TopicSample {
   void add(std::optional<std::string_view> value, int64_t timestamp_ms);
   /// Adds a record as a job reads it, with or without 'json.repair'. Each object of an array becomes a record.
   void add_as_read(std::optional<std::string_view> value, int64_t timestamp_ms, bool repairs);
+  /// Adds a record that a job would leave out.
+  void add_other(std::string_view value, int64_t timestamp_ms);
+  /// Says that the objects are the fields of lines, which a table reads with these options.
+  void use_lines(std::string options);
   /// Takes the columns from schemas instead of the values. Call it last.
   void use_schemas(const SchemaColumns& values, SchemaColumns keys);
 
@@ -44,7 +48,8 @@ class TopicSample {
   const std::string& first_other() const { return first_other_; }
   /// How many records add_as_read() has taken apart.
   int64_t arrays() const { return arrays_; }
-  bool has_schema() const { return format_ != "json"; }
+  bool has_schema() const { return format_ != "json" && !has_lines(); }
+  bool has_lines() const { return format_ == "log"; }
   /// The options of a table that reads the values, each followed by a comma.
   std::string format_options() const;
 

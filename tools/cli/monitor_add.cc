@@ -11,7 +11,6 @@
 #include "base/text/printable.h"
 #include "base/text/printable_json.h"
 #include "base/text/saved_text.h"
-#include "base/text/shell_word.h"
 #include "base/text/url_text.h"
 #include "base/util/own_topics.h"
 #include "processor/host/draft/monitor_messages.h"
@@ -21,6 +20,7 @@
 #include "tools/admin/client/versions.h"
 #include "tools/cli/alert_files.h"
 #include "tools/cli/job_client.h"
+#include "tools/cli/monitor_auto.h"
 #include "tools/cli/monitor_follow.h"
 #include "tools/cli/monitor_notify.h"
 #include "tools/cli/next_command.h"
@@ -36,14 +36,31 @@ struct MonitorAddArgs {
   ClusterOptions cluster;
   processor::host::MonitorRequest request;
   std::string window = "1m", dir = "monitoring";
-  bool dry_run = false;
+  bool dry_run = false, is_auto = false;
   MonitorNotify notify;
   follow::FollowOptions follow;
 };
 
+/// Writes only the fields of a request that are set, because a node of 0.5.0 refuses those that it does not know.
+struct SetFieldWriter {
+  template <class T>
+  SetFieldWriter& field(std::string_view name, const T& value) {
+    if (value != T{} || name == "window_ms") out.field(name, value);
+    return *this;
+  }
+  JsonWriter out;
+};
+
+std::string request_json(const processor::host::MonitorRequest& request) {
+  SetFieldWriter writer;
+  writer.out.begin_object();
+  request.fields(writer);
+  return writer.out.end_object().take();
+}
+
 Result<MonitorDraft> ask_for_draft(client::Client& client, const processor::host::MonitorRequest& request) {
-  const Result<std::string> reply = client::call_route(
-      client, processor::host::kJobsTopic, {"POST", "/v1/monitors/draft", "", JsonWriter().value(request).take()});
+  const Result<std::string> reply = client::call_route(client, processor::host::kJobsTopic,
+                                                       {"POST", "/v1/monitors/draft", "", request_json(request)});
   if (reply.code() == ErrorCode::invalid_argument) return usage(reply.error().detail);
   if (!reply) return reply.error();
   return JsonFields::parse<MonitorDraft>(*reply);
@@ -118,12 +135,17 @@ class RunningMonitor {
 
   Status replace(const ClusterOptions& cluster) {
     TRY_ASSIGN(const processor::CompiledJob plan, processor::compile(draft_.script));
-    const bool runs = job_ && job_->script->text == draft_.script && !job_->paused &&
-                      !(job_->status && job_->status->state == "failed");
+    const bool is_live = job_ && !job_->paused && !(job_->status && job_->status->state == "failed");
+    const bool runs = is_live && job_->script->text == draft_.script;
     if (job_ && !runs) {
       TRY(JobClient(client_).drop(*job_));
       fmt::print(stderr, "Job {} is replaced. The new one reads all records that its topic still has.\n", draft_.name);
+      if (!is_live)
+        fmt::print(stderr,
+                   "The old one was not running. The windows that it has missed raise no alert, so look at them on the "
+                   "wall.\n");
     }
+    if (runs) fmt::print(stderr, "Job {} is unchanged, and goes on from where it is.\n", draft_.name);
     if (!runs) TRY(start_job(client_, cluster, draft_.script, plan));
     if (why_no_rules_.empty()) TRY(replace_rules());
     if (why_no_rules_.empty()) return {};
@@ -162,12 +184,6 @@ class RunningMonitor {
   std::string why_no_rules_;  // empty if the rule file can be written
 };
 
-/// In double quotes if that spares the escaping of single ones.
-std::string condition_as_argument(const std::string& condition) {
-  const bool is_plain = condition.find_first_of("\"$`\\!") == std::string::npos;
-  return is_plain && condition.find('\'') != std::string::npos ? '"' + condition + '"' : shell_word(condition);
-}
-
 void print_outcome(const MonitorDraft& draft, const std::string& script_file, const std::string& rules_file) {
   fmt::print("\nJob {} is running.\n  SQL       {}\n", draft.name, printable(script_file));
   if (!rules_file.empty())
@@ -181,6 +197,10 @@ Status monitor_topic(MonitorAddArgs args) {
   TRY_ASSIGN(args.request.window_ms, parse_duration_ms(args.window));
   TRY(args.notify.read_options(args.request));
   TRY_ASSIGN(client::Client client, connect(args.cluster));
+  std::string taken;
+  if (args.is_auto) {
+    TRY_ASSIGN(taken, take_suggestions(args.request, std::bind_front(ask_for_draft, std::ref(client))));
+  }
   TRY_ASSIGN(const MonitorDraft draft, ask_for_draft(client, args.request));
   TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
   TRY(processor::check_level_of_script(draft.script, level));
@@ -191,10 +211,8 @@ Status monitor_topic(MonitorAddArgs args) {
   const std::filesystem::path stem = std::filesystem::path(args.dir) / draft.name;
   const std::string script_file = stem.string() + ".sql", rules_file = stem.string() + ".yaml";
   if (!json) {
-    fmt::print("Sampled {} of {}.\n", count_text(draft.sampled, "record"), args.request.topic);
-    for (const std::string& note : draft.notes) fmt::print("  {}\n", printable(note));
-    if (args.request.error.empty() && !draft.suggested.error.empty())
-      fmt::print("  To count failures, add --error {}\n", printable(condition_as_argument(draft.suggested.error)));
+    print_sample(args.request, draft);
+    if (!taken.empty()) fmt::print("  --auto has taken{}\n", printable(taken));
     if (args.dry_run) fmt::print("\n==> {} <==\n{}", printable(script_file), printable(draft.script, "\n"));
     if (args.dry_run && !draft.rules.empty())
       fmt::print("\n==> {} <==\n{}", printable(rules_file), printable(draft.rules, "\n"));
@@ -223,11 +241,14 @@ void add_monitor_add(Command& monitor) {
       "add", "Chart the records of a topic and alert on them; repeat with other options to replace the monitor");
   auto args = std::make_shared<MonitorAddArgs>();
   processor::host::MonitorRequest& request = args->request;
-  cmd->add_option("TOPIC", &request.topic, "Topic whose records are JSON objects or have a schema")->required();
-  cmd->add_option("--by", &request.by, "Field that is a key, such as host or http.method; may be repeated")
+  cmd->add_option("TOPIC", &request.topic, "Topic whose records are lines of a log, are JSON objects or have a schema")
+      ->required();
+  cmd->add_flag("--auto", &args->is_auto, "Take the suggested key, value, condition and alert wherever none is given");
+  cmd->add_option("--by", &request.by, "Field that is a key, such as host, or EXPRESSION AS NAME; may be repeated")
       ->value_name("FIELD")
       ->one_value_each();
-  cmd->add_option("--value", &request.value, "Field with the number to describe, such as a duration")
+  cmd->add_option("--value", &request.value,
+                  "Field with the number to describe, such as a duration, or EXPRESSION AS NAME")
       ->value_name("FIELD");
   cmd->add_option("--error", &request.error, "SQL that says whether a record is a failure, such as 'status >= 500'")
       ->value_name("CONDITION");
@@ -236,6 +257,18 @@ void add_monitor_add(Command& monitor) {
       ->value_name("CONDITION")
       ->one_value_each();
   args->notify.add_options(*cmd, request);
+  cmd->add_option("--where", &request.where, "SQL that says which records count at all")->value_name("CONDITION");
+  cmd->add_option("--format", &request.format,
+                  "json, combined, syslog, logfmt, csv or text (default: found in the sample)")
+      ->value_name("NAME");
+  cmd->add_option("--pattern", &request.pattern,
+                  "Instead of a format: each named group, such as (?P<status>\\d+), is a field")
+      ->value_name("REGEX");
+  cmd->add_option("--in", &request.in,
+                  "Field whose text is the line, such as log for Docker; the other fields stay available")
+      ->value_name("FIELD");
+  cmd->add_option("--dates", &request.dates, "Order of day, month and year in dates such as 05/06/24: dmy, mdy or ymd")
+      ->value_name("ORDER");
   cmd->add_option("--time", &request.time,
                   "Field with the event time (default: found in the sample, or else the record's timestamp)")
       ->value_name("FIELD");

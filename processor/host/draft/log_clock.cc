@@ -5,12 +5,14 @@
 #include <tuple>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/text/ascii.h"
 #include "base/text/counts.h"
 #include "base/text/duration.h"
 #include "base/text/time_zone.h"
 #include "processor/expr/calendar.h"
+#include "processor/expr/date_order.h"
 #include "processor/expr/log_time.h"
 
 namespace weir::processor::host {
@@ -80,10 +82,10 @@ struct SampledTimes {
     const std::string* text;
   };
 
-  SampledTimes(const LogFields::Field& field, const SampledRecords& records) {
+  SampledTimes(const LogFields::Field& field, const SampledRecords& records, std::optional<DateOrder> order = {}) {
     for (const SampledField::Scalar& value : field.values->scalars) {
       const int64_t written_ms = records[value.record].timestamp_ms;
-      if (const auto time = LogTime::parse(value.text, written_ms))
+      if (const auto time = LogTime::parse(order ? ordered_date(value.text, *order) : value.text, written_ms))
         entries.push_back({value.record, written_ms, *time, &value.text});
     }
   }
@@ -220,6 +222,48 @@ const LogFields::Field* guess_time_field(const LogFields& fields, const SampledR
   return best;
 }
 
+/// The orders of day, month and year that read as many values of the field as any does, if that is most of them.
+std::vector<std::string_view> possible_orders(const LogFields::Field& field, const SampledRecords& records) {
+  std::vector<std::string_view> out;
+  auto most = static_cast<size_t>((field.values->values() - field.values->placeholders) / 2 + 1);
+  for (const std::string_view name : kDateOrderNames) {
+    const size_t read = SampledTimes(field, records, date_order_named(name)).entries.size();
+    if (read > most) out.clear();
+    if (read >= most) out.push_back(name);
+    most = std::max(most, read);
+  }
+  // Without a year, these two are the same.
+  const std::string first = field.values->scalars.empty() ? "" : field.values->scalars[0].text;
+  if (std::ranges::count(out, "mdy") > 0 && ordered_date(first, DateOrder::mdy) == ordered_date(first, DateOrder::ymd))
+    std::erase(out, "ymd");
+  return out;
+}
+
+/// A field that is named like a time, and whose dates need an order.
+const LogFields::Field* guess_dated_field(const LogFields& fields, const SampledRecords& records) {
+  const auto found = std::ranges::find_if(fields.all(), [&](const LogFields::Field& field) {
+    const std::string name = ascii_lower(field.name);
+    return field.values && 2 * field.values->values() > fields.objects() &&
+           (hints_at_time(name) || std::ranges::count(kTimeNames, name) > 0) &&
+           !LogClock::holds_times(field, records) && !possible_orders(field, records).empty();
+  });
+  return found == fields.all().end() ? nullptr : &*found;
+}
+
+/// Empty if the dates need none. Errors: the sample allows several orders, or not the one that is `given`.
+Result<std::string> choose_date_order(const LogFields::Field& field, const SampledRecords& records,
+                                      const std::string& given) {
+  if (given.empty() && LogClock::holds_times(field, records)) return std::string();
+  const std::vector<std::string_view> orders = possible_orders(field, records);
+  if (orders.empty()) return std::string();
+  if (given.empty() ? orders.size() == 1 : std::ranges::count(orders, given) > 0)
+    return given.empty() ? std::string(orders[0]) : given;
+  return bad_monitor(fmt::format(
+      "the dates in `{}`, such as \"{}\", {}; {} --dates {}", field.name, field.values->scalars.back().text,
+      given.empty() ? "do not tell which part is the day and which the month" : "do not have the order " + given,
+      given.empty() ? "add" : "write", fmt::join(orders, " or --dates ")));
+}
+
 std::string distance_text(int64_t lag_ms) {
   const int64_t minutes = (std::abs(lag_ms) + 30'000) / 60'000;
   return fmt::format("{} {} the records' timestamps", duration_text(minutes * 60'000),
@@ -260,7 +304,8 @@ Status check_against_timestamps(const SampledTimes& times, const std::string& gi
                                                   : "they would fit with " + option));
   clock.trusts_timestamps = !is_ahead;
   if (times.lack_a_zone() && !given_zone.empty()) clock.zone = given_zone;
-  const std::string form = times.lack_a_zone() ? ", in the zone " + clock.zone : "";
+  const std::string form = (clock.dates.empty() ? "" : ", in the order " + clock.dates) +
+                           (times.lack_a_zone() ? ", in the zone " + clock.zone : "");
   clock.notes.push_back(fmt::format("The time is the field `{}`, such as \"{}\"{}.", clock.field, example, form));
   if (is_ahead)
     clock.notes.emplace_back("The records' own timestamps are far too old, so they cannot reveal a wrong clock.");
@@ -282,22 +327,29 @@ Result<LogClock> LogClock::find(const LogFields& fields, const SampledRecords& r
                                 int64_t now_ms) {
   const std::unique_ptr<TimeZone> zone = TimeZone::compile(request.zone.empty() ? "UTC" : request.zone);
   if (!zone) return bad_monitor("--zone: there is no zone `" + request.zone + "`; write one such as Asia/Shanghai");
+  if (!request.dates.empty() && !date_order_named(request.dates))
+    return bad_monitor("--dates takes the order of day, month and year: dmy, mdy or ymd");
   const LogFields::Field* field = nullptr;
   if (request.time.empty()) {
     field = guess_time_field(fields, records);
+    // Monitors of JSON have always taken the records' timestamps instead.
+    if (!field && (fields.has_lines() || !request.dates.empty())) field = guess_dated_field(fields, records);
   } else {
     TRY_ASSIGN(field, fields.require(request.time, "--time"));
   }
 
   LogClock clock;
+  if (field) {
+    TRY_ASSIGN(clock.dates, choose_date_order(*field, records, request.dates));
+  }
   std::vector<TimedRecord> timed;
   if (!field) {
     for (size_t r = 0; r < records.size(); ++r) timed.push_back({r, records[r].timestamp_ms});
     clock.notes.emplace_back(
         "The time is the timestamp of each record, because no field seems to hold it; --time "
         "names one.");
-  } else if (holds_times(*field, records)) {
-    const SampledTimes times(*field, records);
+  } else if (!clock.dates.empty() || holds_times(*field, records)) {
+    const SampledTimes times(*field, records, date_order_named(clock.dates));
     clock.field = field->name;
     TRY(check_against_timestamps(times, request.zone, *zone, now_ms, clock));
     for (const SampledTimes::Entry& e : times.entries) {

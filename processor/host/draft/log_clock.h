@@ -11,6 +11,7 @@ namespace weir::processor::host {
 struct LogClock {
   std::string field;  // empty: in their timestamps
   std::string zone = "UTC";
+  std::string dates{};            // the order of day, month and year, if LogTime needs to be told
   bool trusts_timestamps = true;  // so a time far after its record's timestamp is wrong
   int64_t delay_s = 0;            // how far out of order records may be
   int64_t wait_s = 10;            // how long a window that has ended waits for its last records
@@ -19,7 +20,7 @@ struct LogClock {
   std::vector<std::string> notes{};
 
   /// Takes the field that the request names, or else the one that looks most like the time of the events. Errors: the
-  /// field has no times, or they do not fit the records' timestamps.
+  /// field has no times, their dates are ambiguous, or they do not fit the records' timestamps.
   static Result<LogClock> find(const LogFields& fields, const std::vector<TopicSample::Record>& records,
                                const MonitorRequest& request, int64_t now_ms);
   /// Whether most of the values are times.

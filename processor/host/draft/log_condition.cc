@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "base/text/ascii.h"
 #include "base/text/counts.h"
@@ -83,20 +84,24 @@ SplitCondition split_at_fields(std::string_view text, const LogFields& fields) {
 }
 
 /// Errors: the text is more than one expression, or none.
-Status check_expression(const std::string& query) {
+Status check_expression(const std::string& query, const SqlPurpose& purpose) {
   const auto statements = parse_script(query);
   const auto* select = statements && statements->size() == 1 ? std::get_if<ast::Query>(statements->data()) : nullptr;
-  if (select && select->select->where && !select->select->grouped && select->select->more.empty() &&
-      select->select->order_by.empty() && !select->select->limit && !select->select->having)
+  const bool is_condition = purpose.kind == SqlPurpose::Kind::condition;
+  if (select && (select->select->where != nullptr) == is_condition && select->select->items.size() == 1 &&
+      !select->select->grouped && select->select->more.empty() && select->select->order_by.empty() &&
+      !select->select->limit && !select->select->having)
     return {};
-  return bad_monitor(
-      fmt::format("--error: {}; write a condition in SQL, such as \"status >= 500\" or \"level = "
-                  "'error'\"",
-                  statements ? "this is more than a condition" : without_position(statements.error().detail)));
+  const char* what = is_condition ? "a condition" : "an expression";
+  return bad_monitor(fmt::format(
+      "{}: {}; write {} in SQL, such as {}", purpose.option,
+      statements ? fmt::format("this is more than {}", what) : without_position(statements.error().detail), what,
+      is_condition ? R"("status >= 500" or "level = 'error'")" : R"("SUBSTRING(status, 1, 1) AS class")"));
 }
 
 /// Errors: the query's texts are in the sample only in another case, so the condition would never hold.
-Status check_case(const std::string& query, const std::vector<std::string>& names, const LogFields& fields) {
+Status check_case(const std::string& query, const std::vector<std::string>& names, const LogFields& fields,
+                  std::string_view option) {
   TRY_ASSIGN(const std::vector<Token> tokens, tokenize(query));
   Status other_case;
   for (const Token& token : tokens) {
@@ -111,9 +116,9 @@ Status check_case(const std::string& query, const std::vector<std::string>& name
                                                 [&](const auto& v) { return equals_ignore_case(v.text, token.text); });
       if (similar != values.end())
         other_case = bad_monitor(
-            fmt::format("--error: `{}` is never '{}' in the sample, but '{}'; write that, or use "
+            fmt::format("{}: `{}` is never '{}' in the sample, but '{}'; write that, or use "
                         "LOWER({})",
-                        name, token.text, similar->text, name));
+                        option, name, token.text, similar->text, name));
     }
   }
   return other_case;
@@ -129,7 +134,7 @@ std::string misfit_advice(const std::string& name, const SampledField& values, c
 }
 
 /// Adds a note if some sampled values of the field cannot be read `as` that. Errors: none can.
-Status check_values(const std::string& name, const SampledField& values, SampledField::Kind as,
+Status check_values(const std::string& name, const SampledField& values, SampledField::Kind as, std::string_view option,
                     std::vector<std::string>& notes) {
   const LogFields::Misfits misfits = LogFields::misfits(values, as);
   if (misfits.count == 0) return {};
@@ -140,52 +145,66 @@ Status check_values(const std::string& name, const SampledField& values, Sampled
   const bool is_text = as == SampledField::Kind::text;
   if (!is_text && misfits.count == values.values() &&
       values.texts + values.booleans + values.numbers + values.quoted > 0)
-    return bad_monitor(fmt::format("--error: `{}` holds no {}s, but {}; {}", name, type, misfits.example, advice));
+    return bad_monitor(fmt::format("{}: `{}` holds no {}s, but {}; {}", option, name, type, misfits.example, advice));
   const std::string note = fmt::format(
-      "--error cannot read {} of {} of `{}` as a {}, such as {}. {}", grouped(misfits.count),
+      "{} cannot read {} of {} of `{}` as a {}, such as {}. {}", option, grouped(misfits.count),
       count_text(values.values(), "sampled value"), name, type, misfits.example,
-      is_text ? "It compares their JSON; " + advice + "."
-              : "No comparison holds for those; if they are failures, also " + advice + ".");
+      is_text               ? "It compares their JSON; " + advice + "."
+      : option == "--error" ? "No comparison holds for those; if they are failures, also " + advice + "."
+                            : "Those are NULL.");
   if (std::ranges::count(notes, note) == 0) notes.push_back(note);
   return {};
 }
 
 }  // namespace
 
-Result<std::string> condition_sql(const std::string& condition, LogFields& fields, std::vector<std::string>& notes) {
-  const SplitCondition split = split_at_fields(condition, fields);
+std::optional<NamedExpression> NamedExpression::parse(const std::string& option) {
+  static const RE2 kNamed(R"((?s)(.*\S)\s+(?i:AS)\s+`?([\pL_][\pL\d_]*)`?\s*)");
+  NamedExpression out;
+  return RE2::FullMatch(option, kNamed, &out.text, &out.name) ? std::optional(out) : std::nullopt;
+}
+
+Result<std::string> expression_sql(const std::string& text, const SqlPurpose& purpose, LogFields& fields,
+                                   std::vector<std::string>& notes) {
+  const std::string_view option = purpose.option;
+  const SplitCondition split = split_at_fields(text, fields);
   std::vector<std::string> mentions, values;
   for (const std::string& name : split.fields) {
     mentions.push_back(name + std::string(mentions.size() + 1, ' '));  // so that each has a use of its own
     values.push_back(quoted_name(mentions.back()));
   }
-  const std::string query = "SELECT 1 FROM t WHERE " + split.with(values);
-  TRY(check_expression(query));
-  TRY(check_case(query, split.fields, fields));
+  const bool is_condition = purpose.kind == SqlPurpose::Kind::condition;
+  const std::string query = is_condition ? "SELECT 1 FROM t WHERE " + split.with(values)
+                                         : "SELECT " + split.with(values) + " AS v FROM t";
+  TRY(check_expression(query, purpose));
+  if (is_condition) TRY(check_case(query, split.fields, fields, option));
   const ColumnUses uses = ColumnUses::of(query);
   for (const std::string& name : uses.named) {
     if (std::ranges::count(mentions, name) > 0) continue;
-    const auto unknown = fields.require(name, "--error");
-    return bad_monitor((unknown ? "--error: write the field `" + name + "` without a table" : unknown.error().detail) +
-                       " (a text needs single quotes, and a field that only later records have needs backticks)");
+    const auto unknown = fields.require(name, option);
+    return bad_monitor(
+        (unknown ? fmt::format("{}: write the field `{}` without a table", option, name) : unknown.error().detail) +
+        " (a text needs single quotes, and a field that only later records have needs backticks)");
   }
   if (mentions.empty())
-    return bad_monitor("--error: the condition names no field; write one such as \"status >= 500\"");
+    return bad_monitor(fmt::format("{}: the {} names no field; write one such as \"{}\"", option,
+                                   is_condition ? "condition" : "expression",
+                                   is_condition ? "status >= 500" : "bytes / 1024 AS kib"));
 
   for (size_t i = 0; i < mentions.size(); ++i) {
     const std::string& name = split.fields[i];
-    if (!fields.find(name) && fields.has_schema()) return fields.require(name, "--error").error();
-    if (!fields.find(name)) {
-      fields.assume(name);
-      notes.push_back(fmt::format("No sampled record has the field `{}`, so it is NULL until one does.", name));
-    }
+    if (!fields.find(name) && fields.has_schema()) return fields.require(name, option).error();
+    if (!fields.find(name)) fields.assume(name);
     const SampledField* sampled = fields.find(name)->values;
+    const std::string absent = fmt::format("No sampled record has the field `{}`, so it is NULL until one does.", name);
+    if ((!sampled || (fields.has_lines() && sampled->values() == 0)) && std::ranges::count(notes, absent) == 0)
+      notes.push_back(absent);
     const SampledField::Kind kind = sampled ? sampled->kind() : SampledField::Kind::text;
     const bool as_text = uses.as_text.contains(mentions[i]), ordered = uses.ordered.contains(mentions[i]);
     const bool as_number = uses.as_number.contains(mentions[i]) || (ordered && kind == SampledField::Kind::number);
     if (as_number && as_text)
       return bad_monitor(
-          fmt::format("--error: `{}` holds numbers, so write what it is compared with without quotes", name));
+          fmt::format("{}: `{}` holds numbers, so write what it is compared with without quotes", option, name));
     const bool as_boolean = !as_number && !as_text &&
                             (kind == SampledField::Kind::boolean || uses.as_boolean.contains(mentions[i]));
     // IS NULL and its like read any value.
@@ -194,8 +213,11 @@ Result<std::string> condition_sql(const std::string& condition, LogFields& field
                        as_number    ? SampledField::Kind::number
                        : as_boolean ? SampledField::Kind::boolean
                                     : SampledField::Kind::text,
-                       notes));
+                       option, notes));
     values[i] = as_number ? fields.number_of(name) : as_boolean ? fields.boolean_of(name) : fields.text_of(name);
+    // The key `status / 100` is 5, and not 5.02.
+    if (as_number && purpose.kind == SqlPurpose::Kind::key && sampled && !sampled->has_fractions)
+      values[i] = "CAST(" + values[i] + " AS BIGINT)";
   }
   return split.with(values);
 }

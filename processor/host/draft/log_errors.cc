@@ -230,7 +230,7 @@ std::string by_presence(const LogFields& fields) {
 
 bool is_accepted_condition(const std::string& condition, LogFields fields) {
   std::vector<std::string> notes;
-  return condition_sql(condition, fields, notes).ok();
+  return expression_sql(condition, {"--error"}, fields, notes).ok();
 }
 
 }  // namespace

@@ -87,7 +87,8 @@ std::string LogFields::batch_advice(const Field& field) const {
   if (element.objects == 0) return "";
   return fmt::format(
       "A record is a batch, with objects in the array `{}`, and counts as one. To monitor the events in it, let the "
-      "sender write each as a record, or write a job that takes the array apart with CROSS JOIN UNNEST.",
+      "sender write each as a record, send OpenTelemetry's logs to /v1/logs, or write a job that takes the array apart "
+      "with CROSS JOIN UNNEST.",
       field.name);
 }
 

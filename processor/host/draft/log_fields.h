@@ -34,6 +34,7 @@ class LogFields {
   /// How many records of the sample are JSON objects.
   int64_t objects() const { return objects_; }
   bool has_schema() const { return table_.has_schema(); }
+  bool has_lines() const { return table_.has_lines(); }
   const Field* find(std::string_view name) const;
   /// Errors: the sample lacks it; `option` is what has named it.
   Result<const Field*> require(const std::string& name, std::string_view option) const;

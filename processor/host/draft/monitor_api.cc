@@ -1,6 +1,7 @@
 #include "processor/host/draft/monitor_api.h"
 
 #include <algorithm>
+#include <functional>
 
 #include <fmt/format.h>
 
@@ -9,24 +10,22 @@
 #include "base/text/name_hint.h"
 #include "base/util/clock.h"
 #include "base/util/own_topics.h"
-#include "processor/host/draft/monitor_draft.h"
+#include "processor/host/draft/line_views.h"
+#include "processor/host/draft/log_monitor.h"
 #include "processor/outside_wait.h"
 
 namespace weir::processor::host {
 namespace {
 
-/// The sample of a topic without schemas, as a monitor's job reads it.
-TopicSample json_sample(const SelectHost::Found& found) {
-  TopicSample out;
-  for (const SampledBatches& batches : found.batches) {
-    out.begin_run();
-    each_sampled(batches, [&](const wire::RecordView& r) {
-      out.add_as_read(r.value ? std::optional(as_string(*r.value)) : std::nullopt, r.timestamp,
-                      repairs_json(found.level));
-    });
+struct SplitRequest {
+  std::string topic;
+  std::vector<std::string> lines;
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("topic", topic).field("lines", lines);
   }
-  return out;
-}
+};
 
 /// The sample of a topic with schemas as JSON objects: the rows of `SELECT *`.
 Result<TopicSample> decoded_sample(const SelectHost::Found& found) {
@@ -59,14 +58,27 @@ bool is_large(const std::vector<SampledBatches>& sample) {
   return last->from - first->from > kPreviewedMax;
 }
 
+Status require_topic(const std::string& topic, const SelectHost::Found& found) {
+  if (found.tables.table(topic)) return {};
+  return Error(
+      ErrorCode::not_found, "monitor",
+      fmt::format("there is no topic `{}`{}", topic, name_hint(topic, {found.topics.begin(), found.topics.end()})));
+}
+
+Result<MonitorDraft> draft_for_sample(const MonitorRequest& request, const SelectHost::Found& found) {
+  const MonitorSetting setting{found.level, is_large(found.batches)};
+  if (!found.sample.has_schema())
+    return draft_log_monitor(request, sampled_lines(found.batches), wall_clock_ms(), setting);
+  if (names_line_format(request))
+    return bad_monitor(
+        fmt::format("the records of {} have a schema; leave out --format, --pattern and --in", request.topic));
+  TRY_ASSIGN(const TopicSample values, decoded_sample(found));
+  return draft_monitor(request, values, found.sample, wall_clock_ms(), setting);
+}
+
 Result<MonitorDraft> draft_from(const MonitorRequest& request, const SelectHost::Found& found) {
-  if (!found.tables.table(request.topic))
-    return Error(ErrorCode::not_found, "monitor",
-                 fmt::format("there is no topic `{}`{}", request.topic,
-                             name_hint(request.topic, {found.topics.begin(), found.topics.end()})));
-  TRY_ASSIGN(const TopicSample values, found.sample.has_schema() ? decoded_sample(found) : json_sample(found));
-  TRY_ASSIGN(MonitorDraft draft,
-             draft_monitor(request, values, found.sample, wall_clock_ms(), {found.level, is_large(found.batches)}));
+  TRY(require_topic(request.topic, found));
+  TRY_ASSIGN(MonitorDraft draft, draft_for_sample(request, found));
   // A monitor's job creates both topics.
   if (found.topics.contains(draft.name) && !found.topics.contains(draft.left_out_topic))
     return bad_monitor(
@@ -74,6 +86,22 @@ Result<MonitorDraft> draft_from(const MonitorRequest& request, const SelectHost:
                     "choose another name with --name",
                     draft.name));
   return draft;
+}
+
+void split_lines(SelectHost& host, const service::Request& request, const service::Respond& respond) {
+  const auto wanted = JsonFields::parse<SplitRequest>(request.body, JsonFields::Check::names);
+  if (!wanted) return respond(service::error_reply(wanted.error()));
+  if (wanted->topic.empty() || wanted->lines.size() > LineViews::kLinesMax)
+    return respond(service::error_reply(
+        bad_monitor(fmt::format("name a 'topic', and send up to {} 'lines'", LineViews::kLinesMax))));
+  // The names of a CSV file's fields come from the topic, and a record of these topics could pass for a header.
+  if (readers_of_topic(wanted->topic) == OwnTopic::Readers::secret)
+    return respond(service::error_reply(bad_monitor("topic " + wanted->topic + " may hold passwords, and is no log")));
+  const auto reply = [wanted = *wanted](const SelectHost::Found& found) {
+    if (const Status exists = require_topic(wanted.topic, found); !exists) return service::error_reply(exists.error());
+    return service::json_reply(JsonWriter().value(view_lines(wanted.lines, sampled_lines(found.batches))).take());
+  };
+  host.look_at(request.rights, Inquiry{.table = wanted->topic}.query(), false, respond, reply);
 }
 
 }  // namespace
@@ -100,6 +128,10 @@ void add_monitor_routes(service::RouteTable& routes, SelectHost& host, const std
               .permission = service::reads(auth::Operation::read, service::kEachTopic, auth::Quota::fetch),
               .handle = handle,
               .for_commands = true});
+  routes.add({.method = "POST",
+              .path = "/v1/logs/split",
+              .permission = service::reads(auth::Operation::read, service::kEachTopic, auth::Quota::fetch),
+              .handle = std::bind_front(split_lines, std::ref(host))});
 }
 
 }  // namespace weir::processor::host

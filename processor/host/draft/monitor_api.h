@@ -6,7 +6,7 @@
 
 namespace weir::processor::host {
 
-/// POST /v1/monitors/draft. `dashboard_url` must outlive the routes, and be set before they serve.
+/// POST /v1/monitors/draft and /v1/logs/split. `dashboard_url` must outlive the routes, and be set before they serve.
 void add_monitor_routes(service::RouteTable& routes, SelectHost& host, const std::string& dashboard_url);
 
 }  // namespace weir::processor::host

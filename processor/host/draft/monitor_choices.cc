@@ -79,6 +79,13 @@ std::string choices_comment(const MonitorRequest& request) {
   JsonWriter w;
   w.begin_object().field("by", request.by).field("value", request.value).field("error", request.error);
   w.field("time", request.time).field("zone", request.zone).field("window_ms", request.window_ms);
+  for (const auto& [name, text] : {std::pair("format", request.format),
+                                   {"pattern", request.pattern},
+                                   {"in", request.in},
+                                   {"dates", request.dates},
+                                   {"where", request.where},
+                                   {"unit", request.unit}})
+    if (!text.empty()) w.field(name, text);
   // JSON has no line breaks, so the users' texts cannot end the comment.
   return fmt::format("{}{}\n", kChoicesPrefix, printable_json(w.end_object().take()));
 }

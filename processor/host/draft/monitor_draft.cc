@@ -39,6 +39,10 @@ Status check_limits(const MonitorRequest& request) {
     return bad_monitor(fmt::format("--alert takes up to {} conditions; a rule file may have more", kMonitorAlertsMax));
   if (request.error.size() > kConditionBytesMax)
     return bad_monitor(fmt::format("--error takes a condition of up to {} bytes", kConditionBytesMax));
+  const auto is_long = [](const std::string& text) { return text.size() > kConditionBytesMax; };
+  if (is_long(request.where) || is_long(request.value) || is_long(request.in) ||
+      std::ranges::any_of(request.by, is_long))
+    return bad_monitor(fmt::format("--where, --value, --by and --in take up to {} bytes", kConditionBytesMax));
   return {};
 }
 
@@ -89,6 +93,9 @@ class MonitorWriter {
     TRY_ASSIGN(clock_, LogClock::find(fields_, values_.records(), request_, now_ms));
     draft_.notes.insert(draft_.notes.end(), clock_.notes.begin(), clock_.notes.end());
     describe_lateness();
+    if (!request_.where.empty()) {
+      TRY_ASSIGN(filter_, expression_sql(request_.where, {"--where"}, fields_, draft_.notes));
+    }
     for (const std::string& key : request_.by) TRY(add_key(key));
     add_figure("records", "COUNT(*)");
     add_figure("throughput", fmt::format("CAST(COUNT(*) AS DOUBLE) / {}", request_.window_ms / 1000));
@@ -127,7 +134,9 @@ class MonitorWriter {
     describe_batches();
     if (values_.others() > 0)
       draft_.notes.push_back(fmt::format("Left out: {} that {}{}.", count_text(values_.others(), "sampled record"),
-                                         values_.others() == 1 ? "is not a JSON object" : "are not JSON objects",
+                                         values_.has_lines()     ? "cannot be split in that way"
+                                         : values_.others() == 1 ? "is not a JSON object"
+                                                                 : "are not JSON objects",
                                          example_of_others()));
     return {};
   }
@@ -158,7 +167,7 @@ class MonitorWriter {
         "the records of {} are not JSON objects and have no schema{}; {}", request_.topic, example_of_others(),
         first == "{" || first == "["
             ? "if these are the lines of indented JSON, send each object as one line, as `jq -c` writes it"
-            : "let the sender write JSON, or write a job that takes them apart with REGEXP_EXTRACT"));
+            : "leave out --format to read them as lines of text"));
   }
 
   /// An event may have a list, too, but it also has a time.
@@ -172,20 +181,42 @@ class MonitorWriter {
         return draft_.notes.push_back(std::move(advice));
   }
 
+  /// None if the option's text is the name of a field, or is meant as one. Errors: an expression lacks its name.
+  Result<std::optional<NamedExpression>> named_expression(const std::string& text, std::string_view option) const {
+    if (fields_.find(text)) return std::optional<NamedExpression>();
+    std::optional<NamedExpression> named = NamedExpression::parse(text);
+    if (named || text.find_first_of("(*/+|") == std::string::npos) return named;
+    return bad_monitor(fmt::format("{}: an expression needs a name; write \"{} AS name\"", option, printable(text)));
+  }
+
+  /// False if the result already has that key.
+  bool select_key(const std::string& value, const std::string& name) {
+    const std::string column = std::ranges::count(kTakenNames, name) > 0 ? "key_" + name : name;
+    if (std::ranges::count(keys_, column) > 0) return false;
+    keys_.push_back(column);
+    const std::string quoted = quoted_name(column);
+    selected_.push_back(value == quoted ? value : value + " AS " + quoted);
+    return true;
+  }
+
   Status add_key(const std::string& name) {
     constexpr int64_t kManyKeys = 200;
+    TRY_ASSIGN(const std::optional<NamedExpression> named, named_expression(name, "--by"));
+    if (named) {
+      TRY_ASSIGN(const std::string sql,
+                 expression_sql(named->text, {"--by", SqlPurpose::Kind::key}, fields_, draft_.notes));
+      if (select_key("CAST(" + sql + " AS STRING)", named->name)) return {};
+      return bad_monitor(fmt::format("--by: two keys have the name `{}`; give one another", named->name));
+    }
     TRY_ASSIGN(const LogFields::Field* field, fields_.require(name, "--by"));
+    if (!field->values) return bad_monitor(fmt::format("--by: no sampled record has a field `{}`", name));
     const SampledField& values = *field->values;
     if (values.kind() == SampledField::Kind::object && !values.fields.empty())
       return bad_monitor(fmt::format("--by: `{0}` is an object; name one of its fields, such as {0}.{1}", name,
                                      values.fields[0].name));
-    const std::string column = std::ranges::count(kTakenNames, name) > 0 ? "key_" + name : name;
-    if (std::ranges::count(keys_, column) > 0) return {};
-    keys_.push_back(column);
-    const std::string value = fields_.text_of(name), quoted = quoted_name(column);
-    selected_.push_back(value == quoted ? value : value + " AS " + quoted);
+    if (!select_key(fields_.text_of(name), name)) return {};
     const int64_t distinct = distinct_values(values), without = fields_.objects() - values.values();
-    std::string note = fmt::format("The key `{}` has {} in the sample", column, count_text(distinct, "value"));
+    std::string note = fmt::format("The key `{}` has {} in the sample", keys_.back(), count_text(distinct, "value"));
     if (without > 0) note += fmt::format(", and is NULL in {}", count_text(without, "record"));
     if (distinct > kManyKeys) note += "; each value becomes a line in every chart, so a key with fewer is better";
     draft_.notes.push_back(note + ".");
@@ -195,6 +226,7 @@ class MonitorWriter {
   /// Adds a column to the view, and returns its name.
   std::string select(const std::string& expression, const char* name) {
     std::string column = fields_.free_name(name);
+    while (std::ranges::count(keys_, column) > 0) column = fields_.free_name("record_" + column);
     selected_.push_back(expression + " AS " + column);
     return column;
   }
@@ -207,30 +239,45 @@ class MonitorWriter {
   }
 
   Status add_errors() {
-    TRY_ASSIGN(const std::string condition, condition_sql(request_.error, fields_, draft_.notes));
+    TRY_ASSIGN(const std::string condition, expression_sql(request_.error, {"--error"}, fields_, draft_.notes));
     const std::string errors = "COUNT(*) FILTER (WHERE " + select("(" + condition + ")", "failed") + ")";
     add_figure("errors", errors);
     add_figure("error_rate", "CAST(" + errors + " AS DOUBLE) / COUNT(*)");
     return {};
   }
 
-  Status add_value() {
+  Result<std::string> value_sql() {
+    TRY_ASSIGN(const std::optional<NamedExpression> named, named_expression(request_.value, "--value"));
+    if (named) {
+      TRY_ASSIGN(const std::string sql,
+                 expression_sql(named->text, {"--value", SqlPurpose::Kind::number}, fields_, draft_.notes));
+      draft_.notes.push_back(fmt::format(
+          "Records whose `{}` is no number are counted, but left out of sum, avg, p95 and max.", named->name));
+      return "LOG_NUMBER(CAST(" + sql + " AS STRING))";
+    }
     TRY_ASSIGN(const LogFields::Field* field, fields_.require(request_.value, "--value"));
+    if (!field->values) return bad_monitor(fmt::format("--value: no sampled record has a field `{}`", field->name));
     const SampledField& values = *field->values;
     const LogFields::Misfits misfits = LogFields::misfits(values, SampledField::Kind::number);
     const int64_t numbers = values.values() - misfits.count;
     if (2 * numbers < values.values() - values.placeholders || numbers == 0)
       return bad_monitor(
-          fmt::format("--value: `{}` does not hold numbers{}; name a field whose values are numbers "
-                      "without a unit",
+          fmt::format("--value: `{0}` does not hold numbers{1}; name a field whose values are numbers "
+                      "without a unit, or cut them out, as in \"REGEXP_EXTRACT({0}, '([0-9.]+)', 1) AS amount\"",
                       field->name, misfits.count == 0 ? "" : ", but " + misfits.example));
-    std::string note = fmt::format("The value `{}` is a number{}", field->name, values.quoted > 0 ? " in quotes" : "");
+    std::string note = fmt::format("The value `{}` is a number{}", field->name,
+                                   values.quoted > 0 && !fields_.has_lines() ? " in quotes" : "");
     if (const int64_t without = fields_.objects() - numbers; without > 0)
       note += fmt::format(
           "; records without one ({} in the sample{}) are counted, but left out of sum, avg, p95 and max",
           grouped(without), misfits.count == 0 ? "" : ", such as " + misfits.example);
     draft_.notes.push_back(note + ".");
-    const std::string amount = select(fields_.number_of(field->name), "amount");
+    return fields_.number_of(field->name);
+  }
+
+  Status add_value() {
+    TRY_ASSIGN(const std::string value, value_sql());
+    const std::string amount = select(value, "amount");
     add_figure("sum", "SUM(" + amount + ")");
     add_figure("avg", "AVG(" + amount + ")");
     add_figure("p95", "APPROX_PERCENTILE(" + amount + ", 0.95)");
@@ -239,7 +286,7 @@ class MonitorWriter {
   }
 
   std::string format_options() const {
-    if (table_.has_schema() || !repairs_json(setting_.level)) return table_.format_options();
+    if (table_.has_schema() || table_.has_lines() || !repairs_json(setting_.level)) return table_.format_options();
     return fmt::format("{}  'value.{}' = 'true',  -- a NaN or a byte that is not UTF-8 does not spoil its record\n",
                        table_.format_options(), kJsonRepair);
   }
@@ -250,7 +297,9 @@ class MonitorWriter {
     std::string event_time = fmt::format("  {} TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' VIRTUAL,\n", time);
     std::string watermark = time;
     if (!clock_.field.empty()) {
-      const std::string arguments = fields_.text_of(clock_.field) + ", " + sql_literal(clock_.zone);
+      std::string text = fields_.text_of(clock_.field);
+      if (!clock_.dates.empty()) text = fmt::format("LOG_DATE({}, '{}')", text, clock_.dates);
+      const std::string arguments = text + ", " + sql_literal(clock_.zone);
       event_time = fmt::format("  {} AS LOG_TIME({}),\n", time, arguments);
       if (clock_.trusts_timestamps) {
         event_time = fmt::format(
@@ -269,7 +318,7 @@ class MonitorWriter {
         "  'scan.watermark.max-wait' = '{wait} s',  -- windows close also if partitions are silent, or traffic ends\n"
         "  'errors.deadletterqueue.topic.name' = '{left_out}',\n"
         "  'scan.watermark.late-records.topic' = '{left_out}'\n);\n\n"
-        "CREATE VIEW `{name}_events` AS\nSELECT {time}{selected}\nFROM `{name}_input`;\n",
+        "CREATE VIEW `{name}_events` AS\nSELECT {time}{selected}\nFROM `{name}_input`{filter};\n",
         fmt::arg("comment",
                  table_.has_schema()
                      ? ""
@@ -278,6 +327,7 @@ class MonitorWriter {
         fmt::arg("time", time), fmt::arg("watermark", watermark), fmt::arg("delay", interval(clock_.delay_s)),
         fmt::arg("topic", request_.topic), fmt::arg("format", format_options()), fmt::arg("more", more_options),
         fmt::arg("wait", clock_.wait_s), fmt::arg("left_out", draft_.left_out_topic),
+        fmt::arg("filter", filter_.empty() ? "" : "\nWHERE " + filter_),
         fmt::arg("selected", each_after(",\n  ", selected_)));
   }
 
@@ -315,7 +365,14 @@ class MonitorWriter {
         query(), kPreviewRows);
     const Result<CompiledJob> job = compile(draft_.script);
     if (job) return {};
-    return bad_monitor(fmt::format("{}{}", request_.error.empty() ? "the job cannot be written: " : "--error: ",
+    const bool has_other_sql = !request_.where.empty() || NamedExpression::parse(request_.value) ||
+                               std::ranges::any_of(request_.by, [](const auto& key) {
+                                 return NamedExpression::parse(key).has_value();
+                               });
+    return bad_monitor(fmt::format("{}{}",
+                                   has_other_sql            ? "the SQL of an option is wrong: "
+                                   : request_.error.empty() ? "the job cannot be written: "
+                                                            : "--error: ",
                                    without_position(job.error().detail)));
   }
 
@@ -338,6 +395,7 @@ class MonitorWriter {
   LogFields fields_;
   LogClock clock_;
   MonitorDraft draft_;
+  std::string filter_;
   std::vector<std::string> keys_;      // the result's
   std::vector<std::string> selected_;  // the view's columns after the time
   std::vector<std::string> figures_;   // the result's numbers

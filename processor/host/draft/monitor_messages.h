@@ -18,7 +18,7 @@ struct MonitorRequest {
   std::vector<std::string> alerts{};
   std::string format{}, pattern{}, in{}, dates{};  // how a line is split
   std::string where{}, unit{};
-  int64_t min_records = 0, for_ms = 0;  // of the alerts
+  int64_t min_records = 0, for_ms = 0;  // These two belong to the alerts.
 
   template <class V>
   void fields(V& v) const {
@@ -29,14 +29,21 @@ struct MonitorRequest {
   }
 };
 
+/// The alert that is suggested for a log with failures.
+inline constexpr const char* kUsualAlert = "error_rate > 0.05";
+
 /// What a request for a log would usually have. Empty texts: the sample suggests nothing.
 struct MonitorSuggestions {
   std::vector<std::string> by;  // each would do as a key, the best first
-  std::string value, error, alert;
+  std::string key;              // the first of those, if it names where records come from
+  std::string value, unit, error, alert;
+  std::string in;  // the other suggestions change if the request takes this one
+  int64_t min_records = 0;
 
   template <class V>
   void fields(V& v) const {
     v.field("by", by).field("value", value).field("error", error).field("alert", alert);
+    v.field("key", key).field("unit", unit).field("in", in).field("min_records", min_records);
   }
 };
 
@@ -47,6 +54,13 @@ struct MonitorDraft {
     template <class V>
     void fields(V& v) const {
       v.field("name", name).field("needs", needs);
+    }
+  };
+  struct Part {
+    std::string name, value;
+    template <class V>
+    void fields(V& v) const {
+      v.field("name", name).field("value", value);
     }
   };
   struct Field {
@@ -71,13 +85,18 @@ struct MonitorDraft {
   std::string wall;                           // its address; empty if the node has no dashboard
   std::vector<Column> possible_columns;       // `columns`, and those that other requests would give
   MonitorSuggestions suggested;
+  std::string format = "json";
+  std::vector<Part> split;  // a sampled line of text, and then its fields
 
   template <class V>
   void fields(V& v) const {
     v.field("name", name).field("sampled", sampled).field("fields", sampled_fields).field("notes", notes);
     v.field("script", script).field("preview", preview).field("rules", rules).field("rules_file", rules_file);
     v.field("left_out_topic", left_out_topic).field("columns", columns).field("metrics", metrics).field("wall", wall);
-    v.field("possible_columns", possible_columns).field("suggested", suggested);
+    v.field("possible_columns", possible_columns)
+        .field("suggested", suggested)
+        .field("format", format)
+        .field("split", split);
   }
 };
 

@@ -51,6 +51,11 @@ paths:
                 zone: {type: string}
                 window_ms: {type: integer, default: 60000}
                 alerts: {type: array, items: {type: string}}
+                format: {type: string, enum: ['', json, combined, syslog, logfmt, csv, text]}
+                pattern: {type: string}
+                in: {type: string}
+                dates: {type: string, enum: ['', dmy, mdy, ymd]}
+                where: {type: string}
             example: {topic: access, by: [host], error: status >= 500, alerts: [error_rate > 0.05]}
       responses:
         '200':
@@ -96,6 +101,55 @@ paths:
                       value: {type: string}
                       error: {type: string}
                       alert: {type: string}
+                      key: {type: string, description: 'The first of `by`, if it names where records come from.'}
+                      unit: {type: string}
+                      in: {type: string, description: The other suggestions change if the request takes this one.}
+                      min_records: {type: integer}
+                  format: {type: string, description: How the records are read.}
+                  split:
+                    type: array
+                    description: A sampled line of text, and then its fields.
+                    items: {type: object, properties: {name: {type: string}, value: {type: string}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/logs/split:
+    post:
+      operationId: splitLines
+      tags: [Jobs]
+      description: Splits lines by the [format](../monitor/log-formats.md) of a topic's records, as the dashboard shows them. It changes nothing.
+      x-access: read
+      x-acl: Read on the topic
+      x-example-status: 404
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [topic]
+              additionalProperties: false
+              properties:
+                topic: {type: string}
+                lines: {type: array, maxItems: 500, items: {type: string}}
+            example: {topic: access, lines: ['2024-05-06 07:08:09 ERROR the disk is full']}
+      responses:
+        '200':
+          description: The lines, in their order. A part that a line lacks is empty.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [format, lines]
+                properties:
+                  format: {type: string}
+                  lines:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        time: {type: string}
+                        level: {type: string}
+                        message: {type: string}
+                        fields: {type: object, additionalProperties: {type: string}}
         default: {$ref: '#/components/responses/Error'}
   /v1/rules/draft:
     post:

@@ -28,7 +28,31 @@ std::vector<SamplePlace> sample_places(const std::vector<service::Bounds>& bound
   return out;
 }
 
+/// The sample with the fields of its lines, if it is a log of text and the query names one of them. Other queries keep
+/// the single column `value`.
+std::optional<TopicSample> split_lines_for(const ColumnUses& uses, const TopicSample& records,
+                                           const std::vector<SampledBatches>& sample) {
+  std::set<std::string> unknown = uses.named;
+  std::erase_if(unknown, [&](const std::string& name) { return uses.defined.contains(name); });
+  for (const char* name : {"value", "key", "partition", "offset", "timestamp"}) unknown.erase(name);
+  for (const SampledField& field : records.top().fields) unknown.erase(field.name);
+  if (unknown.empty() || records.has_schema() || records.top().objects >= records.others()) return std::nullopt;
+  const LineSample lines = sampled_lines(sample);
+  TopicSample split = lines.split(lines.recognise());
+  const auto is_named = [&](const SampledField& field) { return unknown.contains(field.name); };
+  return std::ranges::any_of(split.top().fields, is_named) ? std::optional(std::move(split)) : std::nullopt;
+}
+
 }  // namespace
+
+LineSample sampled_lines(const std::vector<SampledBatches>& sample) {
+  LineSample out;
+  for (const SampledBatches& batches : sample) {
+    out.begin_run();
+    each_sampled(batches, [&](const wire::RecordView& r) { out.add(r.value ? as_string(*r.value) : "", r.timestamp); });
+  }
+  return out;
+}
 
 void read_sample(service::Node& node, service::Partitions& partitions, const std::string& topic,
                  const std::function<void(Result<std::vector<SampledBatches>>)>& done) {
@@ -86,11 +110,13 @@ Result<TopicSample> declare_from_sample(const std::vector<SampledBatches>& sampl
       records.use_schemas(of_values, std::move(of_keys));
     }
   }
-  TopicSample::Declaration declared = records.declaration(table.name, uses);
+  const std::optional<TopicSample> split = split_lines_for(uses, records, sample);
+  const TopicSample& columns = split ? *split : records;
+  TopicSample::Declaration declared = columns.declaration(table.name, uses);
   table.sql = std::move(declared.sql);
   table.notes = std::move(declared.notes);
   table.sampled = std::ssize(records.records());
-  table.time_column = records.time_column();
+  table.time_column = columns.time_column();
   return records;
 }
 

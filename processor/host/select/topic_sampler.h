@@ -6,7 +6,7 @@
 #include "base/schema/registry.h"
 #include "base/service/node.h"
 #include "processor/host/select/cluster_tables.h"
-#include "processor/sql/topic_sample.h"
+#include "processor/sql/line_sample.h"
 
 namespace weir::processor::host {
 
@@ -23,6 +23,8 @@ void read_sample(service::Node& node, service::Partitions& partitions, const std
 
 /// Calls `take` with the records of the batches that count as the sample.
 void each_sampled(const SampledBatches& batches, const std::function<void(const wire::RecordView&)>& take);
+
+LineSample sampled_lines(const std::vector<SampledBatches>& sample);
 
 /// Gives an assumed table its declaration for a script with these uses, and returns what that was inferred from. Not on
 /// the event loop. Errors: the records seem to have schemas, and the registry does not answer.

@@ -1,0 +1,205 @@
+#include "processor/formats/lines/line_splitter.h"
+
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "base/text/json_text.h"
+#include "base/util/long_step.h"
+#include "processor/formats/json/json_reader.h"
+#include "processor/formats/lines/free_text.h"
+
+namespace weir::processor {
+namespace {
+
+using LineKind = LineFormat::Kind;
+
+/// RE2 may run each instruction for each byte, and cannot be interrupted.
+constexpr int kPatternInstructionsMax = 2000, kPatternGroupsMax = 64;
+constexpr size_t kMatchedBytesMax = 32 << 10;
+/// A line of another format has its time somewhere in here.
+constexpr size_t kOtherTimeStartMax = 256;
+
+/// Other engines write (?<name>…), which this release of RE2 does not know.
+std::unique_ptr<const RE2> compile_line_pattern(std::string pattern) {
+  static const RE2 kShortGroup(R"(((?:^|[^\\])(?:\\\\)*\(\?)<(\w))");
+  while (RE2::GlobalReplace(&pattern, kShortGroup, R"(\1P<\2)") > 0) {
+  }
+  return std::make_unique<const RE2>(pattern, RE2::Quiet);
+}
+
+std::string_view without_line_end(std::string_view line) {
+  if (line.starts_with("\xEF\xBB\xBF")) line.remove_prefix(3);
+  while (!line.empty() && (line.back() == '\n' || line.back() == '\r' || line.back() == ' ')) line.remove_suffix(1);
+  return line;
+}
+
+/// The text at a dotted path inside a JSON value.
+std::optional<std::string> text_inside(std::string_view json, std::string_view path) {
+  JsonReader in(json);
+  std::string text;
+  if (path.empty()) return json.starts_with('"') && in.string(&text) ? std::optional(text) : std::nullopt;
+  if (!in.accept('{')) return std::nullopt;
+  for (; in.name(text); text.clear(), in.accept(',')) {
+    const std::string_view value = in.raw_value();
+    if (path.substr(1) == text || path.substr(1).starts_with(text + "."))
+      return text_inside(value, path.substr(1 + text.size()));
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string_view> usual_fields(LineKind kind) {
+  if (kind == LineKind::text) return {"time", "level", "message"};
+  if (kind == LineKind::syslog) return {"time", "host", "program", "pid", "message"};
+  if (kind != LineKind::combined) return {};
+  return {"method", "path", "query", "protocol", "referer", "agent", "rest"};
+}
+
+}  // namespace
+
+Status LineSplitter::check(const LineFormat& format) {
+  const auto refuse = [](std::string why) { return Error(ErrorCode::invalid_argument, "log", std::move(why)); };
+  if (format.kind == LineKind::csv && CsvLines(format.header).names().empty())
+    return refuse("CSV needs its header, the line with the names of the fields");
+  if (format.kind != LineKind::pattern) return {};
+  const std::unique_ptr<const RE2> pattern = compile_line_pattern(format.pattern);
+  const bool is_costly = pattern->ok() ? pattern->ProgramSize() > kPatternInstructionsMax ||
+                                             pattern->NumberOfCapturingGroups() > kPatternGroupsMax
+                                       : pattern->error_code() == RE2::ErrorPatternTooLarge;
+  if (is_costly)
+    return refuse(
+        fmt::format("the pattern is too costly; write `+` instead of a large count such as {{1,500}}, and "
+                    "use at most {} groups",
+                    kPatternGroupsMax));
+  if (!pattern->ok())
+    return refuse("the pattern is not a regular expression of RE2, which has no lookaround and no back references: " +
+                  pattern->error());
+  if (pattern->NamedCapturingGroups().empty())
+    return refuse(R"(the pattern names no field; write each as a named group, such as (?P<status>\d+))");
+  return {};
+}
+
+LineSplitter::LineSplitter(LineFormat format) : format_(std::move(format)), csv_(format_.header) {
+  if (format_.kind == LineKind::pattern) pattern_ = compile_line_pattern(format_.pattern);
+}
+
+LineSplitter::~LineSplitter() = default;
+
+LineSplitter::Fit LineSplitter::split(std::string_view record) {
+  fields_.clear();
+  outer_.clear();
+  line_ = without_line_end(record);
+  const std::optional<std::string_view> inner = format_.in.empty() || line_.empty() ? line_ : unwrap(line_);
+  is_unwrapped_ = inner.has_value();
+  if (inner) line_ = without_line_end(*inner);
+  const Fit fit = inner ? split_line() : Fit::misfit;
+  if (fit != Fit::fits) fields_.forget();
+  fields_.add("line", line_);
+  for (const LineFields::Field& field : outer_.all()) {
+    const bool is_hidden = fields_.find(field.name) != nullptr;
+    fields_.add(is_hidden ? fields_.keep("outer." + std::string(field.name)) : field.name, field.value, field.is_json);
+  }
+  return fit;
+}
+
+std::optional<std::string_view> LineSplitter::unwrap(std::string_view record) {
+  for (const auto split_outer : {split_json, split_container, split_syslog}) {
+    if (split_outer(record, outer_)) break;
+    outer_.forget();
+  }
+  const std::string_view path = format_.in;
+  for (const LineFields::Field& field : outer_.all()) {
+    if (!path.starts_with(field.name) || (path != field.name && path[field.name.size()] != '.')) continue;
+    if (!field.is_json && path == field.name) return field.value;
+    if (const auto text = text_inside(field.value, path.substr(field.name.size()))) return outer_.keep(*text);
+  }
+  return std::nullopt;
+}
+
+LineSplitter::Fit LineSplitter::split_line() {
+  if (line_.empty() || line_ == format_.header) return Fit::nothing;
+  if (has_layout()) return Fit::fits;
+  const bool is_indented = line_[0] == ' ' || line_[0] == '\t';
+  const bool has_own_time = format_.kind != LineKind::text && !is_indented &&
+                            !find_time(line_, kOtherTimeStartMax).empty();
+  return format_.has_times && !has_own_time ? Fit::continues : Fit::misfit;
+}
+
+bool LineSplitter::has_layout() {
+  switch (format_.kind) {
+    case LineKind::json:
+      return split_json(line_, fields_);
+    case LineKind::combined:
+      return split_combined(line_, fields_);
+    case LineKind::syslog:
+      return split_syslog(line_, fields_);
+    case LineKind::logfmt:
+      return split_logfmt(line_, fields_);
+    case LineKind::csv:
+      return csv_.split(line_, fields_);
+    case LineKind::pattern:
+      return match_pattern();
+    case LineKind::text:
+      break;
+  }
+  split_text(line_, fields_);
+  return !format_.has_times || fields_.find("time") != nullptr;
+}
+
+bool LineSplitter::match_pattern() {
+  stop_if_overdue();
+  std::string_view text = line_.substr(0, kMatchedBytesMax);
+  // To RE2, not even a dot matches a byte that is not UTF-8.
+  if (find_invalid_utf8(text) != std::string_view::npos) {
+    std::string repaired;
+    JsonReader(json_text(text)).string(&repaired);
+    text = fields_.keep(repaired);
+  }
+  std::vector<re2::StringPiece> groups(static_cast<size_t>(pattern_->NumberOfCapturingGroups()) + 1);
+  if (!pattern_->Match(text, 0, text.size(), RE2::UNANCHORED, groups.data(), static_cast<int>(groups.size())))
+    return false;
+  for (const auto& [number, name] : pattern_->CapturingGroupNames()) {
+    const re2::StringPiece& group = groups[static_cast<size_t>(number)];
+    if (group.data() == nullptr)
+      fields_.add(name, "null", true);
+    else
+      fields_.add(name, {group.data(), group.size()});
+  }
+  return true;
+}
+
+std::string LineSplitter::misfit() const {
+  if (!is_unwrapped_) return fmt::format("it has no text in a field `{}`", format_.in);
+  if (format_.kind == LineKind::pattern) return "the pattern does not match its line";
+  return fmt::format("its line does not have the format '{}'", format_.kind_name());
+}
+
+void LineSplitter::append_member(std::string& out, const LineFields::Field& field) {
+  out += '"';
+  append_json_escaped(out, field.name);
+  out += "\":";
+  if (field.is_json) {
+    out += field.value;
+    return;
+  }
+  out += '"';
+  append_json_escaped(out, field.value);
+  out += '"';
+}
+
+std::string LineSplitter::as_json() const {
+  std::string out = "{";
+  const auto append = [&out](const LineFields::Field& field) {
+    if (out.size() > 1) out += ',';
+    append_member(out, field);
+  };
+  for (const LineFields::Field& field : fields_.all())
+    if (fields_.find(field.name) == &field) append(field);
+  for (const std::string_view name : usual_fields(format_.kind))
+    if (!fields_.find(name)) append({name, "null", true});
+  return out + "}";
+}
+
+}  // namespace weir::processor

@@ -1,0 +1,66 @@
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/util/result.h"
+#include "processor/formats/lines/known_lines.h"
+#include "processor/plan/line_format.h"
+
+namespace re2 {
+class RE2;
+}
+
+namespace weir::processor {
+
+/// Turns the records of a log into named fields. Not thread-safe.
+class LineSplitter {
+ public:
+  enum class Fit : uint8_t {
+    fits,
+    nothing,    // it is blank, or the header of a CSV file
+    continues,  // it has no time in a log that has times, so it belongs to the line before it
+    misfit,
+  };
+
+  /// Errors: a pattern is none, is too costly or names no field; a header is missing.
+  static Status check(const LineFormat& format);
+
+  /// The format must have passed check().
+  explicit LineSplitter(LineFormat format);
+  ~LineSplitter();
+
+  /// The fields are valid until the next call, and as long as the record. Unless the record fits, it has only `line`
+  /// and the fields around that. If the record and its line have a field of the same name, the record's is
+  /// `outer.NAME`.
+  Fit split(std::string_view record);
+  const LineFields& fields() const { return fields_; }
+  /// The line of the last record.
+  std::string_view line() const { return line_; }
+  /// False if that record lacks the field `in`; line() is then all of it.
+  bool has_line() const { return is_unwrapped_; }
+  /// Why it was a misfit.
+  std::string misfit() const;
+
+  /// Appends `"name":value`.
+  static void append_member(std::string& out, const LineFields::Field& field);
+  /// All fields as a JSON object. Those that a line of this format may have are null.
+  std::string as_json() const;
+
+ private:
+  /// Fills `outer_`, and returns the text in the field `in`.
+  std::optional<std::string_view> unwrap(std::string_view record);
+  Fit split_line();
+  bool has_layout();
+  bool match_pattern();
+
+  const LineFormat format_;
+  const CsvLines csv_;
+  std::unique_ptr<const re2::RE2> pattern_;
+  LineFields fields_, outer_;
+  std::string_view line_;
+  bool is_unwrapped_ = false;
+};
+
+}  // namespace weir::processor

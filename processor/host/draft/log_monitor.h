@@ -1,0 +1,17 @@
+#pragma once
+#include "processor/host/draft/monitor_draft.h"
+#include "processor/sql/line_sample.h"
+
+namespace weir::processor::host {
+
+/// Whether the request says how lines are split, which a topic with schemas has no use for.
+inline bool names_line_format(const MonitorRequest& request) {
+  return !request.format.empty() || !request.pattern.empty() || !request.in.empty();
+}
+
+/// draft_monitor() for a topic without schemas. It reads the records as JSON or as lines of text, as the request says
+/// or else as the sample suggests. Errors: also that the lines do not have the requested format.
+Result<MonitorDraft> draft_log_monitor(const MonitorRequest& request, const LineSample& sample, int64_t now_ms,
+                                       const MonitorSetting& setting = {});
+
+}  // namespace weir::processor::host

@@ -1,0 +1,18 @@
+#pragma once
+#include <functional>
+#include <string>
+
+#include "processor/host/draft/monitor_messages.h"
+
+/// What `weir monitor add` does with the suggestions of a draft.
+namespace weir::cli {
+
+using AskForDraft = std::function<Result<processor::host::MonitorDraft>(const processor::host::MonitorRequest&)>;
+
+/// --auto: takes a suggestion wherever the request has no choice. Returns them as options of the command.
+Result<std::string> take_suggestions(processor::host::MonitorRequest& request, const AskForDraft& ask);
+
+/// Prints what the draft has found in the sample, and how to count failures if the request does not.
+void print_sample(const processor::host::MonitorRequest& request, const processor::host::MonitorDraft& draft);
+
+}  // namespace weir::cli
