@@ -103,7 +103,7 @@ struct Route {
   Permission permission;
   /// Called on any thread, and returns at once.
   std::function<void(Request, Respond)> handle;
-  /// The content types of a write's body. None may be one that a form on another site can send.
+  /// The content types of a write's body. A form can send text/plain, so that needs a deliberate request.
   std::vector<std::string> body_types = {"application/json"};
   bool large_body = false;    // the limit for metrics applies
   bool for_commands = false;  // also served over the Kafka protocol, to the commands of `weir` and to other nodes

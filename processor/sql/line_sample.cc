@@ -132,7 +132,7 @@ LineFormat LineSample::complete(LineFormat format) const {
     const int64_t timed = voters.count(bare, [](const LineFields& fields) { return fields.find("time") != nullptr; });
     // A time in a few messages is not that of the lines. The others then have levels, which a stack trace lacks.
     const int64_t events = voters.count(bare, [](const LineFields& f) { return f.find("time") || f.find("level"); });
-    format.has_times = 10 * timed >= std::ssize(voters.all) && 2 * timed > events;
+    format.has_times = 10 * timed >= std::ssize(voters.all) && 3 * timed > events;
   } else {
     format.has_times = 2 * voters.count(bare, has_time_field) > voters.count(bare);
   }

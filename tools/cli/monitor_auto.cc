@@ -25,16 +25,17 @@ Result<std::string> take_suggestions(processor::host::MonitorRequest& request, c
   bare.by = bare.alerts = {};
   bare.value = bare.error = bare.where = bare.unit = "";
   bare.min_records = bare.for_ms = 0;
-  TRY_ASSIGN(processor::host::MonitorDraft draft, ask(bare));
   std::string options;
   const auto take = [&options](const char* option, const std::string& suggestion) {
     if (!suggestion.empty()) options += fmt::format(" {} {}", option, sql_as_argument(suggestion));
     return suggestion;
   };
-  if (!draft.suggested.in.empty() && request.format.empty()) {
-    request.in = bare.in = take("--in", draft.suggested.in);
-    TRY_ASSIGN(draft, ask(bare));
+  if (request.in.empty() && request.format.empty()) {
+    processor::host::MonitorRequest unwrapped = bare;
+    unwrapped.time.clear();
+    if (const auto outer = ask(unwrapped)) request.in = bare.in = take("--in", outer->suggested.in);
   }
+  TRY_ASSIGN(const processor::host::MonitorDraft draft, ask(bare));
   const processor::host::MonitorSuggestions& suggested = draft.suggested;
   if (request.by.empty() && !suggested.key.empty()) request.by = {take("--by", suggested.key)};
   if (request.value.empty()) request.value = take("--value", suggested.value);

@@ -1,5 +1,6 @@
 #include "processor/formats/lines/line_splitter.h"
 
+#include <initializer_list>
 #include <utility>
 #include <vector>
 
@@ -50,6 +51,18 @@ std::optional<std::string> text_inside(std::string_view json, std::string_view p
   return std::nullopt;
 }
 
+/// Tables and firewalls often have the day and the time of day in two fields.
+void join_date_and_time(LineFields& fields) {
+  const auto value_of = [&fields](std::initializer_list<std::string_view> names) {
+    for (const std::string_view name : names)
+      if (const LineFields::Field* field = fields.find(name); field && !field->is_json) return field->value;
+    return std::string_view();
+  };
+  const std::string_view date = value_of({"date", "Date", "DATE"});
+  const std::string_view time = date.empty() ? "" : value_of({"time", "Time", "TIME"});
+  if (!time.empty()) fields.add("datetime", fields.keep(fmt::format("{} {}", date, time)));
+}
+
 std::vector<std::string_view> usual_fields(LineKind kind) {
   if (kind == LineKind::text) return {"time", "level", "message"};
   if (kind == LineKind::syslog) return {"time", "host", "program", "pid", "message"};
@@ -96,6 +109,7 @@ LineSplitter::Fit LineSplitter::split(std::string_view record) {
   if (inner) line_ = without_line_end(*inner);
   const Fit fit = inner ? split_line() : Fit::misfit;
   if (fit != Fit::fits) fields_.forget();
+  if (format_.kind != LineKind::combined) join_date_and_time(fields_);
   fields_.add("line", line_);
   for (const LineFields::Field& field : outer_.all()) {
     const bool is_hidden = fields_.find(field.name) != nullptr;

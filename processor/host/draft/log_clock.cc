@@ -202,8 +202,10 @@ const LogFields::Field* guess_time_field(const LogFields& fields, const SampledR
     const SampledTimes times(field, records);
     if (2 * std::ssize(times.entries) <= fields.objects()) continue;
     const std::string name = ascii_lower(field.name);
+    // The time of a wrapper comes after that of its line, unless only the wrapper's has a zone.
+    const bool is_outer = fields.has_lines() && name == "outer.time";
     const ptrdiff_t usual = std::ranges::find(kTimeNames, name) - std::begin(kTimeNames);
-    const bool is_usual = usual < std::ssize(kTimeNames);
+    const bool is_usual = usual < std::ssize(kTimeNames) || is_outer;
     const int64_t lag_ms = times.lag_ms(utc_zone());
     std::vector<TimedRecord> timed;
     timed.reserve(times.entries.size());

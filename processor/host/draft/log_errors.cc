@@ -228,6 +228,16 @@ std::string by_presence(const LogFields& fields) {
   return {};
 }
 
+/// HAProxy has the status behind its five timers, in a line whose level says nothing.
+std::string by_haproxy_status(const LogFields& fields) {
+  static const RE2 kRequest(R"( \S+/\S+ (?:-?\d+/){4}\+?\d+ (?:\d{3}|-1) )");
+  const LogFields::Field* message = fields.has_lines() ? fields.find("message") : nullptr;
+  if (!message || !message->values) return {};
+  const auto is_request = [](const SampledField::Scalar& value) { return RE2::PartialMatch(value.text, kRequest); };
+  const bool is_haproxy = 4 * std::ranges::count_if(message->values->scalars, is_request) > fields.objects();
+  return is_haproxy ? "REGEXP(message, ' (-?[0-9]+/){4}[+]?[0-9]+ 5[0-9][0-9] ')" : "";
+}
+
 bool is_accepted_condition(const std::string& condition, LogFields fields) {
   std::vector<std::string> notes;
   return expression_sql(condition, {"--error"}, fields, notes).ok();
@@ -245,6 +255,7 @@ std::string name_in_words(std::string_view name) {
 }
 
 std::string usual_error_condition(const LogFields& fields) {
+  if (std::string condition = by_haproxy_status(fields); !condition.empty()) return condition;
   // A further field joins if it answers what the better ones leave open, as for an application's own lines
   // between those of its requests.
   std::vector<std::string> conditions;

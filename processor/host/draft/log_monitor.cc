@@ -100,6 +100,20 @@ std::vector<MonitorDraft::Part> split_example(const LineSample& sample, const Li
   return out;
 }
 
+bool has_levels_apart(const LineSample& sample, const LineFormat& format) {
+  if (format.kind != LineFormat::Kind::text || !format.has_times) return false;
+  LineSplitter splitter({.in = format.in});
+  int64_t timed = 0, apart = 0;
+  for (const LineSample::Line& line : sample.lines()) {
+    splitter.split(line.text);
+    const bool has_time = splitter.fields().find("time") != nullptr,
+               has_level = splitter.fields().find("level") != nullptr;
+    timed += has_time ? 1 : 0;
+    apart += has_level ? (has_time ? -1 : 1) : 0;
+  }
+  return 2 * apart > timed;
+}
+
 Result<MonitorDraft> draft_for_lines(const MonitorRequest& request, const LineSample& sample, int64_t now_ms,
                                      const MonitorSetting& setting) {
   if (request.in.empty() && request.pattern.empty()) TRY(check_is_text(request.topic, sample));
@@ -114,8 +128,12 @@ Result<MonitorDraft> draft_for_lines(const MonitorRequest& request, const LineSa
   draft.split = split_example(sample, format);
   if (const int64_t continued = draft.sampled - std::ssize(split.records()); format.has_times && continued > 0)
     draft.notes.insert(draft.notes.begin(),
-                       fmt::format("Not counted: {} without a time, such as those of a stack trace.",
+                       fmt::format("Not counted: {} without a time, such as a header or a part of a stack trace.",
                                    count_text(continued, "sampled line")));
+  if (has_levels_apart(sample, format))
+    draft.notes.emplace_back(
+        "The level of an event is on a line without a time, where no condition sees it. Let the program write both on "
+        "one line; java.util.logging has the property SimpleFormatter.format for that.");
   return draft;
 }
 

@@ -177,6 +177,35 @@ TEST(LogMonitor, ReadsTheLinesOfAContainer) {
   EXPECT_EQ(text_draft({}, {R"({"level":"info","msg":"a user has logged in"})"})->suggested.in, "");
 }
 
+TEST(LogMonitor, TakesTheTimeOfAWrapperOnlyIfThatOfTheLineLacksAZone) {
+  const auto rows = [](const std::string& line) {
+    return text_rows({.in = "log"}, {"2023-03-24T17:02:05Z stderr F " + line});
+  };
+  EXPECT_THAT(rows("E0324 17:00:05.188113 1 a.go:1] b"), ElementsAre(HasSubstr("2023-03-24 17:03:00")));
+  EXPECT_THAT(rows("2023-03-24T17:00:05Z INFO a"), ElementsAre(HasSubstr("2023-03-24 17:01:00")));
+}
+
+TEST(LogMonitor, JoinsADateAndATimeOfDay) {
+  EXPECT_THAT(text_rows({.zone = "UTC"}, {"Id,Date,Time", "1,2016-09-28,04:30:30", "2,2016-09-28,04:30:31"}),
+              ElementsAre(HasSubstr(R"(2016-09-28 04:31:00","records":2,)")));
+}
+
+TEST(LogMonitor, FindsTheFailuresOfHAProxy) {
+  TextLog log;
+  for (const char* end : {"0/0/0/1/500 200 500", "0/0/-1/-1/3 503 135"})
+    log.push_back(fmt::format(
+        "2024-05-06T07:08:09Z lb haproxy[1]: 10.0.0.1:1 [06/May/2024:07:08:09.1] web app/s1 {} - - ---- 1/1/0/0/0 0/0",
+        end));
+  EXPECT_THAT(text_rows({.error = text_draft({}, log)->suggested.error}, log),
+              ElementsAre(HasSubstr(R"("errors":1,)")));
+}
+
+TEST(LogMonitor, SaysThatItCannotSeeALevelOnTheNextLine) {
+  const TextLog log = {"May 06, 2024 7:08:01 AM App main", "INFO: a", "May 06, 2024 7:08:02 AM App main", "SEVERE: b"};
+  EXPECT_THAT(text_rows({}, log), ElementsAre(HasSubstr(R"("records":2,)")));
+  EXPECT_THAT(text_draft({}, log)->notes, testing::Contains(HasSubstr("no condition sees it")));
+}
+
 TEST(LogMonitor, NamesTheCauseOfBadInput) {
   const TextLog web = {web_line("/", 200)};
   EXPECT_THAT(text_refusal({.pattern = "(?P<a>^x)"}, web), HasSubstr("--pattern matches no sampled line"));
