@@ -3,6 +3,7 @@
 #include <initializer_list>
 
 #include "base/text/ascii.h"
+#include "processor/expr/log_time.h"
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_reader.h"
 #include "processor/formats/lines/free_text.h"
@@ -30,7 +31,7 @@ std::string level_of_parts(const LineParts& parts, std::string_view status) {
   return status[0] == '5' ? "error" : status[0] == '4' ? "warn" : "info";
 }
 
-LineViews::Line view_of_line(const LineSplitter& splitter, const LineFormat& format) {
+LineViews::Line view_of_line(const LineSplitter& splitter, const LineFormat& format, int64_t now_ms) {
   LineViews::Line out;
   LineParts& parts = out.parts.by_name;
   for (const LineFields::Field& field : splitter.fields().all()) {
@@ -41,6 +42,10 @@ LineViews::Line view_of_line(const LineSplitter& splitter, const LineFormat& for
   }
   const std::string status = first_part(parts, {"status", "status_code"});
   out.time = first_part(parts, {"time", "@timestamp", "timestamp", "ts", "@t", "time_iso8601", "time_local", "date"});
+  if (const std::optional<LogTime> time = LogTime::parse(out.time, now_ms)) {
+    out.time_ms = time->ms;
+    out.zoned = time->form != LogTime::Form::local;
+  }
   out.level = level_of_parts(parts, status);
   out.message = first_part(parts, {"message", "msg", "body", "@m", "@mt", "short_message", "log", "event"});
   const std::string path = first_part(parts, {"path", "uri", "request_uri", "url"});
@@ -54,13 +59,13 @@ LineViews::Line view_of_line(const LineSplitter& splitter, const LineFormat& for
 
 }  // namespace
 
-LineViews view_lines(const std::vector<std::string>& lines, const LineSample& sample) {
+LineViews view_lines(const std::vector<std::string>& lines, const LineSample& sample, int64_t now_ms) {
   const LineFormat format = sample.recognise(sample.wrapped_field());
   LineSplitter splitter(format);
   LineViews out{std::string(format.kind_name()), {}};
   for (const std::string& line : lines) {
     splitter.split(line);
-    out.lines.push_back(view_of_line(splitter, format));
+    out.lines.push_back(view_of_line(splitter, format, now_ms));
   }
   return out;
 }

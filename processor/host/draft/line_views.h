@@ -1,5 +1,7 @@
 #pragma once
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,10 +25,13 @@ struct LineViews {
   struct Line {
     std::string time, level, message;
     Parts parts;
+    std::optional<int64_t> time_ms;  // if the time can be read; without a zone, as if it were in UTC
+    bool zoned = false;
 
     template <class V>
     void fields(V& v) const {
       v.field("time", time).field("level", level).field("message", message).field("fields", parts);
+      v.field("time_ms", time_ms).field("zoned", zoned);
     }
   };
   std::string format;
@@ -38,7 +43,7 @@ struct LineViews {
   }
 };
 
-/// Splits the lines by the format of the topic that `sample` comes from.
-LineViews view_lines(const std::vector<std::string>& lines, const LineSample& sample);
+/// Splits the lines by the format of the topic that `sample` comes from. A date without a year lies before `now_ms`.
+LineViews view_lines(const std::vector<std::string>& lines, const LineSample& sample, int64_t now_ms);
 
 }  // namespace weir::processor::host

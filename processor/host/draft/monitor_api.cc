@@ -99,7 +99,8 @@ void split_lines(SelectHost& host, const service::Request& request, const servic
     return respond(service::error_reply(bad_monitor("topic " + wanted->topic + " may hold passwords, and is no log")));
   const auto reply = [wanted = *wanted](const SelectHost::Found& found) {
     if (const Status exists = require_topic(wanted.topic, found); !exists) return service::error_reply(exists.error());
-    return service::json_reply(JsonWriter().value(view_lines(wanted.lines, sampled_lines(found.batches))).take());
+    const LineViews views = view_lines(wanted.lines, sampled_lines(found.batches), wall_clock_ms());
+    return service::json_reply(JsonWriter().value(views).take());
   };
   host.look_at(request.rights, Inquiry{.table = wanted->topic}.query(), false, respond, reply);
 }

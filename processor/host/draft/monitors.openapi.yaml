@@ -147,6 +147,8 @@ paths:
                       type: object
                       properties:
                         time: {type: string}
+                        time_ms: {type: [integer, 'null'], description: 'Null if the time cannot be read. Without a zone, it is taken as UTC.'}
+                        zoned: {type: boolean, description: The time has a zone.}
                         level: {type: string}
                         message: {type: string}
                         fields: {type: object, additionalProperties: {type: string}}

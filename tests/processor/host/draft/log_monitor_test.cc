@@ -231,12 +231,23 @@ TEST(LogMonitor, KeepsItsChoicesAndNeedsItsLevel) {
 
 TEST(LineViews, HaveTimeLevelAndMessageOfTextAndJson) {
   const auto shown = [](const TextLog& log) {
-    const LineViews::Line line = view_lines(log, sample_of_text(log)).lines.back();
+    const LineViews::Line line = view_lines(log, sample_of_text(log), 0).lines.back();
     return fmt::format("{}|{}|{}", line.time, line.level, line.message);
   };
   EXPECT_EQ(shown({web_line("/cart", 502)}), "06/May/2024:09:08:01 +0200|error|502 GET /cart");
   EXPECT_EQ(shown({R"({"ts":1714979289.50,"level":"WARNING","msg":"a"})"}), "1714979289.50|warn|a");
   EXPECT_EQ(shown({"2024-05-06 07:08:01 INFO a", "\tat A.b"}), "||\tat A.b");
+}
+
+TEST(LineViews, HaveTheTimeAsANumber) {
+  const auto time_of = [](const TextLog& log) {
+    const LineViews::Line line = view_lines(log, sample_of_text(log), 1'715'000'000'000).lines.back();
+    return std::pair(line.time_ms.value_or(-1), line.zoned);
+  };
+  constexpr int64_t kMs = 1'714'979'281'000;
+  EXPECT_EQ(time_of({web_line("/cart", 502)}), std::pair(kMs, true));
+  EXPECT_EQ(time_of({"May  6 07:08:01 web sshd[7]: a"}), std::pair(kMs, false));
+  EXPECT_EQ(time_of({"2024-05-06 07:08:01 INFO a", "\tat A.b"}), std::pair(int64_t{-1}, false));
 }
 
 }  // namespace
