@@ -18,7 +18,7 @@ test('the form gives back the request that it was opened with', () => {
   assert.deepEqual([choices.alerts[0].threshold, choices.silence], ['0.7', true]);
   assert.deepEqual(requestOf(choices, known), request);
   assert.deepEqual(requestOf({ ...choices, error: ' ' }, known).alerts, request.alerts.slice(1));
-  const { unit, min_records, for_ms } = requestOf({ ...choices, value: '', alerts: [] }, known);
+  const { unit, min_records, for_ms } = requestOf({ ...choices, value: '', alerts: [], silence: false }, known);
   assert.deepEqual([unit, min_records, for_ms], ['', 0, 0]);
 });
 

@@ -291,7 +291,11 @@ function Firing({ alert, rule, value, now }: FiringProps) {
           </p>
         )}
       </div>
-      <Value value={value} since={t('forTime', { t: duration(Math.max(0, now - alert.starts_ms)) })} />
+      {/* The sentence about a window has the value, with its unit. */}
+      <Value
+        value={recordsPathOf(alert.annotations) ? null : value}
+        since={t('forTime', { t: duration(Math.max(0, now - alert.starts_ms)) })}
+      />
       <div class="buttons">
         {rule && (
           <button class="control" aria-expanded={charted} onClick={() => setCharted(!charted)}>

@@ -95,9 +95,9 @@ export const en = {
   monitorSplit: 'A line, split by the format “{format}”',
   monitorNotify: 'Where to notify',
   monitorNotifyHint: 'The URL of a chat service or a webhook. It is kept secret, and gets a test message.',
-  monitorRuns: 'The monitor {name} has started',
-  monitorDelivered: 'The test message has reached {service}.',
-  monitorUndelivered: 'The test message has not reached {service}.',
+  monitorRuns: 'The monitor {name} is running',
+  monitorDelivered: 'The test message was delivered ({service}).',
+  monitorUndelivered: 'The test message was not delivered ({service}).',
   monitorNotifyAgain: 'Try again',
   monitorNotifies: 'The monitor notifies {services}. Leave this empty to keep that.',
 };

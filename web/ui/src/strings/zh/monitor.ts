@@ -94,7 +94,7 @@ export const zh: Record<keyof typeof en, string> = {
   monitorSplit: '一行日志，按 {format} 解析',
   monitorNotify: '通知地址',
   monitorNotifyHint: '聊天服务或 Webhook 的 URL。它会被保密，并收到一条测试消息。',
-  monitorRuns: '监控 {name} 已启动',
+  monitorRuns: '监控 {name} 正在运行',
   monitorDelivered: '测试消息已送达 {service}。',
   monitorUndelivered: '测试消息未送达 {service}。',
   monitorNotifyAgain: '重试',
