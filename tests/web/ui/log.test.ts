@@ -1,7 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { barsOf, boundsOf, markerOf, piecesOf, shownOf, toneOf, type Hit } from '../../../web/ui/src/log';
+import {
+  barsOf,
+  boundsOf,
+  markerOf,
+  piecesOf,
+  restOf,
+  shownOf,
+  timeOf,
+  toneOf,
+  type Hit,
+} from '../../../web/ui/src/log';
+import { isOfLog } from '../../../web/ui/src/records';
 
+const empty = { time: '', time_ms: null, zoned: false, level: '', message: '', fields: {} };
 const pieces = (text: string, query: Record<string, string>) => piecesOf(text, markerOf(query));
 const hit = (time: number, partition = 0, offset = 0): Hit => ({
   time,
@@ -25,12 +37,31 @@ test('a pattern is marked, unless the browser cannot read it or might take long'
 
 test('a hit is in sight, wherever in its line it lies', () => {
   const text = '"GET /" 502 "curl"';
-  const line = { time: '', level: 'error', message: '502 GET /', fields: {} };
+  const line = { ...empty, level: 'error', message: '502 GET /' };
   const shown = (contains: string, ...columns: string[]) =>
     shownOf(text, line, new Map([['agent', 'curl']]), columns, markerOf({ contains }));
   assert.deepEqual([shown('get'), shown('curl', 'agent'), shown('')], Array(3).fill({ message: '502 GET /' }));
   assert.deepEqual(shown('curl'), { message: '502 GET /', elsewhere: ['agent', 'curl'] });
   assert.deepEqual(shown('" 502'), { message: text });
+});
+
+test('a time alone makes no log', () => {
+  const text = '{"ts":1714979281,"total":12}';
+  assert.equal(isOfLog(text, { ...empty, time: '1714979281', message: text }), false);
+  assert.equal(isOfLog('May  6 07:08:01 web sshd: a', { ...empty, time: 'May  6 07:08:01', message: 'a' }), true);
+});
+
+test('a time without a zone is shown as it reads, and a line without one has that of its record', () => {
+  const [record, time_ms] = [{ timestamp: 7 }, Date.UTC(2024, 4, 6, 7)];
+  process.env.TZ = 'Asia/Shanghai';
+  const times = [{ time_ms, zoned: true }, { time_ms }, {}].map((line) => timeOf(record, { ...empty, ...line }));
+  assert.deepEqual(times, [time_ms, time_ms - 8 * 3_600_000, 7]);
+});
+
+test('the fields that no column has follow the message', () => {
+  const fields = { ts: '17', level: 'INFO', msg: 'handled request', 'request.uri': '/', status: '502', size: '9' };
+  const line = { ...empty, time: '17', level: 'info', message: fields.msg };
+  assert.equal(restOf(line, new Map(Object.entries(fields)), ['size']), 'status=502 request.uri=/');
 });
 
 test('levels have a colour, whatever the program calls them', () => {

@@ -4,7 +4,8 @@ import type { TopicRecord } from './records';
 /** A line as POST /v1/logs/split gives it. A missing part is empty. */
 export interface Line {
   time: string;
-  time_ms?: number | null;
+  time_ms: number | null;
+  zoned: boolean;
   level: string;
   message: string;
   fields: Record<string, string>;
@@ -13,8 +14,28 @@ export interface Line {
 /** So much of a text is shown and marked in a list. */
 export const shownCharsMax = 500;
 
-/** The line's own time, or else when it was written. */
-export const timeOf = (record: TopicRecord, line?: Line) => line?.time_ms ?? record.timestamp;
+/** The line's own time, or else when it was written. A time without a zone is local, so that it is shown as it reads. */
+export function timeOf(record: Pick<TopicRecord, 'timestamp'>, line?: Line) {
+  if (typeof line?.time_ms !== 'number') return record.timestamp;
+  return line.zoned ? line.time_ms : Date.parse(new Date(line.time_ms).toISOString().slice(0, -1));
+}
+
+const restCharsMax = 150;
+/** The fields that the columns of a line leave out, the outer ones first. */
+export function restOf({ time, level, message }: Line, fields: Map<string, string>, columns: string[]) {
+  const isShown = (name: string, value: string) =>
+    columns.includes(name) ||
+    value === time ||
+    value.includes(message) ||
+    message.split(' ').includes(value) ||
+    (/^(level|lvl|severity)$/i.test(name) && level);
+  const rest = [...fields]
+    .filter(([name, value]) => !isShown(name, value))
+    .sort(([a], [b]) => +a.includes('.') - +b.includes('.'))
+    .map(([name, value]) => `${name}=${value}`)
+    .join(' ');
+  return rest.length > restCharsMax ? rest.slice(0, restCharsMax) + '…' : rest;
+}
 
 /** The colour of a level. Text logs have six names for levels, and JSON logs have any. */
 export const toneOf = (level: string) =>

@@ -1,7 +1,7 @@
 // Asks the node to split the lines of a log.
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Line } from './log';
-import { fieldsOf, type TopicRecord } from './records';
+import { fieldsOf, isOfLog, type TopicRecord } from './records';
 import { change } from './request';
 
 const splitLinesMax = 500;
@@ -9,7 +9,8 @@ const splitLinesMax = 500;
 const splitCharsMax = 200_000;
 /** A list waits this long for its first lines, and is then shown without them. */
 const patienceMs = 1500;
-const restMs = 200;
+/** The node samples the topic for each request. */
+const restMs = 500;
 
 export const textOf = (record: TopicRecord) => record.value_decoded?.text ?? record.value ?? '';
 
@@ -24,8 +25,9 @@ export function split(topic: string, texts: string[]) {
   return change<{ format: string; lines: Line[] }>('POST', '/v1/logs/split', { topic, lines });
 }
 
-/** The lines of these texts, as far as they have arrived. A text that the node has not split is shown as it is. */
-export function useLines(topic: string, texts: string[]) {
+/** The lines of these records by their text, as far as they have arrived. One that has none is shown as it is. */
+export function useLines(topic: string, records: TopicRecord[]) {
+  const texts = records.filter((record) => !record.value_decoded && !record.value_base64).map(textOf);
   const known = useMemo(() => ({ lines: new Map<string, Line | undefined>(), format: '', isLog: false }), [topic]);
   const [busy, setBusy] = useState(false);
   const [settled, setSettled] = useState(false);
@@ -42,7 +44,7 @@ export function useLines(topic: string, texts: string[]) {
       .then(({ format, lines }) => {
         lines.forEach((line, i) => known.lines.set(missing[i], line));
         known.format = format;
-        known.isLog ||= lines.some(({ message, time, level }) => message && (time || level));
+        known.isLog ||= lines.some((line, i) => isOfLog(missing[i], line));
       })
       .catch(() => missing.forEach((text) => known.lines.set(text, undefined)))
       .then(() => {
@@ -51,5 +53,5 @@ export function useLines(topic: string, texts: string[]) {
         setTimeout(setBusy, restMs, false);
       });
   });
-  return { ...known, settled };
+  return { ...known, settled: settled || !texts.length };
 }

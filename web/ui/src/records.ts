@@ -111,6 +111,10 @@ export function fieldsOf({ value, value_decoded, cut }: TopicRecord): Map<string
   return fields;
 }
 
+/** By the parts that the node has found in a text. Many records that are no log have a time, but no other message. */
+export const isOfLog = (text: string, { time, level, message }: Record<'time' | 'level' | 'message', string>) =>
+  !!(level || (time && message !== text));
+
 /** The headers in which Weir's jobs, Kafka Connect, Kafka Streams and Spring name the topic of a dead letter. */
 const originHeader = /^(weir|__connect|__streams)\.errors\.topic$|original[-_.]topic$/i;
 export const originsOf = (records: TopicRecord[]) => [

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import { plain, unknown } from '../fmt';
-import { piecesOf, shownCharsMax, shownOf, timeOf, toneOf, type Line } from '../log';
+import { piecesOf, restOf, shownCharsMax, shownOf, timeOf, toneOf, type Line } from '../log';
 import { fieldsOfLine, textOf } from '../loglines';
 import { useAnswer } from '../poll';
 import { localTime, placeOf, visible, type TopicRecord } from '../records';
@@ -95,9 +95,14 @@ function Row(props: Props & { record: LogRecord; hasLevels: boolean }) {
   };
   const fields = useMemo(() => fieldsOfLine(record, line), [record, line]);
   const { message, elsewhere } = shownOf(textOf(record), line, fields, columns, marker);
+  // In JSON, the message is often the least of it, as in "handled request".
+  const isJson = !!line && message !== textOf(record) && textOf(record).startsWith('{');
+  const rest = elsewhere ? elsewhere.join('=') : isJson && restOf(line, fields, columns);
   const time = record.event_time_ms ?? timeOf(record, line);
   const isOwn = record.event_time_ms !== undefined || typeof line?.time_ms === 'number';
-  const [day, clock] = localTime(time).split(' ');
+  // The node cannot read a date whose day and month could be swapped.
+  const unread = !isOwn && line?.time;
+  const [day, clock] = unread ? ['', visible(unread.slice(0, 40))] : localTime(time).split(' ');
   const rank = record.ranked_value;
   return (
     <>
@@ -109,7 +114,7 @@ function Row(props: Props & { record: LogRecord; hasLevels: boolean }) {
         )}
         <td class="log-time">
           {/* For the keyboard. Its click reaches the row. */}
-          <button aria-expanded={open} class={isOwn ? '' : 'written'} title={isOwn ? undefined : t('logWritten')}>
+          <button aria-expanded={open} {...(!isOwn && !unread && { class: 'written', title: t('logWritten') })}>
             <span class="muted">{day}</span> {clock}
           </button>
           {record.late && <span class="mark soft">{t('windowLateMark')}</span>}
@@ -128,10 +133,10 @@ function Row(props: Props & { record: LogRecord; hasLevels: boolean }) {
         ))}
         <td class="log-message">
           <Marked text={message} marker={marker} />
-          {elsewhere && (
+          {rest && (
             <span class="muted">
-              {`  ${visible(elsewhere[0])}=`}
-              <Marked text={elsewhere[1]} marker={marker} />
+              {'  '}
+              <Marked text={rest} marker={marker} />
             </span>
           )}
         </td>

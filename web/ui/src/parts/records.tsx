@@ -62,7 +62,7 @@ export function Records(props: { topic: string; partitions: number; total: Maybe
   if (!held || shown.current.search !== search) shown.current = { search, records: latest };
   const { records } = shown.current;
 
-  const { lines, format, isLog, settled } = useLines(topic, records.map(textOf));
+  const { lines, format, isLog, settled } = useLines(topic, records);
   // The hits of a search may all be lines without a time, as those of a stack trace are.
   const isSearchedText = format === 'text' && !!(query.contains || query.pattern) && !records.some((r) => r.key);
   const view = route.value.query.get('view') ?? (isLog || isSearchedText ? 'log' : 'records');

@@ -48,7 +48,7 @@ function Records(props: { title: string; found: Found; topic: string; children?:
     () => found.records.map((record) => ({ ...record, timestamp: record.event_time_ms, key: null, headers: [] })),
     [found],
   );
-  const { lines } = useLines(topic, records.map(textOf));
+  const { lines } = useLines(topic, records);
   const [choosing, setChoosing] = useState(false);
   const [columns, setColumns] = useState<string[]>([]);
   const body = (record: TopicRecord) => {
