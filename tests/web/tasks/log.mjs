@@ -135,6 +135,7 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
       .locator('.log-message', { hasText: /^502 GET \/cart$/ })
       .first()
       .waitFor();
+    await dialog.locator('.rows tr', { hasText: /20[.]00 %\d+ KiB/ }).waitFor();
     await press('Columns', dialog);
     await dialog.getByLabel('client').check();
     await dialog.locator('.log-field', { hasText: '10.0.0.' }).first().waitFor();

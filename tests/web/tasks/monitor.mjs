@@ -40,7 +40,7 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
 
     await tile('Error rate').getByText('6.67').waitFor();
     assert.equal(await tile('Records').textContent(), '3.0/s');
-    assert.match(await tile('Average request_time').textContent(), /^0[.]\d+$/, 'no unit');
+    assert.match(await tile('Average request_time').textContent(), /^\d+ms$/);
     assert.equal(await page.locator('.charts [data-chart]').count(), 8);
     await chart('Error rate')
       .locator('figcaption', { hasText: /error_rate_high > 5[.]00 %/ })
@@ -71,15 +71,13 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     await press('Save the rule');
     await press('Close');
     await chart('p95 of request_time')
-      .locator('figcaption', { hasText: 'access_monitor_p95_high > 0.3' })
+      .locator('figcaption', { hasText: 'access_monitor_p95_high > 300 ms' })
       .waitFor({ state: 'attached' });
     const texts = (await ruleFiles()).map((file) => file.text);
     assert.deepEqual([texts.length, texts.includes(before[0].text)], [2, true]);
     await until('the alert', async () =>
       (await get('/v1/alerts')).alerts.some((a) =>
-        /^p95 of request_time \(search\) is [\d.]+( m?s)?, above (0.3|300 ms) at \d\d:\d\d UTC/.test(
-          a.annotations.summary,
-        ),
+        /^p95 of request_time \(search\) is [\d.]+ ms, above 300 ms at \d\d:\d\d UTC/.test(a.annotations.summary),
       ),
     );
   });

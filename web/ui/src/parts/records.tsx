@@ -202,7 +202,7 @@ export function Records(props: { topic: string; partitions: number; total: Maybe
           </button>
           {records.length > 0 && (
             <>
-              {format && quiet(view === 'log' ? 'logAsRecords' : 'logAsLog', switchView)}
+              {quiet(view === 'log' ? 'logAsRecords' : 'logAsLog', switchView)}
               <button class="quiet" aria-expanded={choosing} onClick={() => setChoosing(!choosing)}>
                 {t('recColumns')}
               </button>

@@ -1,11 +1,15 @@
 // What lies behind a point of a job's chart: the windows that it stands for, and the rows of one of them.
 import { useState } from 'preact/hooks';
-import { int, plain, period } from '../fmt';
+import { amount, int, pct, period } from '../fmt';
 import type { PastRow } from '../frame';
+import { layoutOf } from '../layouts';
+import { useMeasure } from '../measure';
 import { askJob, caveatText, type Results } from '../past';
 import { useAnswer } from '../poll';
 import { highestFirst, rowOfKey, windowsOf } from '../standout';
+import { channel } from '../store';
 import { t } from '../strings';
+import type { JobView } from '../types';
 import type { Sought } from '../windowlink';
 import { Waiting } from './bits';
 import { Failure, Field } from './forms';
@@ -18,10 +22,16 @@ interface RowsProps {
   rows: PastRow[];
   chosen?: PastRow;
   column: string;
+  /** That of a monitor's value. */
+  unit?: string;
   choose: (row: PastRow) => void;
 }
 
-function Rows({ results: { keys, metrics }, rows, chosen, column, choose }: RowsProps) {
+function Rows({ results, rows, chosen, column, unit, choose }: RowsProps) {
+  const { keys, metrics } = results;
+  const { error_rate, sum, avg, p95, max } = layoutOf(results);
+  const textOf = (name: string, v: number | null) =>
+    name === error_rate ? pct(v) : amount(v, [sum, avg, p95, max].includes(name) ? unit : '');
   const { start_ms, end_ms } = chosen ?? rows[0];
   const classOf = (name: string) => (name === column ? 'n sought' : 'n');
   return (
@@ -55,7 +65,7 @@ function Rows({ results: { keys, metrics }, rows, chosen, column, choose }: Rows
                 )}
                 {r.mean.map((v, m) => (
                   <td key={m} class={classOf(metrics[m])} title={String(v)}>
-                    {plain(v === null ? v : Number(v))}
+                    {textOf(metrics[m], v === null ? v : Number(v))}
                   </td>
                 ))}
               </tr>
@@ -73,6 +83,7 @@ function Window({ sought }: { sought: Sought }) {
   const { value: results, error } = useAnswer(String(end), () =>
     askJob<Results>(sought, 'results', { from_ms: end - 1, to_ms: end }),
   );
+  const unit = useMeasure(channel('jobs').get<JobView>(`job/${sought.job}`))?.unit;
   if (!results && !error) return <Waiting />;
   // A link names its window, so its records do not depend on the rows, which the user may not be allowed to read.
   const unlisted = sought.start !== undefined && <WindowRecords sought={sought} />;
@@ -85,7 +96,7 @@ function Window({ sought }: { sought: Sought }) {
   return (
     <>
       {!row && <p class="notice">{[t('windowGone'), ...results.caveats.map(caveatText)].join(' ')}</p>}
-      {rows.length > 0 && <Rows {...{ results, rows, column }} chosen={row} choose={(r) => setKey(keyOf(r))} />}
+      {rows.length > 0 && <Rows {...{ results, rows, column, unit }} chosen={row} choose={(r) => setKey(keyOf(r))} />}
       {row ? (
         <WindowRecords sought={{ ...sought, key: keyOf(row), start: row.start_ms }} results={results} row={row} />
       ) : (
