@@ -5,7 +5,7 @@ weir_library(weir_manage HOT admin/manage/record_* admin/manage/ordered_scan adm
        services/mirror/assessment services/mirror/copier_feed services/mirror/reports services/mirror/watch
        drill/ack_log drill/ledger drill/load drill/relay drill/workload
   COLD cluster drill admin/backup admin/copy admin/manage services/console services/mirror
-  DEPS weir_client weir_s3)
+  DEPS weir_processor weir_client weir_s3)
 foreach(folder command admin/client cli loadgen)
   add_subdirectory(${folder})
 endforeach()

@@ -120,7 +120,7 @@ MAY_USE = {
     "tools/command": "",
     "tools/admin/client": f"{BASE} base/schema",
     "tools/cluster": BASE,  # local processes, for the command line and the drills
-    "tools/admin/manage": f"{BASE} base/http base/schema tools/admin/client tools/cluster",
+    "tools/admin/manage": f"{BASE} base/http base/schema processor/formats/lines tools/admin/client tools/cluster",
     "tools/drill": f"{BASE} tools/admin/client tools/cluster tools/admin/manage",
     "tools/services/console": f"{SERVICE} base/schema tools/admin/client tools/cluster tools/drill tools/admin/manage",
     "tools/admin/copy": f"{SERVICE} base/http base/schema tools/admin/client tools/admin/manage",

@@ -80,16 +80,6 @@ std::string find_header(const Voters& voters) {
   return best;
 }
 
-/// Many programs begin a line as syslog does, but go on with a level.
-bool is_surely_syslog(const LineFields& fields) {
-  if (fields.find("level")) return true;
-  const LineFields::Field *host = fields.find("host"), *program = fields.find("program");
-  if (!program || !level_of_word(program->value).empty()) return false;
-  if (!host) return fields.find("pid") != nullptr;
-  static const RE2 kHost(R"(\w[\w.:-]*)");
-  return RE2::FullMatch(host->value, kHost) && level_of_word(host->value).empty();
-}
-
 SampledFormat recognise_kind(const Voters& voters) {
   const auto has_pairs = [](const LineFields& fields) { return fields.all().size() > 2; };
   if (voters.is_most(voters.count({.kind = SampledFormat::json}))) return SampledFormat::json;

@@ -178,6 +178,15 @@ bool split_syslog(std::string_view line, LineFields& out) {
   return true;
 }
 
+bool is_surely_syslog(const LineFields& fields) {
+  if (fields.find("level")) return true;
+  const LineFields::Field *host = fields.find("host"), *program = fields.find("program");
+  if (!program || !level_of_word(program->value).empty()) return false;
+  if (!host) return fields.find("pid") != nullptr;
+  static const RE2 kHost(R"(\w[\w.:-]*)");
+  return RE2::FullMatch(host->value, kHost) && level_of_word(host->value).empty();
+}
+
 bool split_logfmt(std::string_view line, LineFields& out) {
   for (bool is_first = true; !line.empty() && out.all().size() < kLineFieldsMax; is_first = false) {
     const std::string_view key = line.substr(0, line.find_first_of("= \""));

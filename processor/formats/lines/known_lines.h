@@ -13,6 +13,8 @@ namespace weir::processor {
 bool split_combined(std::string_view line, LineFields& out);
 /// RFC 3164, RFC 5424, and what rsyslog writes to files.
 bool split_syslog(std::string_view line, LineFields& out);
+/// Whether the fields of split_syslog() are plausible. Many programs begin a line in that way, but go on with a level.
+bool is_surely_syslog(const LineFields& fields);
 bool split_logfmt(std::string_view line, LineFields& out);
 bool split_json(std::string_view line, LineFields& out);
 /// What containerd and CRI-O write for Kubernetes. It gets the fields that Docker has: `time`, `stream` and `log`.

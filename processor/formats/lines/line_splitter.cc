@@ -216,4 +216,22 @@ std::string LineSplitter::as_json() const {
   return out + "}";
 }
 
+std::string guessed_line_fields(std::string_view line) {
+  line = without_line_end(line);
+  JsonReader json(line);
+  if (JsonReader(line).accept('{') || (json.skip_value() && json.at_end())) return {};
+  LineFields fields;
+  const auto fits = [&fields](bool is_split) {
+    if (!is_split) fields.forget();
+    return is_split;
+  };
+  if (!fits(split_combined(line, fields)) && !fits(split_syslog(line, fields) && is_surely_syslog(fields)) &&
+      !fits(split_logfmt(line, fields)))
+    split_text(line, fields);
+  std::string out;
+  for (const LineFields::Field& field : fields.all())
+    LineSplitter::append_member(out += out.empty() ? '{' : ',', field);
+  return out + "}";
+}
+
 }  // namespace weir::processor

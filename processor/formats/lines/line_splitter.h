@@ -63,4 +63,7 @@ class LineSplitter {
   bool is_unwrapped_ = false;
 };
 
+/// The fields of one line as a JSON object, by the format that this line alone suggests. Empty if it is JSON itself.
+std::string guessed_line_fields(std::string_view line);
+
 }  // namespace weir::processor

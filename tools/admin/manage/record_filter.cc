@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/schema/json_tree.h"
+#include "processor/formats/lines/line_splitter.h"
 #include "tools/admin/manage/errors.h"
 
 namespace weir::manage {
@@ -315,8 +316,13 @@ bool RecordFilter::matches(const wire::RecordView& record) const {
            (decoded.key && occurs_in(*pattern, shown.key)) || (decoded.value && occurs_in(*pattern, shown.value)) ||
            std::ranges::any_of(headers, [&](const auto& header) { return occurs_in(*pattern, header.value); });
   };
-  const auto holds = [&](const FieldCondition& f) { return shown.value && value_has(as_string(*shown.value), f); };
-  return std::ranges::all_of(c.patterns, occurs) && std::ranges::all_of(c.fields, holds);
+  if (!std::ranges::all_of(c.patterns, occurs)) return false;
+  if (c.fields.empty() || !shown.value) return c.fields.empty();
+  const auto all_hold = [&](std::string_view json) {
+    return std::ranges::all_of(c.fields, [&](const FieldCondition& field) { return value_has(json, field); });
+  };
+  const std::string_view value = as_string(*shown.value);
+  return all_hold(value) || (!value.starts_with('{') && all_hold(processor::guessed_line_fields(value)));
 }
 
 }  // namespace weir::manage

@@ -33,6 +33,17 @@ TEST(RecordFilter, FieldsAreComparedExactly) {
   EXPECT_FALSE(passes({.fields = {"a"}}, {}));
 }
 
+TEST(RecordFilter, FindsTheFieldsOfALineOfText) {
+  const auto has = [](const char* line, const char* field) { return passes({.fields = {field}}, {{}, line, 0, {}}); };
+  const char* web = R"(10.0.0.1 - - [06/May/2024:15:08:09 +0800] "GET /200 HTTP/1.1" 502 200)";
+  EXPECT_TRUE(has(web, "status>=500"));
+  EXPECT_FALSE(has(web, "status=200"));
+  EXPECT_TRUE(has("May  6 07:08:09 web sshd[12]: a", "program=sshd"));
+  EXPECT_TRUE(has("at=a ms=12", "ms>9"));
+  EXPECT_TRUE(has("2024-05-06T07:08:09Z SEVERE main: a", "level=error"));
+  EXPECT_FALSE(has(R"(["ERROR"])", "level=error"));
+}
+
 TEST(RecordFilter, DamagedJsonIsHarmless) {
   std::mt19937 random(2);
   for (int round = 0; round < 500; ++round) {
