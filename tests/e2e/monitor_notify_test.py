@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import subprocess
 import tempfile
 import threading
 import time
@@ -69,5 +70,50 @@ def notify():
         assert not [text for text in said if TOKEN in text]
 
 
+def web_log(statuses):
+    """The requests to shop.test have these statuses. With a second site, the host is worth being a key."""
+    requests = [("shop.test", status) for status in statuses] + [("blog.test", 200)]
+    when = time.strftime("%d/%b/%Y:%H:%M:%S +0000", time.gmtime(time.time() - 30))
+    return "".join(f'{host} 10.0.0.1 - - [{when}] "GET / HTTP/1.1" {status} 100 "-" "curl"\n' for host, status in requests)
+
+
+def one_command():
+    """A file leads to an alert with --follow, --auto and --notify. The command goes on, so `ps` must not show its URL."""
+    with Cluster(1) as cluster, tempfile.TemporaryDirectory() as folder, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Chat) as chat:
+        chat.got = []
+        threading.Thread(target=chat.serve_forever, daemon=True).start()
+        pathlib.Path(folder, "access.log").write_text(web_log([502] * 9 + [200] * 91))
+        command = [WEIR, "monitor", "add", "access", "--follow", "access.log", "--state", "position", "--auto", "--window", "10s",
+                   "--notify", f"http://127.0.0.1:{chat.server_port}/services/T0/B0/{TOKEN}", "-b", cluster.bootstrap]
+        with subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL) as follower:
+            try:
+                wait_for("the alert", 90, lambda: len(chat.got) > 1 or follower.poll() is not None)
+                assert follower.poll() is None, follower.returncode
+                shown = pathlib.Path(f"/proc/{follower.pid}/cmdline").read_text()
+            finally:
+                follower.kill()
+        assert "9 % of the requests to shop.test failed" in chat.got[1][1]["attachments"][0]["text"], chat.got
+        assert "--notify" in shown and TOKEN not in shown, shown
+
+
+def auto():
+    """--auto takes a suggestion only where the user has made no choice, and also looks inside a wrapper."""
+    with Cluster(1) as cluster, tempfile.TemporaryDirectory() as folder:
+        def choices(topic, *options):
+            run([WEIR, "monitor", "add", topic, "--auto", *options, "--to", folder, "-b", cluster.bootstrap])
+            monitors = json.loads(get(cluster, 1, "/v1/monitors"))["monitors"]
+            chosen = next(monitor["choices"] for monitor in monitors if monitor["choices"]["topic"] == topic)
+            return [chosen[name] for name in ("in", "by", "value", "unit", "error", "alerts", "min_records")]
+
+        log = web_log([200, 404, 502])
+        wrapped = "".join(json.dumps({"log": line, "stream": "stdout"}) + "\n" for line in log.splitlines(keepends=True))
+        for topic, lines in (("plain", log), ("docker", wrapped)):
+            run([WEIR, "produce", topic, "-b", cluster.bootstrap], input=lines)
+        chosen = choices("docker")
+        assert chosen == ["log", ["host"], "bytes", "bytes", "status >= 500", ["error_rate > 0.05"], 20], chosen
+        chosen = choices("plain", "--by", "path", "--value", "status", "--error", "status = 404", "--alert", "error_rate > 0.5", "--min-records", "2")
+        assert chosen == ["", ["path"], "status", "", "status = 404", ["error_rate > 0.5"], 2], chosen
+
+
 if __name__ == "__main__":
-    main([notify])
+    main([notify, one_command, auto])
