@@ -84,7 +84,8 @@ def one_command():
         threading.Thread(target=chat.serve_forever, daemon=True).start()
         pathlib.Path(folder, "access.log").write_text(web_log([502] * 9 + [200] * 91))
         command = [WEIR, "monitor", "add", "access", "--follow", "access.log", "--state", "position", "--auto", "--window", "10s",
-                   "--notify", f"http://127.0.0.1:{chat.server_port}/services/T0/B0/{TOKEN}", "-b", cluster.bootstrap]
+                   "--notify", f"http://127.0.0.1:{chat.server_port}/services/T0/B0/{TOKEN}", "-b", cluster.bootstrap,
+                   "--notify", f"{cluster.http(1)}/no-such-hook"]  # its test message fails
         with subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL) as follower:
             try:
                 wait_for("the alert", 90, lambda: len(chat.got) > 1 or follower.poll() is not None)

@@ -231,7 +231,11 @@ Status monitor_topic(MonitorAddArgs args) {
   else
     print_outcome(draft, script_file, running.rules().empty() ? "" : rules_file);
   if (!json && !args.dry_run) args.notify.print(client, draft.name);
-  return args.notify.outcome();
+  Status notified = args.notify.outcome();
+  if (notified || args.follow.files.empty()) return notified;
+  // An outage of the chat must not stop the lines.
+  fmt::print(stderr, "weir: {}\n", printable(notified.error().detail));
+  return {};
 }
 
 }  // namespace
