@@ -5,6 +5,7 @@
 #include "base/service/partitions.h"
 #include "processor/formats/result_reader.h"
 #include "processor/formats/schema_source.h"
+#include "processor/functions/user_function.h"
 #include "processor/job/arrival_order.h"
 #include "processor/job/found_records.h"
 #include "processor/job/piece_reader.h"

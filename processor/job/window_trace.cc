@@ -23,6 +23,7 @@ void trace_keys(const CalcNode& calc, WindowTrace& trace) {
 
 void trace_terms(const CalcNode& calc, WindowTrace& trace) {
   std::vector<ColumnTerms> terms;
+  terms.reserve(calc.columns.size());
   for (const ExprPtr& e : calc.columns) terms.push_back(e ? terms_of(*e, trace.terms) : ColumnTerms());
   trace.terms = std::move(terms);
 }

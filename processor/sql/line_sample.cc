@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "base/text/utf8.h"
 #include "processor/expr/log_time.h"
 #include "processor/formats/lines/free_text.h"
 #include "processor/formats/lines/line_splitter.h"

@@ -35,7 +35,7 @@ class Bottleneck {
 
  private:
   Duration draw_latency() {
-    const auto spread = static_cast<uint64_t>(2 * jitter_percent + 1);
+    const auto spread = 2 * static_cast<uint64_t>(jitter_percent) + 1;
     return latency * (100 - jitter_percent + static_cast<int>(random_.below(spread))) / 100;
   }
   static Duration at(uint64_t per_second, uint64_t amount) {

@@ -79,6 +79,7 @@ std::string unused_name(const std::string& name, const std::set<std::string>& ta
 std::string chart_summary(const ChartRuleRequest& request, const RuledValues& values, const Threshold& threshold) {
   const std::string unit = request.percent ? "%" : values.unit;
   std::vector<std::string> keys;
+  keys.reserve(values.table.keys.size());
   for (const std::string& key : values.table.keys) keys.push_back("{{ " + key_in_template(key) + " }}");
   const std::pair<std::string_view, std::string> parts[] = {
       {"{what}", text_in_template(request.title.empty() ? request.column + request.expr : request.title) +

@@ -45,6 +45,7 @@ std::string behind_column(const std::string& script, size_t limit = 100) {
 
 TEST(ColumnCause, ACountSelectsAsManyRecordsAsTheJobHasCounted) {
   std::vector<QueryRun::Record> records;
+  records.reserve(std::size(kRequests));
   for (const std::string& value : kRequests) records.push_back({"t", 0, value});
   for (const auto& [expression, count, offsets] : std::vector<std::tuple<std::string, int, std::string>>{
            {"COUNT(*) FILTER (WHERE status >= 500)", 2, "1 4"},

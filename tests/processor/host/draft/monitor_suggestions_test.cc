@@ -30,6 +30,7 @@ int suggested_errors(const Members& sampled, const Members& later) {
   std::vector<std::string> lines;
   for (const std::string& members : later) lines.push_back("{" + members + "}");
   std::vector<JobCore::Record> records;
+  records.reserve(lines.size());
   for (const std::string& line : lines) records.push_back({std::ssize(records), line, false, {}, kSuggestedAtMs});
   EXPECT_TRUE(core.add_records(0, 0, records));
   const std::string row = core.take_output().at(0).value;
