@@ -156,7 +156,7 @@ def hanging_server():
             say(f"{proxy.name}: {told_at - proxy.first_failure:.1f} s after the first failure's line: {alert['annotations']['summary']}")
             assert told_at - proxy.first_failure <= 2 * WINDOW_S
             link = urllib.parse.parse_qs(urllib.parse.urlsplit(alert["generatorURL"]).query)
-            assert link["start"][0] in alert["annotations"]["summary"] and link["column"] == ["error_rate"], alert
+            assert f"at {link['start'][0][11:19]} UTC" in alert["annotations"]["summary"] and link["column"] == ["error_rate"], alert
         for proxy in proxies:
             job = f"{proxy.name}_monitor"
             wait_for(f"all lines of {proxy.name}", 60, lambda p=proxy, job=job: on_the_wall(cluster, job, "records") == len(p.requests), every=1)
