@@ -111,7 +111,7 @@ class Comparison {
       if (name == "CURRENT_WATERMARK" ||
           std::ranges::any_of(stamped_functions(), [&](const Function& f) { return name == f.name; }))
         continue;
-      if (name == "LOG_TIME" || name == "LOG_NUMBER") continue;  // Flink lacks them, so there is nothing to record
+      if (name.starts_with("LOG_")) continue;  // Flink lacks the functions for logs, so there is nothing to record
       if (!RE2::PartialMatch(compared_, " " + name + R"((\(|\[| [b'V]))"))
         report(name + " has no recording; add it to generate.py");
     }
