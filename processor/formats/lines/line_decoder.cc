@@ -1,13 +1,14 @@
 #include "processor/formats/lines/line_decoder.h"
 
-#include <cstring>
+#include "base/text/json_text.h"
+#include "processor/expr/text.h"
 
 namespace weir::processor {
 
 LineDecoder::LineDecoder(const JsonFormat& format, const LineFormat& lines, const std::vector<RecordField>& fields,
                          size_t value_count, const std::vector<int>& wanted)
     : takes_all_(format.ignore_parse_errors), splitter_(lines), json_(format, fields, value_count, wanted) {
-  for (const RecordField& field : fields) names_.push_back(field.name);
+  for (const RecordField& field : fields) members_.push_back({field.name, "," + json_text(field.name) + ":"});
 }
 
 RecordDecoder::Outcome LineDecoder::decode(std::string_view value, size_t /*readable*/, size_t row) {
@@ -20,18 +21,22 @@ RecordDecoder::Outcome LineDecoder::decode(std::string_view value, size_t /*read
     failure_ = splitter_.misfit();
     return Outcome::failed;
   }
-  object_.assign(1, '{');
-  for (const std::string& name : names_) {
-    const LineFields::Field* field = splitter_.fields().find(name);
+  object_.clear();
+  for (const Member& member : members_) {
+    const LineFields::Field* field = splitter_.fields().find(member.name);
     if (!field) continue;
-    if (object_.size() > 1) object_ += ',';
-    LineSplitter::append_member(object_, *field);
+    object_ += member.start;
+    if (field->is_json)
+      object_ += field->value;
+    else
+      append_json_string(object_, field->value);
   }
+  if (object_.empty()) object_ += ',';
+  object_[0] = '{';
   object_ += '}';
-  auto* kept = reinterpret_cast<char*>(objects_.allocate(object_.size() + kPaddingBytes));
-  std::memcpy(kept, object_.data(), object_.size());
-  std::memset(kept + object_.size(), 0, kPaddingBytes);
-  return json_.decode({kept, object_.size()}, object_.size() + kPaddingBytes, row);
+  const size_t size = object_.size();
+  object_.append(kPaddingBytes, '\0');
+  return json_.decode(objects_.copy(object_).substr(0, size), object_.size(), row);
 }
 
 void LineDecoder::clear() {

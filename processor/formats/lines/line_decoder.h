@@ -25,10 +25,16 @@ class LineDecoder final : public RecordDecoder {
   const std::string& failure() const override { return failure_.empty() ? json_.failure() : failure_; }
 
  private:
+  /// A column of the table.
+  struct Member {
+    std::string name;
+    std::string start;  // ,"name":
+  };
+
   const bool takes_all_;
   LineSplitter splitter_;
   JsonDecoder json_;
-  std::vector<std::string> names_;  // the table's
+  std::vector<Member> members_;
   std::string object_, failure_;
   Arena objects_;
 };

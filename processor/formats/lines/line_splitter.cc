@@ -63,6 +63,10 @@ void join_date_and_time(LineFields& fields) {
   if (!time.empty()) fields.add("datetime", fields.keep(fmt::format("{} {}", date, time)));
 }
 
+void append_member(std::string& out, const LineFields::Field& field) {
+  out += json_text(field.name) + ":" + (field.is_json ? std::string(field.value) : json_text(field.value));
+}
+
 std::vector<std::string_view> usual_fields(LineKind kind) {
   if (kind == LineKind::text) return {"time", "level", "message"};
   if (kind == LineKind::syslog) return {"time", "host", "program", "pid", "message"};
@@ -190,19 +194,6 @@ std::string LineSplitter::misfit() const {
   return fmt::format("its line does not have the format '{}'", format_.kind_name());
 }
 
-void LineSplitter::append_member(std::string& out, const LineFields::Field& field) {
-  out += '"';
-  append_json_escaped(out, field.name);
-  out += "\":";
-  if (field.is_json) {
-    out += field.value;
-    return;
-  }
-  out += '"';
-  append_json_escaped(out, field.value);
-  out += '"';
-}
-
 std::string LineSplitter::as_json() const {
   std::string out = "{";
   const auto append = [&out](const LineFields::Field& field) {
@@ -229,8 +220,7 @@ std::string guessed_line_fields(std::string_view line) {
       !fits(split_logfmt(line, fields)))
     split_text(line, fields);
   std::string out;
-  for (const LineFields::Field& field : fields.all())
-    LineSplitter::append_member(out += out.empty() ? '{' : ',', field);
+  for (const LineFields::Field& field : fields.all()) append_member(out += out.empty() ? '{' : ',', field);
   return out + "}";
 }
 

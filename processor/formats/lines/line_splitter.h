@@ -43,8 +43,6 @@ class LineSplitter {
   /// Why it was a misfit.
   std::string misfit() const;
 
-  /// Appends `"name":value`.
-  static void append_member(std::string& out, const LineFields::Field& field);
   /// All fields as a JSON object. Those that a line of this format may have are null.
   std::string as_json() const;
 
