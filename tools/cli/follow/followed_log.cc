@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text/counts.h"
+#include "base/util/check.h"
 #include "tools/cli/follow/rotated_names.h"
 
 namespace weir::follow {
@@ -77,6 +78,17 @@ void FollowedLog::look(int64_t now_ms) {
   if (!refresh_files() || was_empty != is_empty() || FileIdentity::at(path_) != at_path_) must_scan_ = true;
   if ((is_unsettled_ || was_empty) && now_ms - scanned_ms_ >= kScanMs) must_scan_ = true;
   if (must_scan_) must_scan_ = !scan(now_ms);
+  check_invariants();
+}
+
+void FollowedLog::check_invariants() const {
+  if (must_scan_) return;
+  CHECK(has_begun_, "a log is read before its first scan");
+  CHECK(wanted_.empty(), "rotated files would be read a second time", wanted_.size());
+  CHECK(std::ranges::all_of(generations_, [](const Generation& g) { return g.file != nullptr; }),
+        "a generation is read before its file is found");
+  CHECK(std::ranges::is_partitioned(generations_, [](const Generation& g) { return !g.is_current; }),
+        "a rotated file would be read after the current one");
 }
 
 bool FollowedLog::refresh_files() {
@@ -178,6 +190,7 @@ bool FollowedLog::scan(int64_t now_ms) {
 bool FollowedLog::find_again(Generation& generation, std::vector<Candidate>& candidates,
                              std::unique_ptr<LogFile>& current) {
   using Match = Generation::Match;
+  CHECK(!generation.file, "a generation that has its file is sought");
   const FilePosition lost = generation.lost;
   const auto resumes_in_own = [&](std::unique_ptr<LogFile>& file) {
     return file && generation.is_inode_of(file->identity()) && generation.resume_in(file) == Match::same;
@@ -268,6 +281,7 @@ bool FollowedLog::settle_last_line(size_t index, int64_t now_ms, Lines& out) {
 }
 
 void FollowedLog::close_finished(size_t read_count, int64_t now_ms) {
+  CHECK(read_count <= generations_.size(), "more files were read than there are", read_count);
   for (size_t i = read_count; i-- > 0;) {
     const Generation& generation = generations_[i];
     const size_t newer = generations_.size() - i - 1;

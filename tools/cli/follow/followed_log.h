@@ -44,6 +44,7 @@ class FollowedLog {
     std::unique_ptr<LogFile> file;  // null once a generation has taken it
   };
 
+  void check_invariants() const;
   /// Returns false if a file was truncated.
   bool refresh_files();
   std::vector<Entry> list_directory() const;
