@@ -53,6 +53,9 @@ class RecordDecoder {
   /// By index in the table; null for columns that were not requested.
   virtual const std::vector<const Vector*>& columns() const = 0;
   virtual const std::string& failure() const = 0;
+
+  /// Lets a log whose entries have two lines keep the first one there until the second comes; see LineSplitter.
+  virtual void keep_first_line_in(std::string* /*first_line*/) {}
 };
 
 }  // namespace weir::processor

@@ -49,6 +49,7 @@ class TableReader {
   bool lacks_old_row() const { return value_->lacks_old_row(); }
   bool has_misfit() const { return value_->has_misfit(); }
   bool is_indented() const { return value_->is_indented(); }
+  void keep_first_line_in(std::string* first_line) { value_->keep_first_line_in(first_line); }
   bool has_more() const { return value_->has_more(); }
   Outcome decode_next(size_t row) {
     if (needs_parts()) read_parts(row);

@@ -93,8 +93,15 @@ class Intake::Slot {
                                         intake_.job_.inputs[static_cast<size_t>(piece.input)], intake_.job_.zone.get(),
                                         intake_.options_.skip, on_error);
     if (piece.stored) load(piece);  // the worker that reads the batches decodes them: they are in its cache
-    reader.begin(loaded(piece));
+    reader.begin(loaded(piece), first_line_before(piece));
     return reader;
+  }
+
+  /// No worker reads ahead in a job that joins lines, so the partition has come up to the piece.
+  std::string_view first_line_before(const Piece& piece) const {
+    const auto index = static_cast<size_t>(piece.input);
+    if (!intake_.job_.inputs[index].table.joins_lines()) return {};
+    return intake_.partitions_[index][static_cast<size_t>(piece.partition)].first_line;
   }
 
   void load(const Piece& piece) {
@@ -311,6 +318,7 @@ std::vector<Intake::Task> Intake::plan_tasks(const std::vector<Piece>& pieces, b
 
 std::optional<RowLane::Failure> Intake::take(const std::vector<FetchedBatches>& fetched, bool share,
                                              const std::function<bool()>& on_step) {
+  share = share && std::ranges::none_of(job_.inputs, [](const InputPlan& in) { return in.table.joins_lines(); });
   const std::vector<Piece> pieces = in_turns(cut(fetched));
   const std::vector<Task> tasks = plan_tasks(pieces, share);
   for (int& rounds : backoff_rounds_) rounds = std::max(0, rounds - 1);

@@ -384,6 +384,7 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
       if (!job_->inputs[i].table.continues_lines()) continue;
       out.i64(p.continued.since_ms);
       out.i64(p.continued.unindented);
+      if (job_->inputs[i].table.joins_lines()) out.string(p.first_line);
     }
     if (job_->inputs[i].table.source.max_wait_ms > 0) out.i64(watermark_ceiling());
   }
@@ -427,6 +428,7 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
       const Offset backlog_end = written.holds_backlog ? in.i64() : 0;
       if (job_->inputs[i].table.source.holds_backlog) progress.backlog_end = backlog_end;
       if ((writer ? *writer : *job_).inputs[i].table.continues_lines()) progress.continued = {in.i64(), in.i64()};
+      if ((writer ? *writer : *job_).inputs[i].table.joins_lines()) progress.first_line = in.string();
       partitions.push_back(progress);
     }
     if (has_wait) set_watermark_ceiling(in.i64());

@@ -32,8 +32,9 @@ PieceReader::PieceReader(int input, const InputPlan& plan, const TimeZone* zone,
                          OnError on_error)
     : input_(input), plan_(plan), zone_(zone), skip_(skip), on_error_(on_error) {}
 
-void PieceReader::begin(const Piece& piece) {
+void PieceReader::begin(const Piece& piece, std::string_view first_line) {
   piece_ = &piece;
+  first_line_ = first_line;
   next_batch_ = at_ = used_ = value_bytes_ = 0;
   open_.clear();
   values_.clear();
@@ -64,6 +65,8 @@ DecodedRows& PieceReader::next_rows() {
   rows.watermark = nullptr;
   rows.unreadable.clear();
   rows.continued.clear();
+  rows.first_line = first_line_;
+  if (joins_lines_) rows.reader.keep_first_line_in(&first_line_);
   std::fill(rows.deletes.begin(), rows.deletes.end(), uint8_t{0});
   return rows;
 }
@@ -211,10 +214,14 @@ void PieceReader::decode_records(size_t batches_max) {
       if (run == room) continue;
     }
     const Offset offset = offsets_[at_];
-    if (some_skipped && skips(offset, offset + 1))
-      ++rows->skipped, ++rows->dropped;
-    else if (!decode(*rows))
+    if (some_skipped && skips(offset, offset + 1)) {
+      ++rows->skipped;
+      ++rows->dropped;
+      first_line_.clear();  // It may be the reason, and would break the next record, too.
+    } else if (!decode(*rows)) {
       return;
+    }
+    if (joins_lines_) rows->first_line = first_line_;
     ++at_;
   }
 }

@@ -54,6 +54,7 @@ struct DecodedRows {
   Selection readable;                 // the rows that count
   std::vector<std::pair<Offset, std::string>> unreadable;  // records that are set aside, and why
   std::vector<ContinuedLine> continued;
+  std::string first_line;  // the partition's, after these records
   std::vector<uint16_t> readable_rows;
 };
 
@@ -77,8 +78,9 @@ class PieceReader {
   PieceReader(int input, const InputPlan& plan, const TimeZone* zone, const std::vector<RecordRange>& skip,
               OnError on_error);
 
-  /// Begins a piece. Its bytes must stay valid while its rows are used.
-  void begin(const Piece& piece);
+  /// Begins a piece. Its bytes must stay valid while its rows are used. If the table joins lines, `first_line` is the
+  /// one that the records before the piece have left waiting.
+  void begin(const Piece& piece, std::string_view first_line = {});
   /// Decodes up to `batches_max` batches of rows, which replace those of the last call.
   void read(size_t batches_max);
   /// Whether there is more to read() in the piece.
@@ -107,6 +109,7 @@ class PieceReader {
   const TimeZone* const zone_;
   const std::vector<RecordRange>& skip_;
   const OnError on_error_;
+  const bool joins_lines_ = plan_.table.joins_lines();
 
   const Piece* piece_ = nullptr;
   size_t next_batch_ = 0;
@@ -119,6 +122,7 @@ class PieceReader {
   size_t at_ = 0;  // the next one
   TableReader::RecordParts parts_;
   bool within_record_ = false;  // the last rows' reader holds the rest of the record's rows
+  std::string first_line_;
   Offset reached_ = 0;
   size_t value_bytes_ = 0;
   std::optional<Failure> failure_;

@@ -132,6 +132,7 @@ bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionPr
   const size_t n = from.count;
   if (n == 0) {
     follow_continued_lines(piece, from, progress.continued);
+    progress.first_line = from.first_line;
     rows_skipped += from.skipped;
     rows_dropped += from.dropped;
     rows_set_aside += std::ssize(from.unreadable);
@@ -151,6 +152,7 @@ bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionPr
   }
   progress = std::move(after);
   follow_continued_lines(piece, from, progress.continued);
+  progress.first_line = from.first_line;
   progress.next_offset = std::max(progress.next_offset, from.offsets[n - 1] + 1);
   if (progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
   rows_in += static_cast<int64_t>(rows.rows.count);

@@ -1,6 +1,7 @@
 #include "processor/job/window_search.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/service/partitions.h"
 #include "processor/formats/result_reader.h"
@@ -110,7 +111,7 @@ class WindowSearch final : public TopicSearch {
     wire::BatchIterator each(batches.bytes());
     while (const auto batch = each.next()) piece.batches.push_back(*batch);
     const int64_t found_before = counted_.count() + late_.count();
-    for (reader_.begin(piece); reader_.more();) {
+    for (reader_.begin(piece, first_lines_[partition]); reader_.more();) {
       reader_.read(1);
       for (size_t i = 0; i < reader_.size(); ++i) take_rows(partition, reader_.rows(i), at);
     }
@@ -121,6 +122,7 @@ class WindowSearch final : public TopicSearch {
   }
 
   void take_rows(PartitionId partition, const DecodedRows& decoded, Partition& at) {
+    first_lines_[partition] = decoded.first_line;
     decoded.readable.each([&](size_t i) {
       watermark_before_[i] = replay_.watermark(partition);
       if (decoded.watermark->null[i]) return;
@@ -241,6 +243,7 @@ class WindowSearch final : public TopicSearch {
   const RegistryOptions* const registry_;
   const std::vector<RecordRange> no_skips_;
   PieceReader reader_;
+  std::map<PartitionId, std::string> first_lines_;  // see PartitionProgress
   std::vector<WindowStep> to_window_, to_key_;
   Evaluator input_time_, time_;  // before and behind to_window_
   const Table& output_;

@@ -93,7 +93,12 @@ Envelope Table::envelope() const {
 
 bool Table::continues_lines() const {
   const auto* json = std::get_if<JsonFormat>(&format);
-  return json && json->lines && json->lines->has_times;
+  return joins_lines() || (json && json->lines && json->lines->has_times);
+}
+
+bool Table::joins_lines() const {
+  const auto* json = std::get_if<JsonFormat>(&format);
+  return json && json->lines && json->lines->kind == LineFormat::Kind::two_line;
 }
 
 bool Table::logs_changes() const {

@@ -211,6 +211,8 @@ struct Table {
   bool has_files() const { return has_connector("filesystem"); }
   /// Whether a record may belong to the one before it; see job/continued_lines.h.
   bool continues_lines() const;
+  /// Whether a row may be made of two records, so that those of a partition must be decoded in their order.
+  bool joins_lines() const;
   /// Whether the rows of its records change those before them.
   bool gives_changes() const { return upsert || envelope() != Envelope::none; }
   /// Whether it takes changing rows without a key: each change, also a row that is taken back, is written by itself.

@@ -34,7 +34,7 @@ constexpr KnownOption kFormatOptions[] = {
     {"json.map-null-key.mode", nullptr, kNoNullKeys},
     {"json.map-null-key.literal", nullptr, kNoNullKeys},
     {"log.lines", nullptr,
-     "`combined`, `syslog`, `logfmt`, `csv`, `json` or `text` (the default): [how a line is "
+     "`combined`, `syslog`, `logfmt`, `csv`, `json`, `two-line` or `text` (the default): [how a line is "
      "split](../monitor/log-formats.md). Not in Flink"},
     {"log.pattern", nullptr, "instead: a regular expression, each of whose named groups is a field"},
     {"log.header", nullptr, "for `csv`: the line with the names"},
@@ -142,10 +142,9 @@ Status apply_log(const ast::Option& o, std::string_view key, JsonFormat& f, Line
   if (names_kind && lines.kind != LineFormat::Kind::text)
     return sql_error(o.key_at, "'log.lines' and 'log.pattern' exclude each other");
   if (key == "log.lines") {
-    const auto& names = LineFormat::kKindNames;
-    const auto* found = std::ranges::find(names, o.value);
-    if (found == std::end(names)) return bad_value(o, {std::begin(names), std::end(names)});
-    lines.kind = static_cast<LineFormat::Kind>(found - std::begin(names));
+    const std::optional<LineFormat::Kind> kind = LineFormat::kind_named(o.value);
+    if (!kind) return bad_value(o, {std::begin(LineFormat::kKindNames), std::end(LineFormat::kKindNames)});
+    lines.kind = *kind;
   } else if (key == "log.pattern") {
     lines.kind = LineFormat::Kind::pattern;
     lines.pattern = o.value;

@@ -23,7 +23,7 @@ using SampledFormat = LineFormat::Kind;
 constexpr size_t kLinesBeforeHeaderMax = 3;
 constexpr size_t kHeaderBytesMax = 8192;
 
-bool shows_time(std::string_view line) { return !find_time(line, 256).empty(); }
+bool shows_time(std::string_view line) { return !find_time(line, LineSplitter::kAnyTimeStartMax).empty(); }
 
 /// The lines inside the records that could begin an event, and apart from them those that could be a header.
 struct Voters {
@@ -81,11 +81,31 @@ std::string find_header(const Voters& voters) {
   return best;
 }
 
+/// Whether most lines with a time lack a level, and the line after them begins with one.
+bool has_two_line_entries(const Voters& voters) {
+  LineFields fields;
+  int64_t entries = 0, completed = 0;
+  bool lacks_level = false;
+  for (const std::string& line : voters.all) {
+    if (std::exchange(lacks_level, false) && !leading_level(line).level.empty()) {
+      ++completed;
+      continue;
+    }
+    fields.clear();
+    split_text(line, fields);
+    if (!fields.find("time")) continue;
+    ++entries;
+    lacks_level = !fields.find("level");
+  }
+  return 2 * completed > entries;
+}
+
 SampledFormat recognise_kind(const Voters& voters) {
   const auto has_pairs = [](const LineFields& fields) { return fields.all().size() > 2; };
   if (voters.is_most(voters.count({.kind = SampledFormat::json}))) return SampledFormat::json;
   if (voters.is_most(voters.count({.kind = SampledFormat::combined}))) return SampledFormat::combined;
   if (voters.is_most(voters.count({.kind = SampledFormat::syslog}, is_surely_syslog))) return SampledFormat::syslog;
+  if (has_two_line_entries(voters)) return SampledFormat::two_line;
   // The time of the audit log is no field of its own.
   const auto is_audit = [](const std::string& line) { return line.find(" msg=audit(") != std::string::npos; };
   if (voters.is_most(voters.count({.kind = SampledFormat::logfmt}, has_pairs)) &&
@@ -115,6 +135,7 @@ LineFormat LineSample::recognise(const std::string& in) const {
 }
 
 LineFormat LineSample::complete(LineFormat format) const {
+  if (format.kind == SampledFormat::two_line) return format;
   const Voters voters(lines_, format.in);
   if (format.kind == SampledFormat::csv) format.header = find_header(voters);
   if (format.kind == SampledFormat::csv && format.header.empty()) return format;
@@ -151,9 +172,13 @@ std::string LineSample::wrapped_field() const {
 TopicSample LineSample::split(const LineFormat& format) const {
   TopicSample out;
   LineSplitter splitter(format);
+  std::string first_line;
   for (const Line& line : lines_) {
-    if (line.begins_run) out.begin_run();
-    const LineSplitter::Fit fit = splitter.split(line.text);
+    if (line.begins_run) {
+      out.begin_run();
+      first_line.clear();
+    }
+    const LineSplitter::Fit fit = splitter.split(line.text, &first_line);
     if (fit == LineSplitter::Fit::fits) out.add(splitter.as_json(), line.timestamp_ms);
     if (fit == LineSplitter::Fit::misfit) out.add_other(splitter.line(), line.timestamp_ms);
   }

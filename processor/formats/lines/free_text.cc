@@ -46,7 +46,8 @@ std::string_view level_of_letter(char letter) {
 
 struct FoundLevel {
   std::string_view level;
-  size_t end = 0;  // the message begins behind this; 0 if the word belongs to the message
+  size_t end = 0;                      // the message begins behind this; 0 if the word belongs to the message
+  std::string_view highest = "fatal";  // that this notation has
 };
 
 /// Words that are levels only in exactly this form. PostgreSQL's further lines about an event have no level.
@@ -98,7 +99,7 @@ FoundLevel find_level_sign(std::string_view line, size_t time_start, size_t time
   static const RE2 kRedisRole(R"(\d+:[MSCX] )"), kLetter(R"(^(?: +\d+){0,2} +([VDIWEF])[ /])");
   const std::string_view after = line.substr(time_end, kTimeBytesMax);
   if (after.size() > 2 && time_start > 0 && RE2::FullMatch(line.substr(0, time_start), kRedisRole))
-    return {after[1] == '#' ? "warn" : after[1] == '*' ? "info" : "debug", time_end + 2};
+    return {after[1] == '#' ? "warn" : after[1] == '*' ? "info" : "debug", time_end + 2, "warn"};
   re2::StringPiece letter;
   if (time_end == 0 || !RE2::PartialMatch(after, kLetter, &letter)) return {};
   return {level_of_letter(letter[0]), end_in(line, view_of(letter))};
@@ -160,6 +161,19 @@ std::string_view level_of_word(std::string_view word) {
 }
 
 std::string_view level_of_priority(int priority) { return level_of_letter("FFFEWIID"[priority % 8]); }
+
+std::string_view highest_level(std::string_view line) {
+  const std::string_view time = find_time(line, kTimeStartMax);
+  const size_t time_end = time.empty() ? 0 : end_in(line, time);
+  return find_level_sign(line, time_end - time.size(), time_end).highest;
+}
+
+LeadingLevel leading_level(std::string_view line) {
+  const std::string_view word = line.substr(0, line.find_first_of(": \t"));
+  const std::string_view level = level_of_word(word);
+  if (level.empty() || word != ascii_upper(word)) return {};
+  return {level, line.substr(std::min(line.find_first_not_of(": \t", word.size()), line.size()))};
+}
 
 void split_text(std::string_view line, LineFields& out) {
   line = without_colours(line, out);

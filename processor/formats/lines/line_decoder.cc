@@ -14,7 +14,7 @@ LineDecoder::LineDecoder(const JsonFormat& format, const LineFormat& lines, cons
 RecordDecoder::Outcome LineDecoder::decode(std::string_view value, size_t /*readable*/, size_t row) {
   constexpr size_t kPaddingBytes = 64;  // spares the JsonDecoder a copy
   failure_.clear();
-  const LineSplitter::Fit fit = splitter_.split(value);
+  const LineSplitter::Fit fit = splitter_.split(value, first_line_);
   if (fit != LineSplitter::Fit::fits && !takes_all_) {
     if (fit != LineSplitter::Fit::misfit)
       return fit == LineSplitter::Fit::nothing ? Outcome::ignored : Outcome::continues;

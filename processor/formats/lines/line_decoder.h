@@ -19,6 +19,7 @@ class LineDecoder final : public RecordDecoder {
   Outcome decode(std::string_view value, size_t readable, size_t row) override;
   Outcome decode_null(size_t row) override { return takes_all_ ? decode("", 0, row) : Outcome::skipped; }
   bool is_indented() const override { return splitter_.line().starts_with(' ') || splitter_.line().starts_with('\t'); }
+  void keep_first_line_in(std::string* first_line) override { first_line_ = takes_all_ ? nullptr : first_line; }
   bool has_misfit() const override { return json_.has_misfit(); }
   void clear() override;
   const std::vector<const Vector*>& columns() const override { return json_.columns(); }
@@ -33,6 +34,7 @@ class LineDecoder final : public RecordDecoder {
 
   const bool takes_all_;
   LineSplitter splitter_;
+  std::string* first_line_ = nullptr;
   JsonDecoder json_;
   std::vector<Member> members_;
   std::string object_, failure_;

@@ -20,8 +20,8 @@ using LineKind = LineFormat::Kind;
 /// RE2 may run each instruction for each byte, and cannot be interrupted.
 constexpr int kPatternInstructionsMax = 2000, kPatternGroupsMax = 64;
 constexpr size_t kMatchedBytesMax = 32 << 10;
-/// A line of another format has its time somewhere in here.
-constexpr size_t kOtherTimeStartMax = 256;
+/// A first line is part of each checkpoint while it waits.
+constexpr size_t kFirstLineBytesMax = 32 << 10;
 
 /// Other engines write (?<name>…), which this release of RE2 does not know.
 std::unique_ptr<const RE2> compile_line_pattern(std::string pattern) {
@@ -68,7 +68,7 @@ void append_member(std::string& out, const LineFields::Field& field) {
 }
 
 std::vector<std::string_view> usual_fields(LineKind kind) {
-  if (kind == LineKind::text) return {"time", "level", "message"};
+  if (kind == LineKind::text || kind == LineKind::two_line) return {"time", "level", "message"};
   if (kind == LineKind::syslog) return {"time", "host", "program", "pid", "message"};
   if (kind != LineKind::combined) return {};
   return {"method", "path", "query", "protocol", "referer", "agent", "rest"};
@@ -104,14 +104,14 @@ LineSplitter::LineSplitter(LineFormat format) : format_(std::move(format)), csv_
 
 LineSplitter::~LineSplitter() = default;
 
-LineSplitter::Fit LineSplitter::split(std::string_view record) {
+LineSplitter::Fit LineSplitter::split(std::string_view record, std::string* first_line) {
   fields_.clear();
   outer_.clear();
   line_ = without_line_end(record);
   const std::optional<std::string_view> inner = format_.in.empty() || line_.empty() ? line_ : unwrap(line_);
   is_unwrapped_ = inner.has_value();
   if (inner) line_ = without_line_end(*inner);
-  const Fit fit = inner ? split_line() : Fit::misfit;
+  const Fit fit = inner ? split_line(first_line) : Fit::misfit;
   if (fit != Fit::fits) fields_.forget();
   if (format_.kind != LineKind::combined) join_date_and_time(fields_);
   fields_.add("line", line_);
@@ -136,13 +136,35 @@ std::optional<std::string_view> LineSplitter::unwrap(std::string_view record) {
   return std::nullopt;
 }
 
-LineSplitter::Fit LineSplitter::split_line() {
+LineSplitter::Fit LineSplitter::split_line(std::string* first_line) {
   if (line_.empty() || line_ == format_.header) return Fit::nothing;
+  if (format_.kind == LineKind::two_line && first_line) return split_entry(*first_line);
   if (has_layout()) return Fit::fits;
   const bool is_indented = line_[0] == ' ' || line_[0] == '\t';
   const bool has_own_time = format_.kind != LineKind::text && !is_indented &&
-                            !find_time(line_, kOtherTimeStartMax).empty();
+                            !find_time(line_, kAnyTimeStartMax).empty();
   return format_.has_times && !has_own_time ? Fit::continues : Fit::misfit;
+}
+
+LineSplitter::Fit LineSplitter::split_entry(std::string& first_line) {
+  const std::string_view first = first_line.empty() ? "" : fields_.keep(first_line);
+  const LeadingLevel second = first.empty() ? LeadingLevel() : leading_level(line_);
+  if (second.level.empty()) split_text(line_, fields_);
+  const bool begins_entry = fields_.find("time") != nullptr;
+  first_line = begins_entry ? line_.substr(0, kFirstLineBytesMax) : "";
+  if (first.empty()) return begins_entry ? Fit::nothing : Fit::continues;
+  fields_.forget();
+  split_text(first, fields_);
+  // An entry whose second line is missing, or has no level, counts all the same.
+  line_ = begins_entry ? first : fields_.keep(fmt::format("{} {}", first, line_));
+  if (second.level.empty()) return Fit::fits;
+  const LineFields::Field* found = fields_.find("time");
+  const std::string_view time = found ? found->value : "";
+  fields_.forget();
+  fields_.add_unless_empty("time", time);
+  fields_.add("level", second.level);
+  fields_.add("message", second.message);
+  return Fit::fits;
 }
 
 bool LineSplitter::has_layout() {
@@ -159,6 +181,9 @@ bool LineSplitter::has_layout() {
       return csv_.split(line_, fields_);
     case LineKind::pattern:
       return match_pattern();
+    case LineKind::two_line:
+      split_text(line_, fields_);
+      return true;
     case LineKind::text:
       break;
   }

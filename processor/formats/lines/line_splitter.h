@@ -19,10 +19,13 @@ class LineSplitter {
  public:
   enum class Fit : uint8_t {
     fits,
-    nothing,    // it is blank, or the header of a CSV file
+    nothing,    // it is blank, the header of a CSV file, or kept as the first line of an entry
     continues,  // it has no time in a log that has times, so it belongs to the line before it
     misfit,
   };
+
+  /// A line of any format has its time somewhere in here.
+  static constexpr size_t kAnyTimeStartMax = 256;
 
   /// Errors: a pattern is none, is too costly or names no field; a header is missing.
   static Status check(const LineFormat& format);
@@ -34,7 +37,10 @@ class LineSplitter {
   /// The fields are valid until the next call, and as long as the record. Unless the record fits, it has only `line`
   /// and the fields around that. If the record and its line have a field of the same name, the record's is
   /// `outer.NAME`.
-  Fit split(std::string_view record);
+  ///
+  /// In the format `two-line`, a line with a time waits in `first_line`, and the next line gives the fields of its
+  /// entry. The caller keeps that text for each partition. Without it, each line is split by itself, as `text`.
+  Fit split(std::string_view record, std::string* first_line = nullptr);
   const LineFields& fields() const { return fields_; }
   /// The line of the last record.
   std::string_view line() const { return line_; }
@@ -49,7 +55,8 @@ class LineSplitter {
  private:
   /// Fills `outer_`, and returns the text in the field `in`.
   std::optional<std::string_view> unwrap(std::string_view record);
-  Fit split_line();
+  Fit split_line(std::string* first_line);
+  Fit split_entry(std::string& first_line);
   bool has_layout();
   bool match_pattern();
 

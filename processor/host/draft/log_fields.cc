@@ -7,9 +7,9 @@
 #include <fmt/ranges.h>
 
 #include "base/text/ascii.h"
-#include "base/text/characters.h"
 #include "base/text/name_hint.h"
 #include "base/text/printable.h"
+#include "base/text/shortened.h"
 #include "processor/expr/cast.h"
 #include "processor/expr/text.h"
 #include "processor/host/draft/monitor_messages.h"
@@ -93,11 +93,8 @@ std::string LogFields::batch_advice(const Field& field) const {
 }
 
 LogFields::Misfits LogFields::misfits(const SampledField& values, SampledField::Kind as) {
-  static constexpr int64_t kShownCharacters = 60;
-  const auto shown = [](std::string_view text) {
-    const size_t size = byte_of_character(text, kShownCharacters);
-    return printable(text.substr(0, size)) + (size < text.size() ? "…" : "");
-  };
+  static constexpr size_t kShownBytesMax = 60;
+  const auto shown = [](const std::string& text) { return printable(shortened(text, kShownBytesMax)); };
   Misfits out{values.objects + values.arrays, shown(values.first_composite)};
   for (const SampledField::Scalar& value : values.scalars) {
     if (can_be_read_as(value.text, as)) continue;

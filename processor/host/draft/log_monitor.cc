@@ -6,9 +6,9 @@
 #include <fmt/ranges.h>
 #include <re2/re2.h>
 
-#include "base/text/characters.h"
 #include "base/text/counts.h"
 #include "base/text/printable.h"
+#include "base/text/shortened.h"
 #include "processor/formats/json/json_reader.h"
 #include "processor/formats/lines/line_splitter.h"
 
@@ -16,12 +16,7 @@ namespace weir::processor::host {
 namespace {
 
 constexpr size_t kPatternBytesMax = 4000;
-
-std::string shortened(std::string_view text) {
-  constexpr int64_t kShownCharacters = 200;
-  const size_t size = byte_of_character(text, kShownCharacters);
-  return printable(text.substr(0, size)) + (size < text.size() ? "…" : "");
-}
+constexpr size_t kShownLineBytesMax = 200;
 
 bool most_lines_match(const LineSample& sample, const RE2& pattern) {
   const auto matches = [&](const LineSample::Line& line) { return RE2::PartialMatch(line.text, pattern); };
@@ -53,11 +48,11 @@ Result<LineFormat> requested_format(const MonitorRequest& request, const LineSam
     return bad_monitor(fmt::format("--pattern takes up to {} bytes", kPatternBytesMax));
   LineFormat format{.kind = LineFormat::Kind::pattern, .pattern = request.pattern, .in = request.in};
   if (request.pattern.empty()) {
-    const auto& names = LineFormat::kKindNames;
-    const auto* found = std::ranges::find(names, request.format);
-    if (found == std::end(names))
-      return bad_monitor(fmt::format("--format takes one of {}; --pattern reads any other", fmt::join(names, ", ")));
-    format.kind = static_cast<LineFormat::Kind>(found - std::begin(names));
+    const std::optional<LineFormat::Kind> kind = LineFormat::kind_named(request.format);
+    if (!kind)
+      return bad_monitor(
+          fmt::format("--format takes one of {}; --pattern reads any other", fmt::join(LineFormat::kKindNames, ", ")));
+    format.kind = *kind;
   } else if (const Status usable = LineSplitter::check(format); !usable) {
     return bad_monitor("--pattern: " + usable.error().detail);
   }
@@ -73,7 +68,7 @@ Error no_line_fits(const MonitorRequest& request, const LineSample& sample, cons
   const bool has_line = std::ranges::any_of(sample.lines(), [&](const LineSample::Line& line) {
     return splitter.split(line.text) != LineSplitter::Fit::nothing && splitter.has_line();
   });
-  const std::string example = shortened(splitter.line());
+  const std::string example = printable(shortened(std::string(splitter.line()), kShownLineBytesMax));
   if (!has_line && request.in.empty())
     return bad_monitor(fmt::format("the records of {} are blank; send some lines first", request.topic));
   if (!has_line)
@@ -88,30 +83,27 @@ Error no_line_fits(const MonitorRequest& request, const LineSample& sample, cons
 /// The newest line that fits, and its fields.
 std::vector<MonitorDraft::Part> split_example(const LineSample& sample, const LineFormat& format) {
   LineSplitter splitter(format);
-  const auto fits = [&](const LineSample::Line& line) { return splitter.split(line.text) == LineSplitter::Fit::fits; };
-  if (std::none_of(sample.lines().rbegin(), sample.lines().rend(), fits)) return {};
-  std::vector<MonitorDraft::Part> out = {{"line", shortened(splitter.line())}};
+  const std::vector<LineSample::Line>& lines = sample.lines();
+  bool fits = false;
+  for (size_t i = lines.size(); !fits && i-- > 0;) {
+    std::string first_line;
+    if (!lines[i].begins_run) splitter.split(lines[i - 1].text, &first_line);
+    fits = splitter.split(lines[i].text, &first_line) == LineSplitter::Fit::fits;
+  }
+  if (!fits) return {};
+  std::vector<MonitorDraft::Part> out;
+  const auto show = [&out](std::string_view name, std::string_view value) {
+    out.push_back({printable(shortened(std::string(name), kShownLineBytesMax)),
+                   printable(shortened(std::string(value), kShownLineBytesMax))});
+  };
+  show("line", splitter.line());
   for (const LineFields::Field& field : splitter.fields().all()) {
     JsonReader::Value value{.text = std::string(field.value)};
     if (field.is_json) JsonReader(field.value).value(value);
     if (value.text != splitter.line() && (format.in.empty() || field.name != format.in) && field.name != "line")
-      out.push_back({shortened(field.name), shortened(value.text)});
+      show(field.name, value.text);
   }
   return out;
-}
-
-bool has_levels_apart(const LineSample& sample, const LineFormat& format) {
-  if (format.kind != LineFormat::Kind::text || !format.has_times) return false;
-  LineSplitter splitter({.in = format.in});
-  int64_t timed = 0, apart = 0;
-  for (const LineSample::Line& line : sample.lines()) {
-    splitter.split(line.text);
-    const bool has_time = splitter.fields().find("time") != nullptr,
-               has_level = splitter.fields().find("level") != nullptr;
-    timed += has_time ? 1 : 0;
-    apart += has_level ? (has_time ? -1 : 1) : 0;
-  }
-  return 2 * apart > timed;
 }
 
 Result<MonitorDraft> draft_for_lines(const MonitorRequest& request, const LineSample& sample, int64_t now_ms,
@@ -130,10 +122,6 @@ Result<MonitorDraft> draft_for_lines(const MonitorRequest& request, const LineSa
     draft.notes.insert(draft.notes.begin(),
                        fmt::format("Not counted: {} without a time, such as a header or a part of a stack trace.",
                                    count_text(continued, "sampled line")));
-  if (has_levels_apart(sample, format))
-    draft.notes.emplace_back(
-        "The level of an event is on a line without a time, where no condition sees it. Let the program write both on "
-        "one line; java.util.logging has the property SimpleFormatter.format for that.");
   return draft;
 }
 

@@ -51,7 +51,7 @@ paths:
                 zone: {type: string}
                 window_ms: {type: integer, default: 60000}
                 alerts: {type: array, items: {type: string}}
-                format: {type: string, enum: ['', json, combined, syslog, logfmt, csv, text]}
+                format: {type: string, enum: ['', json, combined, syslog, logfmt, csv, text, two-line]}
                 pattern: {type: string}
                 in: {type: string}
                 dates: {type: string, enum: ['', dmy, mdy, ymd]}

@@ -133,12 +133,13 @@ TEST(LineSplitter, GivesJsonForAnyDamagedLine) {
   for (int kind = 0; kind <= static_cast<int>(SplitKind::pattern); ++kind) {
     for (const char* in : {"", "log"}) {
       LineSplitter splitter({static_cast<SplitKind>(kind), R"((?P<a>\S*) (?P<b>.)?)", "a,b,c", in, kind % 2 == 0});
+      std::string first_line;
       for (int round = 0; round < 600; ++round) {
         std::string line = lines[random() % std::size(lines)];
         for (uint64_t n = random() % 4; n > 0; --n) line[random() % line.size()] = "\"\\ []:=,{\xFF\x01"[random() % 11];
         if (random() % 2 == 0) line.resize(random() % line.size());
         const std::vector<char> exact(line.begin(), line.end());  // so that ASan sees a read past its end
-        splitter.split({exact.data(), exact.size()});
+        splitter.split({exact.data(), exact.size()}, &first_line);
         const std::string json = repaired_json(splitter.as_json());
         JsonReader reader(json);
         ASSERT_TRUE(reader.skip_value() && reader.at_end()) << line << "\n" << json;

@@ -200,10 +200,64 @@ TEST(LogMonitor, FindsTheFailuresOfHAProxy) {
               ElementsAre(HasSubstr(R"("errors":1,)")));
 }
 
-TEST(LogMonitor, SaysThatItCannotSeeALevelOnTheNextLine) {
-  const TextLog log = {"May 06, 2024 7:08:01 AM App main", "INFO: a", "May 06, 2024 7:08:02 AM App main", "SEVERE: b"};
-  EXPECT_THAT(text_rows({}, log), ElementsAre(HasSubstr(R"("records":2,)")));
-  EXPECT_THAT(text_draft({}, log)->notes, testing::Contains(HasSubstr("no condition sees it")));
+TEST(LogMonitor, TakesTheLevelFromTheSecondLineOfAnEntry) {
+  const TextLog log = {"May 06, 2024 7:07:59 AM App main",
+                       "INFO: a=1 b=2 c=3",
+                       "May 06, 2024 7:08:02 AM App main",
+                       "SEVERE: due 2024-01-01 10:00",
+                       "java.io.IOException: ERROR",
+                       "\tat A.b",
+                       "SEVERE: a part of the message",
+                       "May 06, 2024 7:08:03 AM App pay",
+                       "WARNING: c"};
+  const MonitorDraft draft = text_draft({}, log).value();
+  EXPECT_EQ(draft.format, "two-line");
+  EXPECT_EQ(draft.split[0].value, "May 06, 2024 7:08:03 AM App pay WARNING: c");
+  EXPECT_THAT(text_rows({.error = draft.suggested.error}, log),
+              ElementsAre(AllOf(HasSubstr(R"(07:08:00","records":1,)"), HasSubstr(R"("errors":0,)")),
+                          AllOf(HasSubstr(R"(07:09:00","records":2,)"), HasSubstr(R"("errors":1,)"))));
+  EXPECT_EQ(text_draft({}, {"2024-05-06 07:08:01 INFO a", "WARNING: b"})->format, "text");
+}
+
+/// Two partitions take turns, batches end anywhere, and the job is often restored from a checkpoint.
+TEST(LogMonitor, CountsEachEntryOfTwoLinesOnce) {
+  const std::string first = "May 06, 2024 7:08:01 AM App main";
+  const MonitorDraft draft = text_draft({.error = "level = 'error'"}, {first, "INFO: a"}).value();
+  const auto job = std::make_shared<const CompiledJob>(compile(draft.script).value());
+  const TextLog endings[] = {{"INFO: a"}, {"SEVERE: b", "Caused by: c", "\tat d"}, {"", "INFO: a"}, {"LOUD: a"}, {}};
+  for (uint64_t seed = 1; seed <= 6; ++seed) {
+    std::mt19937_64 random(seed);
+    constexpr int kEntries = 3000;
+    TextLog logs[2];
+    int errors = 0;
+    for (int entry = 0; entry < kEntries; ++entry) {
+      const size_t kind = entry + 2 < kEntries ? random() % std::size(endings) : 0;
+      TextLog& log = logs[entry % 2];
+      log.push_back(first);
+      log.insert(log.end(), endings[kind].begin(), endings[kind].end());
+      errors += kind == 1 ? 1 : 0;
+    }
+    auto core = std::make_unique<JobCore>(job);
+    core->set_partitions(0, {{.end_offset = std::ssize(logs[0])}, {.end_offset = std::ssize(logs[1])}});
+    std::vector<std::string> rows;
+    for (Offset next[2] = {}; next[0] < std::ssize(logs[0]) || next[1] < std::ssize(logs[1]);) {
+      const auto p = static_cast<PartitionId>(random() % 2);
+      std::vector<JobCore::Record> records;
+      for (uint64_t n = 1 + random() % (seed % 2 == 0 ? 40 : 4000); n > 0 && next[p] < std::ssize(logs[p]); --n) {
+        records.push_back({next[p], logs[p][static_cast<size_t>(next[p])], false, {}, kTextShippedMs});
+        ++next[p];
+      }
+      ASSERT_TRUE(core->add_records(0, p, records));
+      for (const OutputRow& row : core->take_output()) rows.push_back(row.value);
+      if (random() % 2 == 0) continue;
+      const Buffer checkpoint = core->checkpoint();
+      core = std::make_unique<JobCore>(job);
+      ASSERT_TRUE(core->restore(checkpoint.bytes()));
+    }
+    EXPECT_THAT(rows, ElementsAre(AllOf(HasSubstr(fmt::format(R"("records":{},)", kEntries)),
+                                        HasSubstr(fmt::format(R"("errors":{},)", errors)))))
+        << seed;
+  }
 }
 
 TEST(LogMonitor, NamesTheCauseOfBadInput) {

@@ -4,7 +4,7 @@ import { visible } from '../records';
 import { t } from '../strings';
 import { Choice, Typed, fieldNames, type PartProps } from './monitorfields';
 
-const formats = ['json', 'combined', 'syslog', 'logfmt', 'csv', 'text'];
+const formats = ['json', 'combined', 'syslog', 'logfmt', 'csv', 'text', 'two-line'];
 
 export function Split({ draft: { format, split = [] } }: { draft: MonitorDraft }) {
   const [line, ...fields] = split;
