@@ -9,6 +9,7 @@
 #include <re2/re2.h>
 
 #include "base/text/ascii.h"
+#include "processor/formats/lines/free_text.h"
 #include "processor/host/draft/log_condition.h"
 #include "processor/sql/flink_script.h"
 #include "processor/sql/table_names.h"
@@ -238,6 +239,19 @@ std::string by_haproxy_status(const LogFields& fields) {
   return is_haproxy ? "REGEXP(message, ' (-?[0-9]+/){4}[+]?[0-9]+ 5[0-9][0-9] ')" : "";
 }
 
+/// A log that has no level for errors tells of them with the highest one that it has.
+std::string by_highest_level(const LogFields& fields) {
+  const LogFields::Field *line = fields.find("line"), *level = fields.find("level");
+  if (!fields.has_lines() || !line || !line->values || !level || !level->values) return {};
+  const auto is_level = [](const SampledField::Scalar& value) { return level_of_word(value.text) == value.text; };
+  if (!std::ranges::all_of(level->values->scalars, is_level)) return {};  // A pattern may name anything so.
+  std::map<std::string_view, int64_t> lines_by_highest;
+  for (const SampledField::Scalar& value : line->values->scalars) ++lines_by_highest[highest_level(value.text)];
+  for (const auto& [highest, lines] : lines_by_highest)
+    if (highest != "fatal" && 2 * lines > fields.objects()) return fmt::format("level = '{}'", highest);
+  return {};
+}
+
 bool is_accepted_condition(const std::string& condition, LogFields fields) {
   std::vector<std::string> notes;
   return expression_sql(condition, {"--error"}, fields, notes).ok();
@@ -256,6 +270,7 @@ std::string name_in_words(std::string_view name) {
 
 std::string usual_error_condition(const LogFields& fields) {
   if (std::string condition = by_haproxy_status(fields); !condition.empty()) return condition;
+  if (std::string condition = by_highest_level(fields); !condition.empty()) return condition;
   // A further field joins if it answers what the better ones leave open, as for an application's own lines
   // between those of its requests.
   std::vector<std::string> conditions;

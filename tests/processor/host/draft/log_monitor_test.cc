@@ -260,6 +260,16 @@ TEST(LogMonitor, CountsEachEntryOfTwoLinesOnce) {
   }
 }
 
+TEST(LogMonitor, TakesTheHighestLevelOfALogThatHasNoneForErrors) {
+  TextLog log = {"1:M 06 May 2024 07:08:01.123 * Background saving started by pid 2"};
+  const std::string error = text_draft({}, log)->suggested.error;
+  EXPECT_EQ(error, "level = 'warn'");
+  log.emplace_back("1:M 06 May 2024 07:08:02.123 # Background saving error");
+  EXPECT_THAT(text_rows({.error = error}, log),
+              ElementsAre(AllOf(HasSubstr(R"("records":2,)"), HasSubstr(R"("errors":1,)"))));
+  EXPECT_THAT(text_draft({}, {"2024-05-06 07:08:01 WARN a"})->suggested.error, testing::Not(HasSubstr("warn")));
+}
+
 TEST(LogMonitor, NamesTheCauseOfBadInput) {
   const TextLog web = {web_line("/", 200)};
   EXPECT_THAT(text_refusal({.pattern = "(?P<a>^x)"}, web), HasSubstr("--pattern matches no sampled line"));
