@@ -187,6 +187,8 @@ const TimeZone& utc_zone() {
   return *zone;
 }
 
+bool fits_timestamps(int64_t lag_ms) { return lag_ms > -kLogTimeAheadMsMax && lag_ms < kShippingMsMax; }
+
 bool hints_at_time(const std::string& lower_name) {
   return lower_name.find("time") != std::string::npos || lower_name.find("date") != std::string::npos ||
          lower_name.ends_with("_ts") || lower_name.ends_with("_at");
@@ -210,7 +212,7 @@ const LogFields::Field* guess_time_field(const LogFields& fields, const SampledR
     std::vector<TimedRecord> timed;
     timed.reserve(times.entries.size());
     for (const SampledTimes::Entry& e : times.entries) timed.push_back({e.record, e.time.ms});
-    const bool is_near = lag_ms > -kLogTimeAheadMsMax && lag_ms < kShippingMsMax;
+    const bool is_near = fits_timestamps(lag_ms);
     const bool is_named = times.entries[0].time.form != LogTime::Form::epoch || hints_at_time(name);
     const bool advances = timed.front().time_ms != timed.back().time_ms &&
                           disorders_of(timed, records)[timed.size() * 2 / 3] <= kDisorderMsMax;
@@ -252,20 +254,6 @@ const LogFields::Field* guess_dated_field(const LogFields& fields, const Sampled
   return found == fields.all().end() ? nullptr : &*found;
 }
 
-/// Empty if the dates need none. Errors: the sample allows several orders, or not the one that is `given`.
-Result<std::string> choose_date_order(const LogFields::Field& field, const SampledRecords& records,
-                                      const std::string& given) {
-  if (given.empty() && LogClock::holds_times(field, records)) return std::string();
-  const std::vector<std::string_view> orders = possible_orders(field, records);
-  if (orders.empty()) return std::string();
-  if (given.empty() ? orders.size() == 1 : std::ranges::count(orders, given) > 0)
-    return given.empty() ? std::string(orders[0]) : given;
-  return bad_monitor(fmt::format(
-      "the dates in `{}`, such as \"{}\", {}; {} --dates {}", field.name, field.values->scalars.back().text,
-      given.empty() ? "do not tell which part is the day and which the month" : "do not have the order " + given,
-      given.empty() ? "add" : "write", fmt::join(orders, " or --dates ")));
-}
-
 std::string distance_text(int64_t lag_ms) {
   const int64_t minutes = (std::abs(lag_ms) + 30'000) / 60'000;
   return fmt::format("{} {} the records' timestamps", duration_text(minutes * 60'000),
@@ -286,19 +274,50 @@ std::string fitting_zone(const SampledTimes& times) {
   return best;
 }
 
+/// `option` is the result of fitting_zone().
+std::string zone_to_add(const std::string& option) {
+  return option.empty() ? "--zone with the zone in which they were written, such as --zone UTC or --zone Asia/Shanghai"
+                        : option + ", or the zone of your senders if it is another";
+}
+
+/// A further sentence for a refusal, if the times need --zone in each of these orders; otherwise empty.
+std::string zone_advice(const LogFields::Field& field, const SampledRecords& records,
+                        const std::vector<std::string_view>& orders) {
+  std::string option;
+  for (const std::string_view order : orders) {
+    const SampledTimes times(field, records, date_order_named(order));
+    if (!times.lack_a_zone() || fits_timestamps(times.lag_ms(utc_zone()))) return {};
+    if (option.empty()) option = fitting_zone(times);
+  }
+  return ". The times have no zone, so also add " + zone_to_add(option);
+}
+
+/// Empty if the dates need none. Errors: the sample allows several orders, or not the one that is given.
+Result<std::string> choose_date_order(const LogFields::Field& field, const SampledRecords& records,
+                                      const MonitorRequest& request) {
+  const std::string& given = request.dates;
+  if (given.empty() && LogClock::holds_times(field, records)) return std::string();
+  const std::vector<std::string_view> orders = possible_orders(field, records);
+  if (orders.empty()) return std::string();
+  if (given.empty() ? orders.size() == 1 : std::ranges::count(orders, given) > 0)
+    return given.empty() ? std::string(orders[0]) : given;
+  return bad_monitor(fmt::format(
+      "the dates in `{}`, such as \"{}\", {}; {} --dates {}{}", field.name, field.values->scalars.back().text,
+      given.empty() ? "do not tell which part is the day and which the month" : "do not have the order " + given,
+      given.empty() ? "add" : "write", fmt::join(orders, " or --dates "),
+      request.zone.empty() ? zone_advice(field, records, orders) : ""));
+}
+
 /// Sets the zone of the clock, and whether it trusts the records' timestamps.
 Status check_against_timestamps(const SampledTimes& times, const std::string& given_zone, const TimeZone& zone,
                                 int64_t now_ms, LogClock& clock) {
   const int64_t lag_ms = times.lag_ms(zone);
-  const bool is_ahead = lag_ms <= -kLogTimeAheadMsMax, fits = !is_ahead && lag_ms < kShippingMsMax;
+  const bool is_ahead = lag_ms <= -kLogTimeAheadMsMax, fits = fits_timestamps(lag_ms);
   const std::string& example = *times.usual().text;
   const std::string option = times.lack_a_zone() && !fits ? fitting_zone(times) : "";
   if (times.lack_a_zone() && given_zone.empty() && !fits)
-    return bad_monitor(fmt::format(
-        "the times in `{}`, such as \"{}\", have no zone, and as UTC they are {}; add {}", clock.field, example,
-        distance_text(lag_ms),
-        option.empty() ? "--zone with the zone in which they were written, such as --zone UTC or --zone Asia/Shanghai"
-                       : option + ", or the zone of your senders if it is another"));
+    return bad_monitor(fmt::format("the times in `{}`, such as \"{}\", have no zone, and as UTC they are {}; add {}",
+                                   clock.field, example, distance_text(lag_ms), zone_to_add(option)));
   if (is_ahead && (!option.empty() || times.usual().time.instant(zone) > now_ms + kLogTimeAheadMsMax))
     return bad_monitor(fmt::format("the times in `{}`, such as \"{}\", are {}; {}", clock.field, example,
                                    distance_text(lag_ms),
@@ -342,7 +361,7 @@ Result<LogClock> LogClock::find(const LogFields& fields, const SampledRecords& r
 
   LogClock clock;
   if (field) {
-    TRY_ASSIGN(clock.dates, choose_date_order(*field, records, request.dates));
+    TRY_ASSIGN(clock.dates, choose_date_order(*field, records, request));
   }
   std::vector<TimedRecord> timed;
   if (!field) {

@@ -165,6 +165,14 @@ TEST(LogMonitor, RefusesADateThatIsAmbiguous) {
               ElementsAre(HasSubstr("2024-04-30 07:09:00")));
 }
 
+TEST(LogMonitor, AsksForTheOrderAndTheZoneAtOnce) {
+  const TextLog log = {"05/06/2024 15:08:01 INFO a"};
+  EXPECT_THAT(text_refusal({}, log), AllOf(HasSubstr("--dates mdy"), HasSubstr("also add --zone Asia/Shanghai")));
+  EXPECT_EQ(text_refusal({.zone = "Asia/Shanghai", .dates = "mdy"}, log), "accepted");
+  EXPECT_THAT(text_refusal({.zone = "Asia/Shanghai"}, log), testing::Not(HasSubstr("--zone")));
+  EXPECT_THAT(text_refusal({}, {"05/06/2024 07:08:01 INFO a"}), testing::Not(HasSubstr("--zone")));
+}
+
 TEST(LogMonitor, ReadsTheLinesOfAContainer) {
   TextLog log;
   for (const int status : {200, 500})
