@@ -187,6 +187,9 @@ def replacing():
         said = node.add("access", "--dry-run").stdout
         assert "Nothing was written" in said and "add --error 'status >= 500'" in said and os.listdir(folder) == [], said
         assert "does not belong to a monitor" in node.add("access", "--name", "orders", check=False).stdout
+        assert "--min-records 20" in node.add("access", "--auto", "--dry-run").stdout
+        said = node.add("access", "--auto", "--min-records", "0", "--value", "status * 1000000 AS large", "--dry-run").stdout
+        assert "--min-records" not in said.split("==>")[0] and " 503000000" in said, said
 
         def total():
             return node.promql("sum(sum_over_time(web_records[10m]))", node.start_ms + 120_000)

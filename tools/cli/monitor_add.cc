@@ -72,7 +72,7 @@ Status print_first_rows(client::Client& client, const MonitorDraft& draft) {
   fmt::print("\nThe first rows, with times in UTC:\n");
   std::fflush(stdout);
   const std::atomic<bool> never = false;
-  return run_select(client, tables, std::move(plan), {}, never);
+  return run_select(client, tables, std::move(plan), {.avoids_exponents = true}, never);
 }
 
 /// A file with other contents may have been edited, so it is kept beside the new one. Empty text removes the file.
@@ -199,7 +199,8 @@ Status monitor_topic(MonitorAddArgs args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   std::string taken;
   if (args.is_auto) {
-    TRY_ASSIGN(taken, take_suggestions(args.request, std::bind_front(ask_for_draft, std::ref(client))));
+    TRY_ASSIGN(taken, take_suggestions(args.request, args.notify.has_min_records(),
+                                       std::bind_front(ask_for_draft, std::ref(client))));
   }
   TRY_ASSIGN(const MonitorDraft draft, ask_for_draft(client, args.request));
   TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
@@ -263,7 +264,7 @@ void add_monitor_add(Command& monitor) {
   args->notify.add_options(*cmd, request);
   cmd->add_option("--where", &request.where, "SQL that says which records count at all")->value_name("CONDITION");
   cmd->add_option("--format", &request.format,
-                  "json, combined, syslog, logfmt, csv or text (default: found in the sample)")
+                  "json, combined, syslog, logfmt, csv, text or two-line (default: found in the sample)")
       ->value_name("NAME");
   cmd->add_option("--pattern", &request.pattern,
                   "Instead of a format: each named group, such as (?P<status>\\d+), is a field")

@@ -19,7 +19,8 @@ std::string sql_as_argument(const std::string& sql) {
 
 }  // namespace
 
-Result<std::string> take_suggestions(processor::host::MonitorRequest& request, const AskForDraft& ask) {
+Result<std::string> take_suggestions(processor::host::MonitorRequest& request, bool has_min_records,
+                                     const AskForDraft& ask) {
   // An alert may need a column that only a suggestion adds, and a key may lie in a wrapped line.
   processor::host::MonitorRequest bare = request;
   bare.by = bare.alerts = {};
@@ -44,7 +45,7 @@ Result<std::string> take_suggestions(processor::host::MonitorRequest& request, c
   if (request.alerts.empty() && !request.error.empty())
     request.alerts = {take("--alert", processor::host::kUsualAlert)};
   const auto is_on_rate = [](const std::string& alert) { return alert.find("error_rate") != std::string::npos; };
-  if (request.min_records == 0 && std::ranges::any_of(request.alerts, is_on_rate)) {
+  if (!has_min_records && std::ranges::any_of(request.alerts, is_on_rate)) {
     request.min_records = suggested.min_records;
     take("--min-records", std::to_string(suggested.min_records));
   }

@@ -10,7 +10,9 @@ namespace weir::cli {
 using AskForDraft = std::function<Result<processor::host::MonitorDraft>(const processor::host::MonitorRequest&)>;
 
 /// --auto: takes a suggestion wherever the request has no choice. Returns them as options of the command.
-Result<std::string> take_suggestions(processor::host::MonitorRequest& request, const AskForDraft& ask);
+/// `has_min_records` tells a chosen 0 from none.
+Result<std::string> take_suggestions(processor::host::MonitorRequest& request, bool has_min_records,
+                                     const AskForDraft& ask);
 
 /// Prints what the draft has found in the sample, and how to count failures if the request does not.
 void print_sample(const processor::host::MonitorRequest& request, const processor::host::MonitorDraft& draft);

@@ -46,7 +46,8 @@ void MonitorNotify::add_options(Command& command, processor::host::MonitorReques
   command
       .add_option("--min-records", &request.min_records,
                   "Judge error_rate only in windows with at least this many records")
-      ->value_name("N");
+      ->value_name("N")
+      ->reports_to(&has_min_records_);
   takes_duration(command.add_option("--for", &for_, "Alert only when a condition has held for this long, such as 5m"))
       ->value_name("TIME");
   command

@@ -16,6 +16,7 @@ class MonitorNotify {
   /// Completes the request. Errors: an option or a URL is malformed.
   Status read_options(processor::host::MonitorRequest& request) const;
   bool has_urls() const { return !urls_.empty(); }
+  bool has_min_records() const { return has_min_records_; }
   /// Errors: why the node would refuse the receivers. It changes and sends nothing.
   Status check(client::Client& client, const std::string& monitor) const;
   /// Replaces the monitor's receivers if there are URLs, and has them tested.
@@ -32,6 +33,7 @@ class MonitorNotify {
 
   std::vector<std::string> urls_;
   std::string for_;
+  bool has_min_records_ = false;
   processor::monitor::TestedReceivers tested_;
 };
 

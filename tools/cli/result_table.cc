@@ -6,7 +6,9 @@
 
 #include "base/text/printable.h"
 #include "base/text/printable_json.h"
+#include "base/text/quantity.h"
 #include "processor/expr/flat_json.h"
+#include "processor/expr/text.h"
 #include "tools/cli/table.h"
 
 namespace weir::cli {
@@ -32,6 +34,12 @@ std::string on_one_line(std::string text) {
   return printable(text);
 }
 
+std::string without_exponent(std::string_view number) {
+  const bool has_exponent = number.find_first_of("Ee") != std::string_view::npos;
+  const std::optional<double> value = has_exponent ? processor::parse_double(number) : std::nullopt;
+  return value ? exact_decimal(*value) : std::string(number);
+}
+
 }  // namespace
 
 ResultTable::Cells ResultTable::cells_of(const std::string& json) const {
@@ -40,7 +48,9 @@ ResultTable::Cells ResultTable::cells_of(const std::string& json) const {
   if (!fields) return out;
   for (size_t c = 0; c < out.size() && c < fields->size(); ++c) {
     const processor::JsonField& f = (*fields)[c];
-    if (f.kind != processor::JsonField::Kind::null) out[c] = cut(on_one_line(std::string(f.text)), kCellWidthMax);
+    if (f.kind == processor::JsonField::Kind::null) continue;
+    const bool is_plain = options_.avoids_exponents && output_.table.columns[c].type.is_numeric();
+    out[c] = cut(on_one_line(is_plain ? without_exponent(f.text) : std::string(f.text)), kCellWidthMax);
   }
   return out;
 }

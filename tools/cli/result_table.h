@@ -19,6 +19,7 @@ class ResultTable {
     size_t screen_lines = 0, screen_columns = 0;  // of the terminal; 0: the output is none
     bool numbers_equal_rows = false;              // SinkNode::keeps_equal: readers have to count the rows and deletions
     processor::host::ResultOrder order{};         // of a table that is drawn anew
+    bool avoids_exponents = false;                // 0.0005 instead of 5.0E-4
   };
   ResultTable(const processor::OutputPlan& output, Options options) : output_(output), options_(std::move(options)) {}
 

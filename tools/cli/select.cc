@@ -68,7 +68,9 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
       query, only_result ? Changes::kept_by_key : Changes::given,
       {.around = {.databases = processor::host::databases_of(*query, processor::FileAccess::of_command())}});
 
-  ResultTable::Options look{.json = options.json, .order = processor::host::ResultOrder(*query)};
+  ResultTable::Options look{.json = options.json,
+                            .order = processor::host::ResultOrder(*query),
+                            .avoids_exponents = options.avoids_exponents};
   look.numbers_equal_rows = query->nodes[static_cast<size_t>(query->outputs[0].node)]
                                 .as<processor::SinkNode>()
                                 ->keeps_equal;

@@ -9,6 +9,7 @@ namespace weir::cli {
 struct SelectOptions {
   bool json = false;
   bool follow = false;  // the tables of the cluster are also read beyond their present end
+  bool avoids_exponents = false;
 };
 
 /// Prints the rows of a SELECT until its inputs end, or `stop` is set. `plan` is what `tables` compiles to.

@@ -29,6 +29,15 @@ TEST(ResultTable, NamesAndValuesCannotSteerATerminal) {
                                                                 "\n");
 }
 
+TEST(ResultTable, WritesNumbersWithoutExponentsIfAsked) {
+  processor::OutputPlan plan = output(false);
+  plan.table.columns[1].type = processor::kDouble;
+  const auto given = rows({R"({"name":"1E3","n":5.0E-4})", R"({"name":"b","n":1.25E7})"});
+  EXPECT_EQ(ResultTable(plan, {.avoids_exponents = true}).add(given),
+            "name         n\n1E3     0.0005\nb     12500000\n");
+  EXPECT_EQ(ResultTable(plan, {}).add(given), "name       n\n1E3   5.0E-4\nb     1.25E7\n");
+}
+
 TEST(ResultTable, ColumnsGrowWithTheRows) {
   const processor::OutputPlan plan = output(false);
   ResultTable table(plan, {});
