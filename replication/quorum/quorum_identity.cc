@@ -1,7 +1,10 @@
+#include <algorithm>
+#include <set>
 #include <sstream>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/util/diag.h"
 #include "replication/quorum/quorum_driver.h"
@@ -13,6 +16,7 @@ namespace {
 
 constexpr const char* kRivalCell = "quorum-rival";
 constexpr const char* kOtherVotersCell = "quorum-others";  // as text: the ids of the other static voters
+constexpr const char* kVoterListsCell = "quorum-lists";    // as text, once the list has changed: a line for each list
 constexpr BrokerId kOwnAddress = INT32_MIN + 1;  // the Transport's name for the address that others have for this node
 constexpr Duration kIdentityPatience = std::chrono::seconds(1);
 constexpr Duration kRivalsEvery = std::chrono::seconds(2);
@@ -29,6 +33,30 @@ Error second_cluster() {
           fmt::format("this node's list of voters makes it found a cluster of its own, but another cluster with the "
                       "same id is running. {}",
                       kJoinInstead)};
+}
+
+using VoterIds = std::set<BrokerId>;
+
+VoterIds parse_voter_ids(const std::string& text) {
+  VoterIds ids;
+  std::istringstream in(text);
+  for (BrokerId id = kNoBroker; in >> id; in.ignore()) ids.insert(id);
+  return ids;
+}
+
+/// Whether a majority of `now` can miss one of `earlier`. `self` has left that list, so it is in no such majority.
+bool could_split(const VoterIds& earlier, const VoterIds& now, BrokerId self) {
+  const auto shared = std::ranges::count_if(earlier, [&](BrokerId id) { return now.contains(id); });
+  const auto needs_of_shared = [shared](const VoterIds& list) {
+    const auto size = std::ssize(list);
+    return std::max<ptrdiff_t>(0, size / 2 + 1 - (size - shared));
+  };
+  return needs_of_shared(earlier) + std::max<ptrdiff_t>(needs_of_shared(now), earlier.contains(self)) <= shared;
+}
+
+std::string other_voters_text(VoterIds ids, BrokerId self) {
+  ids.erase(self);
+  return fmt::to_string(fmt::join(ids, ", "));
 }
 
 }  // namespace
@@ -86,27 +114,38 @@ Status QuorumDriver::check_no_rival() const {
   return logs_.read_cell(kRivalCell).empty() ? Status() : Status(second_cluster());
 }
 
-/// Static voters come from a file at each start. If it drops half of them, the rest and the dropped ones could both
-/// commit.
+/// Static voters come from a file at each start. Other nodes may still have any list that this node has had, so the
+/// majorities of the new list must meet those of all earlier ones.
 Result<bool> QuorumDriver::check_static_voters() {
-  if (state_->history().dynamic()) return false;
-  std::string others;
-  for (const Voter& v : options_.voters.all())
-    if (v.id != options_.node_id) others += fmt::format("{}{}", others.empty() ? "" : ", ", v.id);
-  const std::string before(as_string(logs_.read_cell(kOtherVotersCell)));
-  if (before == others || options_.voters.size() == 0) return false;
-  size_t kept = 1, dropped = 0;
-  std::istringstream ids(before);
-  for (BrokerId id = kNoBroker; ids >> id; ids.ignore()) ++(options_.voters.contains(id) ? kept : dropped);
-  const bool splits = state_->is_voter() && dropped >= kept && kept >= options_.voters.majority();
+  if (state_->history().dynamic() || options_.voters.size() == 0) return false;
+  const BrokerId self = options_.node_id;
+  VoterIds now;
+  for (const Voter& v : options_.voters.all()) now.insert(v.id);
+  const std::string stored(as_string(logs_.read_cell(kVoterListsCell)));
+  const std::string last_others(as_string(logs_.read_cell(kOtherVotersCell)));
+  std::set<VoterIds> lists;
+  std::istringstream lines(stored);
+  for (std::string line; std::getline(lines, line);) lists.insert(parse_voter_ids(line));
+  const std::string others = other_voters_text(now, self);
+  if (lists.empty() && others == last_others) return false;
+  if (lists.empty() && !last_others.empty()) lists.insert(parse_voter_ids(fmt::format("{}, {}", self, last_others)));
+  const auto rival = std::ranges::find_if(lists, [&](const VoterIds& list) { return could_split(list, now, self); });
+  const bool splits = state_->is_voter() && rival != lists.end();
   if (splits && log_->log_end_offset() > 0 && !options_.readmit)
     return Error(ErrorCode::invalid_config, "quorum",
-                 fmt::format("this node's metadata comes from a cluster with other voters ({}), but its settings leave "
-                             "out so many of them that the cluster could split. Name all voters in "
-                             "controller.quorum.voters. If the others are gone for good, run `weir quorum admit -c "
+                 fmt::format("this node's metadata comes from a cluster with other voters ({}). A majority of its new "
+                             "list could miss a majority of that one, so the cluster could split. Put the list in "
+                             "controller.quorum.voters back, and change the voters with `weir quorum upgrade`, `add` "
+                             "and `remove`. If no node with that list will ever run again, run `weir quorum admit -c "
                              "FILE` with this node's server.properties",
-                             before));
-  logs_.write_cell(kOtherVotersCell, as_bytes(others), [](const Status&) {});
+                             other_voters_text(*rival, self)));
+  if (splits) lists.clear();
+  lists.insert(now);
+  std::string text;
+  for (const VoterIds& list : lists) text += fmt::format("{}\n", fmt::join(list, ", "));
+  if (text != stored && (lists.size() > 1 || !stored.empty()))
+    logs_.write_cell(kVoterListsCell, as_bytes(text), [](const Status&) {});
+  if (others != last_others) logs_.write_cell(kOtherVotersCell, as_bytes(others), [](const Status&) {});
   return splits;
 }
 

@@ -260,15 +260,54 @@ TEST_F(Identities, NewVotersFoundNoClusterBesideOneWhoseListLacksThem) {
   EXPECT_EQ(c().leader(), 1);
 }
 
-TEST(StaticVoters, AListThatCouldSplitTheClusterIsRefused) {
+TEST_F(Identities, NewVotersFoundNoClusterBesideACandidateThatTheirListLacks) {
+  begin();
+  for (BrokerId id : {1, 2, 4}) c().kill(id);
+  for (BrokerId id : {1, 2}) c().replace_disk(id);
+  c().world().run_for(seconds(10));
+  change([](QuorumNodeOptions& o) {
+    o.voters.resize(2);
+    o.listens_first = true;
+  });
+  for (BrokerId id : {1, 2}) c().start(id);
+  EXPECT_FALSE(c().until([&] { return c().leader() != kNoBroker; }));
+}
+
+/// Whether node 1 of a running cluster with the first list starts with each further one in turn.
+bool takes_voters(const std::vector<std::vector<BrokerId>>& lists, bool is_admitted = false) {
   SimCluster c(5, 1, false);
-  c.start_all();
-  ASSERT_TRUE(c.until([&] { return c.settled(); }));
-  c.kill(1);
-  c.tweak = [](QuorumNodeOptions& o) { o.voters.resize(2); };
-  EXPECT_EQ(c.try_start(1).code(), ErrorCode::invalid_config) << "nodes 3 to 5 are still a majority of five";
-  c.tweak = [](QuorumNodeOptions& o) { o.voters.resize(3); };
-  EXPECT_TRUE(c.try_start(1).ok());
+  const std::vector<BrokerId>* list = lists.data();
+  c.tweak = [&](QuorumNodeOptions& o) {
+    std::erase_if(o.voters, [&](const Voter& v) { return std::ranges::count(*list, v.id) == 0; });
+    o.readmit_voter = is_admitted && list == &lists[1];
+  };
+  for (const BrokerId id : *list) c.start(id);
+  EXPECT_TRUE(c.until([&] { return c.leader() != kNoBroker; }));
+  while (list != &lists.back()) {
+    c.world().run_for(seconds(3));
+    c.kill(1);
+    ++list;
+    if (const Status started = c.try_start(1); !started) {
+      EXPECT_EQ(started.code(), ErrorCode::invalid_config);
+      return false;
+    }
+  }
+  return true;
+}
+
+TEST(StaticVoters, AListThatCouldSplitTheClusterIsRefused) {
+  const std::vector<BrokerId> three{1, 2, 3}, four{1, 2, 3, 4}, five{1, 2, 3, 4, 5};
+  EXPECT_FALSE(takes_voters({five, {1, 2}}));
+  EXPECT_FALSE(takes_voters({five, three})) << "1 and 2 against 3, 4 and 5";
+  EXPECT_FALSE(takes_voters({three, five})) << "2 and 3 against 1, 4 and 5";
+  EXPECT_FALSE(takes_voters({three, {1, 2, 4}})) << "2 and 3 against 1 and 4";
+  EXPECT_FALSE(takes_voters({three, {1}}));
+  EXPECT_FALSE(takes_voters({five, four, three})) << "the others may have missed both steps";
+  EXPECT_TRUE(takes_voters({five, four, five}));
+  EXPECT_TRUE(takes_voters({three, four}));
+  EXPECT_TRUE(takes_voters({three, {1, 2}}));
+  EXPECT_TRUE(takes_voters({{1}, three})) << "nobody is left with the old list";
+  EXPECT_TRUE(takes_voters({five, three, three}, true));
 }
 
 TEST(QuorumLeader, WarnsWhileItCommitsNothing) {
