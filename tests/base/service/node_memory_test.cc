@@ -88,6 +88,15 @@ TEST_F(NodeMemoryTest, CachesGetTimeToGiveWayAndOneJobIsStoppedAtATime) {
   EXPECT_EQ(memory->held(MemoryUser::job), 100 * kMiB);
 }
 
+TEST_F(NodeMemoryTest, EachLackOfMemoryGivesTheCachesTheirTime) {
+  const auto job = open("job", 210);
+  look_after({}, 243);
+  look_after(1ms, 220);
+  look_after(3600s, 243);
+  look_after(NodeMemory::kJobPatience - 1ms, 243);
+  EXPECT_THAT(stopped, testing::IsEmpty());
+}
+
 TEST_F(NodeMemoryTest, ItDoesNotWaitWhenTheKernelWouldNot) {
   const auto large = open("large", 120), small = open("small", 100);
   look_after({}, 250);

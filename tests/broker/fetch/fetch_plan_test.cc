@@ -107,6 +107,19 @@ TEST(FetchPlan, AnAppendDoesNotCostAPartitionItsTurn) {
   }
 }
 
+TEST(FetchPlan, APartitionThatGetsRecordsAfterItsVisitStaysInTheQueue) {
+  PlannedSession s;
+  PlannedLog& late = s.add(0, 0);
+  s.begin({.bytes = 1000});
+  ASSERT_EQ(s.plan.next(kPlanNow), &late);
+  late.batches = {100};
+  s.plan.touch(late);
+  s.plan.responded();
+  s.plan.sent(late, false);
+  s.fetch({.bytes = 1000});
+  EXPECT_EQ(late.got, 100U);
+}
+
 TEST(FetchPlan, AResponseThatTakesNoMoreDoesNotWaitForMinBytes) {
   const FetchPlan::Limits limits{.bytes = 1000, .min_bytes = 1000, .wait_until = kPlanNow + 1s};
   for (const auto& [batches, partition_bytes, verdict] :

@@ -69,6 +69,14 @@ TEST(MonitorDraft, GivesAllFiguresOfADirtyLog) {
                                 R"("error_rate":0.25,"sum":20.0,"avg":10.0,"p95":[0-9.]+,"max":10.5,"late":0\})")));
 }
 
+TEST(MonitorDraft, AWindowHasExactlyItsLength) {
+  for (const auto& [seconds, interval] : {std::pair(90, "'90' SECOND"), {5400, "'90' MINUTE"}, {7200, "'2' HOUR"}}) {
+    const auto draft = drafted({.window_ms = int64_t{seconds} * 1000}, {R"({"a":1})"});
+    ASSERT_TRUE(draft.ok()) << draft.error().detail;
+    EXPECT_THAT(draft->script, HasSubstr(std::string("INTERVAL ") + interval));
+  }
+}
+
 TEST(MonitorDraft, ReadsEveryNumberAsStrtodDoes) {
   std::mt19937_64 random(3);
   for (int i = 0; i < 60; ++i) {
