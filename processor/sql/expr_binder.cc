@@ -14,6 +14,7 @@
 #include "processor/sql/corrections.h"
 #include "processor/sql/join_conditions.h"
 #include "processor/sql/mixed_times.h"
+#include "processor/sql/newer_sql.h"
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/sink_constraints.h"
 #include "processor/sql/type_binder.h"
@@ -381,7 +382,10 @@ class Binder {
       values.push_back(args.size());
       args.push_back(then);
     }
-    if (!e.has_else && args.size() == 2 && args[1]->op == Op::row) return null_unless(args[0], args[1]);
+    if (!e.has_else && args.size() == 2 && args[1]->op == Op::row) {
+      FormWatch::note("a ROW as the result of a CASE", kLevel0_5);
+      return null_unless(args[0], args[1]);
+    }
     ExprPtr other = make_null(Type{});
     if (e.has_else) {
       TRY_ASSIGN(other, bind(*e.args.back()));

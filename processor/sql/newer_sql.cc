@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "base/text/ascii.h"
 #include "processor/sql/lexer.h"
+#include "processor/sql/stored_script.h"
 #include "processor/sql/table_options.h"
 
 namespace weir::processor {
@@ -21,7 +23,6 @@ struct NewerOption {
   const char* key;
   WeirVersion level;
 };
-/// The highest level comes first.
 constexpr NewerOption kNewerOptions[] = {
     {kLateMaxAge, kLevel0_6}, {kHoldBacklog, kLevel0_6}, {kJsonRepair, kLevel0_6}, {kMaxWait, kLevel0_5}};
 
@@ -48,10 +49,7 @@ WeirVersion level_of_function(std::string_view name) {
   return name == "LOG_TIME" || name == "LOG_NUMBER" ? kLevel0_5 : 0;
 }
 
-Error needs_level(const std::string& what, WeirVersion level) {
-  return Error::complete(ErrorCode::unsupported_version, "job",
-                         what + " needs weir.version " + std::to_string(level) + ": " + kLevelAdvice);
-}
+thread_local FormWatch* current_form_watch = nullptr;
 
 }  // namespace
 
@@ -70,15 +68,33 @@ std::string log_function_in(std::string_view script, WeirVersion level) {
   return "";
 }
 
-Status check_level_of_script(std::string_view script, WeirVersion level) {
-  if (level >= kNewestLevel) return {};
+Status NewestForm::check(WeirVersion cluster_level) const {
+  if (level <= cluster_level) return {};
+  return Error::complete(ErrorCode::unsupported_version, "job",
+                         what + " needs weir.version " + std::to_string(level) + ": " + kLevelAdvice);
+}
+
+FormWatch::FormWatch(std::string_view script) : outer_(std::exchange(current_form_watch, this)) {
   const auto tokens = tokenize(script);
+  if (!tokens) return;
   for (const NewerOption& option : kNewerOptions)
-    if (level < option.level && tokens && sets_option(*tokens, option.key))
-      return needs_level("'" + std::string(option.key) + "'", option.level);
-  if (level < kLevel0_6 && tokens && reads_log_format(*tokens)) return needs_level("the format 'log'", kLevel0_6);
-  const std::string function = log_function_in(script, level);
-  return function.empty() ? Status() : needs_level(function, level_of_function(function));
+    if (sets_option(*tokens, option.key)) note("'" + std::string(option.key) + "'", option.level);
+  if (reads_log_format(*tokens)) note("the format 'log'", kLevel0_6);
+  for (std::string name; !(name = log_function_in(script, newest_.level)).empty();) note(name, level_of_function(name));
+}
+
+FormWatch::~FormWatch() { current_form_watch = outer_; }
+
+void FormWatch::note(std::string what, WeirVersion level) {
+  if (current_form_watch && level > current_form_watch->newest_.level)
+    current_form_watch->newest_ = {std::move(what), level};
+}
+
+Status check_level_of_script(std::string_view script, WeirVersion level, Dialect dialect) {
+  if (level >= kNewestLevel) return {};
+  const FormWatch forms(script);
+  (void)compile_stored(script, dialect);
+  return forms.newest().check(level);
 }
 
 }  // namespace weir::processor

@@ -14,7 +14,6 @@
 #include "processor/host/jobs/script_fields.h"
 #include "processor/host/run/job_view.h"
 #include "processor/plan/file_options.h"
-#include "processor/sql/newer_sql.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/settings.h"
@@ -250,7 +249,7 @@ Status JobApi::admit(JobDefinition& job, const CompiledScript& script, const aut
     return Error(ErrorCode::invalid_argument, "job",
                  fmt::format("a job's name may have up to {} bytes", kJobNameBytesMax));
   TRY(require_passwords(script_as_written(job.sql)));
-  if (const Status runs = check_level_of_script(job.sql, node_.weir_version()); !runs)
+  if (const Status runs = script.newest_form.check(node_.weir_version()); !runs)
     return Error(ErrorCode::invalid_argument, "job", runs.error().detail);
   if (node_.weir_version() >= kLevel0_3) job.keep_passwords_apart();
   job.spread = node_.weir_version() >= kLevel0_3 && !script.writes_files;  // jobs may share a file

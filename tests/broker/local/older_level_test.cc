@@ -119,6 +119,20 @@ TEST_P(OlderLevel, JobsAndSavepointsGetFieldsOnlyOnceAllNodesKeepThem) {
   EXPECT_THAT(kinds_with_fields(kJobsTopic), testing::IsSupersetOf({"job", "savepoint"}));
 }
 
+TEST_P(OlderLevel, ANodeRefusesAJobWithAFormOfAHigherLevel) {
+  const std::string script =
+      "CREATE TABLE i (et TIMESTAMP(3), WATERMARK FOR et AS et) WITH "
+      "('connector'='kafka','topic'='in','format'='json');"
+      "CREATE TABLE o (n BIGINT) WITH ('connector'='kafka','topic'='out','format'='json');"
+      "INSERT INTO o SELECT COUNT(*) FROM TABLE(TUMBLE(TABLE i, DESCRIPTOR(et), INTERVAL '1' MINUTE)) "
+      "WHERE HOUR(window_start) > 8 GROUP BY window_start, window_end";
+  const std::string request = JsonWriter().value(processor::host::NewJob{script, "mornings"}).take();
+  level = kLevel0_4;
+  EXPECT_THAT(post("/v1/jobs", "", request).body, testing::HasSubstr("needs weir.version 5"));
+  level = kLevel0_5;
+  expect_success("/v1/jobs", "", request);
+}
+
 TEST_P(OlderLevel, JobsAndSavepointsGetNoFieldsWhenTheirLogShrinks) {
   use_every_writer_of_jobs("early");
   shrink(kJobsTopic);

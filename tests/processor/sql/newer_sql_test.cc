@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "processor/sql/binder.h"
+
 namespace weir::processor {
 namespace {
 
@@ -25,6 +27,31 @@ TEST(NewerSql, NeedsLevel5) {
     EXPECT_EQ(check_level_of_script(script, kLevel0_4).code(), ErrorCode::unsupported_version) << script;
     EXPECT_TRUE(check_level_of_script(script, kLevel0_5).ok()) << script;
   }
+}
+
+TEST(NewerSql, TheCompilerTellsFormsThatHaveNoWordOfTheirOwn) {
+  const auto fits_level_4 = [](const std::string& query) {
+    const std::string script = R"(CREATE TABLE t (a INT, et TIMESTAMP(3), WATERMARK FOR et AS et)
+      WITH ('connector' = 'kafka', 'topic' = 't', 'format' = 'json');)" +
+                               query;
+    EXPECT_TRUE(compile_any(script).ok()) << query;
+    EXPECT_TRUE(check_level_of_script(script, kLevel0_5).ok()) << query;
+    return check_level_of_script(script, kLevel0_4).ok();
+  };
+  const std::string rest = ", DESCRIPTOR(et), INTERVAL '1' MINUTE)) ", from = " FROM TABLE(TUMBLE(TABLE t" + rest;
+  const std::string group = " GROUP BY window_start, window_end";
+  EXPECT_TRUE(fits_level_4("SELECT window_start, COUNT(*)" + from + group + " HAVING HOUR(window_start) > 8"));
+  EXPECT_TRUE(fits_level_4("SELECT a" + from + "WHERE HOUR(window_start) > 8"));
+  EXPECT_FALSE(fits_level_4("SELECT COUNT(*)" + from + "WHERE HOUR(window_start) > 8" + group));
+  EXPECT_FALSE(fits_level_4("SELECT MAX(window_end)" + from + group));
+  EXPECT_FALSE(fits_level_4("SELECT COUNT(*) FROM TABLE(TUMBLE((SELECT * FROM t)" + rest + group));
+  EXPECT_FALSE(fits_level_4("SELECT CASE WHEN a > 0 THEN ROW(a, a) END FROM t"));
+}
+
+TEST(NewerSql, TheHighestLevelIsNamed) {
+  const Status fits = check_level_of_script("SELECT LOG_NUMBER(s), LOG_DATE(s, 'dmy') FROM a", kLevel0_4);
+  ASSERT_FALSE(fits.ok());
+  EXPECT_TRUE(fits.error().detail.starts_with("LOG_DATE needs weir.version 6")) << fits.error().detail;
 }
 
 TEST(NewerSql, IsNotInNamesTextsAndComments) {
