@@ -178,7 +178,11 @@ Status Application::update_table(bool deletes) {
 Status Application::add_partition() {
   partitions_.emplace_back();
   TRY(manage::add_partitions(home_->client(), {{events(), static_cast<int32_t>(partitions_.size())}}));
-  home_->client().forget_leaders();
+  // Another node than the one that has confirmed it may not know the partition yet.
+  client::Patience patience(10'000);
+  do {
+    home_->client().forget_leaders();
+  } while (!home_->client().leader(events(partitions_.size() - 1)) && patience.pause());
   return produce();
 }
 

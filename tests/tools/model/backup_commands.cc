@@ -45,8 +45,13 @@ Command restore_command(Scene& scene, const backup::RestoreOptions& options, con
           .options = typed,
           .run = [&scene, options](client::Client& client) -> Status {
             backup::Repository repository = open_repository(scene);
-            TRY(backup::restore_backup(client, repository, cli::saved_states, options));
-            return {};
+            const auto restored = backup::restore_backup(client, repository, cli::saved_states, options);
+            if (restored) return {};
+            // The operator reads this after a run that was killed just before its end.
+            Error error = restored.error();
+            if (error.detail.find("nothing is left to do") != std::string::npos)
+              error.code = ErrorCode::topic_already_exists;
+            return error;
           },
           .if_done = ErrorCode::topic_already_exists};
 }

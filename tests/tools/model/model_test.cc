@@ -83,7 +83,8 @@ TEST(Model, CatchesDeliberateBugs) {
                                               std::tuple("only_disks_get_lost", &Faults::only_disks_get_lost, 2U),
                                               std::tuple("one_backup_for_all", &Faults::one_backup_for_all, 14U),
                                               std::tuple("restored_topic_is_new", &Faults::restored_topic_is_new, 20U),
-                                              std::tuple("damage_ends_backup", &Faults::damage_ends_backup, 3U)}) {
+                                              std::tuple("damage_ends_backup", &Faults::damage_ends_backup, 3U),
+                                              std::tuple("groups_seem_early", &Faults::groups_seem_early, 1U)}) {
     copy::faults().*bug = true;
     Status verdict;
     unsigned seed = first_seed;

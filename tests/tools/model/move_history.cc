@@ -1,6 +1,7 @@
 // An operator moves applications with `weir mirror`, and makes the mistakes that people make.
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -88,8 +89,10 @@ class MoveHistory {
     order.options.quiet_ms = 1000;
     order.options.timeout_ms = 30'000;
     const auto run = [this, action, order](client::Client& client) -> Status {
+      problems_.clear();
       TRY_ASSIGN(const mirror::TaskSummary summary, cli::run_mirror_task(client, "old", action, order));
       for (const std::string& warning : summary.warnings) scene_.note("warning: " + warning);
+      problems_ = summary.problems;
       if (summary.problems.empty()) return {};
       return manage::failed(fmt::to_string(fmt::join(summary.problems, " ")));
     };
@@ -107,9 +110,16 @@ class MoveHistory {
   Result<bool> attempt(const Command& command) {
     TRY_ASSIGN(const bool succeeded, scene_.run(command));
     if (succeeded) return true;
-    may_refuse_ |= std::ranges::any_of(group_moves_ms_, [this](int64_t ms) { return was_killed_just_after(ms); });
-    if (may_refuse_) return false;
+    const auto is_excused = [this](const std::string& problem) { return is_about_hidden_move(problem); };
+    if (may_refuse_ || (!problems_.empty() && std::ranges::all_of(problems_, is_excused))) return false;
     return false_alarm(command).error();
+  }
+
+  /// A kill excuses only the doubt about a group that has just moved.
+  bool is_about_hidden_move(const std::string& problem) const {
+    return std::ranges::any_of(group_moves_ms_, [&](const auto& move) {
+      return was_killed_just_after(move.second) && problem.starts_with(fmt::format("Group {}:", move.first));
+    });
   }
 
   /// Until a sync round has stored that a group has moved, a restart hides which side has committed last.
@@ -144,7 +154,9 @@ class MoveHistory {
 
   Result<bool> cut_over(const Applications& moving, const std::string& topics) {
     TRY(shut_down(moving));
-    Command command = mirror_command("cutover", {.topics = topics, .accept = {"early-groups"}});
+    mirror::TaskOptions options{.topics = topics};
+    if (std::ranges::any_of(moving, &Application::reads_elsewhere)) options.accept = {"early-groups"};
+    Command command = mirror_command("cutover", options);
     if (!moving.empty() && scene_.random.chance(1, 2)) {
       // Its pauses are shorter than the quiet time.
       command.meanwhile = [&](const bool&) { return all_cut_ || may_refuse_ ? Status() : write_on(*moving.front()); };
@@ -182,6 +194,7 @@ class MoveHistory {
     std::vector<std::string> topics = std::exchange(deleted_, {});
     for (Application* application : on(source_)) {
       TRY(application->bring_group_home());
+      group_moves_ms_.erase(application->name());
       for (const std::string& topic : application->topics()) topics.push_back(topic);
     }
     if (topics.empty()) return {};
@@ -330,7 +343,7 @@ class MoveHistory {
     scene_.note(fmt::format("the group {} moves to the copy", application.name()));
     TRY(await_copy(application));
     application.move_group_to(weir_);
-    group_moves_ms_.push_back(mono_clock_ms());
+    group_moves_ms_.emplace(application.name(), mono_clock_ms());
     return application.consume(2);
   }
 
@@ -402,7 +415,8 @@ class MoveHistory {
 
   Scene& scene_;
   Site &source_, &weir_;
-  std::vector<int64_t> group_moves_ms_;  // when groups have moved to the copy
+  std::multimap<std::string, int64_t> group_moves_ms_;  // when groups have moved to the copy
+  std::vector<std::string> problems_;                   // The last run of a command has reported these.
   bool may_refuse_ = false;
   bool all_cut_ = false;              // so `stop` tells the operator to retire the source
   bool returned_ = false;             // `back` has succeeded

@@ -11,6 +11,7 @@ struct Faults {
   bool one_backup_for_all = false;     // a restore of several topics overlooks their later backups
   bool restored_topic_is_new = false;  // the way back sends all of a restored topic
   bool damage_ends_backup = false;     // one partition that cannot be read fails all
+  bool groups_seem_early = false;      // a cutover objects although no group has read the copy
 };
 WEIR_SWITCHES(Faults, faults)
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
+#include "tools/admin/copy/faults.h"
 #include "tools/admin/manage/quantities.h"
 #include "tools/services/mirror/late_writes.h"
 #include "tools/services/mirror/task_run.h"
@@ -36,6 +37,7 @@ void review_moving(const MovingTopics& moving, bool is_forced, copy::Review& rev
       review.warnings.push_back(
           fmt::format("Group {} has read the copy of {}, so it keeps its offsets here.", group, topic));
   }
+  if (copy::faults().groups_seem_early) review.object("A group has read the copy.", option("early-groups"));
   if (!moving.revoked.empty()) {
     review.warnings.push_back(fmt::format(
         "The source has taken rights away within the last hour, and this cluster has followed: {}. If the applications "
