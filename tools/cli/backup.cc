@@ -170,6 +170,7 @@ Status run_backup_prune(const BackupArgs& args, backup::Repository& repository, 
       .field("freed_bytes", pruned.freed_bytes)
       .field("dry_run", args.dry_run);
   out.json.field("steps", pruned.review.steps).field("objections", pruned.review.objections);
+  out.json.field("last_of_topics", pruned.last_of_topics).field("last_of_records", pruned.last_of_records);
   if (!pruned.review.allows()) {
     out.text = "Nothing was removed.\n";
     std::vector<std::string> lines;
@@ -181,7 +182,15 @@ Status run_backup_prune(const BackupArgs& args, backup::Repository& repository, 
                          count_text(std::ssize(pruned.removed), "backup"),
                          pruned.removed.empty() ? "" : fmt::format(" ({})", fmt::join(pruned.removed, ", ")),
                          size_text(pruned.freed_bytes), count_text(std::ssize(pruned.kept), "backup"));
-  if (by_default && args.numbers.empty()) out.text += "The default is --keep 7 --older-than 7d.\n";
+  const bool by_rule = args.numbers.empty();
+  if (!pruned.last_of_topics.empty())
+    out.text += fmt::format("No backup that stays has these {}topics: {}.\n", by_rule ? "deleted " : "",
+                            backup::some_names(pruned.last_of_topics));
+  if (!pruned.last_of_records.empty())
+    out.text += fmt::format("No newer backup that stays has {}: {}.\n",
+                            by_rule ? "what retention or a truncation has deleted from" : "all records of",
+                            backup::some_names(pruned.last_of_records));
+  if (by_default && by_rule) out.text += "The default is --keep 7 --older-than 7d.\n";
   return {};
 }
 

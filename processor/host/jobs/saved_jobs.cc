@@ -22,6 +22,8 @@
 #include "base/util/topic_lineage.h"
 #include "processor/host/homes/job_checkpoints.h"
 #include "processor/host/jobs/job_table.h"
+#include "processor/sql/newer_sql.h"
+#include "processor/sql/stored_script.h"
 #include "processor/state/forks.h"
 
 namespace weir::processor::host {
@@ -166,6 +168,13 @@ class SavedJobs final : public service::SavedState {
   }
 
   bool owns(std::string_view kind) const override { return kind == "job" || kind == "savepoint" || kind == "part"; }
+
+  /// A savepoint runs nothing. The job that continues from it passes the gate.
+  Status check_level(const service::SavedEntry& entry, WeirVersion level) const override {
+    if (entry.kind != "job") return {};
+    TRY_ASSIGN(const auto job, JobDefinition::parse(entry.value));
+    return check_level_of_script(job.whole_sql(), level, marked_dialect(job.sql));
+  }
 
   Status restore(const service::SavedEntry& entry, service::StateRestore& cluster) override {
     if (entry.kind == "job") return restore_job(entry, cluster);

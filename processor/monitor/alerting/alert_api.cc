@@ -1,9 +1,6 @@
 #include "processor/monitor/alerting/alert_api.h"
 
 #include <algorithm>
-#include <array>
-
-#include <re2/re2.h>
 
 #include "base/service/routes.h"
 #include "base/text/json_writer.h"
@@ -13,8 +10,10 @@
 #include "processor/monitor/alerting/alertmanager_api.h"
 #include "processor/monitor/alerting/editable_file.h"
 #include "processor/monitor/alerting/prometheus_rules.h"
+#include "processor/monitor/alerting/stored_alerts.h"
 #include "processor/monitor/alerting/test_messages.h"
 #include "processor/monitor/host/query_replies.h"
+#include "processor/monitor/notify/monitor_receiver.h"
 #include "processor/monitor/notify/secrets.h"
 
 namespace weir::processor::alert {
@@ -180,21 +179,7 @@ ApiReply write_file(const ApiCall& call, const AlertDesk& desk, AlertRequest req
   return write(std::move(request), std::move(json));
 }
 
-/// A kind of channel for which a node at this level would ignore the whole configuration; empty if there is none.
-std::string kind_beyond(WeirVersion level, const NotifyConfig& config) {
-  constexpr std::array kSinceLevel0_3 = {"discord", "mattermost", "msteams", "msteamsv2", "opsgenie", "pushover"};
-  for (const auto& [name, receiver] : config.receivers)
-    for (const Channel& channel : receiver.channels)
-      if (level < kLevel0_3 && std::ranges::count(kSinceLevel0_3, channel.kind) > 0) return channel.kind;
-  return {};
-}
-
-/// A node below kLevel0_6 would skip the file of such a rule.
-bool has_newer_function(const Rule& rule) {
-  static const RE2 kCall(R"(\{\{[^}]*\b(humanizeUnit|localTime)\s+")");
-  const auto calls = [](const Label& text) { return RE2::PartialMatch(text.value, kCall); };
-  return !rule.records && (std::ranges::any_of(rule.labels, calls) || std::ranges::any_of(rule.annotations, calls));
-}
+ApiReply refuse_for_level(const Error& why) { return fail(409, "unsupported_version", why.detail); }
 
 ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check) {
   const Result<std::string> text = clean_yaml(call.body);
@@ -204,10 +189,8 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
     if (!whole) return fail(whole.error());
     const auto parsed = NotifyConfig::parse(*whole);
     if (!parsed) return fail(parsed.error());
-    if (const std::string kind = kind_beyond(call.level, **parsed); !kind.empty())
-      return fail(409, "unsupported_version", "`" + kind + "_configs` needs weir.version 3: " + kLevelAdvice);
-    if ((*parsed)->has_incidents && call.level < kLevel0_3)
-      return fail(409, "unsupported_version", std::string("`incident_receiver` needs weir.version 3: ") + kLevelAdvice);
+    if (const Status fits = monitor::check_level_of_record("notifications", *whole, call.level); !fits)
+      return refuse_for_level(fits.error());
     if ((*parsed)->has_incidents && !call.rights.unlimited())
       return fail(
           Error(ErrorCode::cluster_authorization_failed, "notifications",
@@ -225,15 +208,11 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
     return fail(400, "invalid_argument", "name the file with ?file=NAME: letters, digits, `-`, `_` and `.`");
   auto groups = parse_rules(*text, check);
   if (!groups) return fail(groups.error());
+  if (const Status fits = monitor::check_level_of_record("rules/" + call.name, *text, call.level); !fits)
+    return refuse_for_level(fits.error());
   service::Access access;
-  for (const RuleGroup& group : *groups) {
+  for (const RuleGroup& group : *groups)
     if (std::ranges::any_of(group.rules, &Rule::records)) access.writes = {desk.rules().options().recorded_topic};
-    if (call.level < kLevel0_6 && std::ranges::any_of(group.rules, [](const Rule& r) { return r.windows.has_value(); }))
-      return fail(409, "unsupported_version", std::string("`windows` needs weir.version 6: ") + kLevelAdvice);
-    if (call.level < kLevel0_6 && std::ranges::any_of(group.rules, has_newer_function))
-      return fail(409, "unsupported_version",
-                  std::string("`humanizeUnit` and `localTime` need weir.version 6: ") + kLevelAdvice);
-  }
   if (const Status allowed = access.require(call.rights); !allowed) return fail(allowed.error());
   ApiReply reply = write_file(call, desk, {.apply = call.name, .text = *text});
   if (reply.status == 200) reply.rules = std::move(*groups);
@@ -252,8 +231,9 @@ ApiReply set_monitor_urls(const ApiCall& call, const AlertDesk& desk) {
   if (!channels) return fail(channels.error());
   for (const Channel& channel : *channels)
     if (const Status allowed = access_of(channel).require(call.rights); !allowed) return fail(allowed.error());
-  if (call.level < kLevel0_6)
-    return fail(409, "unsupported_version", std::string("a monitor's receivers need weir.version 6: ") + kLevelAdvice);
+  const std::string key = std::string(MonitorReceiver::kPrefix) + name;
+  if (const Status fits = monitor::check_level_of_record(key, "", call.level); !fits)
+    return refuse_for_level(fits.error());
   return write_file(call, desk, {.monitor = name, .urls = *urls}, R"({"receivers":[]})");
 }
 

@@ -15,6 +15,10 @@ service::StateRecord state_record(const alert::AlertRecord& record, WeirVersion 
 /// Precondition: the record has a key.
 alert::AlertRecord alert_record_of(const wire::RecordView& stored);
 
+/// Whether every node of a cluster at this level understands the record. Requests and restores pass this gate. Errors:
+/// unsupported_version, and none for a text that no node can read.
+Status check_level_of_record(std::string_view key, const std::string& text, WeirVersion level);
+
 /// Rules, receivers, silences and the marks of crashes, for a backup or a restore.
 std::unique_ptr<service::SavedState> make_saved_alerts();
 

@@ -8,9 +8,11 @@
 #include <fmt/format.h>
 
 #include "base/util/copy_mark.h"
+#include "base/util/era.h"
 #include "base/util/flatten.h"
 #include "base/util/own_topics.h"
 #include "base/wire/messages/fetch.h"
+#include "base/wire/messages/offset_for_leader_epoch.h"
 #include "tools/admin/backup/history.h"
 #include "tools/admin/backup/restore_plan.h"
 #include "tools/admin/client/route_call.h"
@@ -23,6 +25,7 @@ namespace weir::backup {
 namespace {
 
 constexpr int kPointsMax = 30;
+constexpr int kEndsPatienceMs = 5000;
 constexpr size_t kPartitionsPerFetch = 500;
 
 /// An empty manifest if that backup is damaged or of another cluster.
@@ -46,15 +49,20 @@ Result<Manifest> base_of_increment(Repository& repository, const std::string& cl
   return unfinished;
 }
 
-/// Half a topic must not pass for a whole one.
-void leave_out_restores(BackupPoint& point) {
+/// Half a topic must not pass for a whole one. Returns the marks of these topics.
+std::set<std::string> leave_out_restores(BackupPoint& point) {
   std::vector<std::string> restored;
-  for (const auto& [name, topic] : point.catalog.topics)
-    if (topic.mark.starts_with(kRestoreMark)) restored.push_back(name);
+  std::set<std::string> marks;
+  for (const auto& [name, topic] : point.catalog.topics) {
+    if (!topic.mark.starts_with(kRestoreMark)) continue;
+    restored.push_back(name);
+    marks.insert(topic.mark);
+  }
   for (const std::string& name : restored) {
     point.notes.push_back({copy::Note::Level::differs, "topic", name, "left out, because it is being restored"});
     point.leave_out(name);
   }
+  return marks;
 }
 
 /// Reads the logs up to a point. The cluster does not wait for that: if it moves a leader, or removes records that the
@@ -75,8 +83,8 @@ class BackupRun {
     for (int points = 0; points < kPointsMax; ++points, pauses.pause()) {
       TRY(repository_.advance("Taking a cut", 0, 0, 0));
       TRY_ASSIGN(point_, take_point(client_, services, leaderless));
-      TRY(read_recorded_histories());
-      leave_out_restores(point_);
+      evidence_.restores = leave_out_restores(point_);
+      read_epoch_ends();
       TRY(recorder_.aim_at(point_));
       setbacks_.clear();
       done_ = total_ = 0;
@@ -104,6 +112,7 @@ class BackupRun {
   Result<BackupSummary> finish(bool full) {
     TRY_ASSIGN(Manifest manifest, snapshot());
     manifest.next_producer_id = point_.next_producer_id;
+    TRY(read_recorded_histories());
     record_breaks(manifest);
     manifest.catalog = copy::catalog_json(point_.catalog);
     TRY(point_.own.save([&](std::string_view piece) -> Status {
@@ -139,20 +148,55 @@ class BackupRun {
       repository_.watcher().warn(fmt::format(
           "the cluster lacks records of {} that backup {} has, and nobody has deleted them. That backup is not pruned",
           some_names(news->second), news->first));
+    const auto doubts = lost_partitions(summary.breaks, repository_.numbers(), copy::Break::Kind::doubt);
+    if (const auto news = doubts.find(earlier_.manifest.number); news != doubts.end())
+      repository_.watcher().warn(fmt::format("backup {} is not pruned: it has records of {}, {}", news->first,
+                                             some_names(news->second), copy::Break::kWhyInDoubt));
     return summary;
   }
 
  private:
+  /// A leader tells the end of a deleted partition with its next heartbeat.
   Status read_recorded_histories() {
-    TRY_ASSIGN(auto histories, copy::read_histories(client_));
-    if (!histories) return {};
-    if (!evidence_.topics) evidence_.topics.emplace();
-    for (wire::TopicHistory& history : *histories) (*evidence_.topics)[Uuid(history.id)] = std::move(history);
+    client::Patience patience(kEndsPatienceMs, 200, client_.options().stop);
+    do {
+      TRY_ASSIGN(auto histories, copy::read_histories(client_));
+      if (!histories) return {};
+      evidence_.topics.emplace();
+      for (wire::TopicHistory& history : *histories) (*evidence_.topics)[Uuid(history.id)] = std::move(history);
+    } while (evidence_.awaits_ends(earlier_.manifest) && patience.pause());
     return {};
   }
 
+  /// Asks about the partitions that have had an election since the earlier backup. No answer is no evidence.
+  void read_epoch_ends() {
+    using Request = wire::OffsetForLeaderEpochRequest;
+    evidence_.epoch_ends.clear();
+    std::map<BrokerId, Request> requests;
+    for (const auto& [tp, saved] : earlier_.manifest.partitions) {
+      const auto range = point_.partitions.find(tp);
+      if (range == point_.partitions.end() || point_.catalog.topics.at(tp.topic).id != saved.topic_id) continue;
+      const LeaderEpoch epoch = range->second.leader_epoch;
+      if (saved.extents.empty() || epoch <= saved.leader_epoch || era_of(epoch) != era_of(saved.leader_epoch)) continue;
+      const auto leader = client_.leader(tp);
+      if (!leader) continue;
+      auto& topics = requests[*leader].topics;
+      if (topics.empty() || topics.back().topic != tp.topic) topics.push_back({tp.topic, {}});
+      topics.back().partitions.push_back({tp.partition, epoch, saved.leader_epoch});
+    }
+    for (const auto& [leader, request] : requests) {
+      const auto response = client_.call_node<Request, wire::OffsetForLeaderEpochResponse>(leader, request, 4);
+      if (!response) continue;
+      for (const auto& topic : response->topics) {
+        for (const auto& found : topic.partitions)
+          if (found.error_code == 0 && found.end_offset >= 0)
+            evidence_.epoch_ends[{topic.topic, found.partition}] = found.end_offset;
+      }
+    }
+  }
+
   void record_breaks(const Manifest& manifest) {
-    evidence_.deleted = point_.deleted;
+    point_.catalog.state_losses = evidence_.state_losses();
     copy::Breaks breaks = continue_history(earlier_, {manifest, point_.catalog}, evidence_, repository_.numbers());
     for (const TopicPartition& tp : unread_) {
       if (!point_.partitions.contains(tp)) continue;
@@ -171,8 +215,7 @@ class BackupRun {
     const auto found = earlier_.manifest.partitions.find(tp);
     if (found == earlier_.manifest.partitions.end() || found->second.topic_id != topic.id) return;
     const manage::SettingValues& values = topic.settings.contains("cleanup.policy") ? topic.settings : topic.inherited;
-    const bool is_compacted = values.contains("cleanup.policy") && values.at("cleanup.policy") != "delete" &&
-                              !evidence_.has_loss(topic.id, tp.partition, found->second.leader_epoch);
+    const bool is_compacted = values.contains("cleanup.policy") && values.at("cleanup.policy") != "delete";
     if (contradicts(found->second, *recorder_.next_fetch(tp), fetched, is_compacted)) evidence_.diverged.insert(tp);
   }
 

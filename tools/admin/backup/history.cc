@@ -5,8 +5,10 @@
 
 #include <fmt/format.h>
 
+#include "base/util/check.h"
 #include "base/util/copy_mark.h"
 #include "base/util/era.h"
+#include "base/util/own_topics.h"
 #include "base/util/topic_lineage.h"
 #include "base/wire/record_batch.h"
 #include "tools/admin/copy/faults.h"
@@ -31,14 +33,18 @@ class HistoryStep {
  public:
   HistoryStep(const OpenBackup& earlier, const OpenBackup& now, const Evidence& evidence,
               const std::vector<int64_t>& numbers)
-      : earlier_(earlier), now_(now), evidence_(evidence), numbers_(numbers), has_same_disks_(has_same_disks()) {}
+      : earlier_(earlier), now_(now), evidence_(evidence), numbers_(numbers), has_same_disks_(has_same_disks()) {
+    CHECK(std::ranges::is_sorted(numbers), "the numbers of backups rise");
+  }
 
   copy::Breaks run() const {
     copy::Breaks found;
-    if (!has_same_disks_) found.push_back({.backup = earlier_.manifest.number, .backup_ms = earlier_.manifest.time_ms});
+    if (!has_same_disks_ || now_.catalog.state_losses > earlier_.catalog.state_losses)
+      found.push_back({.backup = earlier_.manifest.number, .backup_ms = earlier_.manifest.time_ms});
     std::set<TopicPartition> truncated;
     for (const auto& [tp, saved] : earlier_.manifest.partitions) {
       const std::optional<copy::Break> at = break_of(tp, saved);
+      check_break(tp, saved, at);
       if (at) found.push_back(*at);
       if (at && at->kind == BreakKind::truncation) truncated.insert(tp);
     }
@@ -48,7 +54,13 @@ class HistoryStep {
       return !still_matters(at) || (at.kind == BreakKind::truncation && truncated.contains(at.tp));
     });
     all.insert(all.end(), found.begin(), found.end());
-    for (copy::Break& at : all) note_restore(at);
+    for (copy::Break& at : all) {
+      const bool was_loss = at.kind == BreakKind::loss, was_open = at.is_open_loss();
+      review_deletion(at);
+      note_restore(at);
+      CHECK(!was_loss || !was_open || at.is_open_loss() || at.restored, "only a restore ends a loss", at.tp.topic);
+      CHECK(at.kind != BreakKind::unread, "what an earlier backup could not read is not taken over", at.tp.topic);
+    }
     return all;
   }
 
@@ -77,11 +89,55 @@ class HistoryStep {
     return at.kind != BreakKind::unread && last != 0 && (last == at.backup || at.is_open_loss());
   }
 
-  bool was_deleted(const TopicPartition& tp, const SavedPartition& saved) const {
-    if (evidence_.has_loss(saved.topic_id, tp.partition, saved.leader_epoch)) return false;
-    if (evidence_.deleted.contains(tp.topic) || !evidence_.topics) return has_same_disks_;
-    const wire::TopicHistory* history = recorded(saved.topic_id);
-    return history && history->deleted;
+  /// Says why a topic is gone. Its deletion alone proves nothing: a restore needs the name of a topic that is lost.
+  BreakKind kind_of_absence(const copy::Break& at, LeaderEpoch epoch) const {
+    const wire::TopicHistory* history = recorded(at.topic_id);
+    const bool is_deleted = evidence_.topics ? history && history->deleted : has_same_disks_;
+    if (!is_deleted || evidence_.has_loss(at.topic_id, at.tp.partition, epoch)) return BreakKind::loss;
+    const Offset end = end_at_deletion(at);
+    if (at.records == 0 || end >= at.end) return BreakKind::deletion;
+    return end < 0 ? BreakKind::doubt : BreakKind::loss;
+  }
+
+  /// Negative unless a replica that had all committed records has told it.
+  Offset end_at_deletion(const copy::Break& at) const {
+    const wire::PartitionHistory* partition = evidence_.find(at.topic_id, at.tp.partition);
+    return partition ? partition->end : kNoOffset;
+  }
+
+  /// A node that returns may tell the end late. A restore that is under way still needs its backup.
+  void review_deletion(copy::Break& at) const {
+    if (at.kind != BreakKind::deletion && at.kind != BreakKind::doubt) return;
+    const std::string mark = fmt::format("{}{}-", kRestoreMark, last_backup_before(at, numbers_));
+    if (std::ranges::any_of(evidence_.restores, [&](const std::string& other) { return other.starts_with(mark); }))
+      at.kind = BreakKind::doubt;
+    else if (end_at_deletion(at) >= at.end)
+      at.kind = BreakKind::deletion;
+  }
+
+  /// Whether a partition that has kept its topic id is another log than the one that was saved.
+  bool has_diverged(const TopicPartition& tp, const SavedPartition& saved, const SavedPartition& next) const {
+    if (next.end < saved.end || evidence_.diverged.contains(tp)) return true;
+    if (saved.extents.empty() || next.leader_epoch == saved.leader_epoch) return false;
+    // A log that begins above the saved end has forgotten that epoch.
+    if (evidence_.epoch_ends.contains(tp) && next.start < saved.end) return evidence_.epoch_ends.at(tp) < saved.end;
+    return evidence_.has_loss(saved.topic_id, tp.partition, saved.leader_epoch);
+  }
+
+  /// The rule that `prune` relies on: saved records are continued, or a break says what has become of them.
+  void check_break(const TopicPartition& tp, const SavedPartition& saved, const std::optional<copy::Break>& at) const {
+    const SavedPartition* next = find(now_, tp);
+    const bool is_gone = !next || next->topic_id != saved.topic_id;
+    if (!at) {
+      const bool is_continued = !is_gone && (next->end >= saved.end || copy::faults().only_disks_get_lost);
+      CHECK(is_continued || saved.end <= 0, "no record vanishes without a break", tp.topic, tp.partition);
+      return;
+    }
+    CHECK(at->backup == earlier_.manifest.number, "a new break follows the earlier backup", at->backup);
+    CHECK(is_gone || at->kind == BreakKind::loss || at->kind == BreakKind::truncation,
+          "a topic that exists is not deleted", tp.topic);
+    CHECK(at->kind != BreakKind::deletion || at->records == 0 || end_at_deletion(*at) >= saved.end,
+          "deleted records were there until their deletion", tp.topic, tp.partition);
   }
 
   /// Whether the start has passed records that the topic's retention would have kept.
@@ -100,13 +156,13 @@ class HistoryStep {
                    earlier_.manifest.time_ms, saved.end, saved.end - first};
     const SavedPartition* next = find(now_, tp);
     if (!next || next->topic_id != saved.topic_id) {
-      if (was_deleted(tp, saved)) at.kind = BreakKind::deletion;
+      at.kind = kind_of_absence(at, saved.leader_epoch);
       return saved.end > 0 || tp.partition == 0 ? std::optional(at) : std::nullopt;
     }
     if (copy::faults().only_disks_get_lost && has_same_disks_) return std::nullopt;
     const wire::TopicHistory* history = recorded(saved.topic_id);
     const bool is_refilled = history && !history->restored_from.empty() && has_arrived(tp) && at.records > 0;
-    if (next->end < saved.end || evidence_.diverged.contains(tp) || is_refilled) {
+    if (has_diverged(tp, saved, *next) || is_refilled) {
       if (at.records == 0) at.kind = BreakKind::truncation;
       return at;
     }
@@ -132,10 +188,11 @@ class HistoryStep {
     if (next && !evidence_.has_loss(next->topic_id, at.tp.partition, 0) && brings_all_back(at, *next)) at.records = 0;
   }
 
-  /// A restore leaves room for the offsets that were given out, so the end tells only if the metadata cannot.
+  /// A restore leaves room for the offsets that were given out, so the end proves nothing. It has to do only for
+  /// the backups of releases that recorded no history.
   bool brings_all_back(const copy::Break& at, const SavedPartition& next) const {
     const wire::TopicHistory* history = recorded(next.topic_id);
-    if (!history || history->restored_from.empty()) return next.end >= at.end;
+    if (!history || history->restored_from.empty()) return !evidence_.topics && next.end >= at.end;
     const std::string& mark = history->restored_from;
     const int64_t last = last_backup_before(at, numbers_);
     const std::string source = last == at.backup ? fmt::format("{}{}-{}", kRestoreMark, last, at.backup_ms)
@@ -160,10 +217,33 @@ Result<OpenBackup> open_if_readable(Repository& repository, int64_t number) {
 
 }  // namespace
 
-bool Evidence::has_loss(const Uuid& topic_id, PartitionId partition, LeaderEpoch after) const {
-  if (!topics || !topics->contains(topic_id)) return false;
+const wire::PartitionHistory* Evidence::find(const Uuid& topic_id, PartitionId partition) const {
+  if (!topics || !topics->contains(topic_id)) return nullptr;
   const std::vector<wire::PartitionHistory>& partitions = topics->at(topic_id).partitions;
-  return partition < std::ssize(partitions) && partitions[static_cast<size_t>(partition)].loss_epoch > after;
+  return partition >= 0 && partition < std::ssize(partitions) ? &partitions[static_cast<size_t>(partition)] : nullptr;
+}
+
+bool Evidence::has_loss(const Uuid& topic_id, PartitionId partition, LeaderEpoch after) const {
+  const wire::PartitionHistory* history = find(topic_id, partition);
+  return history && history->loss_epoch > after;
+}
+
+std::optional<int64_t> Evidence::state_losses() const {
+  if (!topics) return std::nullopt;
+  int64_t sum = 0;
+  for (const auto& [id, topic] : *topics) {
+    if (topic.name != kJobsTopic && topic.name != kAlertsTopic && topic.name != kSchemasTopic) continue;
+    for (const wire::PartitionHistory& partition : topic.partitions) sum += partition.loss_epoch;
+  }
+  return sum > 0 ? std::optional(sum) : std::nullopt;
+}
+
+bool Evidence::awaits_ends(const Manifest& earlier) const {
+  return std::ranges::any_of(earlier.partitions, [this](const auto& entry) {
+    const auto& [tp, saved] = entry;
+    const wire::PartitionHistory* history = find(saved.topic_id, tp.partition);
+    return !saved.extents.empty() && history && history->reporter != kNoBroker && history->end < 0;
+  });
 }
 
 bool contradicts(const SavedPartition& saved, Offset from, const Recorder::Fetched& fetched, bool is_compacted) {
@@ -224,11 +304,11 @@ int64_t last_backup_before(const copy::Break& at, const std::vector<int64_t>& nu
 }
 
 std::map<int64_t, std::vector<std::string>> lost_partitions(const copy::Breaks& breaks,
-                                                            const std::vector<int64_t>& numbers) {
+                                                            const std::vector<int64_t>& numbers, BreakKind kind) {
   std::map<int64_t, std::vector<std::string>> lost;
   for (const copy::Break& at : breaks) {
     const int64_t last = last_backup_before(at, numbers);
-    if (at.is_open_loss() && at.records > 0 && last != 0) lost[last].push_back(at.tp.to_string());
+    if (at.kind == kind && at.records > 0 && last != 0) lost[last].push_back(at.tp.to_string());
   }
   return lost;
 }

@@ -9,7 +9,8 @@
 #include "tools/admin/backup/recorder.h"
 
 /// Each backup records the breaks in the history of its partitions (format.md, "Histories"). This is the only place
-/// that finds them. The other commands read them.
+/// that finds them. The other commands read them. Records count as deleted only if the cluster is known to have had
+/// them until then.
 namespace weir::backup {
 
 struct OpenBackup {
@@ -21,11 +22,19 @@ struct OpenBackup {
 struct Evidence {
   /// The cluster's metadata, by topic id. Unset if its nodes are too old.
   std::optional<std::map<Uuid, wire::TopicHistory>> topics{};
-  std::set<std::string> deleted{};      // while the backup was running
   std::set<TopicPartition> diverged{};  // see contradicts()
+  /// Where the leaders say that the leader epochs of the earlier backup end. Compaction does not lower these.
+  std::map<TopicPartition, Offset> epoch_ends{};
+  std::set<std::string> restores{};  // the marks of the topics that are being restored
 
+  /// Null if the metadata knows nothing of this partition.
+  const wire::PartitionHistory* find(const Uuid& topic_id, PartitionId partition) const;
   /// Whether the metadata has a loss of this partition after the given leader epoch.
   bool has_loss(const Uuid& topic_id, PartitionId partition, LeaderEpoch after) const;
+  /// See copy::Catalog::state_losses. Unset if there is none.
+  std::optional<int64_t> state_losses() const;
+  /// Whether a node has yet to tell where a deleted partition ended, of which this backup has records.
+  bool awaits_ends(const Manifest& earlier) const;
 };
 
 /// Whether a fetch from offset `from` shows other records than the last batch of `saved`. If `is_compacted`, a batch
@@ -45,8 +54,9 @@ Result<OpenBackup> predecessor_of(Repository& repository, const std::string& clu
 
 /// The newest of `numbers` that was made before the break, or 0.
 int64_t last_backup_before(const copy::Break& at, const std::vector<int64_t>& numbers);
-/// The names of the partitions with an open loss, by the last backup that has their records.
+/// The names of the partitions with an open break of this kind, by the last backup that has their records.
 std::map<int64_t, std::vector<std::string>> lost_partitions(const copy::Breaks& breaks,
-                                                            const std::vector<int64_t>& numbers);
+                                                            const std::vector<int64_t>& numbers,
+                                                            copy::Break::Kind kind = copy::Break::Kind::loss);
 
 }  // namespace weir::backup

@@ -26,7 +26,10 @@ Result<PruneFacts::Backup> facts_of_backup(Repository& repository, int64_t numbe
   for (const auto& [tp, saved] : manifest->partitions) {
     backup.topics.insert(saved.topic_id);
     backup.has_records |= !saved.extents.empty() && tp.topic != "metrics";
+    if (!saved.extents.empty()) backup.filled[tp.topic].id = saved.topic_id;
   }
+  for (const auto& [tp, saved] : manifest->partitions)
+    if (backup.filled.contains(tp.topic)) backup.filled.at(tp.topic).starts += static_cast<uint64_t>(saved.start);
   if (const auto catalog = catalog_of(*manifest)) {
     for (const auto& [name, subject] : catalog->schemas)
       if (!subject.versions.empty()) backup.names.insert("subject/" + name);
@@ -77,11 +80,10 @@ Result<PrunePlan> gather_and_plan_prune(Repository& repository, const PruneOptio
   facts.store_now_ms = repository.lock().taken_ms().value_or(facts.now_ms);
   for (const int64_t number : repository.numbers()) {
     TRY(repository.advance("Listing", std::ssize(facts.backups), std::ssize(repository.numbers()), 0));
-    if (std::ranges::count(options.numbers, number) > 0) {
-      facts.backups.push_back({.number = number});
-    } else {
-      TRY_ASSIGN(facts.backups.emplace_back(), facts_of_backup(repository, number, damage));
-    }
+    Result<PruneFacts::Backup> backup = facts_of_backup(repository, number, damage);
+    // A backup that the user names goes even if it cannot be read.
+    if (!backup && std::ranges::count(options.numbers, number) == 0) return backup.error();
+    facts.backups.push_back(backup ? std::move(*backup) : PruneFacts::Backup{.number = number});
   }
   if (options.numbers.empty()) TRY(add_losses(repository, facts));
   if (spans_a_loss(facts)) {
@@ -161,6 +163,8 @@ Result<Pruned> prune_backups(Repository& repository, const PruneOptions& options
   if (!plan.review.allows()) return Pruned{.kept = repository.numbers(), .review = plan.review};
 
   Pruned pruned{.removed = plan.removed, .kept = plan.kept, .review = plan.review};
+  pruned.last_of_topics.assign(plan.last_of_topics.begin(), plan.last_of_topics.end());
+  pruned.last_of_records.assign(plan.last_of_records.begin(), plan.last_of_records.end());
   TRY_ASSIGN(const std::set<std::string> needed, objects_needed(repository, plan.kept));
   for (const auto& [name, object] : repository.objects())
     if (!needed.contains(name)) pruned.freed_bytes += object.bytes;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/util/check.h"
+#include "base/util/topic_lineage.h"
 
 namespace weir::backup {
 namespace {
@@ -35,11 +36,16 @@ std::string why_it_stays(int64_t number, const copy::Breaks& losses, const Prune
         "--backup {0}`, or remove it with `weir backup prune --backup {0}`",
         number);
   }
+  const copy::Break& first = losses.front();
+  const std::string which = first.tp.to_string() +
+                            (losses.size() > 1 ? fmt::format(" and {} more", losses.size() - 1) : "");
+  const std::string why = first.kind == copy::Break::Kind::doubt
+                              ? fmt::format("it has records of {}, {}", which, copy::Break::kWhyInDoubt)
+                              : fmt::format("the cluster has lost records of {} after it", which);
   return fmt::format(
-      "backup {0} stays, because the cluster has lost records of {1}{2} after it. Restore them with `weir restore "
-      "--backup {0} --topics {3} --rename {3}=NEW`, or remove it with `weir backup prune --backup {0}`",
-      number, losses.front().tp.to_string(), losses.size() > 1 ? fmt::format(" and {} more", losses.size() - 1) : "",
-      losses.front().tp.topic);
+      "backup {0} stays, because {1}. Restore them with `weir restore --backup {0} --topics {2} --rename {2}=NEW`, or "
+      "remove it with `weir backup prune --backup {0}`",
+      number, why, first.tp.topic);
 }
 
 std::vector<BackupHistory> histories_of(const PruneFacts& facts, copy::Review& review) {
@@ -113,6 +119,20 @@ void review_damage(const FoundBackup& backup, bool is_newest_by_rule, copy::Revi
   }
 }
 
+/// Names what goes for good with a backup. A restore keeps the lineage of a topic, and its offsets.
+void name_last_copies(const FoundBackup& removed, const std::vector<const FoundBackup*>& kept, PrunePlan& plan) {
+  for (const auto& [name, topic] : removed.filled) {
+    bool has_topic = false, has_records = false;
+    for (const FoundBackup* other : kept) {
+      const auto same = other->filled.find(name);
+      const bool is_filled = same != other->filled.end() && same_lineage(same->second.id, topic.id);
+      has_topic |= is_filled || other->topics.contains(topic.id);
+      has_records |= is_filled && other->number > removed.number && same->second.starts <= topic.starts;
+    }
+    if (!has_records) (has_topic ? plan.last_of_records : plan.last_of_topics).insert(name);
+  }
+}
+
 }  // namespace
 
 bool spans_a_loss(const PruneFacts& facts) { return std::ranges::any_of(facts.losses, &copy::Break::is_of_cluster); }
@@ -125,14 +145,18 @@ PrunePlan plan_prune(const PruneFacts& facts, const PruneOptions& options) {
   }
   const std::set<int64_t> removed(plan.removed.begin(), plan.removed.end());
   plan.removed.assign(removed.begin(), removed.end());
+  std::vector<const FoundBackup*> kept;
   for (const FoundBackup& backup : facts.backups) {
     if (removed.contains(backup.number)) {
       plan.review.steps.push_back(fmt::format("Remove backup {}.", backup.number));
       continue;
     }
     plan.kept.push_back(backup.number);
+    kept.push_back(&backup);
     if (!backup.damage.empty()) review_damage(backup, by_rule && &backup == &facts.backups.back(), plan.review);
   }
+  for (const FoundBackup& backup : facts.backups)
+    if (removed.contains(backup.number)) name_last_copies(backup, kept, plan);
   return plan;
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -23,6 +24,10 @@ struct PruneOptions {
 };
 
 struct PruneFacts {
+  struct Topic {
+    Uuid id{};
+    uint64_t starts = 0;  // the sum of its partitions' log start offsets
+  };
   struct Backup {
     int64_t number = 0;
     bool has_manifest = true;  // otherwise only `damage` is known
@@ -32,8 +37,9 @@ struct PruneFacts {
     WallMillis stored_ms = 0;  // by the store's
     std::string cluster_id{};
     std::set<Uuid> topics{};
-    bool has_records = false;       // apart from the cluster's own metrics
-    std::set<std::string> names{};  // Names the subjects, jobs, users and rules, each with its kind.
+    std::map<std::string, Topic> filled{};  // the topics that have records, by name
+    bool has_records = false;               // apart from the cluster's own metrics
+    std::set<std::string> names{};          // Names the subjects, jobs, users and rules, each with its kind.
   };
   std::vector<Backup> backups{};  // by rising number
   copy::Breaks losses{};          // the open ones, as the newest backup of each cluster has them
@@ -44,6 +50,8 @@ struct PrunePlan {
   std::vector<int64_t> removed{}, kept{};
   /// The plan relies on these being whole. It must not be carried out until they were read and it was made again.
   std::vector<int64_t> unread{};
+  /// Only the removed backups have these topics, or the oldest records of these.
+  std::set<std::string> last_of_topics{}, last_of_records{};
   copy::Review review{};
 };
 /// Whether a cluster has lost its disks between two backups. Only then does the plan look at their `names`.

@@ -6,7 +6,6 @@
 
 #include "tools/admin/backup/restore_act.h"
 #include "tools/admin/backup/restore_gather.h"
-#include "tools/admin/client/versions.h"
 #include "tools/admin/manage/errors.h"
 
 namespace weir::backup {
@@ -16,7 +15,7 @@ namespace {
 Result<RestorePlan> gather_and_plan(client::Client& client, Repository& repository, service::MakeSavedStates services,
                                     const RestoreOptions& options, RestoreFacts& facts) {
   TRY_ASSIGN(facts, gather_restore(client, repository, services, options));
-  TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
+  const WeirVersion level = facts.level;
   if (level < kLevel0_4)
     facts.warnings.push_back(
         fmt::format("The cluster is at weir.version {}. Under a node older than 0.4.0, a new schema may get an id that "

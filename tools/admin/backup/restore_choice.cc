@@ -154,14 +154,15 @@ class BreakDoubts {
   Verdict verdict_on(const copy::Break& at) const {
     const std::string& name = at.tp.topic;
     if (at.kind == Kind::loss) return at.restored ? Verdict::warn : Verdict::refuse;
-    if (at.kind == Kind::deletion && !at.restored && !has_records_) return Verdict::refuse;
+    const bool is_deleted = at.kind == Kind::deletion || at.kind == Kind::doubt;
+    if (is_deleted && !at.restored && !has_records_) return Verdict::refuse;
     const bool is_renamed = options_.renames.contains(name);
     if (!topics_.contains(name) || (options_.is_whole() && !is_renamed)) return Verdict::none;
     if (at.restored) return Verdict::warn;
     const bool is_beside_itself = is_renamed && present_.contains(name) &&
                                   same_lineage(present_.at(name).id, topics_.at(name).id);
     const bool is_smaller = records_of(name) < at.records;
-    const bool refuses = at.kind == Kind::deletion ? is_beside_itself || is_smaller : is_beside_itself && is_smaller;
+    const bool refuses = is_deleted ? is_beside_itself || is_smaller : is_beside_itself && is_smaller;
     return refuses ? Verdict::refuse : Verdict::warn;
   }
 

@@ -11,6 +11,7 @@
 #include "tools/admin/backup/restore_choice.h"
 #include "tools/admin/client/registry_transport.h"
 #include "tools/admin/client/route_call.h"
+#include "tools/admin/client/versions.h"
 
 namespace weir::backup {
 namespace {
@@ -192,8 +193,15 @@ Result<RestoreFacts> gather_restore(client::Client& client, Repository& reposito
   TRY_ASSIGN(const service::SavedEntries entries,
              options.is_whole() ? first_own_entries(repository, facts.manifest) : service::SavedEntries());
   OwnLogs logs(services());
-  for (const service::SavedEntry& entry : entries)
-    for (const auto& state : logs.states()) TRY(state->add_saved_job(entry, facts.saved_jobs));
+  TRY_ASSIGN(facts.level, client::cluster_level(client));
+  for (const service::SavedEntry& entry : entries) {
+    for (const auto& state : logs.states()) {
+      if (!state->owns(entry.kind)) continue;
+      TRY(state->add_saved_job(entry, facts.saved_jobs));
+      if (const Status fits = state->check_level(entry, facts.level); !fits)
+        facts.beyond_level.push_back({copy::Note::Level::missing, entry.kind, entry.key, fits.error().detail});
+    }
+  }
 
   copy::Notes unused;  // the plan finds out what it lacks
   TRY(gather_identity(client, facts));

@@ -184,6 +184,8 @@ struct Catalog {
   Schemas schemas{};
   /// No copy has these, so they tell a cluster from one that has lost its disks and kept its id.
   std::vector<std::string> internal_topic_ids{};
+  /// The sum of the loss epochs of the logs with jobs, rules and schemas. It rises with each loss of theirs.
+  std::optional<int64_t> state_losses{};
   std::optional<Breaks> breaks{};  // Only backups have them, from release 0.5.0 on.
 };
 /// The form is specified in README.md. Backups hold it, so it may only be added to.

@@ -122,6 +122,7 @@ struct CatalogForm {
   std::vector<SubjectForm> subjects;
   std::optional<bool> open_by_default;
   std::vector<std::string> internal_topic_ids;
+  std::optional<int64_t> state_losses;
   std::optional<std::vector<BreakForm>> breaks;
   void fields(auto& v) const {
     v.field("topics", topics)
@@ -130,7 +131,7 @@ struct CatalogForm {
         .field("groups", groups)
         .field("subjects", subjects)
         .field("open_by_default", open_by_default);
-    v.field("internal_topic_ids", internal_topic_ids).field("breaks", breaks);
+    v.field("internal_topic_ids", internal_topic_ids).field("state_losses", state_losses).field("breaks", breaks);
   }
 };
 
@@ -141,6 +142,7 @@ std::string catalog_json(const Catalog& catalog) {
   for (const auto& [name, topic] : catalog.topics) form.topics.push_back({name, topic.id.to_string(), topic});
   form.open_by_default = catalog.access.open_by_default;
   form.internal_topic_ids = catalog.internal_topic_ids;
+  form.state_losses = catalog.state_losses;
   if (catalog.breaks) {
     form.breaks.emplace();
     for (const Break& at : *catalog.breaks)
@@ -191,6 +193,7 @@ Result<Catalog> parse_catalog(std::string_view json) {
   }
   out.access.open_by_default = form->open_by_default;
   out.internal_topic_ids = std::move(form->internal_topic_ids);
+  out.state_losses = form->state_losses;
   if (form->breaks) {
     out.breaks.emplace();
     for (BreakForm& entry : *form->breaks) {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/util/era.h"
+#include "base/util/own_topics.h"
 #include "base/util/topic_lineage.h"
 #include "tests/tools/admin/backup/memory_store.h"
 #include "tools/admin/backup/prune.h"
@@ -21,9 +22,15 @@ struct BackupHistories : testing::Test {
     ++ids;
     cluster[topic] = {.topic_id = Uuid::from_random(ids << 48, ids), .end = end};
   }
-  void remove(const std::string& topic) {
-    const Uuid id = cluster.extract(topic).mapped().topic_id;
-    (*evidence.topics)[id].deleted = true;
+  /// Returns what the metadata keeps of its partition.
+  wire::PartitionHistory& remove(const std::string& topic) {
+    const SavedPartition last = cluster.extract(topic).mapped();
+    wire::TopicHistory& history = (*evidence.topics)[last.topic_id];
+    history.deleted = true;
+    history.partitions.resize(1);
+    history.partitions[0].reporter = 1;
+    history.partitions[0].end = last.end;
+    return history.partitions[0];
   }
   void lose_disks() {
     cluster.clear();
@@ -44,7 +51,8 @@ struct BackupHistories : testing::Test {
   std::vector<Kind> back_up() {
     Numbers numbers = open().numbers();
     const int64_t number = numbers.empty() ? 1 : numbers.back() + 1;
-    OpenBackup now{{number, number, cluster_id}, {.internal_topic_ids = {disks}}};
+    OpenBackup now{{number, number, cluster_id},
+                   {.internal_topic_ids = {disks}, .state_losses = evidence.state_losses()}};
     for (auto [name, saved] : cluster) {
       now.catalog.topics[name] = {saved.topic_id, 1, 1};
       saved.extents.clear();
@@ -60,6 +68,7 @@ struct BackupHistories : testing::Test {
     const copy::Breaks breaks = continue_history(predecessor_of(repository, cluster_id).value(), now, evidence,
                                                  numbers);
     evidence.diverged.clear();
+    evidence.epoch_ends.clear();
     if (records_breaks) now.catalog.breaks = breaks;
     now.manifest.catalog = copy::catalog_json(now.catalog);
     store.objects[manifest_name(number)] = encode_manifest(now.manifest);
@@ -146,6 +155,120 @@ TEST_F(BackupHistories, ADeletionLetsBackupsGoUnlessALossCameFirst) {
   remove("b");
   EXPECT_EQ(back_up(), (std::vector{Kind::deletion, Kind::loss}));
   EXPECT_EQ(kept(), (Numbers{2, 3}));
+}
+
+TEST_F(BackupHistories, ALostPartitionThatWasFilledAgainIsALoss) {
+  struct Case {
+    LeaderEpoch loss_epoch;
+    Offset epoch_end, start;
+    bool is_loss;
+  };
+  for (const Case& c : std::vector<Case>{{2, kNoOffset, 0, true},
+                                         {0, 0, 0, true},
+                                         {2, 150, 150, true},
+                                         {2, 100, 0, false},
+                                         {0, kNoOffset, 0, false}}) {
+    SCOPED_TRACE(fmt::format("{} {} {}", c.loss_epoch, c.epoch_end, c.start));
+    store = {};
+    create("accounts", 100);
+    back_up();
+    SavedPartition& accounts = cluster["accounts"];
+    accounts = {.topic_id = accounts.topic_id, .start = c.start, .end = 200, .leader_epoch = 2};
+    (*evidence.topics)[accounts.topic_id].partitions = {{.loss_epoch = c.loss_epoch}};
+    if (c.epoch_end >= 0) evidence.epoch_ends[{"accounts", 0}] = c.epoch_end;
+    back_up();
+    back_up();
+    EXPECT_EQ(kept(), (c.is_loss ? Numbers{1, 3} : Numbers{3}));
+  }
+}
+
+TEST_F(BackupHistories, ADeletionIsInDoubtUntilANodeTellsThatItHadTheRecords) {
+  for (const char* topic : {"leaderless", "other"}) create(topic, 100);
+  back_up();
+  wire::PartitionHistory& history = remove("leaderless");
+  history.end = kNoOffset;
+  EXPECT_TRUE(evidence.awaits_ends(open().manifest(1).value()));
+  EXPECT_EQ(back_up(), std::vector{Kind::doubt});
+  back_up();
+  EXPECT_EQ(kept(true), (Numbers{1, 3}));
+  EXPECT_EQ(choice("leaderless"), 1);
+  history.end = 99;
+  back_up();
+  EXPECT_EQ(kept(), (Numbers{1, 4}));
+  history.end = 100;
+  back_up();
+  EXPECT_EQ(kept(), Numbers{5});
+}
+
+TEST_F(BackupHistories, ADeletedPartitionThatEndedBelowItsBackupWasLost) {
+  for (const char* topic : {"emptied", "other"}) create(topic, 100);
+  back_up();
+  remove("emptied").end = 0;
+  EXPECT_EQ(back_up(), std::vector{Kind::loss});
+}
+
+TEST_F(BackupHistories, WithoutEndsADeletionIsInDoubtUntilItsTopicIsRestored) {
+  for (const char* topic : {"orders", "other"}) create(topic, 100);
+  create("empty", 0);
+  back_up();
+  for (const char* topic : {"orders", "empty"})
+    (*evidence.topics)[cluster.extract(topic).mapped().topic_id].deleted = true;
+  EXPECT_EQ(back_up(), (std::vector{Kind::deletion, Kind::doubt}));
+  EXPECT_EQ(kept(), (Numbers{1, 2}));
+  restore("orders", 1);
+  back_up();
+  EXPECT_EQ(kept(), Numbers{3});
+}
+
+TEST_F(BackupHistories, ARestoreThatIsUnderWayKeepsItsBackup) {
+  for (const char* topic : {"orders", "other"}) create(topic, 100);
+  back_up();
+  remove("orders");
+  back_up();
+  evidence.restores = {"restore:1-1"};
+  back_up();
+  EXPECT_EQ(kept(), (Numbers{1, 3}));
+  evidence.restores.clear();
+  back_up();
+  EXPECT_EQ(kept(), Numbers{4});
+}
+
+TEST_F(BackupHistories, ARestoreThatTheMetadataDoesNotNameEndsNoLoss) {
+  create("orders", 100);
+  back_up();
+  cluster["orders"].end = 200;
+  back_up();
+  cluster["orders"].end = 0;
+  back_up();
+  remove("orders");
+  restore("orders", 1);
+  cluster["orders"].end = 200;
+  evidence.topics->erase(cluster["orders"].topic_id);
+  back_up();
+  EXPECT_EQ(kept(), (Numbers{2, 4}));
+}
+
+TEST_F(BackupHistories, ALossInTheLogOfJobsIsOneBreakOfTheCluster) {
+  create("orders", 100);
+  back_up();
+  (*evidence.topics)[Uuid::from_random(7, 7)] = {.name = kJobsTopic, .partitions = {{.loss_epoch = 2}}};
+  EXPECT_EQ(back_up(), std::vector{Kind::loss});
+  EXPECT_EQ(back_up(), std::vector{Kind::loss});
+  EXPECT_EQ(kept(), Numbers{3}) << "the newest has all jobs of the first";
+}
+
+TEST_F(BackupHistories, PruningNamesTheLastCopiesThatGo) {
+  for (const char* topic : {"deleted", "trimmed", "whole"}) create(topic, 100);
+  back_up();
+  remove("deleted");
+  cluster["trimmed"].start = 10;
+  back_up();
+  for (const Numbers& numbers : {Numbers{}, Numbers{1}}) {
+    Repository target(store);
+    const Pruned pruned = prune_backups(target, {.numbers = numbers, .dry_run = true}).value();
+    EXPECT_EQ(pruned.last_of_topics, std::vector<std::string>{"deleted"});
+    EXPECT_EQ(pruned.last_of_records, std::vector<std::string>{"trimmed"});
+  }
 }
 
 TEST_F(BackupHistories, OneBackupMustHaveTheLastStateOfEveryChosenTopic) {
