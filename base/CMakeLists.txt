@@ -9,7 +9,7 @@ weir_library(weir_metrics HOT metrics DEPS weir_util)
 weir_library(weir_service HOT service views DEPS weir_auth weir_io weir_wire weir_config weir_metrics)
 weir_library(weir_http WARM http DEPS weir_util ${WEIR_RE2} dl)
 weir_library(weir_auth WARM auth DEPS weir_config weir_http ${WEIR_CRYPTO} ${WEIR_SIMDJSON})
-weir_library(weir_s3 WARM objects objects/s3/xml COLD objects/s3 DEPS weir_auth)
+weir_library(weir_s3 WARM objects objects/s3/xml COLD objects/s3 DEPS weir_auth weir_io)
 weir_library(weir_schema HOT schema/avro_binary schema/protobuf_indexes schema/protobuf_wire
   WARM schema/*_json schema/json_tree schema/avro_logical schema/json_schema_validation schema/protobuf_built_ins schema/registry_client
   COLD schema DEPS weir_service ${WEIR_PROTOBUF})

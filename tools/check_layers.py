@@ -31,7 +31,7 @@ MAY_USE = {
     "base/metrics": "",
     "base/http": "",
     "base/auth": "base/config base/http",
-    "base/objects": "base/objects/s3",
+    "base/objects": "base/io base/objects/s3",
     "base/objects/s3": "base/auth base/http",
     "base/tls": "base/io base/config",
     "base/views": "base/auth",

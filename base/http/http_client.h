@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/util/buffer.h"
 #include "base/util/result.h"
 
 namespace weir {
@@ -46,6 +47,7 @@ struct HttpRequest {
   HttpConfig config{};
   std::string method{};                 // for a request with a body; empty: POST
   std::chrono::seconds silence_max{0};  // ends a transfer that stands still before its timeout; 0: never
+  BufferChain body_chain{};             // sent without a copy in place of `body`, which must then be an empty text
 };
 
 struct HttpReply {

@@ -3,6 +3,7 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <string_view>
 #include <utility>
 
@@ -76,7 +77,7 @@ Status HttpTransfer::prepare(HttpRequest request) {
   request_ = std::move(request);
   reply_ = {};
   ended_here_ = head_complete_ = false;
-  header_bytes_ = 0;
+  header_bytes_ = next_buffer_ = next_byte_ = 0;
   HttpUrl& url = request_.url;
   HttpConfig& config = request_.config;
   if (!url.user_info.empty()) {
@@ -99,13 +100,23 @@ Status HttpTransfer::prepare(HttpRequest request) {
   handle_.set(CURLOPT_LOW_SPEED_TIME, static_cast<long>(request_.silence_max.count()));
   if (!request_.body) return {};
   handle_.set(CURLOPT_CUSTOMREQUEST, unless_empty(request_.method));
-  handle_.set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body->size()));
-  handle_.set(CURLOPT_POSTFIELDS, request_.body->data());
+  if (request_.body_chain.empty()) {
+    handle_.set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body->size()));
+    handle_.set(CURLOPT_POSTFIELDS, request_.body->data());
+    return {};
+  }
+  handle_.set(CURLOPT_POST, 1L);
+  handle_.set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(chain_size(request_.body_chain)));
+  handle_.set(CURLOPT_READFUNCTION, on_body_wanted);
+  handle_.set(CURLOPT_READDATA, this);
+  handle_.set(CURLOPT_SEEKFUNCTION, on_rewind);
+  handle_.set(CURLOPT_SEEKDATA, this);
   return {};
 }
 
 Result<HttpReply> HttpTransfer::outcome(CURLcode code) {
   request_.body.reset();
+  request_.body_chain.clear();
   if (header_bytes_ > kHeaderBytesMax)
     return Error(ErrorCode::connection_failed, "HTTP", "the reply has more than 256 KiB of headers");
   if (code == CURLE_OK && !head_complete_)
@@ -121,7 +132,32 @@ Result<HttpReply> HttpTransfer::outcome(CURLcode code) {
   return Error(is_lasting(code) ? ErrorCode::invalid_config : ErrorCode::connection_failed, "HTTP", why);
 }
 
-/// In both callbacks, taking fewer bytes than were offered ends the transfer.
+size_t HttpTransfer::on_body_wanted(char* data, size_t size, size_t count, void* self) {
+  auto& transfer = *static_cast<HttpTransfer*>(self);
+  const BufferChain& chain = transfer.request_.body_chain;
+  size_t given = 0;
+  while (given < size * count && transfer.next_buffer_ < chain.size()) {
+    const Buffer& buffer = chain[transfer.next_buffer_];
+    const size_t bytes = std::min(size * count - given, buffer.size() - transfer.next_byte_);
+    std::copy_n(buffer.data() + transfer.next_byte_, bytes, reinterpret_cast<uint8_t*>(data) + given);
+    given += bytes;
+    transfer.next_byte_ += bytes;
+    if (transfer.next_byte_ < buffer.size()) break;
+    ++transfer.next_buffer_;
+    transfer.next_byte_ = 0;
+  }
+  return given;
+}
+
+/// libcurl begins again if the server has closed a connection that was kept.
+int HttpTransfer::on_rewind(void* self, curl_off_t position, int origin) {
+  if (position != 0 || origin != SEEK_SET) return CURL_SEEKFUNC_FAIL;
+  auto& transfer = *static_cast<HttpTransfer*>(self);
+  transfer.next_buffer_ = transfer.next_byte_ = 0;
+  return CURL_SEEKFUNC_OK;
+}
+
+/// In the next two callbacks, taking fewer bytes than were offered ends the transfer.
 size_t HttpTransfer::on_bytes(char* data, size_t size, size_t count, void* self) {
   auto& transfer = *static_cast<HttpTransfer*>(self);
   const size_t taken = std::min(size * count, transfer.request_.reply_bytes_max - transfer.reply_.body.size());
@@ -142,6 +178,10 @@ size_t HttpTransfer::on_header(char* data, size_t size, size_t count, void* self
   static const RE2 kEtag(R"((?i)etag:\s*(.*?)\s*)");
   RE2::FullMatch(line, kEtag, &transfer.reply_.etag);
   const long status = transfer.handle_.status();
+  // A range is as long as the caller wants it, so its memory can be taken at once.
+  static const RE2 kLength(R"((?i)content-length:\s*(\d+)\s*)");
+  if (size_t length = 0; status == 206 && RE2::FullMatch(line, kLength, &length))
+    transfer.reply_.body.reserve(std::min(length, transfer.request_.reply_bytes_max));
   const bool last = line == "\r\n" || line == "\n";
   if (last || line.starts_with("HTTP/")) transfer.head_complete_ = last && status / 100 != 1;
   transfer.ended_here_ = last && transfer.request_.body && status / 100 == 3 && status != 307 && status != 308;

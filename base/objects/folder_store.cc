@@ -1,9 +1,11 @@
+#include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -23,18 +25,7 @@ class FolderStore final : public DraftStore {
       : path_(std::move(path)), confinement_(std::move(confinement)) {}
 
   Status put(const std::string& name, std::string_view bytes) override {
-    TRY(check_written(name));
-    const std::string draft = fmt::format("{}.{:06x}", name, system_random_seed() >> 40);
-    Entry at;
-    OpenFile file;
-    TRY(open_file(draft, O_WRONLY | O_CREAT | O_EXCL, at, file));
-    const std::string file_name = at.name.substr(0, at.name.rfind('.'));
-    if (file.write_at(0, bytes) && ::fsync(file.get()) == 0 &&
-        ::renameat(at.folder.get(), at.name.c_str(), at.folder.get(), file_name.c_str()) == 0)
-      return sync_folder(at);
-    const int number = errno;
-    ::unlinkat(at.folder.get(), at.name.c_str(), 0);
-    return failure(path_of(name), number);
+    return replace(name, [&](const OpenFile& file) { return file.write_at(0, bytes) && ::fsync(file.get()) == 0; });
   }
 
   Result<std::string> get(const std::string& name, size_t bytes_max) override {
@@ -166,6 +157,54 @@ class FolderStore final : public DraftStore {
     return bytes;
   }
 
+  Status put_chain(const std::string& name, const BufferChain& bytes) override {
+    return replace(name, [&](const OpenFile& file) {
+      int64_t position = 0;
+      for (const Buffer& buffer : bytes) {
+        if (!file.write_at(position, {reinterpret_cast<const char*>(buffer.data()), buffer.size()})) return false;
+        position += static_cast<int64_t>(buffer.size());
+      }
+      if (::fsync(file.get()) != 0) return false;
+      drop_from_cache(file);
+      return true;
+    });
+  }
+
+  Result<std::string> get_up_to(const std::string& name, uint64_t from, size_t bytes_max) override {
+    const std::string path = path_of(name);
+    OpenFile file;
+    TRY(open_to_read(path, file));
+    struct stat status {};
+    if (::fstat(file.get(), &status) != 0) return unreadable(path);
+    if (!S_ISREG(status.st_mode)) return unreadable(path, "it is not a regular file. Move it away");
+    const auto size = static_cast<uint64_t>(status.st_size);
+    std::string out(std::min<uint64_t>(bytes_max, size - std::min(from, size)), '\0');
+    ::posix_fadvise(file.get(), 0, 0, POSIX_FADV_RANDOM);  // what the kernel read ahead would be dropped unused
+    if (!file.read_at(static_cast<int64_t>(from), out)) return unreadable(path);
+    drop_from_cache(file);
+    return out;
+  }
+
+  Result<std::vector<std::string>> names_after(const std::string& folder, const std::string& after,
+                                               size_t count_max) override {
+    CHECK(!confinement_, "a confined folder is listed by walk()", path_);
+    const std::string path = path_of(folder);
+    const std::unique_ptr<DIR, int (*)(DIR*)> entries(::opendir(path.c_str()), ::closedir);
+    if (!entries && errno == ENOENT) return std::vector<std::string>();
+    if (!entries) return unreadable(path);
+    std::set<std::string> first;
+    for (;;) {
+      errno = 0;
+      const dirent* entry = ::readdir(entries.get());
+      if (entry == nullptr && errno != 0) return unreadable(path);
+      if (entry == nullptr) return std::vector<std::string>(first.begin(), first.end());
+      const std::string_view name = entry->d_name;
+      if (entry->d_type == DT_DIR || name == "." || name == ".." || name <= after) continue;
+      first.emplace(name);
+      if (first.size() > count_max) first.erase(std::prev(first.end()));
+    }
+  }
+
  private:
   static constexpr int kDepthMax = 32;
 
@@ -216,6 +255,23 @@ class FolderStore final : public DraftStore {
   Error unreadable(const std::string& path, int number = errno) const {
     return confinement_ ? unreadable(path, std::generic_category().message(number))
                         : command_failure(path, "read", number);
+  }
+
+  static void drop_from_cache(const OpenFile& file) { ::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED); }
+
+  /// `fill` writes and syncs a draft, which then gets the name. If it returns false, errno says why.
+  Status replace(const std::string& name, const std::function<bool(const OpenFile&)>& fill) const {
+    TRY(check_written(name));
+    const std::string draft = fmt::format("{}.{:06x}", name, system_random_seed() >> 40);
+    Entry at;
+    OpenFile file;
+    TRY(open_file(draft, O_WRONLY | O_CREAT | O_EXCL, at, file));
+    const std::string file_name = at.name.substr(0, at.name.rfind('.'));
+    if (fill(file) && ::renameat(at.folder.get(), at.name.c_str(), at.folder.get(), file_name.c_str()) == 0)
+      return sync_folder(at);
+    const int number = errno;
+    ::unlinkat(at.folder.get(), at.name.c_str(), 0);
+    return failure(path_of(name), number);
   }
 
   Status check_written(const std::string& name) const {

@@ -115,6 +115,17 @@ class S3Store final : public DraftStore {
     return buckets_[0].get(piece(draft, position), kPartBytes);
   }
 
+  Status put_chain(const std::string& name, const BufferChain& bytes) override {
+    return retried([&] { return buckets_[0].put_chain(name, bytes); });
+  }
+  Result<std::string> get_up_to(const std::string& name, uint64_t from, size_t bytes_max) override {
+    return retried([&] { return buckets_[0].get_up_to(name, from, bytes_max); });
+  }
+  Result<std::vector<std::string>> names_after(const std::string& folder, const std::string& after,
+                                               size_t count_max) override {
+    return retried([&] { return buckets_[0].names_after(folder.empty() ? "" : folder + "/", after, count_max); });
+  }
+
  private:
   static constexpr int64_t kPartBytes = 5 << 20;  // the least that S3 allows
   static constexpr int64_t kPauseMsMax = 5'000;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/objects/s3/bucket.h"
+#include "base/util/buffer.h"
 #include "base/util/open_file.h"
 
 namespace weir::objects {
@@ -94,6 +95,15 @@ class DraftStore : public Store {
   virtual void release(const Draft& /*draft*/) {}
   /// Some more of another writer's open draft; `position` is the sum of the earlier results. Errors: not_found.
   virtual Result<std::string> read(const Draft& draft, int64_t position) = 0;
+
+  /// Like put(), for a large object that is not read soon. It neither copies the bytes nor leaves them in a cache.
+  virtual Status put_chain(const std::string& name, const BufferChain& bytes) = 0;
+  /// Gives fewer bytes, or none, only if the object ends before. Errors: as for get().
+  virtual Result<std::string> get_up_to(const std::string& name, uint64_t from, size_t bytes_max) = 0;
+  /// The first objects directly in `folder` that sort behind `after`, by their names in that folder. Its memory does
+  /// not grow with the folder. Precondition: the store has no confinement.
+  virtual Result<std::vector<std::string>> names_after(const std::string& folder, const std::string& after,
+                                                       size_t count_max) = 0;
 };
 
 /// The checks for a folder that a client has named. Each refuses with invalid_config.

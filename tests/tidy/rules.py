@@ -14,6 +14,7 @@ MUTEX_EXCEPTIONS = {
     "base/util/diag.cc": "the log line of one thread must not be cut by another's",
     "base/text/private_files.h": "settings and secrets are read on several threads, and jobs ask on their own",
     "base/text/private_files.cc": "the same lock",
+    "base/objects/s3/key_source.h": "the transfers of a node run on several threads, and share the renewed keys",
     "base/tls/context.cc": "handshakes on several threads use the certificates while another thread replaces them",
     "base/tls/engine.h": "a connection is closed while the pool works on its buffers",
     "base/util/huge_pages.cc": "buffers are released on other threads than the one that allocated them",

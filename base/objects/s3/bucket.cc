@@ -1,7 +1,6 @@
 #include "base/objects/s3/bucket.h"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
 #include <charconv>
@@ -16,13 +15,14 @@
 #include "base/text/time_text.h"
 #include "base/text/url_text.h"
 #include "base/util/clock.h"
+#include "base/util/crc32c.h"
 #include "base/util/long_step.h"
 
 namespace weir::s3 {
 namespace {
 
 constexpr size_t kPageBytesMax = 16 << 20;
-constexpr size_t kKeyBytesMax = 1024, kListedEntryBytes = 100;
+constexpr size_t kKeyBytesMax = 1024, kListedEntryBytes = 100, kPageEntriesMax = 1000;
 
 /// Empty if the text is not XML.
 XmlElement xml_of(std::string_view text) {
@@ -42,10 +42,24 @@ std::optional<Object> listed_object(const XmlElement& entry, const std::string& 
   return object;
 }
 
-/// What to do about an error code of S3.
-std::string s3_advice(const Refusal& refusal) {
+Send new_connection() {
+  return [http = std::make_shared<HttpClient>()](HttpRequest request) { return http->send(std::move(request)); };
+}
+
+std::string crc_text(const BufferChain& bytes) {
+  uint32_t crc = 0;
+  for (const Buffer& buffer : bytes) crc = crc32c(buffer, crc);
+  std::string big_endian;
+  for (const int shift : {24, 16, 8, 0}) big_endian += static_cast<char>(crc >> shift);
+  return base64_of(big_endian);
+}
+
+/// What to do about an error code of S3. See Place for `setting`.
+std::string s3_advice(const Refusal& refusal, const std::string& setting) {
   const std::string& code = refusal.code;
-  if (code == "NoSuchBucket") return "Create the bucket, or correct its name";
+  if (code == "NoSuchBucket") return "Create the bucket, or correct " + (setting.empty() ? "its name" : setting);
+  if (code == "AccessDenied" && !setting.empty())
+    return "Allow the node's key s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject, or correct " + setting;
   if (code == "AccessDenied")
     return "Allow this key to list the bucket, to get, put and delete its objects and, for a job, to list and abort "
            "its multipart uploads";
@@ -58,18 +72,41 @@ std::string s3_advice(const Refusal& refusal) {
 
 }  // namespace
 
-Result<Bucket> Bucket::open(const std::string& target) {
+Result<Bucket> Bucket::open(const std::string& target, const std::string& setting, std::optional<HostRole::Kind> role) {
   TRY_ASSIGN(Place place, place_of(
-                              target, [](const char* name) { return std::getenv(name); }, read_region));
-  Bucket bucket(std::move(place),
-                [http = std::make_shared<HttpClient>()](HttpRequest r) { return http->send(std::move(r)); });
-  TRY(bucket.keys_.check());
+                              target, [](const char* name) { return std::getenv(name); }, read_region, role));
+  place.setting = setting;
+  Bucket bucket(std::move(place), new_connection());
+  TRY(bucket.keys_->check());
   return bucket;
+}
+
+Bucket Bucket::with_new_connection() const {
+  Bucket other = *this;
+  other.send_ = new_connection();
+  return other;
 }
 
 Status Bucket::put(const std::string& name, std::string_view bytes) {
   const auto reply = write(name, "", bytes);
   return reply ? Status() : reply.error();
+}
+
+Status Bucket::put_chain(const std::string& name, const BufferChain& bytes) {
+  HttpRequest request = request_for("PUT", name);
+  request.body_chain = bytes;
+  if (!needs_md5_) {
+    HttpRequest with_crc = request;
+    // Amazon's buckets with Object Lock take this pair instead of MD5.
+    with_crc.headers.emplace_back("x-amz-sdk-checksum-algorithm", "CRC32C");
+    with_crc.headers.emplace_back(kCrcHeader, crc_text(bytes));
+    const auto reply = call(std::move(with_crc), name, "written");
+    if (reply) return {};
+    if (reply.code() != ErrorCode::io_error || (refused_status_ != 400 && refused_status_ != 501)) return reply.error();
+  }
+  TRY(write_with_md5(std::move(request), name));
+  needs_md5_ = true;
+  return {};
 }
 
 Result<std::string> Bucket::get(const std::string& name, size_t bytes_max) {
@@ -88,6 +125,22 @@ Result<std::string> Bucket::get_range(const Object& object, uint64_t from, size_
   TRY_ASSIGN(HttpReply reply, call(std::move(request), object.name, "read"));
   if (reply.body.size() != bytes) return bad_reply(object.name, "read");
   return std::move(reply.body);
+}
+
+Result<std::string> Bucket::get_up_to(const std::string& name, uint64_t from, size_t bytes_max) {
+  // A range has at least one byte, and servers read its ends as signed numbers.
+  const uint64_t first = std::min<uint64_t>(from, INT64_MAX - 1);
+  const uint64_t bytes = std::clamp<uint64_t>(bytes_max, 1, INT64_MAX - first);
+  HttpRequest request = request_for("GET", name);
+  request.reply_bytes_max += bytes;
+  request.headers = {{"range", fmt::format("bytes={}-{}", first, first + bytes - 1)}};
+  auto reply = call(std::move(request), name, "read");
+  if (!reply) return refused_status_ == 416 ? Result<std::string>(std::string()) : reply.error();
+  const bool is_whole = reply->status == 200 && (from == 0 || reply->body.empty());
+  if ((reply->status != 206 && !is_whole) || reply->body.size() > bytes)
+    return bad_reply(name, "read", "it is not the range that was asked for");
+  if (bytes_max == 0) return std::string();
+  return std::move(reply->body);
 }
 
 Status Bucket::remove(const std::string& name) { return erase(name, ""); }
@@ -118,6 +171,34 @@ Result<std::vector<Object>> Bucket::list(const std::string& start, ListLimits li
     if (!key.ends_with('/')) objects.push_back(std::move(object));
   }
   return objects;
+}
+
+Result<std::vector<std::string>> Bucket::names_after(const std::string& folder, const std::string& after,
+                                                     size_t count_max) {
+  const std::string prefix = place_.prefix + folder;
+  std::vector<std::string> names;
+  Listing listing{folder, "ListBucketResult", SIZE_MAX};
+  for (std::string token; names.size() < count_max; listing.entries = names.size()) {
+    std::string query = token.empty() ? "" : "continuation-token=" + url_encoded(token) + "&";
+    query += fmt::format("delimiter=%2F&list-type=2&max-keys={}&prefix={}", std::min(count_max, kPageEntriesMax),
+                         url_encoded(prefix));
+    if (token.empty() && !after.empty()) query += "&start-after=" + url_encoded(prefix + after);
+    TRY_ASSIGN(const XmlElement page, next_page(listing, query));
+    for (const XmlElement& entry : page.children) {
+      if (entry.name != "Contents") continue;
+      const auto object = listed_object(entry, prefix);
+      if (!object) return bad_reply(folder, "listed");
+      std::string name = object->name.substr(prefix.size());
+      if (name <= after || name.find('/') != std::string::npos || std::ranges::binary_search(names, name)) continue;
+      if (!names.empty() && name < names.back()) return bad_reply(folder, "listed", "its names are not sorted");
+      names.push_back(std::move(name));
+    }
+    if (page.text_of("IsTruncated") != "true") break;
+    const std::string last = std::exchange(token, page.text_of("NextContinuationToken"));
+    if (token.empty() || token == last) return bad_reply(folder, "listed");
+  }
+  names.resize(std::min(names.size(), count_max));
+  return names;
 }
 
 Result<Upload> Bucket::begin_upload(const std::string& name) {
@@ -199,27 +280,30 @@ Error Bucket::bad_reply(const std::string& name, std::string_view verb, const st
 }
 
 Error Bucket::refused(const Refusal& refusal, const std::string& name, std::string_view verb) {
+  refused_status_ = refusal.status;
   if (refusal.says_keys_expired() || refusal.says_keys_are_wrong())
-    return failure(keys_.on_refused(refusal) ? ErrorCode::limit_reached : ErrorCode::io_error, name, verb,
-                   refusal.summary() + ". " + keys_.advice(refusal));
+    return failure(keys_->on_refused(refusal) ? ErrorCode::limit_reached : ErrorCode::io_error, name, verb,
+                   refusal.summary() + ". " + keys_->advice(refusal));
   reached_ = true;
   if (refusal.status == 412) return failure(ErrorCode::not_found, name, verb, "it was replaced");
   const bool is_missing = refusal.code == "NoSuchKey" || refusal.code == "NoSuchUpload";
   const ErrorCode lasting = is_missing ? ErrorCode::not_found : ErrorCode::io_error;
-  if (is_missing) keys_.on_accepted();
+  if (is_missing) keys_->on_accepted();
   return failure(refusal.may_pass() ? ErrorCode::limit_reached : lasting, name, verb,
-                 refusal.summary() + ". " + s3_advice(refusal));
+                 refusal.summary() + ". " + s3_advice(refusal, place_.setting));
 }
 
 /// A redirect would take a signature or a token to a server that nobody has configured.
-Result<HttpReply> Bucket::send(HttpRequest request) const {
-  request.config = {.follow_redirects = false, .proxy_from_environment = true, .ca_file = place_.ca_file};
+Result<HttpReply> Bucket::send(HttpRequest request, bool may_use_proxy) const {
+  request.config = {.follow_redirects = false, .proxy_from_environment = may_use_proxy, .ca_file = place_.ca_file};
   return send_(std::move(request));
 }
 
 Result<HttpReply> Bucket::call(HttpRequest request, const std::string& name, std::string_view verb) {
-  const auto keys = keys_.keys(wall_clock_ms(), [this](HttpRequest to_sts) {
-    auto reply = send(std::move(to_sts));
+  refused_status_ = 0;
+  const auto keys = keys_->keys(wall_clock_ms(), [this](HttpRequest for_keys) {
+    // A proxy would see a host's keys in the clear, or answer with those of its own host.
+    auto reply = send(std::move(for_keys), !std::holds_alternative<HostRole>(place_.keys));
     if (reply && Refusal::of(*reply, {}).may_pass()) reached_ = true;
     return reply;
   });
@@ -240,7 +324,7 @@ Result<HttpReply> Bucket::call(HttpRequest request, const std::string& name, std
     if (!accepted || refusal.is_stated) return refused(refusal, name, verb);
   }
   reached_ = true;
-  keys_.on_accepted();
+  keys_->on_accepted();
   if (reply->cut) return failure(ErrorCode::malformed, name, verb, "the reply is too large. Check AWS_ENDPOINT_URL");
   return reply;
 }
@@ -248,9 +332,13 @@ Result<HttpReply> Bucket::call(HttpRequest request, const std::string& name, std
 Result<HttpReply> Bucket::write(const std::string& name, const std::string& query, std::string_view bytes) {
   HttpRequest request = request_for("PUT", name, query);
   request.body = bytes;
-  // Buckets with Object Lock insist on it. OpenSSL has no MD5 in FIPS mode.
-  if (unsigned char md5[16]; EVP_Digest(bytes.data(), bytes.size(), md5, nullptr, EVP_md5(), nullptr) == 1)
-    request.headers.emplace_back("content-md5", base64_of({reinterpret_cast<const char*>(md5), sizeof md5}));
+  return write_with_md5(std::move(request), name);
+}
+
+Result<HttpReply> Bucket::write_with_md5(HttpRequest request, const std::string& name) {
+  // Buckets with Object Lock insist on a checksum. OpenSSL has no MD5 in FIPS mode.
+  if (const std::string md5 = body_digest(request, "MD5"); !md5.empty())
+    request.headers.emplace_back("content-md5", base64_of(md5));
   return call(std::move(request), name, "written");
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -10,7 +11,12 @@ namespace weir::s3 {
 struct Keys {
   std::string id{}, secret{};
   std::string token{};                // empty unless the keys are temporary
-  WallMillis expires_ms = INT64_MAX;  // only STS tells it
+  WallMillis expires_ms = INT64_MAX;  // known only for the keys of a role
 };
+
+/// Whether a key or token that a server has sent can be put into a header.
+inline bool fits_a_header(const std::string& text) {
+  return !text.empty() && std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+}
 
 }  // namespace weir::s3

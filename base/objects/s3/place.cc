@@ -2,11 +2,14 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <openssl/evp.h>
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <memory>
 
 #include "base/auth/scram.h"
+#include "base/text/ip_address.h"
 #include "base/text/time_text.h"
 #include "base/util/bytes.h"
 
@@ -76,10 +79,44 @@ Result<KeyOrigin> key_origin_of(const AwsVariables& aws, const std::string& regi
   return KeyOrigin(aws.profile());
 }
 
+/// Without TLS, Amazon's tools send a container's token only to this machine and to the agents of ECS and EKS.
+bool may_get_container_token(const HttpUrl& url) {
+  const std::string ip = canonical_ip(url.host);
+  return url.tls || url.host == "localhost" || ip.starts_with("127.") || ip == "::1" || ip == "169.254.170.2" ||
+         ip == "169.254.170.23" || ip == "fd00:ec2::23";
+}
+
+Result<KeyOrigin> container_role_of(const AwsVariables& aws) {
+  const std::string path = aws.value("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+  if (!path.empty() && !path.starts_with('/'))
+    return bad_place("write AWS_CONTAINER_CREDENTIALS_RELATIVE_URI as a path that begins with /");
+  const auto url = HttpUrl::parse(path.empty() ? aws.value("AWS_CONTAINER_CREDENTIALS_FULL_URI")
+                                               : "http://169.254.170.2" + path);
+  if (!url || !url->user_info.empty() || !may_get_container_token(*url))
+    return bad_place(
+        "a container's role needs AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or AWS_CONTAINER_CREDENTIALS_FULL_URI. Give "
+        "the container a role, or set the latter to https://HOST/PATH or to a local http:// address");
+  return KeyOrigin(HostRole{HostRole::Kind::container, *url, aws.value("AWS_CONTAINER_AUTHORIZATION_TOKEN"),
+                            aws.path("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")});
+}
+
+Result<KeyOrigin> instance_role_of(const AwsVariables& aws) {
+  if (RE2::FullMatch(aws.value("AWS_EC2_METADATA_DISABLED"), "(?i)true"))
+    return bad_place("AWS_EC2_METADATA_DISABLED forbids the instance's role. Unset it, or give keys in another way");
+  const bool is_ipv6 = RE2::FullMatch(aws.value("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"), "(?i)ipv6");
+  auto url = HttpUrl::parse(
+      aws.value("AWS_EC2_METADATA_SERVICE_ENDPOINT", is_ipv6 ? "http://[fd00:ec2::254]" : "http://169.254.169.254"));
+  if (!url || !url->user_info.empty() || url->target.find('?') != std::string::npos)
+    return bad_place("write AWS_EC2_METADATA_SERVICE_ENDPOINT as http://HOST:PORT");
+  if (!url->target.ends_with('/')) url->target += '/';
+  return KeyOrigin(HostRole{HostRole::Kind::instance, *url});
+}
+
 }  // namespace
 
 Result<Place> place_of(const std::string& target, const Variables& variables,
-                       const std::function<std::string(const Profile&)>& region_of) {
+                       const std::function<std::string(const Profile&)>& region_of,
+                       std::optional<HostRole::Kind> role) {
   const AwsVariables aws(variables);
   Place place;
   if (RE2::PartialMatch(target, "^s3://[^/]*:.*@"))
@@ -94,7 +131,9 @@ Result<Place> place_of(const std::string& target, const Variables& variables,
   if (place.region.empty()) place.region = "us-east-1";
   if (!RE2::FullMatch(place.region, R"([\w-]+)"))
     return bad_place("set AWS_REGION, or `region` in the credentials file, to a name such as eu-west-1");
-  TRY_ASSIGN(place.keys, key_origin_of(aws, place.region));
+  TRY_ASSIGN(place.keys, !role                               ? key_origin_of(aws, place.region)
+                         : role == HostRole::Kind::container ? container_role_of(aws)
+                                                             : instance_role_of(aws));
   const std::string endpoint = aws.endpoint("AWS_ENDPOINT_URL_S3");
   // Amazon's certificate does not cover a bucket with dots.
   const bool in_host = endpoint.empty() && RE2::FullMatch(place.bucket, "[a-z0-9-]+");
@@ -114,13 +153,27 @@ std::vector<std::string> key_files(const Variables& variables) {
   return files;
 }
 
+std::string body_digest(const HttpRequest& request, const char* algorithm) {
+  const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> state(EVP_MD_CTX_new(), EVP_MD_CTX_free);
+  if (!state || EVP_DigestInit(state.get(), EVP_get_digestbyname(algorithm)) != 1) return {};
+  if (request.body) EVP_DigestUpdate(state.get(), request.body->data(), request.body->size());
+  for (const Buffer& buffer : request.body_chain) EVP_DigestUpdate(state.get(), buffer.data(), buffer.size());
+  std::string digest(EVP_MAX_MD_SIZE, '\0');
+  unsigned size = 0;
+  EVP_DigestFinal(state.get(), reinterpret_cast<unsigned char*>(digest.data()), &size);
+  digest.resize(size);
+  return digest;
+}
+
 void sign(HttpRequest& request, const Keys& keys, const std::string& region, WallMillis now) {
   const auto hash = [](std::string_view bytes) { return digest_text(auth::scram_hash(auth::Scram::sha256, bytes)); };
   std::string time = rfc3339(now / 1000 * 1000);
   std::erase_if(time, [](char c) { return c == '-' || c == ':'; });
   const std::string day = time.substr(0, 8), scope = day + "/" + region + "/s3/aws4_request";
-  const std::string payload = hash(request.body ? std::string_view(*request.body) : "");
   HttpHeaders& headers = request.headers;
+  const bool has_crc = std::ranges::count(headers, kCrcHeader, &HttpHeaders::value_type::first) > 0;
+  const std::string payload = request.url.tls && has_crc ? "UNSIGNED-PAYLOAD"
+                                                         : digest_text(body_digest(request, "SHA256"));
   headers.insert(headers.end(),
                  {{"host", request.url.authority()}, {"x-amz-content-sha256", payload}, {"x-amz-date", time}});
   if (!keys.token.empty()) headers.emplace_back("x-amz-security-token", keys.token);

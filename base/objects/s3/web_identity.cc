@@ -23,10 +23,6 @@ std::string without_outer_space(const std::string& text) {
   return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(" \t\r\n") + 1 - first);
 }
 
-bool fits_a_header(const std::string& text) {
-  return !text.empty() && std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
-}
-
 std::optional<Keys> keys_in_reply(const HttpReply& reply) {
   const auto root = parse_xml(reply.body);
   if (reply.cut || !root) return std::nullopt;
@@ -46,13 +42,17 @@ std::optional<Keys> keys_in_reply(const HttpReply& reply) {
 
 }  // namespace
 
-Result<std::string> read_token(const WebIdentity& identity) {
-  const auto text = read_saved_text(identity.token_file, kTokenFileBytesMax);
+Result<std::string> read_token(const std::string& file, std::string_view variable) {
+  const auto text = read_saved_text(file, kTokenFileBytesMax);
   std::string token = text ? without_outer_space(*text) : "";
   if (!token.empty()) return token;
-  return Error::complete(ErrorCode::invalid_argument, "S3",
-                         printable(fmt::format("{}. Check AWS_WEB_IDENTITY_TOKEN_FILE",
-                                               text ? identity.token_file + " is empty" : text.error().detail)));
+  return Error::complete(
+      ErrorCode::invalid_argument, "S3",
+      printable(fmt::format("{}. Check {}", text ? file + " is empty" : text.error().detail, variable)));
+}
+
+Result<std::string> read_token(const WebIdentity& identity) {
+  return read_token(identity.token_file, "AWS_WEB_IDENTITY_TOKEN_FILE");
 }
 
 Result<Keys> assume_role(const WebIdentity& identity, const Send& send) {

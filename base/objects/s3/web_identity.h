@@ -1,6 +1,7 @@
 #pragma once
 #include <functional>
 #include <string>
+#include <string_view>
 
 #include "base/http/http_client.h"
 #include "base/objects/s3/keys.h"
@@ -15,7 +16,8 @@ struct WebIdentity {
   HttpUrl sts;
 };
 
-/// Blocks. Errors: invalid_argument.
+/// `variable` is the one that names the file. Blocks. Errors: invalid_argument.
+Result<std::string> read_token(const std::string& file, std::string_view variable);
 Result<std::string> read_token(const WebIdentity& identity);
 
 /// Reads the token and makes one attempt at AssumeRoleWithWebIdentity. Blocks. No error has the token or a key.
