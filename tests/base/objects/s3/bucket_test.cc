@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include <map>
+
 #include "tests/base/text/damaged.h"
 
 namespace weir::s3 {
@@ -112,6 +114,63 @@ TEST(Bucket, DamagedListingsGiveSortedNamesOrAnError) {
     const auto listed = bucket.list("");
     ASSERT_TRUE(listed ? std::ranges::is_sorted(*listed, {}, &Object::name) : listed.code() == ErrorCode::malformed)
         << round;
+  }
+}
+
+TEST(Bucket, ARangeIsShortOnlyIfTheServerSaysSo) {
+  const auto got = [](unsigned status, const std::string& body, uint64_t from) {
+    return bucket_replying([&](int) { return body; }, status).get_up_to("a", from, 3);
+  };
+  EXPECT_EQ(got(206, "ab", 5).value(), "ab");
+  EXPECT_EQ(got(200, "ab", 0).value(), "ab");
+  EXPECT_EQ(got(416, "<Error><Code>InvalidRange</Code></Error>", 5).value(), "");
+  EXPECT_EQ(got(200, "ab", 1).code(), ErrorCode::malformed) << "the server has ignored the range";
+  EXPECT_EQ(got(206, "abcd", 0).code(), ErrorCode::malformed);
+  EXPECT_EQ(got(404, "<Error><Code>NoSuchKey</Code></Error>", 0).code(), ErrorCode::not_found);
+  EXPECT_EQ(got(404, "<Error><Code>NoSuchBucket</Code></Error>", 0).code(), ErrorCode::io_error);
+}
+
+TEST(Bucket, NamesAreFollowedOverPagesUntilThereAreEnough) {
+  std::vector<std::string> targets;
+  const std::vector<std::string> pages{object_page(object_entry("t/") + object_entry("t/b"), 1), object_page("", 2),
+                                       object_page(object_entry("t/b") + object_entry("t/c") + object_entry("t/d"), 3)};
+  Bucket bucket({.prefix = "p/"}, [&](const HttpRequest& request) -> Result<HttpReply> {
+    targets.push_back(request.url.target);
+    return HttpReply{200, pages.at(targets.size() - 1)};
+  });
+  EXPECT_THAT(bucket.names_after("t/", "a", 2).value(), testing::ElementsAre("b", "c"));
+  EXPECT_EQ(targets[0], "?delimiter=%2F&list-type=2&max-keys=2&prefix=p%2Ft%2F&start-after=p%2Ft%2Fa");
+  EXPECT_EQ(targets[2], "?continuation-token=2&delimiter=%2F&list-type=2&max-keys=2&prefix=p%2Ft%2F");
+
+  Bucket unsorted = bucket_replying([](int) { return object_page(object_entry("b") + object_entry("a")); });
+  EXPECT_THAT(unsorted.names_after("", "", 9).error().detail, HasSubstr("not sorted"));
+  Bucket endless = bucket_replying([](int n) { return object_page(object_entry("a"), n); });
+  EXPECT_THAT(endless.names_after("", "", 9).error().detail, HasSubstr("pages do not end"));
+}
+
+TEST(Bucket, AChainHasTheCheapestChecksumThatTheServerTakes) {
+  const BufferChain chain{Buffer::copy_of(as_bytes("1234")), Buffer::copy_of(as_bytes("56789"))};
+  const std::string sha256 = "15e2b0d3c33891ebb0f1ef609ec419420c20e320ce94c65fbc8c3312448eb225";
+  for (const bool tls : {false, true}) {
+    unsigned status_for_crc = 200;
+    std::vector<std::map<std::string, std::string>> sent;
+    Bucket bucket({.url = {.tls = tls}}, [&](const HttpRequest& request) -> Result<HttpReply> {
+      return HttpReply{sent.emplace_back(request.headers.begin(), request.headers.end()).contains(kCrcHeader)
+                           ? status_for_crc
+                           : 200};
+    });
+    ASSERT_TRUE(bucket.put_chain("a", chain));
+    EXPECT_EQ(sent[0][kCrcHeader], "4waSgw==");
+    EXPECT_EQ(sent[0]["x-amz-content-sha256"], tls ? "UNSIGNED-PAYLOAD" : sha256);
+    for (const unsigned status : {403U, 503U}) {
+      status_for_crc = status;
+      EXPECT_FALSE(bucket.put_chain("a", chain));
+    }
+    status_for_crc = 400;
+    for (int i = 0; i < 2; ++i) EXPECT_TRUE(bucket.put_chain("a", chain));
+    ASSERT_EQ(sent.size(), 6U);
+    EXPECT_EQ(sent[5]["content-md5"], "JfnnlDI7RTiF9RgfG2JNCw==");
+    EXPECT_EQ(sent[5]["x-amz-content-sha256"], sha256);
   }
 }
 
