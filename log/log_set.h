@@ -179,6 +179,8 @@ class LogSet {
   virtual void set_compaction_backoff_ms(int64_t) {}
   /// The next tick applies retention, whether or not it is due.
   virtual void hurry_retention() {}
+  /// Begins a checkpoint soon. The files of deleted segments stay until there has been one.
+  virtual void checkpoint_soon() {}
   /// Writes and syncs everything and marks the shutdown as clean. Nothing may be appended afterwards.
   virtual void close(std::function<void(Status)> done) = 0;
 
@@ -188,6 +190,8 @@ class LogSet {
 
   virtual bool offline() const = 0;
   virtual StorageState storage() const { return offline() ? StorageState::failed : StorageState::writable; }
+  /// Whether little is left above the floor: a tenth of the disk, but from 1 to 8 GiB, and at most half of it.
+  virtual bool is_nearly_full() const { return false; }
   virtual DiskCounts disk_counts() const { return {}; }
   /// Since when the oldest write that holds up acknowledgements has been in flight, if there is one. The time that the
   /// disk was busy with earlier operations does not count.

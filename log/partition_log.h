@@ -70,10 +70,17 @@ struct ReadRequest {
   Offset enough_at = INT64_MAX;                      // a read of the disk may end here, because the rest is in memory
   bool ends_with_reader = false;                     // even with `at_least_one`
 };
+struct AbortedTxn {
+  ProducerId producer_id = kNoProducerId;
+  Offset first_offset = 0;
+  Offset last_offset = 0;  // of its marker
+};
 struct ReadResult {
   BufferChain batches;     // whole batches, verbatim; the first may begin below `from`
   Offset next_offset = 0;  // first offset after the last batch; `from` when empty
   bool from_disk = false;  // reading them again would take the disk again
+  /// Those that overlap the batches, sorted by first offset. The log leaves this to replication::Partition.
+  std::vector<AbortedTxn> aborted{};
 };
 
 using io::StoredBatches;
@@ -102,10 +109,6 @@ struct TimestampOffset {
   Offset offset = kNoOffset;
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
 };
-struct AbortedTxn {
-  ProducerId producer_id = kNoProducerId;
-  Offset first_offset = 0;
-};
 /// What a log knows about a producer (KIP-664).
 struct ProducerInfo {
   ProducerId id = kNoProducerId;
@@ -119,6 +122,7 @@ struct SegmentInfo {
   Offset base_offset = 0;
   uint64_t bytes = 0;
   WallMillis max_timestamp = -1;
+  WallMillis created = -1, last_append = -1;
 };
 
 /// One partition's log on this node: segments of verbatim v2 batches, their indexes, the leader epoch cache, producer
@@ -159,6 +163,8 @@ class PartitionLog {
   virtual Status truncate_fully_and_start_at(Offset to, ConstBytes producers = {}) = 0;
   /// Raises the log start (DeleteRecords, or to follow the leader's) and deletes the segments below it.
   virtual Status advance_log_start(Offset to) = 0;
+  /// Ends the newest segment, unless it is empty. Only segments that have ended can be deleted.
+  virtual void end_segment() {}
   /// Raises purged_offset(). Call it before appending records that the leader has purged up to `offset`.
   virtual void note_purged(Offset /*offset*/) {}
   /// Call it after appending fetched batches, with the leader's idle_producers_of() for them.
@@ -237,6 +243,9 @@ class PartitionLog {
   /// Until the first call, a log found at startup applies no retention, roll by age or producer expiry in its ticks.
   virtual void set_config(const LogConfig& config) = 0;
   virtual uint64_t size_bytes() const = 0;
+  /// The size of the batches from `offset` on. It leaves out up to an interval of the index, or the whole rest of a
+  /// segment whose index is not in memory.
+  virtual uint64_t bytes_from(Offset /*offset*/) const { return 0; }
   virtual std::vector<SegmentInfo> segments() const = 0;
   /// Whether records on the disk are known to be unreadable. Survives a restart; ends when they are repaired
   /// (LogSet::repair) or deleted. Also true while files_removed() or transactions_suspect().

@@ -1,6 +1,7 @@
 #include "log/partition/log_contents.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/util/check.h"
 #include "log/checksum.h"
@@ -19,7 +20,7 @@ std::vector<AbortedTxn> LogContents::aborted_txns(Offset from, Offset up_to) con
   auto first = std::partition_point(aborted.begin(), aborted.end(),
                                     [&](const AbortedTxnEntry& e) { return e.last_offset < from; });
   for (; first != aborted.end(); ++first) {
-    if (first->first_offset < up_to) out.push_back({first->producer_id, first->first_offset});
+    if (first->first_offset < up_to) out.push_back({first->producer_id, first->first_offset, first->last_offset});
     if (first->last_stable_offset >= up_to) break;  // all later transactions began above that offset
   }
   std::sort(out.begin(), out.end(),
@@ -43,6 +44,21 @@ uint64_t LogContents::size_bytes() const {
   uint64_t n = 0;
   for (const auto& s : segments) n += s->size;
   return n;
+}
+
+uint64_t LogContents::bytes_from(Offset offset) const {
+  uint64_t bytes = 0;
+  for (const SegmentPtr& s : std::views::reverse(segments)) {
+    if (s->base >= offset) {
+      bytes += s->size;
+      continue;
+    }
+    if (offset >= s->end || !s->indexes_loaded) break;
+    const FilePos before = s->index.lookup(offset).value();
+    const auto next = s->index.cut(before, before, INT64_MAX);
+    return next ? bytes + s->size - next->pos : bytes;
+  }
+  return bytes;
 }
 
 void LogContents::check_invariants() const {

@@ -42,6 +42,8 @@ struct LogContents {
   /// None if no aborted transaction ends in [from, end).
   std::optional<AbortedDigest> aborted_digest(Offset from, Offset end) const;
   uint64_t size_bytes() const;
+  /// See PartitionLog.
+  uint64_t bytes_from(Offset offset) const;
   void check_invariants() const;
 };
 

@@ -409,7 +409,8 @@ void PartitionLogImpl::set_config(const LogConfig& config) {
 
 std::vector<SegmentInfo> PartitionLogImpl::segments() const {
   std::vector<SegmentInfo> out;
-  for (const auto& s : contents_.segments) out.push_back({s->base, s->size, s->max_timestamp});
+  for (const auto& s : contents_.segments)
+    out.push_back({s->base, s->size, s->max_timestamp, s->created, s->last_append});
   return out;
 }
 
@@ -454,6 +455,11 @@ void PartitionLogImpl::restore_history(ConstBytes cell) {
 void PartitionLogImpl::seal_active(WallMillis now) {
   roll(contents_.active().records_end, now);
   host_.note_dirty(*this);  // there may be no append to cause a checkpoint
+}
+
+void PartitionLogImpl::end_segment() {
+  if (!retired_ && !files_removed_ && !host_.offline() && contents_.active().size > 0)
+    seal_active(host_.runtime().wall_now());
 }
 
 void PartitionLogImpl::tick(WallMillis now, Round round) {

@@ -89,7 +89,9 @@ class PartitionLogImpl final : public PartitionLog,
   const LogConfig& config() const override { return config_; }
   void set_config(const LogConfig& config) override;
   uint64_t size_bytes() const override { return contents_.size_bytes(); }
+  uint64_t bytes_from(Offset offset) const override { return contents_.bytes_from(offset); }
   std::vector<SegmentInfo> segments() const override;
+  void end_segment() override;
   bool damaged() const override { return files_removed_ || transactions_suspect() || first_damaged() != nullptr; }
   bool files_removed() const override { return files_removed_; }
   bool transactions_suspect() const override {

@@ -15,8 +15,10 @@ constexpr Duration kSayFilesEvery = std::chrono::minutes(1);
 }  // namespace
 
 void LogSetImpl::check_free_space() {
-  if (const auto space = runtime_.disk().space(options_.dir)) return tell(space_.measured(space->free_bytes));
-  space_.assume_spare(options_.journal_bytes_max);
+  const auto space = runtime_.disk().space(options_.dir);
+  if (!space) return space_.assume_spare(options_.journal_bytes_max);
+  space_.set_total(space->total_bytes);
+  tell(space_.measured(space->free_bytes));
 }
 
 void LogSetImpl::tell(const DiskSpace::Change& change) {

@@ -57,6 +57,13 @@ ErrorCode DiskSpace::refusal(LogHost::Need need) const {
   return refused ? ErrorCode::no_space : ErrorCode::none;
 }
 
+bool DiskSpace::is_nearly_full() const {
+  // A small disk needs a larger share: deleting takes some seconds, in which records keep coming.
+  constexpr uint64_t kSpareBytesMin = 1 << 30, kSpareBytesMax = uint64_t{8} << 30;
+  const uint64_t wanted = std::clamp(total_bytes_ / 10, std::min(total_bytes_ / 2, kSpareBytesMin), kSpareBytesMax);
+  return is_short() || spare_bytes_ < wanted;
+}
+
 uint64_t DiskSpace::room_for_reserve(uint64_t free_bytes) const {
   return is_short() ? free_bytes : free_bytes - std::min(free_bytes, floor_bytes_);
 }

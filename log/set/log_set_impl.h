@@ -53,6 +53,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   bool make_room(const Error& error) override;
   bool offline() const override { return failure_.has_value(); }
   StorageState storage() const override { return space_.state(); }
+  bool is_nearly_full() const override { return space_.is_nearly_full(); }
   std::optional<MonoTime> write_pending_since() const override { return scheduler_.write_pending_since(); }
   DiskCounts disk_counts() const override { return scheduler_.counts(); }
   CompactionCounts compacted() const override { return compactor_.counts(); }
