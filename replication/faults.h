@@ -28,6 +28,17 @@ struct Faults {
   bool ready_out_of_sync = false;      // rolling_readiness.cc: a node is ready before its replicas are in sync
   bool owed_below_watermark = false;   // broker/fetch/fetch_plan.cc: records in sync that have no room are not owed
   bool served_keeps_its_turn = false;  // broker/fetch/fetch_plan.cc: a served partition does not go to the back
+  bool tier_unfenced = false;          // controller/tiers.cc: a deposed leader may change a tier
+  bool tier_loses = false;             // replica.cc: a leader whose log differs from the tier keeps it
+  bool tier_out_of_range = false;      // broker/fetch/fetch_op.cc: offsets below the local start are out of range
+  bool tier_committed_early = false;   // tier/uploader.cc: an object counts as stored once it is sent
+  bool tier_above_stable = false;      // tier/uploader.cc: records of open transactions are uploaded
+  bool tier_without_aborted = false;   // tier/object_draft.cc: an object lacks its aborted transactions
+  bool tier_trimmed_early = false;     // tier/local_retention.cc: segments go before the tier has them
+  bool tier_swept_early = false;       // tier/upkeep.cc: an object goes once the start has reached it
+  bool tier_never_swept = false;       // tier/upkeep.cc: objects below the start stay
+  bool tier_not_adopted = false;       // tier/gap.cc: objects that the metadata has lost are not looked for
+  bool tier_marker_ignored = false;    // tier/store_access.cc: a store without the marker is trusted
 };
 WEIR_SWITCHES(Faults, faults)
 

@@ -19,7 +19,7 @@ inline constexpr WeirVersion kLevel0_3 = 3;
 inline constexpr WeirVersion kLevel0_4 = 4;
 /// Release 0.5.0: the metadata holds each partition's history; the SQL that a monitor of a log needs.
 inline constexpr WeirVersion kLevel0_5 = 5;
-/// Release 0.6.0: jobs that count late records, and rules that judge each window.
+/// Release 0.6.0: jobs that count late records, rules that judge each window, and tiers.
 inline constexpr WeirVersion kLevel0_6 = 6;
 
 /// The highest level that this program understands. It works at every lower one, too.

@@ -123,6 +123,7 @@ WEIR_API(AlterPartition, alter_partition) { serve(request, body, std::move(reply
 WEIR_API(AssignReplicasToDirs, assign_replicas_to_dirs) { serve(request, body, std::move(reply)); }
 WEIR_API(BrokerRegistration, broker_registration) { serve(request, body, std::move(reply)); }
 WEIR_API(BrokerHeartbeat, broker_heartbeat) { serve(request, body, std::move(reply)); }
+WEIR_API(WeirTiers, weir_tiers) { serve(request, body, std::move(reply)); }
 WEIR_API(AllocateProducerIds, allocate_producer_ids) { serve(request, body, std::move(reply)); }
 
 }  // namespace weir::broker

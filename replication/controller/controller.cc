@@ -432,6 +432,9 @@ void Controller::handle(const wire::WeirCopyTopicsRequest& r, RequestContext,
   raise_version();  // a restore may be the first request that a new cluster gets
   run<wire::WeirCopyTopicsResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });
 }
+void Controller::handle(const wire::WeirTiersRequest& r, RequestContext, Reply<wire::WeirTiersResponse> reply) {
+  run<wire::WeirTiersResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });
+}
 void Controller::handle(const wire::ElectLeadersRequest& r, RequestContext, Reply<wire::ElectLeadersResponse> reply) {
   run<wire::ElectLeadersResponse>(r, std::move(reply),
                                   [&](const ControllerContext& c) { return decide(c, r, log_comparison_); });

@@ -16,6 +16,7 @@
 #include "replication/controller/partition_change.h"
 #include "replication/controller/reassignment.h"
 #include "replication/controller/security.h"
+#include "replication/controller/tiers.h"
 #include "replication/controller/topic_configs.h"
 #include "replication/controller/topics.h"
 #include "replication/decider/decider_runtime.h"
@@ -70,6 +71,7 @@ class Controller {
               Reply<wire::IncrementalAlterConfigsResponse> reply);
   void handle(const wire::AlterConfigsRequest& r, RequestContext, Reply<wire::AlterConfigsResponse> reply);
   void handle(const wire::WeirCopyTopicsRequest& r, RequestContext, Reply<wire::WeirCopyTopicsResponse> reply);
+  void handle(const wire::WeirTiersRequest& r, RequestContext, Reply<wire::WeirTiersResponse> reply);
   void handle(const wire::ElectLeadersRequest& r, RequestContext, Reply<wire::ElectLeadersResponse> reply);
   void handle(const wire::AlterPartitionReassignmentsRequest& r, RequestContext,
               Reply<wire::AlterPartitionReassignmentsResponse> reply);

@@ -211,6 +211,7 @@ class Node final : public QuorumNode, private QuorumListener {
   WEIR_HANDLE(IncrementalAlterConfigs)
   WEIR_HANDLE(AlterConfigs)
   WEIR_HANDLE(WeirCopyTopics)
+  WEIR_HANDLE(WeirTiers)
   WEIR_HANDLE(ElectLeaders)
   WEIR_HANDLE(AlterPartitionReassignments)
   WEIR_HANDLE(ListPartitionReassignments)
@@ -275,6 +276,12 @@ class Node final : public QuorumNode, private QuorumListener {
     r.broker_id = options_.node_id;
     r.broker_epoch = lifecycle_.epoch();
     send<wire::AllocateProducerIdsResponse>(r, 0, timeout, std::move(done));
+  }
+
+  void change_tiers(wire::WeirTiersRequest r, Duration timeout, CallDone<wire::WeirTiersResponse> done) override {
+    r.broker_id = options_.node_id;
+    r.broker_epoch = lifecycle_.epoch();
+    send<wire::WeirTiersResponse>(r, 0, timeout, std::move(done));
   }
 
   // --- ISR changes: those that arrive while a request is in flight go into the next one

@@ -34,6 +34,7 @@
 #include "base/wire/messages/update_raft_voter.h"
 #include "base/wire/messages/vote.h"
 #include "base/wire/messages/weir_copy.h"
+#include "base/wire/messages/weir_tiers.h"
 #include "base/wire/record_batch.h"
 #include "log/log_set.h"
 #include "replication/controller/controller_options.h"
@@ -171,6 +172,7 @@ class QuorumNode : public IsrChanger {
                       Reply<wire::IncrementalAlterConfigsResponse>) = 0;
   virtual void handle(const wire::AlterConfigsRequest&, RequestContext, Reply<wire::AlterConfigsResponse>) = 0;
   virtual void handle(const wire::WeirCopyTopicsRequest&, RequestContext, Reply<wire::WeirCopyTopicsResponse>) = 0;
+  virtual void handle(const wire::WeirTiersRequest&, RequestContext, Reply<wire::WeirTiersResponse>) = 0;
   virtual void handle(const wire::ElectLeadersRequest&, RequestContext, Reply<wire::ElectLeadersResponse>) = 0;
   virtual void handle(const wire::AlterPartitionReassignmentsRequest&, RequestContext,
                       Reply<wire::AlterPartitionReassignmentsResponse>) = 0;
@@ -224,8 +226,9 @@ class QuorumNode : public IsrChanger {
                     CallDone<wire::AlterClientQuotasResponse>) = 0;
   virtual void call(const wire::AlterUserScramCredentialsRequest&, int16_t version, Duration timeout,
                     CallDone<wire::AlterUserScramCredentialsResponse>) = 0;
-  /// Fills in this broker's id and epoch.
+  /// These fill in this broker's id and epoch.
   virtual void allocate_producer_ids(Duration timeout, CallDone<wire::AllocateProducerIdsResponse>) = 0;
+  virtual void change_tiers(wire::WeirTiersRequest, Duration timeout, CallDone<wire::WeirTiersResponse>) = 0;
 };
 
 }  // namespace weir::replication

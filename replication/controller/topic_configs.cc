@@ -11,6 +11,7 @@
 #include "base/util/copy_mark.h"
 #include "base/util/own_topics.h"
 #include "replication/controller/planned_moves.h"
+#include "replication/controller/tiers.h"
 #include "replication/controller/topics.h"
 #include "replication/metadata/share_version.h"
 
@@ -134,6 +135,8 @@ ControllerDecision<Response> alter(const ControllerContext& c, const Request& r,
     if (e.code == ErrorCode::none && type == ConfigType::broker)
       e = check_drained_brokers(resource.resource_name, after);
     if (e.code == ErrorCode::none && type == ConfigType::group) e = settle_letter_topic(c, before, after);
+    MetadataRecords of_tiers;
+    if (e.code == ErrorCode::none) e = settle_tiers(c, type, resource.resource_name, after, of_tiers);
     typename Response::AlterConfigsResourceResponse a;
     a.error_code = static_cast<int16_t>(e.code);
     if (e.code == ErrorCode::none)
@@ -143,8 +146,9 @@ ControllerDecision<Response> alter(const ControllerContext& c, const Request& r,
     a.resource_type = resource.resource_type;
     a.resource_name = resource.resource_name;
     d.response.responses.push_back(std::move(a));
-    if (e.code == ErrorCode::none && !r.validate_only)
-      add_difference(type, resource.resource_name, before, after, d.records);
+    if (e.code != ErrorCode::none || r.validate_only) continue;
+    add_difference(type, resource.resource_name, before, after, d.records);
+    d.records.insert(d.records.end(), of_tiers.begin(), of_tiers.end());
   }
   return d;
 }

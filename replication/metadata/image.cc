@@ -55,6 +55,8 @@ MetadataDelta difference(const MetadataImage& from, const MetadataImage& to) {
   add_gone(from.brokers, to.brokers, out.changed_brokers);
   add_changed(from.configs, to.configs, out.changed_configs);
   add_gone(from.configs, to.configs, out.changed_configs);
+  add_changed(from.tiers, to.tiers, out.changed_tiers);
+  add_gone(from.tiers, to.tiers, out.changed_tiers);
   out.controller_changed = from.controller != to.controller;
   return out;
 }
@@ -87,7 +89,26 @@ bool MetadataImage::was_deleted(const Uuid& topic_id) const {
   return std::find(deleted_ids->rbegin(), deleted_ids->rend(), topic_id) != deleted_ids->rend();
 }
 
+std::vector<TierPtr> MetadataImage::tiers_of(const Uuid& topic_id) const {
+  std::vector<TierPtr> found;
+  for (auto it = tiers.lower_bound({topic_id, 0}); it != tiers.end() && it->first.first == topic_id; ++it)
+    found.push_back(it->second);
+  return found;
+}
+
+std::vector<BrokerId> MetadataImage::brokers_without_store() const {
+  std::vector<BrokerId> found;
+  for (const auto& [id, broker] : brokers)
+    if (!broker->fenced && std::ranges::count(store.readers, id) == 0) found.push_back(id);
+  return found;
+}
+
 std::string MetadataImage::check_invariants() const {
+  for (const auto& [key, tier] : tiers) {
+    if (!topic(key.first) || !topic(key.first)->partition(key.second)) return "a tier has no partition";
+    if (tier->start > tier->end || tier->start_position > tier->end_position) return "a tier ends before its start";
+    if (deleted_tiers.contains(tier->id)) return "a tier is in use and deleted";
+  }
   if (topics.size() != topics_by_id.size()) return "topics by name and by id differ in number";
   for (const auto& [name, t] : topics) {
     if (t->name != name || topic(t->id) != t.get()) return "topic " + name + " is not found by its id";

@@ -15,6 +15,7 @@
 #include "base/util/topic_partition.h"
 #include "base/util/types.h"
 #include "base/util/uuid.h"
+#include "base/wire/records/tier_record.h"
 #include "base/wire/topic_history.h"
 #include "replication/metadata/shared_map.h"
 
@@ -86,6 +87,9 @@ struct BrokerImage {
 enum class ConfigType : int8_t { topic = 2, broker = 4, client_metrics = 16, group = 32 };
 using ConfigMap = std::map<std::string, std::string>;
 
+using TierPtr = std::shared_ptr<const wire::Tier>;
+using TierKey = std::pair<Uuid, PartitionId>;  // of its topic and its partition
+
 /// How many deleted topics the metadata remembers.
 inline constexpr size_t kDeletedTopicsMax = 10'000;
 
@@ -108,6 +112,9 @@ struct MetadataImage {
   std::shared_ptr<const std::deque<Uuid>> deleted_ids = std::make_shared<const std::deque<Uuid>>();
   /// What is known of those that were deleted from level 5 on (history.h).
   SharedMap<Uuid, std::shared_ptr<const wire::TopicHistory>> deleted;
+  wire::StoreRecord store;
+  SharedMap<TierKey, TierPtr> tiers;
+  SharedMap<Uuid, TierPtr> deleted_tiers;  // by their own ids, until their objects are gone
   // Never null. A table that has changed has another address.
   std::shared_ptr<const auth::AclTable> acls = std::make_shared<const auth::AclTable>();
   std::shared_ptr<const auth::UserTable> users = std::make_shared<const auth::UserTable>();
@@ -118,6 +125,11 @@ struct MetadataImage {
   const PartitionImage* partition(const TopicPartition& tp) const;
   const BrokerImage* broker(BrokerId id) const;
   bool was_deleted(const Uuid& topic_id) const;
+  /// Null if the partition has no tier.
+  TierPtr tier(const TierKey& key) const { return tiers.contains(key) ? tiers.at(key) : nullptr; }
+  std::vector<TierPtr> tiers_of(const Uuid& topic_id) const;
+  /// The running brokers that have not read the store's marker. No tier is created while there are any.
+  std::vector<BrokerId> brokers_without_store() const;
   /// Registered, not fenced.
   bool alive(BrokerId id) const;
   /// The finalized level of a feature; 0 if it is off.
@@ -138,6 +150,7 @@ struct MetadataDelta {
   std::vector<BrokerId> changed_brokers;  // registered, fenced, unfenced, removed
   std::vector<std::pair<ConfigType, std::string>> changed_configs;
   bool controller_changed = false;
+  std::vector<TierKey> changed_tiers;  // also created and deleted ones
 };
 MetadataDelta difference(const MetadataImage& from, const MetadataImage& to);
 /// Whether `later` may continue `earlier`: both know one topic id or one broker incarnation, or `earlier` has no

@@ -31,9 +31,13 @@ void ImageBuilder::become(const MetadataImage& loaded) {
   }
   changed_brokers_.insert(delta.changed_brokers.begin(), delta.changed_brokers.end());
   changed_configs_.insert(delta.changed_configs.begin(), delta.changed_configs.end());
+  changed_tiers_.insert(delta.changed_tiers.begin(), delta.changed_tiers.end());
   fresh_topics_.clear();
   fresh_deleted_ids_.reset();
   fresh_tables_ = {};
+  image_.store = loaded.store;
+  image_.tiers = loaded.tiers;
+  image_.deleted_tiers = loaded.deleted_tiers;
   image_.deleted_ids = loaded.deleted_ids;
   image_.deleted = loaded.deleted;
   image_.topics = loaded.topics;
@@ -66,6 +70,7 @@ ImagePtr ImageBuilder::take(Offset offset, MetadataDelta& delta) {
   for (auto& [id, name] : deleted_topics_) delta.deleted_topics.emplace_back(name, id);
   delta.changed_brokers.assign(changed_brokers_.begin(), changed_brokers_.end());
   delta.changed_configs.assign(changed_configs_.begin(), changed_configs_.end());
+  delta.changed_tiers.assign(changed_tiers_.begin(), changed_tiers_.end());
   delta.controller_changed = controller_changed_;
   fresh_topics_.clear();
   fresh_deleted_ids_.reset();
@@ -74,6 +79,7 @@ ImagePtr ImageBuilder::take(Offset offset, MetadataDelta& delta) {
   deleted_topics_.clear();
   changed_brokers_.clear();
   changed_configs_.clear();
+  changed_tiers_.clear();
   controller_changed_ = changed_ = false;
   return std::make_shared<const MetadataImage>(image_);
 }
@@ -115,6 +121,8 @@ void ImageBuilder::apply(const wire::RemoveTopicRecord& r) {
     return;
   }
   if (keeps_histories(image_)) remember_deleted(history_at_deletion(*it->second), r);
+  // A restore may bring the topic's id back, and must not find the tiers.
+  for (const TierPtr& tier : image_.tiers_of(r.topic_id)) apply(wire::TierRecord{*tier, wire::TierRecord::kDeleted});
   std::string name = it->second->name;
   image_.topics_by_id.erase(r.topic_id);
   image_.unsettled.erase(name);
@@ -205,6 +213,22 @@ void ImageBuilder::apply(const wire::ConfigRecord& r) {
   else
     slot = copy;
   changed_configs_.insert({type, r.resource_name});
+}
+
+void ImageBuilder::apply(const wire::TierRecord& r) {
+  const TierKey key{r.tier.topic_id, r.tier.partition};
+  const auto tier = std::make_shared<const wire::Tier>(r.tier);
+  if (r.state == wire::TierRecord::kForgotten) {
+    image_.deleted_tiers.erase(tier->id);
+    return;
+  }
+  if (r.state == wire::TierRecord::kDeleted) {
+    image_.deleted_tiers[tier->id] = tier;
+    if (const TierPtr live = image_.tier(key); live && live->id == tier->id) image_.tiers.erase(key);
+  } else if (image_.topic(key.first)) {
+    image_.tiers[key] = tier;
+  }
+  changed_tiers_.insert(key);
 }
 
 BrokerImage* ImageBuilder::edit_broker(BrokerId id, BrokerEpoch epoch) {

@@ -50,6 +50,8 @@ class ImageBuilder {
   void apply(const wire::ClientQuotaRecord& r);
   void apply(const wire::AccessControlEntryRecord& r);
   void apply(const wire::RemoveAccessControlEntryRecord& r);
+  void apply(const wire::TierRecord& r);
+  void apply(const wire::StoreRecord& r) { image_.store = r; }
   // Without a meaning here: nothing writes them, and a snapshot (image_records.h) does not keep them.
   void apply(const wire::RegisterControllerRecord&) {}
   void apply(const wire::NoOpRecord&) {}
@@ -75,6 +77,7 @@ class ImageBuilder {
   std::map<Uuid, std::string> deleted_topics_;
   std::set<BrokerId> changed_brokers_;
   std::set<std::pair<ConfigType, std::string>> changed_configs_;
+  std::set<TierKey> changed_tiers_;
   bool controller_changed_ = false;
   bool changed_ = false;
 };

@@ -71,6 +71,8 @@ ImageRecords::ImageRecords(ImagePtr image)
     : image_(std::move(image)),
       topic_(image_->topics.begin()),
       config_(image_->configs.begin()),
+      tier_(image_->tiers.begin()),
+      deleted_tier_(image_->deleted_tiers.begin()),
       acl_(image_->acls->begin()),
       user_(image_->users->begin()),
       quota_(image_->quotas->begin()) {}
@@ -88,6 +90,7 @@ MetadataRecords ImageRecords::brokers_and_features() const {
   ids.next_producer_id = image_->next_producer_id;
   ids.floor = image_->producer_id_floor;
   out.emplace_back(ids);
+  if (!image_->store.id.is_zero()) out.emplace_back(image_->store);
   return out;
 }
 
@@ -113,6 +116,10 @@ MetadataRecords ImageRecords::next(size_t least) {
       out.emplace_back(std::move(r));
     }
   }
+  for (; out.size() < least && tier_ != image_->tiers.end(); ++tier_)
+    out.emplace_back(wire::TierRecord{*tier_->second, wire::TierRecord::kLive});
+  for (; out.size() < least && deleted_tier_ != image_->deleted_tiers.end(); ++deleted_tier_)
+    out.emplace_back(wire::TierRecord{*deleted_tier_->second, wire::TierRecord::kDeleted});
   for (; out.size() < least && acl_ != image_->acls->end(); ++acl_)
     out.emplace_back(acl_record(acl_->first, acl_->second));
   for (; out.size() < least && user_ != image_->users->end(); ++user_)

@@ -21,6 +21,8 @@ class ImageRecords {
   const ImagePtr image_;
   decltype(MetadataImage::topics)::const_iterator topic_;
   decltype(MetadataImage::configs)::const_iterator config_;
+  decltype(MetadataImage::tiers)::const_iterator tier_;
+  decltype(MetadataImage::deleted_tiers)::const_iterator deleted_tier_;
   auth::AclTable::const_iterator acl_;
   auth::UserTable::const_iterator user_;
   auth::QuotaTable::const_iterator quota_;

@@ -21,6 +21,7 @@
 #include "base/wire/records/remove_access_control_entry_record.h"
 #include "base/wire/records/remove_topic_record.h"
 #include "base/wire/records/remove_user_scram_credential_record.h"
+#include "base/wire/records/tier_record.h"
 #include "base/wire/records/topic_record.h"
 #include "base/wire/records/unfence_broker_record.h"
 #include "base/wire/records/unregister_broker_record.h"
@@ -34,7 +35,7 @@ using MetadataRecord = std::variant<
     FenceBrokerRecord, UnfenceBrokerRecord, RemoveTopicRecord, UserScramCredentialRecord, FeatureLevelRecord,
     ClientQuotaRecord, ProducerIdsRecord, BrokerRegistrationChangeRecord, AccessControlEntryRecord,
     RemoveAccessControlEntryRecord, NoOpRecord, RemoveUserScramCredentialRecord, BeginTransactionRecord,
-    EndTransactionRecord, AbortTransactionRecord, RegisterControllerRecord>;
+    EndTransactionRecord, AbortTransactionRecord, RegisterControllerRecord, TierRecord, StoreRecord>;
 
 /// The value of a record in the metadata log: frame version 1, type and version as unsigned varints, then the fields.
 /// Each type is written at its newest version unless `version` says otherwise.
