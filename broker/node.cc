@@ -37,6 +37,7 @@
 #include "broker/security/throttles.h"
 #include "broker/setup/listen_plan.h"
 #include "broker/setup/log_dir.h"
+#include "replication/tier/tiers.h"
 
 namespace weir::broker {
 namespace {
@@ -97,6 +98,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     runtime_.disarm(tick_);
     runtime_.disarm(storage_timer_);
     stopping_ = true;
+    tiers_->stop();
     quorum_->stop(kShutdownMax, [this, done = std::move(done)] {
       closing_ = true;
       for (auto& l : listeners_) l->close();
@@ -119,6 +121,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     used[MemoryPart::peer_responses] = static_cast<int64_t>(memory_.peer_answers.bytes.used());
     if (!options_.log_dir.empty()) used[MemoryPart::tail_cache] = static_cast<int64_t>(logs_->tail_cache_used());
     used[MemoryPart::log_reads] = static_cast<int64_t>(logs_->read_cache_used());
+    used[MemoryPart::transfers] = static_cast<int64_t>(tiers_->memory_used());
     return used;
   }
 
@@ -193,6 +196,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     memory_.answers.bytes.set_limit(node_memory_->limit(MemoryPart::responses));
     memory_.peer_answers.bytes.set_limit(node_memory_->limit(MemoryPart::peer_responses));
     logs_->set_cache_limits(tail_cache_bytes(), node_memory_->limit(MemoryPart::log_reads));
+    tiers_->set_memory(node_memory_->limit(MemoryPart::transfers));
     // Records stay in the tail cache until they are written.
     replicas_->set_unwritten_bytes_max(tail_cache_bytes() / 2);
     services_->produce_gate.set_bytes_max(tail_cache_bytes() / 2);
@@ -274,13 +278,24 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     clients_.suspect(std::move(refusal), runtime_.now());
   }
 
+  void tick_tiers(bool hurries) {
+    if (!tiers_->is_in_use()) return;
+    const auto number = [this](const char* key) { return broker_number(services_->image(), options_.config, key); };
+    tiers_->tick({.copy_rate = number("remote.log.manager.copy.max.bytes.per.second"),
+                  .fetch_rate = number("remote.log.manager.fetch.max.bytes.per.second"),
+                  .delete_delay = milliseconds(std::min(number("log.segment.delete.delay.ms"), config::kLongestMs)),
+                  .hurries_retention = hurries});
+  }
+
   void tick() {
     clock_watch_->tick();
     logs_->set_compaction_backoff_ms(broker_number(services_->image(), options_.config, "log.cleaner.backoff.ms"));
     // A node with a full disk gets room only from the retention of its partitions' leaders.
     const auto cannot_write = [](const auto& broker) { return broker.second->read_only && !broker.second->fenced; };
-    if (std::ranges::any_of(services_->image().brokers, cannot_write)) logs_->hurry_retention();
+    const bool hurries = std::ranges::any_of(services_->image().brokers, cannot_write);
+    if (hurries) logs_->hurry_retention();
     logs_->tick();
+    tick_tiers(hurries);
     record_level();
     look_at_storage();
     groups_.tick();
@@ -327,6 +342,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   PeerClient peers_{runtime_};
   Suspects suspects_{runtime_, peers_};
   std::unique_ptr<replication::QuorumNode> quorum_;
+  std::unique_ptr<replication::Tiers> tiers_;
   std::unique_ptr<replication::ReplicaManager> replicas_;
   std::unique_ptr<FetchHandler> fetch_;
   GroupCoordinator groups_;
@@ -545,7 +561,15 @@ Status NodeImpl::open() {
   peers_.set_threads(network_);
   peers_.follow_names(options_.cluster_id);
   quorum_ = replication::QuorumNode::make(runtime_, *logs_, peers_, quorum_options(std::move(advertised)));
+  tiers_ = std::make_unique<replication::Tiers>(
+      runtime_, *logs_,
+      replication::TiersOptions{options_.store, options_.tier_limits, lo.retention_check_interval,
+                                [this](wire::WeirTiersRequest request, Duration timeout, auto done) {
+                                  quorum_->change_tiers(std::move(request), timeout, std::move(done));
+                                }});
+  ro.lead_tier = [this](replication::Replica& replica, bool is_new) { return tiers_->lead(replica, is_new); };
   replicas_ = replication::ReplicaManager::make(runtime_, *logs_, peers_, *quorum_, ro);
+  tiers_->attach(*replicas_);
   FetchOptions fo;
   fo.max_bytes = c.fetch_max_bytes;
   fo.rack_aware = !c.replica_selector_class.empty();
@@ -568,6 +592,7 @@ Status NodeImpl::open() {
   services_->throttles = &throttles_;
   services_->clients = &clients_;
   services_->memory = node_memory_.get();
+  services_->tiers = tiers_.get();
   services_->connection_quotas = &throttles_.connections().quotas();
   TRY(secure());
   clock_watch_.emplace(*services_);

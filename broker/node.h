@@ -6,11 +6,13 @@
 #include <vector>
 
 #include "base/config/config.h"
+#include "base/objects/remote_store.h"
 #include "base/util/memory_budget.h"
 #include "broker/context/services.h"
 #include "broker/setup/log_dir.h"
 #include "broker/setup/storage_watch.h"
 #include "log/log_set.h"
+#include "replication/tier/tier_limits.h"
 
 namespace weir::broker {
 
@@ -32,6 +34,8 @@ struct NodeOptions {
   Duration shortage_every{0};      // likewise
   size_t logs_at_once = 0;         // likewise; 0: the default
   size_t descriptors_max = 0;      // of the process; 0: unknown
+  std::shared_ptr<objects::RemoteStore> store;  // the one that weir.remote.storage names; null if it is not set
+  replication::TierLimits tier_limits;
   /// One for each network thread. They outlive the node, and run only while it lasts.
   std::vector<io::Runtime*> network_runtimes;
   /// Called whenever another process holds the lock of the log directory: true tries again, false (or null) fails.

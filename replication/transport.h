@@ -36,7 +36,8 @@ enum class Lane : uint8_t {
   schema_end,
   schema_write,
   session,
-  echo
+  echo,
+  search  // by time, which may wait for the store
 };
 
 /// A node sends every Fetch on Lane::fetch with this version.

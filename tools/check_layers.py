@@ -49,9 +49,10 @@ MAY_USE = {
     "replication/decider": "",
     "replication/metadata": BASE,
     "replication/partition": f"{REPLICATION} replication/metadata",
+    "replication/tier": f"{REPLICATION} base/objects log/segment log/upkeep replication/metadata replication/partition",  # pure rules of the log
     "replication/quorum": f"{REPLICATION} replication/metadata",
     "replication/controller": f"{REPLICATION} replication/*",
-    "broker": f"{BROKER} broker/security broker/api broker/net broker/fetch broker/coordinators/group broker/coordinators/txn broker/coordinators/share",  # the node assembles them
+    "broker": f"{BROKER} base/objects broker/security broker/api broker/net broker/fetch broker/coordinators/group broker/coordinators/txn broker/coordinators/share",  # the node assembles them
     "broker/admission": BASE,
     "broker/context": f"{SERVICE} log replication/* broker/admission",
     "broker/setup": f"{SERVICE} log replication/*",

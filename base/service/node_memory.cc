@@ -13,6 +13,7 @@ namespace weir::service {
 namespace {
 
 constexpr int64_t kResponseBytesMax = 1 << 30, kPeerResponseBytesMin = 32 << 20;
+constexpr int64_t kTransferBytesMax = 256 << 20;
 constexpr int64_t kReadCachePerTailCache = 16;
 constexpr int64_t kPromisedBlockBytes = 4 << 20;
 constexpr Duration kPromisedFor = std::chrono::milliseconds(200), kAskAgainAfter = std::chrono::milliseconds(5);
@@ -28,6 +29,7 @@ MemoryBudget memory_budget_of(const config::BrokerConfig& config, uint64_t machi
   caps[peer_responses] = std::max(caps[responses] / 4, kPeerResponseBytesMin);
   caps[job_reads] = MemoryBudget::kUnlimited;
   caps[tail_cache] = config.weir_tail_cache_bytes;
+  caps[transfers] = config.weir_remote_storage.empty() ? 0 : kTransferBytesMax;
   caps[log_reads] = kReadCachePerTailCache * std::min(caps[tail_cache], MemoryBudget::kUnlimited);
   caps[samples] = config.weir_series_memory_bytes;
   const int64_t figure = config.weir_memory_bytes > 0 ? config.weir_memory_bytes : static_cast<int64_t>(machine_bytes);

@@ -13,12 +13,13 @@ enum class MemoryPart : uint8_t {
   peer_responses,  // to other nodes
   job_reads,       // what jobs, scans and SELECTs read ahead
   tail_cache,      // it includes what a follower has fetched and not yet written
+  transfers,       // objects of tiers on their way to the store or to a reader, and their trailers
   log_reads,       // the read cache: older records that a reader has yet to reach
   samples,         // those of metrics; queries read the rest from disk
 };
 inline constexpr std::array kMemoryParts = {MemoryPart::requests,  MemoryPart::responses,  MemoryPart::peer_responses,
-                                            MemoryPart::job_reads, MemoryPart::tail_cache, MemoryPart::log_reads,
-                                            MemoryPart::samples};
+                                            MemoryPart::job_reads, MemoryPart::tail_cache, MemoryPart::transfers,
+                                            MemoryPart::log_reads, MemoryPart::samples};
 std::string_view memory_part_name(MemoryPart part);
 
 /// A number of bytes for each part.

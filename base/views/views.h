@@ -169,6 +169,20 @@ struct OpenTransactionView {
   }
 };
 
+/// The part of a partition that is in the store. It begins at the partition's log start.
+struct TierView {
+  Offset end = 0;
+  int64_t size_bytes = 0;
+  std::optional<Offset> local_start;      // the records from here on are on the leader's disk
+  std::optional<int64_t> copy_lag_bytes;  // the records on the leader's disk that are not in the store yet
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("end", end).field("size_bytes", size_bytes).field("local_start", local_start);
+    v.field("copy_lag_bytes", copy_lag_bytes);
+  }
+};
+
 struct PartitionView {
   std::string topic;
   PartitionId partition = 0;
@@ -187,6 +201,7 @@ struct PartitionView {
   std::optional<Offset> last_stable;              // where read_committed readers stop
   std::vector<OpenTransactionView> transactions;  // those below the high watermark, oldest first
   std::optional<MoveView> move;
+  std::optional<TierView> tier{};
 
   template <class V>
   void fields(V& v) const {
@@ -195,7 +210,7 @@ struct PartitionView {
     v.field("high_watermark", high_watermark).field("log_end", log_end).field("replica_states", replica_states);
     v.field("bytes_in_rate", bytes_in_rate).field("bytes_out_rate", bytes_out_rate);
     v.field("records_in_rate", records_in_rate).field("size_bytes", size_bytes).field("last_stable", last_stable);
-    v.field("transactions", transactions).field("move", move);
+    v.field("transactions", transactions).field("move", move).field("tier", tier);
   }
 };
 
@@ -252,11 +267,13 @@ struct TopicSums {
   std::string states;  // a letter for each partition
   std::optional<double> bytes_in_rate, bytes_out_rate, records_in_rate;
   std::optional<int64_t> size_bytes, records;
+  std::optional<int64_t> tier_bytes;
 
   template <class V>
   void fields(V& v) const {
     v.field("states", states).field("bytes_in_rate", bytes_in_rate).field("bytes_out_rate", bytes_out_rate);
     v.field("records_in_rate", records_in_rate).field("size_bytes", size_bytes).field("records", records);
+    v.field("tier_bytes", tier_bytes);
   }
 };
 

@@ -85,6 +85,7 @@ WEIR_API(Fetch, fetch) {
     context.may_read = read_check({request.node.authority, request.connection->session.identity});
     context.rights_version = request.node.authority.version();
   }
+  context.waits_for_store = !request.from_peer;
   context.reader = request.connection->session.input.watch();
   request.connection->session.fetch = request.node.fetch.handle(std::move(context), std::move(body), request.version(),
                                                                 std::move(reply));

@@ -60,17 +60,23 @@ void list_one(const ApiRequest& request, const wire::ListOffsetsRequest& body, c
   auto answer = [&](Offset offset, WallMillis timestamp, LeaderEpoch epoch) {
     out.offset = offset, out.timestamp = timestamp, out.leader_epoch = epoch;
   };
-  auto epoch_at = [&](Offset offset) { return partition->log().epoch_of(offset).value_or(partition->leader_epoch()); };
+  const replication::TierPtr& tier = partition->tier();
+  const auto answer_offset = [&](Offset offset) {
+    const LeaderEpoch epoch = partition->log().epoch_of(offset).value_or(partition->leader_epoch());
+    answer(offset, -1, offset < partition->local_start_offset() ? kNoLeaderEpoch : epoch);
+  };
   switch (asked.timestamp) {
     case kLatest:
       if (too_early != ErrorCode::none) return fail(too_early);
       return answer(end, -1, partition->leader_epoch());
     case kEarliest:
+      return answer_offset(partition->log_start_offset());
     case kEarliestLocal:
-      return answer(partition->log_start_offset(), -1, epoch_at(partition->log_start_offset()));
+      return answer_offset(partition->local_start_offset());
     case kLatestTiered:
+      return tier && tier->start < tier->end ? answer(tier->end - 1, -1, tier->last_epoch) : answer(-1, -1, -1);
     case kEarliestPendingUpload:
-      return answer(-1, -1, -1);  // there is no tiered storage
+      return tier ? answer_offset(tier->end) : answer(-1, -1, -1);
     default:
       break;
   }
@@ -87,9 +93,9 @@ void list_one(const ApiRequest& request, const wire::ListOffsetsRequest& body, c
   };
   const Lifetime::Watch client = request.connection->session.input.watch();
   if (asked.timestamp == kMaxTimestamp)
-    partition->log().offset_of_max_timestamp(found, client);
+    partition->offset_of_max_timestamp(found, client);
   else
-    partition->log().offset_for_timestamp(asked.timestamp, end, found, client);
+    partition->offset_for_timestamp(asked.timestamp, end, found, client);
 }
 
 }  // namespace

@@ -11,6 +11,14 @@ namespace {
 using CopyState = wire::WeirCopyRecordsResponse::Partition;
 
 constexpr Duration kCopyStepTimeout = 10s;
+constexpr Duration kUploadWaitMax = 5s, kUploadWaitStep = 20ms;
+
+/// A restore writes as fast as it is answered, and would fill the disk with a topic that only fits into its tier.
+void after_uploads(Services& node, const TopicPartition& tp, MonoTime until, const std::function<void()>& then) {
+  const replication::Partition* partition = node.replicas.find(tp);
+  if (!partition || !partition->awaits_uploads() || node.runtime.now() >= until) return then();
+  node.delayed.after(kUploadWaitStep, [&node, tp, until, then] { after_uploads(node, tp, until, then); });
+}
 
 CopyState copy_state(Services& node, const TopicPartition& tp, const Status& outcome) {
   replication::Partition* partition = node.replicas.find(tp);
@@ -50,8 +58,10 @@ WEIR_API(WeirCopyRecords, weir_copy_records) {
                                 step.skip_to, step.end_transactions, std::move(step.commit), step.start},
                                node.runtime.wall_now(), kCopyStepTimeout,
                                [&node, tp, i, part = response.part()](const Status& outcome) {
-                                 part->partitions[i] = copy_state(node, tp, outcome);
-                                 part.done();
+                                 after_uploads(node, tp, node.runtime.now() + kUploadWaitMax, [=, &node] {
+                                   part->partitions[i] = copy_state(node, tp, outcome);
+                                   part.done();
+                                 });
                                });
     }
   }

@@ -12,6 +12,7 @@
 #include "base/service/routes.h"
 #include "base/wire/messages/weir_node_view.h"
 #include "broker/admission/produce_gate.h"
+#include "broker/context/delayed_tasks.h"
 #include "broker/context/request_work.h"
 #include "broker/context/slices.h"
 #include "replication/controller/quorum_node.h"
@@ -23,6 +24,10 @@ class NodeMemory;
 class Partitions;
 class ScanService;
 }  // namespace weir::service
+
+namespace weir::replication {
+class Tiers;
+}
 
 namespace weir::broker {
 
@@ -113,9 +118,11 @@ struct Services {
   ClientTable* clients = nullptr;          // who they are, and what they were refused
   const ConnectionQuotas* connection_quotas = nullptr;
   service::NodeMemory* memory = nullptr;
+  replication::Tiers* tiers = nullptr;
   std::function<void(AuditNote)> audit{};  // set by broker/diagnosis/status
   RequestWork request_work{runtime};
   Slices listings{runtime};
+  DelayedTasks delayed{runtime};
   ProduceGate produce_gate{runtime};
   /// How many connections wait for memory to receive a request.
   std::function<size_t()> request_memory_waits{};

@@ -61,6 +61,19 @@ config::List with_arrivals(config::List throttled, const MetadataImage& image, c
   return throttled;
 }
 
+bool is_compacted(const config::TopicConfig& topic) { return std::ranges::count(topic.cleanup_policy, "compact") > 0; }
+
+replication::TierSettings tier_settings(const config::TopicConfig& t, const config::BrokerConfig& broker,
+                                        const std::string& topic) {
+  constexpr int64_t kAsTotal = -2;
+  return {.is_wanted = t.remote_storage_enable && !broker.weir_remote_storage.empty() && !is_compacted(t) &&
+                       !is_internal_topic(topic),
+          .copies = !t.remote_log_copy_disable,
+          .local_ms = t.local_retention_ms == kAsTotal ? t.retention_ms : t.local_retention_ms,
+          .local_bytes = t.local_retention_bytes == kAsTotal ? t.retention_bytes : t.local_retention_bytes,
+          .delete_delay_ms = std::min(t.file_delete_delay_ms, config::kLongestMs)};
+}
+
 }  // namespace
 
 replication::TopicSettings topic_settings(const MetadataImage& image, const config::BrokerConfig& broker,
@@ -97,7 +110,11 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
   s.copy_mark = image.copy_mark(topic);
   // The controller refuses this policy for a state topic, but the metadata may have it from an earlier version.
   s.log.cleanup_delete = has("delete") && !is_state_topic(topic) && s.copy_mark.empty();
-  s.log.cleanup_compact = has("compact");
+  // Only a node's file can still ask for the compaction of a topic with a tier.
+  const replication::TopicImage* known = image.topic(topic);
+  s.log.cleanup_compact = has("compact") && (!known || !image.tier({known->id, 0}));
+  s.tier = tier_settings(t, broker, topic);
+  if (s.tier.is_wanted) s.log.file_delete_delay_ms = 0;  // the objects get the delay
   s.log.min_cleanable_dirty_ratio = t.min_cleanable_dirty_ratio;
   const bool frozen = !s.copy_mark.empty() && !s.copy_mark.starts_with(kMirrorMark);
   s.log.min_compaction_lag_ms = frozen ? INT64_MAX : t.min_compaction_lag_ms;
@@ -240,6 +257,20 @@ void warn_of_batch_limits(const config::BrokerConfig& broker, ConfigType type, c
   for (const std::string& w : warnings) WEIR_WARN("{}: {}", type == ConfigType::topic ? resource : "brokers", w);
 }
 
+/// Without a store, the setting is taken with a warning: mirrored topics bring it along.
+Status check_tiering(const config::BrokerConfig& broker, const std::string& name, const ConfigMap& overrides) {
+  const config::TopicConfig topic = config::make_topic_config({.topic = &overrides, .file = &broker.set});
+  if (!topic.remote_storage_enable) return {};
+  if (broker.weir_remote_storage.empty()) {
+    WEIR_WARN("{}: remote.storage.enable has no effect until weir.remote.storage is set on all nodes", name);
+    return {};
+  }
+  if (!is_compacted(topic) && !is_internal_topic(name)) return {};
+  return Error(ErrorCode::invalid_config, "config",
+               "Compacted and internal topics cannot be tiered. Remove remote.storage.enable, or use "
+               "cleanup.policy=delete for a topic of your own.");
+}
+
 void warn_of_no_effect(ConfigType type, const std::string& resource, const ConfigMap& overrides) {
   for (const auto& [name, value] : overrides) {
     const config::KeyInfo* key = find_key_of(type, name);
@@ -254,6 +285,7 @@ replication::ConfigRules config_rules(const config::BrokerConfig& broker) {
   replication::ConfigRules rules;
   rules.validate = [&broker](ConfigType type, const std::string& resource, ConfigMap& overrides) -> Status {
     Status s = check_overrides(broker, type, overrides);
+    if (s && type == ConfigType::topic) s = check_tiering(broker, resource, overrides);
     if (s) warn_of_batch_limits(broker, type, resource, overrides);
     if (s) warn_of_no_effect(type, resource, overrides);
     // MirrorMaker continues after a refusal, and the topic then has the default settings.

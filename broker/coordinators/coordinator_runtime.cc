@@ -111,8 +111,9 @@ void CoordinatorRuntime::read_on(Offset end, size_t bytes, std::function<void(St
   };
   // All of its clients wait while it loads.
   const ServiceClass service = loaded() ? ServiceClass::catching_up : ServiceClass::light;
-  partition_->log().read({next_offset_, end, bytes, true, /*sequential=*/loaded(), {}, service},
-                         guard(std::move(take)));
+  const bool sequential = loaded() || next_offset_ < partition_->local_start_offset();
+  partition_->read({next_offset_, end, bytes, true, sequential, {}, service}, /*with_aborted=*/false,
+                   guard(std::move(take)));
 }
 
 void CoordinatorRuntime::replay_batches(const Buffer& bytes) {

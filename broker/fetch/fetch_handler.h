@@ -28,6 +28,8 @@ struct FetchContext {
   uint64_t rights_version = 0;                             // changes whenever may_read does
   replication::FetchPositions::Consumer consumer{};        // null: its positions are not noted
   std::optional<Lifetime::Watch> reader{};                 // ends when the reader's connection does
+  bool waits_for_store = true;  // beyond max_wait_ms; other nodes share a connection among their readers, so they do
+                                // not
 };
 
 using replication::kFetchNoRecords;

@@ -21,6 +21,8 @@ namespace {
 
 /// A consumer's response waits this long for the disk, even with a shorter max_wait_ms.
 constexpr Duration kFetchReadTimeMin = 500ms;
+/// A response without records waits this long for the store, and then reports an error. The transfer goes on.
+constexpr Duration kFetchStoreTime = 3s;
 
 /// Where a response has each topic after its first. Most have only one, and so allocate nothing here.
 using TopicPlaces = std::unordered_map<FetchKey, size_t, FetchKeyHash>;
@@ -111,25 +113,30 @@ void FetchOp::begin_look() {
                      // Producers wait for a follower, and it asks again at once.
                      .read_until = follower ? started_ : looked_ + std::max(max_wait, kFetchReadTimeMin)});
   found_.clear();
-  urgent_ = false;
+  urgent_ = awaits_store_ = false;
   look();
 }
 
 void FetchOp::look() {
   state_ = State::looking;
-  if (const bool has_left = context_.reader && !*context_.reader; hurried_ || has_left) plan().hurry(has_left);
+  const bool has_left = context_.reader && !*context_.reader;
+  if (hurried_ || has_left) plan().hurry(has_left);
   const MonoTime now = handler_->runtime_.now();
   while (FetchPlan::Entry* entry = plan().next(now)) visit(static_cast<SessionPartition&>(*entry));
   DCHECK(plan().check_invariants().empty(), plan().check_invariants().c_str());
   const FetchPlan::Verdict verdict = plan().verdict(now, urgent_);
-  if (verdict == FetchPlan::Verdict::respond) return answer();
-  state_ = verdict == FetchPlan::Verdict::wait ? State::waiting : State::reading;
+  // A consumer would take an empty response for the end of the log.
+  const bool is_held = awaits_store_ && context_.waits_for_store && plan().bytes() == 0 && !urgent_ && !hurried_ &&
+                       !has_left;
+  if (verdict == FetchPlan::Verdict::respond && !is_held) return answer();
+  state_ = verdict == FetchPlan::Verdict::read_on ? State::reading : State::waiting;
   if (state_ == State::waiting) {
     claim_ = {};
     found_.clear();
   }
-  if (const MonoTime at = plan().wake_at(now); at != MonoTime::max() && (!timer_.armed() || timer_.due() != at))
-    handler_->runtime_.arm(timer_, at);
+  MonoTime at = plan().wake_at(now);
+  if (is_held && state_ == State::waiting) at = std::min(at, started_ + kFetchStoreTime);
+  if (at != MonoTime::max() && (!timer_.armed() || timer_.due() != at)) handler_->runtime_.arm(timer_, at);
 }
 
 Partition* FetchOp::find(const FetchKey& key) const {
@@ -149,6 +156,13 @@ Isolation FetchOp::isolation() const {
   return request_.isolation_level == 1 ? Isolation::read_committed : Isolation::read_uncommitted;
 }
 
+bool FetchOp::is_consumer() const { return replica_ < 0 && replica_ != replication::kDebuggingReplicaId; }
+
+Offset FetchOp::start_of(const Partition& partition) const {
+  return is_consumer() && !replication::faults().tier_out_of_range ? partition.log_start_offset()
+                                                                   : partition.local_start_offset();
+}
+
 void FetchOp::fail(Found& found, ErrorCode error) const {
   found.data.error_code = static_cast<int16_t>(error);
   found.data.high_watermark = kNoOffset;
@@ -162,7 +176,7 @@ void FetchOp::fail(Found& found, ErrorCode error, const Partition& partition) co
   fail(found, error);
   if (replica_ < 0) return;
   found.data.high_watermark = partition.high_watermark();
-  found.data.log_start_offset = partition.log_start_offset();
+  found.data.log_start_offset = start_of(partition);
 }
 
 void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) const {
@@ -184,6 +198,8 @@ void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) con
   if (ErrorCode error = partition->check_leader_epoch(p.current_leader_epoch, !follows); error != ErrorCode::none)
     return fail(found, error);
   if (p.refused != ErrorCode::none) return fail(found, p.refused, *partition);
+  const bool is_below_log = is_consumer() && p.fetch_offset < partition->local_start_offset();
+  if (follows && is_below_log && partition->may_have_tier()) return fail(found, ErrorCode::not_leader_or_follower);
   if (follows) {
     const replication::PartitionImage* image = handler_->replicas_.image()->partition(partition->tp());
     const bool in_sync = image && image->in_sync(handler_->replicas_.node_id());
@@ -195,7 +211,8 @@ void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) con
   // KIP-110: an older client could not decompress the records.
   if (version_ < 10 && partition->log().config().compression == wire::Compression::zstd)
     return fail(found, ErrorCode::unsupported_compression_type);
-  if (replica_ < 0 && p.last_fetched_epoch == kNoLeaderEpoch) return;  // the read checks its range
+  // The read checks its range. A tier needs no history of epochs, because it is never truncated.
+  if (is_below_log || (replica_ < 0 && p.last_fetched_epoch == kNoLeaderEpoch)) return;
   if (replica_ < 0) {
     const auto end = replication::epoch_end_for_client(partition->log(), p.last_fetched_epoch,
                                                        partition->leader_epoch());
@@ -216,7 +233,7 @@ bool FetchOp::may_read_from_follower() const {
 
 /// Kafka: RackAwareReplicaSelector.
 BrokerId FetchOp::preferred_replica(const SessionPartition& p, const Partition& partition) const {
-  if (!may_read_from_follower() || !partition.leads() || p.fetch_offset < partition.log_start_offset())
+  if (!may_read_from_follower() || !partition.leads() || p.fetch_offset < partition.local_start_offset())
     return kNoBroker;
   const replication::ReplicaState* best = nullptr;
   const replication::PartitionView view = partition.view(looked_);
@@ -224,8 +241,8 @@ BrokerId FetchOp::preferred_replica(const SessionPartition& p, const Partition& 
     const replication::BrokerImage* broker = handler_->replicas_.image()->broker(replica.broker);
     if (!broker || broker->rack != request_.rack_id) continue;
     if (replica.broker == view.leader) return kNoBroker;
-    if (replica.in_sync && replica.durable_end >= p.fetch_offset && (!best || replica.durable_end > best->durable_end))
-      best = &replica;
+    const bool has_offset = replica.local_start <= p.fetch_offset && replica.durable_end >= p.fetch_offset;
+    if (replica.in_sync && has_offset && (!best || replica.durable_end > best->durable_end)) best = &replica;
   }
   return best ? best->broker : kNoBroker;
 }
@@ -233,7 +250,7 @@ BrokerId FetchOp::preferred_replica(const SessionPartition& p, const Partition& 
 void FetchOp::describe(Partition& partition, Found& found) const {
   found.data.high_watermark = partition.high_watermark();
   found.data.last_stable_offset = partition.last_stable_offset();
-  found.data.log_start_offset = partition.log_start_offset();
+  found.data.log_start_offset = start_of(partition);
   if (request_.isolation_level == 0) found.data.aborted_transactions.reset();
   const log::PartitionLog& log = partition.log();
   if (request_.wants_compaction) {
@@ -298,7 +315,7 @@ void FetchOp::read(Partition& partition, Found& found) {
   SessionPartition& p = *found.at;
   const Offset end = partition.readable_end(isolation());
   // A consumer waits for a restore to reach its offset.
-  const bool in_range = p.fetch_offset >= partition.log_start_offset() &&
+  const bool in_range = p.fetch_offset >= start_of(partition) &&
                         (p.fetch_offset <= partition.log_end_offset() ||
                          (replica_ < 0 && partition.copy_mark().starts_with(kRestoreMark)));
   if (!in_range) {
@@ -306,7 +323,8 @@ void FetchOp::read(Partition& partition, Found& found) {
     found.data = {.partition_index = p.key.partition};
     return fail(found, ErrorCode::offset_out_of_range, partition);
   }
-  if (context_.reader && !p.in_flight) partition.log().note_reader(*context_.reader, p.fetch_offset);
+  const bool is_local = p.fetch_offset >= partition.local_start_offset();
+  if (context_.reader && !p.in_flight && is_local) partition.log().note_reader(*context_.reader, p.fetch_offset);
   if (context_.consumer) partition.note_fetch(context_.consumer, p.fetch_offset);
   if (p.fetch_offset >= end || (p.in_flight && !p.streams)) return;
   // Producers wait for the records above the high watermark, and for those of a follower that is about to join the ISR.
@@ -317,13 +335,22 @@ void FetchOp::read(Partition& partition, Found& found) {
   const bool is_light = !throttle && !was_read && plan().may_be_light(p) && partition.log().is_light(p.fetch_offset);
   // Light records need no credit, so a stream without any has to wait for its acknowledgment. Others stay owed.
   if (is_light && p.in_flight && request_.max_bytes == kFetchNoRecords) return;
+  // Records of the tier are offered once they are in memory, so no other partition waits for the store.
+  const bool is_missing = !is_local && request_.max_bytes != kFetchNoRecords &&
+                          !partition.prepare_read(p.fetch_offset, context_.reader);
+  if (is_missing && looked_ >= started_ + kFetchStoreTime) {
+    found.data = {.partition_index = p.key.partition};
+    return fail(found, ErrorCode::kafka_storage_error);
+  }
+  awaits_store_ |= is_missing;
   const FetchPlan::Kind awaited = is_light ? FetchPlan::Kind::light : FetchPlan::Kind::current;
   const FetchPlan::Offer offer{
       .kind = is_backlog ? FetchPlan::Kind::backlog : awaited,
       .max_bytes = static_cast<size_t>(std::clamp(p.max_bytes, 0, throttle ? throttle->portion_bytes() : INT32_MAX)),
-      .stored_bytes = was_read ? 0 : partition.log().stored_bytes(p.fetch_offset),
+      .stored_bytes = was_read || !is_local ? 0 : partition.log().stored_bytes(p.fetch_offset),
       .was_read = was_read,
-      .held_back = request_.max_bytes == kFetchNoRecords || (throttle && throttle->delay(looked_) > Duration{0}),
+      .held_back = is_missing || request_.max_bytes == kFetchNoRecords ||
+                   (throttle && throttle->delay(looked_) > Duration{0}),
       .alone = throttle != nullptr};
   const std::optional<FetchPlan::Grant> grant = plan().offer(p, offer);
   if (!grant) return;
@@ -350,8 +377,7 @@ void FetchOp::take(Partition& partition, log::ReadResult read, Found& found) {
     throttle->spend(found.bytes, handler_->runtime_.now());
   if (isolation() == Isolation::read_committed) {
     std::vector<FetchResponse::AbortedTransaction> aborted;
-    for (const log::AbortedTxn& txn : partition.log().aborted_txns(from, read.next_offset))
-      aborted.push_back({txn.producer_id, txn.first_offset});
+    for (const log::AbortedTxn& txn : read.aborted) aborted.push_back({txn.producer_id, txn.first_offset});
     found.data.aborted_transactions = std::move(aborted);
   }
   if (replica_ >= 0 && from < partition.high_watermark()) {
@@ -401,7 +427,8 @@ void FetchOp::answer() {
     if (!worth_sending(found)) continue;
     if (Partition* partition = found.bytes > 0 ? find(p.key) : nullptr) {
       if (replica_ < 0) partition->add_bytes_out(found.bytes);
-      if (context_.reader) partition->log().note_reader(*context_.reader, found.end_offset);
+      if (context_.reader && found.end_offset >= partition->local_start_offset())
+        partition->log().note_reader(*context_.reader, found.end_offset);
     }
     p.sent_high_watermark = found.data.error_code == 0 ? found.data.high_watermark : kNoOffset;
     p.sent_last_stable = found.data.error_code == 0 ? found.data.last_stable_offset : kNoOffset;

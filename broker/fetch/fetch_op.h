@@ -51,6 +51,9 @@ class FetchOp : public std::enable_shared_from_this<FetchOp> {
   replication::Partition* find(const FetchKey& key) const;
   std::string topic_name(const FetchKey& key) const;
   replication::Isolation isolation() const;
+  /// Neither a follower nor a replica that repairs its log. Only consumers see the tier.
+  bool is_consumer() const;
+  Offset start_of(const replication::Partition& partition) const;
   /// Sets an error or a diverging epoch in `found` if the partition cannot be read (leader, epoch, history, range).
   void check(SessionPartition& p, replication::Partition* partition, Found& found) const;
   bool may_read_from_follower() const;
@@ -83,6 +86,7 @@ class FetchOp : public std::enable_shared_from_this<FetchOp> {
   MonoTime started_, looked_;  // when the fetch began, and the present look
   AnswerMemory::Claim claim_;  // held during a look
   bool urgent_ = false;
+  bool awaits_store_ = false;  // this look has met records that are on their way from the store
   bool hurried_ = false;
   bool scheduled_ = false;
 };

@@ -63,7 +63,7 @@ class FetchPlan {
     size_t max_bytes = 0;     // its own limit
     size_t stored_bytes = 0;  // how much a read of the disk can bring; 0: the records are at hand
     bool was_read = false;    // they are at hand, because its read has just ended
-    bool held_back = false;   // by a quota or a throttle
+    bool held_back = false;   // by a quota, a throttle or the store
     bool alone = false;       // its read must not overlap others, because a throttle may refuse their records
   };
   struct Grant {

@@ -226,7 +226,7 @@ void PartitionClient::bounds_of(const Target& target, WallMillis timestamp, std:
     if (!partition->high_watermark_known()) return done(ErrorCode::offset_not_available);
     Bounds b{partition->log_start_offset(), readable_end(*partition, target), kNoOffset};
     if (timestamp < 0) return done(b);
-    return partition->log().offset_for_timestamp(
+    return partition->offset_for_timestamp(
         timestamp, b.high_watermark,
         [b, done = std::move(done)](Result<log::TimestampOffset> at) mutable {
           if (!at) return done(at.error());
@@ -244,8 +244,8 @@ void PartitionClient::bounds_of(const Target& target, WallMillis timestamp, std:
     request.isolation_level = minds_transactions(target) ? 1 : 0;
     request.topics.push_back({tp.topic, {{tp.partition, -1, wanted[i]}}});
     replication::call<wire::ListOffsetsResponse>(
-        node_.peers, image->leader, Lane::append, request, kListOffsetsVersion, kCallTimeout,
-        lifetime_.guard([answered](const Result<wire::ListOffsetsResponse>& r) {
+        node_.peers, image->leader, wanted[i] < 0 ? Lane::append : Lane::search, request, kListOffsetsVersion,
+        kCallTimeout, lifetime_.guard([answered](const Result<wire::ListOffsetsResponse>& r) {
           if (!r) return answered(r.code());
           if (r->topics.size() != 1 || r->topics[0].partitions.size() != 1)
             return answered(ErrorCode::unknown_server_error);
@@ -315,7 +315,8 @@ void PartitionClient::start_read(const std::shared_ptr<Read>& r) {
   if (!topic) return r->finish(topic.error());
   replication::Partition* partition = node_.replicas.find(r->tp);
   const bool here = partition && partition->topic_id() == (*topic)->id;
-  if (here && (partition->leads() || options_.from_any_replica)) return read_local(r, *partition);
+  const bool may_be_in_tier = here && partition->may_have_tier() && r->from < partition->local_start_offset();
+  if (here && (partition->leads() || (options_.from_any_replica && !may_be_in_tier))) return read_local(r, *partition);
   BrokerId leader = (*topic)->partitions[static_cast<size_t>(r->tp.partition)].leader;
   if (leader == kNoBroker || leader == node_.node_id()) return retry_read(r);
   auto& poller = pollers_[{leader, minds_transactions(r->target)}];
@@ -325,30 +326,24 @@ void PartitionClient::start_read(const std::shared_ptr<Read>& r) {
 
 void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Partition& partition) {
   const Offset end = readable_end(partition, r->target);
-  if (r->from >= end) {
+  if (r->from >= end || !partition.prepare_read(r->from, lifetime_.watch())) {
     r->waiting = true;
     r->partition = &partition;
     waiting_.insert(r);
     partition.watch(*r);
     return;
   }
+  if (minds_transactions(r->target) && partition.log().transactions_suspect()) return retry_read(r);
   Batches out{{}, end, partition.log_start_offset()};
   auto on_read = lifetime_.guard([this, r, out](Result<log::ReadResult> result) mutable {
     if (!result) return may_retry(result.code()) ? retry_read(r) : r->finish(result.error());
     if (result->batches.empty()) return retry_read(r);
     out.buffers = std::move(result->batches);
-    if (minds_transactions(r->target)) {
-      // The log may have changed during the read, and forgotten transactions that the read covers.
-      replication::Partition* now = node_.replicas.find(r->tp);
-      if (!now || !find(r->target) || now->log_start_offset() > r->from || now->log_end_offset() < result->next_offset)
-        return retry_read(r);
-      if (now->log().transactions_suspect()) return retry_read(r);
-      empty_aborted(out.buffers, now->log().aborted_txns(r->from, result->next_offset));
-    }
+    if (minds_transactions(r->target)) empty_aborted(out.buffers, result->aborted);
     r->finish(std::move(out));
   });
-  partition.log().read({.from = r->from, .up_to = end, .max_bytes = r->step_bytes(), .sequential = !r->target.may_skip},
-                       std::move(on_read));
+  partition.read({.from = r->from, .up_to = end, .max_bytes = r->step_bytes(), .sequential = !r->target.may_skip},
+                 minds_transactions(r->target), std::move(on_read));
 }
 
 service::StoredParts PartitionClient::locate(const Target& target, Offset from, Offset up_to, size_t bytes_max) const {

@@ -40,6 +40,7 @@ struct ReplicaState {
   Offset durable_end = kNoOffset;  // -1: no fetch yet
   bool in_sync = false;
   Duration caught_up_ago{0};
+  Offset local_start = 0;  // as a follower has reported it
 };
 
 /// The state of one partition on this node, for the dashboard and metrics.
@@ -85,7 +86,16 @@ class Partition {
   virtual bool high_watermark_known() const = 0;
   /// min(high watermark, first unstable offset).
   virtual Offset last_stable_offset() const = 0;
+  /// Where the partition starts for its clients. With a tier, that is the tier's start.
   virtual Offset log_start_offset() const = 0;
+  /// Where this replica's log starts. Followers and repairs go by this one. Only the leader reads the records below it.
+  virtual Offset local_start_offset() const = 0;
+  /// Null if the partition has none.
+  virtual const TierPtr& tier() const = 0;
+  /// Whether it has a tier, or its leader may have one that this node has not heard of yet.
+  virtual bool may_have_tier() const = 0;
+  /// Whether so much waits for its upload that a restore should pause.
+  virtual bool awaits_uploads() const = 0;
   virtual Offset log_end_offset() const = 0;
   /// See log::LogListener. A follower has it from its leader.
   virtual Offset replicated_offset() const = 0;
@@ -107,9 +117,24 @@ class Partition {
 
   /// The offset up to which a reader with that isolation may see.
   virtual Offset readable_end(Isolation isolation) const = 0;
-  /// Reads up to there. For `reader`, see log::ReadRequest.
+  /// Reads up to there. For `reader`, see log::ReadRequest. With read_committed, the result has the aborted
+  /// transactions.
   virtual void read(Offset from, size_t max_bytes, bool at_least_one, Isolation isolation,
                     std::function<void(Result<log::ReadResult>)> done, std::optional<Lifetime::Watch> reader = {}) = 0;
+
+  /// Reads from the log or from the tier, never from both. Errors: those of the log; kafka_storage_error if the store
+  /// fails or lacks the records.
+  virtual void read(const log::ReadRequest& request, bool with_aborted,
+                    std::function<void(Result<log::ReadResult>)> done) = 0;
+  /// Whether a read at `from` would not have to wait for the store. Otherwise the records are fetched, and the watchers
+  /// are called when it is worth asking again.
+  virtual bool prepare_read(Offset from, const std::optional<Lifetime::Watch>& reader = {}) = 0;
+  /// As in the log, but these two include the tier.
+  virtual void offset_for_timestamp(WallMillis timestamp, Offset up_to,
+                                    std::function<void(Result<log::TimestampOffset>)> done,
+                                    std::optional<Lifetime::Watch> reader = {}) = 0;
+  virtual void offset_of_max_timestamp(std::function<void(Result<log::TimestampOffset>)> done,
+                                       std::optional<Lifetime::Watch> reader = {}) = 0;
 
   /// The error that a client gets for a read that failed with `code`. Damage on this disk becomes a retriable error if
   /// another replica is in sync, because the records will be fetched from it.
@@ -140,8 +165,9 @@ class Partition {
   virtual void note_fetch(const FetchPositions::Consumer& consumer, Offset from) = 0;
   virtual const FetchPositions& fetch_positions() const = 0;
 
-  /// What DeleteRecords has removed through this process.
+  /// What DeleteRecords has removed through this process, and what retention has.
   virtual log::Removal deleted() const = 0;
+  virtual log::Removal expired() const = 0;
   /// A consumer wanted to continue at `from`, which is below the log start.
   virtual void note_missed(Offset from) = 0;
   /// The latest of those, each up to the log start at that time.

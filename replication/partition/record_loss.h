@@ -11,6 +11,7 @@ struct RecordLoss {
     unclean,    // see PartitionImage::lossy; the offsets are unknown
     truncated,  // the leader lacks them, so this replica has set them aside
     damage,     // no replica can read them
+    store,      // they were only in the store, where their object is missing or damaged
   };
   TopicPartition tp;
   Uuid topic_id;

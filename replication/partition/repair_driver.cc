@@ -55,7 +55,7 @@ void RepairDriver::note_losses(Repair& r) {
   const PartitionImage* partition = hooks_.partition(r.replica->tp());
   std::erase_if(r.holes, [&](const Hole& hole) {
     const bool lost = partition && (hole.verdict == Verdict::damaged || partition->replicas.size() == 1 ||
-                                    hole.offsets.from < r.replica->log_start_offset());
+                                    hole.offsets.from < r.replica->local_start_offset());
     if (lost) r.replica->note_loss(RecordLoss::Cause::damage, hole.offsets.end, hole.offsets);
     return lost;
   });
@@ -77,7 +77,7 @@ void RepairDriver::step() {
                                    .eligible = in_sync || partition->in_elr(env_.self),
                                    .alone = in_sync && partition->isr.size() == 1,
                                    .files_removed = replica.files_removed(),
-                                   .log_start = replica.log_start_offset(),
+                                   .log_start = replica.local_start_offset(),
                                    .may_rewrite = !rewriting_};
     carry_out(r, r->state.next(facts, env_.runtime.now()), *partition);
   }
@@ -96,7 +96,7 @@ void RepairDriver::carry_out(const RepairPtr& r, Action action, const PartitionI
       return probe(r, sources(partition, env_.self));
     case Action::check_leader:
       if (std::exchange(r->checking, kNoBroker) != r->replica->leader())
-        r->unchecked = {r->replica->log_start_offset(), r->replica->log_end_offset()};
+        r->unchecked = {r->replica->local_start_offset(), r->replica->log_end_offset()};
       return check_leader(r, r->replica->leader());
     case Action::leave_isr:
       return leave_isr(r);
@@ -194,7 +194,7 @@ void RepairDriver::check_leader(const RepairPtr& r, BrokerId leader) {
     const bool failed = !batches && !uncommitted && batches.code() != ErrorCode::offset_out_of_range;
     if (failed || !r->replica->damaged()) return deliver(*r, Checked{Checked::Result::unknown, leader});
     const Offset next = std::max(batches ? end_of_batches(batches->bytes(), from) : from,
-                                 r->replica->log_start_offset());
+                                 r->replica->local_start_offset());
     r->unchecked.from = next;
     if (next > from && next < end) return check_leader(r, leader);
     deliver(*r, Checked{Checked::Result::readable, leader});

@@ -22,6 +22,7 @@ Replica::Replica(ReplicaEnv& env, log::PartitionLog& log)
 }
 
 Replica::~Replica() {
+  source_.reset();
   if (log_) log_->set_listener(nullptr);
   for (PartitionWatcher* w : watchers_)
     if (w) watched_by(*w) = nullptr;
@@ -37,6 +38,8 @@ void Replica::set_role(Role role, const PartitionImage& partition) {
   unclean_epoch_ = partition.unclean_epoch;
   partition_epoch_ = partition.partition_epoch;
   isr_seen_ = partition.isr;
+  asked_start_ = 0;
+  close_tier();
   if (was_leader && role != Role::leader) {
     isr_.reset();
     finish(waits_.abandon(ErrorCode::not_leader_or_follower));
@@ -68,6 +71,7 @@ void Replica::lead(const PartitionImage& partition, const MetadataImage& image) 
   isr_->set_self_epoch(env_.self_epoch);
   WEIR_INFO("{}: leader at epoch {} from offset {}, high watermark {}", tp_.to_string(), leader_epoch_,
             log_->log_end_offset(), high_watermark_);
+  open_tier(/*is_new=*/false);
   brokers_seen(image);
   settle_era();
 }
@@ -121,6 +125,7 @@ bool Replica::follower_silent(BrokerId follower, bool silent) {
 
 void Replica::configure(const TopicSettings& settings) {
   copy_mark_ = settings.copy_mark;
+  if (std::exchange(tier_settings_, settings.tier) != settings.tier || tier_) on_changed();
   leader_throttled_ = settings.leader_throttled.contains(tp_.partition);
   follower_throttled_ = settings.follower_throttled.contains(tp_.partition);
   set_min_insync_replicas(settings.min_insync_replicas);
@@ -168,6 +173,7 @@ void Replica::retire() {
 }
 
 void Replica::detach() {
+  source_.reset();
   env_.runtime.disarm(timer_);
   last_change_.leave();
   if (log_) log_->set_listener(nullptr);
@@ -193,7 +199,7 @@ void Replica::produce(Buffer batches, int16_t acks, Duration timeout, log::Parti
   if (acks == -1 && isr_->under_min_isr()) return done(Error(ErrorCode::not_enough_replicas, "produce"));
   auto appended = log_->append_as_leader(std::move(batches), leader_epoch_, origin);
   if (!appended) return done(appended.error());
-  const ProduceOutcome outcome{appended->base_offset, appended->log_append_time, log_->log_start_offset()};
+  const ProduceOutcome outcome{appended->base_offset, appended->log_append_time, log_start_offset()};
   // Register the wait before reporting progress: with a single replica in memory, the batch is committed at once.
   if (acks == 0) {
     own_progress();
@@ -264,12 +270,12 @@ void Replica::delete_records(Offset to, Duration timeout, std::function<void(Res
   if (role_ != Role::leader) return done(Error(ErrorCode::not_leader_or_follower, "delete records"));
   if (sends_away()) return done(Error(ErrorCode::kafka_storage_error, "delete records"));
   if (to < 0 || to > high_watermark_) return done(Error(ErrorCode::offset_out_of_range, "delete records"));
-  if (const Offset from = log_->log_start_offset(); to > from) {
-    if (Status s = log_->advance_log_start(to); !s) return done(s.error());
-    // Copied offsets lag behind those of the source, so in a copy only what a reader misses counts.
-    if (copy_mark_.empty()) deleted_.add({from, to}, env_.runtime.now());
-    notify();  // ends the followers' long polls: the responses carry the new log start
-  }
+  const Offset from = log_start_offset();
+  asked_start_ = std::max(asked_start_, to);
+  if (Status s = apply_start(); !s) return done(s.error());
+  if (source_) source_->on_changed();
+  // Copied offsets lag behind those of the source, so in a copy only what a reader misses counts.
+  if (to > from && copy_mark_.empty()) deleted_.add({from, to}, env_.runtime.now());
   // Not the own log start: that may be ahead because of a deletion that is still under way.
   if (const Offset deleted = deleted_below(); deleted >= to) return done(deleted);
   // Kafka times out only while it waits for followers, so a timeout of 0 must succeed if there are none.
@@ -285,7 +291,7 @@ Offset Replica::deleted_below() const {
     auto said = follower_log_starts_.find(f.id);
     least = std::min(least, said == follower_log_starts_.end() ? 0 : said->second);
   }
-  return least;
+  return tier_ ? std::min(least, tier_->start) : least;
 }
 
 void Replica::finish_deletions(const std::vector<Deletions::Done>& done) {
@@ -504,12 +510,13 @@ void Replica::leader_committed(Offset high_watermark) {
   set_high_watermark(FollowerState::high_watermark(high_watermark, high_watermark_, log_->log_end_offset()));
 }
 
-// --- reads and watchers
+// --- offsets and watchers
 
 Offset Replica::last_stable_offset() const {
   if (!log_) return high_watermark_;
   // Retention may have deleted the beginning of an open transaction.
-  const Offset unstable = std::max(log_->first_unstable_offset().value_or(high_watermark_), log_->log_start_offset());
+  const Offset unstable = std::max(
+      {log_->first_unstable_offset().value_or(high_watermark_), local_start_offset(), log_start_offset()});
   return std::min(high_watermark_, unstable);
 }
 
@@ -525,21 +532,6 @@ ErrorCode Replica::check_leader_epoch(LeaderEpoch epoch, bool must_lead) const {
 Offset Replica::readable_end(Isolation isolation) const {
   if (isolation == Isolation::log_end) return log_end_offset();
   return isolation == Isolation::read_committed ? last_stable_offset() : high_watermark_;
-}
-
-void Replica::read(Offset from, size_t max_bytes, bool at_least_one, Isolation isolation,
-                   std::function<void(Result<log::ReadResult>)> done, std::optional<Lifetime::Watch> reader) {
-  if (log_ == nullptr) return done(Error(ErrorCode::not_leader_or_follower, "read"));
-  if (from < log_->log_start_offset() && isolation != Isolation::log_end) note_missed(from);
-  if (from < log_->log_start_offset() || from > log_->log_end_offset())
-    return done(Error(ErrorCode::offset_out_of_range, "read", std::to_string(from)));
-  const Offset up_to = readable_end(isolation);
-  if (from >= up_to) return done(log::ReadResult{{}, from});
-  if (isolation == Isolation::read_committed && transactions_suspect())
-    return done(Error(ErrorCode::corrupt_message, "read", "damage has left the state of transactions in doubt"));
-  // Producers wait for the records above the high watermark.
-  const ServiceClass service = from >= high_watermark_ ? ServiceClass::in_sync : ServiceClass::catching_up;
-  log_->read({from, up_to, max_bytes, at_least_one, /*sequential=*/true, std::move(reader), service}, std::move(done));
 }
 
 void Replica::add_bytes_out(uint64_t bytes) {
@@ -597,6 +589,8 @@ PartitionView Replica::view(MonoTime now) const {
                             caught_up ? Duration{0}
                             : known   ? now - f.caught_up_at
                                       : Duration::max()});
+      if (const auto said = follower_log_starts_.find(f.id); said != follower_log_starts_.end())
+        v.replicas.back().local_start = said->second;
     }
   }
   return v;

@@ -15,6 +15,7 @@
 #include "replication/partition/partition.h"
 #include "replication/partition/produce_waits.h"
 #include "replication/partition/replica_manager.h"
+#include "replication/partition/tier_source.h"
 
 namespace weir::replication {
 
@@ -41,6 +42,7 @@ struct ReplicaEnv {
   bool frozen = false;
   FetchBudget fetch_budget{};
   bool leaders_stream = false;  // the cluster's level allows it
+  LeadTier lead_tier{};
 };
 
 /// This node's replica of one partition: its log, driven by IsrState and ProduceWaits on the leader and by
@@ -73,6 +75,20 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   void retire();
   /// The shard is shutting down: like retire(), but watchers are not notified.
   void detach();
+
+  // --- the tier
+  /// Takes the metadata's record; null if there is none.
+  void set_tier(TierPtr tier);
+  /// Call it before lead(), and again after each pause that it returns. A log that is shorter than the tier, or differs
+  /// from it, is set aside and restarted at the tier's end.
+  std::optional<Duration> yield_to_tier();
+  /// For the leader: deletes the local records below the partition's start.
+  Status apply_start();
+  /// The highest start that DeleteRecords has asked of this leader.
+  Offset asked_start() const { return asked_start_; }
+  const TierSettings& tier_settings() const { return tier_settings_; }
+  /// Calls the watchers at the end of the turn.
+  void notify();
 
   // --- the follower's side, for the fetcher
   struct FetchPosition {
@@ -113,7 +129,11 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   Offset high_watermark() const override { return high_watermark_; }
   bool high_watermark_known() const override;
   Offset last_stable_offset() const override;
-  Offset log_start_offset() const override { return log_ ? log_->log_start_offset() : 0; }
+  Offset log_start_offset() const override;
+  Offset local_start_offset() const override { return log_ ? log_->log_start_offset() : 0; }
+  const TierPtr& tier() const override { return tier_; }
+  bool may_have_tier() const override { return tier_ || tier_settings_.is_wanted; }
+  bool awaits_uploads() const override { return source_ && source_->awaits_uploads(); }
   Offset log_end_offset() const override { return log_ ? log_->log_end_offset() : 0; }
   Offset replicated_offset() const override { return isr_ ? isr_->replicated_offset() : leaders_replicated_offset_; }
   PartitionView view(MonoTime now) const override;
@@ -125,6 +145,12 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   Offset readable_end(Isolation isolation) const override;
   void read(Offset from, size_t max_bytes, bool at_least_one, Isolation isolation,
             std::function<void(Result<log::ReadResult>)> done, std::optional<Lifetime::Watch> reader = {}) override;
+  void read(const log::ReadRequest& request, bool with_aborted,
+            std::function<void(Result<log::ReadResult>)> done) override;
+  bool prepare_read(Offset from, const std::optional<Lifetime::Watch>& reader = {}) override;
+  void offset_for_timestamp(WallMillis timestamp, Offset up_to, TierSource::TimeDone done,
+                            std::optional<Lifetime::Watch> reader = {}) override;
+  void offset_of_max_timestamp(TierSource::TimeDone done, std::optional<Lifetime::Watch> reader = {}) override;
   ErrorCode read_error(ErrorCode code) const override;
   void delete_records(Offset to, Duration timeout, std::function<void(Result<Offset>)> done) override;
   Status follower_fetched(BrokerId follower, BrokerEpoch broker_epoch, Offset from, Offset log_start) override;
@@ -135,6 +161,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   void note_fetch(const FetchPositions::Consumer& consumer, Offset from) override;
   const FetchPositions& fetch_positions() const override { return fetch_positions_; }
   log::Removal deleted() const override { return deleted_; }
+  log::Removal expired() const override;
   void note_missed(Offset from) override;
   const std::vector<log::OffsetSpan>& missed() const override { return missed_; }
   void watch(PartitionWatcher& watcher) override;
@@ -158,24 +185,26 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   void on_damaged(const Error& error) override;
   bool is_only_copy() const override;
   /// Otherwise a follower's clock or settings could erase records that the others keep, once that follower leads.
-  bool applies_retention() const override { return role_ == Role::leader; }
+  /// With a tier, retention is the business of replication/tier.
+  bool applies_retention() const override { return role_ == Role::leader && !tier_; }
   bool expects_repair() const override { return !is_only_copy() && !damage_is_loss_; }
 
   /// Whether clients are told to look for another leader.
   bool sends_away() const { return storage_failed_ || (env_.disk_stuck && isr_seen_.size() > 1); }
   /// Whether the log has records from `from` on that may have been acknowledged, although the leader lacks them.
   bool may_be_last_copy(Offset from, bool diverges) const;
+  void open_tier(bool is_new);
+  void close_tier();
   void settle_era();
   void own_progress();
   void carry_out(IsrEffects& effects);
   void send_proposal(std::vector<IsrMember> members);
   void finish(const std::vector<Produces::Done>& done);
   void finish_deletions(const std::vector<Deletions::Done>& done);
-  /// The lowest durable log start among the ISR members.
+  /// The lowest durable log start among the ISR members, or the tier's start if that is lower.
   Offset deleted_below() const;
   void set_role(Role role, const PartitionImage& partition);
   void set_high_watermark(Offset hw);
-  void notify();
   void notify_now();
   void arm();
   void woke();
@@ -207,13 +236,17 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   Produces waits_;
   Deletions deletions_;                             // here the "high watermark" is deleted_below()
   std::map<BrokerId, Offset> follower_log_starts_;  // as reported in this epoch
-  log::Removal deleted_;
+  Offset asked_start_ = 0;
+  log::Removal deleted_, expired_;  // the log knows what has expired without a tier
   std::vector<log::OffsetSpan> missed_;
   FollowerState following_;
   io::Timer timer_;
   std::vector<PartitionWatcher*> watchers_;
   bool notify_scheduled_ = false;
   bool notifying_ = false;
+  TierSettings tier_settings_;
+  TierPtr tier_;
+  std::unique_ptr<TierSource> source_;  // while it leads a tier
 };
 
 }  // namespace weir::replication

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <set>
 #include <unordered_map>
 
 #include "base/util/check.h"
@@ -49,6 +50,7 @@ class ShardReplicas final : public ReplicaManager {
       options_.on_traffic(leader);
     };
     env_.fetch_budget.bytes = options_.unwritten_bytes_max;
+    env_.lead_tier = options_.lead_tier;
     transport_.on_arriving(Lane::fetch, lifetime_.guard([this](BrokerId leader) {
       env_.on_records(leader);
       if (auto it = fetchers_.find(leader); it != fetchers_.end()) it->second->show_life();
@@ -134,6 +136,9 @@ class ShardReplicas final : public ReplicaManager {
   void arm_watch();
   void look_for_silent();
   void expect_followers(Replica& replica, const PartitionImage& partition);
+  /// Whether its log continues its tier. Otherwise it takes a step towards that, and is applied again soon.
+  bool may_lead(Replica& elected);
+  void apply_yielding();
   void note_losses(Replica& elected, const PartitionImage& partition);
   void apply_all();
   /// `applied`: the topic in the last image, whose partitions need nothing if they are the same.
@@ -167,6 +172,8 @@ class ShardReplicas final : public ReplicaManager {
   uint64_t changes_ticked_ = 0;
   FollowerWatch watch_;
   io::Timer watch_timer_;
+  std::set<TopicPartition> yielding_;  // see may_lead()
+  io::Timer yield_timer_{[this] { apply_yielding(); }};
   RepairDriver repairs_;
   Lifetime lifetime_;
 };
@@ -196,6 +203,8 @@ void ShardReplicas::on_metadata(const ImagePtr& image, const MetadataDelta& delt
       for (auto& [partition, r] : topic->second) gone.push_back(r->tp());
     for (const TopicPartition& tp : gone) remove(tp);
   }
+  for (const TierKey& key : delta.changed_tiers)
+    if (auto* replica = static_cast<Replica*>(find(key.first, key.second))) replica->set_tier(image_->tier(key));
   for (const std::string& name : delta.changed_topics)
     if (const TopicImage* topic = image_->topic(name)) apply_topic(*topic, before->topic(topic->id));
   for (const auto& [type, name] : delta.changed_configs) {
@@ -279,12 +288,15 @@ void ShardReplicas::apply_partition(const TopicImage& topic, PartitionId partiti
   if (wanted.leader_epoch < replica->leader_epoch()) return;  // impossible: images arrive in order
   const bool led = replica->leads();
   const LeaderEpoch led_epoch = replica->leader_epoch();
-  if (wanted.leader == options_.node_id) {
+  replica->set_tier(image_->tier({topic.id, partition}));
+  // An image may skip the epoch of another leader.
+  if (led && replica->tier() && wanted.leader_epoch > led_epoch + 1) replica->stand_by(wanted);
+  if (wanted.leader == options_.node_id && (replica->leads() || may_lead(*replica))) {
     unfollow(*replica);
     if (!led) note_losses(*replica, wanted);
     replica->lead(wanted, *image_);
     if (!led || led_epoch != wanted.leader_epoch) expect_followers(*replica, wanted);
-  } else if (wanted.leader != kNoBroker) {
+  } else if (wanted.leader != kNoBroker && wanted.leader != options_.node_id) {
     follow(*replica, wanted);
   } else {
     unfollow(*replica);
@@ -293,6 +305,22 @@ void ShardReplicas::apply_partition(const TopicImage& topic, PartitionId partiti
   if (led && replica->leads() && led_epoch != replica->leader_epoch())
     leadership_changes_.emplace_back(replica->shared_from_this(), true);
   note_leadership(*replica, led);
+}
+
+bool ShardReplicas::may_lead(Replica& elected) {
+  const std::optional<Duration> pause = elected.yield_to_tier();
+  if (!pause) return true;
+  yielding_.insert(elected.tp());
+  if (!yield_timer_.armed()) runtime_.arm_in(yield_timer_, *pause);
+  return false;
+}
+
+void ShardReplicas::apply_yielding() {
+  for (const TopicPartition& tp : std::exchange(yielding_, {})) {
+    std::optional<TopicSettings> settings;
+    if (took_part_ && image_->partition(tp)) apply_partition(*image_->topic(tp.topic), tp.partition, settings);
+  }
+  tell_leadership();
 }
 
 /// Once a replica leads, nothing restores what it lacks.

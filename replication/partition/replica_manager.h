@@ -39,6 +39,15 @@ class IsrChanger {
   virtual void give_up(const TopicPartition& tp, const Uuid& topic_id, std::function<void(ErrorCode)> done) = 0;
 };
 
+/// The settings of a topic for its tiers. Local retention is the total one unless the topic has its own; -1: none.
+struct TierSettings {
+  bool is_wanted = false;  // and the topic is neither compacted nor internal
+  bool copies = true;
+  int64_t local_ms = -1, local_bytes = -1;
+  int64_t delete_delay_ms = 0;  // of objects
+  bool operator==(const TierSettings&) const = default;
+};
+
 /// The effective topic settings that replication needs.
 struct TopicSettings {
   log::LogConfig log;
@@ -46,12 +55,18 @@ struct TopicSettings {
   bool unclean_leader_election = false;
   ThrottledReplicas leader_throttled, follower_throttled;
   std::string copy_mark{};
+  TierSettings tier{};
 };
 
 /// leader.replication.throttled.rate and follower.replication.throttled.rate, in bytes per second.
 struct ThrottleRates {
   int64_t leader = Throttle::kUnlimited, follower = Throttle::kUnlimited;
 };
+
+class Replica;
+class TierSource;
+/// Called when a replica begins to lead a tier. `is_new`: it has led since before the tier was created.
+using LeadTier = std::function<std::unique_ptr<TierSource>(Replica&, bool is_new)>;
 
 struct ReplicaManagerOptions {
   BrokerId node_id = 0;
@@ -64,6 +79,7 @@ struct ReplicaManagerOptions {
   std::function<TopicSettings(const MetadataImage&, const std::string& topic)> settings;
   std::function<ThrottleRates(const MetadataImage&)> throttle_rates;
   std::function<void(BrokerId)> on_traffic = [](BrokerId) {};  // a fetch or records have arrived from that node
+  LeadTier lead_tier{};
 };
 
 /// All partitions of this shard. Creates and deletes their logs and makes them leader or follower as the metadata says;

@@ -390,6 +390,10 @@ Result<OpenedNode> open_node(const ServeOptions& options, ServiceManager& manage
   processor::set_user_function_host({options.config.weir_functions_dir, {}});
   TRY_ASSIGN(out.runtime, open_runtime(options.config));
   TRY_ASSIGN(broker::NodeOptions node_options, options_of_node(*out.runtime, options, manager));
+  if (const config::BrokerConfig& c = options.config; !c.weir_remote_storage.empty()) {
+    TRY_ASSIGN(node_options.store,
+               objects::open_remote_store(*out.runtime, c.weir_remote_storage, c.weir_remote_storage_role));
+  }
   TRY(broker::check_roles(options.config, node_options.voters, out.plan.warnings));
   for (const std::string& w : out.plan.warnings) WEIR_WARN("{}", w);
   warn_if_others_read(node_options.log_dir, out.plan);

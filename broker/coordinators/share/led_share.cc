@@ -114,7 +114,7 @@ void LedShare::find_start() {
   if (reset.kind != OffsetReset::Kind::by_duration)
     return begin(RecordRanges(reset.kind == OffsetReset::Kind::earliest ? led->log_start_offset() : end), true);
   const WallMillis since = std::max<WallMillis>(0, node_.runtime.wall_now() - reset.age_ms);
-  led->log().offset_for_timestamp(since, end, [weak = weak_from_this(), end](Result<log::TimestampOffset> at) {
+  led->offset_for_timestamp(since, end, [weak = weak_from_this(), end](Result<log::TimestampOffset> at) {
     if (const auto self = weak.lock())
       at ? self->begin(RecordRanges(at->offset < 0 ? end : at->offset), true) : self->fail(at.code());
   });
@@ -143,12 +143,13 @@ void LedShare::begin(RecordRanges records, bool is_new) {
 // --- delivery
 
 bool LedShare::has_records() const {
-  const replication::Partition* led = state_ && verifications_ == 0 ? partition() : nullptr;
+  replication::Partition* led = state_ && verifications_ == 0 ? partition() : nullptr;
   const std::optional<Offset> next = led ? state_->next_offset() : std::nullopt;
   if (!next) return false;
   const Offset end = config_.share_isolation_level == "read_committed" ? led->last_stable_offset()
                                                                        : led->high_watermark();
-  return std::max(*next, led->log_start_offset()) < end;
+  const Offset from = std::max(*next, led->log_start_offset());
+  return from < end && led->prepare_read(from);
 }
 
 void LedShare::acquire(SharePartition::Claim claim, size_t bytes_max, std::function<void(Result<Acquired>)> done) {
@@ -156,7 +157,7 @@ void LedShare::acquire(SharePartition::Claim claim, size_t bytes_max, std::funct
   if (const auto next = state_->next_offset(); next && *next < led.log_start_offset()) led.note_missed(*next);
   if (state_->skip_to(led.log_start_offset())) store();
   const std::optional<Offset> from = state_->next_offset();
-  if (!from) return done(Acquired{});
+  if (!from || !led.prepare_read(*from)) return done(Acquired{});
   const auto isolation = config_.share_isolation_level == "read_committed" ? replication::Isolation::read_committed
                                                                            : replication::Isolation::read_uncommitted;
   led.read(*from, bytes_max, true, isolation,
@@ -170,9 +171,8 @@ void LedShare::acquire(SharePartition::Claim claim, size_t bytes_max, std::funct
 }
 
 LedShare::Acquired LedShare::take(const SharePartition::Claim& claim, Offset from, const log::ReadResult& read) {
-  wire::AbortedFilter aborted(config_.share_isolation_level == "read_committed"
-                                  ? partition()->log().aborted_txns(from, read.next_offset)
-                                  : std::vector<log::AbortedTxn>{});
+  wire::AbortedFilter aborted(config_.share_isolation_level == "read_committed" ? read.aborted
+                                                                                : std::vector<log::AbortedTxn>{});
   std::vector<SharePartition::Batch> batches;
   std::vector<Buffer> slices;
   for (const Buffer& buffer : read.batches) {

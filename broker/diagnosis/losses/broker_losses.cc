@@ -60,6 +60,11 @@ std::string cause_of_loss(const replication::RecordLoss& loss, BrokerId node, co
     case Cause::damage:
       return fmt::format("{} are damaged or missing on the disk of node {}, and no other replica has them.", offsets,
                          node);
+    case Cause::store:
+      return fmt::format(
+          "{} are missing or damaged in the store, and their readers wait. If the bucket has a rule that expires "
+          "objects, remove it. Put the objects back, or let the readers pass by deleting the records before offset {}.",
+          offsets, loss.offsets.end);
     case Cause::unclean:
       break;
   }
@@ -89,7 +94,8 @@ bool BrokerLosses::serves_again(const replication::RecordLoss& loss) const {
   using Cause = replication::RecordLoss::Cause;
   replication::Partition* replica = node_.replicas.find(loss.topic_id, loss.tp.partition);
   if (!replica || !replica->leads() || replica->high_watermark() < loss.offsets.end) return false;
-  if (loss.cause == Cause::damage) return !replica->log().damaged() && replica->log_start_offset() <= loss.offsets.from;
+  if (loss.cause == Cause::damage)
+    return !replica->log().damaged() && replica->local_start_offset() <= loss.offsets.from;
   const auto returned = log::Returned::decode(node_.logs.read_cell(log::Returned::cell(loss.tp)));
   return loss.cause == Cause::files && returned && returned->loss.epoch == loss.occasion &&
          returned->loss.end_offset == loss.offsets.end;
@@ -126,7 +132,7 @@ std::vector<service::Loss> BrokerLosses::take() {
     }
     if (i < news && !loss.offsets.empty()) recent_.emplace_back(now, loss);
     const replication::PartitionImage* placed = node_.image().partition(loss.tp);
-    const bool sole = placed && placed->replicas.size() == 1;
+    const bool sole = placed && placed->replicas.size() == 1 && loss.cause != replication::RecordLoss::Cause::store;
     out.push_back(
         {.kind = kRecordsLost,
          .subject = loss.tp.topic,

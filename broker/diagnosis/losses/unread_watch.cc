@@ -109,7 +109,7 @@ service::Reply UnreadWatch::removed(const service::Request& request) const {
     for (PartitionId p = 0; topic && std::cmp_less(p, topic->partitions); ++p) {
       replication::Partition* led = node_.services().replicas.find(topic->id, p);
       if (!led || !led->leads()) continue;
-      RemovedOffsets one{name, p, span(led->log().expired()), span(led->deleted())};
+      RemovedOffsets one{name, p, span(led->expired()), span(led->deleted())};
       for (const log::OffsetSpan& missed : led->missed()) one.missed.push_back({missed.from, missed.end});
       std::ranges::sort(one.missed, {}, &RemovedOffsets::Span::from);
       out.partitions.push_back(std::move(one));

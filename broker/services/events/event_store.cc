@@ -229,12 +229,14 @@ class EventStore::Part final : public CoordinatorRuntime {
                                    .up_to = partition().high_watermark(),
                                    .max_bytes = kReadBytes,
                                    .service = ServiceClass::light};
-    partition().log().read(request, [self, r, subject = store_.subject_](const Result<log::ReadResult>& read) {
-      if (!read && read.code() != ErrorCode::offset_out_of_range) return r->reply(failure(read.error()));
-      self->node().runtime.post([self, r, subject, batches = read ? read->batches : BufferChain()] {
-        serve_events(*subject, r->reply, [&] { collect(*r, batches), self->read_events(r); });
-      });
-    });
+    partition().read(request, /*with_aborted=*/false,
+                     [self, r, subject = store_.subject_](const Result<log::ReadResult>& read) {
+                       if (!read && read.code() != ErrorCode::offset_out_of_range)
+                         return r->reply(failure(read.error()));
+                       self->node().runtime.post([self, r, subject, batches = read ? read->batches : BufferChain()] {
+                         serve_events(*subject, r->reply, [&] { collect(*r, batches), self->read_events(r); });
+                       });
+                     });
   }
 
   /// Takes the events that are wanted out of what was read. Those that compaction or retention has removed are left

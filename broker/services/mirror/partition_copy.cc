@@ -225,7 +225,7 @@ void PartitionCopy::on_bounds(Offset start, Offset end) {
       on_bounds(source_start_, source_end_);
     });
   }
-  if (std::max(start, log().log_start_offset()) >= own_end_) current_at_ = env_.runtime.now();
+  if (std::max(start, replica()->log_start_offset()) >= own_end_) current_at_ = env_.runtime.now();
   if (start <= own_end_) return begin_comparison(kOverlapMin);
   orphans_ = open_transactions();
   last_epoch_ = kNoLeaderEpoch;
@@ -369,7 +369,7 @@ void PartitionCopy::take(const FetchedBatches& batches) {
     bytes_ += size;
     recovered();
     // The replica is in the middle of a step.
-    if (source_start_ > log().log_start_offset()) env_.runtime.defer(resume([this] { follow_start(); }));
+    if (source_start_ > replica()->log_start_offset()) env_.runtime.defer(resume([this] { follow_start(); }));
   };
   append_copy(*replica(), {mark_, expected_end, std::move(bytes)}, env_.runtime.wall_now(), kCopyCommitTimeout,
               resume(std::move(committed)));
@@ -378,11 +378,11 @@ void PartitionCopy::take(const FetchedBatches& batches) {
 
 void PartitionCopy::follow_start() {
   const Offset start = std::min(source_start_, replica()->high_watermark());
-  if (raising_ || start <= log().log_start_offset()) return;
+  if (raising_ || start <= replica()->log_start_offset()) return;
   raising_ = true;
   replica()->delete_records(start, kCopyCommitTimeout, resume([this, start](const Result<Offset>& raised) {
                               raising_ = false;
-                              if (!raised && log().log_start_offset() < start)
+                              if (!raised && replica()->log_start_offset() < start)
                                 return fail(CopyTrouble::local, raised.error().message());
                               env_.runtime.defer(resume([this] { follow_start(); }));
                             }));
