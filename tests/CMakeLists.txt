@@ -9,7 +9,7 @@ weir_test(weir_io_tests THREADS DIRS base/io base/service base/views SOURCES bas
 weir_test(weir_tls_tests THREADS DIRS base/tls SOURCES base/io/backend.cc DEPS weir_tls weir_sim_io weir_io_backends)
 weir_test(weir_log_tests DIRS log log/journal log/segment log/partition log/recovery log/set log/upkeep SOURCES base/io/backend.cc log/log_life.cc DEPS weir_log weir_sim_io weir_io_backends
   LONG CompactedLog.Hurries* InterruptedCompaction.*)
-weir_test(weir_replication_tests DIRS replication/quorum replication/metadata replication/controller replication/decider replication/partition
+weir_test(weir_replication_tests DIRS replication/quorum replication/metadata replication/controller replication/decider replication/partition replication/tier
   DEPS weir_replication weir_sim_io OPTIMIZE LONG QuorumRandom.* Replicas.NothingAcknowledgedIsLost*)
 weir_test(weir_processor_tests DIRS processor processor/sql processor/plan processor/expr processor/aggregates processor/functions processor/formats processor/formats/json processor/formats/lines processor/formats/avro processor/formats/protobuf processor/formats/parquet processor/handover processor/ops processor/state processor/job sql DEPS weir_processor weir_io_backends zstd ${WEIR_SIMDJSON})
 weir_test(weir_sinks_tests THREADS DIRS processor/sinks processor/sinks/files processor/sinks/cassandra DEPS weir_sinks weir_sim_io)

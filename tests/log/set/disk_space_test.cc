@@ -7,6 +7,19 @@
 namespace weir::log {
 namespace {
 
+TEST(DiskSpace, IsNearlyFullWellAboveItsFloor) {
+  constexpr uint64_t kGiB = 1 << 30;
+  for (const auto& [total, spare] :
+       {std::pair{kGiB, kGiB / 2}, {5 * kGiB, kGiB}, {40 * kGiB, 4 * kGiB}, {900 * kGiB, 8 * kGiB}}) {
+    DiskSpace space(100);
+    space.set_total(total);
+    space.measured(100 + spare);
+    EXPECT_FALSE(space.is_nearly_full()) << total;
+    space.measured(99 + spare);
+    EXPECT_TRUE(space.is_nearly_full()) << total;
+  }
+}
+
 TEST(DiskSpace, RefusesByItsStateAndTellsEachChangeOnce) {
   using Need = LogHost::Need;
   for (uint64_t seed = 0; seed < 50; ++seed) {

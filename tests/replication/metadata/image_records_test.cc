@@ -24,6 +24,9 @@ void expect_same(const MetadataImage& a, const MetadataImage& b) {
   EXPECT_TRUE(*a.acls == *b.acls && *a.users == *b.users && *a.quotas == *b.quotas);
   EXPECT_EQ(a.next_producer_id, b.next_producer_id);
   EXPECT_TRUE(all_histories(a) == all_histories(b));
+  EXPECT_TRUE(delta.changed_tiers.empty());
+  EXPECT_EQ(a.deleted_tiers.size(), b.deleted_tiers.size());
+  EXPECT_EQ(a.store, b.store);
 }
 
 /// The image of its own snapshot, through the bytes of the records.
@@ -195,9 +198,17 @@ class History {
     r.remove = below(3) == 0;
     return r;
   }
+  wire::TierRecord filled(wire::TierRecord r) {
+    r.state = static_cast<int8_t>(below(3));
+    // As from the controller: the id of a deleted tier is never live again.
+    const uint64_t n = r.state == wire::TierRecord::kLive ? next_tier_++ : below(next_tier_);
+    r.tier = {Uuid::from_random(5, n), Uuid::from_random(1, n % 6), static_cast<PartitionId>(n % 2)};
+    return r;
+  }
+  wire::StoreRecord filled(const wire::StoreRecord&) { return {Uuid::from_random(6, below(3)), ids()}; }
 
   SplitMix64 random_;
-  uint64_t next_topic_ = 0, next_acl_ = 0;
+  uint64_t next_topic_ = 0, next_acl_ = 0, next_tier_ = 1;
 };
 
 }  // namespace
@@ -236,7 +247,8 @@ TEST(ImageRecords, EveryKindOfRecordIsKeptOrMeansNothing) {
       matters = !delta.changed_topics.empty() || !delta.deleted_topics.empty() || !delta.changed_brokers.empty() ||
                 !delta.changed_configs.empty() || before.features != builder.state().features ||
                 before.next_producer_id != builder.state().next_producer_id || *before.acls != *builder.state().acls ||
-                *before.users != *builder.state().users || *before.quotas != *builder.state().quotas;
+                *before.users != *builder.state().users || *before.quotas != *builder.state().quotas ||
+                !delta.changed_tiers.empty() || before.store != builder.state().store;
       expect_same(builder.state(), rebuilt(builder.state(), 10));
     }
     EXPECT_EQ(matters, !meaningless.contains(name)) << name;
