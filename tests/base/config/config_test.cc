@@ -172,9 +172,9 @@ TEST(TopicConfig, AKeyWithoutEffectTakesWhatKafkaTakes) {
   EXPECT_NE(refusal("local.retention.ms", "-3"), "");
   EXPECT_FALSE(no_effect_warning(*find_topic_key("preallocate"), "False"));
   EXPECT_FALSE(no_effect_warning(*find_topic_key("retention.ms"), "1000"));
-  const std::string local = no_effect_warning(*find_topic_key("local.retention.ms"), "1000").value_or("");
-  EXPECT_NE(local.find("local.retention.ms"), std::string::npos) << local;
-  EXPECT_NE(local.find("no tiered storage"), std::string::npos) << local;
+  const std::string lag = no_effect_warning(*find_topic_key("remote.copy.lag.ms"), "1000").value_or("");
+  EXPECT_NE(lag.find("remote.copy.lag.ms"), std::string::npos) << lag;
+  EXPECT_NE(lag.find("as soon as they fill an object"), std::string::npos) << lag;
   EXPECT_EQ(refusal("local.retention.ms", "-2"), "");
   EXPECT_EQ(refusal("min.cleanable.dirty.ratio", "0.01"), "");
   EXPECT_NE(refusal("min.cleanable.dirty.ratio", "1.5"), "");

@@ -1,11 +1,11 @@
 """Where Weir's responses differ from those of Kafka 4.4.0: a pattern for "API script: label vN path", and the reason."""
 INTENDED = [
     # What Weir does not have (docs/reference/compatibility.md).
-    (r"^DescribeConfigs .*Configs\[remote\.(log|copy)\.[a-z.]+\]$", "No tiered storage."),
+    (r"^DescribeConfigs .*Configs\[remote\.copy\.[a-z.]+\]$", "Records are uploaded as soon as they fill an object."),
     (r"^DescribeConfigs .*Configs\[\w+\.assignment\.interval\.ms\]$", "Assignments are computed at once."),
     (r"^DescribeConfigs .*Configs\[streams\.(assignor\.name|rack\.aware\.assignment\.tags)\]$", "There is one assignor of tasks, and it ignores racks."),
     (r"^DescribeConfigs .*Configs\[max\.decompressed\.message\.bytes\]$", "The limit is fixed."),
-    (r"^DescribeConfigs .*Synonyms\[(log\.(local|flush|preallocate)|compression\.lz4)", "These broker keys have no effect."),
+    (r"^DescribeConfigs .*Synonyms\[(log\.(flush|preallocate)|compression\.lz4)", "These broker keys have no effect."),
     (r"^ApiVersions .*ApiKeys\[9[34]\]$", "No descriptions of topologies, and controllers do not register."),
     (r"^StreamsGroupHeartbeat streams_groups: static ", "No static members in streams groups."),
     (r"^StreamsGroupHeartbeat .* AcceptableRecoveryLag$", "No warm-up tasks."),
