@@ -59,6 +59,15 @@ std::optional<wire::StoreRecord> changed_store(const MetadataImage& image, const
   return store;
 }
 
+/// Release 0.5.0 would refuse every later change of a broker that has one of these.
+PartError check_level_of_defaults(const MetadataImage& image, const ConfigMap& after) {
+  if (finalized_level(image) >= kLevel0_6) return {};
+  for (const auto& [name, value] : after)
+    if (name.starts_with("log.local.retention.") || name.starts_with("remote.log.manager."))
+      return {ErrorCode::invalid_request, name + " needs weir.version 6: " + kLevelAdvice};
+  return {};
+}
+
 PartError check_default_policy(const MetadataImage& image, const ConfigMap& after) {
   if (!compacts(setting_in(after, "log.cleanup.policy"))) return {};
   for (const auto& [key, tier] : image.tiers) {
@@ -99,7 +108,10 @@ Result<ControllerDecision<wire::WeirTiersResponse>> decide(const ControllerConte
 
 PartError settle_tiers(const ControllerContext& c, ConfigType type, const std::string& resource, const ConfigMap& after,
                        MetadataRecords& out) {
-  if (type == ConfigType::broker) return check_default_policy(c.image, after);
+  if (type == ConfigType::broker) {
+    const PartError too_early = check_level_of_defaults(c.image, after);
+    return too_early.code != ErrorCode::none ? too_early : check_default_policy(c.image, after);
+  }
   if (type != ConfigType::topic) return {};
   const std::vector<TierPtr> tiers = c.image.tiers_of(c.image.topic(resource)->id);
   if (tiers.empty()) return {};

@@ -15,8 +15,8 @@ namespace weir::replication {
 /// - The marker is replaced only while there is no tier.
 Result<ControllerDecision<wire::WeirTiersResponse>> decide(const ControllerContext& c, const wire::WeirTiersRequest& r);
 
-/// Refuses settings that would compact a tier, or drop it without remote.log.delete.on.disable. Adds the records that
-/// delete the tiers of a topic that is turned off.
+/// Refuses settings that are above the cluster's level, would compact a tier, or drop it without
+/// remote.log.delete.on.disable. Adds the records that delete the tiers of a topic that is turned off.
 PartError settle_tiers(const ControllerContext& c, ConfigType type, const std::string& resource, const ConfigMap& after,
                        MetadataRecords& out);
 

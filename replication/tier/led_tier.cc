@@ -12,7 +12,7 @@ constexpr Duration kProposeAgainAfter = 1s;
 /// Below the 10 s for which nodes wait for each other. Its reads go on, so the client's next attempt gets farther.
 constexpr Duration kTimeSearchMax = 8s;
 constexpr size_t kSuspectedMax = 1024;
-constexpr uint64_t kObjectsBeforePause = 8;  // of a restore
+constexpr uint64_t kObjectsBeforePause = 8;  // A restore pauses while more wait.
 
 }  // namespace
 

@@ -56,7 +56,7 @@ void StoreWatch::probe() {
   const bool is_wanted = !has_probed_ || (trouble && now - trouble->last >= kProbeAfter);
   if (!is_wanted || now < probe_at_ || (!marker_.is_zero() && !env_.store.sees_marker())) return;
   probe_at_ = MonoTime::max();
-  env_.store.probe(fmt::format("probe-{}-{:016x}", self_, env_.runtime.random().next()), [this](const Status&) {
+  env_.store.probe(fmt::format("probe-{}", self_), [this](const Status&) {
     probe_at_ = env_.runtime.now() + kProbeAfter;
     report_trouble();
     has_probed_ = true;

@@ -19,7 +19,7 @@ class TierIndex {
     TrailerPtr in;  // the trailer whose index has the entry; null if no object is wanted
     size_t at = 0;
     Offset tier_end = 0;                  // when the search was made
-    WallMillis later_max_timestamp = -1;  // of the objects behind it, if all are wanted
+    WallMillis later_max_timestamp = -1;  // among the objects behind it, if all are wanted
 
     const wire::TierEntry& entry() const { return in->index[at]; }
   };

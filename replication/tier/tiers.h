@@ -35,7 +35,7 @@ struct TierStatus {
     TopicPartition tp;
     MonoTime since;
     uint64_t copy_lag_bytes = 0;
-    std::string why;  // of the last failure; empty if uploads only take long
+    std::string why;  // the last failure; empty if uploads only take long
   };
   struct Stranger {
     TopicPartition tp;
@@ -59,7 +59,7 @@ class Tiers {
   /// The settings that can change while the node runs.
   struct Conditions {
     int64_t copy_rate = Throttle::kUnlimited, fetch_rate = Throttle::kUnlimited;
-    Duration delete_delay{0};  // of the objects of a deleted tier
+    Duration delete_delay{0};  // for the objects of a deleted tier
     bool hurries_retention = false;
   };
 
@@ -94,7 +94,7 @@ class Tiers {
   std::unique_ptr<StoreWatch> watch_;
   std::map<TierKey, LedTier*> led_;
   std::set<TierKey> proposing_, unborn_;
-  bool has_news_ = false;  // of the watch, or for the unborn
+  bool has_news_ = false;  // from the watch, or for the unborn
   bool is_planned_ = false, is_asking_ = false;
   uint64_t changes_seen_ = 0;
   MonoTime next_round_;

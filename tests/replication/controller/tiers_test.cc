@@ -71,6 +71,7 @@ TEST_F(ControlledTiers, NeedLevelSixTheSettingAndNoCompaction) {
   set({{"remote.storage.enable", "true"}});
   replay({wire::FeatureLevelRecord{kWeirVersionFeature, kLevel0_5}});
   EXPECT_EQ(ask(1, {.changes = {{0, {.topic_id = topic_id}}}}), ErrorCode::unsupported_version);
+  EXPECT_EQ(set({{"log.local.retention.ms", "1"}}, ConfigType::broker), ErrorCode::invalid_request);
   EXPECT_EQ(tier(), nullptr);
 }
 
