@@ -19,6 +19,7 @@
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
 #include "tools/cluster/local_security.h"
+#include "tools/cluster/local_store.h"
 #include "tools/cluster/node_settings.h"
 #include "tools/cluster/server_processes.h"
 
@@ -64,13 +65,15 @@ Result<int> controller_port_for(int kafka, int http, int nodes, int count) {
                   kafka + 10, kafka + 100, count));
 }
 
-/// Adds what --set and --allow-drills ask for.
+/// Adds what --set, --store and --allow-drills ask for.
 Result<Settings> with_given(Settings out, const ClusterArgs& args) {
   if (args.allow_drills) out.emplace_back("weir.drills.dir", fs::weakly_canonical(fs::absolute(args.dir)).string());
+  if (args.store) out.emplace_back(cluster::kStoreKey, cluster::store_folder(args.dir));
   for (const std::string& s : args.set) {
     size_t eq = s.find('=');
     if (eq == std::string::npos || eq == 0) return usage(fmt::format("--set {} is not key=value", s));
     auto& [key, value] = out.emplace_back(s.substr(0, eq), s.substr(eq + 1));
+    if (args.store && key == cluster::kStoreKey) return usage(fmt::format("give either --store or --set {}", key));
     // The nodes cannot work without their rights, and the commands not without the admin's.
     if (key == "super.users" && (args.secure || cluster::is_secured(args.cluster())))
       value = fmt::format("{};{}", cluster::kSuperUsers, value);
@@ -164,9 +167,9 @@ Status check_none_runs(const ClusterArgs& args, const LocalCluster& cluster, con
   std::vector<int> running, stopped;
   for (int id : ids) (cluster.pid(id) ? running : stopped).push_back(id);
   if (running.empty()) return {};
-  if (args.allow_drills)
+  if (args.allow_drills || args.store)
     return failed(fmt::format("a cluster already runs in {}; {} stops it, and {} then starts it on its data", args.dir,
-                              args.command("down"), args.command("up --allow-drills")));
+                              args.command("down"), args.command(args.store ? "up --store" : "up --allow-drills")));
   if (stopped.empty())
     return failed(fmt::format("a cluster already runs in {}; {} stops it", args.dir, args.command("down")));
   return failed(fmt::format("{} of the {} nodes in {} already run{}; {} starts another one, {} stops all",
@@ -204,6 +207,7 @@ Status up(const ClusterArgs& args) {
   fmt::print("{} ready.\n  Kafka      {}\n  Dashboard  {}\n  Directory  {}\n",
              ids.size() == 1 ? "1 node is" : fmt::format("{} nodes are", ids.size()), cluster.bootstrap(ids),
              http.empty() ? "off" : http, args.dir);
+  if (cluster::uses_store_folder(cluster)) fmt::print("  Store      {}\n", cluster::store_folder(args.dir));
   if (cluster::is_secured(cluster)) fmt::print("{}", local_security_text(args));
   fmt::print(
       "Next:\n"
@@ -407,6 +411,9 @@ Status launch_nodes(const ClusterArgs& args, LocalCluster& cluster) {
                     "secure this one with its data as docs/operate/security.md describes",
                     args.dir));
   }
+  if (args.store && !cluster.properties(1)[cluster::kStoreKey].empty() && !cluster::uses_store_folder(cluster))
+    return usage(
+        fmt::format("the cluster in {} has another store, which may hold its records; leave --store out", args.dir));
   TRY(check_none_runs(args, cluster, ids));
   TRY_ASSIGN(const Ports ports, ports_of(args, cluster, ids.back(), fresh));
   // Check everything before anything is written.
@@ -432,6 +439,7 @@ Status launch_nodes(const ClusterArgs& args, LocalCluster& cluster) {
     if (const auto password = read_secret_file(args.dir + "/" + cluster::kPasswordFile))
       TRY(cluster::write_admin_files(cluster, *password));
   }
+  TRY(cluster::put_store_back(args.dir));
   for (int id : ids) TRY(cluster.start(id));
   KnownClusters::of_user().remember(args.dir);
   return {};
@@ -474,6 +482,8 @@ void add_cluster(Command& app, const cluster::StoreAdmin& store_admin) {
       ->one_value_each();
   u->add_flag("--secure", &args->secure,
               "Create the cluster with TLS, logins and ACLs; writes ca.pem and an admin's client.properties");
+  u->add_flag("--store", &args->store,
+              "Keep the old records of tiered topics in the folder DIR/store; kept for later starts");
   u->add_flag("--allow-drills", &args->allow_drills,
               "Let the dashboard start drills, which kill and freeze these nodes; kept for later starts");
   u->add_flag("--no-wait", &args->no_wait, "Return without waiting");

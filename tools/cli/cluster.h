@@ -19,7 +19,7 @@ struct ClusterArgs {
   int timeout_s = 300;
   std::string dir, rack;
   std::vector<std::string> set, racks;
-  bool json = false, no_wait = false, allow_drills = false, follow = false, secure = false;
+  bool json = false, no_wait = false, allow_drills = false, follow = false, secure = false, store = false;
   std::string command_config{};
   cluster::StoreAdmin store_admin{};  // needed for `secure`
 
