@@ -291,8 +291,17 @@ components:
         bytes_in_rate: {type: [number, 'null']}
         bytes_out_rate: {type: [number, 'null']}
         records_in_rate: {type: [number, 'null']}
-        size_bytes: {type: [integer, 'null']}
-        records: {type: [integer, 'null']}
+        size_bytes: {type: [integer, 'null'], description: On the disks of its leaders.}
+        records: {type: [integer, 'null'], description: Also those in the store.}
+        tier_bytes: {type: [integer, 'null'], description: In the store; null unless the topic is tiered.}
+    TierView:
+      type: [object, 'null']
+      description: The part of a partition that is in the store, from its `log_start` on. Null unless it is tiered.
+      properties:
+        end: {type: integer}
+        size_bytes: {type: integer}
+        local_start: {type: [integer, 'null'], description: The first offset on the leader's disk.}
+        copy_lag_bytes: {type: [integer, 'null'], description: Not in the store yet.}
     PartitionView:
       type: object
       required: [topic, partition]
@@ -303,6 +312,7 @@ components:
         leader_epoch: {type: integer}
         replicas: {type: array, items: {type: integer}}
         isr: {type: array, items: {type: integer}}
+        tier: {$ref: '#/components/schemas/TierView'}
         log_start: {type: [integer, 'null']}
         high_watermark: {type: [integer, 'null']}
         log_end: {type: [integer, 'null']}

@@ -81,6 +81,7 @@ Items topic_items(const ClusterView& view) {
     add(sum.bytes_out_rate, p.bytes_out_rate);
     add(sum.records_in_rate, p.records_in_rate);
     add(sum.size_bytes, p.size_bytes);
+    if (p.tier) add(sum.tier_bytes, std::optional(p.tier->size_bytes));
     if (p.log_end && p.log_start) add(sum.records, std::optional<int64_t>(*p.log_end - *p.log_start));
   }
   Items items;

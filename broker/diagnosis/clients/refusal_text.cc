@@ -65,7 +65,7 @@ RefusalAdvice advice_on(const ClientRefusal& r) {
     case corrupt_message:
       return {"Check the client's library and network, and the node's log."};
     case kafka_storage_error:
-      return {"Check the node's disk, and see its log.", topic};
+      return {"Check the node's disk, or the store of a tiered topic, and see the node's log.", topic};
     case unknown_topic_or_partition:
     case unknown_topic_id:
     case invalid_topic_exception:

@@ -21,6 +21,7 @@ service::DiagnosisView diagnose(const Facts& facts) {
   add_node_problems(facts, out);
   add_service_findings(facts, out);
   if (facts.starting) return out.finish(facts);
+  add_store_problem(facts, out);
   add_partition_problems(facts, out);
   if (alerts_are_unknown(facts)) out.add("alerts_unknown", "alerts", {"/alerts", "weir alert ls"});
   add_transaction_problems(facts, out);

@@ -6,6 +6,7 @@
 #include "base/util/version_levels.h"
 #include "base/views/partition_judge.h"
 #include "broker/diagnosis/health/problem_list.h"
+#include "broker/diagnosis/health/resource_trends.h"
 
 namespace weir::broker::health {
 namespace {
@@ -14,6 +15,12 @@ using service::NodeView;
 
 constexpr int64_t kDiskWarningPercent = 90, kDiskCriticalPercent = 97;
 constexpr int64_t kAmpleDiskBytes = int64_t{10} << 30;
+
+const service::Finding* finding_of_node(const Facts& f, std::string_view kind, BrokerId node) {
+  for (const service::Finding& found : f.findings.found)
+    if (found.kind == kind && found.subject == std::to_string(node)) return &found;
+  return nullptr;
+}
 
 ProblemView& add_of_node(ProblemList& out, std::string_view kind, BrokerId node, std::string next,
                          service::NamedValues values = {}) {
@@ -65,11 +72,15 @@ void add_disk_problems(const Facts& f, const NodeView& node, ProblemList& out) {
     const int64_t percent = (*node.disk_total_bytes - *node.disk_free_bytes) * 100 / *node.disk_total_bytes;
     // A large disk has room left, and its trend tells when that runs out.
     const bool is_short = *node.disk_free_bytes < kAmpleDiskBytes, is_nearly_full = percent >= kDiskCriticalPercent;
-    if (percent >= kDiskWarningPercent)
-      add_of_node(out, "disk_full", node.id, "weir topic ls", {{{"percent", percent}}})
-          .severity = is_short && is_nearly_full   ? Severity::critical
-                      : is_short || is_nearly_full ? Severity::warning
-                                                   : Severity::info;
+    const service::Finding* uploaded = finding_of_node(f, ResourceTrends::kDiskGivingWay, node.id);
+    const int64_t held = *node.disk_total_bytes - *node.disk_free_bytes - (uploaded ? uploaded->count : 0);
+    if (held * 100 / *node.disk_total_bytes >= kDiskWarningPercent) {
+      ProblemView& p = add_of_node(out, "disk_full", node.id, "weir topic ls", {{{"percent", percent}}});
+      p.severity = is_short && is_nearly_full   ? Severity::critical
+                   : is_short || is_nearly_full ? Severity::warning
+                                                : Severity::info;
+      p.of_outage = finding_of_node(f, "uploads_behind", node.id) != nullptr;
+    }
   }
   if (node.damaged_replicas.value_or(0) == 0) return;
   for (const bool alone : {true, false}) {
@@ -144,6 +155,22 @@ void add_node_problems(const Facts& f, ProblemList& out) {
     else if (node.weir_version.value_or(kNewestLevel) < kNewestLevel)
       add_of_node(out, "node_not_upgraded", node.id, "weir info");
     add_disk_problems(f, node, out);
+  }
+}
+
+// All nodes share the store, so their findings make one problem. The lowest node gives the cause.
+void add_store_problem(const Facts& f, ProblemList& out) {
+  std::set<BrokerId> nodes;
+  for (const NodeView& node : f.cluster.nodes)
+    if (finding_of_node(f, "store_failing", node.id)) nodes.insert(node.id);
+  if (nodes.empty()) return;
+  ProblemView& p = out.add(
+      "store_failing", "store", {"/cluster", fmt::format("weir config describe broker {}", *nodes.begin())},
+      {{{"nodes", nodes_text(nodes)}, {"why", finding_of_node(f, "store_failing", *nodes.begin())->detail}}});
+  for (const BrokerId node : nodes) {
+    const service::Finding* found = finding_of_node(f, "store_failing", node);
+    p.since_ms = std::min(p.since_ms.value_or(INT64_MAX), found->since_ms);
+    if (found->effect == "unreadable") p.effect = found->effect;
   }
 }
 

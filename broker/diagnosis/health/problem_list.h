@@ -75,6 +75,7 @@ std::set<BrokerId> unreachable_from(const Facts& facts, BrokerId node);
 // The parts of diagnose().
 void add_service_findings(const Facts& facts, ProblemList& out);
 void add_node_problems(const Facts& facts, ProblemList& out);
+void add_store_problem(const Facts& facts, ProblemList& out);
 void add_slow_problems(const Facts& facts, ProblemList& out);
 void add_limit_problem(const Facts& facts, const service::NodeView& node, ProblemList& out);
 void add_recurring_problems(const Facts& facts, ProblemList& out);

@@ -59,6 +59,11 @@ void follow(ResourceTrends::Trend& t) {
 
 }  // namespace
 
+std::string rough_time_left(int64_t left_ms) {
+  const int64_t unit_ms = left_ms < 120'000 ? ResourceTrends::kStepMs : left_ms < 7'200'000 ? 60'000 : 3'600'000;
+  return left_ms < unit_ms ? "" : duration_text(left_ms / unit_ms * unit_ms);
+}
+
 void ResourceTrends::look(const std::vector<service::Usage>& all) {
   std::map<std::string, Trend> before = std::exchange(trends_, {});
   for (const service::Usage& usage : all) {
@@ -73,14 +78,12 @@ void ResourceTrends::look(const std::vector<service::Usage>& all) {
 
 void ResourceTrends::add_findings(BrokerId node, std::vector<service::Finding>& out) const {
   for (const auto& [name, t] : trends_) {
+    if (name == kDisk && t.usage.giving_way > 0)
+      out.push_back({.kind = kDiskGivingWay, .subject = std::to_string(node), .count = t.usage.giving_way});
     const int64_t percent = percent_of(std::min(t.usage.used, t.usage.limit), t.usage.limit);
     if (!t.runs_out && (percent < kNearlyFullPercent || name == kDisk)) continue;
-    const int64_t left_ms = t.left_ms.value_or(0), unit_ms = left_ms < 120'000     ? kStepMs
-                                                             : left_ms < 7'200'000 ? 60'000
-                                                                                   : 3'600'000;
-    const std::string when = t.runs_out && left_ms >= unit_ms
-                                 ? " in about " + duration_text(left_ms / unit_ms * unit_ms)
-                                 : "";
+    const std::string left = t.runs_out ? rough_time_left(t.left_ms.value_or(0)) : "";
+    const std::string when = left.empty() ? "" : " in about " + left;
     out.push_back({.kind = "resource_running_out",
                    .subject = fmt::format("{}: {}", node, name),
                    .detail = fmt::format("Node {} runs out of {}{}: {} % is in use. {}", node, name, when, percent,

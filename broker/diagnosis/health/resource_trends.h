@@ -19,6 +19,9 @@ class ResourceTrends {
   /// The level of this resource is the problem `disk_full`.
   static constexpr const char* kDisk = "disk space";
 
+  /// A finding that is no problem. Its count is the part of a node's disk that gives way, because the store has it.
+  static constexpr const char* kDiskGivingWay = "disk_giving_way";
+
   struct Trend {
     service::Usage usage;
     std::optional<int64_t> left_ms;
@@ -36,5 +39,8 @@ class ResourceTrends {
  private:
   std::map<std::string, Trend> trends_;  // by name
 };
+
+/// "40s", "12m" or "3h", rounded down; empty if less than a step is left.
+std::string rough_time_left(int64_t left_ms);
 
 }  // namespace weir::broker::health

@@ -60,19 +60,21 @@ service::MoveView move_of(const service::PartitionView& p, const replication::Pa
     if (std::ranges::count(image.removing_replicas, id) == 0) move.to.push_back(id);
   }
   if (!p.log_end) return move;
-  const auto records = static_cast<double>(std::max<int64_t>(1, *p.log_end - *p.log_start));
+  // A new replica copies only what the leader has on its disk.
+  const Offset start = p.tier ? p.tier->local_start.value_or(*p.log_start) : *p.log_start;
+  const auto records = static_cast<double>(std::max<int64_t>(1, *p.log_end - start));
   move.progress = 1;
   move.bytes_left = 0;
   for (const service::ReplicaView& r : p.replica_states) {
     if (r.in_sync || std::ranges::count(image.adding_replicas, r.broker) == 0) continue;
-    const double copied = std::clamp(static_cast<double>(r.log_end.value_or(0) - *p.log_start) / records, 0.0, 1.0);
+    const double copied = std::clamp(static_cast<double>(r.log_end.value_or(0) - start) / records, 0.0, 1.0);
     move.progress = std::min(*move.progress, copied);
     *move.bytes_left += static_cast<int64_t>((1 - copied) * static_cast<double>(*p.size_bytes));
   }
   return move;
 }
 
-service::PartitionView partition_view(const ClusterSnapshot& cluster, const TopicPartition& tp,
+service::PartitionView partition_view(const ClusterSnapshot& cluster, const TopicPartition& tp, const Uuid& topic_id,
                                       const replication::PartitionImage& image) {
   service::PartitionView out{.topic = tp.topic,
                              .partition = tp.partition,
@@ -93,6 +95,12 @@ service::PartitionView partition_view(const ClusterSnapshot& cluster, const Topi
     for (const auto& t : leader->transactions)
       out.transactions.push_back(
           {t.producer_id, t.first_offset, t.seen_ms > 0 ? t.seen_ms : cluster.time_ms, {}, t.wrote_ms, t.usual_ms});
+  }
+  if (const replication::TierPtr tier = cluster.image->tier({topic_id, tp.partition})) {
+    out.tier = {.end = tier->end,
+                .size_bytes = tier->end_position - tier->start_position,
+                .local_start = leader ? if_known(leader->local_start) : std::nullopt,
+                .copy_lag_bytes = leader ? if_known(leader->copy_lag_bytes) : std::nullopt};
   }
   out.replica_states.reserve(image.replicas.size());
   for (const BrokerId id : image.replicas) {
@@ -191,7 +199,7 @@ void ClusterViews::fill(service::ClusterView& view, const ClusterSnapshot& clust
   const auto add = [&](const replication::TopicImage& topic) {
     TopicPartition tp{topic.name, 0};
     for (const auto& p : topic.partitions) {
-      view.partitions.push_back(partition_view(cluster, tp, p));
+      view.partitions.push_back(partition_view(cluster, tp, topic.id, p));
       ++tp.partition;
     }
   };

@@ -44,6 +44,34 @@ paths:
                       type: object
                       properties: {group: {type: string}, topic: {type: string}, partition: {type: integer}, committed: {type: integer}, end: {type: integer}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/tiers:
+    get:
+      operationId: listTiers
+      tags: [Health and metrics]
+      description: Whether the cluster has a [store](../operate/tiering.md), and the tiered `partitions` of a `topic`, as `weir topic describe` shows them.
+      x-access: read
+      x-acl: filtered
+      parameters:
+        - {name: topic, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [has_store, partitions]
+                properties:
+                  has_store: {type: boolean}
+                  partitions:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        partition: {type: integer}
+                        size_bytes: {type: [integer, 'null'], description: On the leader's disk.}
+                        tier: {$ref: '#/components/schemas/TierView'}
+        default: {$ref: '#/components/responses/Error'}
   /v1/load:
     get:
       operationId: listLoads

@@ -12,8 +12,10 @@ using MetricChoice = std::function<bool(Metric)>;
 
 bool any_metric(Metric) { return true; }
 
-void add_replica(Exposition& out, const ReplicaFigures& r, const replication::PartitionImage& image, BrokerId self,
+void add_replica(Exposition& out, const ReplicaFigures& r, const replication::TopicImage& topic, const ListFacts& facts,
                  const MetricChoice& wanted) {
+  const replication::PartitionImage& image = *topic.partition(r.partition);
+  const BrokerId self = facts.self;
   if (std::ranges::count(image.replicas, self) == 0) return;
   const std::string number = std::to_string(r.partition);
   const auto add = [&](Metric metric, int64_t value) {
@@ -31,11 +33,16 @@ void add_replica(Exposition& out, const ReplicaFigures& r, const replication::Pa
   }
   add(Metric::partition_log_end_offset, r.log_end);
   add(Metric::partition_log_start_offset, r.log_start);
+  if (const replication::TierPtr tier = facts.image->tier({topic.id, r.partition}); tier && r.copy_lag_bytes >= 0) {
+    add(Metric::remote_local_start_offset, r.local_start);
+    add(Metric::remote_size, tier->end_position - tier->start_position);
+    add(Metric::remote_copy_lag, r.copy_lag_bytes);
+  }
   add(Metric::partition_consumed, r.bytes_out);
   add(Metric::partition_isr_size, std::ssize(image.isr));
   for (const auto& follower : r.replicas) {
     if (follower.broker == self || !wanted(Metric::replica_lag)) continue;
-    const int64_t lag = std::max<int64_t>(0, r.log_end - std::max(follower.durable_end, r.log_start));
+    const int64_t lag = std::max<int64_t>(0, r.log_end - std::max(follower.durable_end, r.disk_start()));
     out.add(Metric::replica_lag, lag, {r.topic, number, std::to_string(follower.broker)});
   }
 }
@@ -44,7 +51,7 @@ void add_replicas(Exposition& out, const ListFacts& facts, const MetricChoice& w
   for (const auto& [name, topic] : facts.image->topics)
     for (size_t p = 0; p < topic->partitions.size(); ++p)
       if (const ReplicaFigures* r = facts.own->replicas.find(name, static_cast<PartitionId>(p)))
-        add_replica(out, *r, topic->partitions[p], facts.self, wanted);
+        add_replica(out, *r, *topic, facts, wanted);
 }
 
 /// Unless a metric is `complete`, a zero is written only once for each group and topic. Sums and maxima stay
@@ -110,7 +117,7 @@ void OwnSeries::add(Exposition& out, const ListFacts& facts, const std::set<Metr
                                                                       : nullptr;
     const ReplicaFigures* latest = replicas.find(tp.topic, tp.partition);
     other_bytes -= latest->size_bytes;
-    if (const auto* image = facts.image->partition(tp)) add_replica(out, r ? *r : *latest, *image, facts.self, thinned);
+    if (facts.image->partition(tp)) add_replica(out, r ? *r : *latest, *facts.image->topic(tp.topic), facts, thinned);
   }
   if (thinned(Metric::replica_size)) out.add(Metric::replica_size, other_bytes, {"(quiet)", "all"});
   out.add(Metric::quiet_replicas, static_cast<int64_t>(replicas.size() - chosen_->size()));

@@ -10,6 +10,7 @@
 #include "broker/fetch/fetch_handler.h"
 #include "broker/security/throttles.h"
 #include "broker/setup/log_dir.h"
+#include "replication/tier/tiers.h"
 
 namespace weir::broker {
 namespace {
@@ -64,6 +65,20 @@ void add_storage(Exposition& out, broker::Node& node) {
   out.add(Metric::scrub_renewed_indexes, static_cast<int64_t>(scrubbed.indexes));
   out.add(Metric::stray_logs, static_cast<int64_t>(s.logs.strays()));
   out.add(Metric::storage_writable, int64_t{node.storage_problem() == broker::StorageProblem::none});
+}
+
+void add_store(Exposition& out, const replication::TierStatus& status) {
+  using replication::StoreCall;
+  const auto add = [&](Metric metric, StoreCall call, uint64_t replication::StoreCounts::*count) {
+    out.add(metric, static_cast<int64_t>(status.counts[static_cast<size_t>(call)].*count), {store_call_name(call)});
+  };
+  out.add(Metric::remote_delete_lag, status.delete_lag_bytes);
+  for (const StoreCall call : {StoreCall::put, StoreCall::get})
+    add(Metric::remote_transferred, call, &replication::StoreCounts::bytes);
+  for (const StoreCall call : replication::kStoreCalls)
+    add(Metric::remote_requests, call, &replication::StoreCounts::requests);
+  for (const StoreCall call : replication::kStoreCalls)
+    add(Metric::remote_errors, call, &replication::StoreCounts::errors);
 }
 
 void add_quorum(Exposition& out, broker::Services& s) {
@@ -131,6 +146,7 @@ Exposition node_metrics(broker::Node& node, const service::JobsView& jobs, MonoT
   add_process(out, node, started);
   add_clients(out, node);
   add_storage(out, node);
+  if (const auto* tiers = node.services().tiers; tiers && tiers->is_in_use()) add_store(out, tiers->status());
   add_quorum(out, node.services());
   add_jobs(out, jobs, node.services());
   return out;

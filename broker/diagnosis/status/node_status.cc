@@ -60,6 +60,17 @@ std::string loads_json(const service::ClusterView& view, const service::Sight& s
   return out.end_array().end_object().take();
 }
 
+std::string tiers_json(const service::ClusterView& view, const std::string& topic, bool has_store) {
+  JsonWriter out;
+  out.begin_object().field("has_store", has_store).key("partitions").begin_array();
+  for (const service::PartitionView& p : view.partitions) {
+    if (p.topic != topic || !p.tier) continue;
+    out.begin_object().field("partition", p.partition).field("size_bytes", p.size_bytes).field("tier", p.tier);
+    out.end_object();
+  }
+  return out.end_array().end_object().take();
+}
+
 }  // namespace
 
 NodeStatus::NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceList& services, bool safe_mode)
@@ -115,6 +126,17 @@ void NodeStatus::add_routes(service::RouteTable& routes) {
   add("/v1/load", [this](const service::Request& request, service::Respond respond) {
     poll_cluster([this, rights = request.rights, respond = std::move(respond)](const auto& cluster) {
       respond_with([=] { return loads_json(**cluster, service::Sight(rights)); }, respond);
+    });
+  });
+  add("/v1/tiers", [this](const service::Request& request, service::Respond respond) {
+    std::string topic;
+    for (const auto& [parameter, name] : query_parameters(request.query))
+      if (parameter == "topic") topic = name;
+    const Services& s = node_.services();
+    const bool has_store = !s.config.weir_remote_storage.empty() || !s.image().tiers.empty();
+    if (topic.empty() || s.image().tiers.empty()) return respond(service::json_reply(tiers_json({}, topic, has_store)));
+    poll_cluster([=, this, rights = request.rights](const auto& cluster) {
+      respond_with([=] { return tiers_json(service::Sight(rights).of(**cluster), topic, has_store); }, respond);
     });
   });
 }

@@ -30,7 +30,7 @@ class NodeStatus final : public service::Backend {
   void set_mutes(std::function<std::vector<service::MuteView>()> get) { mutes_ = std::move(get); }
   void set_http_url(std::string url) { http_url_ = std::move(url); }
   void on_groups(GroupWatch::Done look) { on_groups_ = std::move(look); }
-  /// GET /v1/health, /v1/drained, /v1/progress and /v1/load.
+  /// GET /v1/health, /v1/drained, /v1/progress, /v1/load and /v1/tiers.
   void add_routes(service::RouteTable& routes);
   service::PartitionEnds& partition_ends() { return states_; }
   /// For `__weir_metrics`: as metrics(), but with OwnSeries, and only the controller diagnoses the cluster.

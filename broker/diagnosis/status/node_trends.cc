@@ -15,6 +15,16 @@ namespace {
 
 constexpr int kLastingLooks = 4, kLenientFactor = 4;
 
+/// The records on this node's disk that the store has, too. A nearly full disk deletes them.
+int64_t uploaded_bytes(Services& node) {
+  uint64_t bytes = 0;
+  for (const auto& [key, tier] : node.image().tiers)
+    if (replication::Partition* replica = node.replicas.find(key.first, key.second))
+      bytes += replica->log().size_bytes() -
+               std::min(replica->log().size_bytes(), replica->log().bytes_from(tier->end));
+  return static_cast<int64_t>(bytes);
+}
+
 }  // namespace
 
 void NodeTrends::start() { node_.runtime.arm_in(timer_, std::chrono::seconds(1)); }
@@ -44,7 +54,12 @@ void NodeTrends::add_usage(std::vector<service::Usage>& out) {
   if (const auto space = node_.runtime.disk().space(dir)) {
     const auto total = static_cast<int64_t>(space->total_bytes - space->reserved_bytes);
     out.push_back({health::ResourceTrends::kDisk, total - static_cast<int64_t>(space->free_bytes), total,
-                   "Shorten the retention of the largest topics, or make room on the disk.", "weir topic ls"});
+                   node_.config.weir_remote_storage.empty()
+                       ? "Shorten the retention of the largest topics, or make room on the disk."
+                       : "Tier the largest topics (remote.storage.enable), shorten the retention of those that are "
+                         "not tiered, or make room on the disk.",
+                   "weir topic ls"});
+    out.back().giving_way = uploaded_bytes(node_);
     if (struct statvfs disk{}; ::statvfs(dir.c_str(), &disk) == 0)
       out.push_back({"inodes", static_cast<int64_t>(disk.f_files - disk.f_ffree), static_cast<int64_t>(disk.f_files),
                      "Remove small files from the disk of its log directory (df -i), or use larger segments."});
@@ -61,8 +76,22 @@ void NodeTrends::look() {
   looks_with_errors_ = errors_ > before ? looks_with_errors_ + 1 : 0;
 }
 
+void NodeTrends::add_tier_findings(std::vector<service::Finding>& out) {
+  const auto disk = resources_.all().find(health::ResourceTrends::kDisk);
+  for (service::Finding& found :
+       tiers_.look({node_.tiers->status(), node_.image(), node_.node_id(), node_.runtime.now(),
+                    node_.runtime.wall_now(), disk == resources_.all().end() ? std::nullopt : disk->second.left_ms})) {
+    // It tells the time that is left, and the remedy for the disk's trend would be the wrong one.
+    if (found.kind == "uploads_behind" && found.severity > service::Severity::info)
+      std::erase_if(out, [subject = fmt::format("{}: {}", node_.node_id(), health::ResourceTrends::kDisk)](
+                             const service::Finding& other) { return other.subject == subject; });
+    out.push_back(std::move(found));
+  }
+}
+
 void NodeTrends::add_findings(service::Findings& out) {
   resources_.add_findings(node_.node_id(), out.found);
+  if (node_.tiers && node_.tiers->is_in_use()) add_tier_findings(out.found);
   if (looks_with_errors_ >= kLastingLooks)
     out.found.push_back({"node_logs_errors", std::to_string(node_.node_id()), "Read the ERROR lines in its log."});
   if (const io::Leeway& leeway = node_.runtime.leeway(); leeway.starved_for() >= 30s)

@@ -4,10 +4,11 @@
 #include "base/service/service.h"
 #include "broker/context/services.h"
 #include "broker/diagnosis/health/resource_trends.h"
+#include "broker/diagnosis/status/tier_watch.h"
 
 namespace weir::broker {
 
-/// What only the course of time shows about this node: its resources, its hold-ups, and its logged errors.
+/// What only the course of time shows about this node: its resources, its store, its hold-ups, and its logged errors.
 class NodeTrends final : public service::Service {
  public:
   /// `services` may still grow until the node starts.
@@ -21,10 +22,12 @@ class NodeTrends final : public service::Service {
 
  private:
   void look();
+  void add_tier_findings(std::vector<service::Finding>& out);
 
   Services& node_;
   const service::ServiceList& services_;
   health::ResourceTrends resources_;
+  TierWatch tiers_;
   int64_t errors_ = 0, looks_with_errors_ = 0, lenient_looks_ = 0;
   io::Timer timer_{[this] { look(); }};
 };

@@ -62,6 +62,10 @@ ReplicaFigures figures_of(Services& node, replication::Partition& partition, con
   for (const auto& at : fetches.positions(node.runtime.now())) out.readers.push_back({at.client, at.first, at.next});
   out.knows_readers = view.leads && fetches.is_complete(node.runtime.now());
   if (view.leads && partition.log().config().cleanup_delete) out.retention_ms = partition.log().config().retention_ms;
+  if (const replication::TierPtr& tier = partition.tier()) {
+    out.local_start = partition.local_start_offset();
+    if (view.leads) out.copy_lag_bytes = static_cast<int64_t>(partition.log().bytes_from(tier->end));
+  }
   if (const auto progress = node.logs.compaction_progress(partition.tp())) {
     out.compacted_to = progress->compacted_to;
     out.dirty_bytes = static_cast<int64_t>(progress->dirty_bytes);
@@ -168,7 +172,7 @@ void OwnLists::set_rates(const TopicPartition& tp, const ReplicaFigures* before,
   const int64_t now_ms = node_.runtime.now().ns / 1'000'000;
   now.records_in_rate = now.bytes_in_rate = now.bytes_out_rate = 0;
   if (!traffic_.contains(tp)) {
-    const Counters quiet = before ? counters(*before) : Counters{now.log_start, 0, 0};
+    const Counters quiet = before ? counters(*before) : Counters{now.disk_start(), 0, 0};
     if (quiet == counters(now) || (!before && ticked_rounds_ < 2)) return;
     traffic_[tp].window.add(quiet, now_ms - RateWindow<Counters>::kSpanMs);
   }

@@ -25,6 +25,8 @@ struct ReplicaFigures : NodeState::PartitionState {
   int64_t change = 0;  // its number in the ChangeLog
 
   bool operator==(const ReplicaFigures&) const = default;
+  /// Where the log on this node's disk starts.
+  Offset disk_start() const { return local_start == kNoOffset ? log_start : local_start; }
   bool has_traffic() const { return records_in_rate > 0 || bytes_in_rate > 0 || bytes_out_rate > 0; }
   /// It has traffic, damage, an open transaction, records that wait to be committed, or a follower that lags. The
   /// figures of all others stand still.

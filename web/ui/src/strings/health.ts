@@ -47,6 +47,13 @@ export const problemsZh: Record<string, string> = {
   certificate_expired: '节点 {name} 的证书已过期，TLS 连接会失败，请更换：{why}',
   certificate_expiring: '节点 {name} 的证书即将过期，请更换：{why}',
   certificate_unfit: '节点 {name} 的证书未通过自检：{why}',
+  store_shared:
+    '节点 {name} 发现本集群的一个副本集群向其存储写入了对象，它可能删除别处没有的记录。请停止它，或为它设置另一个 weir.remote.storage。{why}',
+  store_failing: '分层主题的存储在 {nodes} 上出错：{why}',
+  store_not_set:
+    '节点 {name} 未设置 weir.remote.storage，无法读取或上传分层主题的旧记录。请设为与其他节点相同的值并重启。{why}',
+  uploads_behind: '节点 {name} 的上传已落后。{why}',
+  topic_awaits_tier: '主题 {name} 尚未分层，所有记录仍留在磁盘上。{why}',
   peer_unreachable: '节点 {name} 无法连接到 {why}',
   certificate_reload_failed: '节点 {name} 拒绝了新文件，仍在使用原有证书：{why}',
   listener_open: '节点 {name} 在回环地址之外监听且不做身份验证。请为这些端口启用认证，或将其绑定到 127.0.0.1：{why}',
