@@ -12,8 +12,35 @@
 #include "tools/admin/manage/topic_usage.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/table.h"
+#include "tools/cli/tier_report.h"
 
 namespace weir::cli {
+namespace {
+
+/// What these changes of a topic remove, and who depends on it. Empty if they remove nothing.
+Result<std::string> removal_from_topic(client::Client& client, const std::string& topic,
+                                       const std::vector<SettingChange>& changes, std::string what) {
+  Survey survey(client);
+  TRY_ASSIGN(const TopicUsage usage, topic_usage(survey, topic));
+  const TopicTiers tiers = tiers_of(survey, topic);
+  const auto ends_tiering = [](const SettingChange& c) {
+    return c.name == "remote.storage.enable" && c.removes_records();
+  };
+  if (std::ranges::any_of(changes, ends_tiering)) {
+    const bool is_only_removal = std::ranges::count_if(changes, &SettingChange::removes_records) == 1;
+    if (is_only_removal && tiers.partitions.empty() && survey.gaps().empty()) return std::string();
+    if (!tiers.partitions.empty())
+      what = fmt::format("delete the {} that only the store has{}",
+                         count_text(records_only_in_store(tiers, usage), "record"),
+                         is_only_removal ? "" : ", and " + what);
+  } else if (!tiers.partitions.empty()) {
+    what += ", also from the store";
+  }
+  const std::string users = usage.users_text();
+  return users.empty() ? what : fmt::format("{} ({})", what, users);
+}
+
+}  // namespace
 
 /// An interactive shell gives each command a process group of its own, and keeps the session. A script does neither,
 /// and under `ssh -t` or `docker run -t` the command leads the session.
@@ -33,6 +60,7 @@ Result<std::vector<SettingChange>> change_settings(client::Client& client, Resou
                                                    const SettingsEdit& edit, Consent consent, bool json) {
   TRY_ASSIGN(auto changes, preview_settings(client, type, name, edit));
   print_settings_without_effect(type, edit.set);
+  if (type == Resource::topic) print_settings_without_store(client, edit.set);
   if (edit.set.contains(config::kLetterTopicKey))
     print_unfit_letter_topic(client, edit.set.at(config::kLetterTopicKey));
   Table table({"SETTING", "FROM", "TO"});
@@ -47,13 +75,12 @@ Result<std::vector<SettingChange>> change_settings(client::Client& client, Resou
   if (std::ranges::any_of(changes, &SettingChange::removes_records)) {
     std::string what = "let retention or compaction remove records that have been kept so far";
     const bool asks = !consent.dry_run && !consent.yes && typed_into_shell();
-    if (Survey survey(client); type == Resource::topic && (asks || consent.dry_run)) {
-      TRY_ASSIGN(const TopicUsage usage, topic_usage(survey, name));
-      if (const std::string users = usage.users_text(); !users.empty()) what += fmt::format(" ({})", users);
+    if (type == Resource::topic && (asks || consent.dry_run)) {
+      TRY_ASSIGN(what, removal_from_topic(client, name, changes, what));
     }
     std::fflush(stdout);
-    if (consent.dry_run && !json) fmt::print("This would {}.\n", printable(what));
-    TRY(confirm(what, !asks));
+    if (consent.dry_run && !json && !what.empty()) fmt::print("This would {}.\n", printable(what));
+    TRY(confirm(what, !asks || what.empty()));
   }
   if (!consent.dry_run) TRY(alter_settings(client, type, name, edit, changes));
   return changes;

@@ -14,6 +14,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
+#include "tools/cli/tier_report.h"
 #include "tools/cli/topic_report.h"
 
 /// `weir topic`: its options, and the subcommands that change topics.
@@ -38,6 +39,7 @@ Status run_topic_create(const TopicArgs& args) {
   for (const std::string& name : args.names) wanted.push_back({name, args.partitions, args.replication, settings});
   TRY_ASSIGN(const auto results, create_topics(client, wanted));
   print_settings_without_effect(Resource::topic, settings);
+  print_settings_without_store(client, settings);
   JsonWriter w;
   w.begin_array();
   Status first;
@@ -95,7 +97,8 @@ Status preview_topic_deletion(const TopicArgs& args, client::Client& client) {
                              : usage->records        ? count_text(*usage->records, "record")
                                                      : "all records";
     const char* history = is_topic_of_metrics(survey, name) ? " and the whole stored history of its metrics" : "";
-    parts.push_back(topic_and_users(name, " with " + held + history, *usage));
+    const std::string stored = only_in_store_text(records_only_in_store(tiers_of(survey, name), *usage));
+    parts.push_back(topic_and_users(name, fmt::format(" with {}{}{}", held, stored, history), *usage));
     usage->fields(w.begin_object().field("name", name).field("dry_run", true));
     w.end_object();
   }
@@ -140,10 +143,14 @@ Status run_topic_truncate(const TopicArgs& args) {
   for (const std::string& name : args.names) {
     TRY_ASSIGN(Truncation plan, plan_truncation(client, name, args.truncation));
     TopicUsage usage;
+    int64_t stored = 0;
     if (args.consent.dry_run || !args.consent.yes) {
       TRY_ASSIGN(usage, usages.of(name));
+      const TopicTiers tiers = tiers_of(survey, name);
+      for (const DeletedRange& cut : plan.cuts) stored += tiers.only_in_store(cut.partition, cut.start, cut.before);
     }
-    parts.push_back(count_text(plan.records(), "record") + " of " + topic_and_users(name, "", usage));
+    parts.push_back(count_text(plan.records(), "record") + " of " +
+                    topic_and_users(name, only_in_store_text(stored), usage));
     for (const DeletedRange& cut : plan.cuts) {
       table.add({name, std::to_string(cut.partition), std::to_string(cut.start), std::to_string(cut.before),
                  std::to_string(cut.before - cut.start)});
@@ -256,7 +263,7 @@ void add_topic(Command& app) {
       ->range(1, 32'000);
   c->add_option("-c,--config", &args->configs, setting_help)->one_value_each();
   c->add_flag("--if-not-exists", &args->if_not_exists, "Succeed if the topic already exists");
-  add("describe", "Show settings, partitions, offsets, open transactions and who reads the topic", true,
+  add("describe", "Show settings, partitions, offsets, tiers, open transactions and who reads the topic", true,
       [args] { return describe_topics(args->cluster, args->names); });
   auto* d = add("delete", "Delete topics with their records and the stored history of their metrics", true,
                 [args] { return run_topic_delete(*args); });

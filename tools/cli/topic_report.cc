@@ -16,6 +16,7 @@
 #include "tools/cli/next_command.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
+#include "tools/cli/tier_report.h"
 
 namespace weir::cli {
 namespace {
@@ -109,6 +110,7 @@ struct PartitionLine {
   std::vector<BrokerId> damaged_on;
   std::optional<Offset> start, last_stable, end;
   bool in_transaction = false;
+  std::optional<TopicTiers::Partition> tiered{};
 
   std::vector<BrokerId> from() const { return nodes_without(metadata.replica_nodes, condition.adding); }
   std::vector<BrokerId> to() const { return nodes_without(metadata.replica_nodes, condition.removing); }
@@ -131,6 +133,7 @@ struct PartitionLine {
     w.field("isr", metadata.isr_nodes).field("damaged_on", damaged_on).field("start", start).field("end", end);
     w.field("last_stable", last_stable).field("state", state());
     w.field("moving_to", condition.moves() ? std::optional(to()) : std::nullopt);
+    if (tiered) w.field("size_bytes", tiered->size_bytes).field("tier", tiered->tier);
   }
 };
 
@@ -140,6 +143,7 @@ struct TopicDescription {
   std::vector<PartitionLine> partitions;
   TopicUsage usage;
   std::vector<Transaction> transactions;
+  TopicTiers tiers;
 
   void fields(JsonWriter& w) const {
     w.field("name", name).field("id", id).key("configs").begin_object();
@@ -163,6 +167,8 @@ Result<TopicDescription> description_of(Survey& survey, TopicUsages& usages, con
     survey.note_gap(fmt::format("the settings of {} are left out: they need DescribeConfigs on it", name));
   else
     return settings.error();
+  if (out.settings.empty() || setting_value(out.settings, "remote.storage.enable") != "false")
+    out.tiers = tiers_of(survey, name);
   std::erase_if(out.settings, [](const Setting& s) { return s.is_default; });
   Survey::Partitions all, held;
   for (const PartitionMetadata& p : topic.partitions) all.insert({name, p.partition_index});
@@ -181,6 +187,7 @@ Result<TopicDescription> description_of(Survey& survey, TopicUsages& usages, con
     const auto end = offset_in(out.usage.ends, tp);
     out.partitions.push_back({p, conditions[tp], nodes.damaged[tp], offset_in(out.usage.starts, tp),
                               std::min(offset_in(stable, tp), end), end, held.contains(tp)});
+    if (const auto* tiered = out.tiers.find(tp.partition)) out.partitions.back().tiered = *tiered;
   }
   return out;
 }
@@ -198,6 +205,7 @@ void print_description(const TopicDescription& topic) {
                number_cell(line.last_stable), line.state()});
   }
   table.print();
+  print_tiers(topic.name, topic.tiers, topic.usage.starts);
   if (std::ranges::any_of(topic.partitions, [](const PartitionLine& line) { return line.condition.moves(); }))
     fmt::print("\n{}\n", runnable("`weir balance --status` shows the progress of the move."));
   for (const Transaction& txn : topic.transactions) {

@@ -7,6 +7,7 @@
 
 #include "base/config/config.h"
 #include "base/config/units.h"
+#include "base/text/ascii.h"
 #include "base/wire/messages/describe_configs.h"
 #include "base/wire/messages/incremental_alter_configs.h"
 #include "tools/admin/manage/errors.h"
@@ -173,6 +174,7 @@ Result<std::vector<Setting>> describe_with_defaults(client::Client& client, Reso
 
 bool SettingChange::removes_records() const {
   if (!from || !to) return false;
+  if (name == "remote.storage.enable") return ascii_lower(*from) == "true" && ascii_lower(*to) != "true";
   if (name.ends_with("cleanup.policy")) {
     const auto adds = [&](const char* policy) {
       return to->find(policy) != std::string::npos && from->find(policy) == std::string::npos;

@@ -52,7 +52,7 @@ struct SettingChange {
   std::optional<std::string> from, to;  // nullopt: unknown or secret
   bool was_default = false, is_default = false;
 
-  /// Whether retention or compaction may remove records that they have kept so far.
+  /// Whether retention, compaction or the end of tiering may remove records that were kept so far.
   bool removes_records() const;
   template <class V>
   void fields(V& v) const {
