@@ -161,7 +161,9 @@ Status take_options(DrillArgs& args, Command& command) {
     return usage("name a drill from `weir drill ls`, or give --bootstrap HOST:PORT to cause the fault yourself");
   if (given("--dir") && args.run.dir.empty() && args.detach) return usage("--detach needs the directory of a cluster");
   if (given("--topic") && args.run.topic.empty()) return usage("--topic needs a name");
-  if (args.fresh_topic || (manual && !given("--topic"))) args.run.topic.clear();
+  const drill::FaultKind* kind = drill::find_fault_kind(args.run.name);
+  const bool makes_topic = manual || (kind != nullptr && kind->hides_store);
+  if (args.fresh_topic || (makes_topic && !given("--topic"))) args.run.topic.clear();
   TRY_ASSIGN(args.run.duration_ms, parse_duration_ms(manual && !given("--duration") ? "5m" : args.duration));
   TRY_ASSIGN(args.run.recovery_ms, parse_duration_ms(manual && !given("--recovery") ? "1m" : args.recovery));
   if (args.run.recovery_ms < 1000) return usage("--recovery must be at least 1s");

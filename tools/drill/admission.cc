@@ -2,9 +2,11 @@
 #include <fmt/format.h>
 
 #include "base/text/duration.h"
+#include "base/text/shell_word.h"
 #include "base/util/clock.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"
+#include "tools/cluster/local_store.h"
 #include "tools/drill/drill.h"
 #include "tools/drill/faults.h"
 
@@ -24,7 +26,15 @@ Status check_options(const DrillOptions& options) {
     }
     nodes = static_cast<int>(cluster::LocalCluster(options.dir).nodes().size());
     if (nodes == 0) return usage(fmt::format("{} holds no cluster", options.dir));
+    if (kind->hides_store && !cluster::uses_store_folder(cluster::LocalCluster(options.dir))) {
+      return usage(
+          fmt::format("{0} needs a cluster whose store is a folder of its own. Stop this one, and start it with `weir "
+                      "cluster up --store --dir {1}`; or leave --dir out",
+                      kind->name, shell_word(options.dir)));
+    }
   }
+  if (kind->hides_store && !options.topic.empty())
+    return usage(fmt::format("{} makes a tiered topic of its own; leave --topic out", kind->name));
   if (options.node && !kind->takes_victim())
     return usage(fmt::format("the victim of {} cannot be chosen; leave the node out", kind->name));
   if (options.node && (*options.node < 1 || *options.node > nodes))
@@ -55,6 +65,7 @@ Report first_report(const DrillOptions& options, const KeptRun* kept) {
 Result<KeptRun> claim_cluster(const DrillOptions& options, const std::string& dir) {
   TRY(check_options(options));
   TRY_ASSIGN(KeptRun kept, RunStore(dir).claim());
+  TRY(cluster::put_store_back(dir));
   const cluster::LocalCluster cluster(dir);
   for (const int node : options.bootstrap.empty() ? cluster.nodes() : std::vector<int>()) {
     if (const std::string why = why_node_is_away(dir, node); !why.empty())

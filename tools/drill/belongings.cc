@@ -86,6 +86,10 @@ Status create_topic(client::Client& client, const NewTopic& topic) {
   wanted.replication_factor = static_cast<int16_t>(std::min(topic.brokers, 3));
   if (topic.brokers >= 3) wanted.configs.push_back({"min.insync.replicas", "2"});
   if (topic.expires) wanted.configs.push_back({"retention.ms", "300000"});
+  if (topic.is_tiered) {
+    wanted.configs.push_back({"remote.storage.enable", "true"});
+    wanted.configs.push_back({"local.retention.ms", "2000"});
+  }
   return client.retry([&]() -> Status {
     TRY_ASSIGN(auto response, (client.call_any<wire::CreateTopicsRequest, wire::CreateTopicsResponse>(request)));
     if (response.topics.size() != 1) return ErrorCode::malformed;

@@ -23,7 +23,8 @@ struct Belongings {
 struct NewTopic {
   std::string name;
   int partitions, brokers;
-  bool expires = false;  // its records are deleted after a few minutes, also if the drill's process is killed
+  bool expires = false;    // its records are deleted after a few minutes, also if the drill's process is killed
+  bool is_tiered = false;  // its records leave the disks within seconds
 };
 /// With up to three replicas. Succeeds if the topic exists.
 Status create_topic(client::Client& client, const NewTopic& topic);

@@ -22,6 +22,7 @@
 #include "tools/drill/operator_faults.h"
 #include "tools/drill/own_cluster.h"
 #include "tools/drill/record.h"
+#include "tools/drill/store_check.h"
 
 namespace weir::drill {
 namespace {
@@ -235,7 +236,7 @@ class Drill {
     if (auto known = client_.topic(target_.topic); !known) {
       if (known.code() != ErrorCode::unknown_topic_or_partition) return known.error();
       const int partitions = options_.partitions.value_or(std::clamp(report_.nodes, 6, 100));
-      TRY(create_topic(client_, {target_.topic, partitions, report_.nodes}));
+      TRY(create_topic(client_, {target_.topic, partitions, report_.nodes, false, kind_ && kind_->hides_store}));
       if (!kind_) belongings_.owns_topic = true;
     }
     has_belongings_ = true;
@@ -337,7 +338,37 @@ class Drill {
     return await(kNoLimit, "calm", "all is well", [&] { return watch_.ms() >= until; });
   }
 
+  /// Unless the operator has chosen its length, the outage lasts until the diagnosis names it.
+  Status hold_without_store(StoreCheck& check, const std::string& what) {
+    const int64_t until = watch_.ms() + *report_.hold_ms;
+    TRY(await(kNoLimit, "fault", what, [&] {
+      check.is_diagnosed();
+      return stopping() || watch_.ms() >= until;
+    }));
+    if (!options_.hold_ms)
+      TRY(await(options_.recovery_ms, "fault", "waiting until `weir health` names the store",
+                [&] { return stopping() || check.is_diagnosed(); }));
+    return await(options_.recovery_ms, "fault", "waiting for writes and reads of recent records",
+                 [&] { return stopping() || check.serves_recent(); });
+  }
+
   Status one_fault() {
+    if (!kind_->hides_store)
+      return one_round([&](const Round& r) { return pause(*report_.hold_ms, "fault", r.fault); });
+    StoreCheck check(client_options(), target_.topic, *load_, watch_);
+    TRY(await(kStartMs, "calm", "waiting until old records are only in the store",
+              [&] { return stopping() || check.has_old_records(); }));
+    if (stopping()) return {};
+    Status done = one_round([&](const Round& round) { return hold_without_store(check, round.fault); });
+    if (done)
+      done = await(options_.recovery_ms, "recovering", "waiting until the reader of old records continues",
+                   [&] { return check.has_read_old(); });
+    if (check.problem) add_problem(*check.problem);
+    if (report_.rounds.size() == 1) std::ranges::move(check.notes, std::back_inserter(report_.notes));
+    return done;
+  }
+
+  Status one_round(const std::function<Status(const Round&)>& hold) {
     const std::vector<BrokerId> leaders = load_->observer.leaders();
     const std::vector<int> victims = choose_victims(leaders);
     std::vector<size_t> avoided;
@@ -351,7 +382,7 @@ class Drill {
     progress("fault", round.fault);  // saved before it happens, so that it is known if this process dies
     round.begin_ms = watch_.ms();
     Status begun = fault->begin();
-    Status done = begun ? pause(*report_.hold_ms, "fault", round.fault) : Status();
+    Status done = begun ? hold(round) : Status();
     // End the fault whatever happened, so that a shared cluster is left as it was.
     Status ended = abandoned() ? failed("the cluster was shut down during the drill") : fault->end();
     const int64_t end_ms = *(round.end_ms = watch_.ms());

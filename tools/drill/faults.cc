@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/io/child_process.h"
+#include "tools/cluster/local_store.h"
 #include "tools/drill/flood.h"
 
 namespace weir::drill {
@@ -210,6 +211,16 @@ class Flooding : public Fault {
   Flood& flood_;
 };
 
+class StoreOutage : public Fault {
+ public:
+  explicit StoreOutage(const Stage& stage) : dir_(stage.cluster->dir()) {}
+  Status begin() override { return cluster::hide_store(dir_); }
+  Status end() override { return cluster::put_store_back(dir_); }
+
+ private:
+  const std::string dir_;
+};
+
 template <class T>
 std::unique_ptr<Fault> make_node_fault(const Stage& stage, std::vector<int> victims) {
   return std::make_unique<T>(stage, std::move(victims));
@@ -269,6 +280,13 @@ const std::vector<FaultKind>& fault_kinds() {
        .hold = 15s,
        .make = make_stage_fault<Flooding>,
        .floods = true},
+      {.name = "store-outage",
+       .what = "for 15 s the store of tiered topics is gone, beside a reader of old records",
+       .record = "the store is gone",
+       .victims = Victims::none,
+       .hold = 15s,
+       .make = make_stage_fault<StoreOutage>,
+       .hides_store = true},
       {.name = "cut",
        .what = "a node is cut off from the other nodes for 5 s; clients still reach it",
        .record = "node {} is cut off",

@@ -51,6 +51,7 @@ struct FaultKind {
   int nodes = 3;            // of the drill's own cluster
   bool every_node = false;  // each node is a victim at least once
   bool floods = false;
+  bool hides_store = false;  // the cluster needs the folder of `weir cluster up --store`, and the run a tiered topic
 
   /// Whether it may be started with the directory of a running cluster, and so from its dashboard.
   bool takes_dir() const { return needs == Needs::nothing || needs == Needs::spare_cluster; }

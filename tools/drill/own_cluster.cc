@@ -7,6 +7,7 @@
 #include <fstream>
 #include <random>
 
+#include "tools/cluster/local_store.h"
 #include "tools/cluster/node_settings.h"
 
 namespace weir::drill {
@@ -60,6 +61,7 @@ Status OwnCluster::write_properties(const FaultKind& kind, int first_port, bool 
     for (const auto& setting : listeners_of(node, kind.nodes, first_port, kind.needs == Needs::relay, secure))
       settings.push_back(setting);
     if (secure) std::ranges::move(cluster::security_settings(dir_.string()), std::back_inserter(settings));
+    if (kind.hides_store) settings.emplace_back(cluster::kStoreKey, cluster::store_folder(dir_.string()));
     if (disk_ && node == 1) {
       settings.emplace_back("log.dirs", (disk_->path() / "data").string());
       settings.emplace_back("weir.free.bytes.floor", "0");

@@ -173,6 +173,11 @@ void Workload::commit() {
   if (first_attempt_ms) end_wait();  // a commit that never succeeded has waited, too
 }
 
+std::vector<Offset> Workload::read_up_to() const {
+  const std::lock_guard lock(mutex_);
+  return read_up_to_;
+}
+
 std::vector<std::string> Workload::problems() const {
   std::lock_guard lock(mutex_);
   return problems_;

@@ -48,6 +48,8 @@ class Workload {
 
   const AckLog& acks() const { return acks_; }
   int64_t acknowledged() const { return acks_.count() * kBatchRecords; }
+  /// By partition.
+  std::vector<Offset> read_up_to() const;
   /// Errors that ended a thread early.
   std::vector<std::string> problems() const;
   /// After finish(): adds the records that were acknowledged and those that were read to the ledger.

@@ -45,7 +45,7 @@ paths:
               required: [fault]
               additionalProperties: false
               properties:
-                fault: {type: string, enum: [kill, kill-all, pause, rolling, overload, lost-majority]}
+                fault: {type: string, enum: [kill, kill-all, pause, rolling, overload, store-outage, lost-majority]}
                 node: {type: integer, description: 'The victim. Without it, the drill chooses.'}
                 hold: {type: string, description: 'How long each fault lasts, such as `5s`; at most `1h`.'}
                 duration: {type: string, description: 'How long the fault is repeated; at most `1h`. Without it, once.'}
