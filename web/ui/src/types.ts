@@ -139,6 +139,7 @@ export interface PartitionView {
   last_stable: Maybe<number>;
   transactions: OpenTransactionView[];
   move: Maybe<MoveView>;
+  tier?: Maybe<{ end: number; size_bytes: number; local_start: Maybe<number>; copy_lag_bytes: Maybe<number> }>;
   state: PartitionState;
 }
 export interface TopicView {
@@ -154,6 +155,7 @@ export interface TopicView {
   min_insync_replicas: Maybe<number>;
   denied: string[];
   copy: Maybe<string>;
+  tier_bytes?: Maybe<number>;
   states: string;
   bytes_in_rate: Maybe<number>;
   bytes_out_rate: Maybe<number>;

@@ -44,9 +44,9 @@ function Bar({ p, r, span }: { p: PartitionView; r: ReplicaView; span: number })
   const lag = r.lag ?? (r.log_end === null || p.log_end === null ? null : Math.max(0, end - r.log_end));
   const leader = r.broker === leaderOf(p);
   const inSync = p.isr.includes(r.broker);
-  // The new replica of a move has the whole log to copy, so its bar spans that.
+  // The new replica of a move has the leader's whole log to copy, so its bar spans that.
   const arrives = !inSync && rank[p.state] === rank.v;
-  const start = p.log_start ?? 0;
+  const start = p.tier?.local_start ?? p.log_start ?? 0;
   const filled = arrives ? Math.min(1, Math.max(0, (r.log_end ?? 0) - start) / (end - start || 1)) : place(r.log_end);
   return (
     <div class={`replica ${inSync || arrives ? '' : 'outside'} ${leader ? 'leads' : ''}`}>

@@ -44,7 +44,16 @@ function Replicas({ topic: { states } }: { topic: TopicView }) {
   );
 }
 
-function columns(): Column<TopicView>[] {
+const isTiered = (topic: TopicView) => typeof topic.tier_bytes === 'number';
+
+function columns(withTiers: boolean): Column<TopicView>[] {
+  const inStore: Column<TopicView> = {
+    id: 'store',
+    title: t('inStore'),
+    value: (r) => r.tier_bytes ?? null,
+    show: (r) => (isTiered(r) ? bytes(r.tier_bytes ?? null) : ''),
+    number: true,
+  };
   return [
     {
       id: 'name',
@@ -82,7 +91,14 @@ function columns(): Column<TopicView>[] {
       number: true,
     },
     { id: 'records', title: t('records'), value: (r) => r.records, show: (r) => int(r.records), number: true },
-    { id: 'size', title: t('size'), value: (r) => r.size_bytes, show: (r) => bytes(r.size_bytes), number: true },
+    {
+      id: 'size',
+      title: t(withTiers ? 'onDisk' : 'size'),
+      value: (r) => r.size_bytes,
+      show: (r) => bytes(r.size_bytes),
+      number: true,
+    },
+    ...(withTiers ? [inStore] : []),
     { id: 'retention', title: t('retention'), value: (r) => r.retention_ms, show: retention, minor: true },
     { id: 'cleanup', title: t('cleanup'), value: (r) => r.cleanup_policy, minor: true },
     {
@@ -122,7 +138,7 @@ export function Topics() {
           id=""
           label={t('topics')}
           rows={rows}
-          columns={columns()}
+          columns={columns(rows.some(isTiered))}
           rowKey={(r) => r.name}
           href={(r) => `/topics/${encodeURIComponent(r.name)}`}
           tools={<QueryCheck name="internal" label={t('showInternal')} />}
@@ -152,6 +168,7 @@ function Partitions({ topic, partitions }: { topic: TopicView; partitions: Parti
     p.state === 'l' ? unknown : p.leader,
     `${p.isr.length}/${p.replicas.length}`,
     int(p.log_start),
+    ...(isTiered(topic) ? [int(p.tier?.local_start ?? null)] : []),
     int(p.last_stable),
     int(p.high_watermark),
   ]);
@@ -160,7 +177,15 @@ function Partitions({ topic, partitions }: { topic: TopicView; partitions: Parti
     <Panel title={t('partitions')} side={<a href={replicas}>{t('replication')}</a>}>
       <Figures
         label={t('partitions')}
-        head={['#', t('leader'), t('isr'), t('startOffset'), t('lastStableOffset'), t('endOffset')]}
+        head={[
+          '#',
+          t('leader'),
+          t('isr'),
+          t('startOffset'),
+          ...(isTiered(topic) ? [t('localStart')] : []),
+          t('lastStableOffset'),
+          t('endOffset'),
+        ]}
         rows={rows}
       />
       {rows.length < ranked.length && (
@@ -177,9 +202,22 @@ function Topic({ topic }: { topic: TopicView }) {
   const partitions = store.list<PartitionView>(topic.name + '/');
   const [emptied, setEmptied] = useState(0);
   const now = store.get<{ time_ms: number }>('meta')?.time_ms ?? Date.now();
+  const toUpload = partitions.reduce((sum, p) => sum + (p.tier?.copy_lag_bytes ?? 0), 0);
+  const sizes: [string, ComponentChildren][] = isTiered(topic)
+    ? [
+        [
+          t('onDisk'),
+          <>
+            {bytes(topic.size_bytes)}
+            <small class="muted">{t('toUpload', { n: bytes(toUpload) })}</small>
+          </>,
+        ],
+        [t('inStore'), bytes(topic.tier_bytes ?? null)],
+      ]
+    : [[t('size'), bytes(topic.size_bytes)]];
   const facts: [string, ComponentChildren][] = [
     [t('records'), int(topic.records)],
-    [t('size'), bytes(topic.size_bytes)],
+    ...sizes,
     [t('inRate'), byteRate(topic.bytes_in_rate)],
     [t('partitions'), int(topic.partitions)],
     [t('factor'), int(topic.replication_factor)],

@@ -26,6 +26,10 @@ export const en = {
   emptyTopicText:
     '{n|record|records} will be deleted for good, whether read or not. Records that arrive from now on stay.',
   nothingToDelete: 'There are no records to delete.',
+  onDisk: 'On disk',
+  inStore: 'In the store',
+  toUpload: '{n} to upload',
+  localStart: 'Local start',
   startOffset: 'Start',
   newStartOffset: 'New start',
   lastStableOffset: 'Last stable',
