@@ -341,6 +341,7 @@ class Drill {
   /// Unless the operator has chosen its length, the outage lasts until the diagnosis names it.
   Status hold_without_store(StoreCheck& check, const std::string& what) {
     const int64_t until = watch_.ms() + *report_.hold_ms;
+    check.start_old_reader();
     TRY(await(kNoLimit, "fault", what, [&] {
       check.is_diagnosed();
       return stopping() || watch_.ms() >= until;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_fields.h"
+#include "tools/admin/client/consumer.h"
 #include "tools/admin/client/route_call.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/topic_tiers.h"
@@ -32,7 +33,11 @@ client::ClientOptions without_patience(client::ClientOptions options) {
 }  // namespace
 
 StoreCheck::StoreCheck(client::ClientOptions options, std::string topic, const Load& load, const Stopwatch& watch)
-    : client_(without_patience(std::move(options))), tp_{std::move(topic), 0}, load_(load), watch_(watch) {}
+    : options_(std::move(options)),
+      client_(without_patience(options_)),
+      tp_{std::move(topic), 0},
+      load_(load),
+      watch_(watch) {}
 
 bool StoreCheck::is_due() {
   if (watch_.ms() < due_ms_) return false;
@@ -46,27 +51,35 @@ bool StoreCheck::has_old_records() {
   const auto* found = tiers ? tiers->find(tp_.partition) : nullptr;
   if (found == nullptr) return false;
   if (!first_tier_end_) first_tier_end_ = found->tier.end;
-  if (found->tier.local_start <= first_tier_end_) return false;
-  wanted_ = first_tier_end_;
-  old_reader_.assign(tp_, *wanted_);
-  return true;
+  return found->tier.local_start > first_tier_end_;
 }
 
-void StoreCheck::read_old() {
-  if (!began_ms_) began_ms_ = watch_.ms();
-  if (!wanted_ || read_ms_ || problem) return;
-  const auto count = old_reader_.poll([this](const TopicPartition&, const wire::RecordView& record) {
-    if (record.offset != wanted_)
-      problem = fmt::format("a reader of old records asked for offset {}, and got {}", *wanted_, record.offset);
-    read_ms_ = watch_.ms();
-    return false;
-  });
-  if (count.code() == ErrorCode::offset_out_of_range)
-    problem = "a reader of old records was told to skip them: " + manage::explain(count.error());
+void StoreCheck::start_old_reader() {
+  began_ms_ = watch_.ms();
+  old_read_ = std::async(std::launch::async, [this, offset = first_tier_end_.value_or(0)] { return read_old(offset); });
+}
+
+Result<int64_t> StoreCheck::read_old(Offset offset) {
+  client::ClientOptions options = options_;
+  options.stop = &ends_;
+  options.retry_pause_ms_max = 200;
+  client::Client client(std::move(options));
+  client::Consumer consumer(client, {.read_committed = false});
+  consumer.assign(tp_, offset);
+  std::optional<Offset> got;
+  while (!got && !ends_) {
+    const auto count = consumer.poll([&](const TopicPartition&, const wire::RecordView& record) {
+      got = record.offset;
+      return false;
+    });
+    if (!count && !error_is_retriable(count.code())) return count.error();
+  }
+  if (got == offset) return watch_.ms();
+  return manage::failed(fmt::format("it asked for offset {}, and got {}", offset, got.value_or(kNoOffset)));
 }
 
 bool StoreCheck::is_diagnosed() {
-  read_old();
+  last_look_ms_ = watch_.ms();
   if (is_diagnosed_ || !is_due()) return is_diagnosed_;
   const auto body = client::call_route(client_, "", {"GET", "/v1/health"});
   const auto diagnosis = body ? JsonFields::parse<DiagnosedProblems>(*body) : DiagnosedProblems();
@@ -74,13 +87,12 @@ bool StoreCheck::is_diagnosed() {
   const auto found = std::ranges::find(diagnosis->problems, "store_failing", &DiagnosedProblems::Problem::kind);
   is_diagnosed_ = found != diagnosis->problems.end();
   if (is_diagnosed_)
-    notes.push_back(fmt::format("after {} s, `weir health` said: {}", (watch_.ms() - began_ms_.value_or(0)) / 1000,
-                                found->message));
+    notes.push_back(
+        fmt::format("after {} s, `weir health` said: {}", (watch_.ms() - began_ms_) / 1000, found->message));
   return is_diagnosed_;
 }
 
 bool StoreCheck::serves_recent() {
-  read_old();
   const std::vector<Offset> read = load_.workload.read_up_to();
   if (!recent_since_ms_) {
     recent_since_ms_ = watch_.ms();
@@ -92,13 +104,15 @@ bool StoreCheck::serves_recent() {
 }
 
 bool StoreCheck::has_read_old() {
-  const bool had_read = read_ms_.has_value();
-  read_old();
-  if (read_ms_ && !problem)
-    notes.push_back(had_read ? "a reader of old records got them from a node's cache, so its wait was not checked"
-                             : fmt::format("a reader of old records waited for {} s, and then continued at its offset",
-                                           (*read_ms_ - began_ms_.value_or(0)) / 1000));
-  return read_ms_ || problem;
+  if (old_read_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return false;
+  if (const Result<int64_t> read_ms = old_read_.get(); !read_ms)
+    problem = "a reader of old records did not wait for them: " + manage::explain(read_ms.error());
+  else if (*read_ms < last_look_ms_)
+    notes.emplace_back("a reader of old records got them from a node's cache, so its wait was not checked");
+  else
+    notes.push_back(fmt::format("a reader of old records waited for {} s, and then continued at its offset",
+                                (*read_ms - began_ms_) / 1000));
+  return true;
 }
 
 }  // namespace weir::drill

@@ -1,9 +1,11 @@
 #pragma once
+#include <atomic>
+#include <future>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "tools/admin/client/consumer.h"
+#include "tools/admin/client/client.h"
 #include "tools/drill/load.h"
 
 namespace weir::drill {
@@ -13,11 +15,12 @@ namespace weir::drill {
 class StoreCheck {
  public:
   StoreCheck(client::ClientOptions options, std::string topic, const Load& load, const Stopwatch& watch);
+  ~StoreCheck() { ends_ = true; }
 
   /// Before the outage: whether records have left the disks that no reader can have brought into a cache.
   bool has_old_records();
-  /// During the outage. Any of these keeps the old reader trying.
-  void read_old();
+  /// During the outage.
+  void start_old_reader();
   bool is_diagnosed();
   bool serves_recent();
   /// After the outage.
@@ -29,17 +32,21 @@ class StoreCheck {
 
  private:
   bool is_due();
+  /// Returns when it got the record. It has a thread of its own, because a node holds such a fetch for seconds.
+  Result<int64_t> read_old(Offset offset);
 
+  const client::ClientOptions options_;
   client::Client client_;
-  client::Consumer old_reader_{client_, {.max_wait_ms = 50, .read_committed = false}};
   const TopicPartition tp_;
   const Load& load_;
   const Stopwatch& watch_;
-  std::optional<Offset> first_tier_end_, wanted_;
-  std::optional<int64_t> began_ms_, read_ms_, recent_since_ms_;
+  std::optional<Offset> first_tier_end_;
+  std::optional<int64_t> recent_since_ms_;
   std::vector<Offset> recent_from_;
-  int64_t due_ms_ = 0;
+  int64_t due_ms_ = 0, began_ms_ = 0, last_look_ms_ = 0;
   bool is_diagnosed_ = false;
+  std::atomic<bool> ends_ = false;
+  std::future<Result<int64_t>> old_read_;  // last, so that its thread ends first
 };
 
 }  // namespace weir::drill
