@@ -26,7 +26,8 @@ void LogSetImpl::tell(const DiskSpace::Change& change) {
     WEIR_ERROR(
         "{}: {} MiB free, less than weir.free.bytes.floor ({} MiB): produces are refused (KAFKA_STORAGE_ERROR), reads "
         "go on. Make room: delete topics or "
-        "lower retention.ms or retention.bytes, remove other files, or enlarge the disk; no restart is needed",
+        "lower retention.ms or retention.bytes, remove other files, or enlarge the disk; no restart is needed. "
+        "If topics are tiered, first see whether `weir health` names their store",
         options_.dir, space_.free_bytes() >> 20, options_.free_bytes_floor >> 20);
   }
   if (change.accepts_again)
@@ -88,7 +89,8 @@ void LogSetImpl::note_full(const Error& error) {
     WEIR_ERROR(
         "{}: the disk is full ({}): records and commits are refused (KAFKA_STORAGE_ERROR), and nothing acknowledged is "
         "lost. Make room: delete topics or records, lower retention.ms or retention.bytes, remove other files, or "
-        "enlarge the disk; no restart is needed",
+        "enlarge the disk; no restart is needed. If topics are tiered, first see whether `weir health` names their "
+        "store",
         options_.dir, error.message());
   }
   tell(change);

@@ -170,7 +170,8 @@ void add_store_problem(const Facts& f, ProblemList& out) {
   for (const BrokerId node : nodes) {
     const service::Finding* found = finding_of_node(f, "store_failing", node);
     p.since_ms = std::min(p.since_ms.value_or(INT64_MAX), found->since_ms);
-    if (found->effect == "unreadable") p.effect = found->effect;
+    if (p.effect != "unreadable" && (found->effect == "unreadable" || found->effect == "features_wait"))
+      p.effect = found->effect;
   }
 }
 

@@ -64,7 +64,9 @@ ReplicaFigures figures_of(Services& node, replication::Partition& partition, con
   if (view.leads && partition.log().config().cleanup_delete) out.retention_ms = partition.log().config().retention_ms;
   if (const replication::TierPtr& tier = partition.tier()) {
     out.local_start = partition.local_start_offset();
-    if (view.leads) out.copy_lag_bytes = static_cast<int64_t>(partition.log().bytes_from(tier->end));
+    const auto waiting = static_cast<int64_t>(partition.log().bytes_from(tier->end));
+    if (view.leads) out.copy_lag_bytes = waiting;
+    out.trimmed_bytes = tier->end_position + waiting - out.size_bytes;
   }
   if (const auto progress = node.logs.compaction_progress(partition.tp())) {
     out.compacted_to = progress->compacted_to;
@@ -168,11 +170,13 @@ void OwnLists::read_replica(const TopicPartition& tp) {
 }
 
 void OwnLists::set_rates(const TopicPartition& tp, const ReplicaFigures* before, ReplicaFigures& now) {
-  const auto counters = [](const ReplicaFigures& r) { return Counters{r.log_end, r.size_bytes, r.bytes_out}; };
+  const auto counters = [](const ReplicaFigures& r) {
+    return Counters{r.log_end, r.trimmed_bytes + r.size_bytes, r.bytes_out};
+  };
   const int64_t now_ms = node_.runtime.now().ns / 1'000'000;
   now.records_in_rate = now.bytes_in_rate = now.bytes_out_rate = 0;
   if (!traffic_.contains(tp)) {
-    const Counters quiet = before ? counters(*before) : Counters{now.disk_start(), 0, 0};
+    const Counters quiet = before ? counters(*before) : Counters{now.disk_start(), now.trimmed_bytes, 0};
     if (quiet == counters(now) || (!before && ticked_rounds_ < 2)) return;
     traffic_[tp].window.add(quiet, now_ms - RateWindow<Counters>::kSpanMs);
   }

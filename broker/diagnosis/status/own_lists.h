@@ -33,7 +33,7 @@ class OwnLists {
  private:
   /// Above it: the partitions of the groups' topic. Below it: those of the share groups' topic.
   static constexpr int32_t kFindingsPart = -1;
-  using Counters = std::array<int64_t, 3>;  // the log's end and size, and the bytes sent
+  using Counters = std::array<int64_t, 3>;  // the log's end, its size with what was trimmed, and the bytes sent
   using PartVersion = std::array<int64_t, 3>;
   struct Traffic {
     RateWindow<Counters> window;

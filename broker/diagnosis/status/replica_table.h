@@ -22,7 +22,8 @@ struct ReplicaFigures : NodeState::PartitionState {
   int64_t usual_hold_ms = 0;  // The last committed transactions usually held the offset back this long.
   Offset compacted_to = kNoOffset;
   int64_t dirty_bytes = 0;
-  int64_t change = 0;  // its number in the ChangeLog
+  int64_t trimmed_bytes = 0;  // that its tier has had, and that are no longer on this disk
+  int64_t change = 0;         // its number in the ChangeLog
 
   bool operator==(const ReplicaFigures&) const = default;
   /// Where the log on this node's disk starts.

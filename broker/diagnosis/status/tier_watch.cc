@@ -74,7 +74,9 @@ void TierWatch::add_store(const TierFacts& f, std::vector<service::Finding>& out
                  .subject = self,
                  .detail = trouble->why,
                  .since_ms = wall_time_of(f, trouble->since) / 1000 * 1000,
-                 .effect = holds_records && read_failed_at_ >= trouble->since ? "unreadable" : ""});
+                 .effect = holds_records && read_failed_at_ >= trouble->since ? "unreadable"
+                           : f.image.tiers.empty()                            ? "features_wait"
+                                                                              : ""});
 }
 
 void TierWatch::add_backlog(const TierFacts& f, std::vector<service::Finding>& out) {
