@@ -154,9 +154,13 @@ export function Topics() {
 
 const isHeld = (p: PartitionView) => p.last_stable !== p.high_watermark;
 const partitionsShown = 12;
+/** A partition fills one object while the last is on its way. */
+const usualUploadBytes = 16 << 20;
 
 function Partitions({ topic, partitions }: { topic: TopicView; partitions: PartitionView[] }) {
   const [all, setAll] = useState(false);
+  // The panel has room for three offsets.
+  const showsStable = !isTiered(topic) || partitions.some((p) => p.transactions.length > 0);
   // Those in trouble must not be among the ones that are left out.
   const ranked = [...partitions].sort((a, b) => +(a.state === 'o') - +(b.state === 'o') || a.partition - b.partition);
   const rows = (all ? ranked : ranked.slice(0, partitionsShown)).map((p) => [
@@ -169,7 +173,7 @@ function Partitions({ topic, partitions }: { topic: TopicView; partitions: Parti
     `${p.isr.length}/${p.replicas.length}`,
     int(p.log_start),
     ...(isTiered(topic) ? [int(p.tier?.local_start ?? null)] : []),
-    int(p.last_stable),
+    ...(showsStable ? [int(p.last_stable)] : []),
     int(p.high_watermark),
   ]);
   const replicas = api`/replication?q=${topic.name + '-'}` + (topic.internal ? '&internal=1' : '');
@@ -183,7 +187,7 @@ function Partitions({ topic, partitions }: { topic: TopicView; partitions: Parti
           t('isr'),
           t('startOffset'),
           ...(isTiered(topic) ? [t('localStart')] : []),
-          t('lastStableOffset'),
+          ...(showsStable ? [t('lastStableOffset')] : []),
           t('endOffset'),
         ]}
         rows={rows}
@@ -209,7 +213,9 @@ function Topic({ topic }: { topic: TopicView }) {
           t('onDisk'),
           <>
             {bytes(topic.size_bytes)}
-            <small class="muted">{t('toUpload', { n: bytes(toUpload) })}</small>
+            {toUpload > usualUploadBytes * topic.partitions && (
+              <small class="muted">{t('toUpload', { n: bytes(toUpload) })}</small>
+            )}
           </>,
         ],
         [t('inStore'), bytes(topic.tier_bytes ?? null)],
@@ -250,7 +256,7 @@ function Topic({ topic }: { topic: TopicView }) {
             </div>
           ))}
         </dl>
-        <TopicTrends topic={topic.name} />
+        <TopicTrends topic={topic.name} tiered={isTiered(topic)} />
         <div class="topic-records">
           {mayOn(topic, 'Read') ? (
             <Records

@@ -71,7 +71,7 @@ function Trends({ trends }: { trends: Trend[] }) {
   );
 }
 
-export function TopicTrends({ topic }: { topic: string }) {
+export function TopicTrends({ topic, tiered }: { topic: string; tiered: boolean }) {
   const of = `{topic=${JSON.stringify(topic)}}`;
   const trends: Trend[] = [
     ['logWrites', `sum(max by (partition) (rate(weir_partition_high_watermark${of}[])))`, 'trendRecords'],
@@ -82,7 +82,7 @@ export function TopicTrends({ topic }: { topic: string }) {
       'trendByGroup',
       { whole: true },
     ],
-    ['size', `sum(max by (partition) (weir_replica_size_bytes${of}))`],
+    [tiered ? 'onDisk' : 'size', `sum(max by (partition) (weir_replica_size_bytes${of}))`],
   ];
   return <Trends trends={trends} />;
 }
