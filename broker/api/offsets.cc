@@ -76,7 +76,8 @@ void list_one(const ApiRequest& request, const wire::ListOffsetsRequest& body, c
     case kLatestTiered:
       return tier && tier->start < tier->end ? answer(tier->end - 1, -1, tier->last_epoch) : answer(-1, -1, -1);
     case kEarliestPendingUpload:
-      return tier ? answer_offset(tier->end) : answer(-1, -1, -1);
+      // As in Kafka, the offset must be that of a record which the client may read.
+      return tier && tier->end < end ? answer_offset(tier->end) : answer(-1, -1, -1);
     default:
       break;
   }
