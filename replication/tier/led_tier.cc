@@ -182,7 +182,10 @@ void LedTier::offset_of_max_timestamp(TimeDone done, Reader reader) {
 }
 
 bool LedTier::awaits_uploads() const {
-  const uint64_t objects = c_.env.logs.is_nearly_full() ? 1 : kObjectsBeforePause;
+  const bool is_nearly_full = c_.env.logs.is_nearly_full();
+  // A mirror's source does not wait, so the copy goes on while the disk has room.
+  if (!is_nearly_full && c_.replica.copy_mark().starts_with(kMirrorMark)) return false;
+  const uint64_t objects = is_nearly_full ? 1 : kObjectsBeforePause;
   return c_.replica.tier_settings().copies && uploader_.waiting_bytes() > objects * c_.env.object_bytes;
 }
 

@@ -81,7 +81,8 @@ CopyProgress PartitionCopy::progress() const {
     out.detail = "the source does not respond";
   } else if (need_ == Need::nothing && now - turn_at_ >= kFailoverGrace) {
     out.trouble = CopyTrouble::local;
-    out.detail = "this cluster does not commit what was copied or found";
+    out.detail = awaits_uploads_ ? "its disk here is nearly full, and the store does not take its records"
+                                 : "this cluster does not commit what was copied or found";
   } else if (source_stable_ <= out.copied && std::max(own.last_stable_offset(), source_start_) < source_stable_ &&
              complete) {
     out.trouble = CopyTrouble::unsettled;
@@ -97,6 +98,7 @@ void PartitionCopy::check_invariants() const {
   CHECK(placed || (!following_ && !comparison_), "what one leader has proven ends with it", tp_.topic);
   CHECK(trouble_ != CopyTrouble::diverged || need_ == Need::help, "a copy that differs has stopped", tp_.topic);
   CHECK(!settling_ || need_ == Need::nothing, "a copy asks for nothing before its log is committed", tp_.topic);
+  CHECK(!awaits_uploads_ || need_ == Need::nothing, "a copy that waits for uploads asks for nothing", tp_.topic);
   if (need_ == Need::records) {
     CHECK(following_ && !comparison_, "a copy fetches records only after its comparison", tp_.topic);
     CHECK(next_ >= own_end_, "a copy fetches no record twice", next_, own_end_);
@@ -119,7 +121,7 @@ void PartitionCopy::leave(Need need) {
   attempt_.renew();
   leader_ = kNoBroker;
   comparison_.reset();
-  settling_ = following_ = raising_ = false;
+  settling_ = following_ = raising_ = awaits_uploads_ = false;
   enter(need);
   changed_ = nullptr;
 }
@@ -166,6 +168,9 @@ void PartitionCopy::tick(MonoTime heard_at) {
     // Without this wait, each attempt would add to what cannot be committed.
     settling_ = false;
     enter(Need::bounds);
+  } else if (awaits_uploads_ && !own->awaits_uploads()) {
+    awaits_uploads_ = false;
+    enter(Need::records);
   } else if (need_ == Need::records && now - turn_at_ >= kProbeAfter) {
     // Either the session prefers other partitions, or the log ends with a hole.
     hole_end_ = source_end_;
@@ -322,6 +327,9 @@ void PartitionCopy::on_fetched(const wire::FetchResponse::PartitionData& data, M
     goal_ = source_end_;
     goal_at_ = asked_at;
   }
+  // A source that is faster than the store would fill the disk, which then refuses all producers.
+  awaits_uploads_ = replica()->awaits_uploads();
+  if (awaits_uploads_) enter(Need::nothing);
   follow_start();
 }
 

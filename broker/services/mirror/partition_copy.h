@@ -121,6 +121,7 @@ class PartitionCopy {
   std::optional<Comparison> comparison_;
   OrphanedTxns orphans_;
   bool settling_ = false, following_ = false, raising_ = false;
+  bool awaits_uploads_ = false;  // its tier has to make room first
   bool just_compared_ = false, doubted_ = false;
   Offset hole_end_ = 0;  // the probes ask whether the source has nothing from next_ up to here
   int barren_probes_ = 0;
