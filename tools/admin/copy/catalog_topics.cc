@@ -7,6 +7,7 @@
 #include "base/config/config.h"
 #include "base/text/shortened.h"
 #include "base/util/copy_mark.h"
+#include "base/util/own_topics.h"
 #include "base/wire/messages/describe_cluster.h"
 #include "tools/admin/copy/bulk_requests.h"
 #include "tools/admin/manage/quantities.h"
@@ -15,6 +16,7 @@ namespace weir::copy {
 namespace {
 
 constexpr const char *kMinIsrKey = "min.insync.replicas", *kTimeLimitKey = "message.timestamp.difference.max.ms";
+constexpr const char *kTieredKey = "remote.storage.enable", *kNoUploadsKey = "remote.log.copy.disable";
 
 /// The other defaults tune a cluster's machines, so each cluster keeps its own.
 bool decides_on_records(std::string_view key) {
@@ -40,6 +42,26 @@ void translate_time_limit(manage::SettingValues& values) {
   const auto both = values.extract(kTimeLimitKey);
   for (const char* key : {"message.timestamp.before.max.ms", "message.timestamp.after.max.ms"})
     if (both && setting_number(values, key).value_or(INT64_MAX) == INT64_MAX) values[key] = both.mapped();
+}
+
+bool is_tier_setting(std::string_view key) { return key.starts_with("remote.") || key.starts_with("local.retention."); }
+
+bool is_true_in(const manage::SettingValues& values, const std::string& key) {
+  return values.contains(key) && values.at(key) == "true";
+}
+
+/// Removes what would get a tiered topic refused, or keep its copy from tiering. Returns the reason, if it has.
+std::optional<std::string> adapt_tiering(const std::string& name, manage::SettingValues& values) {
+  if (!is_true_in(values, kTieredKey)) return std::nullopt;
+  // Up to release 0.5.0, any topic could have the setting.
+  const auto policy = values.find("cleanup.policy");
+  if (is_internal_topic(name) || (policy != values.end() && policy->second.find("compact") != std::string::npos)) {
+    values.erase(kTieredKey);
+    return fmt::format("{} is left out, because compacted and internal topics cannot be tiered", kTieredKey);
+  }
+  if (!is_true_in(values, kNoUploadsKey)) return std::nullopt;
+  values.erase(kNoUploadsKey);
+  return fmt::format("{} is left out, because the whole tier would stay on the disks here", kNoUploadsKey);
 }
 
 }  // namespace
@@ -167,6 +189,7 @@ Topic adapt_topic(const std::string& name, const Topic& original, const Destinat
   manage::SettingValues effective = original.settings;
   effective.insert(original.inherited.begin(), original.inherited.end());
   translate_time_limit(effective);
+  if (auto reason = adapt_tiering(name, effective)) note(std::move(*reason));
   const auto min_isr = setting_number(effective, kMinIsrKey);
   std::vector<std::string> pinned;
   for (const auto& [key, value] : adapt_settings(manage::Resource::topic, name, effective, notes)) {
@@ -195,10 +218,14 @@ Status apply_settings(client::Client& client, const Topics& current, const Topic
   for (const auto& [name, topic] : current) {
     const auto found = wanted.find(name);
     if (found == wanted.end()) continue;
+    // Turning a tier off would delete records that the original still has.
+    const bool keeps_tier = is_true_in(topic.settings, kTieredKey) && !is_true_in(found->second.settings, kTieredKey);
+    const auto follows = [&](const std::string& key) { return !keeps_tier || !is_tier_setting(key); };
     for (const auto& [key, value] : found->second.settings)
-      if (!topic.settings.contains(key) || topic.settings.at(key) != value) edits[name].set[key] = value;
+      if ((!topic.settings.contains(key) || topic.settings.at(key) != value) && follows(key))
+        edits[name].set[key] = value;
     for (const auto& [key, value] : topic.settings)
-      if (!found->second.settings.contains(key) && !is_throttle(key)) edits[name].unset.push_back(key);
+      if (!found->second.settings.contains(key) && !is_throttle(key) && follows(key)) edits[name].unset.push_back(key);
   }
   TRY_ASSIGN(const Failures failures, alter_many(client, manage::Resource::topic, edits));
   for (const auto& [name, error] : failures)

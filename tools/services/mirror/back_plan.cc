@@ -444,6 +444,7 @@ void review_aborts(const std::vector<manage::Transaction>& open, copy::Review& r
 manage::NewTopic topic_for_source(const std::string& name, const copy::Topic& here, int32_t replicas) {
   manage::SettingValues settings = here.settings;
   std::erase_if(settings, [](const auto& s) { return s.first.starts_with("weir.") || s.first.ends_with(".replicas"); });
+  settings.erase("remote.storage.enable");  // a Kafka without tiered storage would refuse the topic
   for (const char* key : {"cleanup.policy", "retention.ms", "retention.bytes", "message.timestamp.type"})
     settings[key] = text_setting(here, key);
   return {name, here.partitions, replicas, std::move(settings)};

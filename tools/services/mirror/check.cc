@@ -1,6 +1,7 @@
 #include "tools/services/mirror/check.h"
 
 #include <array>
+#include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -124,19 +125,26 @@ class MoveCheck {
            "the source has the topic of a schema registry; --registry URL copies the schemas into Weir's own");
     TRY_ASSIGN(topics_, copy::read_topics(source_, pattern_, out_.notes));
     copy::Destination destination = copy::destination_with({});
+    bool has_store = false;
     if (local_) {
       TRY_ASSIGN(destination, copy::read_destination(*local_));
       TRY(check_names());
+      const auto settings = copy::read_node_settings(*local_);
+      has_store = settings && settings->contains("weir.remote.storage") && !settings->at("weir.remote.storage").empty();
     }
     if (topics_.size() > kMirrorTopicsMax)
       note(blocks, "topic", "",
            fmt::format("a mirror has at most {} topics; divide them with --topics", kMirrorTopicsMax));
     for (auto& [name, topic] : topics_) {
-      out_.topics.push_back(
-          {name, topic.partitions, copy::adapt_topic(name, topic, destination, out_.notes).replication_factor});
-      if (topic.settings["remote.storage.enable"] == "true")
+      copy::Topic adapted = copy::adapt_topic(name, topic, destination, out_.notes);
+      out_.topics.push_back({name, topic.partitions, adapted.replication_factor});
+      const bool is_tiered = adapted.settings["remote.storage.enable"] == "true";
+      if (is_tiered && has_store) tiered_here_.insert(name);
+      if (is_tiered)
         note(differs, "topic", name,
-             "its records in tiered storage are copied to local disks, too; the sizes leave them out");
+             has_store ? "it is tiered here, too; the sizes leave out its records in the source's tiered storage"
+                       : "without weir.remote.storage here, its records in tiered storage are copied to the disks; the "
+                         "sizes leave them out");
       if (name == "metrics")
         note(differs, "topic", name,
              "Weir reads this topic as metrics, and can store none in it before the cutover; weir.series.topics names "
@@ -232,10 +240,12 @@ class MoveCheck {
     if (!local_) return {};
     TRY_ASSIGN(DiskUse here, disk_use_of(*local_));
     out_.free_bytes = here.free_bytes;
-    int64_t needed = *out_.disk_bytes;
-    for (const CheckedTopic& topic : out_.topics)
+    int64_t needed = 0;
+    for (const CheckedTopic& topic : out_.topics) {
+      if (tiered_here_.contains(topic.name)) continue;  // a disk that is nearly full gives its records to the store
       for (PartitionId p = 0; p < topic.partitions; ++p)
-        needed -= here.bytes[{topic.name, p}] * topic.replication_factor;
+        needed += (there.bytes[{topic.name, p}] - here.bytes[{topic.name, p}]) * topic.replication_factor;
+    }
     if (here.free_bytes && needed > *here.free_bytes) {
       note(blocks, "cluster", "",
            fmt::format("the copy needs {}, but the nodes here have {} free; add disks, or choose fewer topics",
@@ -362,6 +372,7 @@ class MoveCheck {
   const bool allow_public_;
   std::set<std::string> unasked_;  // the source's other topics
   copy::Topics topics_;
+  std::set<std::string> tiered_here_;
   CheckReport out_;
 };
 

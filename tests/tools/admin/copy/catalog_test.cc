@@ -43,6 +43,19 @@ TEST(Catalog, ATopicOfASingleNodeGetsTheSafetyOfACluster) {
   EXPECT_TRUE(made.settings.empty());
 }
 
+TEST(Catalog, NoSettingOfTiersKeepsATopicFromBeingCopied) {
+  Notes notes;
+  const auto adapted = [&](const char* key, const char* value) {
+    const Topic original{
+        .partitions = 1, .replication_factor = 1, .settings = {{"remote.storage.enable", "true"}, {key, value}}};
+    return adapt_topic("t", original, destination_with({}), notes).settings;
+  };
+  EXPECT_EQ(adapted("local.retention.ms", "5").size(), 2U);
+  EXPECT_EQ(adapted("cleanup.policy", "compact"), (SettingValues{{"cleanup.policy", "compact"}}));
+  EXPECT_EQ(adapted("remote.log.copy.disable", "true"), (SettingValues{{"remote.storage.enable", "true"}}));
+  EXPECT_EQ(notes.size(), 2U);
+}
+
 auth::Acl acl_on(const std::string& name) {
   return {auth::ResourceType::topic, auth::Pattern::literal, name, "User:a", "*",
           auth::Operation::all,      auth::Effect::allow};
