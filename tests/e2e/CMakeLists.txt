@@ -148,6 +148,11 @@ weir_e2e(evolution interop 300 evolution_test.py)
 weir_e2e(formats e2e 240 formats_test.py)
 weir_e2e(protobuf e2e 240 protobuf_test.py)
 weir_e2e(backup_s3 full 400 backup_s3_test.py)
+weir_e2e(tier e2e 300 tier_test.py)
+weir_e2e(tier_s3 full 1200 tier_s3_test.py)
+weir_e2e(tier_copies full 600 tier_copies_test.py)
+weir_e2e(tier_keys full 400 tier_keys_test.py)
+weir_e2e(tier_kafka full 600 tier_kafka_test.py)
 weir_e2e(part_files interop 300 part_files_test.py)
 weir_e2e(part_files_full full 1800 part_files_test.py --full)
 weir_e2e(cassandra full 900 cassandra_test.py)
@@ -187,7 +192,7 @@ weir_e2e(image full 900 ../packaging/image_test.py)
 
 # Whole systems on the JVM keep a core busy each. The tests with a disk of their own sync all file systems.
 set_tests_properties(e2e.java e2e.streams e2e.exactly_once e2e.streams_protocol e2e.exactly_once_one_node e2e.spark e2e.spark_one_node e2e.flink e2e.connect
-  e2e.storm e2e.lambda e2e.cassandra e2e.parquet_spark
+  e2e.tier_kafka e2e.storm e2e.lambda e2e.cassandra e2e.parquet_spark
   e2e.connect_one_node e2e.mirror_three_nodes e2e.differential e2e.differential_acls e2e.debezium e2e.flink_avro e2e.flink_boundary e2e.flink_handover e2e.from_kafka PROPERTIES RESOURCE_LOCK jvm)
 set_tests_properties(e2e.power_cut e2e.full_disk e2e.jobs_bad_input PROPERTIES RESOURCE_LOCK loop_device)
 set_tests_properties(e2e.packages e2e.systemd e2e.image e2e.chart PROPERTIES RESOURCE_LOCK packaging)  # tools/package stages in the build directory

@@ -30,20 +30,26 @@ def path_of(name):
 
 
 @contextlib.contextmanager
-def seaweed():
+def seaweed(volume_mb=64):
+    """The server has 32 volumes. The keys "reader" and "writer" have fewer rights than the default one."""
     base = free_base()
     names = [f"{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
     for name in [name for name in os.environ if name.startswith("AWS_")]:
         del os.environ[name]
     with tempfile.TemporaryDirectory() as home:
         user = {"name": "test", "credentials": [{"accessKey": "key", "secretKey": "secret"}], "actions": ["Admin"]}
-        Path(home, "s3.json").write_text(json.dumps({"identities": [user]}))
+        others = [{"name": name, "credentials": [{"accessKey": name, "secretKey": "secret"}], "actions": ["Read", "List", *more]}
+                  for name, more in (("reader", []), ("writer", ["Write"]))]
+        Path(home, "s3.json").write_text(json.dumps({"identities": [user, *others]}))
         server = subprocess.Popen([WEED, "server", "-s3", "-dir=.", "-ip=127.0.0.1", "-s3.config=s3.json", "-s3.port.iceberg=0", "-master.telemetry=false",
-                                   "-master.volumeSizeLimitMB=64", "-volume.max=32", *(f"-{name}={base + i}" for i, name in enumerate(names))],
+                                   f"-master.volumeSizeLimitMB={volume_mb}", "-volume.max=32", *(f"-{name}={base + i}" for i, name in enumerate(names))],
                                   cwd=home, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         os.environ.update(AWS_ENDPOINT_URL=f"http://127.0.0.1:{base}", AWS_ACCESS_KEY_ID="key", AWS_SECRET_ACCESS_KEY="secret", no_proxy="127.0.0.1")
         try:
             wait_for("the bucket", 120, lambda: s3("PUT", "") is not None, every=0.5)
+            # After its first object, a new server takes none for 15 seconds, and then creates more volumes.
+            wait_for("an object", 120, lambda: s3("PUT", "/ready", "-d", "yes") is not None, every=0.5)
+            wait_for("more volumes", 120, lambda: len(list(Path(home).glob("vault_*.dat"))) > 1)
             yield server
         finally:
             server.kill()

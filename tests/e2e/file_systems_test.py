@@ -13,9 +13,9 @@ LINES = ("x" * 500_000 + "\n") * 20
 
 
 @contextlib.contextmanager
-def mounted(kind, path):
+def mounted(kind, path, size="96m"):
     path.mkdir()
-    if run(["mount", "-t", kind, "-o", "size=96m", kind, path], check=False).returncode:
+    if run(["mount", "-t", kind, "-o", f"size={size}", kind, path], check=False).returncode:
         skip(f"this user may not mount a {kind}")
     try:
         yield path

@@ -4,15 +4,16 @@ import shutil
 import subprocess
 import tempfile
 
-from clients_test import java
+from clients_test import JARS, java
 from harness import Cluster, free_base, port_open, run, wait_for
 
 
 class RealKafka:
     """A context manager, with `bootstrap` like a Cluster."""
 
-    def __init__(self, settings=None):
+    def __init__(self, settings=None, plugins=None):
         self.settings, self.process = settings or {}, None
+        self.jars = f"{plugins}/*:{JARS}" if plugins else JARS
 
     def __enter__(self):
         self.dir, port = tempfile.mkdtemp(prefix="weir-kafka-"), free_base()
@@ -30,7 +31,7 @@ class RealKafka:
         try:
             run(java("kafka.tools.StorageTool", "format", "-t", "d2Vpci1yZWFsLWthZmthMQ", "-c", properties))
             with open(self.log, "w") as log:
-                self.process = subprocess.Popen(java("kafka.Kafka", properties), stdout=log, stderr=log)
+                self.process = subprocess.Popen(java("kafka.Kafka", properties, jars=self.jars), stdout=log, stderr=log)
             wait_for("Kafka", 120, lambda: port_open(port) or self.process.poll() is not None)
             assert self.process.poll() is None, Cluster.tail(self.log)
         except BaseException:

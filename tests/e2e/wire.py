@@ -431,8 +431,10 @@ def list_offsets(c, topic, partition, timestamp, version=5, isolation=0, leader_
         if version >= 4:
             w.i32(leader_epoch)
         w.i64(timestamp).tags()
-    w.array([topic], lambda t: (w.str(t), w.array([partition], part), w.tags())).tags()
-    r = c.call(LIST_OFFSETS, version, w.done())
+    w.array([topic], lambda t: (w.str(t), w.array([partition], part), w.tags()))
+    if version >= 10:
+        w.i32(20000)  # the timeout
+    r = c.call(LIST_OFFSETS, version, w.tags().done())
     r.i32()
 
     def answer():
