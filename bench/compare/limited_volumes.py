@@ -9,7 +9,7 @@ import functools
 import itertools
 import tempfile
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -109,14 +109,14 @@ def throttled(volumes: Sequence[Volume], limits: Limits) -> Iterator[Path | None
 
 
 @contextlib.contextmanager
-def cluster(peer: str, nodes: int, limits: Limits, mib: int) -> Iterator[tuple[Any, list[Volume]]]:
+def cluster(peer: str, nodes: int, limits: Limits, mib: int, settings: Mapping[str, object] | None = None) -> Iterator[tuple[Any, list[Volume]]]:
     """A running cluster whose nodes each have their log directory on a volume of that size."""
     disk.keep_mounts_private()
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="weir-volumes-")))
         volumes = [stack.enter_context(new_volume(folder / f"volume-{node}", mib)) for node in range(1, nodes + 1)]
         members = stack.enter_context(throttled(volumes, limits))
-        stopped = clusters.start(peer, nodes, {"log.segment.delete.delay.ms": 0})
+        stopped = clusters.start(peer, nodes, {"log.segment.delete.delay.ms": 0, **(settings or {})})
         for node, volume in enumerate(volumes, 1):
             (volume.path / "data").mkdir()
             Path(stopped.dir, f"data-{node}").symlink_to(volume.path / "data")
