@@ -179,6 +179,8 @@ class LogSet {
   virtual void set_compaction_backoff_ms(int64_t) {}
   /// The next tick applies retention, whether or not it is due.
   virtual void hurry_retention() {}
+  /// Call it before a retention other than the log's own raises its start. See early_expiries().
+  virtual void note_expiry(const TopicPartition& /*tp*/, Offset /*start*/) {}
   /// Begins a checkpoint soon. The files of deleted segments stay until there has been one.
   virtual void checkpoint_soon() {}
   /// Writes and syncs everything and marks the shutdown as clean. Nothing may be appended afterwards.

@@ -68,20 +68,31 @@ bool LogSetImpl::clock_is_settled() const {
          clock.doubt_ms() == 0 && clock.unfollowed_step_ms() == 0;
 }
 
+bool LogSetImpl::count_early_expiry(const TopicPartition& tp, const std::optional<ExpiredOnArrival>& expired,
+                                    Offset start) {
+  if (!expired || start <= expired->first_offset) return false;
+  EarlyExpiry& early = early_expiries_[tp];
+  early.records += std::min(start, expired->end_offset) - expired->first_offset;
+  early.timestamp = expired->timestamp;
+  early.last_deletion = runtime_.now();
+  return true;
+}
+
+void LogSetImpl::note_expiry(const TopicPartition& tp, Offset start) {
+  if (const auto log = logs_.find(tp); log != logs_.end())
+    count_early_expiry(tp, find_expired_on_arrival(*log->second), start);
+}
+
 void LogSetImpl::tick_log(PartitionLogImpl& log) {
   if (log.has_ticked(round_)) return;
   const WallMillis now = runtime_.wall_now();
   log.limit_times(now, clock_is_settled());
   const std::optional<ExpiredOnArrival> expired = find_expired_on_arrival(log);
   log.tick(now, round_);
-  if (expired && log.contents().start > expired->first_offset) {
-    EarlyExpiry& early = early_expiries_[log.topic_partition()];
-    early.records += std::min(log.contents().start, expired->end_offset) - expired->first_offset;
-    early.timestamp = expired->timestamp;
-    early.last_deletion = runtime_.now();
-  } else if (const auto early = early_expiries_.find(log.topic_partition());
-             early != early_expiries_.end() && runtime_.now() - early->second.last_deletion > kEarlyExpiryShownFor) {
-    early_expiries_.erase(early);
+  if (!count_early_expiry(log.topic_partition(), expired, log.contents().start)) {
+    const auto early = early_expiries_.find(log.topic_partition());
+    if (early != early_expiries_.end() && runtime_.now() - early->second.last_deletion > kEarlyExpiryShownFor)
+      early_expiries_.erase(early);
   }
   producers_.look_at(log);
   if (const auto blocked = find_blocked_retention(log, runtime_))

@@ -18,6 +18,7 @@
 #include "log/set/producer_expiry.h"
 #include "log/set/state_writer.h"
 #include "log/upkeep/compactor.h"
+#include "log/upkeep/early_expiry.h"
 #include "log/upkeep/scrubber.h"
 #include "log/upkeep/segment_repair.h"
 
@@ -53,6 +54,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   bool make_room(const Error& error) override;
   bool offline() const override { return failure_.has_value(); }
   StorageState storage() const override { return space_.state(); }
+  void note_expiry(const TopicPartition& tp, Offset start) override;
   bool is_nearly_full() const override { return space_.is_nearly_full(); }
   std::optional<MonoTime> write_pending_since() const override { return scheduler_.write_pending_since(); }
   DiskCounts disk_counts() const override { return scheduler_.counts(); }
@@ -163,6 +165,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   void begin_round(bool retention);
   void continue_round();
   void tick_log(PartitionLogImpl& log);
+  /// Returns whether the new start deletes any of these records.
+  bool count_early_expiry(const TopicPartition& tp, const std::optional<ExpiredOnArrival>& expired, Offset start);
   /// Whether the clock has been trusted for so long that a stored time in the future must be wrong.
   bool clock_is_settled() const;
   // disk_health.cc

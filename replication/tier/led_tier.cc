@@ -80,7 +80,9 @@ void LedTier::on_partition_moved() {
 }
 
 void LedTier::on_changed() {
-  c_.tier = c_.replica.tier();
+  const TierPtr before = std::exchange(c_.tier, c_.replica.tier());
+  if (c_.tier->start > std::max(before->start, c_.replica.asked_start()))
+    c_.env.logs.note_expiry(c_.replica.tp(), c_.tier->start);
   step_gap();
   uploader_.on_tier();
   while (!unconfirmed_.empty() && unconfirmed_.begin()->first <= c_.tier->version)

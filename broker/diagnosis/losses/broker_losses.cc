@@ -63,9 +63,8 @@ std::string cause_of_loss(const replication::RecordLoss& loss, BrokerId node, co
     case Cause::store:
       return fmt::format(
           "{} are missing or damaged in the store, and their readers wait. If the bucket has a rule that expires "
-          "objects, remove it. Put the objects back, or let the readers pass with `weir topic truncate {} --partition "
-          "{} "
-          "--before-offset {}`, which also deletes all earlier records.",
+          "objects, remove it. Put the objects back, or let the readers pass with "
+          "`weir topic truncate {} --partition {} --before-offset {}`, which also deletes all earlier records.",
           offsets, loss.tp.topic, loss.tp.partition, loss.offsets.end);
     case Cause::unclean:
       break;

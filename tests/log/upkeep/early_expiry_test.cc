@@ -31,6 +31,15 @@ TEST_F(RecordsOfThePast, AreCountedWhenRetentionDeletesThemAndForgottenLater) {
   EXPECT_TRUE(s_.set->early_expiries().empty());
 }
 
+TEST_F(RecordsOfThePast, AreCountedWhenTheRetentionOfATierDeletesThem) {
+  append({.timestamp = now() / 1000});
+  s_.set->note_expiry(s_.log().topic_partition(), 0);
+  EXPECT_TRUE(s_.set->early_expiries().empty());
+  s_.set->note_expiry(s_.log().topic_partition(), s_.log().log_end_offset());
+  ASSERT_EQ(s_.set->early_expiries().size(), 1U);
+  EXPECT_EQ(s_.set->early_expiries().begin()->second.records, s_.log().log_end_offset());
+}
+
 TEST_F(RecordsOfThePast, DoNotCountIfTheyWereOnlyDelayed) {
   append({.timestamp = now() - 60'000});
   wait_until_all_are_deleted();
