@@ -69,6 +69,12 @@ void StoreAccess::confirm(Result<T> result, const Done<T>& done) {
   });
 }
 
+template <class T>
+void StoreAccess::after_marker(const Done<T>& done, const std::function<void()>& call) {
+  if (!store_ || !store_->is_folder()) return call();
+  confirm<void>({}, [done, call](const Status& seen) { seen ? call() : done(seen.error()); });
+}
+
 void StoreAccess::put_unchecked(const std::string& name, const BufferChain& bytes, const Done<void>& done) {
   const auto start = [this, name, bytes](Done<void> ended) { store_->put(name, bytes, std::move(ended)); };
   submit<void>(StoreCall::put, start, [this, size = chain_size(bytes), done](const Status& stored) {
@@ -79,8 +85,7 @@ void StoreAccess::put_unchecked(const std::string& name, const BufferChain& byte
 
 void StoreAccess::put(const std::string& name, const BufferChain& bytes, const Done<void>& done) {
   if (!store_ || !store_->is_folder()) return put_unchecked(name, bytes, done);
-  confirm<void>({}, [this, name, bytes, done](const Status& seen) {
-    if (!seen) return done(seen);
+  after_marker(done, [this, name, bytes, done] {
     put_unchecked(name, bytes, [this, done](const Status& stored) { stored ? confirm<void>({}, done) : done(stored); });
   });
 }
@@ -92,16 +97,22 @@ void StoreAccess::get_unchecked(const std::string& name, uint64_t from, size_t b
 }
 
 void StoreAccess::get(const std::string& name, uint64_t from, size_t bytes_max, const Done<std::string>& done) {
-  get_unchecked(name, from, bytes_max, [this, done](Result<std::string> bytes) {
+  const Done<std::string> finish = [this, done](Result<std::string> bytes) {
     if (bytes) kind_of(StoreCall::get).counts.bytes += bytes->size();
     bytes.code() == ErrorCode::not_found ? confirm(std::move(bytes), done) : done(std::move(bytes));
+  };
+  get_unchecked(name, from, bytes_max, [=, this](Result<std::string> bytes) {
+    if (bytes.code() != ErrorCode::not_found || !store_->is_folder()) return finish(std::move(bytes));
+    after_marker(done, [=, this] { get_unchecked(name, from, bytes_max, finish); });
   });
 }
 
 void StoreAccess::list(const std::string& folder, const std::string& after, size_t count_max, const Done<Names>& done) {
   const auto start = [=, this](Done<Names> ended) { store_->list(folder, after, count_max, std::move(ended)); };
-  submit<Names>(StoreCall::list, start, [this, done](Result<Names> names) {
-    names ? confirm(std::move(names), done) : done(std::move(names));
+  after_marker(done, [this, start, done] {
+    submit<Names>(StoreCall::list, start, [this, done](Result<Names> names) {
+      names ? confirm(std::move(names), done) : done(std::move(names));
+    });
   });
 }
 

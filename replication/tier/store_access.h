@@ -81,6 +81,9 @@ class StoreAccess {
   /// Passes the result on if the marker is there.
   template <class T>
   void confirm(Result<T> result, const Done<T>& done);
+  /// A folder may be mounted again between a call and its confirmation, so its marker is read before the call, too.
+  template <class T>
+  void after_marker(const Done<T>& done, const std::function<void()>& call);
   void note(std::optional<StoreTrouble>& trouble, const std::string& why);
 
   io::Runtime& runtime_;
