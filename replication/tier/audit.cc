@@ -41,8 +41,10 @@ void Audit::compare(const TierIndex::Found& found) {
     if (object.end > round_->end) return finish(true);
     const std::string name = object_name(object);
     if (!round_->has_last_page && (round_->names.empty() || round_->names.back() < name)) return list_from(object);
+    const log::OffsetSpan gap{std::max(entry->from, round_->cursor), object.base};
+    if (!gap.empty() && object != found.entry().last) break;  // only a search looks into a gap
     round_->cursor = object.end;
-    if (entry->from < object.base) note_missing({entry->from, object.base});
+    if (!gap.empty()) note_missing(gap);
     if (std::ranges::binary_search(round_->names, name)) continue;
     if (object.base >= c_.replica.local_start_offset()) return write_again({index.begin(), entry + 1});
     note_missing({object.base, object.end});

@@ -46,10 +46,14 @@ void TierIndex::trailer_of(const wire::TierObject& object, Done<TrailerPtr> done
 
 void TierIndex::index_of(const wire::TierEntry& entry, const Done<TrailerPtr>& done) {
   if (c_.env.runtime.now() > rebuilt_until_) rebuilt_.clear();
-  if (const auto known = rebuilt_.find(entry.last.end); known != rebuilt_.end()) return done(known->second);
-  trailer_of(entry.last, [this, entry, done](Result<TrailerPtr> trailer) {
-    if (!is_unreadable(trailer.code())) return done(std::move(trailer));
+  if (const auto known = rebuilt_.find({entry.from, entry.last.end}); known != rebuilt_.end())
+    return done(known->second);
+  const auto rebuild = [this, entry, done] {
     list_earlier(std::make_shared<Rebuild>(Rebuild{entry, done, entry.last.base}));
+  };
+  if (entry.level == 0) return rebuild();
+  trailer_of(entry.last, [rebuild, done](Result<TrailerPtr> trailer) {
+    is_unreadable(trailer.code()) ? rebuild() : done(std::move(trailer));
   });
 }
 
@@ -82,7 +86,7 @@ void TierIndex::try_earlier(const std::shared_ptr<Rebuild>& rebuild) {
     made->index = extend_index(before, own, 0, c_.env.limits.index_fanout);
     if (rebuilt_.size() == kRebuiltIndexesMax) rebuilt_.clear();
     if (rebuilt_.empty()) rebuilt_until_ = c_.env.runtime.now() + kRebuiltIndexesLast;
-    rebuilt_[own.last.end] = made;
+    rebuilt_[{rebuild->entry.from, own.last.end}] = made;
     rebuild->done(TrailerPtr(made));
   };
   if (rebuild->earlier.empty()) return rebuild->has_more ? list_earlier(rebuild) : finish({});
@@ -127,7 +131,19 @@ void TierIndex::search_in(const std::shared_ptr<Search>& search, const wire::Tie
     if (first->level > 0) return search_in(search, *first);
     found.in = *trailer;
     found.at = static_cast<size_t>(first - index.begin());
-    search->done(found);
+    search->cursor < first->last.base ? search_gap(search) : search->done(found);
+  });
+}
+
+void TierIndex::search_gap(const std::shared_ptr<Search>& search) {
+  index_of(search->found.entry(), [this, search](const Result<TrailerPtr>& rebuilt) {
+    if (!rebuilt) return search->done(rebuilt.error());
+    const TierEntries& index = (*rebuilt)->index;
+    if (index.size() < 2 || index.back().from <= search->cursor) return search->done(search->found);
+    Found& found = search->found;
+    found.later_max_timestamp = std::max(found.later_max_timestamp, found.entry().max_timestamp);
+    found.in = nullptr;
+    search_in(search, {.last = index[index.size() - 2].last, .level = INT8_MAX, .from = search->cursor});
   });
 }
 

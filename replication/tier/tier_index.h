@@ -36,15 +36,18 @@ class TierIndex {
   struct Rebuild;
   /// The index that ends with the entry's last object. If that trailer is unreadable, the index is made from the
   /// nearest readable one before it, which a listing finds. Only `index` of the result counts.
+  /// An entry of level 0 is always treated so.
   void index_of(const wire::TierEntry& entry, const Done<TrailerPtr>& done);
   void search_from_root(const std::shared_ptr<Search>& search);
   void search_in(const std::shared_ptr<Search>& search, const wire::TierEntry& parent);
+  /// The search has found an object behind a gap, whose objects may have been put back since the index was written.
+  void search_gap(const std::shared_ptr<Search>& search);
   void list_earlier(const std::shared_ptr<Rebuild>& rebuild);
   void try_earlier(const std::shared_ptr<Rebuild>& rebuild);
 
   TierContext& c_;
   std::map<std::string, std::vector<Done<TrailerPtr>>> loading_;  // by path
-  std::map<Offset, TrailerPtr> rebuilt_;                          // by the ends of their objects
+  std::map<std::pair<Offset, Offset>, TrailerPtr> rebuilt_;       // by the offsets of their entries
   MonoTime rebuilt_until_;
   Lifetime lifetime_;
 };
