@@ -119,13 +119,16 @@ bool Replica::prepare_read(Offset from, const std::optional<Lifetime::Watch>& re
 
 void Replica::offset_for_timestamp(WallMillis timestamp, Offset up_to, TierSource::TimeDone done,
                                    std::optional<Lifetime::Watch> reader) {
-  if (source_) return source_->offset_for_timestamp(timestamp, up_to, std::move(done), std::move(reader));
-  log_->offset_for_timestamp(timestamp, up_to, std::move(done), std::move(reader));
+  if (!source_) return log_->offset_for_timestamp(timestamp, up_to, std::move(done), std::move(reader));
+  // The log of a new leader may still have deleted records.
+  if (const Status applied = apply_start(); !applied) return done(applied.error());
+  source_->offset_for_timestamp(timestamp, up_to, std::move(done), std::move(reader));
 }
 
 void Replica::offset_of_max_timestamp(TierSource::TimeDone done, std::optional<Lifetime::Watch> reader) {
-  if (source_) return source_->offset_of_max_timestamp(std::move(done), std::move(reader));
-  log_->offset_of_max_timestamp(std::move(done), std::move(reader));
+  if (!source_) return log_->offset_of_max_timestamp(std::move(done), std::move(reader));
+  if (const Status applied = apply_start(); !applied) return done(applied.error());
+  source_->offset_of_max_timestamp(std::move(done), std::move(reader));
 }
 
 log::Removal Replica::expired() const { return tier_ ? expired_ : log_->expired(); }

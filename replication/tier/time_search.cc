@@ -42,8 +42,10 @@ void TimeSearch::step(const SearchPtr& search) {
   };
   index_.find(search->cursor, is_late, [this, search](const Result<TierIndex::Found>& found) {
     if (!found) return search->done(failed_search(found.error()));
-    search->cursor = std::max(search->cursor, found->in ? found->entry().last.base : found->tier_end);
+    search->cursor = std::max(search->cursor, found->in ? found->entry().from : found->tier_end);
     if (!found->in || search->cursor >= c_.replica.local_start_offset()) return step(search);
+    if (const log::OffsetSpan gap{search->cursor, found->entry().last.base}; !gap.empty())
+      return search->done(failed_search({ErrorCode::not_found, "", "records are lost"}));
     search_object(search, found->entry().last);
   });
 }
