@@ -127,7 +127,9 @@ Status PartitionLogImpl::truncate_fully_and_start_at(Offset to, ConstBytes produ
 
 Status PartitionLogImpl::advance_log_start(Offset to) {
   CHECK(!retired_, "log start of a removed log");
-  if (to <= contents_.start) return {};
+  // The newest segment stays when the start passes it. Once it has ended, the same start removes it.
+  const bool frees_segment = contents_.segments.size() > 1 && contents_.segments[1]->base <= to;
+  if (to < contents_.start || (to == contents_.start && !frees_segment)) return {};
   if (to > contents_.end()) return Error(ErrorCode::offset_out_of_range, "log start above the log end");
   if (host_.offline() || files_removed_) return ErrorCode::kafka_storage_error;
   contents_.start = to;

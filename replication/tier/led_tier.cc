@@ -29,9 +29,9 @@ Offset trim_replica(TierEnv& env, Replica& replica, Offset end,
   if (rule.ends_newest(log.segments())) log.end_segment();
   if (!replica.leads()) rule.ms = rule.bytes = -1;
   const std::vector<log::SegmentInfo> segments = log.segments();
-  const Offset start = std::min(rule.deletable_below(segments, std::min(end, replica.high_watermark())),
-                                replica.high_watermark());
-  if (start > log.log_start_offset() && log.advance_log_start(start)) {
+  const Offset deletable = rule.deletable_below(segments, std::min(end, replica.high_watermark()));
+  const Offset start = std::max(log.log_start_offset(), std::min(deletable, replica.high_watermark()));
+  if (segments.size() > 1 && segments[1].base_offset <= start && log.advance_log_start(start)) {
     for (const log::SegmentInfo& segment : segments)
       if (on_deleted && segment.base_offset < start) on_deleted(segment);
   }
