@@ -4,11 +4,16 @@
 
 #include <fmt/format.h>
 
+#include "base/util/bytes.h"
+#include "base/util/diag.h"
+#include "base/util/flatten.h"
 #include "base/wire/record_batch.h"
+#include "broker/context/internal_topics.h"
 #include "broker/context/services.h"
 #include "broker/coordinators/group/group_coordinator.h"
 #include "broker/coordinators/share/share_sessions.h"
 #include "broker/coordinators/txn/txn_coordinator.h"
+#include "tests/sim/workload/mirror_cluster.h"
 
 namespace weir::sim {
 namespace {
@@ -35,6 +40,13 @@ class Hash {
   uint64_t h_ = 0xcbf29ce484222325ull;
 };
 
+void add_tier(const wire::Tier& t, Hash& h) {
+  h.add(replication::object_path(t.id, t.newest));
+  for (const int64_t field : {t.version, t.start, t.end, t.start_position, t.end_position, t.max_timestamp,
+                              t.kept_from_ms, int64_t{t.last_epoch}, t.older_end, t.older_max_timestamp})
+    h.add(static_cast<uint64_t>(field));
+}
+
 uint64_t hash_of(const replication::MetadataImage& image) {
   Hash h;
   for (const auto& [name, t] : image.topics) {
@@ -56,13 +68,37 @@ uint64_t hash_of(const replication::MetadataImage& image) {
   }
   for (const auto& [name, level] : image.features) h.add(name), h.add(static_cast<uint64_t>(level));
   h.add(static_cast<uint64_t>(image.next_producer_id));
+  h.add(image.store.id.to_string());
+  h.add(image.store.readers);
+  for (const auto& [key, tier] : image.tiers) add_tier(*tier, h);
+  for (const auto& [id, tier] : image.deleted_tiers) add_tier(*tier, h);
   return h.value();
+}
+
+/// Weir trims some of its own topics, which no ledger knows of.
+bool may_start_at(const Ledger& ledger, const TopicPartition& tp, Offset start) {
+  const bool is_own = tp.topic.starts_with("__") && tp.topic != kOffsetsTopic && tp.topic != kTransactionsTopic;
+  return is_own || start <= ledger.deletable(tp);
+}
+
+/// Runs the world meanwhile.
+Result<log::ReadResult> read_once(SimWorld& world, replication::Partition& replica, const log::ReadRequest& request,
+                                  bool with_tier) {
+  const auto outcome = std::make_shared<std::optional<Result<log::ReadResult>>>();
+  const auto done = [outcome](Result<log::ReadResult> read) { outcome->emplace(std::move(read)); };
+  if (with_tier)
+    replica.read(request, /*with_aborted=*/true, done);
+  else
+    replica.log().read(request, done);
+  if (!world.run_until([&] { return outcome->has_value(); }, 10s)) return ErrorCode::request_timed_out;
+  return std::move(**outcome);
 }
 
 }  // namespace
 
 void Checkers::check() {
   ++checks_;
+  if (tiers_) tiers_->check();
   for (int i = 0; i < cluster_.size(); ++i) {
     // A node that starts with a clock that is off by minutes cannot know. No larger error may erase anything: the node
     // goes on with the time that it had, which includes an error that was too small to be a step.
@@ -78,9 +114,15 @@ void Checkers::check() {
   cluster_.check_services();
 }
 
+Offset Checkers::deleted_below(const replication::Partition& replica) const {
+  const log::OffsetSpan tier = tiers_ ? tiers_->span_of({replica.topic_id(), replica.tp().partition})
+                                      : log::OffsetSpan{0, 0};
+  return replica.local_start_offset() > tier.end ? replica.local_start_offset() : tier.from;
+}
+
 void Checkers::check_node(int i) {
   broker::Services& s = cluster_.node(i)->services();
-  for (const replication::RecordLoss& loss : s.replicas.take_losses()) {
+  for (const replication::RecordLoss& loss : tiers_ ? tiers_->take_other_losses(i) : s.replicas.take_losses()) {
     // Damaged records may be deleted while the disks of the other replicas fail, too.
     if (loss.cause == replication::RecordLoss::Cause::damage && ledger_.disks_rot) continue;
     world_.fail(fmt::format("{} on node {}: the offsets from {} to {} are reported as lost (cause {})",
@@ -99,23 +141,27 @@ void Checkers::check_node(int i) {
             fmt::format("{}: nodes {} and {} both lead epoch {}", tp.to_string(), it->second + 1, i + 1, epoch));
       }
     }
-    const Offset start = p->log_start_offset(), lso = p->last_stable_offset(), hw = p->high_watermark(),
+    const Offset start = p->local_start_offset(), lso = p->last_stable_offset(), hw = p->high_watermark(),
                  end = p->log_end_offset();
-    if (start > lso || lso > hw || hw > end || p->log().durable_offset() > end) {
+    if (std::max(start, p->log_start_offset()) > lso || lso > hw || hw > end || p->log().durable_offset() > end) {
       world_.fail(fmt::format("{} on node {}: log start {}, last stable {}, high watermark {}, durable {}, log end {}",
                               tp.to_string(), i + 1, start, lso, hw, p->log().durable_offset(), end));
     }
     Seen& seen = watermarks_[{i, p->topic_id(), tp.partition}];
     held.insert(&seen);
-    if (start > seen.log_start && ledger_.has_retention(tp))
-      ledger_.check_retention(tp, start, latest_wall_ + kSlackMs);
+    const Offset deleted = deleted_below(*p);
+    if (!may_start_at(deletions_, tp, deleted))
+      world_.fail(fmt::format("{} on node {} starts at {}, but only the records below {} may be deleted",
+                              tp.to_string(), i + 1, deleted, deletions_.deletable(tp)));
+    if (deleted > seen.deleted_below && ledger_.has_retention(tp))
+      ledger_.check_retention(tp, deleted, latest_wall_ + kSlackMs);
     // A follower that has nothing in common with its leader; it may have fetched records already.
     // Or one that was reassigned away and back.
     const replication::PartitionImage* placed = s.image().partition(tp);
     if (placed && p->leads()) check_eligible(*p, *placed);
-    Offset& deleted_below = deleted_below_[{p->topic_id(), tp.partition}];
-    deleted_below = std::max(deleted_below, start);
-    if (p->leads()) check_acknowledgments(*p, deleted_below);
+    Offset& highest_start = deleted_below_[{p->topic_id(), tp.partition}];
+    highest_start = std::max(highest_start, start);
+    if (p->leads()) check_acknowledgments(*p, highest_start);
     const bool added = placed && std::ranges::count(placed->adding_replicas, i + 1) > 0;
     const bool starts_again = start == end || start < seen.log_start || added;
     const bool fell = seen.life == cluster_.life(i) && hw < seen.high_watermark && !starts_again;
@@ -128,7 +174,7 @@ void Checkers::check_node(int i) {
       // It may have been emptied and damaged again since the last check. That damage explains the next fall.
       seen.damages = p->log().damaged() ? damages - 1 : damages;
     }
-    seen = {cluster_.life(i), hw, epoch, seen.life == cluster_.life(i) ? seen.damages : 0, start};
+    seen = {cluster_.life(i), hw, epoch, seen.life == cluster_.life(i) ? seen.damages : 0, start, deleted};
   }
   // A replica that was reassigned away is deleted. If it returns, it is a new one, which may lead by the next check.
   for (auto& [key, seen] : watermarks_)
@@ -232,6 +278,7 @@ void Checkers::check_image(int i, const replication::MetadataImage& image) {
 }
 
 bool Checkers::converged(std::string& why) {
+  if (tiers_ && !tiers_->settled(why)) return false;
   Offset offset = -1;
   for (int i = 0; i < cluster_.size(); ++i) {
     if (!cluster_.up(i)) return why = fmt::format("node {} does not run: {}", i + 1, cluster_.start_error()), false;
@@ -285,42 +332,55 @@ bool Checkers::converged(std::string& why) {
   return true;
 }
 
-/// Reads the batches of the partition in [from, end).
-std::vector<std::vector<uint8_t>> Checkers::read_all(replication::Partition& partition, Offset from, Offset end,
-                                                     bool& ok) {
-  std::vector<std::vector<uint8_t>> batches;
-  Offset next = from;
-  ok = true;
-  while (ok && next < end) {
-    bool done = false;
-    std::string error;
-    partition.log().read({.from = next, .up_to = end}, [&](Result<log::ReadResult> r) {
-      done = true;
-      if (!r) {
-        error = r.error().message();
-        return;
-      }
-      std::vector<uint8_t> bytes;
-      for (const Buffer& b : r->batches) bytes.insert(bytes.end(), b.data(), b.data() + b.size());
-      wire::BatchIterator it(bytes);
-      while (auto b = it.next()) batches.emplace_back(b->bytes().begin(), b->bytes().end());
-      if (r->next_offset <= next) error = "a read brings nothing";
-      next = r->next_offset;
-    });
-    if (!world_.run_until([&] { return done; }, 10s)) error = "a read does not end";
-    if (!error.empty()) {
-      world_.fail(fmt::format("{} at {}: {}", partition.tp().to_string(), next, error));
-      ok = false;
+bool Checkers::is_gap(replication::Partition& replica, Offset from, Offset end) {
+  const auto next = read_once(world_, replica, {.from = from, .up_to = replica.log_end_offset(), .max_bytes = 1},
+                              false);
+  if (!next || next->batches.empty() || load_be<int64_t>(next->batches[0].data()) < end) return false;
+  WEIR_INFO("sim: {} has no batch from {} to {}", replica.tp().to_string(), from, end);
+  return true;
+}
+
+Checkers::Read Checkers::read(replication::Partition& partition, Offset from, Offset end, bool is_local) {
+  const bool with_tier = partition.tier() && !is_local;
+  // Compaction goes on during the read, and forgets transactions.
+  Read all{.from = from, .aborted = partition.log().aborted_txns(from, end)};
+  const MonoTime deadline = world_.now() + 60s;
+  for (Offset next = from; next < end && !world_.failed();) {
+    replication::Partition* leader = with_tier ? leading_replica(cluster_, partition.tp()) : nullptr;
+    const auto read = read_once(world_, leader ? *leader : partition, {.from = next, .up_to = end}, with_tier);
+    const bool may_pass = read.code() == ErrorCode::request_timed_out ||
+                          read.code() == ErrorCode::not_leader_or_follower ||
+                          read.code() == ErrorCode::kafka_storage_error;
+    if (is_local && next < partition.local_start_offset()) {
+      all.batches.clear();
+      all.from = next = partition.local_start_offset();
+    } else if (read && read->next_offset > next) {
+      const Buffer bytes = flatten(read->batches);
+      wire::BatchIterator batches(bytes);
+      while (auto batch = batches.next()) all.batches.emplace_back(batch->bytes().begin(), batch->bytes().end());
+      all.aborted.insert(all.aborted.end(), read->aborted.begin(), read->aborted.end());
+      next = read->next_offset;
+    } else if (read && partition.log().config().cleanup_compact && is_gap(partition, next, end)) {
+      break;
+    } else if (with_tier && may_pass && world_.now() < deadline) {
+      world_.run_for(100ms);  // the preferred leader takes over, or a call to the store still hangs
+    } else {
+      world_.fail(fmt::format("{} at {}: {}", partition.tp().to_string(), next,
+                              read ? "a read brings nothing" : read.error().message()));
     }
   }
-  return batches;
+  std::ranges::sort(all.aborted, {}, &log::AbortedTxn::first_offset);
+  const auto repeated = std::ranges::unique(all.aborted, {}, &log::AbortedTxn::first_offset);
+  all.aborted.erase(repeated.begin(), repeated.end());
+  return all;
 }
 
 namespace {
 
 /// What every replica of a compacted log still has, however far it was compacted: the last record of each key, but for
-/// tombstones. Each as bytes, sorted.
-std::vector<std::vector<uint8_t>> last_records(const std::vector<std::vector<uint8_t>>& batches) {
+/// tombstones and the keys `left_out`. Each as bytes, sorted.
+std::vector<std::vector<uint8_t>> last_records(const std::vector<std::vector<uint8_t>>& batches,
+                                               const std::set<std::string>& left_out) {
   using Records = std::map<std::string, std::pair<Offset, std::optional<std::string>>>;
   Records last;
   std::map<ProducerId, Records> open;  // transactions
@@ -343,11 +403,18 @@ std::vector<std::vector<uint8_t>> last_records(const std::vector<std::vector<uin
   }
   std::vector<std::vector<uint8_t>> out;
   for (const auto& [key, entry] : last) {
-    if (!entry.second) continue;
+    if (!entry.second || left_out.contains(key)) continue;
     const std::string text = fmt::format("{}@{}={}", key, entry.first, *entry.second);
     out.emplace_back(text.begin(), text.end());
   }
   return out;
+}
+
+void add_keys(const std::vector<std::vector<uint8_t>>& batches, std::set<std::string>& keys) {
+  for (const auto& bytes : batches) {
+    auto records = wire::RecordIterator::open(*wire::RecordBatchView::parse(bytes));
+    while (auto record = records->next()) keys.emplace(as_string(record->key.value_or(ConstBytes())));
+  }
 }
 
 }  // namespace
@@ -356,51 +423,60 @@ void Checkers::check_table(const table::Rows& expected) {
   for (int i = 0; i < cluster_.brokers(); ++i) {
     replication::Partition* replica = cluster_.node(i)->services().replicas.find({table::kTopic, 0});
     if (!replica) continue;
-    const Offset start = replica->log_start_offset(), end = replica->high_watermark();
-    const auto aborted = replica->log().aborted_txns(start, end);  // first, since compaction goes on during the read
-    bool ok = true;
-    const auto batches = read_all(*replica, start, end, ok);
-    if (!ok) return;
-    if (const std::string wrong = table::check_replica(batches, aborted, expected); !wrong.empty())
+    const Read all = read_all(*replica, replica->log_start_offset(), replica->high_watermark());
+    if (world_.failed()) return;
+    if (const std::string wrong = table::check_replica(all.batches, all.aborted, expected); !wrong.empty())
       return world_.fail(fmt::format("the compacted topic on node {} {}", i + 1, wrong));
   }
 }
 
 void Checkers::compare_logs() {
+  std::map<TopicPartition, std::vector<std::pair<int, replication::Partition*>>> all;
+  for (int i = 0; i < cluster_.size(); ++i)
+    for (replication::Partition* p : cluster_.node(i)->services().replicas.all()) all[p->tp()].emplace_back(i, p);
+  for (const auto& [tp, replicas] : all)
+    if (!world_.failed()) compare_replicas(replicas);
+}
+
+void Checkers::compare_replicas(const std::vector<std::pair<int, replication::Partition*>>& replicas) {
+  const TopicPartition tp = replicas[0].second->tp();
+  const bool is_compacted = replicas[0].second->log().config().cleanup_compact;
   // Offsets topics keep growing meanwhile, so this compares only what every replica has committed by now.
   // One replica may learn of deleted records earlier than another, so the highest log start counts.
-  std::map<TopicPartition, Offset> starts, ends;
-  for (int i = 0; i < cluster_.size(); ++i) {
-    for (replication::Partition* p : cluster_.node(i)->services().replicas.all()) {
-      auto [it, made] = ends.try_emplace(p->tp(), p->high_watermark());
-      if (!made) it->second = std::min(it->second, p->high_watermark());
-      Offset& start = starts[p->tp()];
-      start = std::max(start, p->log_start_offset());
-    }
+  Offset start = 0, end = INT64_MAX;
+  for (const auto& [i, p] : replicas) {
+    start = std::max(start, p->log_start_offset());
+    end = std::min(end, p->high_watermark());
+    if (p->log_end_offset() < ledger_.end(tp))
+      return world_.fail(fmt::format("{} on node {} ends at {}, clients know of {} records", tp.to_string(), i + 1,
+                                     p->log_end_offset(), ledger_.end(tp)));
   }
-  std::map<TopicPartition, std::pair<int, std::vector<std::vector<uint8_t>>>> first;
-  for (int i = 0; i < cluster_.size(); ++i) {
-    for (replication::Partition* p : cluster_.node(i)->services().replicas.all()) {
-      bool ok = true;
-      auto batches = read_all(*p, starts[p->tp()], ends[p->tp()], ok);
-      if (!ok) return;
-      if (p->log().config().cleanup_compact) batches = last_records(batches);
-      if (const auto* known = ledger_.content(p->tp());
-          known && static_cast<Offset>(known->size()) > p->log_end_offset()) {
-        return world_.fail(fmt::format("{} on node {} ends at {}, clients know of {} records", p->tp().to_string(),
-                                       i + 1, p->log_end_offset(), known->size()));
-      }
-      auto [it, made] = first.try_emplace(p->tp(), i, std::move(batches));
-      if (made) continue;
-      const auto& other = it->second.second;
-      for (size_t b = 0; b < std::max(other.size(), batches.size()); ++b) {
-        if (b >= other.size() || b >= batches.size() || other[b] != batches[b]) {
-          return world_.fail(fmt::format("{}: the logs of nodes {} and {} differ from batch or key {} on ({} and {})",
-                                         p->tp().to_string(), it->second.first + 1, i + 1, b, other.size(),
-                                         batches.size()));
-        }
-      }
-    }
+  if (!may_start_at(deletions_, tp, start))
+    return world_.fail(fmt::format("{}: a replica starts at {}, which nobody has asked for", tp.to_string(), start));
+  // All are compared with the first, which includes the tier.
+  const bool is_tiered = replicas[0].second->tier() != nullptr;
+  std::vector<Read> reads{read_all(*replicas[0].second, start, end)};
+  reads.reserve(replicas.size() + 1);
+  for (const auto& [i, p] : replicas)
+    reads.push_back(reads.size() > 1 || is_tiered ? read(*p, start, end, is_tiered) : reads[0]);
+  if (is_compacted) {
+    // A later record of a key lets each replica drop the earlier ones, at a time of its own.
+    std::set<std::string> rewritten;
+    for (const auto& [i, p] : replicas) add_keys(read_all(*p, end, p->high_watermark()).batches, rewritten);
+    for (Read& read : reads) read.batches = last_records(read.batches, rewritten);
+  }
+  for (size_t r = 1; r < reads.size(); ++r) {
+    const auto is_local = [&](const auto& batch) {
+      return is_compacted || reads[r].from == start ||
+             wire::RecordBatchView::parse(batch)->end_offset() > reads[r].from;
+    };
+    const auto& all = reads[0].batches;
+    const auto& own = reads[r].batches;
+    const auto [theirs, ours] = std::mismatch(std::ranges::find_if(all, is_local), all.end(), own.begin(), own.end());
+    if (theirs != all.end() || ours != own.end())
+      return world_.fail(fmt::format("{}: the logs of nodes {} and {} differ from batch or key {} on ({} and {})",
+                                     tp.to_string(), replicas[0].first + 1, replicas[r - 1].first + 1,
+                                     ours - own.begin(), all.size(), own.size()));
   }
 }
 

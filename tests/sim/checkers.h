@@ -1,5 +1,6 @@
 #pragma once
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -7,6 +8,7 @@
 
 #include "broker/diagnosis/status/rolling_readiness.h"
 #include "tests/sim/sim_cluster.h"
+#include "tests/sim/tier_checkers.h"
 #include "tests/sim/workload/ledger.h"
 #include "tests/sim/workload/table.h"
 
@@ -15,11 +17,18 @@ namespace weir::sim {
 /// Invariants inside the nodes, checked from outside between events. A violation fails the world.
 class Checkers {
  public:
-  Checkers(SimWorld& world, SimCluster& cluster, Ledger& ledger) : world_(world), cluster_(cluster), ledger_(ledger) {}
+  /// The cluster of a mirror may delete what the ledger of its `source` allows.
+  Checkers(SimWorld& world, SimCluster& cluster, Ledger& ledger, const Ledger* source = nullptr)
+      : world_(world), cluster_(cluster), ledger_(ledger), deletions_(source ? *source : ledger) {
+    if (cluster.store()) tiers_.emplace(cluster);
+  }
+  /// Null without a store.
+  TierCheckers* tiers() { return tiers_ ? &*tiers_ : nullptr; }
 
   /// One leader per epoch (partitions and quorum); a leader of the quorum never forgets its vote for itself; high
   /// watermarks never fall while a process lives; log start ≤ last stable ≤ high watermark ≤ log end; metadata images
-  /// agree at equal offsets; the logs' own invariants; no replica reports a loss; a node that lets a rolling restart
+  /// agree at equal offsets; the logs' own invariants; no replica reports a loss, or starts above
+  /// what is deletable or in its tier; a node that lets a rolling restart
   /// continue has all that was committed before its start.
   void check();
   /// Whether all nodes serve, all replicas are in sync, no transaction is open and all images are equal. `why`: what is
@@ -30,11 +39,26 @@ class Checkers {
   void compare_logs();
   /// Likewise: every replica of the compacted topic has these rows, however far it was compacted.
   void check_table(const table::Rows& expected);
-  std::vector<std::vector<uint8_t>> read_all(replication::Partition& partition, Offset from, Offset end, bool& ok);
+  struct Read {
+    Offset from = 0;
+    std::vector<std::vector<uint8_t>> batches{};
+    std::vector<log::AbortedTxn> aborted{};
+  };
+  /// Reads [from, end), or fails the world. A tiered partition is read from whichever replica leads it.
+  Read read_all(replication::Partition& partition, Offset from, Offset end) {
+    return read(partition, from, end, false);
+  }
   uint64_t checks() const { return checks_; }
 
  private:
   void check_node(int i);
+  /// The offset below which this replica has given up the records, as opposed to leaving them to the tier.
+  Offset deleted_below(const replication::Partition& replica) const;
+  /// With `is_local`, it leaves out what this replica has left to its tier.
+  Read read(replication::Partition& replica, Offset from, Offset end, bool is_local);
+  /// Whether the replica has no batch in [from, end), because its next one begins at or above `end`.
+  bool is_gap(replication::Partition& replica, Offset from, Offset end);
+  void compare_replicas(const std::vector<std::pair<int, replication::Partition*>>& replicas);
   void check_readiness(int i);
   void check_eligible(replication::Partition& leader, const replication::PartitionImage& placed);
   /// A leader counts no record as durable on a follower that is still writing it.
@@ -44,6 +68,8 @@ class Checkers {
   SimWorld& world_;
   SimCluster& cluster_;
   Ledger& ledger_;
+  const Ledger& deletions_;
+  std::optional<TierCheckers> tiers_;
   std::map<std::tuple<Uuid, PartitionId, LeaderEpoch>, int> leaders_;
   std::map<LeaderEpoch, int> quorum_leaders_;
   std::map<int, LeaderEpoch> last_led_;  // the last epoch in which each node led the quorum
@@ -52,7 +78,7 @@ class Checkers {
     Offset high_watermark = 0;
     LeaderEpoch epoch = -1;
     int32_t damages = 0;  // that have already explained a fall of the high watermark
-    Offset log_start = 0;
+    Offset log_start = 0, deleted_below = 0;
   };
   std::map<std::tuple<int, Uuid, PartitionId>, Seen> watermarks_;
   WallMillis latest_wall_ = 0;            // that any node's clock has shown

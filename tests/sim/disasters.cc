@@ -16,20 +16,30 @@
 #include "broker/context/services.h"
 #include "tests/sim/checkers.h"
 #include "tests/sim/sim_cluster.h"
+#include "tests/sim/store_nemesis.h"
 #include "tests/sim/workload/admin.h"
 #include "tests/sim/workload/fetch_loop.h"
 #include "tests/sim/workload/producer.h"
+#include "tests/sim/workload/replayer.h"
 
 namespace weir::sim {
 namespace {
 
 class Disasters {
  public:
-  explicit Disasters(SimWorld& world) : world_(world) {}
+  Disasters(SimWorld& world, bool is_tiered) : world_(world), is_tiered_(is_tiered) {
+    admin_.tiers_topics = is_tiered;
+    if (!is_tiered) return;
+    // The survivors of a majority may lack the last changes.
+    checkers_.tiers()->metadata_is_doubtful = true;
+    store_nemesis_.emplace(cluster_, /*fills_disks=*/false);
+    replayer_.emplace(world_, ledger_, "replayer", nodes_, std::vector<std::string>{kTopic});
+  }
   ~Disasters() {
     admin_.shut();
     producer_.shut();
     consumer_.shut();
+    if (replayer_) replayer_->shut();
   }
   Disasters(const Disasters&) = delete;
   Disasters& operator=(const Disasters&) = delete;
@@ -41,7 +51,7 @@ class Disasters {
   static constexpr const char* kTopic = "orders";
   static constexpr Duration kPatience = std::chrono::seconds(60);
 
-  ClusterOptions cluster_options() const;
+  ClusterOptions cluster_options();
   Random& random() { return world_.random(); }
   void wait(Duration at_most) { world_.run_for(Duration(random().below(static_cast<uint64_t>(at_most.count())))); }
   /// Fails the run unless `done` becomes true, which may say what is missing.
@@ -77,6 +87,8 @@ class Disasters {
   void change_addresses();
 
   SimWorld& world_;
+  const bool is_tiered_;
+  SimStore store_{world_, /*is_folder=*/world_.seed() / 2 % 2 == 0};
   const int nodes_ = world_.seed() % 5 == 0 ? 5 : 3;
   bool recorded_ = world_.seed() % 2 == 0;  // the voters are in the log
   uint16_t controller_port_ = SimCluster::kControllerPort;
@@ -86,17 +98,20 @@ class Disasters {
   Admin admin_{world_, ledger_, "admin", nodes_, {{kTopic, 3}}};
   Producer producer_{world_, ledger_, "producer", nodes_, {.topics = {kTopic}, .client = 1, .pace = 200ms}};
   Consumer consumer_{world_, ledger_, "consumer", nodes_, {kTopic}, false};
+  std::optional<StoreNemesis> store_nemesis_;
+  std::optional<Replayer> replayer_;
   std::map<int, SimFs::Snapshot> snapshots_;
   std::set<int> set_apart_;  // by a mistake, so they may lead for a moment, and give up
   std::map<std::string, int> events_;
   std::string story_;
 };
 
-ClusterOptions Disasters::cluster_options() const {
+ClusterOptions Disasters::cluster_options() {
   ClusterOptions options{.nodes = nodes_, .initial_controllers = recorded_ ? nodes_ : 0};
   options.config["default.replication.factor"] = std::to_string(nodes_);
   options.config["num.network.threads"] = "0";
   if (world_.seed() % 3 == 0) options.config["metadata.log.max.record.bytes.between.snapshots"] = "1500";
+  if (is_tiered_) draw_tiering(store_, world_.seed(), 200, options);
   return options;
 }
 
@@ -347,6 +362,7 @@ SimulationReport Disasters::run() {
   consumer_.start();
   recover();
   watch();
+  if (is_tiered_) store_nemesis_->start();
   for (int round = 0; round < 3 && !world_.failed(); ++round) {
     for (const int i : all_machines())
       if (!snapshots_.contains(i)) snapshots_[i] = cluster_.machine(i).fs().take_snapshot();
@@ -355,9 +371,14 @@ SimulationReport Disasters::run() {
     recover();
   }
   producer_.finish();
+  if (is_tiered_) {
+    store_nemesis_->heal();
+    replayer_->finish();
+    await("the replay", [&](std::string& why) { return replayer_->settled(why); });
+  }
   await("the end", [&](std::string& why) { return ledger_.complete(why) && checkers_.converged(why); });
   if (!world_.failed()) checkers_.compare_logs();
-  SimulationReport report = report_of(world_);
+  SimulationReport report = report_of(world_, &store_);
   report.acknowledged = ledger_.records_acknowledged();
   report.seen = ledger_.records_seen();
   report.retries = producer_.retries();
@@ -367,6 +388,8 @@ SimulationReport Disasters::run() {
 
 }  // namespace
 
-SimulationReport simulate_disasters(SimWorld& world) { return Disasters(world).run(); }
+SimulationReport simulate_disasters(const SimulationOptions& options, SimWorld& world) {
+  return Disasters(world, options.tier).run();
+}
 
 }  // namespace weir::sim

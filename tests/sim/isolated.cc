@@ -17,7 +17,7 @@ namespace {
 struct Numbers {
   uint8_t ok, blocked;
   uint64_t trace_hash, events, acknowledged, seen, commits, retries, checks, job_rows, job_moves, transactions;
-  uint64_t notifications, entity_events, mirrored;
+  uint64_t notifications, entity_events, mirrored, objects, store_reads;
   double virtual_seconds;
   uint32_t failure_bytes, faults_bytes;
 };
@@ -55,6 +55,8 @@ void put(int fd, const void* data, size_t n) {
                   out.notifications,
                   out.entity_events,
                   out.mirrored,
+                  out.objects,
+                  out.store_reads,
                   out.virtual_seconds,
                   static_cast<uint32_t>(out.failure.size()),
                   static_cast<uint32_t>(faults.size())};
@@ -73,6 +75,8 @@ SimulationReport decode(const std::string& bytes) {
   out.retries = n.retries, out.checks = n.checks, out.job_rows = n.job_rows, out.virtual_seconds = n.virtual_seconds;
   out.transactions = n.transactions, out.blocked = n.blocked, out.job_moves = n.job_moves;
   out.notifications = n.notifications, out.entity_events = n.entity_events, out.mirrored = n.mirrored;
+  out.objects = n.objects;
+  out.store_reads = n.store_reads;
   out.failure = bytes.substr(sizeof n, n.failure_bytes);
   std::string faults = bytes.substr(sizeof n + n.failure_bytes, n.faults_bytes);
   for (size_t at = 0; at < faults.size();) {

@@ -126,6 +126,7 @@ int run_seeds(const SimArgs& args) {
                           .overload = args.overload,
                           .hardware = args.hardware,
                           .disasters = args.disasters,
+                          .tier = args.tier,
                           .network_threads = args.network_threads};
   if (args.seed == "now") {
     first.seed = static_cast<uint64_t>(::time(nullptr)) * 1000;

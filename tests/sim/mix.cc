@@ -36,6 +36,7 @@ SimulationOptions mixed(SimulationOptions options) {
   if (options.faults == defaults.faults) options.faults = draw_faults(random, options);
   options.alerts = random.chance(1, 4) || options.alerts;
   options.events = random.chance(1, 4) || options.events;
+  options.tier = random.chance(1, 5) || options.tier;
   return options;
 }
 

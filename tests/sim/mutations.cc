@@ -12,6 +12,7 @@ namespace {
 
 constexpr const char* kCompactionTest = "tests/log/upkeep/compactor_test.cc";
 constexpr const char* kCrashTest = "tests/log/log_crash_test.cc";
+constexpr const char* kTierDisasterTest = "tests/sim/workload/tier_disaster_test.cc";
 constexpr const char* kAlertTest = "tests/processor/monitor/alerting/alert_host_test.cc";
 
 }  // namespace
@@ -189,6 +190,28 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return log::mutations().no_least_shares; }},
       {"latency-never-rises", "a node trusts the latency that its disk had on a good day (--hardware)",
        +[]() -> bool& { return log::mutations().latency_never_rises; }},
+      {"tier-unfenced", "a deposed leader may change a tier", +[]() -> bool& { return faults().tier_unfenced; },
+       kTierDisasterTest},
+      {"tier-loses", "a leader whose log differs from the tier keeps it",
+       +[]() -> bool& { return faults().tier_loses; }, kTierDisasterTest},
+      {"tier-not-adopted", "objects that the metadata has forgotten are not looked for",
+       +[]() -> bool& { return faults().tier_not_adopted; }, kTierDisasterTest},
+      {"tier-out-of-range", "offsets that are only in the tier are out of range (--tier)",
+       +[]() -> bool& { return faults().tier_out_of_range; }},
+      {"tier-committed-early", "an object counts as stored once it is sent (--tier)",
+       +[]() -> bool& { return faults().tier_committed_early; }},
+      {"tier-above-stable", "records of open transactions are uploaded (--tier --coordinators)",
+       +[]() -> bool& { return faults().tier_above_stable; }},
+      {"tier-without-aborted", "an object lacks its aborted transactions (--tier --coordinators)",
+       +[]() -> bool& { return faults().tier_without_aborted; }},
+      {"tier-trimmed-early", "segments leave the disk before the tier has them (--tier)",
+       +[]() -> bool& { return faults().tier_trimmed_early; }},
+      {"tier-swept-early", "objects above a tier's start are removed (--tier)",
+       +[]() -> bool& { return faults().tier_swept_early; }},
+      {"tier-never-swept", "objects below a tier's start stay (--tier)",
+       +[]() -> bool& { return faults().tier_never_swept; }},
+      {"tier-marker-ignored", "a folder without the cluster's marker is trusted (--tier)",
+       +[]() -> bool& { return faults().tier_marker_ignored; }},
   };
   return all;
 }

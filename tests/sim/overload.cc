@@ -9,6 +9,7 @@
 #include "base/util/diag.h"
 #include "tests/sim/flood_run.h"
 #include "tests/sim/sim_net.h"
+#include "tests/sim/store_nemesis.h"
 
 namespace weir::sim {
 namespace {
@@ -47,7 +48,7 @@ struct OverloadShape {
   bool impatient;
 };
 
-ClusterOptions overload_cluster(const SimulationOptions& options, SimWorld& world) {
+ClusterOptions overload_cluster(const SimulationOptions& options, SimWorld& world, SimStore& store) {
   const OverloadShape shape(options.seed);
   ClusterOptions o;
   o.tail_cache_bytes = shape.cache_bytes;
@@ -60,13 +61,18 @@ ClusterOptions overload_cluster(const SimulationOptions& options, SimWorld& worl
   if (shape.fault == OverloadFault::slow_replica) o.config["min.insync.replicas"] = "3";
   const int threads = world.random().chance(1, 4) ? 2 : 0;
   o.config["num.network.threads"] = std::to_string(options.network_threads >= 0 ? options.network_threads : threads);
+  if (!options.tier) return o;
+  draw_tiering(store, options.seed, 32'000, o);
+  // These disks cannot create and remove the files of each partition every second.
+  o.config["log.local.retention.ms"] = "-1";
+  o.config["log.local.retention.bytes"] = std::to_string(8'000'000 / shape.partitions);
   return o;
 }
 
 class Overload : FloodRun {
  public:
-  Overload(const SimulationOptions& options, SimWorld& world)
-      : FloodRun(world, overload_cluster(options, world), OverloadShape(options.seed).acks),
+  Overload(const SimulationOptions& options, SimWorld& world, SimStore& store)
+      : FloodRun(world, overload_cluster(options, world, store), OverloadShape(options.seed).acks),
         options_(options),
         shape_(options.seed) {}
   SimulationReport run();
@@ -90,6 +96,7 @@ class Overload : FloodRun {
   const OverloadShape shape_;
   FloodClient quiet_{world_, ledger_, "quiet", 3}, group_{world_, ledger_, "group", 3};
   FloodClient reader_{world_, ledger_, "reader", 3};
+  std::optional<StoreNemesis> store_nemesis_;
   uint64_t sustained_ = 0;  // by two producers
   bool bounds_waiting_ = true;
 };
@@ -97,8 +104,8 @@ class Overload : FloodRun {
 void Overload::prepare() {
   await_ready("the start");
   const BulkClient::Topic old{"old", 1, 16'000};
-  admin_.spread({"flood", shape_.partitions}, {1, 2, 3});
-  admin_.spread({"apart", shape_.partitions}, {1, 2});
+  admin_.spread({.name = "flood", .partitions = shape_.partitions, .is_tiered = options_.tier}, {1, 2, 3});
+  admin_.spread({.name = "apart", .partitions = shape_.partitions, .is_tiered = options_.tier}, {1, 2});
   admin_.spread({"quiet", 3}, {1, 2, 3});
   admin_.create(old, {1});
   await_ready("the creation of topics");
@@ -268,6 +275,7 @@ SimulationReport Overload::run() {
   WEIR_INFO("sim: {}", describe_overload(options_.seed));
   cluster_.start_all();
   prepare();
+  if (options_.tier) store_nemesis_.emplace(cluster_, /*fills_disks=*/false).start();
   if (!world_.failed()) overload();
   if (!world_.failed()) fault();
   if (!world_.failed()) goodput_for(3s);
@@ -276,10 +284,12 @@ SimulationReport Overload::run() {
   for (FloodClient* client : {&quiet_, &group_}) client->finish();
   for (FloodClient& producer : producers_) producer.finish();
   for (int i = 0; i < cluster_.size(); ++i) cluster_.machine(i).fs().device.rate = {};
+  if (store_nemesis_) store_nemesis_->heal();
   await("the quiet client", [this](std::string& why) { return quiet_.settled(why); });
   end_flood();
-  SimulationReport report = report_of(world_);
+  SimulationReport report = report_of(world_, cluster_.store());
   if (!report.ok) report.failure += " (" + describe_overload(options_.seed) + ")";
+  if (store_nemesis_) report.faults = store_nemesis_->counts();
   report.acknowledged = finished_records("flood");
   return report;
 }
@@ -297,7 +307,8 @@ std::string describe_overload(uint64_t seed) {
 }
 
 SimulationReport simulate_overload(const SimulationOptions& options, SimWorld& world) {
-  return Overload(options, world).run();
+  SimStore store(world, /*is_folder=*/options.seed / 2 % 2 == 0);
+  return Overload(options, world, store).run();
 }
 
 }  // namespace weir::sim

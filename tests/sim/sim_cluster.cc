@@ -8,6 +8,7 @@
 #include "processor/host/jobs/job_host.h"
 #include "tests/sim/loop_thread.h"
 #include "tests/sim/sim_runtime.h"
+#include "tests/sim/store.h"
 
 namespace weir::sim {
 
@@ -76,6 +77,7 @@ config::BrokerConfig SimCluster::config_of(int i) const {
     values["listeners"] = i < brokers() ? listener : controller;
     if (i >= brokers()) values.erase("advertised.listeners");
   }
+  if (options_.store) values["weir.remote.storage"] = SimStore::kPlace;
   for (const auto& [key, value] : options_.config) values[key] = value;
   if (const auto own = options_.machine_config.find(i); own != options_.machine_config.end())
     for (const auto& [key, value] : own->second) values[key] = value;
@@ -108,6 +110,8 @@ Status SimCluster::open(Member& m, int i, SimRuntime& runtime, bool safe_mode) {
   options.shortage_every = options_.shortage_every;
   if (options_.crowded) options.logs_at_once = 3, options.descriptors_max = 16;
   options.quorum_fetch_bytes = options_.quorum_fetch_bytes;
+  if (options_.store) options.store = options_.store->open(runtime);
+  options.tier_limits = options_.tier_limits;
   for (int thread = 0; thread < options.config.num_network_threads; ++thread) {
     SimRuntime& network = m.machine->start_shard();
     network.pause_at_times();

@@ -18,6 +18,8 @@ class JobHost;
 
 namespace weir::sim {
 
+class SimStore;
+
 struct ClusterOptions {
   int nodes = 3;
   int initial_controllers = 0;  // the first nodes, which the others join (KIP-853); 0: all are static voters
@@ -39,7 +41,9 @@ struct ClusterOptions {
   std::vector<std::function<std::unique_ptr<service::Service>(broker::LocalNode& node)>> services{};
   /// Makes what else runs in the process of machine i, when its node serves clients. It ends with the process.
   std::function<std::shared_ptr<void>(int i, broker::LocalNode& node)> companion;
-  char letter = 'n';  // in the names of the hosts and in the cluster id; a second cluster needs another
+  char letter = 'n';          // in the names of the hosts and in the cluster id; a second cluster needs another
+  SimStore* store = nullptr;  // of tiered topics
+  replication::TierLimits tier_limits{};
 };
 
 /// Complete nodes as shipped, each on its own machine in one world: machine i (from 0) is node id i + 1, host "n<id>",
@@ -55,6 +59,8 @@ class SimCluster {
   /// The first machines; the others are only controllers.
   int brokers() const { return options_.nodes; }
   SimWorld& world() { return world_; }
+  /// Null if it has none.
+  SimStore* store() const { return options_.store; }
   SimNode& machine(int i) { return *members_[static_cast<size_t>(i)].machine; }
   /// Null while the process does not run.
   broker::Node* node(int i) { return members_[static_cast<size_t>(i)].node.get(); }

@@ -21,6 +21,7 @@
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/sim_net.h"
 #include "tests/sim/sim_runtime.h"
+#include "tests/sim/store_nemesis.h"
 #include "tests/sim/workload/admin.h"
 #include "tests/sim/workload/alert_load.h"
 #include "tests/sim/workload/consumer_members.h"
@@ -31,6 +32,7 @@
 #include "tests/sim/workload/mirror_load.h"
 #include "tests/sim/workload/mover.h"
 #include "tests/sim/workload/producer.h"
+#include "tests/sim/workload/replayer.h"
 #include "tests/sim/workload/security_load.h"
 #include "tests/sim/workload/share_members.h"
 #include "tests/sim/workload/transactor.h"
@@ -76,6 +78,7 @@ class Simulation {
     limit_hardware();
     ledger_.disks_rot = damages_files_;
     if (options.mirror) mirror_.emplace(cluster_, ledger_, cluster_options(), faults);
+    if (options.tier && faults != 0) store_nemesis_.emplace(cluster_, /*fills_disks=*/true);
   }
 
   ~Simulation() {
@@ -146,6 +149,7 @@ class Simulation {
     o.config["group.share.delivery.count.limit"] = "10";
     if (options_.compaction) draw_compaction(o);
     if (SplitMix64 sizes(options_.seed); sizes.chance(1, 2)) draw_small_limits(sizes, 1000, o);
+    if (options_.tier) draw_tiering(store_, options_.seed, 500, o);
     if (options_.security) {
       o.config["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
       o.config["super.users"] = auth::kAnonymous;
@@ -187,10 +191,12 @@ class Simulation {
   EventLoad events_;
   SimWorld world_;
   TimedLog log_{world_};
+  SimStore store_{world_, /*is_folder=*/options_.seed / 2 % 2 == 0};
   SimCluster cluster_;
   Ledger ledger_;
   Checkers checkers_;
   Nemesis nemesis_;
+  std::optional<StoreNemesis> store_nemesis_;
   std::optional<MirrorLoad> mirror_;
   std::vector<std::unique_ptr<Client>> clients_;
   std::vector<Producer*> producers_;
@@ -227,6 +233,7 @@ void Simulation::make_clients() {
   if (options_.compaction)
     topics.push_back({table::kTopic, 1, {{"cleanup.policy", "compact"}, {"segment.ms", table_segment_ms_}}});
   auto admin = std::make_unique<Admin>(world_, ledger_, "admin", options_.nodes, std::move(topics));
+  admin->tiers_topics = options_.tier;
   admin_ = admin.get();
   clients_.push_back(std::move(admin));
   for (uint32_t i = 0; i < 2; ++i) {
@@ -254,6 +261,13 @@ void Simulation::make_clients() {
   admin_->start();
   for (Producer* p : producers_) p->start();
   if (options_.coordinators || options_.compaction) make_coordinator_clients();
+  if (options_.tier) {
+    std::vector<std::string> replayed{"t0", "t1", "t2"};
+    if (!transactors_.empty()) replayed.emplace_back(Transactor::kTopic);
+    auto replayer = std::make_unique<Replayer>(world_, ledger_, "replayer", options_.nodes, std::move(replayed));
+    scripted_.push_back(replayer.get());
+    clients_.push_back(std::move(replayer));
+  }
   if (options_.voters) {
     auto changer = std::make_unique<VoterChanger>(world_, ledger_, "voters", options_.nodes);
     scripted_.push_back(changer.get());
@@ -335,6 +349,7 @@ SimulationReport Simulation::run() {
   keep_checking();
   make_clients();
   nemesis_.start();
+  if (store_nemesis_) store_nemesis_->start();
   bool blocked = false;
   const Duration half{static_cast<int64_t>(options_.minutes * 30e9)};
   world_.run_for(half);
@@ -343,6 +358,7 @@ SimulationReport Simulation::run() {
   if (!world_.failed()) {
     WEIR_INFO("sim: {:.3f} s: everything heals", static_cast<double>(world_.now().ns) / 1e9);
     nemesis_.heal();
+    if (store_nemesis_) store_nemesis_->heal();
     if (mirror_) mirror_->heal();
     admin_->finish();
     trimmer_->finish();
@@ -378,7 +394,7 @@ SimulationReport Simulation::run() {
     if (!world_.failed() && ledger_.records_acknowledged() == 0)
       world_.fail("nothing was acknowledged in the whole run");
   }
-  SimulationReport report = report_of(world_);
+  SimulationReport report = report_of(world_, &store_);
   report.blocked = blocked;
   report.acknowledged = ledger_.records_acknowledged();
   report.seen = ledger_.records_seen();
@@ -390,6 +406,7 @@ SimulationReport Simulation::run() {
   report.notifications = receiver_.ids.size();
   report.entity_events = events_.acknowledged();
   report.faults = nemesis_.counts();
+  if (store_nemesis_) report.faults.insert(store_nemesis_->counts().begin(), store_nemesis_->counts().end());
   if (mirror_) {
     report.mirrored = mirror_->compared();
     for (const auto& [kind, n] : mirror_->faults()) report.faults[kind] += n;
@@ -399,8 +416,10 @@ SimulationReport Simulation::run() {
 
 }  // namespace
 
-SimulationReport report_of(const SimWorld& world) {
+SimulationReport report_of(const SimWorld& world, const SimStore* store) {
   SimulationReport report;
+  report.objects = store ? store->written().size() : 0;
+  report.store_reads = store ? store->requests(SimStore::Call::get) : 0;
   report.ok = !world.failed();
   report.failure = world.failure();
   report.trace_hash = world.trace_hash();
@@ -417,6 +436,7 @@ std::string SimulationReport::summary() const {
   if (notifications > 0) more += fmt::format(", {} notifications", notifications);
   if (entity_events > 0) more += fmt::format(", {} events of an entity", entity_events);
   if (mirrored > 0) more += fmt::format(", {} records equal in the mirror", mirrored);
+  if (objects > 0) more += fmt::format(", {} objects, {} reads of the store", objects, store_reads);
   if (blocked) more += ", a partition waits for an unclean election";
   return fmt::format(
       "trace {:016x}, {:.1f} virtual s, {} events, {} checks, {} records acknowledged, {} seen, {} retries, {} "
@@ -446,7 +466,7 @@ Result<SimulationReport> simulate(SimulationOptions options) {
   SimWorld world(options.seed, profile);
   const TimedLog log(world);
   if (options.hardware) return simulate_hardware(options, world);
-  if (options.disasters) return simulate_disasters(world);
+  if (options.disasters) return simulate_disasters(options, world);
   return options.flow ? simulate_flow(options, world) : simulate_overload(options, world);
 }
 
@@ -468,6 +488,7 @@ std::string replay_command(const SimulationOptions& o) {
   if (o.overload) text += " --overload";
   if (o.hardware) text += " --hardware";
   if (o.disasters) text += " --disasters";
+  if (o.tier) text += " --tier";
   if (o.network_threads >= 0) text += fmt::format(" --network-threads {}", o.network_threads);
   if (!o.mutation.empty()) text += " --mutate " + o.mutation;
   return text;

@@ -29,6 +29,7 @@ struct SimulationOptions {
   bool overload = false;      // more than fits, and one fault, instead of all the above (overload.h)
   bool hardware = false;      // disks and links that change, instead of all the above (hardware.h)
   bool disasters = false;     // lost machines and an operator, instead of all the above (disasters.h)
+  bool tier = false;          // topics are tiered, and the store has faults; not with `flow` or `hardware`
   int network_threads = -1;   // of each node; -1: the seed decides
 };
 
@@ -42,13 +43,15 @@ struct SimulationReport {
   uint64_t acknowledged = 0, seen = 0, commits = 0, retries = 0, checks = 0, job_rows = 0, transactions = 0;
   uint64_t job_moves = 0;
   uint64_t notifications = 0, entity_events = 0, mirrored = 0;
+  uint64_t objects = 0, store_reads = 0;
   std::map<std::string, int> faults;
   std::string summary() const;  // one line
 };
 
+class SimStore;
 class SimWorld;
-/// The part of a report that the world knows.
-SimulationReport report_of(const SimWorld& world);
+/// The part of a report that the world and its store know.
+SimulationReport report_of(const SimWorld& world, const SimStore* store = nullptr);
 
 /// Runs in this thread. A failed CHECK aborts the process, as it would a node's. Errors: invalid_argument.
 Result<SimulationReport> simulate(SimulationOptions options);

@@ -17,7 +17,7 @@ struct SimArgs {
   double minutes = 1;
   bool job = false, voters = false, coordinators = false, compaction = false, mix = false;
   bool alerts = false, events = false, security = false, mirror = false, flow = false, overload = false;
-  bool hardware = false, disasters = false;
+  bool hardware = false, disasters = false, tier = false;
   bool verbose = false, list = false, in_process = false, quiet = false;
 };
 

@@ -66,6 +66,10 @@ void add_sim(Command& app, const Lab& lab) {
                             "--security", "--voters", "--coordinators", "--compaction", "--mirror", "--mix"}) {
     for (auto* scenario : {flow, overload, hardware, disasters}) scenario->excludes(other);
   }
+  cmd->add_flag("--tier", &args->tier,
+                "Also tier the topics, in a store that is slow, refuses and loses objects, and read old records again")
+      ->excludes("--flow")
+      ->excludes("--hardware");
   cmd->add_option("--mutate", &args->mutation, "Turn a deliberate bug on (see --list)");
   cmd->add_flag("--list", &args->list, "List faults and mutations");
   cmd->add_flag("--in-process", &args->in_process, "Run in this process (for a debugger)");

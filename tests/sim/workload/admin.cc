@@ -35,6 +35,9 @@ void Admin::create(const std::string& name, int partitions) {
   t.replication_factor = -1;
   if (const auto wanted = std::ranges::find(topics_, name, &Wanted::name); wanted != topics_.end())
     for (const auto& [key, value] : wanted->configs) t.configs.push_back({key, value});
+  const auto is_policy = [](const auto& setting) { return setting.name == "cleanup.policy"; };
+  if (tiers_topics && !name.starts_with("__") && std::ranges::none_of(t.configs, is_policy))
+    t.configs.push_back({"remote.storage.enable", "true"});
   request.timeout_ms = 10000;
   call<wire::CreateTopicsResponse>(any_broker(), Lane::controller, std::move(request), 7, kTimeout,
                                    [this, name, partitions](Result<wire::CreateTopicsResponse> r) {

@@ -15,6 +15,8 @@ class Admin final : public Client {
     std::map<std::string, std::string> configs{};
   };
   Admin(SimWorld& world, Ledger& ledger, const std::string& name, int brokers, std::vector<Wanted> topics);
+  /// Set before start(), it tiers each topic that can be tiered.
+  bool tiers_topics = false;
   void start();
   /// Starts no new work.
   void finish() { finishing_ = true; }

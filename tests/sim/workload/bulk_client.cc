@@ -71,6 +71,7 @@ Script BulkClient::run_create(Topic topic, std::vector<BrokerId> replicas, int r
   auto& created = request.topics.emplace_back();
   created.name = topic.name;
   created.num_partitions = created.replication_factor = -1;
+  if (topic.is_tiered) created.configs.push_back({"remote.storage.enable", "true"});
   for (PartitionId p = 0; p < topic.partitions; ++p) {
     created.assignments.push_back({p, replicas});
     std::ranges::rotate(replicas, replicas.begin() + rotation);

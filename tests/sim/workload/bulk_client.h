@@ -16,6 +16,7 @@ class BulkClient final : public ScriptedClient {
     std::string name;
     int partitions = 1;
     size_t record_bytes = 100;
+    bool is_tiered = false;
   };
   /// One fetch session.
   struct Reading {

@@ -260,14 +260,19 @@ std::vector<Buffer> JobLoad::read(const TopicPartition& tp) {
     Offset next = p->log_start_offset();
     const Offset end = p->high_watermark();
     while (next < end && !world_.failed()) {
-      bool done = false;
-      p->log().read({.from = next, .up_to = end}, [&](Result<log::ReadResult> r) {
+      bool done = false, is_deposed = false;
+      p->read({.from = next, .up_to = end}, /*with_aborted=*/false, [&](Result<log::ReadResult> r) {
         done = true;
+        is_deposed = !p->leads() && r.code() == ErrorCode::not_leader_or_follower;
+        if (is_deposed) return;
         if (!r || r->next_offset <= next) return world_.fail("a read of " + tp.to_string() + " failed");
         next = r->next_offset;
         out.insert(out.end(), r->batches.begin(), r->batches.end());
       });
       if (!world_.run_until([&] { return done; }, 10s)) world_.fail("a read of " + tp.to_string() + " does not end");
+      if (!is_deposed) continue;
+      world_.run_for(1s);  // only the leader reads a tier
+      return read(tp);
     }
     return out;
   }

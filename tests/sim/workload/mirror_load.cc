@@ -21,7 +21,7 @@ MirrorLoad::MirrorLoad(SimCluster& source, Ledger& source_ledger, ClusterOptions
       source_(source),
       source_ledger_(source_ledger),
       copy_(world_, std::move(options)),
-      checkers_(world_, copy_.cluster, copy_.ledger),
+      checkers_(world_, copy_.cluster, copy_.ledger, &source_ledger),
       // Damage may leave a partition waiting for an operator.
       nemesis_(world_, copy_.cluster, faults & ~(fault_bit("rot") | fault_bit("remove"))) {
   for (int i = 0; i < source.brokers(); ++i) copy_.source.bootstrap.push_back({SimCluster::host(i), SimCluster::kPort});
@@ -98,9 +98,9 @@ std::string MirrorLoad::lag() {
 MirrorLoad::Contents MirrorLoad::read(replication::Partition& replica, Offset from) {
   Contents contents;
   std::map<std::string, Offset> latest;
-  wire::AbortedFilter filter(replica.log().aborted_txns(from, replica.high_watermark()));
-  bool ok = true;
-  for (auto& bytes : checkers_.read_all(replica, from, replica.high_watermark(), ok)) {
+  Checkers::Read all = checkers_.read_all(replica, from, replica.high_watermark());
+  wire::AbortedFilter filter(all.aborted);
+  for (auto& bytes : all.batches) {
     wire::set_leader_epoch(bytes, 0);
     const wire::RecordBatchView batch = *wire::RecordBatchView::parse(bytes);
     if (batch.records_count() > 0) contents.batches.push_back(bytes);
@@ -201,6 +201,8 @@ void MirrorLoad::release() {
 void MirrorLoad::finish() {
   for (const TopicPartition& tp : partitions())
     if (reach([&] { return lag(); })) compare(tp);
+  // The comparison has read the tiers, but not each replica.
+  if (!world_.failed() && copy_.cluster.store()) checkers_.compare_logs();
   if (!world_.failed()) release();
   std::string why;
   reach([&] { return checkers_.converged(why) ? "" : why; });

@@ -23,6 +23,7 @@ struct Case {
   bool overload = false;
   bool hardware = false;
   bool disasters = false;
+  bool tier = false;
 };
 
 Case of_coordinators(const char* mutation) { return {mutation, "all", 1, 20, false, true}; }
@@ -32,6 +33,14 @@ Case of_flow(const char* mutation, uint64_t first_seed = 1) {
 }
 Case of_overload(const char* mutation, uint64_t first_seed = 1) {
   return {.mutation = mutation, .faults = "all", .first_seed = first_seed, .runs = 20, .overload = true};
+}
+Case of_tier(const char* mutation, bool coordinators = false, uint64_t first_seed = 1) {
+  return {.mutation = mutation,
+          .faults = "kill",
+          .first_seed = first_seed,
+          .runs = 20,
+          .coordinators = coordinators,
+          .tier = true};
 }
 Case of_alerts(const char* mutation, const char* faults) {
   return {mutation, faults, 1, 10, false, false, false, true};
@@ -55,7 +64,8 @@ TEST_P(Mutated, IsCaught) {
                               .flow = c.flow,
                               .overload = c.overload,
                               .hardware = c.hardware,
-                              .disasters = c.disasters};
+                              .disasters = c.disasters,
+                              .tier = c.tier};
     auto broken = simulate_isolated(options);
     ASSERT_TRUE(broken.ok()) << broken.error().message();
     if (broken->ok) continue;
@@ -104,7 +114,9 @@ INSTANTIATE_TEST_SUITE_P(
         of_overload("admit-everything"), of_overload("one-lane", 5), of_overload("one-class"),
         of_overload("no-least-shares", 53),
         Case{.mutation = "latency-never-rises", .faults = "all", .first_seed = 1, .runs = 20, .hardware = true},
-        Case{"ready-out-of-sync", "kill,slow", 1, 40},
+        of_tier("tier-out-of-range"), of_tier("tier-committed-early"), of_tier("tier-above-stable", true),
+        of_tier("tier-without-aborted", true), of_tier("tier-trimmed-early"), of_tier("tier-swept-early"),
+        of_tier("tier-never-swept"), of_tier("tier-marker-ignored"), Case{"ready-out-of-sync", "kill,slow", 1, 40},
         Case{.mutation = "empty-log-wins", .faults = "all", .first_seed = 1, .runs = 20, .disasters = true},
         Case{.mutation = "copy-resumes-at-end", .faults = "kill", .first_seed = 1, .runs = 3, .mirror = true},
         Case{.mutation = "snapshot-without-acls", .faults = "kill", .first_seed = 1, .runs = 7, .security = true}),
