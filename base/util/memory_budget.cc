@@ -20,7 +20,7 @@ constexpr std::array<PartRule, kMemoryParts.size()> kPartRules = {{
     {"peer_responses", 0, 16, 2 << 20},
     {"job_reads", 0, 8, 2 << 20},
     {"tail_cache", 1, 2, 4 << 20},
-    {"transfers", 1, 4, 4 << 20},
+    {"transfers", 1, 4, 32 << 20},  // whole objects, which take the fewest requests
     {"log_reads", 2, 8, 4 << 20},
     {"samples", 2, 2, 16 << 20},
 }};

@@ -203,10 +203,10 @@ void ShardReplicas::on_metadata(const ImagePtr& image, const MetadataDelta& delt
       for (auto& [partition, r] : topic->second) gone.push_back(r->tp());
     for (const TopicPartition& tp : gone) remove(tp);
   }
-  for (const TierKey& key : delta.changed_tiers)
-    if (auto* replica = static_cast<Replica*>(find(key.first, key.second))) replica->set_tier(image_->tier(key));
   for (const std::string& name : delta.changed_topics)
     if (const TopicImage* topic = image_->topic(name)) apply_topic(*topic, before->topic(topic->id));
+  for (const TierKey& key : delta.changed_tiers)
+    if (auto* replica = static_cast<Replica*>(find(key.first, key.second))) replica->set_tier(image_->tier(key));
   for (const auto& [type, name] : delta.changed_configs) {
     if (type == ConfigType::topic) {
       apply_settings(name);
@@ -288,9 +288,11 @@ void ShardReplicas::apply_partition(const TopicImage& topic, PartitionId partiti
   if (wanted.leader_epoch < replica->leader_epoch()) return;  // impossible: images arrive in order
   const bool led = replica->leads();
   const LeaderEpoch led_epoch = replica->leader_epoch();
-  replica->set_tier(image_->tier({topic.id, partition}));
-  // An image may skip the epoch of another leader.
-  if (led && replica->tier() && wanted.leader_epoch > led_epoch + 1) replica->stand_by(wanted);
+  // An image may skip states. A leader must not take a later leader's changes of its tier for its own, and must compare
+  // its log with the tier again if another may have led in between.
+  const TierPtr tier = image_->tier({topic.id, partition});
+  if (led && tier && wanted.leader_epoch > led_epoch + (tier == replica->tier() ? 1 : 0)) replica->stand_by(wanted);
+  replica->set_tier(tier);
   if (wanted.leader == options_.node_id && (replica->leads() || may_lead(*replica))) {
     unfollow(*replica);
     if (!led) note_losses(*replica, wanted);
