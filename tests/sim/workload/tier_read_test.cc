@@ -104,7 +104,7 @@ TEST_F(TierRead, ListOffsetsAnswersAsForAnUntieredTwin) {
   ASSERT_GT(leader()->local_start_offset(), 130);
   EXPECT_EQ(list_offset(kLocalStart).offset, leader()->local_start_offset());
   EXPECT_EQ(list_offset(kLastTiered).offset, tier().end - 1);
-  EXPECT_EQ(list_offset(kTierEnd).offset, tier().end);
+  EXPECT_EQ(list_offset(kTierEnd).offset, -1) << "no record waits for its upload";
   EXPECT_EQ(list_offset(kLastTiered, "twin").offset, -1);
   for (const Offset start : {0, 13, 61, 190}) {
     SCOPED_TRACE(start);
@@ -117,6 +117,8 @@ TEST_F(TierRead, ListOffsetsAnswersAsForAnUntieredTwin) {
     for (WallMillis timestamp = first - 40; timestamp < first + 2400; timestamp += 37) expect_as_twin(timestamp);
     expect_as_twin(first + 5001);
   }
+  write(1);
+  EXPECT_EQ(list_offset(kTierEnd).offset, 200);
 }
 
 TEST_F(TierRead, AnEpochThatIsOnlyInTheTierHasAnEnd) {
