@@ -56,6 +56,7 @@ class TierDisaster : public TierScene {
     for (const wire::TierObject& object : tiers->objects_of(tier()))
       if (object.base >= known_end) forgotten.push_back(path_of(object));
     gap = {known_end, leader()->local_start_offset()};
+    tier_id = tier().id;
     for (int i = 0; i < cluster->size(); ++i) cluster->power_off(i);
     cluster->machine(kController).fs().roll_back(std::move(snapshot));
     // A broker whose copy of the metadata is newer would refuse to go on.
@@ -70,6 +71,7 @@ class TierDisaster : public TierScene {
   }
 
   log::OffsetSpan gap;
+  Uuid tier_id;
 };
 
 TEST_F(TierDisaster, TheTierWinsOverEachLogThatIsElectedUncleanly) {
@@ -112,6 +114,34 @@ TEST_F(TierDisaster, ObjectsThatTheMetadataHasForgottenAreAdopted) {
   write(50);
   EXPECT_EQ(read(), written);
   settle();
+}
+
+TEST_F(TierDisaster, AnObjectOfAnotherHistoryIsNotAdopted) {
+  options.tier_limits.object_bytes = 3200;  // so that objects and segments end at different offsets
+  const std::vector<std::string> forgotten = set_metadata_back();
+  const auto object_at = [](const std::string& path) {
+    return *replication::parse_object_name(path.substr(path.find('/') + 1));
+  };
+  const auto real = std::ranges::find_if(forgotten, [&](const auto& path) { return object_at(path).end > gap.end; });
+  ASSERT_TRUE(real != forgotten.end() && object_at(*real).base < gap.end) << "an object must span the log's start";
+  // Its rival is from a later leader, whose records the log does not have.
+  wire::TierObject rival = object_at(*real);
+  const ConstBytes bytes = as_bytes(*store.objects().at(*real));
+  wire::TierTrailer trailer = *replication::decode_trailer(bytes.subspan(rival.bytes), tier_id, rival);
+  trailer.last_epoch = ++rival.epoch;
+  trailer.index.back().last = rival;
+  auto line = store.open(cluster->machine(0).start_shard());
+  cluster->machine(0).shard(0).post([&] {
+    line->put(replication::object_path(tier_id, rival),
+              {Buffer::copy_of(bytes.first(rival.bytes)), replication::encode_trailer(trailer)}, [](const auto&) {});
+  });
+  ASSERT_TRUE(until([&] { return store.objects().contains(replication::object_path(tier_id, rival)); }));
+  line.reset();
+  cluster->machine(0).kill();
+  ASSERT_NO_FATAL_FAILURE(start_again());
+  ASSERT_TRUE(until([&] { return tier().end >= rival.end; }));
+  EXPECT_EQ(std::ranges::count(tiers->objects_of(tier()), rival), 0);
+  EXPECT_EQ(read(), written);
 }
 
 TEST_F(TierDisaster, TheMutationTierNotAdoptedIsCaught) {
