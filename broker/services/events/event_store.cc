@@ -23,6 +23,7 @@ constexpr size_t kScanBytes = 256 << 10;   // of the log, in a turn
 constexpr size_t kReadBytes = 16 << 10;    // for the events of one entity, which rarely lie side by side
 constexpr size_t kReplyBytes = 512 << 10;  // a response that has reached this ends
 constexpr Offset kTailMax = 10'000;        // new records that a request waits for; with more, it has to come again
+constexpr Duration kReadTime = std::chrono::seconds(2);  // for one page; in a tier, each event may cost a request
 constexpr Duration kAppendTimeout = std::chrono::seconds(10);
 /// An index stays for this long after its last use. Otherwise, partitions whose indexes do not fit into memory together
 /// would be read over and over. One for which there is no room is tried again after the same time.
@@ -75,6 +76,7 @@ class EventStore::Part final : public CoordinatorRuntime {
     std::string key;
     std::vector<Offset> offsets;
     size_t next = 0;
+    MonoTime ends_at = MonoTime::max();
     wire::RecordBatchBuilder events;
     wire::WeirEventsResponse response;
     Reply reply;
@@ -214,11 +216,13 @@ class EventStore::Part final : public CoordinatorRuntime {
     reading->offsets = std::move(page.offsets);
     reading->response = {.version = index_.version(entity, log), .more = page.more};
     reading->reply = r.reply;
+    if (!r.request.newest) reading->ends_at = node().runtime.now() + kReadTime;
     read_events(reading);
   }
 
   void read_events(const std::shared_ptr<Reading>& r) {
-    if (r->events.size_in_bytes() >= kReplyBytes || r->next == r->offsets.size()) {
+    const bool is_late = !r->events.empty() && node().runtime.now() >= r->ends_at;
+    if (is_late || r->events.size_in_bytes() >= kReplyBytes || r->next == r->offsets.size()) {
       r->response.more = r->response.more || r->next < r->offsets.size();
       if (!r->events.empty()) r->response.events = BufferChain{r->events.build()};
       return r->reply(std::move(r->response));
