@@ -44,6 +44,9 @@ def check_commands(cluster):
     ):
         text = weir(cluster, "topic", *args, "--dry-run")
         assert expected in text, text
+    turn_off = ("topic", "alter", "old", "-c", "remote.storage.enable=false", "-c", "remote.log.delete.on.disable=true")
+    refused = subprocess.run([WEIR, *turn_off, "--dir", cluster.dir], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    assert refused.returncode != 0 and "--yes" in refused.stderr and "only the store has" in refused.stderr, refused
     assert "This would" not in weir(cluster, "topic", "alter", "old", "-c", "local.retention.ms=500ms", "--dry-run")
     with urllib.request.urlopen(cluster.http(1) + "/metrics") as page:
         metrics = dict(line.rsplit(" ", 1) for line in page.read().decode().splitlines() if line.startswith("weir_remote_"))

@@ -17,15 +17,22 @@
 namespace weir::cli {
 namespace {
 
+bool ends_tiering(const SettingChange& change) {
+  return change.name == "remote.storage.enable" && change.removes_records();
+}
+
+bool deletes_tier(client::Client& client, const std::string& topic, const std::vector<SettingChange>& changes) {
+  Survey survey(client);
+  return std::ranges::any_of(changes, ends_tiering) &&
+         (!tiers_of(survey, topic).partitions.empty() || !survey.gaps().empty());
+}
+
 /// What these changes of a topic remove, and who depends on it. Empty if they remove nothing.
 Result<std::string> removal_from_topic(client::Client& client, const std::string& topic,
                                        const std::vector<SettingChange>& changes, std::string what) {
   Survey survey(client);
   TRY_ASSIGN(const TopicUsage usage, topic_usage(survey, topic));
   const TopicTiers tiers = tiers_of(survey, topic);
-  const auto ends_tiering = [](const SettingChange& c) {
-    return c.name == "remote.storage.enable" && c.removes_records();
-  };
   if (std::ranges::any_of(changes, ends_tiering)) {
     const bool is_only_removal = std::ranges::count_if(changes, &SettingChange::removes_records) == 1;
     if (is_only_removal && tiers.partitions.empty() && survey.gaps().empty()) return std::string();
@@ -74,7 +81,9 @@ Result<std::vector<SettingChange>> change_settings(client::Client& client, Resou
   if (!json && !table.empty()) table.print();
   if (std::ranges::any_of(changes, &SettingChange::removes_records)) {
     std::string what = "let retention or compaction remove records that have been kept so far";
-    const bool asks = !consent.dry_run && !consent.yes && typed_into_shell();
+    // Scripts change the retention without --yes, but none may delete a tier that way.
+    const bool asks = !consent.dry_run && !consent.yes &&
+                      (typed_into_shell() || (type == Resource::topic && deletes_tier(client, name, changes)));
     if (type == Resource::topic && (asks || consent.dry_run)) {
       TRY_ASSIGN(what, removal_from_topic(client, name, changes, what));
     }
