@@ -62,8 +62,9 @@ std::string cause_of_loss(const replication::RecordLoss& loss, BrokerId node, co
                          node);
     case Cause::store:
       return fmt::format(
-          "{} are missing or damaged in the store, and their readers wait. If the bucket has a rule that expires "
-          "objects, remove it. Put the objects back, or let the readers pass with "
+          "{} were found missing or damaged in the store, and their readers wait until they are back. If the bucket "
+          "has a rule that expires objects, remove it. Put the objects back, and acknowledge this loss once the "
+          "records can be read. Only if they are gone for good, let the readers pass with "
           "`weir topic truncate {} --partition {} --before-offset {}`, which also deletes all earlier records.",
           offsets, loss.tp.topic, loss.tp.partition, loss.offsets.end);
     case Cause::unclean:

@@ -14,9 +14,10 @@ std::string_view next_step(ErrorCode code) {
       return "is it up, and is this its address? `-b HOST:PORT` gives another, `weir cluster ps` lists the "
              "nodes of a local cluster";
     case ErrorCode::request_timed_out:
-      return "the node is frozen or busy, or the controllers lack a majority; --timeout allows more time, and `weir "
-             "cluster ps` lists "
-             "the nodes of a local cluster";
+      return "the node is frozen or busy, or the controllers lack a majority; --timeout allows more time, `weir "
+             "health` names other causes, and `weir cluster ps` lists the nodes of a local cluster";
+    case ErrorCode::kafka_storage_error:
+      return "the store of a tiered topic fails with the same code; `weir health` names the cause";
     case ErrorCode::unknown_topic_or_partition:
       return "`weir topic ls` lists the topics, `weir topic create NAME` creates one";
     case ErrorCode::topic_already_exists:
