@@ -31,7 +31,7 @@ paths:
       x-access: read
       x-acl: Read on the topic
       description: >-
-        The events after the version `after`, oldest first. `limit` is 100 by default and at most 1,000; `more` says whether others follow.
+        The events after the version `after`, oldest first. `limit` is 100 by default and at most 1,000; `more` says whether others follow. A page ends early after 512 KiB or two seconds.
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
         - {name: key, in: path, required: true, schema: {type: string}, example: '42'}
