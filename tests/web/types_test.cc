@@ -76,6 +76,7 @@ TEST(Types, OfThePageAreThoseOfTheViews) {
   types.add("ReplicaView", ReplicaView{});
   types.add("MoveView", MoveView{});
   types.add("OpenTransactionView", OpenTransactionView{});
+  types.add("TierView", TierView{});
   const PartitionView partition;
   types.add("PartitionView", PartitionItem{partition, PartitionState::in_sync});
   const TopicView topic;

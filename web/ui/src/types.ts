@@ -121,6 +121,12 @@ export interface OpenTransactionView {
   since_ms: number;
   transactional_id: Maybe<string>;
 }
+export interface TierView {
+  end: number;
+  size_bytes: number;
+  local_start: Maybe<number>;
+  copy_lag_bytes: Maybe<number>;
+}
 export interface PartitionView {
   topic: string;
   partition: number;
@@ -139,7 +145,7 @@ export interface PartitionView {
   last_stable: Maybe<number>;
   transactions: OpenTransactionView[];
   move: Maybe<MoveView>;
-  tier?: Maybe<{ end: number; size_bytes: number; local_start: Maybe<number>; copy_lag_bytes: Maybe<number> }>;
+  tier: Maybe<TierView>;
   state: PartitionState;
 }
 export interface TopicView {
@@ -155,13 +161,13 @@ export interface TopicView {
   min_insync_replicas: Maybe<number>;
   denied: string[];
   copy: Maybe<string>;
-  tier_bytes?: Maybe<number>;
   states: string;
   bytes_in_rate: Maybe<number>;
   bytes_out_rate: Maybe<number>;
   records_in_rate: Maybe<number>;
   size_bytes: Maybe<number>;
   records: Maybe<number>;
+  tier_bytes: Maybe<number>;
 }
 export interface GroupMemberView {
   member_id: string;
