@@ -178,7 +178,7 @@ void StoreAccess::probe(const std::string& name, const Done<void>& done) {
         remove(path, [first = !stored ? stored
                               : !read ? status_of(read)
                                       : status_of(listed),
-                      done](Status removed) { done(first ? std::move(removed) : first); });
+                      done](const Status& removed) { done(first ? removed : first); });
       });
     });
   });

@@ -58,7 +58,7 @@ TEST_F(TierUpload, LocalRetentionOfMinusTwoIsTheTotalRetention) {
   begin({1, 2, 3}, {{"local.retention.bytes", "-2"}, {"retention.bytes", "10000"}});
   write(400);
   world.run_for(5s);
-  EXPECT_NEAR(400 - leader()->local_start_offset(), 10'000 / 250, 10);
+  EXPECT_NEAR(400 - leader()->local_start_offset(), 10'000.0 / 250, 10);
   const Offset start = list_offset(kStart).offset;
   EXPECT_GT(start, 300);
   EXPECT_EQ(read(start), written_from(start));
@@ -77,7 +77,7 @@ TEST_F(TierUpload, FailedWritesDoNotCountAsSize) {
   write(200);
   ASSERT_TRUE(until([&] { return tier().start > 0; }));
   settle();
-  EXPECT_NEAR(400 - tier().start, 60'000 / 250, 10);
+  EXPECT_NEAR(400 - tier().start, 60'000.0 / 250, 10);
 }
 
 TEST_F(TierUpload, AStoreThatFailsFromTheStartIsAskedCalmlyAndUsedLater) {
