@@ -31,13 +31,10 @@ class FolderStore final : public DraftStore {
   Result<std::string> get(const std::string& name, size_t bytes_max) override {
     const std::string path = path_of(name);
     OpenFile file;
-    TRY(open_to_read(path, file));
-    struct stat status {};
-    if (::fstat(file.get(), &status) != 0) return unreadable(path);
-    if (!S_ISREG(status.st_mode)) return unreadable(path, "it is not a regular file");
-    if (std::cmp_greater(status.st_size, bytes_max))
+    TRY_ASSIGN(const uint64_t size, open_regular(path, file));
+    if (size > bytes_max)
       return Error::complete(ErrorCode::malformed, "file", fmt::format("{} has more than {} bytes", path, bytes_max));
-    std::string out(static_cast<size_t>(status.st_size), '\0');
+    std::string out(size, '\0');
     if (!file.read_at(0, out)) return unreadable(path);
     return out;
   }
@@ -173,11 +170,7 @@ class FolderStore final : public DraftStore {
   Result<std::string> get_up_to(const std::string& name, uint64_t from, size_t bytes_max) override {
     const std::string path = path_of(name);
     OpenFile file;
-    TRY(open_to_read(path, file));
-    struct stat status {};
-    if (::fstat(file.get(), &status) != 0) return unreadable(path);
-    if (!S_ISREG(status.st_mode)) return unreadable(path, "it is not a regular file. Move it away");
-    const auto size = static_cast<uint64_t>(status.st_size);
+    TRY_ASSIGN(const uint64_t size, open_regular(path, file, ". Move it away"));
     std::string out(std::min<uint64_t>(bytes_max, size - std::min(from, size)), '\0');
     ::posix_fadvise(file.get(), 0, 0, POSIX_FADV_RANDOM);  // what the kernel read ahead would be dropped unused
     if (!file.read_at(static_cast<int64_t>(from), out)) return unreadable(path);
@@ -281,6 +274,15 @@ class FolderStore final : public DraftStore {
   Status open_to_read(const std::string& path, OpenFile& out) const {
     if (confinement_) return confinement_->open_to_read(path, out);
     return out.reset(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)) ? Status() : unreadable(path);
+  }
+
+  /// Returns the file's size. `advice` ends the error for anything but a regular file.
+  Result<uint64_t> open_regular(const std::string& path, OpenFile& out, const std::string& advice = "") const {
+    TRY(open_to_read(path, out));
+    struct stat status {};
+    if (::fstat(out.get(), &status) != 0) return unreadable(path);
+    if (!S_ISREG(status.st_mode)) return unreadable(path, "it is not a regular file" + advice);
+    return static_cast<uint64_t>(status.st_size);
   }
 
   Status walk_from(const std::string& name, int depth, const Walk& walk) const {
