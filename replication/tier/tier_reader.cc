@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/check.h"
 #include "base/util/crc32c.h"
 #include "log/batch.h"
 
@@ -129,6 +130,7 @@ void TierReader::begin(Offset from, CreditLine::Credit credit) {
 
 void TierReader::place(RangeIt range, const wire::TierEntry& entry) {
   const wire::TierObject object = entry.last;
+  CHECK(object.base <= range->from && range->from < object.end, "a range begins in its object", range->from);
   if (std::cmp_less_equal(object.bytes, range->credit->amount())) return fetch(range, object, nullptr, 0, 0);
   index_.trailer_of(object, [this, range, object](const Result<TrailerPtr>& trailer) {
     if (!trailer) return fail(range, {object.base, object.end}, trailer.error());
@@ -147,6 +149,7 @@ void TierReader::fetch(RangeIt range, const wire::TierObject& object, const Trai
   size_t position = 0, bytes = trailer ? 0 : object.bytes;
   for (size_t i = 0; i < end; ++i) (i < first ? position : bytes) += trailer->chunks[i].bytes;
   range->end = trailer ? trailer->chunks[end - 1].end : object.end;
+  CHECK(range->from < range->end, "a range has the offset that it was begun for", range->from, range->end);
   range->is_placed = true;
   range->credit->resize(bytes);
   c_.env.chunks.line().throttle().spend(bytes, c_.env.runtime.now());
