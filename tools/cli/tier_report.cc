@@ -22,9 +22,7 @@ TopicTiers tiers_of(Survey& survey, const std::string& topic) {
 
 void print_tiers(const std::string& topic, const TopicTiers& tiers, const Offsets& starts) {
   if (tiers.has_store && tiers.partitions.empty())
-    fmt::print(
-        "\nThe store has nothing of this topic yet. Records are uploaded when they fill an object or are due "
-        "to leave the disks.\n");
+    fmt::print("\nThis topic has no tier yet. If that lasts, `weir health` says why.\n");
   if (tiers.partitions.empty()) return;
   const auto size_cell = [](const std::optional<int64_t>& bytes) { return bytes ? size_text(*bytes) : "-"; };
   Table table({">PARTITION", ">START", ">LOCAL START", ">TIER END", ">IN STORE", ">ON DISK", ">TO UPLOAD"});

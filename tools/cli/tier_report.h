@@ -12,7 +12,7 @@ namespace weir::cli {
 
 /// Asks only if the topic may be tiered. Notes a gap if the cluster does not tell.
 TopicTiers tiers_of(Survey& survey, const std::string& topic);
-/// What lies where. Prints nothing for a topic without tiers.
+/// What lies where. Prints nothing for a topic that is not to be tiered.
 void print_tiers(const std::string& topic, const TopicTiers& tiers, const Offsets& starts);
 
 /// ", 40 of them only in the store"; empty for none.
