@@ -26,8 +26,10 @@ struct RemoteCalls : testing::Test {
 
   void turn_until(const std::function<bool()>& condition) const {
     const MonoTime deadline = runtime->now() + 60s;
-    while (!condition() && runtime->now() < deadline) runtime->turn(10ms);
-    CHECK(condition(), "the condition did not come true");
+    while (!condition()) {
+      CHECK(runtime->now() < deadline, "the condition did not come true");
+      runtime->turn(10ms);
+    }
   }
   template <class T>
   Result<T> outcome(const std::function<void(RemoteStore::Done<T>)>& call) const {
