@@ -6,6 +6,7 @@
 #include <atomic>
 #include <bitset>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <new>
 #include <utility>
@@ -28,44 +29,50 @@ constexpr bool kPooled = true;
 
 constexpr size_t kPageBytes = 2 << 20, kSlabBytes = 2 * kPageBytes;
 constexpr size_t kSmallPageBytesMax = 64 << 10;  // on arm64; munmap() can only cut between pages
-constexpr size_t kUnitBytes = 32 << 10, kUnits = kSlabBytes / kUnitBytes;
+constexpr size_t kUnits = kSlabBytes / kUnitBytes;
 constexpr size_t kEmptySlabsKept = 3, kEmptySlabsKeptUntilTrim = 12;  // or as many as are in use
+constexpr size_t kUnmapsPerTrimMax = 128;  // Unmapping a whole cache at once would stop the event loop.
 
-/// Blocks larger than a slab have a mapping of their own. The others are cut from the oldest slab that has room, so
-/// that the newest slabs become empty when less is needed.
+/// Blocks larger than a slab have a mapping of their own. The others are cut from the highest slab that has room, so
+/// that the lowest, which are usually the newest, become empty when less is needed.
 class Pool {
  public:
   void* allocate(size_t bytes) {
     if (bytes > kSlabBytes) return map(round_up(bytes, kSmallPageBytesMax));
     const std::lock_guard lock(mutex_);
     const Units run = run_of(bytes);
-    const size_t last = kUnits - run.count();
+    const size_t units = run.count();
     for (Slab& slab : slabs_) {
-      if (slab.used.count() > last) continue;
-      for (size_t at = 0; at <= last; ++at) {
+      if (slab.gap_max < units) continue;
+      for (size_t at = 0; at + units <= kUnits; ++at) {
         if (slab.used[at] || (slab.used & run << at).any()) continue;
+        if (slab.used.none()) --empty_slabs_;
         slab.used |= run << at;
         return slab.bytes + at * kUnitBytes;
       }
+      slab.gap_max = units - 1;
     }
-    return slabs_.emplace_back(Slab{map(kSlabBytes), run}).bytes;
+    uint8_t* const bytes_of_new = map(kSlabBytes);
+    return slabs_.insert(highest_up_to(bytes_of_new), Slab{bytes_of_new, run})->bytes;
   }
 
   void release(uint8_t* block, size_t bytes) {
     if (bytes > kSlabBytes) return unmap(block, round_up(bytes, kSmallPageBytesMax));
     std::unique_lock lock(mutex_);
-    const auto slab = std::find_if(slabs_.begin(), slabs_.end(),
-                                   [&](const Slab& s) { return block >= s.bytes && block < s.bytes + kSlabBytes; });
-    CHECK(slab != slabs_.end(), "released a block that belongs to no slab");
+    const auto slab = highest_up_to(block);
+    CHECK(slab != slabs_.end() && block < slab->bytes + kSlabBytes, "released a block that belongs to no slab");
     const Units run = run_of(bytes) << static_cast<size_t>(block - slab->bytes) / kUnitBytes;
     CHECK((slab->used & run) == run, "a block is released twice", bytes);
     slab->used &= ~run;
+    slab->gap_max = kUnits - slab->used.count();
     slab->released = true;
+    if (slab->used.none()) ++empty_slabs_;
     keep_empty(std::max(kEmptySlabsKeptUntilTrim, used_slabs()), lock);
   }
 
   void trim() {
     std::unique_lock lock(mutex_);
+    unmaps_left_ = kUnmapsPerTrimMax;
     size_t needed = 0;
     for (Slab& slab : slabs_) needed += std::exchange(slab.released, false) && slab.used.none();
     keep_empty(std::max({needed, kEmptySlabsKept, used_slabs()}), lock);
@@ -73,7 +80,7 @@ class Pool {
 
   void release_unused() {
     std::unique_lock lock(mutex_);
-    keep_empty(0, lock);
+    while (empty_slabs_ > 0) unmap_empty(lock);
   }
 
   size_t mapped_bytes() const { return mapped_bytes_; }
@@ -83,26 +90,33 @@ class Pool {
   struct Slab {
     uint8_t* bytes;
     Units used;
-    bool released = false;  // a block, since the last trim()
+    size_t gap_max = kUnits;  // no free run is longer, so that a search passes thousands of full slabs quickly
+    bool released = false;    // a block, since the last trim()
   };
 
   /// As many empty ones are worth keeping: a double-buffering reader needs them again at once.
-  size_t used_slabs() const {
-    return static_cast<size_t>(std::ranges::count_if(slabs_, [](const Slab& s) { return s.used.any(); }));
+  size_t used_slabs() const { return slabs_.size() - empty_slabs_; }
+
+  std::vector<Slab>::iterator highest_up_to(const uint8_t* address) {
+    return std::ranges::lower_bound(slabs_, address, std::greater<>(), &Slab::bytes);
   }
 
   void keep_empty(size_t kept, std::unique_lock<std::mutex>& lock) {
-    auto empty = [](const Slab& s) { return s.used.none(); };
-    while (true) {
-      const auto empties = static_cast<size_t>(std::ranges::count_if(slabs_, empty));
-      if (empties <= kept) return;
-      const auto newest = std::prev(std::find_if(slabs_.rbegin(), slabs_.rend(), empty).base());
-      uint8_t* const unused = newest->bytes;
-      slabs_.erase(newest);
-      lock.unlock();  // an event loop may be waiting
-      unmap(unused, kSlabBytes);
-      lock.lock();
+    while (empty_slabs_ > kept && unmaps_left_ > 0) {
+      --unmaps_left_;
+      unmap_empty(lock);
     }
+  }
+
+  void unmap_empty(std::unique_lock<std::mutex>& lock) {
+    const auto is_empty = [](const Slab& s) { return s.used.none(); };
+    const auto lowest = std::prev(std::find_if(slabs_.rbegin(), slabs_.rend(), is_empty).base());
+    uint8_t* const unused = lowest->bytes;
+    slabs_.erase(lowest);
+    --empty_slabs_;
+    lock.unlock();  // an event loop may be waiting
+    unmap(unused, kSlabBytes);
+    lock.lock();
   }
 
   static Units run_of(size_t bytes) { return ~Units() >> (kUnits - round_up(bytes, kUnitBytes) / kUnitBytes); }
@@ -127,7 +141,8 @@ class Pool {
   }
 
   std::mutex mutex_;
-  std::vector<Slab> slabs_;
+  std::vector<Slab> slabs_;  // by falling address
+  size_t empty_slabs_ = 0, unmaps_left_ = kUnmapsPerTrimMax;
   std::atomic<size_t> mapped_bytes_ = 0;
 };
 

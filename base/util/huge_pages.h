@@ -10,6 +10,8 @@ namespace weir::huge_pages {
 inline constexpr size_t kBlockBytesMin = 128 << 10;
 /// Alignment of blocks of at least kBlockBytesMin.
 inline constexpr size_t kAlignment = 4096;
+/// Such a block takes a multiple of this size.
+inline constexpr size_t kUnitBytes = 32 << 10;
 
 /// The whole block may become resident at once. Throws std::bad_alloc.
 void* allocate(size_t bytes);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cstring>
+#include <deque>
 
 #include "base/util/buffer.h"
 #include "base/util/rng.h"
@@ -35,7 +36,20 @@ TEST(HugePages, BlocksAreAlignedAndNeverOverlap) {
   while (!blocks.empty()) release_one();
 }
 
+TEST(HugePages, ALargeCacheGoesBackInSteps) {
+  trim();
+  const size_t before = mapped_bytes();
+  std::vector<Buffer> buffers;
+  for (int i = 0; i < 500; ++i) buffers.push_back(Buffer::allocate(4 << 20, kAlignment));
+  const size_t held = mapped_bytes();
+  buffers.clear();
+  EXPECT_GE(mapped_bytes(), held / 2);
+  for (int tick = 0; tick < 5; ++tick) trim();
+  EXPECT_LE(mapped_bytes(), before + (16 << 20));
+}
+
 TEST(HugePages, MostOfWhatIsReleasedGoesBackToTheSystem) {
+  trim();
   const size_t before = mapped_bytes();
   std::vector<Buffer> buffers;
   for (int i = 0; i < 100; ++i) buffers.push_back(Buffer::allocate(1 << 20, kAlignment));
@@ -46,6 +60,31 @@ TEST(HugePages, MostOfWhatIsReleasedGoesBackToTheSystem) {
   EXPECT_EQ(mapped_bytes(), kept);
   trim();
   EXPECT_LE(mapped_bytes(), before + (16 << 20));
+}
+
+TEST(HugePages, AQueueOfBlocksReusesItsSlabs) {
+  SplitMix64 random(5);
+  const size_t before = mapped_bytes();
+  std::deque<Buffer> queue;
+  size_t held = 0;
+  for (int i = 0; i < 5000; ++i) {
+    held += queue.emplace_back(Buffer::allocate(kBlockBytesMin + random.below(1 << 20), kAlignment)).size();
+    for (; held > 400 << 20; queue.pop_front()) held -= queue.front().size();
+  }
+  EXPECT_LE(mapped_bytes(), before + held * 5 / 4);
+  queue.clear();
+  release_unused();
+  EXPECT_LE(mapped_bytes(), before);
+}
+
+TEST(HugePages, SmallBlocksLeaveRoomForALargeOneBesideABlockThatStays) {
+  std::vector<Buffer> small, staying, large;
+  for (int i = 0; i < 640; ++i) (i % 32 == 0 ? staying : small).push_back(Buffer::allocate(kBlockBytesMin, kAlignment));
+  release_unused();
+  const size_t before = mapped_bytes();
+  small.clear();
+  for (size_t i = 0; i < staying.size(); ++i) large.push_back(Buffer::allocate(1 << 20, kAlignment));
+  EXPECT_LE(mapped_bytes(), before);
 }
 
 TEST(HugePages, AMappingEndsBetweenPagesOfAnySize) {
