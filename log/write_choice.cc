@@ -46,16 +46,18 @@ bool WriteChoice::in_shortage(MonoTime now) const {
 WriteChoice::Way WriteChoice::way(ServiceClass service, uint64_t waiting_bytes, MonoTime now) const {
   const bool is_awaited = service < ServiceClass::catching_up;
   const bool is_short = in_shortage(now);
-  const bool latency_counts = is_awaited && !is_short && model_.latency() >= flow::kNoise;
-  const auto added_us = static_cast<uint64_t>((flow::kWritesInARow - 1) * model_.latency() / 1us);
-  const uint64_t quicker_from = latency_counts ? added_us * flow::kBytesWorthAMillisecond / 1000 : 0;
-  const uint64_t least = fixed_.through_bytes_min > 0 ? fixed_.through_bytes_min
-                                                      : std::max(flow::kOperationBytes, quicker_from);
+  const uint64_t worth_it = is_awaited && !is_short ? quicker_through_from() : flow::kOperationBytes;
+  const uint64_t least = fixed_.through_bytes_min > 0 ? fixed_.through_bytes_min : worth_it;
   const bool is_large = waiting_bytes >= least;
   const bool may_wait = is_awaited && (service > ServiceClass::light || is_large);
   const bool gains = !is_large || (waiting_bytes < flow::kOperationBytesMax && !has_slow_syncs());
   if (is_short && may_wait && gains) return Way::gathered;
   return is_large ? Way::through : Way::journal;
+}
+
+uint64_t WriteChoice::quicker_through_from() const {
+  const Duration added = model_.latency() < flow::kNoise ? flow::kNoise : (flow::kWritesInARow - 1) * model_.latency();
+  return static_cast<uint64_t>(added / 1us) * flow::kBytesWorthAMillisecond / 1000;
 }
 
 uint64_t WriteChoice::operation_bytes() const {

@@ -46,6 +46,8 @@ class WriteChoice {
     Duration late{0};  // during which an operation was overdue
   };
   void end_interval(MonoTime now);
+  /// The size from which an append is acknowledged sooner if it is written through, while the disk has room.
+  uint64_t quicker_through_from() const;
   /// What the disk can move for each operation that it can do.
   uint64_t operation_bytes() const;
 

@@ -31,7 +31,7 @@ class WriteChoiceTest : public ::testing::Test {
 TEST_F(WriteChoiceTest, WhileTheDiskHasRoomTheQuickerWayWins) {
   disk_.told(100us);
   run(1s, {});
-  EXPECT_EQ(way(16'000), Way::journal);
+  EXPECT_EQ(way(80'000), Way::journal);
   EXPECT_EQ(way(100'000), Way::through);
   disk_.told(800us);
   run(1s, {});
