@@ -99,8 +99,8 @@ class LogHost {
   /// Writes the state soon, once for all callers: file changes of the log are waiting until the stored recovery points
   /// allow them.
   virtual void store_points_soon() = 0;
-  /// Begins a checkpoint soon, unless one is running.
-  virtual void checkpoint_soon() = 0;
+  /// Syncs only this log, and stores its new recovery point. It may do nothing, so ask again.
+  virtual void move_point_soon(PartitionLogImpl& log) = 0;
   /// Call before the work that deletes or replaces these files of `dir`: their blocks are then freed in the background.
   virtual void free_gradually(const std::string& dir, std::vector<std::string> names) = 0;
   /// A write found the disk full. The set calls pump() again until there is room; meanwhile the data stays in memory

@@ -15,7 +15,7 @@ bool SegmentStore::may_write_through() {
     return point.segment_base == contents_.active().base || mutations().through_in_any_segment;
   };
   if (!in_newest(recovery_point_)) {
-    host_.checkpoint_soon();
+    host_.move_point_soon(log_);
     return false;
   }
   // A checkpoint that began while a cut was waiting moves the point back to the end of the previous segment.

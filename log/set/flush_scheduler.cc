@@ -42,6 +42,10 @@ void FlushScheduler::write_all() {
   write_some();
 }
 
+void FlushScheduler::tick() {
+  if (anything_dirty() && unwritten_.size() <= kWritesPerTickMax) write_all();
+}
+
 void FlushScheduler::write_some() {
   for (size_t n = 0; n < kWritesPerTurn && !writing_.empty(); ++n) {
     LogPtr log = std::move(writing_.back());
@@ -113,6 +117,10 @@ void FlushScheduler::advance() {
 void FlushScheduler::sync(Unsynced next) {
   const uint64_t number = next.log->identity().number;
   syncing_[number] = next.since;
+  if (const auto alone = alone_.find(number); alone != alone_.end()) {
+    alone->second = std::move(next);
+    return;
+  }
   next.log->store().checkpoint([this, number, log = next.log, covered = hooks_.mark()] {
     const size_t ended = syncing_.erase(number);
     CHECK(ended == 1, "a log synced that was not asked to");
@@ -121,6 +129,22 @@ void FlushScheduler::sync(Unsynced next) {
     if (const auto again = dirty_.find(number); again != dirty_.end()) again->second.since = covered;
     advance();
   });
+}
+
+void FlushScheduler::sync_alone(PartitionLogImpl& log, std::function<void()> done) {
+  const uint64_t number = log.identity().number;
+  if (stopped_ || alone_.size() >= kSyncsAtOnce || syncing_.contains(number) || !alone_.try_emplace(number).second)
+    return;
+  // Neither sync may begin from inside a call of the log.
+  const auto ended = [this, number, done = std::move(done)] {
+    std::optional<Unsynced> next = std::move(alone_.extract(number).mapped());
+    if (stopped_) return;
+    done();
+    if (next) sync(std::move(*next));
+  };
+  runtime_.defer(lifetime_.guard([this, ended, log = log.shared_from_this()] {
+    if (!stopped_) log->store().checkpoint(lifetime_.guard([this, ended] { runtime_.defer(lifetime_.guard(ended)); }));
+  }));
 }
 
 void FlushScheduler::finish() {

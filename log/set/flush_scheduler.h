@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/util/lifetime.h"
@@ -21,6 +22,7 @@ class FlushScheduler {
   static constexpr Duration kWriteAfter = 250ms, kWriteDirectAfter = 2s;
   static constexpr size_t kSyncsAtOnce = 8, kSyncsPerTurn = 64;
   static constexpr size_t kWritesPerTurn = 16;  // the first write of a log creates its directory and files
+  static constexpr size_t kWritesPerTickMax = 128;
 
   struct Hooks {
     std::function<JournalMark()> mark;  // the logs know that the entries before it are durable
@@ -36,10 +38,15 @@ class FlushScheduler {
   /// Call after journal progress: writes the logs with many journaled bytes.
   void write_large();
   void write_all();
+  /// Call it each second. Few logs are written that often, which halves their bursts. Many wait, to save operations.
+  void tick();
   void forget(const PartitionLogImpl& log);
   /// Begins a checkpoint. If one is running and `done` is given, another one follows it. `done` (may be null) is called
   /// after a checkpoint that began after this call.
   void checkpoint(std::function<void()> done);
+  /// Syncs one log in a later turn, as a checkpoint would, and then calls `done`. It does nothing if that log, or
+  /// too many others, are being synced.
+  void sync_alone(PartitionLogImpl& log, std::function<void()> done);
   bool checkpointing() const { return running_; }
   bool anything_dirty() const { return !dirty_.empty(); }
   void stop();
@@ -69,6 +76,8 @@ class FlushScheduler {
   std::vector<LogPtr> writing_;              // of the running write_all()
   std::vector<Unsynced> waiting_;            // of the running checkpoint, the oldest last
   std::map<uint64_t, JournalMark> syncing_;  // likewise: `since` by the numbers of the logs
+  /// The logs of sync_alone(), each with the checkpoint's sync that has to follow.
+  std::map<uint64_t, std::optional<Unsynced>> alone_;
   Lifetime lifetime_;
   size_t begun_ = 0;  // syncs of the running checkpoint
   bool running_ = false;

@@ -555,6 +555,12 @@ void LogSetImpl::note_written_through(uint64_t bytes) {
   if (through_bytes_ - through_bytes_at_mark_ >= options_.journal_bytes_max) checkpoint_soon();
 }
 
+void LogSetImpl::move_point_soon(PartitionLogImpl& log) {
+  flush_.sync_alone(log, [this] {
+    if (!closing_) store_points_soon();
+  });
+}
+
 void LogSetImpl::checkpoint_soon() {
   if (flush_.checkpointing() || std::exchange(checkpoint_scheduled_, true)) return;
   runtime_.defer(lifetime_.guard([this] {
@@ -636,7 +642,7 @@ void LogSetImpl::tick() {
   check_free_space();
   remover_.tick();
   if (strays_ > 0 && runtime_.now() >= next_stray_count_) listing_strays().begin(file_work_, options_.dir);
-  if (flush_.anything_dirty()) flush_.write_all();
+  flush_.tick();
   const bool checkpoint_due = std::exchange(compaction_waits_, false) ||
                               runtime_.now() - last_timed_checkpoint_ > checkpoint_interval();
   if (checkpoint_due && (state_.has_changed() || flush_.anything_dirty())) {

@@ -113,6 +113,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   FileStep make_directory(const TopicPartition& tp) override;
   void store_points_soon() override { state_.store_soon(); }
   void checkpoint_soon() override;
+  void move_point_soon(PartitionLogImpl& log) override;
   void free_gradually(const std::string& dir, std::vector<std::string> names) override {
     remover_.free_gradually(dir, std::move(names));
   }

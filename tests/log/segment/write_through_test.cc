@@ -169,6 +169,17 @@ TEST_P(WriteThrough, AfterARollOnlyTheFirstBatchIsJournaled) {
   expect_all_after_power_cut();
 }
 
+TEST_P(WriteThrough, ARollDoesNotSyncTheOtherLogs) {
+  s_.make("quiet", 0);
+  ASSERT_TRUE(s_.log("quiet", 0).append_as_leader(make_batch({}), 1).ok());
+  s_.config.segment_bytes = 3 * kLarge + 5000;
+  s_.log().set_config(s_.config);
+  EXPECT_LT(journaled_for(7), 3 * kLarge);
+  EXPECT_FALSE(s_.runtime->disk().exists("/data/log/quiet-0/00000000000000000000.log").value());
+  expect_all_after_power_cut();
+  EXPECT_EQ(s_.log("quiet", 0).log_end_offset(), 1);
+}
+
 TEST_P(WriteThrough, AWriteThatHangsIsReportedLikeOneOfTheJournal) {
   journaled_for(1);
   fs().slow_factor = 100'000;

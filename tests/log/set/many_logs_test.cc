@@ -44,6 +44,14 @@ TEST_F(ManyLogs, StayWithinTheirDescriptorsAndKeepTheirRecords) {
   for (PartitionLog* log : s_.set->all()) EXPECT_EQ(s_.content(*log).size(), 2 * make_batch({}).size());
 }
 
+TEST_F(ManyLogs, AreNotWrittenWithEachTick) {
+  fill();
+  tick_for(1);
+  EXPECT_LE(open_files(), kOtherFiles);
+  tick_for(2);
+  EXPECT_GT(open_files(), kOtherFiles);
+}
+
 TEST_F(ManyLogs, QuietOnesCloseTheirFilesRollAndExpire) {
   s_.config.segment_ms = 25'000;
   s_.config.retention_ms = 35'000;
