@@ -108,9 +108,9 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     });
   }
 
-  void follow_memory(int64_t resident_bytes) override {
+  void follow_memory(int64_t resident_bytes, int64_t offered_bytes) override {
     if (stopping_) return;
-    node_memory_->set_limits(node_memory_->budget().limits(resident_bytes, memory_used()));
+    node_memory_->set_limits(node_memory_->budget().limits(resident_bytes, memory_used(), offered_bytes));
     apply_memory_limits();
   }
 
@@ -121,6 +121,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     used[MemoryPart::peer_responses] = static_cast<int64_t>(memory_.peer_answers.bytes.used());
     if (!options_.log_dir.empty()) used[MemoryPart::tail_cache] = static_cast<int64_t>(logs_->tail_cache_used());
     used[MemoryPart::log_reads] = static_cast<int64_t>(logs_->read_cache_used());
+    used[MemoryPart::spare_records] = static_cast<int64_t>(logs_->spare_records_used());
     used[MemoryPart::transfers] = static_cast<int64_t>(tiers_->memory_used());
     return used;
   }
@@ -196,6 +197,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     memory_.answers.bytes.set_limit(node_memory_->limit(MemoryPart::responses));
     memory_.peer_answers.bytes.set_limit(node_memory_->limit(MemoryPart::peer_responses));
     logs_->set_cache_limits(tail_cache_bytes(), node_memory_->limit(MemoryPart::log_reads));
+    logs_->set_spare_limit(node_memory_->limit(MemoryPart::spare_records));
     tiers_->set_memory(node_memory_->limit(MemoryPart::transfers));
     // Records stay in the tail cache until they are written.
     replicas_->set_unwritten_bytes_max(tail_cache_bytes() / 2);

@@ -67,7 +67,8 @@ class Node {
   virtual void stop(std::function<void(Status)> done) = 0;
 
   /// Sets the limits of the node's parts for a process that holds this much. Until then they are those of an empty one.
-  virtual void follow_memory(int64_t resident_bytes) = 0;
+  /// See MemoryBudget::limits().
+  virtual void follow_memory(int64_t resident_bytes, int64_t offered_bytes) = 0;
   /// What the parts hold that the event loop counts: requests, responses and the tail cache.
   virtual PartBytes memory_used() const = 0;
 

@@ -216,6 +216,9 @@ class LogSet {
   virtual uint64_t read_cache_used() const { return 0; }
   /// Changes the memory of the tail cache and of the read cache.
   virtual void set_cache_limits(uint64_t /*tail_bytes*/, uint64_t /*read_bytes*/) {}
+  /// The newest records stay in this much memory even without a reader (partition/read_cache.h). At first it is 0.
+  virtual void set_spare_limit(uint64_t /*bytes*/) {}
+  virtual uint64_t spare_records_used() const { return 0; }
   virtual uint64_t journal_bytes_written() const = 0;
   /// The bytes of large or gathered appends, which were written straight to their segments.
   virtual uint64_t bytes_written_through() const { return 0; }

@@ -32,6 +32,7 @@ MemoryBudget memory_budget_of(const config::BrokerConfig& config, uint64_t machi
   caps[transfers] = config.weir_remote_storage.empty() ? 0 : kTransferBytesMax;
   caps[log_reads] = kReadCachePerTailCache * std::min(caps[tail_cache], MemoryBudget::kUnlimited);
   caps[samples] = config.weir_series_memory_bytes;
+  caps[spare_records] = MemoryBudget::kUnlimited;
   const int64_t figure = config.weir_memory_bytes > 0 ? config.weir_memory_bytes : static_cast<int64_t>(machine_bytes);
   return {figure > 0 ? figure : MemoryBudget::kUnlimited, caps};
 }

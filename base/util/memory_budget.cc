@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <utility>
 
 #include "base/util/check.h"
 
@@ -23,8 +24,9 @@ constexpr std::array<PartRule, kMemoryParts.size()> kPartRules = {{
     {"transfers", 1, 4, 32 << 20},  // whole objects, which take the fewest requests
     {"log_reads", 2, 8, 4 << 20},
     {"samples", 2, 2, 16 << 20},
+    {"spare_records", 3, 2, 0},
 }};
-constexpr int kTiers = 3;
+constexpr int kTiers = 3;  // that share the room
 constexpr int64_t kSmallFigure = 256 << 20, kReserveBytesMin = 16 << 20;
 
 const PartRule& rule_of(MemoryPart part) { return kPartRules[static_cast<size_t>(part)]; }
@@ -58,7 +60,7 @@ int64_t MemoryBudget::room(int64_t resident, const PartBytes& used) const {
   return std::clamp<int64_t>(usable_ - of_others, 0, usable_) / 4 * 3;
 }
 
-PartBytes MemoryBudget::limits(int64_t resident, const PartBytes& used) const {
+PartBytes MemoryBudget::limits(int64_t resident, const PartBytes& used, int64_t offered) const {
   PartBytes out = floors_;
   int64_t left = std::max<int64_t>(room(resident, used) - floors_.sum(), 0);
   for (int tier = 0; tier < kTiers; ++tier) {
@@ -69,11 +71,18 @@ PartBytes MemoryBudget::limits(int64_t resident, const PartBytes& used) const {
     for (const MemoryPart part : kMemoryParts) out[part] += in_proportion(wanted[part], left, all);
     left -= std::min(left, all);
   }
+  constexpr MemoryPart kSpare = MemoryPart::spare_records;
+  const int64_t unused = std::min(spare_below() - resident, offered - figure_ / 4);
+  out[kSpare] = std::clamp<int64_t>(used[kSpare] + unused, 0, ceilings_[kSpare]);
   return out;
 }
 
-void MemoryBudget::check_invariants(int64_t resident, const PartBytes& used) const {
-  const PartBytes now = limits(resident, used);
+void MemoryBudget::check_invariants(int64_t resident, const PartBytes& used, int64_t offered) const {
+  PartBytes now = limits(resident, used, offered);
+  const int64_t spare = std::exchange(now[MemoryPart::spare_records], 0);
+  CHECK(spare <= figure_ / 2, "spare records get more than half", spare);
+  CHECK(spare == 0 || !is_tight(resident - used[MemoryPart::spare_records] + spare), "spare records leave too little",
+        spare);
   CHECK(now.sum() <= std::max(room(resident, used), floors_.sum()), "the parts get more than is left", now.sum());
   CHECK(now.sum() <= usable_, "the parts get more than the node has", now.sum(), usable_);
   for (const MemoryPart part : kMemoryParts) {

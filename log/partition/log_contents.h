@@ -25,6 +25,7 @@ struct LogContents {
   Offset start = 0;                      // the log start offset
   Offset high_watermark = 0;
   CompactionHistory compaction;
+  bool leads = false;  // the last append was a leader's
 
   Segment& active() { return *segments.back(); }
   const Segment& active() const { return *segments.back(); }

@@ -95,6 +95,7 @@ Result<std::optional<AppendInfo>> PartitionLogImpl::check_producers(ConstBytes b
 }
 
 Result<AppendInfo> PartitionLogImpl::append_as_leader(Buffer batches, LeaderEpoch epoch, Origin origin) {
+  contents_.leads = true;
   if (origin == Origin::copy) {
     if (batches.empty()) return AppendInfo{contents_.end(), contents_.end()};
     TRY(validate_copied(batches, contents_.end()));
@@ -137,6 +138,7 @@ Result<AppendInfo> PartitionLogImpl::append_as_leader(Buffer batches, LeaderEpoc
 }
 
 Result<AppendInfo> PartitionLogImpl::append_fetched(Buffer batches, ServiceClass service) {
+  contents_.leads = false;
   TRY(validate_fetched(batches, contents_.end()));
   // The size of a fetch does not depend on the journal's, so only what cannot be split is limited.
   TRY(accepting(largest_batch_bytes(batches), Origin::client));

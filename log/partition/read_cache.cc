@@ -31,7 +31,9 @@ auto run_from(auto& runs, Offset offset) {
 
 }  // namespace
 
-uint64_t ReadCache::Run::cost() const { return block.block_size() + kRunOverheadBytes; }
+uint64_t ReadCache::Run::cost() const {
+  return round_up(block.block_size(), block.on_huge_pages() ? huge_pages::kUnitBytes : 1) + kRunOverheadBytes;
+}
 
 const ReadCache::Log& ReadCache::find(uint64_t log) const {
   static const Log kNone;
@@ -57,10 +59,10 @@ void ReadCache::end_pending(Run& run) {
 }
 
 void ReadCache::passed(Log& log, Offset from, Offset next) {
-  if (from >= next) return;
+  if (from >= next || log.has_only_spare_runs()) return;
   for (auto at = run_from(log.runs, from); at != log.runs.end() && at->first < next;) {
     end_pending(at->second);
-    at = distance(log, at->second) ? std::next(at) : erase(log, at);
+    at = at->second.spare || distance(log, at->second) ? std::next(at) : erase(log, at);
   }
 }
 
@@ -113,17 +115,41 @@ void ReadCache::add_from_tail(uint64_t log, const Buffer& batches) {
   Log& of_log = found->second;
   Run run = missing_part(of_log, from, batches);
   if (run.size == 0 || !distance(of_log, run)) return;
-  const auto before = run_from(of_log.runs, run.from - 1);
-  const bool joins = before != of_log.runs.end() && before->second.end == run.from && !before->second.pending &&
-                     before->second.size + run.size <= kJoinedBytesMax;
-  if (used_ + (joins ? kJoinedBytesMax : 2 * run.size + kRunOverheadBytes) > limit_) return;
-  if (joins) return extend(before->second, run);
+  Run* const before = run_to_join(of_log, run);
+  if (used_ + (before ? kJoinedBytesMax : 2 * run.size + kRunOverheadBytes) > limit_) return;
+  if (before) return extend(*before, run);
   insert(of_log, std::move(run));
+}
+
+void ReadCache::add_spare(uint64_t log, const Buffer& batches, bool leads) {
+  if (batches.size() > spare_limit_) return;
+  // They would be the first to leave.
+  if (!leads && spare_used_ + batches.size() > spare_limit_ && spare_order_.begin()->first.leads) return;
+  Log& of_log = logs_[log];
+  Run run = missing_part(of_log, INT64_MAX, batches);
+  if (run.size == 0) return;
+  run.spare = SpareRank{leads, ++spare_runs_added_};
+  if (Run* const before = run_to_join(of_log, run)) {
+    extend(*before, run);
+  } else {
+    spare_order_.emplace(*run.spare, std::pair(log, run.from));
+    insert(of_log, std::move(run));
+  }
+  trim_spare();
+}
+
+ReadCache::Run* ReadCache::run_to_join(Log& log, const Run& run) {
+  const auto found = run_from(log.runs, run.from - 1);
+  if (found == log.runs.end()) return nullptr;
+  Run& before = found->second;
+  const bool is_alike = !before.pending && before.spare.has_value() == run.spare.has_value();
+  return is_alike && before.end == run.from && before.size + run.size <= kJoinedBytesMax ? &before : nullptr;
 }
 
 void ReadCache::insert(Log& log, Run run) {
   run.block = tight_slice(run.block, 0, run.size);
-  used_ += run.cost();
+  account_of(run) += run.cost();
+  log.spare_runs += run.spare ? 1 : 0;
   if (run.pending) pending_ += run.cost();
   const Offset from = run.from;
   const bool is_new = log.runs.emplace(from, std::move(run)).second;
@@ -132,7 +158,7 @@ void ReadCache::insert(Log& log, Run run) {
 
 /// Readers may hold slices of the block, but none of the room behind its batches.
 void ReadCache::extend(Run& run, const Run& more) {
-  used_ -= run.cost();
+  account_of(run) -= run.cost();
   if (const size_t needed = run.size + more.size; needed > run.block.size()) {
     const size_t size = std::bit_ceil(needed);
     Buffer larger = size < huge_pages::kBlockBytesMin ? Buffer::allocate(size)
@@ -144,24 +170,45 @@ void ReadCache::extend(Run& run, const Run& more) {
   run.size += more.size;
   run.end = more.end;
   run.added_at = ticks_;
-  used_ += run.cost();
+  account_of(run) += run.cost();
 }
 
 ReadCache::Runs::iterator ReadCache::erase(Log& log, Runs::iterator run) {
-  used_ -= run->second.cost();
+  account_of(run->second) -= run->second.cost();
+  if (run->second.spare) log.spare_runs -= spare_order_.erase(*run->second.spare);
   end_pending(run->second);
   return log.runs.erase(run);
 }
 
-void ReadCache::forget_records(uint64_t log) {
+void ReadCache::forget_records(uint64_t log, Offset end) {
   const auto found = logs_.find(log);
   if (found == logs_.end()) return;
-  while (!found->second.runs.empty()) erase(found->second, found->second.runs.begin());
+  Runs& runs = found->second.runs;
+  while (!runs.empty() && runs.begin()->second.end <= end) erase(found->second, runs.begin());
 }
 
 void ReadCache::set_limit(uint64_t bytes) {
   limit_ = bytes;
   trim();
+}
+
+void ReadCache::set_spare_limit(uint64_t bytes) {
+  spare_limit_ = bytes;
+  trim_spare();
+}
+
+/// A run that a reader is behind stays as an ordinary one, like those that leave the tail cache.
+void ReadCache::trim_spare() {
+  while (spare_used_ > spare_limit_) {
+    const auto [number, from] = spare_order_.begin()->second;
+    Log& log = logs_.at(number);
+    const auto oldest = log.runs.find(from);
+    Run run = oldest->second;
+    erase(log, oldest);
+    run.spare.reset();
+    run.added_at = ticks_;
+    if (distance(log, run) && used_ + run.cost() <= limit_) insert(log, std::move(run));
+  }
 }
 
 /// It goes through all runs, so it frees an eighth of the limit more than it must.
@@ -175,8 +222,11 @@ void ReadCache::trim() {
   };
   std::vector<Candidate> candidates;
   for (const auto& [number, log] : logs_) {
-    for (const auto& [from, run] : log.runs)
-      candidates.push_back({distance(log, run).value_or(UINT64_MAX), ticks_ - run.added_at, number, from});
+    if (log.has_only_spare_runs()) continue;
+    for (const auto& [from, run] : log.runs) {
+      if (!run.spare)
+        candidates.push_back({distance(log, run).value_or(UINT64_MAX), ticks_ - run.added_at, number, from});
+    }
   }
   std::ranges::sort(candidates, std::greater<>());
   for (const Candidate& candidate : candidates) {
@@ -192,12 +242,13 @@ void ReadCache::tick() {
   for (auto at = logs_.begin(); at != logs_.end();) {
     Log& log = at->second;
     log.readers.tick();
-    for (auto run = log.runs.begin(); run != log.runs.end();) {
+    for (auto run = log.runs.begin(); run != log.runs.end() && !log.has_only_spare_runs();) {
       const uint64_t age = ticks_ - run->second.added_at;
       if (age > KnownReaders::kIdleTicksMax) end_pending(run->second);
-      run = age <= kKeptTicks && distance(log, run->second) ? std::next(run) : erase(log, run);
+      const bool stays = run->second.spare || (age <= kKeptTicks && distance(log, run->second));
+      run = stays ? std::next(run) : erase(log, run);
     }
-    at = log.readers.empty() ? logs_.erase(at) : std::next(at);
+    at = log.readers.empty() && log.runs.empty() ? logs_.erase(at) : std::next(at);
   }
   trim();
 }
@@ -263,17 +314,22 @@ bool ReadCache::begin_ahead(size_t bytes) {
 }
 
 void ReadCache::check_invariants() const {
-  uint64_t used = 0, pending = 0;
+  uint64_t used = 0, spare = 0, pending = 0, spare_runs = 0;
   for (const auto& [number, log] : logs_) {
     Offset end = 0;
     for (const auto& [from, run] : log.runs) {
       CHECK(end <= from, "cached runs overlap", number, from);
       CHECK(from < run.end, "a cached run without offsets", number, from);
       end = run.end;
-      used += run.cost();
+      (run.spare ? spare : used) += run.cost();
+      CHECK(!run.spare || spare_order_.at(*run.spare) == std::pair(number, from), "a spare run has no rank", from);
       pending += run.pending ? run.cost() : 0;
     }
+    spare_runs += log.spare_runs;
   }
+  CHECK(spare_runs == spare_order_.size(), "the count of spare runs is wrong", spare_runs, spare_order_.size());
+  CHECK(spare == spare_used_, "the account of spare records is wrong", spare, spare_used_);
+  CHECK(spare_used_ <= spare_limit_, "spare records exceed their limit", spare_used_, spare_limit_);
   CHECK(used == used_, "the read cache's account is wrong", used, used_);
   CHECK(pending == pending_, "the account of pending records is wrong", pending, pending_);
   CHECK(used_ <= limit_ + kPendingBytesMax, "the read cache exceeds its limit", used_, limit_);

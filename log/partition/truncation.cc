@@ -133,6 +133,7 @@ Status PartitionLogImpl::advance_log_start(Offset to) {
   if (to > contents_.end()) return Error(ErrorCode::offset_out_of_range, "log start above the log end");
   if (host_.offline() || files_removed_) return ErrorCode::kafka_storage_error;
   contents_.start = to;
+  host_.read_cache().forget_records(id_.number, to);
   contents_.epochs.advance_start(to);
   store_.epochs_changed();
   uint64_t number = journal_entry(EntryKind::log_start, mutations().log_start_not_journaled ? 0 : to, contents_.end(),

@@ -202,6 +202,7 @@ void SegmentStore::write_entries(IoKind kind, const SegmentPtr& segment, size_t 
   io_end_ = segment->written + bytes;
   if (!direct) return start_write(kind, segment, segment->written, slices);
   fill_blocks(*segment, slices, bytes);
+  host_.read_cache().add_spare(id_.number, io_blocks_.slice(segment->written - io_blocks_at_, bytes), contents_.leads);
   start_write(kind, segment, io_blocks_at_, {io_blocks_.bytes()});
 }
 

@@ -71,6 +71,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner, p
   uint64_t tail_cache_used() const override { return cache_.used(); }
   uint64_t read_cache_used() const override { return read_cache_.used(); }
   void set_cache_limits(uint64_t tail_bytes, uint64_t read_bytes) override;
+  void set_spare_limit(uint64_t bytes) override { read_cache_.set_spare_limit(bytes); }
+  uint64_t spare_records_used() const override { return read_cache_.spare_used(); }
   uint64_t journal_bytes_written() const override { return journal_.bytes_written(); }
   uint64_t journal_groups_written() const override { return journal_.groups_written(); }
   metrics::RecentLatency& journal_write_latency() override { return journal_.write_latency(); }

@@ -1,13 +1,16 @@
 """A node stays within weir.memory.bytes: what does not fit fails alone, says what to set, and loses nothing."""
 import contextlib
 import json
+import os
 import re
 import subprocess
+import tempfile
 import urllib.error
 import urllib.parse
 import urllib.request
 
 import wire
+from disk import keep_mounts_private
 from harness import WEIR, Cluster, get, main, memory_mib, say, wait_for
 
 FIGURE_MIB = 128
@@ -99,6 +102,88 @@ def clients_that_do_not_read():
         assert queued_mib(cluster) < FIGURE_MIB / 16 + clients / 4
 
 
+def fill(cluster, topic, mib):
+    subprocess.run([WEIR, "produce", topic, "-b", cluster.bootstrap], input=(b"x" * (2**19 - 1) + b"\n") * 2 * mib, check=True)
+
+
+def read_mib(cluster):
+    with open(f"/proc/{cluster.known[1]}/io", encoding="ascii") as counters:
+        return int(re.search(r"^read_bytes: (\d+)", counters.read(), re.MULTILINE)[1]) / 2**20
+
+
+def spare_records():
+    """The newest records fill what the node does not use, and give way to a job that needs most of its memory."""
+    figure_mib = 384
+    with Cluster(1, settings={"weir.memory.bytes": figure_mib << 20}) as cluster:
+        fill(cluster, "old", figure_mib)
+        fill(cluster, "new", 80)
+        assert figure_mib / 4 < metric(cluster, "weir_spare_records_bytes") / 2**20 <= figure_mib / 2
+        before = read_mib(cluster)
+        assert len(weir(cluster, "consume", "new", "--exit")) >= 80 << 20
+        assert read_mib(cluster) - before < 40  # The program itself may be paged in.
+        submit(cluster, "large", f"SELECT 1, COUNT(*) FROM ({WIDE_KEYS}) WHERE n = 1")
+        wait_for("the job's end", 60, lambda: status(cluster, "large")["state"] in ("finished", "failed"))
+        assert status(cluster, "large")["state"] == "finished"
+        assert metric(cluster, "weir_spare_records_bytes") / 2**20 < figure_mib / 3
+        assert memory_mib(cluster.known[1], "VmHWM") <= figure_mib
+
+        def has_filled_again():
+            fill(cluster, "old", 32)
+            return metric(cluster, "weir_spare_records_bytes") / 2**20 > figure_mib / 3
+
+        wait_for("the memory to be used again", 60, has_filled_again)
+
+
+@contextlib.contextmanager
+def pretended_meminfo():
+    """Yields a function that sets MemAvailable, in KiB, for the nodes that start meanwhile. It needs a mount namespace."""
+    with tempfile.NamedTemporaryFile() as file:
+        subprocess.run(["mount", "--bind", file.name, "/proc/meminfo"], check=True)
+        try:
+            yield lambda kib: os.pwrite(file.fileno(), f"MemAvailable: {kib:12} kB\n".encode(), 0)
+        finally:
+            subprocess.run(["umount", "--lazy", "/proc/meminfo"], check=True)
+
+
+def other_programs_need_memory():
+    """Spare records give way, and the system gets their memory while most of them are still there."""
+    try:
+        keep_mounts_private()
+    except OSError:
+        say("not checked: this user may not create a mount namespace")
+        return
+    figure_kib, kept_mib = 1 << 20, 192
+    with pretended_meminfo() as set_available, Cluster(1, settings={"weir.memory.bytes": figure_kib << 10}) as cluster:
+        def spare_mib():
+            return metric(cluster, "weir_spare_records_bytes") / 2**20
+
+        def has_filled():
+            fill(cluster, "records", 64)
+            return spare_mib() >= kept_mib
+
+        def gives_back_early():
+            """A busy machine may make it miss the moment, so it can be repeated."""
+            set_available(figure_kib)
+            wait_for("spare records", 60, has_filled)
+            spare, resident = spare_mib(), memory_mib(cluster.known[1])
+            set_available(figure_kib // 4 - 1)  # So little is missing that they leave block by block.
+            wait_for("less memory", 30, lambda: memory_mib(cluster.known[1]) < resident - 32)
+            return spare_mib() > spare / 2
+
+        assert any(gives_back_early() for _ in range(4)), "the node keeps the memory that it has freed"
+        set_available(0)
+        wait_for("all of them to leave", 30, lambda: spare_mib() == 0)
+
+
+def no_spare_records_without_a_figure():
+    with Cluster(1) as cluster:
+        if metric(cluster, "weir_memory_limit_bytes") < os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE"):
+            say("not checked: a cgroup gives the node a figure here")
+            return
+        fill(cluster, "records", 64)
+        assert metric(cluster, "weir_spare_records_bytes") == 0
+
+
 def local_nodes_share_the_machine():
     with Cluster(1) as cluster:
         alone = metric(cluster, "weir_memory_limit_bytes")
@@ -108,4 +193,5 @@ def local_nodes_share_the_machine():
 
 
 if __name__ == "__main__":
-    main([too_large, clients_that_do_not_read, local_nodes_share_the_machine])
+    main([too_large, clients_that_do_not_read, spare_records, other_programs_need_memory, no_spare_records_without_a_figure,
+          local_nodes_share_the_machine])

@@ -141,6 +141,7 @@ Status SimCluster::open(Member& m, int i, SimRuntime& runtime, bool safe_mode) {
   options.cluster_id = meta->cluster_id;
   options.directory_id = meta->directory_id;
   TRY_ASSIGN(m.node, broker::Node::open(runtime, std::move(options)));
+  m.node->services().logs.set_spare_limit(options_.spare_bytes);
   m.local = std::make_unique<broker::LocalNode>(m.node->services(), safe_mode);
   if (options_.jobs && i < brokers()) {
     // Leaders read all records for the jobs, however few there are at a time.

@@ -113,6 +113,8 @@ class Simulation {
     o.journal_bytes = rings[world_.random().below(4)];
     if (world_.random().chance(1, 3)) o.quorum_fetch_bytes = 1;  // batch by batch
     o.config["weir.segments.direct"] = options_.seed % 2 ? "true" : "false";
+    const uint64_t spares[] = {0, 64 << 10, 0, 8 << 20};
+    o.spare_bytes = spares[options_.seed / 2 % 4];
     // Which batches are checked in the pool and written through: none of the simulated ones, some, or all.
     const uint64_t large[] = {0, 300, 1000, 1, 0};
     o.large_batch_bytes = large[options_.seed % 5];

@@ -16,7 +16,7 @@ namespace weir::main {
 namespace {
 
 constexpr Duration kLookPauseMin = std::chrono::milliseconds(5), kLookPauseMax = std::chrono::milliseconds(250);
-constexpr Duration kReadDefaultEvery = std::chrono::seconds(1), kSocketLookPauseMin = std::chrono::milliseconds(50);
+constexpr Duration kReadDefaultEvery = std::chrono::seconds(1), kAskKernelPauseMin = std::chrono::milliseconds(50);
 constexpr int64_t kGrowthBytesPerMs = 2 << 20;  // the process does not grow faster
 
 }  // namespace
@@ -31,7 +31,8 @@ int64_t held_memory_bytes() { return process_resident_bytes() + io::SocketMemory
 MemoryWatch::MemoryWatch(broker::Node& node)
     : node_(node),
       memory_(*node.services().memory),
-      local_cluster_(cluster::LocalCluster::of_node(node.services().config.path)) {
+      local_cluster_(cluster::LocalCluster::of_node(node.services().config.path)),
+      was_given_figure_(node.services().config.weir_memory_bytes > 0) {
   const int64_t figure = memory_.budget().figure();
   if (const auto machine = static_cast<int64_t>(machine_memory()); machine > 0 && figure > machine)
     WEIR_WARN(
@@ -55,19 +56,26 @@ void MemoryWatch::watch() {
   std::unique_lock lock(mutex_);
   while (!ends_) {
     follow_default();
-    if (const MonoTime now = mono_clock(); now >= looked_at_sockets_at_ + kSocketLookPauseMin) {
-      looked_at_sockets_at_ = now;
+    give_back_if_needed();
+    const MonoTime now = mono_clock();
+    const bool is_due = now >= asked_kernel_at_ + kAskKernelPauseMin;
+    if (is_due) {
+      asked_kernel_at_ = now;
       io::SocketMemory::of_process().look(now);
     }
-    give_back_if_needed();
+    // The kernel cannot take spare records away, so the node has to be quicker than other programs grow.
+    const bool keeps_spare = memory_.limit(MemoryPart::spare_records) > 0;
+    if (is_due || keeps_spare) offered_bytes_ = was_given_figure_ ? static_cast<int64_t>(free_memory()) : 0;
     const int64_t demand = memory_.look(mono_clock());
     if (!posted_->exchange(true)) {
-      node_.services().runtime.post([&node = node_, posted = posted_, demand] {
+      node_.services().runtime.post([&node = node_, posted = posted_, demand, offered = offered_bytes_] {
         *posted = false;
-        node.follow_memory(demand);
+        node.follow_memory(demand, offered);
       });
     }
-    const Duration until_full = std::chrono::milliseconds((memory_.budget().usable() - demand) / kGrowthBytesPerMs);
+    const int64_t left = memory_.budget().usable() - demand;
+    const int64_t room = keeps_spare ? std::min(left, offered_bytes_ / 4) : left;
+    const Duration until_full = std::chrono::milliseconds(room / kGrowthBytesPerMs);
     ended_.wait_for(lock, std::clamp(until_full, kLookPauseMin, kLookPauseMax));
   }
 }
@@ -77,6 +85,7 @@ void MemoryWatch::follow_default() {
   const MonoTime now = mono_clock();
   if (node_.services().config.weir_memory_bytes > 0 || now < read_default_at_ + kReadDefaultEvery) return;
   read_default_at_ = now;
+  was_given_figure_ = has_memory_limit();
   const auto figure = static_cast<int64_t>(default_memory_bytes(local_cluster_));
   const int64_t before = memory_.budget().figure();
   if (figure == 0 || figure == before) return;
@@ -93,16 +102,27 @@ void MemoryWatch::apply_figure() {
   io::SocketMemory::of_process().set_pool_bytes(budget.socket_pool());
 }
 
-/// Freed memory is the first cache to give way. Unless the node is full, this takes a twentieth of the time at most.
+/// What they have freed still counts as resident, and would push out the rest of them.
+bool MemoryWatch::has_shed_spare_records() {
+  const MemoryBudget budget = memory_.budget();
+  const auto limit = static_cast<int64_t>(memory_.limit(MemoryPart::spare_records));
+  spare_peak_ = std::max(spare_peak_, limit);
+  const bool is_needed = memory_.resident() > budget.spare_below() || offered_bytes_ < budget.figure() / 4;
+  return is_needed && limit < spare_peak_ - budget.figure() / 64;
+}
+
+/// Freed memory is the first cache to give way. Unless it is needed now, this takes a twentieth of the time at most.
 void MemoryWatch::give_back_if_needed() {
   const MemoryBudget budget = memory_.budget();
   const bool tight = memory_.is_tight();
   if (!std::exchange(was_tight_, tight) && tight) give_back_startup_pages();
   const auto best_cache = static_cast<size_t>(budget.limits()[MemoryPart::tail_cache]);
-  if (!tight && memory_.limit(MemoryPart::tail_cache) >= best_cache / 2) return;
-  const bool full = memory_.resident() > budget.usable();
+  const bool has_shed = has_shed_spare_records();
+  if (!has_shed && !tight && memory_.limit(MemoryPart::tail_cache) >= best_cache / 2) return;
+  const bool urgent = has_shed || memory_.resident() > budget.usable();
   const MonoTime now = mono_clock();
-  if (now < gave_back_at_ + (full ? 2 * giving_back_took_ : std::max(20 * giving_back_took_, kLookPauseMax))) return;
+  if (now < gave_back_at_ + (urgent ? 2 * giving_back_took_ : std::max(20 * giving_back_took_, kLookPauseMax))) return;
+  spare_peak_ = static_cast<int64_t>(memory_.limit(MemoryPart::spare_records));
   huge_pages::release_unused();
   give_back_memory();
   gave_back_at_ = mono_clock();

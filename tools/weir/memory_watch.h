@@ -35,14 +35,18 @@ class MemoryWatch final : public service::Service {
   void watch();
   void follow_default();
   void apply_figure();
+  bool has_shed_spare_records();
   void give_back_if_needed();
 
   broker::Node& node_;
   service::NodeMemory& memory_;
   const std::optional<cluster::LocalCluster> local_cluster_;
-  MonoTime read_default_at_{}, looked_at_sockets_at_{}, gave_back_at_{};
+  MonoTime read_default_at_{}, asked_kernel_at_{}, gave_back_at_{};
   Duration giving_back_took_{};
   bool was_tight_ = false;
+  bool was_given_figure_;      // by the setting or a cgroup; only then does the node keep spare records
+  int64_t offered_bytes_ = 0;  // see MemoryBudget::limits()
+  int64_t spare_peak_ = 0;     // their highest limit since memory was last given back
   const std::shared_ptr<std::atomic<bool>> posted_ = std::make_shared<std::atomic<bool>>(false);
   std::mutex mutex_;
   std::condition_variable ended_;

@@ -48,6 +48,7 @@ void add_storage(Exposition& out, broker::Node& node) {
   out.add(Metric::journal_write_latency, s.logs.journal_write_latency().all());
   out.add(Metric::tail_cache, static_cast<int64_t>(s.logs.tail_cache_used()));
   out.add(Metric::read_cache, static_cast<int64_t>(s.logs.read_cache_used()));
+  out.add(Metric::spare_records, static_cast<int64_t>(s.logs.spare_records_used()));
   if (const std::string dir = broker::log_dir_of(s.config); !dir.empty())
     if (auto space = s.runtime.disk().space(dir)) out.add(Metric::disk_free, static_cast<int64_t>(space->free_bytes));
   const log::CompactionCounts compacted = s.logs.compacted();

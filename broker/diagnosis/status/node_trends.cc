@@ -39,7 +39,8 @@ void NodeTrends::add_usage(std::vector<service::Usage>& out) {
                  "At the limit, queries fail, and then the job that grows most. Give the node more memory "
                  "(weir.memory.bytes), or reduce the state of its jobs and the number of series.",
                  "weir job ls"});
-  out.back().giving_way = node_.cache_and_queue_bytes();
+  // The gaps between the blocks of spare records grow with them, by up to a third, and give way with them.
+  out.back().giving_way = node_.cache_and_queue_bytes() + static_cast<int64_t>(node_.logs.spare_records_used() / 3);
   out.push_back({"file descriptors", open_descriptors(), usable_descriptors(),
                  "Look for a client that leaks connections, or raise the limit on open files (ulimit -n, LimitNOFILE).",
                  "weir client ls"});

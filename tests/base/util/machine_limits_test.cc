@@ -44,5 +44,35 @@ TEST(MachineLimits, AreTheLowestOfTheOwnCgroupAndThoseAbove) {
   std::filesystem::remove_all(root);
 }
 
+TEST(MachineLimits, FreeMemoryIsTheLeastThatTheMachineAndEachCgroupHaveLeft) {
+  const std::string root = testing::TempDir() + "weir_free_" + std::to_string(::getpid());
+  const auto write = [&](const std::string& path, const char* text) {
+    std::filesystem::create_directories(std::filesystem::path(root + path).parent_path());
+    std::ofstream(root + path) << text;
+  };
+  EXPECT_EQ(free_memory(root), 0u);
+  write("/proc/meminfo", "MemTotal:       100 kB\nMemFree:        10 kB\nMemAvailable:   50 kB\n");
+  write("/proc/self/cgroup", "0::/pods/weir\n");
+  write("/sys/fs/cgroup/pods/weir/memory.max", "max\n");
+  EXPECT_FALSE(has_memory_limit(root));
+  EXPECT_EQ(free_memory(root), 50u << 10);
+  write("/sys/fs/cgroup/pods/memory.max", "9000\n");
+  EXPECT_TRUE(has_memory_limit(root));
+  EXPECT_EQ(free_memory(root), 0u) << "its use is unknown";
+  write("/sys/fs/cgroup/pods/memory.current", "8000\n");
+  write("/sys/fs/cgroup/pods/memory.stat", "anon 5000\nfile 3500\ninactive_file 2000\nactive_file 1000\n");
+  EXPECT_EQ(free_memory(root), 4000u);
+  write("/sys/fs/cgroup/pods/memory.high", "4000\n");
+  EXPECT_EQ(free_memory(root), 0u);
+  write("/proc/self/cgroup", "4:memory:/\n");
+  write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
+  EXPECT_FALSE(has_memory_limit(root));
+  write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "7000\n");
+  write("/sys/fs/cgroup/memory/memory.usage_in_bytes", "6000\n");
+  write("/sys/fs/cgroup/memory/memory.stat", "active_file 1\ntotal_inactive_file 300\ntotal_active_file 200\n");
+  EXPECT_EQ(free_memory(root), 1500u);
+  std::filesystem::remove_all(root);
+}
+
 }  // namespace
 }  // namespace weir

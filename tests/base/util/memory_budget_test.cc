@@ -45,6 +45,26 @@ TEST(MemoryBudget, APartDoesNotTakeItsOwnRoomAway) {
   EXPECT_EQ(budget.limits(30 * kMebibyte, used).sum(), budget.limits(10 * kMebibyte).sum());
 }
 
+TEST(MemoryBudget, SpareRecordsGetWhatIsUnusedAndGiveWayFirst) {
+  constexpr MemoryPart kSpare = MemoryPart::spare_records;
+  PartBytes caps = usual_caps(), used;
+  caps[kSpare] = MemoryBudget::kUnlimited;
+  const MemoryBudget budget(2048 * kMebibyte, caps);
+  const auto limits = [&](int64_t others_mib, int64_t offered_mib) {
+    return budget.limits(others_mib * kMebibyte + used[kSpare], used, offered_mib * kMebibyte);
+  };
+  EXPECT_EQ(limits(100, 0)[kSpare], 0) << "a node without a figure";
+  EXPECT_EQ(limits(100, 8000)[kSpare], 1024 * kMebibyte);
+  const int64_t responses = limits(100, 8000)[MemoryPart::responses], tail = limits(100, 8000)[MemoryPart::tail_cache];
+  used[kSpare] = 1024 * kMebibyte;
+  EXPECT_EQ(limits(100, 8000)[kSpare], 1024 * kMebibyte);
+  EXPECT_EQ(limits(100, 8000)[MemoryPart::responses], responses);
+  EXPECT_EQ(limits(100, 8000)[MemoryPart::tail_cache], tail);
+  EXPECT_EQ(limits(1000, 8000)[kSpare], (1984 - 512 - 1000) * kMebibyte) << "a job has grown";
+  EXPECT_EQ(limits(1500, 8000)[kSpare], 0);
+  EXPECT_EQ(limits(100, 112)[kSpare], 624 * kMebibyte) << "another program has grown";
+}
+
 /// Every part fills its limit, some of them unseen, while a job grows and shrinks. Once the parts have followed, the
 /// process fits wherever the job and the floors do.
 TEST(MemoryBudget, ANodeUnderAnyLoadSettlesWithinItsFigure) {
@@ -64,7 +84,7 @@ TEST(MemoryBudget, ANodeUnderAnyLoadSettlesWithinItsFigure) {
       for (int look = 0; look < 30; ++look) {
         PartBytes seen = held;
         seen[MemoryPart::job_reads] = seen[MemoryPart::samples] = 0;
-        budget.check_invariants(job + held.sum(), seen);
+        budget.check_invariants(job + held.sum(), seen, up_to(2 * figure));
         const PartBytes more_left = budget.limits(job + held.sum() - kMebibyte, seen);
         held = budget.limits(job + held.sum(), seen);
         for (const MemoryPart part : kMemoryParts) ASSERT_GE(more_left[part], held[part]) << "seed " << seed;

@@ -70,6 +70,85 @@ TEST(ReadCache, RecordsLeaveInTheEndEvenIfTheirReaderKeepsAsking) {
   EXPECT_EQ(cache.used(), 0u);
 }
 
+constexpr size_t kSpareValueBytes = 300'000;  // too large to be joined
+
+void write_batches(ReadCache& cache, uint64_t log, Offset from, Offset end, bool leads) {
+  for (Offset at = from; at < end; ++at) {
+    cache.add_spare(log, make_batch({.value_size = kSpareValueBytes}, at), leads);
+    cache.check_invariants();
+  }
+}
+
+/// A cache with room for ten spare batches, and for three others.
+ReadCache with_spare_room() {
+  ReadCache cache(7 * kSpareValueBytes / 2);
+  cache.set_spare_limit(21 * kSpareValueBytes / 2);
+  return cache;
+}
+
+TEST(SpareRecords, TheNewestStayWithoutAReaderAndDoNotExpire) {
+  ReadCache cache = with_spare_room();
+  write_batches(cache, 1, 0, 30, true);
+  for (int tick = 0; tick <= 2 * ReadCache::kKeptTicks; ++tick) cache.tick();
+  EXPECT_FALSE(cache.has(1, 19));
+  EXPECT_EQ(cache.first_missing(1, 20, SIZE_MAX), 30);
+  EXPECT_EQ(cache.used(), 0u);
+  cache.set_spare_limit(5 * kSpareValueBytes / 2);
+  EXPECT_FALSE(cache.has(1, 27));
+  EXPECT_EQ(cache.first_missing(1, 28, SIZE_MAX), 30);
+  cache.set_spare_limit(0);
+  write_batches(cache, 1, 30, 31, true);
+  EXPECT_EQ(cache.spare_used(), 0u);
+}
+
+TEST(SpareRecords, ThoseOfFollowersUseOnlyWhatLeadersLeave) {
+  ReadCache cache = with_spare_room();
+  write_batches(cache, 1, 0, 4, true);
+  write_batches(cache, 2, 0, 20, false);
+  EXPECT_EQ(cache.first_missing(1, 0, SIZE_MAX), 4);
+  EXPECT_EQ(cache.first_missing(2, 14, SIZE_MAX), 20);
+  write_batches(cache, 1, 4, 10, true);
+  write_batches(cache, 2, 20, 30, false);
+  EXPECT_EQ(cache.first_missing(1, 0, SIZE_MAX), 10);
+  EXPECT_EQ(cache.next_start(2, -1), INT64_MAX);
+}
+
+TEST(SpareRecords, OneReaderLeavesThemForTheNext) {
+  ReadCache cache = with_spare_room();
+  write_batches(cache, 1, 0, 10, true);
+  const Lifetime fast, slow;
+  cache.note_reader(1, slow.watch(), 9);
+  add_batches(cache, 1, 10, 12, fast);
+  for (Offset at = 0; at <= 10; ++at) cache.note_reader(1, slow.watch(), at);
+  cache.tick();
+  cache.set_limit(0);
+  EXPECT_EQ(cache.first_missing(1, 0, SIZE_MAX), 10);
+}
+
+TEST(SpareRecords, WhatAReaderIsAboutToReachOutlastsTheirLimit) {
+  ReadCache cache = with_spare_room();
+  const Lifetime reader;
+  cache.note_reader(1, reader.watch(), 2);
+  write_batches(cache, 1, 0, 30, true);
+  EXPECT_FALSE(cache.has(1, 1));
+  EXPECT_EQ(cache.first_missing(1, 2, SIZE_MAX), 5);
+  cache.note_reader(1, reader.watch(), 5);
+  EXPECT_EQ(cache.used(), 0u);
+}
+
+TEST(SpareRecords, SmallWritesCostLittleMoreThanTheirBytes) {
+  ReadCache cache = with_spare_room();
+  size_t bytes = 0;
+  for (Offset at = 0; at < 5000; ++at) {
+    const Buffer batch = make_batch({.value_size = 100}, at), block = Buffer::allocate(4096, 4096);
+    std::ranges::copy(batch.bytes(), Buffer(block).data());
+    cache.add_spare(1, block.slice(0, batch.size()), true);
+    bytes += batch.size();
+  }
+  EXPECT_EQ(cache.first_missing(1, 0, SIZE_MAX), 5000);
+  EXPECT_LT(cache.spare_used(), 3 * bytes / 2);
+}
+
 TEST(KnownReaders, ALaggingReaderKeepsItsPlaceAmongMoreThanFit) {
   KnownReaders readers;
   const Lifetime lagging;
@@ -111,6 +190,8 @@ class ReadersAndChanges {
     readers_.clear();
     for (int tick = 0; tick <= KnownReaders::kIdleTicksMax; ++tick) s_.set->tick();
     EXPECT_EQ(s_.set->read_cache_used(), 0u) << "all readers have left";
+    for (PartitionId p = 0; p < kLogs; ++p) ASSERT_TRUE(s_.set->remove({"t", p}).ok());
+    EXPECT_EQ(s_.set->spare_records_used(), 0u) << "all logs are gone";
   }
 
  private:
@@ -152,6 +233,7 @@ class ReadersAndChanges {
       ASSERT_TRUE(log.advance_log_start(between(start, log.high_watermark_checkpoint())).ok());
     } else if (kind < 98) {
       s_.set->set_cache_limits(s_.options.tail_cache_bytes, uint64_t{1} << (12 + random_.below(13)));
+      s_.set->set_spare_limit(random_.chance(1, 4) ? 0 : uint64_t{1} << (12 + random_.below(13)));
     } else if (kind < 99) {
       ASSERT_TRUE(log.truncate_fully_and_start_at(between(0, end)).ok());
       appended_[p].clear();

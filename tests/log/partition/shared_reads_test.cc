@@ -54,6 +54,46 @@ class SharedLog : public ::testing::Test {
 
 TEST_F(SharedLog, TheNextRecordsAreReadyWhenTheReaderReturns) { EXPECT_TRUE(is_ready(read_twice(0))); }
 
+TEST_F(SharedLog, WithSpareMemoryALateReaderNeedsNoDisk) {
+  s_.set->set_cache_limits(kChunk, 0);
+  s_.set->set_spare_limit(16 << 20);
+  append(30, 'b');
+  s_.run(3s);
+  tick(100);
+  const uint64_t before = bytes_read();
+  for (const Lifetime& reader : std::array<Lifetime, 2>())
+    for (Offset at = 20; at < 50;) at = fetch(reader, at);
+  EXPECT_EQ(bytes_read(), before);
+  EXPECT_EQ(s_.set->read_cache_used(), 0u);
+}
+
+TEST_F(SharedLog, DeletedRecordsLeaveTheSpareMemory) {
+  s_.set->set_spare_limit(16 << 20);
+  for (int write = 0; write < 10; ++write) {
+    append(3, 'b');
+    s_.run(3s);
+  }
+  const uint64_t all = s_.set->spare_records_used();
+  s_.log().set_high_watermark(50);
+  ASSERT_TRUE(s_.log().advance_log_start(36).ok());
+  EXPECT_NEAR(static_cast<double>(s_.set->spare_records_used()) / static_cast<double>(all), 0.5, 0.1);
+}
+
+TEST_F(SharedLog, TheSpareRecordsOfALeaderOutlastThoseOfAFollower) {
+  s_.set->set_cache_limits(kChunk, 0);
+  s_.set->set_spare_limit(2 << 20);
+  append(6, 'b');
+  s_.run(3s);
+  s_.make("followed", 0);
+  // It was a leader before.
+  ASSERT_TRUE(s_.log("followed", 0).append_as_leader(make_batch({}), 1).ok());
+  for (Offset at = 1; at < 60; ++at)
+    ASSERT_TRUE(s_.log("followed", 0).append_as_follower(make_batch({.value_size = 100'000}, at, 1)).ok());
+  s_.run(3s);
+  EXPECT_EQ(s_.log().stored_bytes(20), 0u);
+  EXPECT_GT(s_.log("followed", 0).stored_bytes(1), 0u);
+}
+
 TEST_F(SharedLog, NothingIsReadForAReaderThatSeldomReturns) {
   const Offset next = read(0).next_offset;
   tick(3);
