@@ -11,6 +11,7 @@ from markdown import ROOT
 PAGE = ROOT / "docs/reference/http.md"
 MARK = "<!-- The rest is generated from the files *.openapi.yaml by `python3 tests/docs/http_page.py --write`. -->\n"
 FOLDERS = ("web/api", "web/http", "broker", "processor", "tools")  # web/CMakeLists.txt has the same ones
+NODES_ONLY = "ClusterAction on the cluster"
 Json = dict[str, Any]
 
 
@@ -51,17 +52,26 @@ def resolved(api: Json, part: Json) -> Json:
 
 def tables(api: Json) -> str:
     rows: dict[str, list[str]] = {tag["name"]: [] for tag in api["tags"]}
+    between_nodes = []
     # Routes that begin alike stand together, whichever fragment they are in.
     for method, path, operation in sorted(operations(api), key=lambda o: (o[1].startswith(("/api", "/-")), o[1].split("/"))):
         if operation["tags"][0] not in rows:
             sys.exit(f"{method} {path}: add the tag {operation['tags'][0]} to web/api/common.openapi.yaml")
         if not operation.get("x-same-as-get"):
             shown = re.sub(r"\{(\w+)\}", lambda name: name[1].upper(), path)
+            route = f"`{method} {shown}`"
+            if operation["x-access"] != ("read" if method == "GET" else "write"):
+                route += f" ({operation['x-access']})"
             text = " ".join(operation["description"].split()).replace("|", r"\|")
-            rows[operation["tags"][0]].append(f"| `{method} {shown}` | {operation['x-access']} | {operation['x-acl']} | {text} |\n")
-    return "".join(f"\n## {tag['name']}\n\n" + (f"{tag['description']}\n\n" if "description" in tag else "")
-                   + "| route | access | ACL | description |\n|---|---|---|---|\n" + "".join(rows[tag["name"]])
-                   for tag in api["tags"] if rows[tag["name"]])
+            if operation["x-acl"] == NODES_ONLY:
+                between_nodes.append(route)
+            else:
+                rows[operation["tags"][0]].append(f"| {route} | {operation['x-acl']} | {text} |\n")
+    sections = "".join(f"\n## {tag['name']}\n\n" + (f"{tag['description']}\n\n" if "description" in tag else "")
+                       + "| route | ACL | description |\n|---|---|---|\n" + "".join(rows[tag["name"]])
+                       for tag in api["tags"] if rows[tag["name"]])
+    return (f"{sections}\n## Between nodes\n\nThese routes are for other nodes, and need {NODES_ONLY}. `/v1/openapi.json` describes them.\n\n"
+            + ", ".join(between_nodes) + "\n")
 
 
 def main() -> int:

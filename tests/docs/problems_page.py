@@ -13,13 +13,18 @@ HEAD = """# All kinds of problems
 
 [health.md](../monitor/health.md) explains how to read, mute and acknowledge problems.
 [troubleshooting.md](../operate/troubleshooting.md) starts from symptoms.
-The table gives each kind's usual severity. A *note* is a problem with the severity `info`.
+The tables give each kind's usual severity. A *note* is a problem with the severity `info`.
 A *loss* stays until it is [acknowledged](../monitor/health.md#losses).
 
 ## Kinds
 
-| kind | severity | what users notice | when it is raised | next step |
-|---|---|---|---|---|
+The kinds are grouped by what users notice, worst first.
+"""
+EFFECT = """
+### {}
+
+| kind | severity | when it is raised | next step |
+|---|---|---|---|
 """
 CAUSES = """
 ## Why connections are refused
@@ -40,19 +45,21 @@ def kind_row(kind: re.Match[str], effects: dict[str, str]) -> str:
     if kind["effect"] not in effects:
         sys.exit(f"kinds.def: the row {kind['name']} names the effect {kind['effect']}, which effects.def lacks")
     severity = kind["severity"] + (", a loss" if kind["macro"] == "LOSS" else "")
-    return f"| `{kind['name']}` | {severity} | {effects[kind['effect']]} | {texts[1]} | {texts[2]} |\n"
+    return f"| `{kind['name']}` | {severity} | {texts[1]} | {texts[2]} |\n"
 
 
 def page() -> str:
     kinds, effects, causes = ((FOLDER / name).read_text(encoding="utf-8") for name in ("health/kinds.def", "health/effects.def", "refusals/causes.def"))
     effect_texts = dict(re.findall(r'^EFFECT\((\w+), "(.*)"\)$', effects, re.MULTILINE))
-    kind_rows = sorted(kind_row(kind, effect_texts) for kind in KIND.finditer(kinds))
+    kind_rows = sorted((kind_row(kind, effect_texts), kind["effect"]) for kind in KIND.finditer(kinds))
     cause_rows = sorted(f"| `{name.upper()}` | {severity} | {remedy} |\n"
                         for name, severity, remedy in re.findall(r'^CAUSE\((\w+), (\w+), "(.*)"\)$', causes, re.MULTILINE))
-    for table, rows in ((kinds, kind_rows), (causes, cause_rows)):
-        if len(rows) != len(re.findall(r"^[A-Z]+\(", table, re.MULTILINE)):
+    for table, count in ((kinds, len(kind_rows)), (causes, len(cause_rows))):
+        if count != len(re.findall(r"^[A-Z]+\(", table, re.MULTILINE)):
             sys.exit(f"kinds.def or causes.def has a row that {__file__} cannot read")
-    return HEAD + "".join(kind_rows) + CAUSES + "".join(cause_rows)
+    tables = {text: "".join(row for row, effect in kind_rows if effect == name) for name, text in effect_texts.items()}
+    sections = "".join(EFFECT.format(text.removesuffix(".")) + table for text, table in tables.items() if table)
+    return HEAD + sections + CAUSES + "".join(cause_rows)
 
 
 if __name__ == "__main__":

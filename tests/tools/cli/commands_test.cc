@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
+#include <functional>
 #include <iterator>
 #include <set>
 
@@ -30,54 +31,156 @@ std::string markdown_text(std::string_view text) {
   return out;
 }
 
-std::string option_row(const command::Option& option) {
-  return fmt::format("| `{}` | {} | {} |\n", command::option_label(option), markdown_text(option.declared().help),
-                     command::option_notes(option));
-}
+/// An option as a table shows it. Two commands share an option if its rows are equal.
+struct Row {
+  std::string name;  // the first long name, or that of a positional argument
+  std::string text;
+  bool is_positional() const { return !name.starts_with('-'); }
+  bool operator==(const Row&) const = default;
+};
+using Rows = std::vector<Row>;
 
-std::vector<std::string> option_rows(const Command& command) {
-  std::vector<std::string> rows;
-  std::ranges::transform(command.options(), std::back_inserter(rows), option_row);
+/// Options that are explained once, under the heading with this anchor.
+struct SharedOptions {
+  std::string anchor;
+  Rows rows;
+};
+
+bool contains(const Rows& rows, const Row& row) { return std::ranges::count(rows, row) > 0; }
+
+Rows option_rows(const Command& command) {
+  Rows rows;
+  for (const command::Option& option : command.options()) {
+    const auto names = option.names();
+    const auto name = std::ranges::find_if(names, [](const auto& n) { return n.starts_with("--"); });
+    rows.push_back({std::string(name == names.end() ? names.front() : *name),
+                    fmt::format("| `{}` | {} | {} |\n", command::option_label(option),
+                                markdown_text(option.declared().help), command::option_notes(option))});
+  }
   return rows;
 }
 
-std::string option_table(const std::vector<std::string>& rows) {
-  std::string out = rows.empty() ? "" : "\n| option | meaning | values |\n|---|---|---|\n";
-  for (const std::string& row : rows) out += row;
+Rows connection_rows() {
+  Command connecting("", "");
+  ClusterOptions options;
+  add_cluster_options(connecting, options);
+  return option_rows(connecting);
+}
+
+bool connects(const Command& command) {
+  return std::ranges::any_of(command.options(), [](const auto& o) { return o.declared().names.starts_with("-b,"); });
+}
+
+Rows rows_without_connection(const Command& command) {
+  static const Rows connection = connection_rows();
+  Rows rows = option_rows(command);
+  if (connects(command)) std::erase_if(rows, [](const Row& row) { return contains(connection, row); });
+  return rows;
+}
+
+/// The rows of all commands below this one, with repetitions.
+Rows rows_below(const Command& command) {
+  Rows rows;
+  for (const Command& sub : command.subcommands()) {
+    std::ranges::copy(rows_without_connection(sub), std::back_inserter(rows));
+    std::ranges::copy(rows_below(sub), std::back_inserter(rows));
+  }
+  return rows;
+}
+
+/// The options that occur at least `least` times. If a name has several meanings, only the most frequent is taken.
+Rows repeated_options(const Rows& rows, std::ptrdiff_t least) {
+  Rows out;
+  for (const Row& row : rows) {
+    const std::ptrdiff_t uses = std::ranges::count(rows, row);
+    if (uses < least) continue;
+    const auto namesake = std::ranges::find(out, row.name, &Row::name);
+    if (namesake == out.end()) {
+      out.push_back(row);
+    } else if (uses > std::ranges::count(rows, *namesake)) {
+      *namesake = row;
+    }
+  }
   return out;
 }
 
-std::string command_section(const Command& command, const std::string& path, const std::vector<std::string>& shared) {
+/// The options that at least three commands have, unless all of those belong to one command such as `weir acl`.
+Rows common_options(const Command& weir) {
+  const Rows all = rows_below(weir);
+  Rows rows = all;
+  std::erase_if(rows, std::mem_fn(&Row::is_positional));
+  for (const Command& top : weir.subcommands()) {
+    const Rows family = rows_below(top);
+    std::erase_if(rows,
+                  [&](const Row& row) { return std::ranges::count(family, row) == std::ranges::count(all, row); });
+  }
+  return repeated_options(rows, 3);
+}
+
+std::string option_table(const Rows& rows) {
+  std::string out = rows.empty() ? "" : "\n| option | meaning | values |\n|---|---|---|\n";
+  for (const Row& row : rows) out += row.text;
+  return out;
+}
+
+/// The page says once that rights apply only with ACLs; --help says it for each command.
+std::string details_text(const Command& command) {
+  constexpr std::string_view kRights = "With ACLs, this command needs";
+  std::string text = markdown_text(command.details());
+  if (const size_t at = text.find(kRights); at != std::string::npos) text.replace(at, kRights.size(), "*Rights:*");
+  return text;
+}
+
+std::string command_section(const Command& command, const std::string& path, std::vector<SharedOptions> shared) {
   const bool top = std::ranges::count(path, ' ') == 1;
   std::string out = fmt::format("\n{} {}\n\n{}.", top ? "##" : "###", path, markdown_text(command.help()));
-  for (const std::string& alias : command.aliases()) out += fmt::format(" Alias: `{}`.", alias);
-  std::vector<std::string> rows = option_rows(command);
-  if (command.options().end() != std::ranges::find_if(command.options(), [](const command::Option& option) {
-        return option.declared().names.starts_with("-b,");
-      })) {
-    std::erase_if(rows, [&](const std::string& row) { return std::ranges::count(shared, row) > 0; });
-    out += " Takes the [connection options](#connection-options).";
+  if (!command.aliases().empty()) {
+    out += fmt::format(" {}: `{}`.", command.aliases().size() == 1 ? "Alias" : "Aliases",
+                       fmt::join(command.aliases(), "`, `"));
   }
-  if (!command.details().empty()) out += "\n\n" + markdown_text(command.details());
-  out += "\n" + option_table(rows);
+  Rows own;
+  std::vector<std::string> links;
+  for (const Row& row : rows_without_connection(command)) {
+    const auto place = std::ranges::find_if(shared, [&](const SharedOptions& s) { return contains(s.rows, row); });
+    // The links come before the table, and positional arguments must keep their order.
+    if (place == shared.end() || (row.is_positional() && std::ranges::any_of(own, &Row::is_positional))) {
+      own.push_back(row);
+    } else {
+      links.push_back(fmt::format("[`{}`](#{})", row.name, place->anchor));
+    }
+  }
+  if (connects(command)) links.emplace_back("the [connection options](#connection-options)");
+  if (!links.empty()) {
+    const std::string last = links.back();
+    links.pop_back();
+    out += fmt::format(" Takes {}{}{}.", fmt::join(links, ", "), links.empty() ? "" : " and ", last);
+  }
+  if (!command.details().empty()) out += "\n\n" + details_text(command);
+  out += "\n" + option_table(own);
+  if (top) {
+    Rows below = rows_below(command);
+    std::erase_if(below, [&](const Row& row) { return contains(shared.front().rows, row); });
+    shared.push_back({"weir-" + command.name(), repeated_options(below, 2)});
+    if (!shared.back().rows.empty()) out += "\nSeveral subcommands share:\n" + option_table(shared.back().rows);
+  }
   for (const Command& sub : command.subcommands()) out += command_section(sub, path + " " + sub.name(), shared);
   return out;
 }
 
 std::string command_reference() {
-  Command connecting("", "");
-  ClusterOptions options;
-  add_cluster_options(connecting, options);
-  const std::vector<std::string> shared = option_rows(connecting);
   const Command weir = all_commands({});
-  std::string out = "\n## Commands\n\n| command | purpose |\n|---|---|\n";
+  std::string out = "\n## Commands\n\n| area | commands |\n|---|---|\n";
   for (const command::Section& section : command::sections_of(weir)) {
-    out += fmt::format("| **{}** | |\n", section.heading);
-    for (const std::string& name : section.names)
-      out += fmt::format("| [`{0}`](#weir-{0}) | {1} |\n", name, markdown_text(weir.subcommand(name)->help()));
+    std::vector<std::string> links;
+    links.reserve(section.names.size());
+    for (const std::string& name : section.names) links.push_back(fmt::format("[`{0}`](#weir-{0})", name));
+    out += fmt::format("| {} | {} |\n", section.heading, fmt::join(links, ", "));
   }
-  out += "\n## Connection options\n" + option_table(shared);
-  for (const Command& c : weir.subcommands()) out += command_section(c, "weir " + c.name(), shared);
+  out += "\nA command needs its *Rights* only on a cluster with [ACLs](../operate/acls.md).\n";
+  out += "\n## Connection options\n" + option_table(connection_rows());
+  const SharedOptions common{"common-options", common_options(weir)};
+  out += "\n## Common options\n\nA command takes those that its section names.\n" + option_table(common.rows);
+  for (const Command& c : weir.subcommands()) out += command_section(c, "weir " + c.name(), {common});
   return out;
 }
 
