@@ -6,6 +6,7 @@
 
 A cluster is a `Cluster` of tests/e2e/harness.py. Importing this module makes the modules of that folder importable."""
 import argparse
+import contextlib
 import os
 import subprocess
 import sys
@@ -54,6 +55,16 @@ def pids(cluster: Any) -> list[int]:
 def cpu_seconds(cluster: Any) -> float:
     """The CPU time of all running nodes since their start."""
     return float(sum(map(harness.cpu_seconds, pids(cluster))))
+
+
+def compiler_seconds(pid: int) -> float:
+    """The CPU time of a JVM's JIT compiler, whose work a process that runs for hours has behind it."""
+    seconds = 0.0
+    for thread in Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            if "CompilerThre" in (thread / "comm").read_text():
+                seconds += harness.cpu_seconds(thread.relative_to("/proc"))
+    return seconds
 
 
 def memory_mib(cluster: Any, peak: bool = False) -> float:

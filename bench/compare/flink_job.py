@@ -1,7 +1,6 @@
 """A SQL script that runs in a JVM of Apache Flink (bench/flink)."""
-import contextlib
 import subprocess
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 import clusters
@@ -9,16 +8,17 @@ import harness
 
 SOURCES = clusters.ROOT / "bench/flink"
 # The throughput collector. Its compiler threads must not end, or their CPU time could not be told apart.
-JVM = ["-Xmx3g", "-XX:+UseParallelGC", "-XX:-UseDynamicNumberOfCompilerThreads",
+JVM = ["-XX:+UseParallelGC", "-XX:-UseDynamicNumberOfCompilerThreads",
        *(f"--add-opens=java.base/java.{package}=ALL-UNNAMED" for package in ("lang", "net", "nio", "time", "util", "util.concurrent"))]
 SETTINGS = {"pipeline.object-reuse": "true", "table.local-time-zone": "UTC", "restart-strategy.type": "none",
             **dict.fromkeys(("rest.bind-address", "jobmanager.bind-host", "taskmanager.bind-host"), "127.0.0.1")}
 
 
 class FlinkJob:
-    """Keeps its files and checkpoints in `directory`."""
+    """Keeps its files and checkpoints in `directory`. The words of `launcher` come before the command of the JVM."""
 
-    def __init__(self, script: str, directory: str, settings: Mapping[str, object] | None = None) -> None:
+    def __init__(self, script: str, directory: str, settings: Mapping[str, object] | None = None,
+                 heap: str = "3g", launcher: Sequence[str] = ()) -> None:
         classes = f"{directory}:{SOURCES}:{harness.CACHE}/flink-sql-jars/*"
         if not Path(directory, "RunScript.class").exists():
             clusters.install("flink")
@@ -26,9 +26,9 @@ class FlinkJob:
         chosen = {**SETTINGS, "execution.checkpointing.dir": f"file://{directory}/checkpoints", **(settings or {})}
         file, self.log = Path(directory, "flink.sql"), Path(directory, "flink.log")
         file.write_text("".join(f"SET '{key}' = '{value}';\n" for key, value in chosen.items()) + script)
+        command = [*launcher, "java", f"-Xmx{heap}", *JVM, f"-Djava.io.tmpdir={directory}", "-cp", classes, "RunScript", str(file)]
         with self.log.open("w") as log:
-            self.process = subprocess.Popen(["java", *JVM, f"-Djava.io.tmpdir={directory}", "-cp", classes, "RunScript", str(file)],
-                                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, bufsize=0)
+            self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, bufsize=0)
         self.pid = self.process.pid
 
     def records(self) -> int:
@@ -42,13 +42,8 @@ class FlinkJob:
             raise RuntimeError("\n".join(["Flink has ended", *causes])) from None
 
     def cpu_seconds(self) -> float:
-        """Without the JIT compiler, whose work a job that runs for hours has behind it."""
-        seconds: float = harness.cpu_seconds(self.pid)
-        for thread in Path(f"/proc/{self.pid}/task").iterdir():
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-                if "CompilerThre" in (thread / "comm").read_text():
-                    seconds -= harness.cpu_seconds(thread.relative_to("/proc"))
-        return seconds
+        """Without the JIT compiler."""
+        return float(harness.cpu_seconds(self.pid) - clusters.compiler_seconds(self.pid))
 
     def close(self) -> None:
         self.process.kill()

@@ -84,24 +84,38 @@ def new_volume(path: Path, mib: int) -> Iterator[Volume]:
             harness.wait_for(f"unmounting {path}", 60, lambda: harness.run(["umount", path], check=False).returncode == 0, 0.2)
 
 
+def require_controllers() -> None:
+    """Version 2 charges writeback to the writer only if its group has both controllers."""
+    if not {"io", "memory"} <= set((CGROUPS / "cgroup.subtree_control").read_text().split()):
+        raise SystemExit(f"the controllers io and memory are needed: echo +io +memory > {CGROUPS}/cgroup.subtree_control")
+
+
+def set_limits(volume: Volume, limits: Limits | None, group: Path) -> None:
+    """None lifts the limits. With cgroups of version 2, they hold only for the processes in `group`."""
+    device = (volume.device / "dev").read_text().strip()
+    rates = {"bps": limits.mb_s * 1_000_000, "iops": limits.iops} if limits else {"bps": 0, "iops": 0}
+    if (CGROUPS / "blkio").is_dir():
+        # Version 1 charges writeback to the root group, so the rules for our devices have to be there.
+        for direction, unit in itertools.product(("read", "write"), rates):
+            (CGROUPS / f"blkio/blkio.throttle.{direction}_{unit}_device").write_text(f"{device} {rates[unit]}")
+    else:
+        (group / "io.max").write_text(device + "".join(f" {direction}{unit}={rates[unit] or 'max'}" for direction in "rw" for unit in rates))
+
+
 @contextlib.contextmanager
 def throttled(volumes: Sequence[Volume], limits: Limits) -> Iterator[Path | None]:
     """Yields the file to which the processes that use the volumes have to be added, if there is one."""
-    devices = [(volume.device / "dev").read_text().strip() for volume in volumes]
-    rates = {"bps": limits.mb_s * 1_000_000, "iops": limits.iops}
     if (CGROUPS / "blkio").is_dir():
-        # Version 1 charges writeback to the root group, so the rules for our devices have to be there.
-        for device, direction, unit in itertools.product(devices, ("read", "write"), rates):
-            (CGROUPS / f"blkio/blkio.throttle.{direction}_{unit}_device").write_text(f"{device} {rates[unit]}")
+        for volume in volumes:
+            set_limits(volume, limits, CGROUPS)
         yield None
         return
-    # Version 2 has no limits in the root group. It charges writeback to the writer if the group also has the memory controller.
-    if not {"io", "memory"} <= set((CGROUPS / "cgroup.subtree_control").read_text().split()):
-        raise SystemExit(f"the controllers io and memory are needed: echo +io +memory > {CGROUPS}/cgroup.subtree_control")
+    # Version 2 has no limits in the root group.
+    require_controllers()
     group = Path(tempfile.mkdtemp(prefix="weir-bench-", dir=CGROUPS))
     try:
-        for device in devices:
-            (group / "io.max").write_text(device + "".join(f" {direction}{unit}={rates[unit]}" for direction in "rw" for unit in rates))
+        for volume in volumes:
+            set_limits(volume, limits, group)
         yield group / "cgroup.procs"
     finally:
         harness.wait_for(f"the end of the processes in {group}", 20, lambda: not (group / "cgroup.procs").read_text())

@@ -12,6 +12,7 @@ import harness
 
 PARTITIONS = 6
 PERIOD_RECORDS = 600_000
+FIRST_PERIOD = 17_000_000  # The times of requests begin with the number of their period.
 
 
 def fill(cluster: Any, topic: str, partitions: list[Iterable[str]], end: str = "\n") -> None:
@@ -32,7 +33,7 @@ def requests(partition: int, periods: int) -> Iterator[str]:
     period = "".join(f'{{"ts":@{max(0, i // 6 - pick(4000)):05},"service":"service-{pick(20)}","endpoint":"/api/items/{pick(10)}",'
                      f'"status":{200 if pick(50) else 500},"duration_ms":{1 + pick(1 + pick(2000))},"user_id":"u{pick(100_000)}"}}\n'
                      for i in range(partition, PERIOD_RECORDS, PARTITIONS))
-    return (period.replace("@", str(17_000_000 + number)) for number in range(periods))
+    return (period.replace("@", str(FIRST_PERIOD + number)) for number in range(periods))
 
 
 def fill_with_avro(cluster: Any, topic: str, periods: int) -> None:

@@ -2,7 +2,7 @@
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(RDKAFKA IMPORTED_TARGET rdkafka)
 if(RDKAFKA_FOUND)
-  add_executable(bench_load load.cc histogram.cc)
+  add_executable(bench_load load.cc client.cc steady.cc histogram.cc)
   target_link_libraries(bench_load PRIVATE weir_flags PkgConfig::RDKAFKA)
   set_target_properties(bench_load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endif()

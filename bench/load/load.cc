@@ -7,50 +7,18 @@
 #include <CLI/CLI.hpp>
 #include <atomic>
 #include <cstdio>
-#include <cstdlib>
 #include <cstring>
-#include <ctime>
-#include <random>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "bench/load/client.h"
 #include "bench/load/histogram.h"
+#include "bench/load/steady.h"
 
 namespace {
 
-using weir::bench::Histogram;
-
-struct Options {
-  std::string mode, brokers = "127.0.0.1:9092", topic = "bench", codec = "none", ca;
-  size_t size = 1024;
-  int partitions = 1, rf = 1;
-  uint64_t keys = 0;
-  double seconds = 5, rate = 0;
-  bool idempotent = false;
-};
-
-[[noreturn]] void die(const std::string& what) {
-  std::fprintf(stderr, "bench_load: %s\n", what.c_str());
-  std::exit(1);
-}
-
-uint64_t now_ns() {
-  timespec t;
-  clock_gettime(CLOCK_MONOTONIC, &t);
-  return static_cast<uint64_t>(t.tv_sec) * 1000000000u + static_cast<uint64_t>(t.tv_nsec);
-}
-
-void wait_until(uint64_t when_ns) {
-  timespec t{static_cast<time_t>(when_ns / 1000000000u), static_cast<long>(when_ns % 1000000000u)};
-  while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &t, nullptr) != 0) {
-  }
-}
-
-void set(rd_kafka_conf_t* conf, const char* key, const std::string& value) {
-  char error[256];
-  if (rd_kafka_conf_set(conf, key, value.c_str(), error, sizeof error) != RD_KAFKA_CONF_OK) die(error);
-}
+using namespace weir::bench;
 
 /// Filled in by the delivery callback: acknowledgements, failures, and the latency of records sent since count_from_ns.
 struct Acks {
@@ -70,82 +38,8 @@ void on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
   if (sent_ns != 0 && sent_ns >= acks.count_from_ns) acks.latency.add(now_ns() - sent_ns);
 }
 
-rd_kafka_t* make_client(rd_kafka_type_t type, const Options& options, Acks* acks) {
-  rd_kafka_conf_t* conf = rd_kafka_conf_new();
-  set(conf, "bootstrap.servers", options.brokers);
-  set(conf, "broker.address.family", "v4");
-  set(conf, "log_level", "3");
-  if (!options.ca.empty()) {
-    set(conf, "security.protocol", "SSL");
-    set(conf, "ssl.ca.location", options.ca);
-  }
-  if (type == RD_KAFKA_PRODUCER) {
-    set(conf, "acks", "all");
-    set(conf, "enable.idempotence", options.idempotent ? "true" : "false");
-    set(conf, "compression.type", options.codec);
-    set(conf, "linger.ms", options.rate > 0 ? "0" : "5");
-    set(conf, "batch.size", "1000000");
-    set(conf, "queue.buffering.max.messages", "1000000");
-    set(conf, "queue.buffering.max.kbytes", "131072");
-    rd_kafka_conf_set_dr_msg_cb(conf, on_delivery);
-    rd_kafka_conf_set_opaque(conf, acks);
-  } else {
-    set(conf, "enable.partition.eof", "true");
-    set(conf, "fetch.wait.max.ms", "100");
-    set(conf, "queued.min.messages", "200000");
-  }
-  set(conf, "socket.nagle.disable", "true");
-  char error[256];
-  rd_kafka_t* client = rd_kafka_new(type, conf, error, sizeof error);
-  if (client == nullptr) die(error);
-  return client;
-}
-
-int partitions_of(rd_kafka_t* client, rd_kafka_topic_t* topic, const Options& options) {
-  for (int attempt = 0; attempt < 100; ++attempt) {
-    const struct rd_kafka_metadata* metadata = nullptr;
-    int count = 0;
-    if (rd_kafka_metadata(client, 0, topic, &metadata, 5000) == RD_KAFKA_RESP_ERR_NO_ERROR) {
-      if (metadata->topic_cnt == 1 && metadata->topics[0].err == RD_KAFKA_RESP_ERR_NO_ERROR)
-        count = metadata->topics[0].partition_cnt;
-      rd_kafka_metadata_destroy(metadata);
-    }
-    if (count > 0) return count;
-    wait_until(now_ns() + 100000000u);
-  }
-  die("no such topic: " + options.topic);
-}
-
-/// Retries, because the metadata of a new partition can name a leader that does not serve it yet.
-int64_t end_offset(rd_kafka_t* client, const Options& options, int partition) {
-  for (int attempt = 1;; ++attempt) {
-    int64_t low = 0, high = 0;
-    const auto error = rd_kafka_query_watermark_offsets(client, options.topic.c_str(), partition, &low, &high, 10000);
-    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return high;
-    if (attempt == 100 || error == RD_KAFKA_RESP_ERR__TIMED_OUT)
-      die(std::string("no end offset: ") + rd_kafka_err2str(error));
-    wait_until(now_ns() + 100000000u);
-  }
-}
-
-/// Random bytes, which do not compress, generated in advance so that they cost nothing during the measurement.
-std::vector<std::string> make_pool(size_t size) {
-  std::mt19937_64 random(1);
-  std::vector<std::string> pool(256, std::string(size, '\0'));
-  for (std::string& record : pool) {
-    for (char& c : record) c = static_cast<char>(random());
-  }
-  return pool;
-}
-
-struct Outcome {
-  uint64_t records = 0, bytes = 0, errors = 0;
-  double seconds = 0;
-  std::string more;  // further JSON fields, each preceded by a comma
-};
-
 Outcome create(const Options& options) {
-  rd_kafka_t* client = make_client(RD_KAFKA_PRODUCER, options, nullptr);
+  rd_kafka_t* client = make_client(RD_KAFKA_PRODUCER, options);
   rd_kafka_queue_t* queue = rd_kafka_queue_new(client);
   char error[256];
   rd_kafka_NewTopic_t* topic = rd_kafka_NewTopic_new(options.topic.c_str(), options.partitions, options.rf, error,
@@ -177,7 +71,7 @@ Outcome create(const Options& options) {
 
 Outcome produce(const Options& options) {
   Acks acks;
-  rd_kafka_t* client = make_client(RD_KAFKA_PRODUCER, options, &acks);
+  rd_kafka_t* client = make_client(RD_KAFKA_PRODUCER, options, on_delivery, &acks);
   rd_kafka_topic_t* topic = rd_kafka_topic_new(client, options.topic.c_str(), nullptr);
   const int partitions = partitions_of(client, topic, options);
   const std::vector<std::string> pool = make_pool(options.size);
@@ -212,7 +106,7 @@ Outcome produce(const Options& options) {
 /// latency of stamped ones; otherwise reads everything up to the end.
 Outcome read(const Options& options, bool from_end, std::atomic<bool>* ready, std::atomic<bool>* stop,
              uint64_t count_from_ns, Histogram* latency) {
-  rd_kafka_t* client = make_client(RD_KAFKA_CONSUMER, options, nullptr);
+  rd_kafka_t* client = make_client(RD_KAFKA_CONSUMER, options);
   rd_kafka_topic_t* topic = rd_kafka_topic_new(client, options.topic.c_str(), nullptr);
   const int partitions = partitions_of(client, topic, options);
   rd_kafka_queue_t* queue = rd_kafka_queue_new(client);
@@ -260,7 +154,7 @@ Outcome end_to_end(const Options& options) {
   constexpr double kWarmSeconds = 2;
   Acks acks;
   Histogram arrival;
-  rd_kafka_t* client = make_client(RD_KAFKA_PRODUCER, options, &acks);
+  rd_kafka_t* client = make_client(RD_KAFKA_PRODUCER, options, on_delivery, &acks);
   rd_kafka_topic_t* topic = rd_kafka_topic_new(client, options.topic.c_str(), nullptr);
   const int partitions = partitions_of(client, topic, options);
   std::atomic<bool> ready{false}, stop_reading{false}, stop_polling{false};
@@ -332,6 +226,35 @@ void add_modes(CLI::App& app, Options& options) {
   CLI::App* e2e = add("e2e", "Latency from producer to consumer at a fixed rate, without the first two seconds");
   writes(e2e);
   e2e->add_option("--rate", options.rate, "Records a second")->required()->check(CLI::Range(0.001, 1e9));
+
+  auto steady = [&](const char* mode, const char* help) {
+    CLI::App* sub = add(mode, help);
+    sub->add_option("--from-ns", options.from_ns, "Count from this time of the monotonic clock")->required();
+    sub->add_option("--seconds", options.seconds, "How long to count")->required()->check(CLI::Range(0.001, 3600.0));
+    return sub;
+  };
+  CLI::App* flood = steady("flood", "Producers at full speed");
+  CLI::App* paced = steady("paced", "Latencies of a producer at a fixed rate, from the planned times");
+  CLI::App* reread = steady("reread", "New consumers read the whole topic, again and again");
+  for (CLI::App* sub : {flood, paced}) {
+    sub->add_option("--size", options.size, "Bytes of a record")
+        ->capture_default_str()
+        ->check(CLI::Range(8, 1'000'000));
+    sub->add_option("--in-flight", options.in_flight, "Limit on the requests in flight on a connection");
+  }
+  for (CLI::App* sub : {flood, reread}) {
+    sub->add_option("--clients", options.clients, "How many at once")
+        ->capture_default_str()
+        ->check(CLI::Range(1, 1000));
+  }
+  flood->add_option("--keys", options.keys, "Choose the partitions by this many different keys");
+  flood->add_option("--buffer-kib", options.buffer_kib, "The buffer of each producer")->capture_default_str();
+  paced->add_option("--rate", options.rate, "Records a second")->required()->check(CLI::Range(1.0, 1e5));
+  paced->add_flag("--to-consumer", options.to_consumer,
+                  "Measure until a consumer has the record, not until its acknowledgement");
+  paced->add_option("--wait", options.wait_seconds, "Seconds to wait for the last records")
+      ->capture_default_str()
+      ->check(CLI::Range(0.0, 3600.0));
 }
 
 }  // namespace
@@ -352,6 +275,12 @@ int main(int argc, char** argv) {
     outcome = produce(options);
   } else if (options.mode == "consume") {
     outcome = read(options, false, nullptr, nullptr, 0, nullptr);
+  } else if (options.mode == "flood") {
+    outcome = flood(options);
+  } else if (options.mode == "paced") {
+    outcome = paced(options);
+  } else if (options.mode == "reread") {
+    outcome = reread(options);
   } else {
     outcome = end_to_end(options);
   }
