@@ -117,7 +117,7 @@ class Load:
         start, n = time.monotonic(), 0
         while not self.stop_asked.is_set():
             due = int((time.monotonic() - start) * self.rate)
-            while n < due:
+            while n < due and not self.stop_asked.is_set():
                 p = n % self.partitions
                 try:
                     self.producer.produce(self.topic, b"%d:%d" % (p, self.sent[p]) + self.padding(), partition=p,
