@@ -13,15 +13,20 @@ Suspects::Suspects(io::Runtime& runtime, replication::Transport& peers)
 }
 
 void Suspects::when_clear(Duration delay, std::function<void()> done) {
-  if (delay > Duration{0}) {
-    auto it = delayed_.insert(delayed_.end(), {nullptr, std::move(done)});
-    it->timer = std::make_unique<io::Timer>([this, it] {
-      auto d = std::move(*it);
-      delayed_.erase(it);
-      when_clear(Duration{0}, std::move(d.done));
-    });
-    return runtime_.arm_in(*it->timer, delay);
-  }
+  const MonoTime lately = runtime_.now() - kCatchUp;
+  const Duration held_up_lately = runtime_.leeway().deadline(lately, Duration{0}) - lately;
+  delay = std::max(delay, held_up_lately);
+  if (delay == Duration{0}) return after_suspicions(std::move(done));
+  auto it = delayed_.insert(delayed_.end(), {nullptr, std::move(done)});
+  it->timer = std::make_unique<io::Timer>([this, it] {
+    auto d = std::move(*it);
+    delayed_.erase(it);
+    after_suspicions(std::move(d.done));
+  });
+  runtime_.arm_in(*it->timer, delay);
+}
+
+void Suspects::after_suspicions(std::function<void()> done) {
   if (suspected_.empty()) return done();
   waiting_.push_back(std::move(done));
 }

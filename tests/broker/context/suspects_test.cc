@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/sim/sim_node.h"
 #include "tests/sim/sim_runtime.h"
 #include "tests/sim/sim_world.h"
 
@@ -36,6 +37,17 @@ struct SuspectsTest : testing::Test {
     suspects.when_clear({}, [answered] { *answered = true; });
     last = answered;
     return *answered;
+  }
+  /// Returns in the first turn after the freeze.
+  void freeze(Duration length) {
+    io::Timer heartbeat([] {});
+    world->runtime().arm_in(heartbeat, 1ms);
+    world->run_for(2ms);
+    world->runtime().arm_in(heartbeat, 1ms);
+    world->node(0).pause();
+    world->run_for(length);
+    world->node(0).resume();
+    while (heartbeat.armed()) world->run_for(1ms);
   }
   std::unique_ptr<sim::SimWorld> world = sim::SimWorld::single();
   Peers peers;
@@ -93,6 +105,23 @@ TEST_F(SuspectsTest, ADelayedQuestionIsAskedAfterItsDelay) {
   EXPECT_FALSE(answered);
   suspects.on_image(image(true, 1));
   EXPECT_TRUE(answered);
+}
+
+TEST_F(SuspectsTest, ANodeThatWasFrozenCatchesUpBeforeItAnswers) {
+  freeze(3s);
+  EXPECT_FALSE(asks());
+  world->run_for(Suspects::kCatchUp - 10ms);
+  EXPECT_FALSE(*last);
+  world->run_for(20ms);
+  EXPECT_TRUE(*last);
+  EXPECT_TRUE(asks());
+}
+
+TEST_F(SuspectsTest, ANodeThatIsFrozenAgainAndAgainStillAnswers) {
+  freeze(1s);
+  EXPECT_FALSE(asks());
+  freeze(1s);
+  EXPECT_TRUE(*last);
 }
 
 }  // namespace
