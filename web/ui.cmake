@@ -7,7 +7,7 @@ endif()
 find_program(WEIR_NODE NAMES node nodejs)
 find_program(WEIR_NPM npm)
 if(NOT WEIR_NODE OR NOT WEIR_NPM)
-  message(FATAL_ERROR "The dashboard needs node (18 or newer) and npm: apt-get install nodejs npm, or configure with -DWEIR_UI=OFF")
+  message(FATAL_ERROR "The dashboard needs node (26 or newer) and npm: run tools/setup --build, or configure with -DWEIR_UI=OFF")
 endif()
 enable_language(ASM)
 

@@ -29,14 +29,13 @@ export default defineConfig({
   base: './',
   plugins: [leanCharts],
   define: { DIAGNOSIS_TEMPLATES: JSON.stringify(diagnosisTemplates()) },
-  esbuild: { jsx: 'automatic', jsxImportSource: 'preact', legalComments: 'none' },
   build: {
     target: 'es2022',
     cssCodeSplit: false,
     modulePreload: false,
     assetsInlineLimit: 0,
     reportCompressedSize: false,
-    rollupOptions: {
+    rolldownOptions: {
       output: {
         chunkFileNames: ({ facadeModuleId, name }) =>
           `assets/${/(\w+)[/]index[.]ts$/.exec(facadeModuleId ?? '')?.[1] ?? name}-[hash].js`,

@@ -94,7 +94,7 @@ export function Editor(props: EditorProps) {
     sizes.observe(drawn.current!);
     return () => sizes.disconnect();
   }, [props.mistake, value]);
-  useEffect(() => marked.current?.scrollIntoView({ block: 'nearest' }), [!mistake]);
+  useEffect(() => void marked.current?.scrollIntoView({ block: 'nearest' }), [!mistake]);
 
   function onKeyDown(event: KeyboardEvent) {
     const move = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -140,9 +140,12 @@ export function Editor(props: EditorProps) {
         onClick={close}
         onBlur={close}
       />
-      {mistake && <i class="mistake-line" ref={marked} style={{ top: mistake.top }} />}
+      {mistake && <i class="mistake-line" ref={marked} style={{ top: `${mistake.top}px` }} />}
       {mistake && (
-        <i class="mistake" style={{ left: mistake.left, top: mistake.top, inlineSize: `${mistake.length}ch` }} />
+        <i
+          class="mistake"
+          style={{ left: `${mistake.left}px`, top: `${mistake.top}px`, inlineSize: `${mistake.length}ch` }}
+        />
       )}
       {menu && (
         <ul
@@ -150,7 +153,7 @@ export function Editor(props: EditorProps) {
           class="completions"
           role="listbox"
           aria-label={t('completions')}
-          style={{ '--caret': `${menu.left}px`, top: menu.top }}
+          style={{ '--caret': `${menu.left}px`, top: `${menu.top}px` }}
         >
           {menu.options.map((option, i) => (
             <li

@@ -62,7 +62,12 @@ function ResetDialog({ group, onClose }: { group: GroupView; onClose: () => void
         </Field>
         {hint && (
           <Field label={t('resetValue')} hint={t(hint)}>
-            <input class="field" type={target === 'time' ? 'text' : 'number'} value={value} onInput={into(setValue)} />
+            <input
+              class="field"
+              {...(target === 'time' ? { type: 'text' } : { type: 'number' })}
+              value={value}
+              onInput={into(setValue)}
+            />
           </Field>
         )}
       </div>

@@ -9,7 +9,7 @@ import { partitionOptions } from './recordsend';
 type Query = Record<string, string>;
 
 interface Props {
-  form: RefObject<HTMLFormElement>;
+  form: RefObject<HTMLFormElement | null>;
   query: Query;
   partitions: number;
   onSearch: (changes: Query) => void;
