@@ -5,14 +5,14 @@ import hashlib
 import shutil
 from pathlib import Path
 
-from host import SOURCE, copy, loaded_with, run, write
+from host import COMPILER_RUNTIME, SOURCE, copy, run, write
 from programs import Programs
 
 TEMPLATES = SOURCE / "packaging/debian"
 MAINTAINER = "Weir maintainers <maintainers@weir.invalid>"
-# Libraries whose soname changes with each release of Debian, so that the package cannot depend on them.
+# The package cannot depend on these: their sonames change with each release of Debian, or Debian has only older ones.
 CARRIED = ("libabsl_", "libcctz.", "libfmt.", "libhiredis.", "libprotobuf.", "libre2.", "libroaring.", "librocksdb.",
-           "libsimdjson.", "libyaml-cpp.")
+           "libsimdjson.", "libyaml-cpp.", *COMPILER_RUNTIME)
 FILES = {
     "usr/share/weir/default": "default",
     "usr/lib/systemd/system/weir.service": "weir.service",
@@ -50,8 +50,7 @@ def library_dependencies(root: Path) -> str:
 
 
 def make(programs: Programs, root: Path, output: Path) -> Path:
-    linked = programs.libraries & loaded_with((programs.installed / "bin").iterdir())
-    programs.copy_to(root / "usr", {file for file in linked if file.name.startswith(CARRIED)})
+    programs.copy_to(root / "usr", {file for file in programs.linked if file.name.startswith(CARRIED)})
     add_documents(root / "usr/share", programs.version)
     (root / "usr/share/zsh/site-functions").rename(root / "usr/share/zsh/vendor-completions")  # where Debian's zsh looks
     for target, template in FILES.items():

@@ -6,6 +6,8 @@ from collections.abc import Iterable
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parent.parent
+# These come with the compiler, which is newer than Debian's.
+COMPILER_RUNTIME = ("libstdc++.so.6", "libgcc_s.so.1")
 
 
 class PackageError(Exception):
@@ -51,8 +53,8 @@ def files_of(*packages: str) -> list[Path]:
 
 
 def owners(files: Iterable[Path]) -> dict[Path, str]:
-    """The Debian package of each file. dpkg lists some files below /lib although they are in /usr/lib."""
-    real = {file: str(file.resolve()).removeprefix("/usr") for file in files}
+    """The Debian package of each file but the compiler's. dpkg lists some files below /lib although they are in /usr/lib."""
+    real = {file: str(file.resolve()).removeprefix("/usr") for file in files if file.name not in COMPILER_RUNTIME}
     command = ["dpkg-query", "--search", *(prefix + path for path in real.values() for prefix in ("", "/usr"))]
     listing = subprocess.run(command, capture_output=True, text=True, check=False).stdout
     known = {path.removeprefix("/usr"): name for name, path in re.findall(r"^([^\s:]+)\S*: (/.+)$", listing, re.MULTILINE)}

@@ -53,6 +53,8 @@ def add(prefix: Path, carried: set[Path], dashboard: bool) -> None:
     headers = {next(include.glob(f"*-linux-*/{header}"), include / header) for header in HEADERS}
     # The C++ library's templates and the compiler's start-up code are in every program.
     index = add_debian_packages(directory, {"libstdc++6", *owners(carried | headers).values()})
+    compilers = sorted(set(re.findall(r"GCC: .*", run("readelf", "--string-dump=.comment", prefix / "bin/weir"))))
+    index += [f"libstdc++ and libgcc_s in lib/weir: the licence of libstdc++6, and the source of {' or '.join(compilers)}"]
     if dashboard:
         index += add_dashboard_packages(directory)
     write(directory / "README", INDEX + "\n".join(index) + "\n")

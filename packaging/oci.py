@@ -7,7 +7,7 @@ import tarfile
 from datetime import UTC, datetime
 from pathlib import Path
 
-from host import SOURCE, copy, files_of, library, loaded_with, run, write
+from host import SOURCE, copy, files_of, loaded_with, owners, run, write
 from programs import Programs
 
 COMMANDS_OF = ("bash", "dash", "coreutils", "grep", "sed", "tar")  # `kubectl cp` runs tar in the container
@@ -35,9 +35,9 @@ def add_system(programs: Programs, root: Path) -> None:
         (root / directory).symlink_to(f"usr/{directory}")
     commands = [file for file in files_of(*COMMANDS_OF) if file.parent.name == "bin" and not file.is_symlink()]
     commands = [file for file in commands if file.read_bytes().startswith(b"\x7fELF")]
-    c_library = loaded_with(programs.libraries) - programs.libraries
+    c_library = {file for file, package in owners(loaded_with(programs.libraries)).items() if package == "libc6"}
     # The C library loads libgcc_s by itself, when a thread is cancelled.
-    system = {*commands, *loaded_with(commands), *c_library, library("libgcc_s.so.1")}
+    system = {*commands, *loaded_with(commands), *c_library, *(file for file in files_of("libgcc-s1") if file.name == "libgcc_s.so.1")}
     for file in system:
         copy(file, root / file.relative_to("/"))
     (root / "usr/bin/sh").symlink_to("dash")

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import licences
-from host import PackageError, copy, files_of, library, loaded_with, owners, run
+from host import COMPILER_RUNTIME, PackageError, copy, files_of, library, loaded_with, owners, run
 
 LOADED_ON_DEMAND = ("libcurl.so.4", "libpq.so.5", "libmariadb.so.3")
 LOGIN_PLUGINS = ("caching_sha2_password.so", "sha256_password.so", "client_ed25519.so")  # MySQL 8 asks for the first
@@ -19,6 +19,7 @@ class Programs:
     version: str
     dashboard: bool
     libraries: set[Path]  # all that the programs load, at the start or later, except the C library
+    linked: set[Path]  # those that they load at the start
 
     def copy_to(self, prefix: Path, libraries: set[Path], others: frozenset[Path] = frozenset()) -> None:
         """Makes a prefix that carries `libraries` in lib/weir, and the licences of these and of the `others`."""
@@ -41,8 +42,10 @@ def install(build: Path, prefix: Path) -> Programs:
     programs = list((prefix / "bin").iterdir())
     on_demand = {library(soname) for soname in LOADED_ON_DEMAND}
     on_demand |= {file for file in files_of("libmariadb3") if file.name in LOGIN_PLUGINS}
-    needed = owners(on_demand | loaded_with([*programs, *on_demand]))
+    linked = loaded_with(programs)
+    libraries = {file for file, package in owners(linked | on_demand | loaded_with(on_demand)).items() if package != "libc6"}
+    libraries |= {file for file in linked if file.name in COMPILER_RUNTIME}
     for program in programs:
         run("patchelf", "--set-rpath", RUN_PATH, program)
     without_dashboard = re.search(r"^WEIR_UI:BOOL=(OFF|FALSE|NO|0)$", (build / "CMakeCache.txt").read_text(), re.M | re.I)
-    return Programs(prefix, version[1], not without_dashboard, {file for file in needed if needed[file] != "libc6"})
+    return Programs(prefix, version[1], not without_dashboard, libraries, libraries & linked)
