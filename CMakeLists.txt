@@ -1,12 +1,10 @@
-cmake_minimum_required(VERSION 3.25)
-# Clang compiles Weir faster than GCC does, and CI uses it.
-find_program(WEIR_CLANG clang++-16)
-if(WEIR_CLANG AND NOT CMAKE_CXX_COMPILER AND NOT CMAKE_TOOLCHAIN_FILE AND NOT DEFINED ENV{CXX})
-  set(CMAKE_CXX_COMPILER ${WEIR_CLANG} CACHE FILEPATH "The C++ compiler")
-endif()
+cmake_minimum_required(VERSION 4.4)
 project(weir VERSION 0.5.0 LANGUAGES CXX)
 if(NOT CMAKE_SYSTEM_NAME STREQUAL Linux)
   message(FATAL_ERROR "Weir runs only on Linux. On a Mac or on Windows, run three nodes in containers: docker compose up")
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "GCC ${CMAKE_CXX_COMPILER_VERSION} is too old; Weir needs 16 or newer. Run tools/setup --build, and configure a new build directory.")
 endif()
 
 option(WEIR_SANITIZE "Sanitizers to build with: address,undefined or thread" "")

@@ -1,5 +1,6 @@
 # The same image as the one that tools/package writes, which takes its settings from the last stage of this file.
 FROM debian:12 AS build
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 WORKDIR /src
 COPY . .
 RUN tools/package && mkdir /image && tar -xpf build/release/packaging/layer.tar -C /image

@@ -1,5 +1,5 @@
 # How every folder of the tree becomes a target; one place for flags, sanitizers, linker, cache and precompiled headers.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
@@ -7,6 +7,7 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1 -DWEIR_DCHECK=1")
 
 find_package(Threads REQUIRED)
+find_package(Python 3.15 REQUIRED)
 find_program(WEIR_CCACHE ccache)
 if(WEIR_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Sources of two checkouts share results; the precompiled header needs the two sloppiness flags (ccache manual, "Precompiled headers").
@@ -32,18 +33,17 @@ target_include_directories(weir_flags INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_options(weir_flags INTERFACE -Wall -Wextra -Wno-missing-field-initializers -fno-omit-frame-pointer
   # Every architecture must compute the same results. By default, arm64 has an unsigned char and rounds a * b + c only once.
   -fsigned-char -ffp-contract=off
-  # GCC 12 takes the inside of an empty std::optional<std::vector> for read when it inlines a move.
+  # GCC takes the inside of an empty std::optional<std::vector> for read when it inlines a move.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
-  # GCC 12 sees overlaps and overruns in its own std::string that are not there (GCC bugs 105329, 105651, 105762); which ones depends on what it inlines.
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict> $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds> $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread>)
+  # At its higher level, this warning objects to a braced list in a branch of ?:, which is safe.
+  $<$<CXX_COMPILER_ID:GNU>:-Wdangling-pointer=1>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(weir_flags INTERFACE --param=ggc-min-heapsize=786432)  # GCC collects no garbage below 768 MiB
   target_compile_options(weir_flags INTERFACE -Wno-psabi)  # notes on arm64 about linking with code of GCC 9
   target_link_libraries(weir_flags INTERFACE ${WEIR_SIMDJSON})  # with GCC, the precompiled header refers to it
 endif()
 # Another compiler has other warnings, which must not stop somebody who only wants to run Weir.
-if(WEIR_WERROR AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION MATCHES "^16\\.")
+if(WEIR_WERROR AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION MATCHES "^16\\.")
   target_compile_options(weir_flags INTERFACE -Werror)
 endif()
 target_link_libraries(weir_flags INTERFACE Threads::Threads ${WEIR_FMT})
@@ -96,9 +96,8 @@ function(weir_unity target)
   endif()
   get_target_property(sources ${target} SOURCES)
   list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
-  find_program(WEIR_PYTHON NAMES python3 HINTS /usr/bin REQUIRED)
   set(groups ${CMAKE_CURRENT_BINARY_DIR}/${target}_unity.cmake)
-  execute_process(COMMAND ${WEIR_PYTHON} ${CMAKE_SOURCE_DIR}/cmake/unity_groups.py ${target} ${sources}
+  execute_process(COMMAND ${Python_EXECUTABLE} ${CMAKE_SOURCE_DIR}/cmake/unity_groups.py ${target} ${sources}
     OUTPUT_FILE ${groups} COMMAND_ERROR_IS_FATAL ANY)
   include(${groups})
   # GCC takes an included source for a header, whose classes should not have members from an unnamed namespace.

@@ -1,6 +1,9 @@
+# Tests that use Debian's Kafka clients or its other modules run in Debian's Python, which alone can load them.
+find_program(WEIR_DEBIAN_PYTHON NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH)
+
 weir_test(weir_util_tests DIRS base/util base/text DEPS weir_util)
 weir_test(weir_wire_tests DIRS base/wire DEPS weir_wire)
-add_test(NAME wire.tables COMMAND ${WEIR_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/base/wire/tables_test.py)
+add_test(NAME wire.tables COMMAND ${Python_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/base/wire/tables_test.py)
 weir_test(weir_config_tests DIRS base/config base/metrics DEPS weir_config weir_metrics)
 weir_test(weir_http_tests THREADS DIRS base/http base/objects base/objects/s3 DEPS weir_http weir_s3 weir_io_posix)
 weir_test(weir_schema_tests DIRS base/schema DEPS weir_schema)

@@ -18,7 +18,7 @@ jobs:
       options: --privileged --init  # the tests need io_uring, namespaces and loop devices
     steps:
       - name: Install git, for a clone with its history
-        run: apt-get update -qq && apt-get install -y -qq git ca-certificates && git config --global --add safe.directory "$GITHUB_WORKSPACE"
+        run: apt-get update -qq && apt-get install -y -qq git ca-certificates curl gcc && git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0  # the linters tell new files from old ones
@@ -26,4 +26,12 @@ jobs:
         with:
           go-version-file: tests/e2e/go/go.mod
           cache: false
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25}
+      - uses: stCarolas/setup-maven@v5
+        with: {maven-version: '3.10'}
+      - uses: dtolnay/rust-toolchain@stable
+      - uses: mamba-org/setup-micromamba@v2  # tools/setup installs GCC, CMake, Python and Node.js with it
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
       - run: .ci/run

@@ -22,6 +22,9 @@ jobs:
       - name: Install git, so that the program knows its commit
         run: apt-get update -qq && apt-get install -y -qq git ca-certificates && git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2  # tools/setup installs GCC, CMake, Python and Node.js with it
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
       - run: tools/package
       - uses: actions/upload-artifact@v4
         with:

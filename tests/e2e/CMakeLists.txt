@@ -1,7 +1,6 @@
 # End-to-end tests: unmodified clients and real faults against real processes. The label is the tier (tests/README.md).
 # Each test starts its own cluster on ports of its own, so they run side by side.
-find_program(WEIR_PYTHON NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH)
-if(NOT WEIR_PYTHON)
+if(NOT WEIR_DEBIAN_PYTHON)
   message(STATUS "no /usr/bin/python3: the end-to-end tests are left out")
   return()
 endif()
@@ -11,7 +10,7 @@ function(weir_e2e name label seconds)
   if(NOT CMAKE_CURRENT_SOURCE_DIR STREQUAL CMAKE_CURRENT_FUNCTION_LIST_DIR)
     message(FATAL_ERROR "Register e2e.${name} in tests/e2e/CMakeLists.txt: tools/test runs the end-to-end tests of that folder only.")
   endif()
-  add_test(NAME e2e.${name} COMMAND ${WEIR_PYTHON} -W ignore::ResourceWarning ${ARGN} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  add_test(NAME e2e.${name} COMMAND ${WEIR_DEBIAN_PYTHON} -W ignore::ResourceWarning ${ARGN} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   math(EXPR limit "${seconds} - 45")  # ctest ends a test with SIGKILL: the test takes its nodes down before that
   set_tests_properties(e2e.${name} PROPERTIES LABELS ${label} TIMEOUT ${seconds}
     ENVIRONMENT "WEIR_BIN=${CMAKE_BINARY_DIR}/weir;WEIR_E2E_ARTIFACTS=${CMAKE_BINARY_DIR}/e2e-logs;PYTHONUNBUFFERED=1;WEIR_E2E_LIMIT=${limit}"

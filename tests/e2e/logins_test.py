@@ -292,9 +292,6 @@ def a_real_issuer_serves_nodes_and_commands():
 
 if __name__ == "__main__":
     if "issuer" in sys.argv:
-        if not os.path.exists(MOCK_ISSUER):
-            print("skipped: tools/setup --interop installs oauth2-mock-server, with Node.js 20.19 or newer")
-            sys.exit(77)
         main([a_real_issuer_serves_nodes_and_commands])
     main([clients_need_the_right_password_or_token, nothing_is_served_out_of_turn, sessions_end, a_deleted_user_is_disconnected,
           a_request_that_the_node_kept_waiting_is_served,

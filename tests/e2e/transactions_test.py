@@ -7,7 +7,6 @@ own SQL must see the same records.
 
     transactions_test.py [CLIENT…]"""
 import glob
-import os
 import subprocess
 import sys
 
@@ -30,8 +29,6 @@ CLIENTS = {
     **{f"java-{version}": ["java", "-cp", ":".join([f"{CACHE}/old-kafka-jars/kafka-clients-{version}.jar", *glob.glob(f"{JARS}/slf4j-api-*")]),
                            f"{HERE}/java/Transactions.java"] for version in ("2.8.2", "3.9.1", "4.3.1")},
 }
-# What tools/setup installs only with a newer toolchain than Debian 12 has.
-OPTIONAL = {"platformatic": (f"{CACHE}/node/node_modules/@platformatic/kafka", "Node.js 20.19.4"), "rust-rdkafka": (RUST, "Rust 1.85")}
 
 
 def check(cluster, topic, program):
@@ -53,12 +50,6 @@ def check(cluster, topic, program):
 
 def transactions_test():
     names = sys.argv[1:] or list(CLIENTS)
-    for name, (path, toolchain) in OPTIONAL.items():
-        if name in names and not os.path.exists(path):
-            say(f"{name} is skipped: install {toolchain} or later, then run tools/setup --interop")
-            names.remove(name)
-    if not names:
-        sys.exit(77)
     for nodes in 1, 3:
         with Cluster(nodes, settings={"group.initial.rebalance.delay.ms": 0}) as cluster:
             for name in names:

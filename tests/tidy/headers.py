@@ -69,7 +69,7 @@ def main():
                           "headers")
     os.makedirs(stamps, exist_ok=True)
     subprocess.run([sys.executable, "-B", os.path.join(ROOT, "base/wire/tables/generate.py"), GENERATED], check=True)
-    flags = ["-std=c++20", "-fsyntax-only", "-I" + ROOT, "-I" + GENERATED, "-Wall", "-Wextra", "-Wno-missing-field-initializers", "-DFMT_HEADER_ONLY=0",
+    flags = ["-std=c++23", "-fsyntax-only", "-I" + ROOT, "-I" + GENERATED, "-Wall", "-Wextra", "-Wno-missing-field-initializers", "-DFMT_HEADER_ONLY=0",
              "-DWEIR_SOURCE_DIR=\"\"", "-DWEIR_BINARY_DIR=\"\"", "-x", "c++"]
 
     def stamp_of(path):

@@ -6,7 +6,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-BASICS = ("bash", "awk", "cat", "dirname", "env", "grep", "head", "mktemp", "rm", "sed", "sort")
+BASICS = ("bash", "awk", "cat", "dirname", "env", "grep", "head", "ln", "mkdir", "mktemp", "rm", "sed", "sort")
 
 
 class Scripts(unittest.TestCase):
@@ -14,7 +14,7 @@ class Scripts(unittest.TestCase):
         self.dir = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name in BASICS:
             (self.dir / name).symlink_to(shutil.which(name))
-        versions = {"cmake": "cmake version 3.31.6", "ninja": "1.12.1", "python3": "Python 3.13.5", "node": "v20.19.2", "npm": "9.2.0", "c++": "c++ 14.2.0"}
+        versions = {"cmake": "cmake version 4.4.0", "ninja": "1.12.1", "python3": "Python 3.15.0", "node": "v26.1.0", "npm": "11.2.0", "c++": "c++ 16.1.0"}
         for name, output in (versions | {"uname": "Linux", "id": "0", "nproc": "16"}).items():
             self.program(name, f"echo '{output}'")
 
@@ -36,8 +36,29 @@ class Scripts(unittest.TestCase):
         (self.dir / "ninja").unlink()
         code, said = self.run_bash("tools/setup --build")
         self.assertEqual(code, 1)
-        for text in ("cmake 3.22.1 is too old; Weir needs 3.25", "node 12.22.9 is too old", "ninja is missing"):
+        for text in ("cmake 3.22.1 is too old; Weir needs 4.4", "node 12.22.9 is too old", "ninja is missing"):
             self.assertIn(text, said)
+
+    def test_setup_knows_the_versions_that_the_clients_need(self):
+        for name, output in {"java": "openjdk 17.0.2 2022-01-18", "javac": "javac 17", "mvn": "Apache Maven 3.9.11 (3e54)",
+                             "go": "go version go1.26.3 linux/amd64", "cargo": "cargo 1.99.0 (1a2b 2026-09-01)"}.items():
+            self.program(name, f"echo '{output}'")
+        code, said = self.run_bash("tools/setup --interop")
+        self.assertEqual(code, 1)
+        for text in ("java 17 is too old", "mvn 3.9.11 is too old; Weir needs 3.10", "go 1.26.3 is too old", "cargo 1.99.0 is too old; Weir needs 1.100"):
+            self.assertIn(text, said)
+
+    def test_micromamba_replaces_only_what_is_too_old(self):
+        self.program("cmake", "echo cmake version 3.25.1")
+        code, said = self.run_bash("tools/setup --build")
+        self.assertEqual(code, 1)
+        self.assertIn("if micromamba is on the PATH", said)
+        self.program("newer", "echo cmake version 4.4.1")
+        self.program("micromamba", f'echo "$8" >>{self.dir}/asked; mkdir -p "$5/bin"; ln -s {self.dir}/newer "$5/bin/cmake"')
+        for _ in range(2):
+            code, said = self.run_bash("tools/setup --build")
+            self.assertEqual(code, 0, said)
+        self.assertEqual((self.dir / "asked").read_text(), "cmake=4.4\n")
 
     def test_apt_is_asked_only_for_what_it_offers(self):
         self.program("dpkg-query", "exit 1")

@@ -93,8 +93,8 @@ void JobSink::open(const std::string& topic, Opened done) {
   if (!out.error_topic.empty()) {
     return topics_.open(out.error_topic, [&out, done = std::move(done)](Result<Topic> errors) {
       if (errors && !errors->ends.empty()) {
-        errors->ends.resize(1);
         out.error_end = errors->ends[0];
+        errors->ends = {out.error_end};
       }
       done(std::move(errors));
     });
