@@ -56,8 +56,9 @@ class SucceedingJobs : public testing::Test {
 
  private:
   static void add(Numbers& to, int64_t end_ms, double number) {
-    if (const int64_t ago = (kNowMs - end_ms) / kMinuteMs + 1; ago <= kMinutes)
+    if (const int64_t ago = (kNowMs - end_ms) / kMinuteMs + 1; ago <= kMinutes) {
       EXPECT_TRUE(to.emplace(ago, number).second) << ago;
+    }
   }
 
   void read_rows(ResultTopic& topic, const RowReader::Targets& to) const {
