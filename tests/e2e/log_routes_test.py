@@ -13,9 +13,10 @@ from harness import CACHE, WEIR, Cluster, main, run, wait_for
 SDK_PYTHON = f"{CACHE}/venv-opentelemetry/bin/python"  # tools/setup --interop makes it
 PROGRAM = """
 import logging
-from opentelemetry.exporter.otlp.proto.http._log_exporter import OTLPLogExporter
-from opentelemetry.sdk._logs import LoggerProvider, LoggingHandler
-from opentelemetry.sdk._logs.export import BatchLogRecordProcessor
+from opentelemetry.exporter.otlp.proto.http.log_exporter import OTLPLogExporter
+from opentelemetry.instrumentation.logging.handler import LoggingHandler
+from opentelemetry.sdk.logs import LoggerProvider
+from opentelemetry.sdk.logs.export import BatchLogRecordProcessor
 from opentelemetry.sdk.trace import TracerProvider
 
 provider = LoggerProvider()
