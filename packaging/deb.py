@@ -35,7 +35,7 @@ def add_documents(share: Path, version: str) -> None:
           f" -- {MAINTAINER}  {email.utils.formatdate(localtime=True)}\n")
     page = share / "man/man1/weir.1"
     for file in (documents / "changelog", page):
-        Path(f"{file}.gz").write_bytes(gzip.compress(file.read_bytes(), mtime=0))
+        Path(f"{file}.gz").write_bytes(gzip.compress(file.read_bytes(), compresslevel=9, mtime=0))
         file.unlink()
     if (share / "../bin/weir-lab").exists():
         page.with_name("weir-lab.1.gz").symlink_to("weir.1.gz")

@@ -28,6 +28,8 @@ class Programs:
             carried = prefix / "lib/weir" / original.name
             copy(original, carried)
             carried.chmod(0o644)
+            if original.name in COMPILER_RUNTIME:
+                run("strip", "--strip-unneeded", carried)
             run("patchelf", "--set-rpath", "$ORIGIN", carried)  # a run path does not extend to a library's own needs
         licences.add(prefix, libraries | others, self.dashboard)
 
