@@ -82,8 +82,8 @@ class RunContext {
   /// Calls `send(respond)` until the response is a value or an error that is not retriable, and gives that to `done`.
   template <class Send, class Done>
   void ask(const Send& send, const Done& done) {
-    send(guard([=, this](auto response) -> void {
-      if (response || !error_is_retriable(response.code())) return done(std::move(response));
+    send(guard([=, this](auto&& response) -> void {
+      if (response || !error_is_retriable(response.code())) return done(std::forward<decltype(response)>(response));
       retry([=, this] { ask(send, done); });
     }));
   }

@@ -193,7 +193,7 @@ class PlanDescriber {
     rest.nodes.clear();
     rest.outputs.clear();
     rest.checkpoint_interval_ms = rest.state_bytes_max = rest.early_fire_ms = 0;
-    rest.dialect = {};
+    rest.dialect = {};  // NOLINT(bugprone-invalid-enum-default-initialization): no dialect is meant
     rest.released = false;
     rest.warnings.clear();
     return rest;

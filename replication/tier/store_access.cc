@@ -37,7 +37,7 @@ void StoreAccess::note(std::optional<StoreTrouble>& trouble, const std::string& 
 }
 
 template <class T>
-void StoreAccess::submit(StoreCall call, Start<T> start, Done<T> done) {
+void StoreAccess::submit(StoreCall call, const Start<T>& start, Done<T> done) {
   if (!store_) return runtime_.post(lifetime_.guard([done] { done(no_store()); }));
   Kind& kind = kind_of(call);
   if (kind.running == kRunningMax[static_cast<size_t>(call)])

@@ -75,7 +75,7 @@ class StoreAccess {
 
   Kind& kind_of(StoreCall call) { return kinds_[static_cast<size_t>(call)]; }
   template <class T>
-  void submit(StoreCall call, Start<T> start, Done<T> done);
+  void submit(StoreCall call, const Start<T>& start, Done<T> done);
   void put_unchecked(const std::string& name, const BufferChain& bytes, const Done<void>& done);
   void get_unchecked(const std::string& name, uint64_t from, size_t bytes_max, const Done<std::string>& done);
   /// Passes the result on if the marker is there.

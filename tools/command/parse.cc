@@ -147,7 +147,7 @@ void escape_json_on_stdout() {
   };
   std::FILE* escaping = ::fopencookie(stdout, "w", {.write = write});
   if (escaping == nullptr) throw std::bad_alloc();
-  std::setbuf(escaping, nullptr);  // the end of a buffer could split a character
+  std::setvbuf(escaping, nullptr, _IONBF, 0);  // the end of a buffer could split a character
   stdout = escaping;
 }
 

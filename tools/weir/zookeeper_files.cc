@@ -25,6 +25,7 @@ std::string lines_for_three(const config::BrokerConfig& config) {
     return one_machine ? kFirstLocalControllerPort + place : kUsualControllerPort;
   };
   std::vector<std::string> voters;
+  voters.reserve(3);
   for (int64_t place = 0; place < 3; ++place)
     voters.push_back(fmt::format("{}@{}:{}", first_id + place,
                                  one_machine ? host : fmt::format("HOST{}", first_id + place), port_of(place)));

@@ -68,7 +68,7 @@ void WebStream::accept_tls(std::shared_ptr<const tls::Context> context, std::fun
   auto on_first_byte = [state = state_, context = std::move(context), done = std::move(done)](
                            boost::system::error_code error, size_t) {
     constexpr char kHandshakeRecord = 22;  // RFC 8446 §5.1
-    if (!error) state->socket.non_blocking(true, error);
+    if (!error) std::ignore = state->socket.non_blocking(true, error);
     if (error) return done(Handshake::failed);
     if (state->first_byte != kHandshakeRecord) return done(Handshake::plain_text);
     state->tls = context->session();
@@ -103,7 +103,8 @@ void WebStream::expires_after(std::chrono::milliseconds time) {
   state_->deadline.expires_after(time);
   state_->deadline.async_wait([weak = std::weak_ptr(state_)](boost::system::error_code error) {
     const std::shared_ptr<State> state = weak.lock();
-    if (!error && state && state->deadline.expiry() <= std::chrono::steady_clock::now()) state->socket.close(error);
+    if (!error && state && state->deadline.expiry() <= std::chrono::steady_clock::now())
+      std::ignore = state->socket.close(error);
   });
 }
 
@@ -112,12 +113,12 @@ void WebStream::expires_never() { state_->deadline.expires_at(std::chrono::stead
 void WebStream::shut_down() {
   if (state_->tls && !state_->broken && socket().is_open()) SSL_shutdown(state_->tls.get());
   boost::system::error_code ignored;
-  socket().shutdown(Socket::shutdown_send, ignored);
+  std::ignore = socket().shutdown(Socket::shutdown_send, ignored);
 }
 
 void WebStream::close() {
   boost::system::error_code ignored;
-  socket().close(ignored);
+  std::ignore = socket().close(ignored);
 }
 
 }  // namespace weir::web

@@ -42,16 +42,16 @@ struct RemoteCalls : testing::Test {
   Status put(const std::string& name, const std::vector<std::string>& pieces) const {
     BufferChain chain;
     for (const std::string& piece : pieces) chain.push_back(Buffer::copy_of(as_bytes(piece)));
-    return outcome<void>([&](auto done) { store->put(name, chain, done); });
+    return outcome<void>([&](const auto& done) { store->put(name, chain, done); });
   }
   Result<std::string> get(const std::string& name, uint64_t from = 0, size_t bytes_max = 100) const {
-    return outcome<std::string>([&](auto done) { store->get(name, from, bytes_max, done); });
+    return outcome<std::string>([&](const auto& done) { store->get(name, from, bytes_max, done); });
   }
   RemoteStore::Names list(const std::string& folder, const std::string& after, size_t count_max) const {
-    return outcome<RemoteStore::Names>([&](auto done) { store->list(folder, after, count_max, done); }).value();
+    return outcome<RemoteStore::Names>([&](const auto& done) { store->list(folder, after, count_max, done); }).value();
   }
   Status remove(const std::string& name) const {
-    return outcome<void>([&](auto done) { store->remove(name, done); });
+    return outcome<void>([&](const auto& done) { store->remove(name, done); });
   }
 
   /// A bucket that answers for the object "hangs" only after release.set_value().

@@ -18,7 +18,7 @@ class FetchStream : public testing::Test {
   replication::Partition& partition() { return *cluster_.leader_of(0); }
   void append() {
     cluster_.runtime(leader()).post([this] {
-      partition().produce(encode_batches({{0, 0, 1, 7}}), 1, 1s, log::PartitionLog::Origin::client, [](auto) {});
+      partition().produce(encode_batches({{0, 0, 1, 7}}), 1, 1s, log::PartitionLog::Origin::client, [](const auto&) {});
     });
     cluster_.world().run_for(1ms);
   }

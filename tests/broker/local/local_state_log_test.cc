@@ -81,10 +81,10 @@ class StateLogs : public testing::Test {
     return result->value_or(Status(ErrorCode::request_timed_out));
   }
   Status request(int node, const service::StateRecord& record) {
-    return await([&](auto done) { at(node).log->request(record, done); });
+    return await([&](const auto& done) { at(node).log->request(record, done); });
   }
   Status write(int node, const std::vector<service::StateRecord>& records) {
-    return await([&](auto done) { at(node).log->write(records, done); });
+    return await([&](const auto& done) { at(node).log->write(records, done); });
   }
   /// Waits for one that is not `former`.
   int leader(int former = -1) {
@@ -194,7 +194,7 @@ TEST_F(StateLogs, ANodeThatWasAwayDuringAShrinkLearnsOfDeletions) {
 TEST_F(StateLogs, ACatchUpSeesWhatWasCommittedAlsoAcrossAnElection) {
   const int first = leader(), reader = follower(false), replica = follower(true);
   const auto sees = [&](int node, const std::string& value) {
-    return await([&](auto done) {
+    return await([&](const auto& done) {
       at(node).log->catch_up(60s, [&, done](const Status& current) {
         EXPECT_EQ(at(node).state["a"], value) << "node " << node + 1;
         done(current);
@@ -214,8 +214,8 @@ TEST_F(StateLogs, ACatchUpSeesWhatWasCommittedAlsoAcrossAnElection) {
 TEST_F(StateLogs, ACatchUpEndsWithoutALeaderAndAtAStop) {
   service::StateLog& log = *at(follower(true)).log;
   cluster_.machine(leader()).pause();
-  EXPECT_EQ(await([&](auto done) { log.catch_up(100ms, done); }).code(), ErrorCode::leader_not_available);
-  const Status stopped = await([&](auto done) {
+  EXPECT_EQ(await([&](const auto& done) { log.catch_up(100ms, done); }).code(), ErrorCode::leader_not_available);
+  const Status stopped = await([&](const auto& done) {
     log.catch_up(60s, done);
     log.stop();
   });

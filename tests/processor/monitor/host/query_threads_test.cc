@@ -113,6 +113,7 @@ TEST_F(RealQueries, WaitForTheHistoryOrSayWhatIsMissing) {
   set_obstacle("a partition has no leader");
   EXPECT_EQ(start(count_series, 20ms).get().error().detail, "a partition has no leader");
   std::vector<Answer> waiting;
+  waiting.reserve(QueryThreads::kQueriesMax);
   for (size_t i = 0; i < QueryThreads::kQueriesMax; ++i) waiting.push_back(start(count_series));
   EXPECT_EQ(start(count_series).wait_for(0s), std::future_status::ready) << "one too many";
   append(0, 3, kNowMs);
