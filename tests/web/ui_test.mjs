@@ -175,6 +175,7 @@ await test('a query is completed, runs, and says what is wrong with it', async (
   await page.keyboard.press('Tab');
   await page.keyboard.type('{ser');
   await page.waitForSelector('.completions >> text=service');
+  assert.match(await page.$eval('.completions', ({ style }) => style.top), /px$/);
   await page.keyboard.press('Enter');
   assert.equal(await page.inputValue('textarea'), 'weir_requests_total{service="');
   await page.fill('textarea', 'up');
@@ -186,6 +187,7 @@ await test('a query is completed, runs, and says what is wrong with it', async (
   await page.click('text=Run');
   await page.waitForSelector('.error >> text=expected');
   await page.waitForSelector('.mistake');
+  for (const side of await page.$eval('.mistake', ({ style }) => [style.left, style.top])) assert.match(side, /px$/);
   await page.click('text=SQL');
   await page.click('.examples button');
   await page.waitForSelector('[data-chart] canvas');
