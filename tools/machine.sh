@@ -8,7 +8,8 @@ fi
 # The oldest versions that Weir supports; c++ is GCC.
 # shellcheck disable=SC2034  # the scripts that source this file read it
 declare -A versions=([c++]=16 [cmake]=4.4 [python3]=3.15 [node]=26 [java]=25 [mvn]=3.10 [go]=1.27 [cargo]=1.100)
-toolchain=${WEIR_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/weir}/toolchain  # tools/toolchain fills it
+CACHE=${WEIR_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/weir}  # what the scripts download
+toolchain=$CACHE/toolchain  # tools/toolchain fills it
 PATH=$toolchain/bin:$PATH
 
 jobs_that_fit() {  # ROOT: into the memory that the machine has left, and into the limits of this process's cgroups
