@@ -19,15 +19,21 @@ CREATE TABLE numbers (n DOUBLE) WITH ('connector' = 'kafka', 'topic' = 'numbers'
 INSERT INTO numbers SELECT LOG_NUMBER(s) FROM lines"""
 
 
-def with_corrections(wanted, seen):
-    """Up to 0.5.0, APPROX_PERCENTILE (`a8`) could lie beyond the least or the largest input. Such a row now has that input, a multiple of 0.25."""
+def is_bound(old, new):
+    """Up to 0.5.0, APPROX_PERCENTILE could lie beyond the least or the largest input. Such a row now has that input, a multiple of 0.25."""
+    return new == round(old * 4) / 4
+
+
+def with_corrections(wanted, seen, may_replace):
+    """Takes the value of APPROX_PERCENTILE (`a8`) from a row that was seen, if `may_replace` allows it and the rows are otherwise equal."""
 
     def corrected(text, rows):
         row = json.loads(text)
         if text in rows or not isinstance(row.get("a8"), float):
             return text
-        exact = json.dumps({**row, "a8": round(row["a8"] * 4) / 4})
-        return exact if exact in rows else text
+        values = [json.loads(other)["a8"] for other in rows]
+        allowed = [json.dumps({**row, "a8": value}) for value in values if value is not None and may_replace(row["a8"], value)]
+        return next((other for other in allowed if other in rows), text)
 
     return {name: [corrected(text, seen.get(name, [])) for text in rows] if name.startswith("out-aggregates/") else rows for name, rows in wanted.items()}
 
@@ -43,14 +49,14 @@ class Checks(unittest.TestCase):
         self.assertEqual(expected["settings"], node.topic_settings("kept"))
         self.assertEqual(expected["offsets"], node.offsets("kept", "kept"))
 
-    def check_jobs(self, node, expected):
+    def check_jobs(self, node, expected, may_replace=is_bound):
         self.assert_eventually(node.job_states, expected["states"])
         node.weir("job", "resume", "paused")
         node.produce(expected["next"])
         topics = sorted({partition.split("/")[0] for partition in expected["rows"]})
-        eventually(lambda: (seen := node.rows(topics)) == with_corrections(expected["rows"], seen), True)
+        eventually(lambda: (seen := node.rows(topics)) == with_corrections(expected["rows"], seen, may_replace), True)
         rows = node.rows(topics)
-        for partition, wanted in with_corrections(expected["rows"], rows).items():
+        for partition, wanted in with_corrections(expected["rows"], rows, may_replace).items():
             self.assertEqual(wanted, rows[partition], partition)
         self.assert_eventually(node.job_states, {**expected["states"], "paused": "running"})
 
@@ -84,7 +90,7 @@ class Upgrade(Checks):
 
     def test_what_a_release_stored_is_whole_and_its_jobs_continue(self):
         fixtures = sorted(HERE.glob("fixtures/*.tar.xz"))
-        self.assertGreaterEqual(len(fixtures), 4)
+        self.assertGreaterEqual(len(fixtures), 6)
         for fixture in fixtures:
             for directory in ("stopped", "killed"):
                 with self.subTest(fixture=fixture.name, directory=directory):
