@@ -192,7 +192,8 @@ def produce(bootstrap: str, shape: str, records: int) -> None:
             print(acknowledged - reported, "records sent", flush=True)
             reported, reported_at = acknowledged, now
 
-    producer = Producer({"bootstrap.servers": bootstrap, "on_delivery": delivered, **SHAPES[shape].properties["librdkafka"]})
+    # Log lines about broken connections would crowd the failed records out of the complaints.
+    producer = Producer({"bootstrap.servers": bootstrap, "on_delivery": delivered, "log_level": 2, **SHAPES[shape].properties["librdkafka"]})
     producer.list_topics(TOPIC, timeout=30)
     value, queued = b"x" * SHAPES[shape].record_bytes, 0
     while queued < records:
