@@ -1,14 +1,19 @@
 #!/usr/bin/python3
-"""The verdicts of bench/headline follow their rules, and the tables and the picture show them."""
+"""The verdicts of bench/headline follow their rules, and the tables and the picture show them. A campaign measures one product."""
 import math
 import sys
+import tempfile
 import unittest
+from pathlib import Path
+from unittest import mock
 from xml.etree import ElementTree
 
 from markdown import ROOT
 
 sys.path.insert(0, str(ROOT / "bench/headline"))
+sys.path.insert(1, str(ROOT / "bench/compare"))
 import picture
+import progress
 import tables
 from cases import CASES, FLINK, KAFKA, PAIRS, SECONDS, WEIR
 from results import Result, contests, fault_of
@@ -102,6 +107,54 @@ class Pages(unittest.TestCase):
         self.assertIsNotNone(fault_of(result))
         del result["cases"]["job"]
         self.assertIsNotNone(fault_of(result))
+
+
+class Resuming(unittest.TestCase):
+    def setUp(self) -> None:
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.enterContext(mock.patch.dict("os.environ", {"PATH": "/usr/bin:/bin"}, clear=True))  # This hides the user's settings for git.
+        self.enterContext(mock.patch("clusters.ROOT", self.root))
+        self.enterContext(mock.patch("harness.WEIR", self.root / "weir"))
+        self.enterContext(mock.patch.multiple(progress, FOLDER=self.root, RESULT=self.root / "result.json", PROGRAM=self.root / "program.json"))
+        self.git("init")
+        self.commit("node.cc")
+        progress.begin(self.build())
+        progress.write(progress.RESULT, all_ties())
+
+    def git(self, *words: str) -> str:
+        said = progress.git("-c", "user.name=test", "-c", "user.email=test@weir.invalid", *words)
+        self.assertIsNotNone(said, words)
+        return said.strip()
+
+    def edit(self, name: str) -> None:
+        with (self.root / name).open("a") as file:
+            file.write("a line\n")
+
+    def commit(self, name: str) -> None:
+        self.edit(name)
+        self.git("add", name)
+        self.git("commit", "--message", name)
+
+    def build(self) -> progress.Json:
+        """Like the real program, this one depends on its source and names its commit."""
+        program = self.root / "weir"
+        program.write_text(f"#!/bin/sh\nexec echo 'weir 1.2.3 (commit {self.git('rev-parse', 'HEAD')})'\n{(self.root / 'node.cc').read_text()}")
+        program.chmod(0o755)
+        return progress.program()
+
+    def test_a_commit_of_the_manual_keeps_the_cases(self) -> None:
+        self.commit("README.md")
+        self.assertEqual(progress.resume(self.build()), all_ties())
+
+    def test_a_commit_of_the_product_is_refused(self) -> None:
+        self.commit("node.cc")
+        self.assertRaisesRegex(SystemExit, "another Weir", progress.resume, self.build())
+
+    def test_an_edit_of_the_product_is_refused_also_after_another_commit(self) -> None:
+        self.edit("node.cc")
+        self.assertRaisesRegex(SystemExit, "another Weir", progress.resume, self.build())
+        self.commit("README.md")
+        self.assertRaisesRegex(SystemExit, "another Weir", progress.resume, self.build())
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-BASICS = ("bash", "awk", "cat", "dirname", "env", "grep", "head", "ln", "mkdir", "mktemp", "rm", "sed", "sort")
+BASICS = ("bash", "awk", "cat", "chmod", "cp", "dirname", "env", "grep", "head", "ln", "mkdir", "mktemp", "rm", "sed", "sort")
 
 
 class Scripts(unittest.TestCase):
@@ -59,6 +59,21 @@ class Scripts(unittest.TestCase):
             code, said = self.run_bash("tools/setup --build")
             self.assertEqual(code, 0, said)
         self.assertEqual((self.dir / "asked").read_text(), "cmake=4.4\n")
+
+    def test_an_installed_gcc_puts_only_its_own_libraries_on_the_run_path(self):
+        self.program("c++", "echo c++ 12.2.0")
+        self.program("newer", 'echo c++ 16.1.0 "$@"')
+        self.program("micromamba", f"""mkdir -p "$5/bin" "$5/lib/gcc/target/16"; cd "$5"
+            ln -s {self.dir}/newer bin/target-conda-linux-gnu-g++
+            echo "%{{!static:-rpath $5/lib}} %(linker)" >lib/gcc/target/16/specs
+            for name in libstdc++.so.6 libgcc_s.so.1 libz.so.1; do echo >lib/$name; done""")
+        code, said = self.run_bash("tools/setup --build")
+        self.assertEqual(code, 0, said)
+        toolchain = self.dir / ".cache/weir/toolchain"
+        [specs] = toolchain.glob("*/lib/gcc/*/*/specs")
+        self.assertEqual(specs.read_text(), "%{!static:} %(linker)\n")
+        self.assertEqual(self.run_bash("source tools/machine.sh; c++ a.cc"), (0, f"c++ 16.1.0 --sysroot=/ -Wl,-rpath,{toolchain}/lib a.cc\n"))
+        self.assertEqual({file.name for file in (toolchain / "lib").iterdir()}, {"libstdc++.so.6", "libgcc_s.so.1"})
 
     def test_apt_is_asked_only_for_what_it_offers(self):
         self.program("dpkg-query", "exit 1")
