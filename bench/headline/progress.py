@@ -1,4 +1,4 @@
-"""Keeps the finished cases of a campaign, so that an interrupted one can resume, but only with the same product."""
+"""Keeps the finished cases of a campaign, so that an interrupted one can resume, but only with the same product and peers."""
 import hashlib
 import json
 import re
@@ -48,6 +48,12 @@ def resume(now: Json) -> Json | None:
         sys.exit(f"the cases in {FOLDER} were measured with another Weir (commit {then['commit']}), and the product has changed since.\n"
                  "Use --fresh to discard them, or WEIR_BIN to name that program. Runs with --seconds or --pairs leave them alone.")
     return dict(json.loads(RESULT.read_text()))
+
+
+def name_peer(result: Json, peer: str, version: str) -> None:
+    """A result has one version of each peer."""
+    if (then := result["peers"].setdefault(peer, version)) != version:
+        sys.exit(f"the cases in {FOLDER} were measured with {peer} {then}, but {version} is installed now. Use --fresh to discard them.")
 
 
 def begin(now: Json) -> None:

@@ -150,6 +150,11 @@ class Resuming(unittest.TestCase):
         self.commit("node.cc")
         self.assertRaisesRegex(SystemExit, "another Weir", progress.resume, self.build())
 
+    def test_another_version_of_a_peer_is_refused(self) -> None:
+        result = progress.resume(self.build())
+        progress.name_peer(result, KAFKA, "4.0")
+        self.assertRaisesRegex(SystemExit, "4.0, but 4.1 is installed", progress.name_peer, result, KAFKA, "4.1")
+
     def test_an_edit_of_the_product_is_refused_also_after_another_commit(self) -> None:
         self.edit("node.cc")
         self.assertRaisesRegex(SystemExit, "another Weir", progress.resume, self.build())
