@@ -48,6 +48,12 @@ class Scripts(unittest.TestCase):
         for text in ("java 17 is too old", "mvn 3.9.11 is too old; Weir needs 3.10", "go 1.26.3 is too old", "cargo 1.99.0 is too old; Weir needs 1.100"):
             self.assertIn(text, said)
 
+    def test_setup_reads_a_version_of_java_without_a_dot(self):
+        self.program("javac", "echo javac 21")
+        for name in ("openjdk", "java"):
+            self.program("java", f"echo '{name} 21 2023-09-19 LTS'")
+            self.assertIn("java 21 is too old", self.run_bash("tools/setup --interop")[1])
+
     def test_micromamba_replaces_only_what_is_too_old(self):
         self.program("cmake", "echo cmake version 3.25.1")
         code, said = self.run_bash("tools/setup --build")
