@@ -13,6 +13,7 @@
 #include "broker/coordinators/group/group_coordinator.h"
 #include "broker/coordinators/share/share_sessions.h"
 #include "broker/coordinators/txn/txn_coordinator.h"
+#include "replication/metadata/image_records.h"
 #include "tests/sim/workload/mirror_cluster.h"
 
 namespace weir::sim {
@@ -73,6 +74,15 @@ uint64_t hash_of(const replication::MetadataImage& image) {
   for (const auto& [key, tier] : image.tiers) add_tier(*tier, h);
   for (const auto& [id, tier] : image.deleted_tiers) add_tier(*tier, h);
   return h.value();
+}
+
+/// A record about voters changes no image. Only a node that applies it together with other records counts its offset.
+bool have_same_metadata(const replication::QuorumNode& a, const replication::QuorumNode& b) {
+  if (a.image()->offset == b.image()->offset) return true;
+  const auto records_of = [](const replication::QuorumNode& node) {
+    return replication::ImageRecords(node.image()).next(SIZE_MAX);
+  };
+  return a.view().high_watermark == b.view().high_watermark && records_of(a) == records_of(b);
 }
 
 /// Weir trims some of its own topics, which no ledger knows of.
@@ -279,7 +289,6 @@ void Checkers::check_image(int i, const replication::MetadataImage& image) {
 
 bool Checkers::converged(std::string& why) {
   if (tiers_ && !tiers_->settled(why)) return false;
-  Offset offset = -1;
   for (int i = 0; i < cluster_.size(); ++i) {
     if (!cluster_.up(i)) return why = fmt::format("node {} does not run: {}", i + 1, cluster_.start_error()), false;
     broker::Services& s = cluster_.node(i)->services();
@@ -287,10 +296,12 @@ bool Checkers::converged(std::string& why) {
     if (!cluster_.node(i)->ready()) return why = fmt::format("node {} is not ready", i + 1), false;
     if (i < cluster_.brokers() && q.broker_fenced) return why = fmt::format("node {} is fenced", i + 1), false;
     const auto& image = *s.quorum.image();
-    if (offset >= 0 && image.offset != offset)
-      return why = fmt::format("node {}'s image is at {}, node 1's at {}", i + 1, image.offset, offset), false;
-    offset = image.offset;
-    if (s.quorum.voters() != cluster_.node(0)->services().quorum.voters())
+    const replication::QuorumNode& first = cluster_.node(0)->services().quorum;
+    if (!have_same_metadata(s.quorum, first)) {
+      why = fmt::format("node {}'s image is at {}, node 1's at {}", i + 1, image.offset, first.image()->offset);
+      return false;
+    }
+    if (s.quorum.voters() != first.voters())
       return why = fmt::format("nodes 1 and {} know different voters", i + 1), false;
     for (const auto& [name, t] : image.topics) {
       for (size_t p = 0; p < t->partitions.size(); ++p) {
