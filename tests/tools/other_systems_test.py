@@ -39,6 +39,15 @@ class Scripts(unittest.TestCase):
         for text in ("cmake 3.22.1 is too old; Weir needs 4.4", "node 12.22.9 is too old", "ninja is missing"):
             self.assertIn(text, said)
 
+    def test_without_a_toolchain_apt_installs_nothing(self):
+        for name in ("apt-get", "apt-cache", "dpkg-query", "dpkg"):
+            self.program(name, f"echo >{self.dir}/asked")
+        self.program("cmake", "echo cmake version 3.25.1")
+        code, said = self.run_bash("tools/setup --build")
+        self.assertEqual(code, 1)
+        self.assertIn("micromamba-installation", said)
+        self.assertFalse((self.dir / "asked").exists())
+
     def test_setup_knows_the_versions_that_the_clients_need(self):
         for name, output in {"java": "openjdk 17.0.2 2022-01-18", "javac": "javac 17", "mvn": "Apache Maven 3.9.11 (3e54)",
                              "go": "go version go1.26.3 linux/amd64", "cargo": "cargo 1.99.0 (1a2b 2026-09-01)"}.items():
