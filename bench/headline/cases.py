@@ -59,20 +59,20 @@ THREE_NODES = Part("Three nodes", (
     Case("produce-100b", "one producer, 100-byte records", (RATE,), details=(CPU,)),
     Case("keys-tls", "50 producers with keys and TLS", (RATE,), details=(CPU,)),
     Case("latency", "end to end, 2,000 records/s", (P50, P99), in_readme=(P99,)),
-    Case("backlog", "a backlog that fits into memory", (RATE, PRODUCER_P99), in_readme=(RATE,), details=(CPU,)),
+    Case("backlog", "a backlog that fits into memory", (RATE, PRODUCER_P99), in_readme=(RATE, PRODUCER_P99), details=(CPU,)),
     Case("backlog-large", "a backlog of 3 times the memory", (RATE, PRODUCER_P99), details=(CPU,)),
     Case("failover", "a leader is killed", (PAUSE,), in_readme=(PAUSE,))))
 VOLUMES = Part(f"Three nodes on volumes of {VOLUME_MB_S} MB/s", (
     Case("volume-6", "one producer, 6 partitions", (RATE,), details=(WRITTEN, OPERATIONS), peers=BOTH_KAFKAS),
     Case("volume-300", "one producer, 300 partitions", (RATE,), in_readme=(RATE,), details=(WRITTEN, OPERATIONS), peers=BOTH_KAFKAS),
-    Case("volume-backlog", "a backlog", (READERS_RATE,), in_readme=(READERS_RATE,), details=(READ,)),
+    Case("volume-backlog", "a backlog that fits into memory", (READERS_RATE,), in_readme=(READERS_RATE,), details=(READ,)),
     Case("volume-overload", "30 producers", (RATE, LEAST_SHARE, QUIET_P99), details=(WRITTEN, OPERATIONS))))
 ONE_NODE = Part("One node", (
     Case("single-produce", "one producer, 1 KiB records", (RATE,), details=(CPU,)),
     Case("single-consume", "one consumer, 1 KiB records", (RATE,), details=(CPU,)),
     Case("gzip", "gzip batches", (PLAIN_RATE, PRODUCER_P99), details=(CPU,)),
     Case("zstd", "zstd batches", (PLAIN_RATE,), in_readme=(PLAIN_RATE,), details=(PRODUCER_P99, CPU))))
-IDLE_NODE = Part("One node without a limit", (
+IDLE_NODE = Part("One node without a memory limit", (
     Case("idle", "idle", (RESIDENT, START)),))
 JOB = Part("A windowed job", (
     Case("job", "tumbling windows over JSON", (JOB_CPU,), in_readme=(JOB_CPU,), details=(JOB_RATE, RESIDENT), peers=(FLINK,)),))

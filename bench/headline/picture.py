@@ -4,6 +4,7 @@ The picture has a background of its own, so it stays readable where the page's t
 import math
 from collections import Counter
 from html import escape
+from string import Template
 
 from cases import KAFKA, PARTS, SYNCING_KAFKA, WEIR, Case, Figure
 from results import NAMES, NOT_KEEPING_UP, Result, comparison, contests, peers, values
@@ -11,28 +12,29 @@ from verdicts import Comparison, Verdict, spread
 
 WIDTH, MARGIN, ROW, TOP = 840, 20, 20, 104
 FIGURE_X, AXIS_LEFT, AXIS_RIGHT = 250, 458, 738
-LEAST, MOST = 1 / 4, 64  # A ratio beyond the axis is drawn at its end.
-TICKS = {1 / 4: "¼", 1 / 2: "½", 1: "1", 2: "2", 4: "4", 8: "8", 16: "16", 32: "32", 64: "64"}
+LEAST, MOST = 1 / 16, 128  # A ratio beyond the axis is drawn at its end.
+TICKS = {1 / 16: "1/16", 1 / 4: "1/4", 1: "1", 4: "4", 16: "16", 64: "64"}
 LEGEND = "A bar is the ratio of the medians, on a log scale. A line spans the ratios of all runs; if it reaches 1, that is a tie."
+LIGHT = {"paper": "#fff", "ink": "#1f2328", "soft": "#59636e", "grid": "#e4e8ec", "won": "#0969da", "tied": "#818b98", "lost": "#bc4c00"}
+DARK = {"paper": "#0d1117", "ink": "#f0f6fc", "soft": "#9198a1", "grid": "#262c36", "won": "#4493f8", "tied": "#768390", "lost": "#f0883e"}
+# Some viewers, such as librsvg, do not know the variables of CSS.
+COLOURS = Template("""
+text { fill: $ink }
+.paper { fill: $paper; stroke: $grid }
+.soft { fill: $soft }
+.grid { stroke: $grid }
+.equal { stroke: $soft }
+.range { stroke: $ink }
+.won { fill: $won }
+.tied { fill: $tied }
+.lost { fill: $lost }
+""")
 STYLE = """
-svg { --paper: #fff; --ink: #1f2328; --soft: #59636e; --grid: #e4e8ec; --won: #0969da; --tied: #818b98; --lost: #bc4c00 }
-@media (prefers-color-scheme: dark) {
-  svg { --paper: #0d1117; --ink: #f0f6fc; --soft: #9198a1; --grid: #262c36; --won: #4493f8; --tied: #768390; --lost: #f0883e }
-}
-text { font: 13px -apple-system, "Segoe UI", "Noto Sans", Helvetica, Arial, sans-serif; fill: var(--ink) }
-.paper { fill: var(--paper); stroke: var(--grid) }
+text { font-size: 13px; font-family: -apple-system, "Segoe UI", "Noto Sans", Helvetica, Arial, sans-serif }
 .title { font-size: 17px; font-weight: 600 }
 .strong { font-weight: 600 }
-.soft { fill: var(--soft) }
 .middle { text-anchor: middle }
-.end { text-anchor: end }
-.grid { stroke: var(--grid) }
-.equal { stroke: var(--soft) }
-.range { stroke: var(--ink) }
-.won { fill: var(--won) }
-.tied { fill: var(--tied) }
-.lost { fill: var(--lost) }
-"""
+.end { text-anchor: end }""" + COLOURS.substitute(LIGHT) + "@media (prefers-color-scheme: dark) {" + COLOURS.substitute(DARK) + "}\n"
 
 
 def x_of(ratio: float) -> float:
