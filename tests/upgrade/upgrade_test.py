@@ -90,7 +90,7 @@ class Upgrade(Checks):
 
     def test_what_a_release_stored_is_whole_and_its_jobs_continue(self):
         fixtures = sorted(HERE.glob("fixtures/*.tar.xz"))
-        self.assertGreaterEqual(len(fixtures), 6)
+        self.assertGreaterEqual(len(fixtures), 7)
         for fixture in fixtures:
             for directory in ("stopped", "killed"):
                 with self.subTest(fixture=fixture.name, directory=directory):
