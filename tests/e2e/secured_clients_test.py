@@ -144,8 +144,7 @@ CLIENTS = {
     "java": (java, "expiring", "SCRAM-SHA-256", "SaslAuthenticationException"),
 }
 # These do not finish the exchange in which a broker refuses a token.
-TOKEN_REFUSALS = {"franz-go": "unexpected data in oauth response", "kafkajs": "Closed connection",
-                  "kafka-python-2.0": "AuthenticationFailedError|UnrecognizedBrokerVersion"}
+TOKEN_REFUSALS = {"kafkajs": "Closed connection", "kafka-python-2.0": "AuthenticationFailedError|UnrecognizedBrokerVersion"}
 ALERTS = "(?i)unknown.(ca|certificate)|certificate.unknown|bad.certificate|decrypt.error"
 
 
