@@ -74,6 +74,9 @@ TEST_P(NodesWithNetworkThreads, KeepTheOrderOfEachConnectionWhileOthersBreak) {
   cluster_.run_until([&] { return open == 0; });
 
   ASSERT_EQ(acknowledged.size(), size_t{kClients} * kRequests);
+  // On a busy machine the follower may fall silent for a second. It then leaves the ISR, and catches up afterwards.
+  if (cluster_.node(1).services().image().partition({RealCluster::kTopic, 0})->partition_epoch > 0)
+    cluster_.run_until([&] { return cluster_.replica(2)->log_end_offset() >= kClients * kRequests; });
   EXPECT_EQ(cluster_.replica(2)->log_end_offset(), kClients * kRequests);
   for (const auto& [offset, value] : acknowledged) ASSERT_EQ(read(clients_.front(), offset), value) << offset;
 }
