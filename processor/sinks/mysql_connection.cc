@@ -3,11 +3,14 @@
 #include <fcntl.h>
 #include <mariadb/errmsg.h>
 #include <mariadb/mysql.h>
+#include <openssl/x509.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <system_error>
 
@@ -18,17 +21,35 @@
 #include "base/tls/socket.h"
 #include "processor/expr/text.h"
 
+// libmariadb exports it for its tracing plugins, but installs no header with it.
+extern "C" int ma_pvio_register_callback(my_bool add, void (*callback)(int, MYSQL*, const unsigned char*, size_t));
+
 namespace weir::processor {
+namespace {
+
+/// Runs once, when the login on this thread has written its first packet.
+thread_local std::function<void()> after_first_mysql_packet;
+
+void on_mysql_transfer(int is_write, MYSQL* /*connection*/, const unsigned char* /*bytes*/, size_t /*size*/) {
+  if (is_write != 0 && after_first_mysql_packet) std::exchange(after_first_mysql_packet, nullptr)();
+}
+
+}  // namespace
 
 struct Libmariadb : ClientLibrary {
   Libmariadb() : ClientLibrary("libmariadb.so.3") {
+    if (complete) complete = ma_pvio_register_callback(1, on_mysql_transfer) == 0;
     Dl_info found{};
     if (!complete || ::dladdr(reinterpret_cast<void*>(mysql_init), &found) == 0) return;
-    const std::filesystem::path folder = std::filesystem::path(found.dli_fname).parent_path();
+    file = found.dli_fname;
+    const std::filesystem::path folder = std::filesystem::path(file).parent_path();
     if (::access((folder / "caching_sha2_password.so").c_str(), R_OK) == 0) plugins = folder;
   }
 
+  std::string file;     // the library's
   std::string plugins;  // their folder, if they lie next to the library as in Weir's tarball
+  WEIR_CLIENT_FUNCTION(ma_pvio_register_callback);
+  WEIR_CLIENT_FUNCTION(mysql_get_client_version);
   WEIR_CLIENT_FUNCTION(mysql_init);
   WEIR_CLIENT_FUNCTION(mysql_options);
   WEIR_CLIENT_FUNCTION(mysql_real_connect);
@@ -63,7 +84,55 @@ Error mysql_unreachable(const MysqlAddress& address, int number) {
                       address.port, cause)};
 }
 
+/// Empty if this system has none in a usual place.
+std::string system_ca_bundle() {
+  const char* const places[] = {std::getenv(X509_get_default_cert_file_env()), X509_get_default_cert_file(),
+                                "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"};
+  for (const char* place : places)
+    if (place != nullptr && ::access(place, R_OK) == 0) return place;
+  return "";
+}
+
 }  // namespace
+
+/// These are not refused with the script, so that a stored job still compiles.
+Status MysqlConnection::check_protections() const {
+  const auto refuse = [](const std::string& why) { return Error(ErrorCode::invalid_config, "MySQL", why); };
+  if (!address_.unmet.empty())
+    return refuse(address_.unmet + " in 'url' is not supported; remove it, and protect the login with sslMode");
+  // The library would ignore a list in which it knows no version.
+  const std::string& versions = address_.tls_versions;
+  if (!versions.empty() && !versions.contains("TLSv1.2") && !versions.contains("TLSv1.3"))
+    return refuse("the versions of TLS in 'url' must include TLSv1.2 or TLSv1.3");
+  return {};
+}
+
+/// The library has one switch for requiring TLS and for verifying the host's name. Without it, the login goes to a
+/// server that lacks TLS, and caching_sha2_password even sends the password as it is. So each mode begins strictly, and
+/// is relaxed when the library has seen the server's greeting and has answered it.
+void MysqlConnection::set_protections() {
+  using Tls = MysqlAddress::Tls;
+  constexpr unsigned long kVersionWithOneCheck = 30'400;  // From 3.4 on, the switch also covers the CA.
+  const auto set = [this](mysql_option option, bool on) {
+    const auto value = static_cast<my_bool>(on);
+    my_->mysql_options(connection_, option, &value);
+  };
+  const Tls tls = address_.tls;
+  const std::string ca_file = tls == Tls::verify_ca && address_.ca_file.empty() ? system_ca_bundle() : address_.ca_file;
+  const bool checks_ca_alone = !ca_file.empty() && my_->mysql_get_client_version() < kVersionWithOneCheck;
+  const bool checks_host = tls == Tls::verify_identity || (tls == Tls::verify_ca && !checks_ca_alone);
+  set(MYSQL_OPT_SSL_ENFORCE, tls != Tls::disabled);
+  set(MYSQL_OPT_SSL_VERIFY_SERVER_CERT, tls >= Tls::required);
+  after_first_mysql_packet = [this, set, checks_host] {
+    set(MYSQL_OPT_SSL_ENFORCE, (connection_->client_flag & CLIENT_SSL) != 0);
+    set(MYSQL_OPT_SSL_VERIFY_SERVER_CERT, checks_host);
+  };
+  if (!ca_file.empty()) my_->mysql_options(connection_, MYSQL_OPT_SSL_CA, ca_file.c_str());
+  if (!address_.tls_versions.empty())
+    my_->mysql_options(connection_, MARIADB_OPT_TLS_VERSION, address_.tls_versions.c_str());
+  // The library asks the server for its key unless it can read a file. This one is readable and holds no key.
+  if (!address_.fetches_public_key) my_->mysql_options(connection_, MYSQL_SERVER_PUBLIC_KEY, my_->file.c_str());
+}
 
 /// Leaves its error in the connection.
 bool MysqlConnection::log_in() {
@@ -77,9 +146,7 @@ bool MysqlConnection::log_in() {
   set(MYSQL_OPT_CONNECT_TIMEOUT, address_.connect_timeout_s);
   set(MYSQL_OPT_READ_TIMEOUT, seconds);
   set(MYSQL_OPT_WRITE_TIMEOUT, seconds);
-  set(MYSQL_OPT_SSL_ENFORCE, static_cast<my_bool>(address_.tls != MysqlAddress::Tls::disabled));
-  set(MYSQL_OPT_SSL_VERIFY_SERVER_CERT, static_cast<my_bool>(address_.tls == MysqlAddress::Tls::verified));
-  if (!address_.ca_file.empty()) my_->mysql_options(connection_, MYSQL_OPT_SSL_CA, address_.ca_file.c_str());
+  set_protections();
   if (!my_->plugins.empty()) my_->mysql_options(connection_, MYSQL_PLUGIN_DIR, my_->plugins.c_str());
   my_->mysql_options(connection_, MYSQL_SET_CHARSET_NAME, "utf8mb4");
   // The server chooses the method. Others ask on the terminal, use the node's tickets or send the password as it is.
@@ -88,8 +155,11 @@ bool MysqlConnection::log_in() {
   const std::string& user = settings_.user.empty() ? address_.user : settings_.user;
   const std::string& password = settings_.password.empty() ? address_.password : settings_.password;
   // Only a null password would be taken from the node's MYSQL_PWD.
-  return my_->mysql_real_connect(connection_, address_.host.c_str(), user.c_str(), password.c_str(),
-                                 address_.database.c_str(), address_.port, nullptr, CLIENT_FOUND_ROWS) != nullptr;
+  const MYSQL* connected = my_->mysql_real_connect(connection_, address_.host.c_str(), user.c_str(), password.c_str(),
+                                                   address_.database.c_str(), address_.port, nullptr,
+                                                   CLIENT_FOUND_ROWS);
+  after_first_mysql_packet = nullptr;
+  return connected != nullptr;
 }
 
 Status MysqlConnection::open(std::stop_token stop) {
@@ -98,14 +168,22 @@ Status MysqlConnection::open(std::stop_token stop) {
     return Error(ErrorCode::unsupported, "MySQL", "libmariadb.so.3 is missing on this node: install libmariadb3");
   my_ = &kLibrary;
   stop_ = std::move(stop);
+  TRY(check_protections());
   // A handshake that breaks off has the same code as a certificate that is not trusted, but does not happen every time.
   const auto slow = std::chrono::steady_clock::now() + std::chrono::seconds(address_.connect_timeout_s);
   for (int attempt = 1; !log_in(); ++attempt) {
     const auto now = std::chrono::steady_clock::now();
     static const RE2 kUnreachable(R"(Can't connect to .*server on '.*' \((\d+)\))");
-    if (int number = 0; RE2::FullMatch(my_->mysql_error(connection_), kUnreachable, &number))
-      return mysql_unreachable(address_, number);
-    if (my_->mysql_errno(connection_) != CR_SSL_CONNECTION_ERROR || now >= slow) return failure(now);
+    if (int cause = 0; RE2::FullMatch(my_->mysql_error(connection_), kUnreachable, &cause))
+      return mysql_unreachable(address_, cause);
+    const unsigned number = my_->mysql_errno(connection_);
+    const bool lacks_key = (number == CR_UNKNOWN_ERROR || number == CR_AUTH_PLUGIN_ERR) &&
+                           !address_.fetches_public_key && (connection_->client_flag & CLIENT_SSL) == 0;
+    if (lacks_key)
+      return Error(ErrorCode::invalid_config, "MySQL",
+                   "without TLS, this login needs the server's public key, which anybody on the way could replace; set "
+                   "sslMode=REQUIRED in 'url', or allowPublicKeyRetrieval=true");
+    if (number != CR_SSL_CONNECTION_ERROR || now >= slow) return failure(now);
     if (attempt < 3) continue;
     return Error(ErrorCode::invalid_config, "MySQL",
                  std::string(my_->mysql_error(connection_)) + "; check sslMode and serverSslCert in 'url'");

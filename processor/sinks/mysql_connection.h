@@ -23,6 +23,8 @@ class MysqlConnection final : public DatabaseConnection {
   void roll_back() override;
 
  private:
+  Status check_protections() const;
+  void set_protections();
   bool log_in();
   Status end(const char* statement);
   Error failure(std::chrono::steady_clock::time_point began);

@@ -3,6 +3,7 @@
 #include <libpq-fe.h>
 #include <poll.h>
 
+#include <cstdlib>
 #include <memory>
 
 #include <fmt/format.h>
@@ -64,6 +65,21 @@ bool is_lasting_connect_error(const std::string& message) {
   return RE2::PartialMatch(message, kLasting);
 }
 
+/// The JDBC driver verifies the certificate only in the modes verify-ca and verify-full. libpq does so in each mode if
+/// it finds a root certificate, and with `prefer` then falls back to plain text.
+bool ignores_certificate(const std::string& url, const char* root_certificate) {
+  std::string mode = postgres_parameters(url).ssl_mode;
+  if (const char* of_node = std::getenv("PGSSLMODE"); of_node != nullptr && mode.empty()) mode = of_node;
+  const bool trusts_system = root_certificate != nullptr && std::string_view(root_certificate) == "system";
+  return url.starts_with("jdbc:") && !mode.starts_with("verify-") && !trusts_system;
+}
+
+std::string certificate_advice(const std::string& url, const std::string& why) {
+  if (postgres_parameters(url).ssl_mode != "verify-full" || !why.contains("certificate")) return "";
+  return "; ssl=true and sslmode=verify-full in 'url' verify the server: name its CA with sslrootcert=FILE, or accept "
+         "any certificate with sslmode=require";
+}
+
 }  // namespace
 
 /// Later values replace earlier ones.
@@ -111,6 +127,7 @@ Result<PostgresConnection::Parameters> PostgresConnection::parameters() const {
     static const RE2 kHosts("[^/@,][^,]*(,[^/@,][^,]*)*");
     if (as_guest && name == "host" && !RE2::FullMatch(p->val ? p->val : "", kHosts)) return needs_host;
     if (as_guest && name == "sslkey" && p->val && !*p->val) out.emplace_back("sslkey", kNoFile);
+    if (name == "sslrootcert" && ignores_certificate(settings_.url, p->val)) out.emplace_back("sslrootcert", kNoFile);
     if (!p->val || !*p->val) continue;
     if (name == "connect_timeout" && parse_int(p->val) > 0) out.emplace_back("connect_timeout", p->val);
     // Parameters that name files are subject to the same rule as 'password-file'.
@@ -157,7 +174,7 @@ Status PostgresConnection::open(std::stop_token stop) {
     const bool lasts = is_lasting_connect_error(last_error());
     close();
     return Error(lasts ? ErrorCode::invalid_config : ErrorCode::connection_failed, "PostgreSQL",
-                 hide_url_passwords(why));
+                 hide_url_passwords(why) + certificate_advice(settings_.url, why));
   }
   pq_->PQsetNoticeProcessor(
       connection_, [](void*, const char*) {}, nullptr);  // or they go to the node's log, unescaped

@@ -37,8 +37,8 @@ std::string parameter_value(const std::string& parameter) {
 std::string libpq_parameter(const std::string& parameter) {
   const std::string name = parameter_name(parameter), rest = parameter.substr(name.size());
   if (name == "stringtype" || name == "binaryTransfer" || name == "readOnly") return {};  // see PostgresParameters
-  if (parameter == "ssl=false" || find_no_effect(OptionPlace::postgres_url, name)) return {};
-  if (parameter == "ssl") return "ssl=true";
+  static const RE2 kSslMode("ssl(=(?i:true|false)?)?|sslmode=.+");
+  if (RE2::FullMatch(parameter, kSslMode) || find_no_effect(OptionPlace::postgres_url, name)) return {};
   if (parameter == "targetServerType=primary" || parameter == "targetServerType=master")
     return "target_session_attrs=read-write";
   if (name == "ApplicationName") return "application_name" + rest;
@@ -64,18 +64,32 @@ struct MysqlParameters {
 
 Result<MysqlAddress::Tls> mysql_tls(const MysqlParameters& given, bool mariadb) {
   using Tls = MysqlAddress::Tls;
-  static const std::map<std::string, Tls> kModes = {
-      {"disabled", Tls::disabled},  {"disable", Tls::disabled},         {"preferred", Tls::preferred},
-      {"required", Tls::required},  {"trust", Tls::required},           {"verify_ca", Tls::verified},
-      {"verify-ca", Tls::verified}, {"verify_identity", Tls::verified}, {"verify-full", Tls::verified}};
+  static const std::map<std::string, Tls> kModes = {// MySQL's driver
+                                                    {"disabled", Tls::disabled},
+                                                    {"preferred", Tls::preferred},
+                                                    {"required", Tls::required},
+                                                    {"verify_ca", Tls::verify_ca},
+                                                    {"verify_identity", Tls::verify_identity},
+                                                    // MariaDB's
+                                                    {"disable", Tls::disabled},
+                                                    {"false", Tls::disabled},
+                                                    {"0", Tls::disabled},
+                                                    {"trust", Tls::required},
+                                                    {"verify-ca", Tls::verify_ca},
+                                                    {"verify-full", Tls::verify_identity},
+                                                    {"verify_full", Tls::verify_identity},
+                                                    {"true", Tls::verify_identity},
+                                                    {"1", Tls::verify_identity}};
   if (const std::string mode = ascii_lower(given.text("sslmode", given.text("ssl-mode"))); !mode.empty()) {
     if (kModes.contains(mode)) return kModes.at(mode);
     return bad_mysql_url("sslMode in 'url' is DISABLED, PREFERRED, REQUIRED, VERIFY_CA or VERIFY_IDENTITY");
   }
   if (!given.is_true("usessl", true)) return Tls::disabled;
-  if (mariadb && given.is_true("usessl"))
-    return given.is_true("trustservercertificate") ? Tls::required : Tls::verified;
-  if (given.is_true("verifyservercertificate")) return Tls::verified;
+  if (mariadb && given.is_true("usessl")) {
+    if (given.is_true("trustservercertificate")) return Tls::required;
+    return given.is_true("disablesslhostnameverification") ? Tls::verify_ca : Tls::verify_identity;
+  }
+  if (given.is_true("verifyservercertificate")) return Tls::verify_ca;
   return given.is_true("requiressl") ? Tls::required : Tls::preferred;
 }
 
@@ -91,6 +105,24 @@ Result<MysqlParameters> mysql_parameters(const std::string& query) {
     out.values[ascii_lower(trim_blanks(name))] = path_decode(parameter_value(given));
   }
   return out;
+}
+
+/// The library can restrict neither the ciphers of all versions of TLS nor the logins as the drivers do.
+bool is_unmet_protection(const std::string& parameter) {
+  static const RE2 kOfTheDrivers(
+      "(?i)(tlsCiphersuites|enabledSSLCipherSuites|serverRSAPublicKeyFile|restrictedAuth|disabledAuthenticationPlugins|"
+      "credentialType|tlsSocketType|sslContextProvider|(key|trust)ManagerFactoryProvider)=.+|fipsCompliantJsse=(true|"
+      "yes)");
+  return RE2::FullMatch(parameter, kOfTheDrivers);
+}
+
+void read_mysql_protections(const MysqlParameters& given, const std::string& url, MysqlAddress& out) {
+  if (out.tls >= MysqlAddress::Tls::verify_ca) out.ca_file = given.text("serversslcert");
+  out.fetches_public_key = given.is_true("allowpublickeyretrieval");
+  for (const char* name : {"enabledsslprotocolsuites", "enabledtlsprotocols", "tlsversions"})
+    out.tls_versions = given.text(name, out.tls_versions);
+  for (const std::string& parameter : parameters_in(url))
+    if (is_unmet_protection(parameter)) out.unmet = parameter_name(parameter);
 }
 
 void read_mysql_conversions(const MysqlParameters& given, MysqlAddress& out) {
@@ -112,7 +144,8 @@ bool is_read_mysql_parameter(const std::string& name) {
       "(?i)user|password|dbname|ssl-?Mode|useSSL|requireSSL|verifyServerCertificate|trustServerCertificate|"
       "serverSslCert|connectTimeout|(server|connection)TimeZone|preserveInstants|forceConnectionTimeZoneToSession|"
       "treatMysqlDatetimeAsTimestamp|zeroDateTimeBehavior|sendFractionalSeconds(ForTime)?|padCharsWithSpace|"
-      "jdbcCompliantTruncation|maxRows|useConfigs");
+      "jdbcCompliantTruncation|maxRows|useConfigs|disableSslHostnameVerification|allowPublicKeyRetrieval|tlsVersions|"
+      "enabledTLSProtocols|enabledSslProtocolSuites");
   return RE2::FullMatch(name, kRead);
 }
 
@@ -145,19 +178,25 @@ Result<std::string> libpq_url(const std::string& url) {
       out += std::exchange(separator, '&') + parameter;
     }
   }
+  if (const std::string mode = postgres_parameters(url).ssl_mode; !mode.empty())
+    out += std::exchange(separator, '&') + ("sslmode=" + url_encoded(mode));
   options += schemas;  // as with the driver, it overrides a search_path among the options
   return options.empty() ? out : out + separator + "options=" + url_encoded(options.substr(1));
 }
 
 PostgresParameters postgres_parameters(const std::string& url) {
   PostgresParameters out;
+  bool ssl = false;
   for (const std::string& given : parameters_in(url)) {
     const std::string name = parameter_name(given),
                       value = ascii_lower(trim_blanks(query_decode(parameter_value(given))));
     if (name == "stringtype") out.parses_strings = value == "unspecified";
     if (name == "binaryTransfer") out.floats_as_doubles = value != "true";
     if (name == "readOnly") out.read_only = value == "true";
+    if (name == "sslmode") out.ssl_mode = value;
+    if (name == "ssl") ssl = value != "false";
   }
+  if (ssl && out.ssl_mode.empty()) out.ssl_mode = "verify-full";  // pgjdbc, SslMode.of()
   return out;
 }
 
@@ -179,7 +218,7 @@ Result<MysqlAddress> mysql_address(const std::string& url) {
   TRY_ASSIGN(out.tls, mysql_tls(given, url.starts_with("jdbc:mariadb:")));
   out.user = given.text("user", path_decode(out.user));
   out.password = given.text("password", path_decode(out.password));
-  if (out.tls == MysqlAddress::Tls::verified) out.ca_file = given.text("serversslcert");
+  read_mysql_protections(given, url, out);
   out.database = given.text("dbname", out.database);
   read_mysql_conversions(given, out);
   if (const int64_t ms = parse_int(given.text("connecttimeout")).value_or(0); ms > 0)
@@ -199,7 +238,7 @@ std::vector<IdleParameter> idle_parameters(const std::string& url) {
   std::vector<IdleParameter> out;
   for (const std::string& given : parameters_in(url)) {
     const std::string name(trim_blanks(parameter_name(given)));
-    if (mysql && is_read_mysql_parameter(name)) continue;
+    if (mysql && (is_read_mysql_parameter(name) || is_unmet_protection(given))) continue;
     if (const NoEffect* idle = find_no_effect(mysql ? OptionPlace::mysql_url : OptionPlace::postgres_url, name)) {
       out.push_back({name, idle->reason});
     } else if (mysql) {

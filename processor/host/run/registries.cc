@@ -4,6 +4,7 @@
 #include <mutex>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "base/schema/json_tree.h"
 #include "base/schema/registry_transports.h"
@@ -21,6 +22,23 @@ constexpr Duration kSilentFor = 30s;  // after a failed attempt, for threads tha
 constexpr Duration kRenewEvery = 1s, kRenewPauseMax = 60s;
 constexpr int kRenewPauseFactor = 100;
 
+/// Confluent's client takes all `ssl.` settings of Kafka. One that Weir would ignore must not make TLS weaker.
+Status check_registry_tls(const RegistryOptions& options) {
+  static const RE2 kMet(
+      R"((?s)ssl\.((key|trust)store\.(location|type|password)|truststore\.certificates|key\.password|protocol|)"
+      R"(endpoint\.identification\.algorithm|(key|trust)manager\.algorithm)=.*|ssl\.enabled\.protocols=.*TLSv1\.2.*)",
+      RE2::Latin1);
+  for (const auto& [name, value] : options.client) {
+    if (!name.starts_with("ssl.") || value.empty() || RE2::FullMatch(fmt::format("{}={}", name, value), kMet)) continue;
+    return Error(
+        ErrorCode::invalid_config, "job",
+        fmt::format("the registry's setting {} is not supported, and TLS would be weaker without it; remove it "
+                    "from the table",
+                    name));
+  }
+  return {};
+}
+
 Result<schema::Transport> outside_transport(const RegistryOptions& options, const Registries& reach) {
   const auto setting = [&](const char* name) { return options.client.contains(name) ? options.client.at(name) : ""; };
   const auto file = [&](const char* name) -> Result<std::string> {
@@ -29,8 +47,10 @@ Result<schema::Transport> outside_transport(const RegistryOptions& options, cons
     return reach.files.secret_path(name, setting(name));
   };
   TRY(service::Access{.uses = {auth::kNetwork}}.require(reach.rights));
+  TRY(check_registry_tls(options));
   schema::OutsideRegistry registry{options.url, setting("basic.auth.user.info"), setting("bearer.auth.token")};
   TRY_ASSIGN(registry.http.ca_file, file("ssl.truststore.location"));
+  registry.http.ca_pem = setting("ssl.truststore.certificates");
   TRY_ASSIGN(registry.http.cert_file, file("ssl.keystore.location"));
   registry.http.key_file = registry.http.cert_file;
   if (!setting("proxy.host").empty())

@@ -25,6 +25,17 @@ TEST(JdbcUrl, ParametersOfTheJdbcDriverBecomeThoseOfLibpq) {
   EXPECT_FALSE(postgres_parameters(url + "&stringtype=varchar").parses_strings);
 }
 
+TEST(JdbcUrl, SslMeansVerifyFullUnlessSslmodeSaysOtherwise) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"ssl", "?sslmode=verify-full"},
+      {"ssl=TRUE", "?sslmode=verify-full"},
+      {"ssl=false", ""},
+      {"sslmode=Require&ssl=true", "?sslmode=require"},
+      {"sslmode=verify-full&requiressl=0", "?requiressl=0&sslmode=verify-full"}};
+  for (const auto& [given, meant] : cases)
+    EXPECT_EQ(*libpq_url("jdbc:postgresql://h/d?" + given), "postgresql://h/d" + meant);
+}
+
 TEST(JdbcUrl, ANoteNamesNoPartOfAPassword) {
   EXPECT_EQ(idle_parameters("jdbc:mysql://h/d?colour=red").at(0).name, "colour");
   EXPECT_EQ(idle_parameters("jdbc:mysql://h/d?password=first&second").at(0).name, "a parameter");
@@ -41,7 +52,7 @@ TEST(JdbcUrl, OfMysqlAsPeopleWriteIt) {
   using Tls = MysqlAddress::Tls;
   EXPECT_EQ(a->tls, Tls::disabled);
   EXPECT_EQ(mysql_address("jdbc:mysql://h/d?useSSL=true")->tls, Tls::preferred);
-  EXPECT_EQ(mysql_address("jdbc:mariadb://h/d?useSsl=true")->tls, Tls::verified);
+  EXPECT_EQ(mysql_address("jdbc:mariadb://h/d?useSsl=true")->tls, Tls::verify_identity);
   EXPECT_EQ(mysql_address("jdbc:mysql://h/d?useSSL=false&sslMode=REQUIRED")->tls, Tls::required);
   for (const std::string bad : {"h", "a,b/d", "h:70000/d", "h/d%00", "h/d?sslMode=x", "h/d?serverTimezone=x",
                                 "h/d?sessionVariables=a=1", "h/d?trustCertificateKeyStoreUrl=f"})

@@ -23,6 +23,8 @@ constexpr std::array kCredentialKeys{"sasl.jaas.config", "sasl.username", "sasl.
                                      "sasl.oauthbearer.token.endpoint.url"};
 constexpr std::array kSecretKeys{"sasl.password", "ssl.key.password", "ssl.keystore.password",
                                  "ssl.truststore.password"};
+/// librdkafka's keys that restrict TLS in a way that Weir's client cannot.
+constexpr std::array kUnmetTlsKeys{"ssl.crl.location", "ssl.curves.list", "ssl.sigalgs.list", "ssl.providers"};
 /// The other keys of security that clients have and brokers lack, or that are likely to be mistyped.
 constexpr std::array kOtherClientKeys{"security.protocol",
                                       "sasl.mechanism",
@@ -39,10 +41,6 @@ constexpr std::array kOtherClientKeys{"security.protocol",
                                       "ssl.ca.certificate.stores",
                                       "ssl.certificate.location",
                                       "ssl.certificate.pem",
-                                      "ssl.crl.location",
-                                      "ssl.curves.list",
-                                      "ssl.sigalgs.list",
-                                      "ssl.providers",
                                       "enable.ssl.certificate.verification",
                                       "enable.sasl.oauthbearer.unsecure.jwt"};
 
@@ -66,6 +64,7 @@ Result<bool> is_security_key(const std::string& key) {
   std::ranges::replace_if(
       dotted, [](char c) { return c == '_' || c == '-'; }, '.');
   std::vector<std::string> known(kOtherClientKeys.begin(), kOtherClientKeys.end());
+  known.insert(known.end(), kUnmetTlsKeys.begin(), kUnmetTlsKeys.end());
   known.insert(known.end(), kStoreKeys.begin(), kStoreKeys.end());
   known.insert(known.end(), kCredentialKeys.begin(), kCredentialKeys.end());
   if (std::ranges::count(known, key) > 0) return true;
@@ -94,6 +93,8 @@ Status check_all_have_effect(const config::Values& settings) {
     const auto found = std::ranges::find_if(keys, [&](const char* key) { return !value_in(settings, key).empty(); });
     return found == keys.end() ? nullptr : *found;
   };
+  if (const char* unmet = first_set(kUnmetTlsKeys))
+    return bad_client_setting(fmt::format("{} is not supported, and TLS would be weaker without it; remove it", unmet));
   const char *store = first_set(kStoreKeys), *credential = first_set(kCredentialKeys);
   const bool has_tls = protocol.ends_with("SSL"), has_sasl = protocol.starts_with("SASL");
   const char* idle = credential && !has_sasl ? credential : has_tls ? nullptr : store;

@@ -1,7 +1,9 @@
 #include "processor/host/run/registries.h"
 
 #include <fmt/format.h>
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
+
+#include "processor/outside_wait.h"
 
 namespace weir::processor::host {
 namespace {
@@ -28,6 +30,17 @@ TEST(RegistrySource, ReadsTheVersionsAgainOnlyAfterAChange) {
     EXPECT_EQ(versions().front().id, 5);
     numbers = "[2,3,4]";
     EXPECT_EQ(versions().front().id, 6);
+  }
+}
+
+TEST(RegistrySource, IsNotCalledWithWeakerTlsThanItsSettingsDemand) {
+  for (const char* name : {"ssl.cipher.suites", "ssl.enabled.protocols"}) {
+    RegistryOptions options;
+    options.url = "https://127.0.0.1:1";
+    options.client = {{name, "TLSv1.3"}, {"ssl.truststore.type", "PEM"}};
+    const auto source = Registries().source(options, "s");
+    EXPECT_THAT([&] { (void)source->by_id(1); }, testing::ThrowsMessage<OutsideUnavailable>(
+                                                     testing::HasSubstr(name + std::string(" is not supported"))));
   }
 }
 

@@ -74,6 +74,12 @@ TEST(CommandConfig, RefusesSettingsThatTheProtocolLeavesWithoutEffect) {
   EXPECT_THAT(in_the_clear, Not(HasSubstr("hunter2")));
 }
 
+TEST(CommandConfig, RefusesRestrictionsOfTlsThatItCannotKeep) {
+  EXPECT_THAT(refusal_of("security.protocol=SSL\nssl.crl.location=revoked.pem"),
+              HasSubstr("ssl.crl.location is not supported"));
+  EXPECT_TRUE(CommandConfig::parse("security.protocol=SSL\nssl.crl.location=", "f"));
+}
+
 TEST(CommandConfig, ADamagedFileNeverGivesAClientWithoutItsLogin) {
   std::mt19937 random(41);
   for (int round = 0; round < 50; ++round) {
