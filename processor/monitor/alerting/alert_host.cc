@@ -11,6 +11,7 @@
 #include "processor/monitor/alerting/alert_driver.h"
 #include "processor/monitor/alerting/stored_alerts.h"
 #include "processor/monitor/ingest/telemetry.h"
+#include "processor/monitor/notify/monitor_receiver.h"
 
 namespace weir::processor::monitor {
 
@@ -167,6 +168,7 @@ Status AlertHost::replay(const wire::RecordView& record, bool) {
   if (term_ != 0 && key == kRestoredKey) node_.runtime.defer(lifetime_.guard([this] { log_->start_over(); }));
   const AlertRecord& r = replayed_.emplace_back(alert_record_of(record));
   if (r.key == "notifications") names_incidents_ = r.value && r.value->find(kIncidentKey) != std::string::npos;
+  if (r.key == "notifications" || r.key.starts_with(alert::MonitorReceiver::kPrefix)) sender_.forget_dead_urls();
   r.value ? (void)(current_[r.key] = r) : (void)current_.erase(r.key);
   return {};
 }

@@ -45,6 +45,7 @@ service::Reply reply_of_tests(const TestedReceivers& tested) {
 void TestMessages::send(const std::string& monitor, const std::vector<alert::Channel>& channels,
                         service::Respond respond) {
   if (channels.empty()) return respond(reply_of_tests({}));
+  sender_.forget_dead_urls();
   const uint64_t id = loop_.random().next();
   Round& round = rounds_[id];
   round.open = channels.size();

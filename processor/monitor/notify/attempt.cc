@@ -70,6 +70,18 @@ Attempt refusal_in(const HttpReply& reply, const ReplyForm& form) {
           std::chrono::seconds(seconds)};
 }
 
+/// These services have their token in the URL, and say so when it was deleted or revoked. Discord's "Rate Limits" tells
+/// callers never to use such a webhook again, and restricts those that do.
+std::chrono::seconds rest_after(const std::string& kind, unsigned status, const std::string& code) {
+  using namespace std::chrono_literals;
+  if (kind == "discord" && status == 404) return std::chrono::years(10);
+  const bool has_token = kind == "discord" || kind == "slack" || kind == "telegram" || kind.starts_with("msteams");
+  const bool is_unknown = status == 401 || status == 404 || status == 410;
+  // With Slack, another message may name another channel.
+  const bool is_about_channel = code == "channel_not_found" || code == "channel_is_archived";
+  return has_token && is_unknown && !is_about_channel ? 15min : 0min;
+}
+
 }  // namespace
 
 Attempt judge_reply(const std::string& kind, const Result<HttpReply>& reply) {
@@ -78,11 +90,14 @@ Attempt judge_reply(const std::string& kind, const Result<HttpReply>& reply) {
   // A connector of Teams responds with 200 and quotes the status that it has got.
   static const RE2 kQuotedStatus(R"(returned HTTP error ([45]\d\d))");
   if (kind == "msteams") RE2::PartialMatch(reply->body, kQuotedStatus, &status);
+  if (kind == "msteams" && status / 100 == 2 && reply->body.contains("delivery failed"))
+    return {fmt::format("it answered {}: {}", status, reply->body), true};
   if (status / 100 == 3)
     return {fmt::format("it answered {}, a redirect that is not followed; configure the URL that it leads to", status)};
   const ReplyForm* form = reply_form(kind);
   Attempt out = form ? refusal_in(*reply, *form) : Attempt();
   if (status / 100 == 2 && (!form || form->verdicts.empty() || out.problem.empty())) return {};
+  out.rest = rest_after(kind, status, out.problem);
   out.problem = fmt::format("it answered {}{}{}", status, out.problem.empty() ? "" : ": ", out.problem);
   // Version 1 of PagerDuty's API says "too fast" with 403.
   out.temporary |= status == 408 || status == 429 || status / 100 == 5 || (status == 403 && kind == "pagerduty");

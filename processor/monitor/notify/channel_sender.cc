@@ -41,6 +41,7 @@ constexpr int64_t kPauseFirstMs = 500, kPauseMaxMs = 60'000;
 constexpr std::chrono::seconds kRetryAfterMax = std::chrono::hours(1);
 // For each channel: notifications that are not yet delivered, and attempts at the same time.
 constexpr size_t kDeliveriesMax = 1000, kRequestsMax = 32, kBlockingAttemptsMax = 4;
+constexpr size_t kDeadUrlsMax = 10'000;
 constexpr auto kCommandTimeout = std::chrono::seconds(30);
 constexpr processor::alert::TextLimit kProblemText{400};
 
@@ -91,6 +92,11 @@ struct ChannelSender::Core {
   std::string external_url;
   std::thread thread;
   std::map<std::string, Lane> lanes;
+  struct DeadUrl {
+    int64_t until_ms;  // on the monotonic clock
+    std::string problem;
+  };
+  std::map<std::string, DeadUrl> dead_urls;  // see Attempt::rest
   HttpPool http;
   RecordSender records;
 };
@@ -177,6 +183,10 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   }
 
   void transmit(ChannelRequest request) {
+    url_ = request.url;
+    std::erase_if(core_.dead_urls, [now = mono_clock_ms()](const auto& dead) { return dead.second.until_ms <= now; });
+    if (const auto dead = core_.dead_urls.find(url_); dead != core_.dead_urls.end())
+      return conclude({dead->second.problem});
     const Status sent = subject_->attempt([&] {
       if (transport_ == Transport::topic) {
         return core_.records.send(std::move(request), notification_.group_key, [weak = weak_from_this()](Attempt a) {
@@ -208,6 +218,12 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
     --lane_.attempts;
     if (lane_.building == this) lane_.building = nullptr;
     std::string problem = presentable(attempt.problem);
+    if (attempt.rest.count() > 0) {
+      problem +=
+          "; the service does not know this URL, so it is left alone. Create a new one, and set it for the receiver";
+      if (core_.dead_urls.size() < kDeadUrlsMax)
+        core_.dead_urls[url_] = {mono_clock_ms() + attempt.rest.count() * 1000, problem};
+    }
     if (attempt.wait.count() > 0) {
       const int64_t seconds = std::min(attempt.wait, kRetryAfterMax).count();
       lane_.paused_until = mono_clock_ms() + seconds * 1000;
@@ -260,6 +276,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   asio::steady_timer timer_;
   int64_t pause_ms_ = kPauseFirstMs;
   unsigned http_status_ = 0;
+  std::string url_;                // of the last attempt
   std::string reported_;           // why the last attempt failed
   std::set<std::string> secrets_;  // the worker's, until it is joined
   std::thread worker_;
@@ -316,6 +333,10 @@ void ChannelSender::send(Notification notification, std::function<void(Outcome)>
 void ChannelSender::set_external_url(std::string url) {
   asio::post(core_->context,
              [core = core_.get(), url = std::move(url)]() mutable { core->external_url = std::move(url); });
+}
+
+void ChannelSender::forget_dead_urls() {
+  if (core_->thread.joinable()) asio::post(core_->context, [core = core_.get()] { core->dead_urls.clear(); });
 }
 
 void ChannelSender::withdraw_all() {

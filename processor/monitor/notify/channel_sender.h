@@ -25,6 +25,7 @@ class ChannelSender final : public NotificationSender, public service::Service {
 
   void send(processor::alert::Notification notification, std::function<void(processor::alert::Outcome)> done) override;
   void withdraw_all() override;
+  void forget_dead_urls() override;
 
  private:
   struct Core;

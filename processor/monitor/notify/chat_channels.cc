@@ -68,7 +68,12 @@ void write_slack_lists(JsonWriter& w, Wording& words) {
   }
   std::vector<std::string> formatted;
   for (const Channel::Fields& element : words.list("mrkdwn_in")) formatted.push_back(element.begin()->second);
-  w.field("mrkdwn_in", formatted.empty() ? std::vector<std::string>{"fallback", "pretext", "text"} : formatted);
+  if (formatted.empty()) {
+    formatted = {"fallback", "pretext"};
+    // Slack has no escape for * _ ~ and `, so only a template's text is formatted. Links work either way.
+    if (!words.value("text").empty()) formatted.emplace_back("text");
+  }
+  w.field("mrkdwn_in", formatted);
 }
 
 std::string markdown_message(Wording& words, const char* bullet, Dialect dialect, TextLimit limit) {
@@ -263,7 +268,7 @@ ChannelRequest pagerduty_request(Wording& words) {
   const std::string incident = n.released_incident_key ? fingerprint_text(fingerprint({{n.group_key, n.receiver}}))
                                                        : incident_key(n);
   const char* action = fires(n) ? "trigger" : "resolve";
-  const std::string summary = kShortField.cut(words.text("description", Dialect::plain, words.title()));
+  const std::string summary = kShortField.cut(on_one_line(words.text("description", Dialect::plain, words.title())));
   const std::string service_key = words.value("service_key");
   JsonWriter w;
   w.begin_object().field("client", kShortField.cut(words.text("client", Dialect::plain, "Weir")));
@@ -294,7 +299,14 @@ ChannelRequest discord_request(Wording& words) {
   w.key("embeds").begin_array().begin_object().field("title", kChatTitle.cut(words.title(Dialect::discord)));
   w.field("description", text_or_lines(words, "message", Dialect::discord, kDescription));
   w.field("color", fires(words.notification) ? 0x992D22 : 0x2ECC71);
-  return {.url = words.value("webhook_url"), .body = w.end_object().end_array().end_object().take()};
+  // Discord's "Execute Webhook": without `wait`, a message that is not saved gives no error.
+  std::string url = words.value("webhook_url");
+  const size_t query = url.find('?');
+  if (query == std::string::npos)
+    url += "?wait=true";
+  else if (query_value(url.substr(query + 1), "wait").empty())
+    url += "&wait=true";
+  return {.url = std::move(url), .body = w.end_object().end_array().end_object().take()};
 }
 
 /// A message card, for a connector.
@@ -302,7 +314,7 @@ ChannelRequest msteams_request(Wording& words) {
   const std::string title = kChatTitle.cut(words.title(Dialect::teams));
   JsonWriter w;
   w.begin_object().field("@context", "http://schema.org/extensions").field("type", "MessageCard").field("title", title);
-  w.field("summary", kChatTitle.cut(words.text("summary", Dialect::teams, title)));
+  w.field("summary", kChatTitle.cut(on_one_line(words.text("summary", Dialect::teams, title))));
   w.field("text", words.body("", "- ", Dialect::teams, kRobotText));
   w.field("themeColor", fires(words.notification) ? "8C1A1A" : "2DC72D");
   return {.url = words.value("webhook_url"), .body = w.end_object().take()};
@@ -377,11 +389,11 @@ ChannelRequest opsgenie_request(Wording& words) {
   w.begin_object().field("source", words.text("source", Dialect::plain, "Weir"));
   if (fires(n)) {
     w.field("alias", incident_key(n))
-        .field("message", kMessage.cut(words.text("message", Dialect::plain, words.title())));
+        .field("message", kMessage.cut(on_one_line(words.text("message", Dialect::plain, words.title()))));
     w.field("description", text_or_lines(words, "description", Dialect::plain, kDescription));
     for (const char* name : {"entity", "note", "priority"}) field_unless_empty(w, name, words.text(name));
     for (const char* name : {"tags", "actions"}) w.field(name, comma_separated(words.text(name)));
-    Labels details = common(n.alerts, &Alert::labels);
+    Labels details = common(words.shown().alerts, &Alert::labels);
     for (const Channel::Fields& given : words.list("details"))
       for (const auto& [name, source] : given) set_label(details, name, words.expand(source));
     write_opsgenie_responders(w.key("details").raw(labels_json(details)), words);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text/json_text.h"
+#include "base/text/printable.h"
 #include "base/text/url_text.h"
 #include "base/text/utf8.h"
 
@@ -28,17 +29,18 @@ std::string escape_of(char c, Dialect dialect) {
     case Dialect::plain:
       return "";
     case Dialect::html:
-    case Dialect::slack:
       return c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : "";
+    case Dialect::slack:
+      return c == '@' ? space_after("@") : escape_of(c, Dialect::html);
     case Dialect::dingtalk:
-      return c == '<' ? "&lt;" : backslash_for("\\`*_~[]#");
+      return among("<&") ? escape_of(c, Dialect::html) : backslash_for("\\`*_~[]#");
     case Dialect::discord:
-      return c == '@' ? space_after("@") : backslash_for("\\`*_~[]#<|");
+      return c == '@' ? space_after("@") : backslash_for("\\`*_~[]#<>|");
     case Dialect::mattermost:
       return c == '@' ? space_after("@") : escape_of(c, Dialect::dingtalk);
     case Dialect::teams:
     case Dialect::wecom:
-      return space_after("<]*#");
+      return space_after("<]*#&");
     case Dialect::feishu:
       return space_after("<]");
     case Dialect::telegram_markdown:
@@ -49,12 +51,30 @@ std::string escape_of(char c, Dialect dialect) {
   return "";
 }
 
+bool is_letter_at(std::string_view text, size_t at) {
+  return at < text.size() && std::isalnum(static_cast<uint8_t>(text[at])) != 0;
+}
+
+/// The @ in a mail address is not a mention.
+bool begins_mention(std::string_view text, size_t at) { return text[at] == '@' && !is_letter_at(text, at - 1); }
+
 bool is_markup(std::string_view text, size_t at, Dialect dialect) {
-  // CommonMark §6.2: an underscore within a word is a letter. Names stay as they are for DingTalk's keyword filter.
-  const auto is_letter = [text](size_t i) { return i < text.size() && std::isalnum(static_cast<uint8_t>(text[i])); };
+  static const RE2 kEntity(R"(&\w{1,32};)", RE2::Latin1);
+  if (escape_of(text[at], dialect).empty()) return false;
   const bool markdown = dialect == Dialect::dingtalk || dialect == Dialect::discord || dialect == Dialect::mattermost;
-  if (markdown && text[at] == '_' && is_letter(at - 1) && is_letter(at + 1)) return false;
-  return !escape_of(text[at], dialect).empty();
+  re2::StringPiece rest(text.data() + at, text.size() - at);
+  switch (text[at]) {
+    case '_':  // CommonMark §6.2: within a word, it is a letter. Names stay as they are for DingTalk's keyword filter.
+      return !markdown || !is_letter_at(text, at - 1) || !is_letter_at(text, at + 1);
+    case '&':  // CommonMark §2.5: &NewLine; and &rlm; stand for what without_controls() has removed.
+      return dialect == Dialect::html || dialect == Dialect::slack || RE2::Consume(&rest, kEntity);
+    case '>':  // It begins a quotation.
+      return dialect != Dialect::discord || at == 0 || text[at - 1] == '\n';
+    case '@':
+      return dialect != Dialect::slack || begins_mention(text, at);
+    default:
+      return true;
+  }
 }
 
 /// The punctuation mark whose stand-in ends with this byte; 0 if there is none.
@@ -81,6 +101,34 @@ size_t fitting_bytes(std::string_view text, size_t max, TextLimit::Unit unit) {
 
 }  // namespace
 
+std::string without_controls(std::string_view text, std::string_view kept) {
+  static const RE2 kLineSeparator(R"(\x{2028})");
+  static const RE2 kParagraphSeparator(R"(\x{2029})");
+  std::string out = printable(text, kept);
+  RE2::GlobalReplace(&out, kLineSeparator, R"(\\xe2\\x80\\xa8)");
+  RE2::GlobalReplace(&out, kParagraphSeparator, R"(\\xe2\\x80\\xa9)");
+  return out;
+}
+
+bool has_line_break(std::string_view text) { return text.find_first_of("\r\n") != std::string_view::npos; }
+
+std::string on_one_line(std::string text) {
+  static const RE2 kAtAnEnd(R"(^\s*[\r\n]\s*|\s*[\r\n]\s*$)", RE2::Latin1);
+  static const RE2 kWithin(R"(\s*[\r\n]\s*)", RE2::Latin1);
+  RE2::GlobalReplace(&text, kAtAnEnd, "");
+  RE2::GlobalReplace(&text, kWithin, " ");
+  return text;
+}
+
+std::string without_mentions(std::string_view text) {
+  std::string out;
+  for (size_t i = 0; i < text.size(); ++i) {
+    out += text[i];
+    if (begins_mention(text, i)) out += "\u200B";
+  }
+  return out;
+}
+
 std::string as_text(std::string_view text, Dialect dialect) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i)
@@ -102,7 +150,8 @@ std::string without_stand_ins(std::string_view text, Dialect dialect) {
   std::string out;
   while (!text.empty()) {
     if (const char mark = text.starts_with(kStandInStart) ? mark_of(text.substr(2, 1)) : '\0') {
-      out += as_text({&mark, 1}, dialect);
+      const std::string escape = escape_of(mark, dialect);
+      out += escape.empty() ? std::string(1, mark) : escape;
       text.remove_prefix(3);
     } else if (const char in_url = text.starts_with(kEncodedStandInStart) ? mark_of(path_decode(text.substr(6, 3)))
                                                                           : '\0') {

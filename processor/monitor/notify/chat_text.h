@@ -20,6 +20,15 @@ enum class Dialect : uint8_t {
   telegram_markdown_v2
 };
 
+/// `text` with \xHH for what moves the text around it: line breaks, controls and marks of direction. The ASCII controls
+/// in `kept` stay.
+std::string without_controls(std::string_view text, std::string_view kept = {});
+bool has_line_break(std::string_view text);
+/// `text` with a space in place of each run of line breaks, and without those at its ends.
+std::string on_one_line(std::string text);
+/// `text` with a space without width behind each @ that would notify somebody.
+std::string without_mentions(std::string_view text);
+
 /// `text` in a form that the service shows and does not obey.
 std::string as_text(std::string_view text, Dialect dialect);
 

@@ -16,6 +16,8 @@ class NotificationSender {
                     std::function<void(processor::alert::Outcome)> done) = 0;
   /// Makes no further attempts: another node sends these notifications now.
   virtual void withdraw_all() = 0;
+  /// Uses the URLs again that their services no longer knew, because somebody has set up the receivers.
+  virtual void forget_dead_urls() {}
 
   /// Called on the event loop when work for a receiver has crashed a thread or does not end. It has to write
   /// Notifier::disabled_record() without waiting for a service's thread, and to call `done` when that is committed.

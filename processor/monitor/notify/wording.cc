@@ -3,6 +3,7 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <functional>
 
 #include <fmt/format.h>
 
@@ -71,19 +72,22 @@ std::string link_to_records(const Notification::Item& item, const std::string& e
   }
 }
 
-Notification with_stand_ins_in(Notification n, Dialect dialect) {
-  const auto replace_in = [dialect](Labels& labels) {
+/// Replaces each text that users can choose. `change` also learns whether the text's line breaks are the author's.
+/// Annotations quote labels, so if a label has a line break, those of the annotations are not trusted either.
+Notification with_texts_changed(Notification n, const std::function<std::string(const std::string&, bool)>& change) {
+  const auto change_in = [&](Labels& labels, bool has_own_lines) {
     for (Label& l : labels) {
-      if (!is_label_name(l.name)) l.name = with_stand_ins(l.name, dialect);
-      l.value = with_stand_ins(l.value, dialect);
+      if (!is_label_name(l.name)) l.name = change(l.name, false);
+      l.value = change(l.value, has_own_lines);
     }
     std::sort(labels.begin(), labels.end());
   };
-  replace_in(n.group_labels);
+  change_in(n.group_labels, false);
   for (auto& [alert, resolved] : n.alerts) {
-    replace_in(alert.labels);
-    replace_in(alert.annotations);
-    alert.generator_url = with_stand_ins(alert.generator_url, dialect);
+    alert.id = alert.identity();
+    change_in(alert.annotations, std::ranges::none_of(alert.labels, has_line_break, &Label::value));
+    change_in(alert.labels, false);
+    alert.generator_url = change(alert.generator_url, false);
   }
   return n;
 }
@@ -95,7 +99,8 @@ Result<std::string> expand_for(const std::string& source, const Notification& n,
              MessageTemplate::parse(source, set, dialect == Dialect::html ? Markup::html : Markup::text));
   TRY_ASSIGN(std::string meant, words.expand(n, external_url));
   if (dialect == Dialect::plain || dialect == Dialect::html) return meant;
-  const std::string marked = words.render(with_stand_ins_in(n, dialect), external_url);
+  const auto mark = [dialect](const std::string& text, bool) { return with_stand_ins(text, dialect); };
+  const std::string marked = words.render(with_texts_changed(n, mark), external_url);
   std::string escaped = without_stand_ins(marked, dialect);
   if (escaped == meant || without_stand_ins(marked, Dialect::plain) == meant) return escaped;
   // The template has looked at the characters that were replaced, so its own markup cannot be told from theirs.
@@ -106,6 +111,16 @@ Result<std::string> expand_for(const std::string& source, const Notification& n,
 
 void Wording::fail(Error error) {
   if (status_) status_ = std::move(error);
+}
+
+const Notification& Wording::shown() {
+  if (shown_) return *shown_;
+  // Telegram finds mentions in any text, whatever its markup.
+  const bool finds_mentions = notification.settings.kind == "telegram";
+  return shown_.emplace(with_texts_changed(notification, [=](const std::string& text, bool has_own_lines) {
+    const std::string calm = without_controls(text, has_own_lines ? "\t\r\n" : "\t");
+    return finds_mentions ? without_mentions(calm) : calm;
+  }));
 }
 
 std::string Wording::value(const std::string& name) {
@@ -122,7 +137,7 @@ const std::vector<Channel::Fields>& Wording::list(const std::string& name) const
 
 std::string Wording::expand(const std::string& source, Dialect dialect) {
   if (source.find("{{") == std::string::npos) return source;
-  auto out = expand_for(source, notification, external_url, dialect);
+  auto out = expand_for(source, shown(), external_url, dialect);
   if (!out) fail({ErrorCode::invalid_argument, "channel", "its template failed: " + out.error().detail});
   return out ? std::move(*out) : "";
 }
@@ -133,25 +148,26 @@ std::string Wording::text(const std::string& name, Dialect dialect, std::string 
 }
 
 std::string Wording::title(Dialect dialect) {
-  return text("title", dialect, as_text(default_title(notification), dialect));
+  return on_one_line(text("title", dialect, as_text(default_title(shown()), dialect)));
 }
 
 std::string Wording::body(const std::string& head, const char* bullet, Dialect dialect, TextLimit limit) {
   if (const std::string source = value("text"); !source.empty()) return limit.cut(head + expand(source, dialect));
-  const size_t count = notification.alerts.size();
-  const auto more = [&](size_t shown) {
-    return shown < count ? fmt::format("\n{}{} more", bullet, count - shown) : "";
+  const std::vector<Notification::Item>& alerts = shown().alerts;
+  const size_t count = alerts.size();
+  const auto more = [&](size_t listed) {
+    return listed < count ? fmt::format("\n{}{} more", bullet, count - listed) : "";
   };
   std::string out = head;
-  size_t shown = 0;
-  for (; shown < std::min(count, kAlertLinesMax); ++shown) {
-    std::string longer = out + (shown == 0 ? "" : "\n") + bullet +
-                         as_text(alert_line(notification.alerts[shown]), dialect) +
-                         link_to_records(notification.alerts[shown], external_url, dialect);
-    if (shown > 0 && !limit.allows(longer + more(shown + 1))) break;
+  size_t listed = 0;
+  for (; listed < std::min(count, kAlertLinesMax); ++listed) {
+    std::string longer = out + (listed == 0 ? "" : "\n") + bullet +
+                         as_text(on_one_line(alert_line(alerts[listed])), dialect) +
+                         link_to_records(alerts[listed], external_url, dialect);
+    if (listed > 0 && !limit.allows(longer + more(listed + 1))) break;
     out = std::move(longer);
   }
-  const std::string tail = more(shown);
+  const std::string tail = more(listed);
   if (limit.allows(out + tail)) return out + tail;
   limit.max -= tail.size();
   return limit.cut(out) + tail;

@@ -1,4 +1,5 @@
 #pragma once
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,9 +15,13 @@ class Wording {
   Wording(const Notification& n, const std::string& url, const SettingValue& setting, int64_t now)
       : notification(n), external_url(url), now_ms(now), setting_(setting) {}
 
-  const Notification& notification;
+  const Notification& notification;  // exact, for programs
   const std::string& external_url;
   const int64_t now_ms;
+
+  /// The notification for people. Nothing in its labels and annotations moves the text around it, except for the line
+  /// breaks that a rule's author has put into an annotation.
+  const Notification& shown();
 
   std::string value(const std::string& name);
   /// The elements of a list; a mapping is a list of one.
@@ -26,7 +31,7 @@ class Wording {
   std::string expand(const std::string& source, Dialect dialect = Dialect::plain);
   /// A setting that is a template; `otherwise` if it is not set or gives nothing.
   std::string text(const std::string& name, Dialect dialect = Dialect::plain, std::string otherwise = "");
-  /// The setting `title`, or else "CRITICAL: HighErrorRate (2 firing)".
+  /// The setting `title`, or else "CRITICAL: HighErrorRate (2 firing)". It has one line.
   std::string title(Dialect dialect = Dialect::plain);
   /// `head`, and the setting `text` or else a line for each alert. To stay within the limit, it leaves out whole lines
   /// first, and says how many.
@@ -38,6 +43,7 @@ class Wording {
  private:
   const SettingValue& setting_;
   Status status_;
+  std::optional<Notification> shown_;
 };
 
 }  // namespace weir::processor::alert

@@ -22,6 +22,8 @@ TEST(Attempt, ChatServicesRefuseWithTheStatus200) {
   EXPECT_EQ(judged("feishu", 200, R"({"StatusCode":1})"), "it answered 200: an error (code 1)");
   EXPECT_EQ(judged("telegram", 200, R"({"ok":false,"description":"no chat"})"), "it answered 200: no chat");
   EXPECT_EQ(judged("slack", 200, R"({"ok":false,"error":"ratelimited"})"), "it answered 200: ratelimited; again");
+  EXPECT_EQ(judged("msteams", 200, "Webhook message delivery failed"),
+            "it answered 200: Webhook message delivery failed; again");
   EXPECT_EQ(judged("slack", 200, "invalid_token"), "it answered 200: invalid_token");
   EXPECT_EQ(judged("wecom", 200, "<html>Log in</html>"),
             "it answered 200: a reply that is not the service's; check the URL and the proxy");
@@ -49,6 +51,18 @@ TEST(Attempt, WhatMayPassIsTriedAgainWhenTheReceiverAllowsIt) {
             "it answered 400: too many request (code 9499); again");
   EXPECT_EQ(judged("webhook", 302, ""),
             "it answered 302, a redirect that is not followed; configure the URL that it leads to");
+}
+
+TEST(Attempt, AUrlThatItsServiceNoLongerKnowsIsLeftAlone) {
+  const auto rest = [](const char* kind, unsigned status, const char* body) {
+    return judge_reply(kind, HttpReply{.status = status, .body = body}).rest;
+  };
+  EXPECT_GT(rest("discord", 404, R"({"message":"Unknown Webhook","code":10015})"), std::chrono::years(1));
+  EXPECT_EQ(rest("slack", 404, "no_service"), std::chrono::minutes(15));
+  EXPECT_EQ(rest("telegram", 401, R"({"ok":false,"error_code":401})"), std::chrono::minutes(15));
+  EXPECT_EQ(rest("slack", 404, "channel_not_found").count(), 0);
+  EXPECT_EQ(rest("discord", 400, "").count(), 0);
+  EXPECT_EQ(rest("webhook", 404, "").count(), 0) << "it may be restarting behind a proxy";
 }
 
 TEST(Attempt, NoDamagedBodyTurnsAFailureIntoADelivery) {

@@ -67,7 +67,7 @@ TEST(Channels, SlackGetsAColourAndALineForEachAlert) {
       R"j({"channel":"#ops","attachments":[{"title":"CRITICAL: Slow (1 firing)","title_link":"http://weir:8081/alerts",)j"
       R"("text":"• p95 &gt; 1 s &amp; rising\n• resolved: Slow host=b",)"
       R"j("fallback":"CRITICAL: Slow (1 firing)\n• p95 &gt; 1 s &amp; rising\n• resolved: Slow host=b",)j"
-      R"("mrkdwn_in":["fallback","pretext","text"],"color":"danger"}]})");
+      R"("mrkdwn_in":["fallback","pretext"],"color":"danger"}]})");
 }
 
 TEST(Channels, TitleAndTextMayBeTemplates) {
