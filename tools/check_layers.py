@@ -75,7 +75,7 @@ MAY_USE = {
     "broker/services/mirror": f"{BROKER} broker/net",
     "broker/services/events": f"{BROKER} broker/coordinators",
     "broker/diagnosis/health": "base/service base/views",
-    "broker/diagnosis/status": f"{BROKER} broker broker/security broker/local broker/fetch broker/coordinators/group broker/diagnosis/health broker/coordinators/share broker/coordinators/txn",
+    "broker/diagnosis/status": f"{BROKER} base/http broker broker/security broker/local broker/fetch broker/coordinators/group broker/diagnosis/health broker/coordinators/share broker/coordinators/txn",
     "processor": "base/views",
     "processor/state": "base/wire base/service",  # RocksDB's threads work in the name of their job
     "processor/expr": "processor/functions",

@@ -3,7 +3,7 @@
 #include <re2/re2.h>
 
 #include "base/http/http_transfer.h"
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 
 namespace weir {
 

@@ -5,7 +5,7 @@
 #include <future>
 #include <sstream>
 
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "base/io/time_slices.h"
 #include "base/service/node.h"
 #include "base/util/long_step.h"

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "broker/api/handlers.h"
 #include "broker/api/listing.h"
 #include "broker/context/topic_settings.h"

@@ -70,7 +70,7 @@ class PartDescriber {
     } else if constexpr (std::is_same_v<T, std::shared_ptr<const TimeZone>>) {
       add(text, v ? zone_ : "");
     } else if constexpr (std::is_same_v<T, RegistryOptions>) {
-      add(text, hide_url_passwords(v.url));        // it decides the ids in rows that were written
+      add(text, url_identity(v.url));              // it decides the ids in rows that were written
     } else if constexpr (std::extent_v<T> == 2) {  // one for each side of a join
       add(text, v[0]);
       PartDescriber(dictionary_, zone_, detail_, columns_.subspan(left_)).add(text, v[1]);

@@ -5,13 +5,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
 #include "base/text/characters.h"
 #include "base/text/printable.h"
 #include "processor/expr/text.h"
-#include "processor/plan/secret_options.h"
 #include "processor/sinks/jdbc_dialect.h"
 
 namespace weir::processor {

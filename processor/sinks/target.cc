@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "base/text/duration.h"
 #include "base/text/secret_file.h"
 #include "base/util/diag.h"

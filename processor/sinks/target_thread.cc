@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "base/io/blocking_task.h"
 #include "base/service/fault_scope.h"
 #include "base/text/printable.h"

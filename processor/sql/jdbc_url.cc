@@ -6,7 +6,7 @@
 
 #include <re2/re2.h>
 
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "base/text/ascii.h"
 #include "base/text/url_text.h"
 #include "processor/expr/text.h"

@@ -5,9 +5,9 @@
 #include <charconv>
 #include <utility>
 
+#include "base/http/secret_parts.h"
 #include "base/text/ascii.h"
 #include "base/text/utf8.h"
-#include "processor/plan/secret_options.h"
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/punctuation.h"
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <xxhash.h>
 
+#include "base/http/secret_parts.h"
 #include "base/text/ascii.h"
 #include "base/text/duration.h"
 #include "processor/expr/text.h"
@@ -13,7 +14,6 @@
 #include "processor/sql/file_table.h"
 #include "processor/sql/format_options.h"
 #include "processor/sql/jdbc_url.h"
-#include "processor/sql/passwords.h"
 
 namespace weir::processor {
 namespace {
@@ -90,7 +90,7 @@ void plan_database_inputs(CompiledJob& job) {
       job.warnings.push_back("Table `" + table.name +
                              "` is read once, at the job's start, so the job does not see the rows that it writes "
                              "there. Read a view of their query instead.");
-    std::string rows = hide_url_passwords(table.outside->option("url"));
+    std::string rows = url_identity(table.outside->option("url"));
     for (const char* option : {"table-name", "username", "scan.partition.column", "scan.partition.lower-bound",
                                "scan.partition.upper-bound"})
       rows += '\0' + table.outside->option(option);

@@ -6,8 +6,8 @@
 
 #include <re2/re2.h>
 
+#include "base/http/secret_parts.h"
 #include "base/util/check.h"
-#include "processor/plan/secret_options.h"
 #include "processor/sql/lexer.h"
 #include "processor/sql/parser.h"
 
@@ -106,7 +106,7 @@ class MaskedScript {
   void mask_text(std::string_view text) {
     static const RE2 kSecret(
         std::string("(?i)(?:") + kSecretNames + R"re()(?:(?:['"`]|’|”)[\s=:]+|[ \t]*=+\s*))re" +
-            R"re((?:('(?:[^']|'')*')\s*[,);]|([^\s,)][^\r\n]*))|((?:://|jdbc:oracle:)(?:[^\s']|'')+))re",
+            R"re((?:('(?:[^']|'')*')\s*[,);]|([^\s,)][^\r\n]*))|((?:(?:https?)?://|jdbc:oracle:)(?:[^\s']|'')+))re",
         RE2::Latin1);
     re2::StringPiece rest(text.data(), text.size()), literal, line, url;
     while (RE2::FindAndConsume(&rest, kSecret, &literal, &line, &url)) {

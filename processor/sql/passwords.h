@@ -3,7 +3,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "base/util/result.h"
 #include "processor/sql/diagnostic.h"
 

@@ -30,7 +30,7 @@ COMMANDS = {
     "job export": [["JOB"], ["token", "--flink"]],
     "monitor add": [["vault", "--dry-run"], ["__weir_alerts", "--dry-run"]],
     "topic describe": [["vault"]],
-    "consume": [["vault", "-e"], ["__weir_history", "-e"], ["__weir_audit", "-e"]],
+    "consume": [["vault", "-e"], ["__weir_history", "-e"], ["__weir_audit", "-e"], *([topic, "-e"] for topic in ("__weir_jobs", "__weir_alerts", "__weir_mirrors"))],
     "config describe": [["broker", "1", "--all"]],
     "mirror verify": [["m"]],
     "backup create": [["DIR", "--topics", "moved"]],

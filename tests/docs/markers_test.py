@@ -36,6 +36,8 @@ SECRETS = {
     "a job's token": "M4RK-token",
     "the login in a sink's URL": "M4RK-login",
     "a parameter of a sink's URL": "M4RK-parameter",
+    "the path of a sink's webhook": "M4RK-hook",
+    "the path of a receiver's webhook": "M4RK-chat",
     "a password with an @ in a database's URL": "M4RK-at",
     "a password with a / in a database's URL": "M4RK-slash",
     "the key in a path of S3": "M4RK-path",
@@ -92,6 +94,7 @@ def jobs(sink, registry):
         "prints": into("'connector'='print'", "p"),
         "password": to_url(sink.url, ",'username'='u','password'='M4RK-option'"),
         "token": to_url(sink.url + "/in?api_key=M4RK-parameter", ",'token'='M4RK-token'"),
+        "hook": to_url(sink.url + "/api/webhooks/1/M4RK-hook"),
         "login": to_url(f"http://u:M4RK-login@{sink.address}"),
         "file": to_url(sink.url, ",'token-file'='job'"),
         "dropped": to_url(sink.url, ",'token'='M4RK-dropped'"),
@@ -146,7 +149,7 @@ def plant(cluster, old, sink, registry):
     for name, sql in scripts.items():
         assert (said := admin.call("POST", "/v1/jobs?wait=false", {"name": name, "sql": sql})).startswith("20"), f"{name}: {said}"
     receivers = {"route": {"receiver": "r", "group_wait": "1s"}, "receivers": [{"name": "r", "webhook_configs": [
-        {"url_env": "WEIR_SECRET_HOOK"}, {"url": sink.url + "/hook", "http_config": {"authorization": {"credentials_file": "receiver"}}}]}]}
+        {"url_env": "WEIR_SECRET_HOOK"}, {"url": sink.url + "/services/T1/B1/M4RK-chat", "http_config": {"authorization": {"credentials_file": "receiver"}}}]}]}
     rules = {"groups": [{"name": "g", "interval": "1s", "rules": [{"alert": "Seen", "expr": "counts_n", "annotations": {"summary": "{{ $labels.k }}"}}]}]}
     for name, file in (("notifications", receivers), ("first", rules)):
         assert (said := admin.call("POST", f"/v1/alerts/rules?file={name}", file)).startswith("200"), said

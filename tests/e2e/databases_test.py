@@ -61,7 +61,8 @@ def values():
     postgres.execute("CREATE TABLE things (id bigint, s text, b bytea, yes bool, bits bool, d numeric, f float8, day date, t time, dt timestamp, "
                      "ts timestamptz, z timestamptz, a text[])")
     zone = "SET 'table.local-time-zone' = 'Asia/Shanghai';"
-    for name, given in (("my", options("a `b", "?useSSL=false&serverTimezone=GMT%2B8&characterEncoding=utf8")), ("pg", options("things", url=postgres.url))):
+    for name, given in (("my", options("a `b", "?useSSL=false&allowPublicKeyRetrieval=true&serverTimezone=GMT%2B8&characterEncoding=utf8")),
+                        ("pg", options("things", url=postgres.url))):
         Job(cluster, name, columns, given, rows, before=zone)
         script = zone + declared(columns, given)
         arrives(name, lambda script=script: select(script + "SELECT * FROM d ORDER BY Id LIMIT 9"), rows)
@@ -206,8 +207,6 @@ def logins():
         return select(declared("v INT", given) + "SELECT * FROM d")
 
     has(refusal(options("t") | {"password": ""}), "Access denied")
-    has(refusal(options("t", "?sslMode=VERIFY_IDENTITY")), "sslMode")
-    has(refusal(options("t", "?sslMode=REQUIRED")), "doesn't exist" if mysql.mysqld else "TLS")
     has(refusal(options("t", "?host=" + postgres.dir, postgres.url)), "over TCP")
 
     private, received = Path(cluster.dir, "private"), []
@@ -241,10 +240,12 @@ def passwords():
              cluster.log_of(1)]
 
     def stored():
-        return subprocess.run([WEIR, "consume", "__weir_jobs", "-e", "-b", cluster.bootstrap], capture_output=True, timeout=60).stdout.decode(errors="replace")
+        return subprocess.run(["kcat", "-C", "-t", "__weir_jobs", "-e", "-q", "-b", cluster.bootstrap], capture_output=True, timeout=60).stdout.decode(errors="replace")
 
     secret = base64.b64encode(script.replace("***", "s3cret").encode()).decode()[:-8]
     has(stored(), secret)
+    printed = subprocess.run([WEIR, "consume", "__weir_jobs", "-e", "-b", cluster.bootstrap], capture_output=True, timeout=60, check=True).stdout
+    assert b'"secret":"***"' in printed and secret.encode() not in printed, printed
     weir("job", "drop", "kept", "--yes")
     shown.append(weir("sql", "--detach", "--json", "-e", "SET 'execution.savepoint.path' = 'saved';" + script))
     job.put({"v": 2})

@@ -103,7 +103,8 @@ def fetch_error(cluster, user, topic, replica=-1, client_id="reader"):
 def check_logins_are_withheld(new):
     denied, act_for = 29, 30004
     admin, alice = command_line(new, "admin"), command_line(new, "alice")
-    assert password_of("admin") in admin("consume __weir_mirrors -e")
+    printed = admin("consume __weir_mirrors -e")
+    assert '"secrets":{' in printed and password_of("admin") not in printed, printed
     assert fetch_error(new, "alice", "notices") == 0
     for replica in (-1, -2, 2):
         for client_id in ("reader", "__weir_peer"):

@@ -64,10 +64,36 @@ def notify():
         refused = add("--notify", f"{server}/api/webhooks/1/{TOKEN}", check=False)
         assert refused.returncode == 1 and "(discord) was not delivered: it answered 404: no hook ***" in refused.stdout, refused
         wait_for("the failed alert", 60, lambda: "404" in weir("alert", "ls").stdout, every=0.5)
+        wait_for("the problem", 60, lambda: "the service does not know this URL" in get(cluster, 1, "/v1/health"), every=0.5)
+        to_discord = [path for path, _ in chat.got if path.startswith("/api/webhooks")]
+        assert all(path.endswith("?wait=true") for path in to_discord), to_discord
+        assert '"urls":["***"]' in weir("consume", "__weir_alerts", "-e").stdout, said[-1]
         said += [get(cluster, 1, path) for path in ("/v1/audit", "/v1/alerts/rules", "/v1/health", "/api/v2/status", "/metrics")]
         assert "/v1/monitors/notify" in said[-5], said[-5]
         said += [file.read_text() for file in (*pathlib.Path(folder).iterdir(), *pathlib.Path(cluster.dir).glob("*.log"))]
         assert not [text for text in said if TOKEN in text]
+
+
+def deleted_webhook():
+    """After a 404, Discord gets no further request until somebody sets up the receivers again."""
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Chat) as chat, tempfile.TemporaryDirectory() as folder:
+        chat.got = []
+        threading.Thread(target=chat.serve_forever, daemon=True).start()
+        os.environ["WEIR_SECRET_DISCORD"] = f"http://127.0.0.1:{chat.server_port}/api/webhooks/1/{TOKEN}"
+        config = pathlib.Path(folder, "notify.yml")
+        config.write_text("route: {receiver: r, group_wait: 0s, group_by: [alertname]}\n"
+                          "receivers: [{name: r, discord_configs: [{webhook_url_env: WEIR_SECRET_DISCORD}]}]\n")
+        with Cluster(1) as cluster:
+            def weir(*words):
+                return run([WEIR, "alert", *words, "-b", cluster.bootstrap]).stdout
+
+            weir("apply", config)
+            for count, name in enumerate(("First", "Second"), 1):
+                weir("raise", f"alertname={name}")
+                wait_for("the failure", 60, lambda count=count: cluster.log_of(1).count("it answered 404") >= count)
+            assert len(chat.got) == 1, chat.got
+            weir("apply", config)
+            wait_for("another attempt", 60, lambda: len(chat.got) > 1)
 
 
 def web_log(statuses):
@@ -117,4 +143,4 @@ def auto():
 
 
 if __name__ == "__main__":
-    main([notify, one_command, auto])
+    main([notify, deleted_webhook, one_command, auto])

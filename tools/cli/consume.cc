@@ -18,6 +18,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/console_properties.h"
 #include "tools/cli/next_command.h"
+#include "tools/cli/own_records.h"
 #include "tools/cli/record_format.h"
 #include "tools/cli/registry_options.h"
 #include "tools/cli/session.h"
@@ -164,7 +165,13 @@ Status run(ConsumeArgs args) {
       printed = failed(fmt::format("standard output: {}", std::strerror(errno)), ErrorCode::io_error);
     out.clear();
   };
-  const auto print = [&](PartitionId partition, const wire::RecordView& record) {
+  const bool holds_secrets = readers_of_topic(args.topic) == OwnTopic::Readers::secret;
+  const auto print = [&](PartitionId partition, wire::RecordView record) {
+    std::string shown;
+    if (holds_secrets && record.value) {
+      shown = shown_own_record(as_string(*record.value));
+      record.value = as_bytes(shown);
+    }
     at.partition = partition;
     if (!decodes) notes.offer_decoding(record);
     if (args.cluster.json)

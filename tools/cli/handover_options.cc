@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/config/properties.h"
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "base/text/saved_text.h"
 #include "tools/cli/flink_gateway.h"
 
@@ -101,8 +101,8 @@ Result<processor::host::HandoverRequest> HandoverOptions::target() const {
 }
 
 std::string hide_flink_secrets(std::string text, const processor::host::HandoverRequest& target) {
-  static const RE2 kSecretKey(R"((?i)password|secret|jaas|credential|user.info|account\.key|(key|token)$)");
-  static const RE2 kInnerSecret(R"re((?i)(?:password|secret)\s*=\s*(?:"([^"]+)"|'([^']+)'|([^\s;]+)))re");
+  static const RE2 kInnerSecret(std::string("(?i)(?:") + kSecretNames +
+                                R"re()\s*=\s*(?:"([^"]+)"|'([^']+)'|([^\s;]+)))re");
   const auto hide = [&](const std::string& secret) {
     std::string pattern = RE2::QuoteMeta(secret);
     RE2::GlobalReplace(&pattern, "'", "'{1,2}");  // SQL doubles it
@@ -110,7 +110,7 @@ std::string hide_flink_secrets(std::string text, const processor::host::Handover
   };
   for (const auto* values : {&target.properties, &target.settings}) {
     for (const auto& [key, value] : *values) {
-      if (!RE2::PartialMatch(key, kSecretKey)) continue;
+      if (!is_secret_option(key)) continue;
       hide(value);
       if (std::string a, b, c; RE2::PartialMatch(value, kInnerSecret, &a, &b, &c)) hide(a + b + c);
     }

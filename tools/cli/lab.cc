@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <system_error>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -19,7 +20,7 @@ namespace {
 /// Holds the version of the `weir` that started the lab. Both programs may be of different releases, so the name stays.
 constexpr const char* kCallerVersion = "WEIR_HANDED_OVER_BY";
 
-Error exec_lab(char** argv, std::string_view feature) {
+Error exec_lab(std::vector<std::string> words, std::string_view feature) {
   std::error_code code;
   const std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", code);
   if (code)
@@ -28,7 +29,10 @@ Error exec_lab(char** argv, std::string_view feature) {
   std::string problem = "it is a copy of weir";
   if (std::getenv(kCallerVersion) == nullptr) {
     ::setenv(kCallerVersion, version_text().c_str(), 1);
-    ::execv(lab.c_str(), argv);
+    std::vector<char*> arguments;
+    for (std::string& word : words) arguments.push_back(word.data());
+    arguments.push_back(nullptr);
+    ::execv(lab.c_str(), arguments.data());
     problem = std::generic_category().message(errno);
   }
   return failed(
@@ -45,8 +49,10 @@ std::string version_text() {
 }
 
 Lab delegate_to_lab(char** argv) {
-  return {.simulate = [argv](const SimArgs&) { return report_status(exec_lab(argv, "the simulator")); },
-          .mutate = [argv](const std::string&) -> Status { return exec_lab(argv, "--mutate"); }};
+  std::vector<std::string> words;  // take_secret_arguments() overwrites the originals
+  while (*argv != nullptr) words.emplace_back(*argv++);
+  return {.simulate = [words](const SimArgs&) { return report_status(exec_lab(words, "the simulator")); },
+          .mutate = [words](const std::string&) -> Status { return exec_lab(words, "--mutate"); }};
 }
 
 void take_over_from_weir() {

@@ -2,25 +2,34 @@
 
 #include <algorithm>
 
+#include "base/http/secret_parts.h"
 #include "processor/sql/passwords.h"
 
 namespace weir::cli {
+namespace {
+
+/// Whether the word has a secret URL or NAME=SECRET, also behind an option or in a list.
+bool word_holds_secret(const std::string& word) {
+  constexpr size_t kNameBytesMax = 200;
+  for (size_t at = word.find('='); at != std::string::npos; at = word.find('=', at + 1)) {
+    const size_t from = at - std::min(at, kNameBytesMax);
+    if (is_secret_option(std::string_view(word).substr(from, at - from))) return true;
+  }
+  const std::string value = word.substr(word.find('=') + 1);
+  return !passwords_of_option("url", word).empty() || !passwords_of_option("url", value).empty();
+}
+
+}  // namespace
 
 std::vector<std::string> take_secret_arguments(std::span<char*> arguments) {
   std::vector<std::string> words(arguments.begin(), arguments.end());
-  // Options may come before the command.
-  const auto has = [&](const char* word) { return std::ranges::count(words, word) > 0; };
-  const bool is_job = has("job") || has("jobs"), is_sql = has("sql");
+  const bool is_sql = std::ranges::count(words, "sql") > 0;  // Options may come before the command.
   for (size_t i = 1; i < words.size(); ++i) {
     const std::string& word = words[i];
-    const auto is_value_of = [&](const std::string& option) {
-      return words[i - 1] == option || word.starts_with(option + "=");
-    };
+    const std::string& before = words[i - 1];
     const std::string script = word.substr(word.starts_with("--execute=") ? 2 : 0);  // or it would be a comment
-    if (is_value_of("--notify") || (is_value_of("--registry") && hide_url_passwords(word) != word) ||
-        (is_job && (is_value_of("--set") || ((is_value_of("--flink") || is_value_of("--flink-registry")) &&
-                                             word.find('@') != std::string::npos))) ||
-        (is_sql && (is_value_of("--var") || processor::hide_passwords(script) != script)))
+    if ((before.starts_with("--") && !before.contains('=') && is_secret_option(before)) || word_holds_secret(word) ||
+        (is_sql && processor::hide_passwords(script) != script))
       std::fill_n(arguments[i], word.size(), '*');
   }
   return words;

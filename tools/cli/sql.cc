@@ -10,8 +10,10 @@
 
 #include "base/text/printable.h"
 #include "base/text/saved_text.h"
+#include "base/util/own_topics.h"
 #include "processor/host/select/sql_api.h"
 #include "processor/plan/explain.h"
+#include "processor/plan/touches.h"
 #include "processor/sql/lexer.h"
 #include "processor/sql/obstacles.h"
 #include "processor/sql/parser.h"
@@ -143,6 +145,9 @@ Status run_script(const SqlArgs& args, const ClusterTables& tables, const std::a
     TRY(follow_savepoint(args, plan));
     return submit_job(args, script, plan);
   }
+  for (const std::string& topic : processor::touches_of(plan).topics_read)
+    if (readers_of_topic(topic) == OwnTopic::Readers::secret)
+      return usage("topic `" + topic + "` may hold passwords; `weir consume` prints it without them");
   for (const processor::InputPlan& in : plan.inputs)
     if (in.table.source.topics == processor::TopicChoice::pattern && !plan.bounded())
       fmt::print(stderr, "weir: a SELECT reads the topics that match `{}` now; only a job finds new ones\n",

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "base/objects/s3/xml.h"
 #include "base/text/shortened.h"
 

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/http/secret_parts.h"
 #include "base/service/registry_form.h"
 #include "base/text/ascii.h"
 #include "base/text/printable.h"
@@ -33,11 +34,10 @@ bool ships_logs(const service::Request& request) {
 }
 
 bool is_sensitive(std::string_view name) {
-  constexpr std::array kParts = {"key",    "value", "header", "record",     "data",   "sql",   "query",
-                                 "script", "text",  "body",   "pass",       "secret", "token", "cookie",
-                                 "url",    "auth",  "jaas",   "credential", "hook"};
+  constexpr std::array kContents = {"value", "header", "record", "data", "sql", "query", "script", "text", "body"};
   const std::string lower = ascii_lower(name);
-  return std::ranges::any_of(kParts, [&](const char* part) { return lower.find(part) != std::string::npos; });
+  return mentions_secret(name) ||
+         std::ranges::any_of(kContents, [&](const char* part) { return lower.contains(part); });
 }
 
 std::string size_in_place(size_t bytes) { return fmt::format("({} byte{})", bytes, bytes == 1 ? "" : "s"); }

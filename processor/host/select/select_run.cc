@@ -112,7 +112,8 @@ Result<processor::CompiledJob> compile_select(const ClusterTables& script, WallM
   // Scripts and receivers hold passwords, which every other route hides.
   for (const std::string& topic : touches_of(*query).topics_read)
     if (readers_of_topic(topic) == OwnTopic::Readers::secret)
-      return Error(ErrorCode::unsupported, "sql", "topic `" + topic + "` may hold passwords; read it with `weir sql`");
+      return Error(ErrorCode::unsupported, "sql",
+                   "topic `" + topic + "` may hold passwords; read it with `weir consume`");
   for (processor::InputPlan& input : query->inputs) read_history(input.table, since_ms);
   if (!query->bounded())
     return Error(ErrorCode::unsupported, "sql",

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "processor/monitor/alert/alert_labels.h"
 
 namespace weir::processor::alert {

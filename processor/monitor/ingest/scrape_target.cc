@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "base/text/duration.h"
 #include "base/text/json_text.h"
 #include "base/text/secret_file.h"
@@ -34,6 +34,8 @@ std::string request_target(const ScrapeJob& job, const Labels& labels) {
       out += std::exchange(separator, '&') + url_encoded(name) + "=" + url_encoded(value);
   return out;
 }
+
+std::string whole_url(const HttpUrl& url) { return (url.tls ? "https://" : "http://") + url.authority() + url.target; }
 
 /// Each label is judged as the part of a URL that it becomes.
 Labels without_passwords(Labels labels) {
@@ -113,11 +115,11 @@ Result<ScrapeTarget> ScrapeTarget::of(const std::shared_ptr<const ScrapeJob>& jo
   return out;
 }
 
-std::string ScrapeTarget::url_text() const {
-  return hide_url_passwords((url.tls ? "https://" : "http://") + url.authority() + url.target);
-}
+std::string ScrapeTarget::url_text() const { return hide_url_passwords(whole_url(url)); }
 
-std::string ScrapeTarget::id() const { return json_text(job->name) + json_text(url_text()) + labels_json(labels); }
+std::string ScrapeTarget::id() const {
+  return json_text(job->name) + json_text(url_identity(whole_url(url))) + labels_json(labels);
+}
 
 Result<HttpRequest> ScrapeTarget::request() const {
   const alert::HttpFields& http = job->http;

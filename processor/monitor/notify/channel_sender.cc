@@ -14,7 +14,7 @@
 #include <fmt/format.h>
 
 #include "base/http/http_pool.h"
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "base/io/child_process.h"
 #include "base/service/fault_scope.h"
 #include "base/text/printable.h"
@@ -26,7 +26,6 @@
 #include "processor/monitor/notify/mail_sender.h"
 #include "processor/monitor/notify/record_sender.h"
 #include "processor/monitor/notify/secrets.h"
-#include "processor/monitor/notify/url_channel.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -169,11 +168,10 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
 
   Result<ChannelRequest> build() {
     const processor::alert::Channel& channel = notification_.settings;
-    for (std::string& secret : processor::alert::quotable_secrets(channel)) secrets_.insert(std::move(secret));
     const processor::alert::SettingValue setting = [&](const std::string& name) {
       Result<std::string> value = processor::alert::setting_value(channel, name);
-      if (value && !value->empty() && !channel.settings.contains(name)) secrets_.insert(*value);
-      for (std::string& password : url_passwords(value ? *value : "")) secrets_.insert(std::move(password));
+      if (value)
+        secrets_.insert_range(channel.settings.contains(name) ? url_passwords(*value) : parts_of_secret(*value));
       return value;
     };
     TRY_ASSIGN(ChannelRequest request,

@@ -83,18 +83,4 @@ Result<Channel> channel_of_url(const std::string& url) {
   return channel;
 }
 
-std::vector<std::string> quotable_secrets(const Channel& channel) {
-  static const RE2 kServer("^https?://[^/?]*");
-  static const RE2 kToken(R"(([\w%.~+-]{12,}))");
-  std::vector<std::string> out;
-  for (const auto& [name, secret] : channel.secrets) {
-    out.push_back(secret);
-    std::string path = secret;
-    RE2::Replace(&path, kServer, "");
-    re2::StringPiece rest(path);
-    for (std::string token; RE2::FindAndConsume(&rest, kToken, &token);) out.push_back(token);
-  }
-  return out;
-}
-
 }  // namespace weir::processor::alert

@@ -1,6 +1,5 @@
 #pragma once
 #include <string>
-#include <vector>
 
 #include "processor/monitor/notify/notify_config.h"
 
@@ -10,8 +9,5 @@ namespace weir::processor::alert {
 /// A chat service is known by the path of its URL, so it is also found on a server of its own or behind a relay. Any
 /// other URL is a webhook. Errors: invalid_argument, which does not repeat the URL.
 Result<Channel> channel_of_url(const std::string& url);
-
-/// The channel's own secrets, and the parts of them that a receiver may quote by themselves.
-std::vector<std::string> quotable_secrets(const Channel& channel);
 
 }  // namespace weir::processor::alert

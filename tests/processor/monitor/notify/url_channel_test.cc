@@ -4,7 +4,7 @@
 
 #include <random>
 
-#include "base/http/url_passwords.h"
+#include "base/http/secret_parts.h"
 #include "processor/monitor/notify/secrets.h"
 
 /// Requests are only built here, and never sent.
@@ -65,10 +65,18 @@ TEST(UrlChannel, EveryMessageLinksToTheRecordsOnTheDashboardOnly) {
               HasSubstr("It failed <http://weir/?a=1&amp;b=2|Show the records>"));
 }
 
-TEST(UrlChannel, AReplyCannotQuoteTheToken) {
-  const Channel channel = channel_of_url("https://chat.example.test/hooks/abcdefghijklmnopqrstuvw123").value();
-  EXPECT_EQ(hide_secrets("chat.example.test has no hook abcdefghijklmnopqrstuvw123", quotable_secrets(channel)),
-            "chat.example.test has no hook ***");
+TEST(UrlChannel, TheTokenOfEachKnownServiceIsASecretEverywhere) {
+  for (const auto& [kind, url] : kServiceUrls) {
+    if (kind == "webhook") continue;
+    EXPECT_THAT(hide_url_passwords(url), testing::AllOf(HasSubstr("***"), Not(HasSubstr("SECRET"))));
+  }
+}
+
+TEST(UrlChannel, DiscordIsAskedToConfirmTheMessage) {
+  const std::string url = "https://discord.com/api/webhooks/12/SECRET";
+  EXPECT_EQ(request_to_url(url).url, url + "?wait=true");
+  EXPECT_EQ(request_to_url(url + "?thread_id=3").url, url + "?thread_id=3&wait=true");
+  EXPECT_EQ(request_to_url(url + "?wait=true").url, url + "?wait=true");
 }
 
 TEST(UrlChannel, ADamagedUrlWorksOrIsRefusedWithoutBeingRepeated) {
