@@ -1,6 +1,7 @@
 #include "log/validator.h"
 
 #include <algorithm>
+#include <atomic>
 
 #include "base/util/flatten.h"
 #include "base/util/node_clock.h"
@@ -11,6 +12,8 @@ namespace weir::log {
 namespace {
 
 using Origin = PartitionLog::Origin;
+
+std::atomic<size_t> g_decompressed_max = kDecompressedMax;
 
 Error invalid(const char* why) { return Error(ErrorCode::invalid_record, "validator", why); }
 
@@ -61,17 +64,22 @@ Status check_record(const wire::RecordView& record, const LogConfig& config, Wal
 
 Result<wire::RecordIterator> open_records(const wire::RecordBatchView& view, size_t& expansion_left) {
   constexpr size_t kUsualRatioMax = 32;
-  const size_t usual = kUsualRatioMax * view.size_in_bytes();
-  const size_t limit = std::min(kDecompressedMax, usual + expansion_left);
+  const size_t most = g_decompressed_max;
+  // Network threads check usual batches at the same time, so a small node leaves the larger ones to the event loop.
+  const size_t usual = std::min(kUsualRatioMax * view.size_in_bytes(), most < kDecompressedMax ? most / 8 : most);
+  const size_t limit = std::min(most, usual + expansion_left);
   auto records = wire::RecordIterator::open(view, limit);
   // An error does not tell how far decompression got, so it counts in full.
   const size_t expanded = records ? records->decompressed_bytes() : limit;
   expansion_left -= expanded - std::min(expanded, usual);
-  if (records.code() == ErrorCode::limit_reached && limit < kDecompressedMax)
+  if (records.code() == ErrorCode::limit_reached && limit < most)
     return Error(ErrorCode::request_timed_out, "validator",
                  "too many highly compressed batches at once; send it again");
-  if (records.code() == ErrorCode::limit_reached)
-    return Error(ErrorCode::message_too_large, "validator", "more than 128 MiB when decompressed");
+  if (records.code() == ErrorCode::limit_reached) {
+    return Error(ErrorCode::message_too_large, "validator",
+                 "more than " + std::to_string(most >> 20) + " MiB when decompressed; send smaller batches" +
+                     (most < kDecompressedMax ? ", or raise weir.memory.bytes" : ""));
+  }
   // Any other error means that these are not the bytes that a producer compressed.
   if (!records) return Error(ErrorCode::corrupt_message, "validator", records.error().message());
   return records;
@@ -110,6 +118,8 @@ Status check_records(Bytes batch, const LogConfig& config, WallMillis now, size_
 }
 
 }  // namespace
+
+void limit_decompression(size_t memory_bytes) { g_decompressed_max = std::min(kDecompressedMax, memory_bytes / 8); }
 
 Status validate_produced(Buffer& batches, const LogConfig& config, Origin origin, WallMillis now,
                          size_t& expansion_left) {
@@ -176,7 +186,7 @@ std::vector<RecordError> invalid_records(ConstBytes batch, const LogConfig& conf
   constexpr size_t kErrorsMax = 1000;
   std::vector<RecordError> errors;
   const auto view = wire::RecordBatchView::parse(batch);
-  auto records = view ? wire::RecordIterator::open(*view, kDecompressedMax)
+  auto records = view ? wire::RecordIterator::open(*view, g_decompressed_max)
                       : Result<wire::RecordIterator>(view.error());
   for (int32_t index = 0; records && errors.size() < kErrorsMax; ++index) {
     const auto record = records->next();

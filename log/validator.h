@@ -13,6 +13,9 @@ namespace weir::log {
 /// Most memory that one batch may take when decompressed: a limit against decompression bombs. Clients limit a batch by
 /// its size before compression (Java batch.size, librdkafka batch.size), so this is far above what they send.
 inline constexpr size_t kDecompressedMax = 128u << 20;
+/// Lowers that limit, for the whole process, to an eighth of the node's figure for memory. Decompression takes up to
+/// three times the result. Any thread may call it.
+void limit_decompression(size_t memory_bytes);
 
 /// Checks produced batches as Kafka's LogValidator does, before offsets are assigned: framing, magic, CRC, size, record
 /// count, the structure of every record, timestamps (KIP-937), keys for compacted topics. Clients may not send

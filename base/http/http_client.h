@@ -1,5 +1,6 @@
 #pragma once
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -48,6 +49,8 @@ struct HttpRequest {
   std::string method{};                 // for a request with a body; empty: POST
   std::chrono::seconds silence_max{0};  // ends a transfer that stands still before its timeout; 0: never
   BufferChain body_chain{};             // sent without a copy in place of `body`, which must then be an empty text
+  /// Is asked, on the transfer's thread, before the reply's body grows to this size. False cuts the reply off.
+  std::function<bool(size_t)> has_room{};
 };
 
 struct HttpReply {

@@ -160,7 +160,9 @@ int HttpTransfer::on_rewind(void* self, curl_off_t position, int origin) {
 /// In the next two callbacks, taking fewer bytes than were offered ends the transfer.
 size_t HttpTransfer::on_bytes(char* data, size_t size, size_t count, void* self) {
   auto& transfer = *static_cast<HttpTransfer*>(self);
-  const size_t taken = std::min(size * count, transfer.request_.reply_bytes_max - transfer.reply_.body.size());
+  const HttpRequest& request = transfer.request_;
+  size_t taken = std::min(size * count, request.reply_bytes_max - transfer.reply_.body.size());
+  if (request.has_room && !request.has_room(transfer.reply_.body.size() + taken)) taken = 0;
   transfer.reply_.body.append(data, taken);
   transfer.ended_here_ = transfer.reply_.cut = taken < size * count;
   return taken;

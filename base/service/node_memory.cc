@@ -17,6 +17,8 @@ constexpr int64_t kTransferBytesMax = 256 << 20;
 constexpr int64_t kReadCachePerTailCache = 16;
 constexpr int64_t kPromisedBlockBytes = 4 << 20;
 constexpr Duration kPromisedFor = std::chrono::milliseconds(200), kAskAgainAfter = std::chrono::milliseconds(5);
+/// Longer than the pause after which a sender tries again.
+constexpr Duration kWishedFor = std::chrono::seconds(10);
 constexpr int64_t kQueryWorthStoppingBytes = 1 << 20;
 
 }  // namespace
@@ -85,6 +87,17 @@ bool NodeMemory::take_room(MemoryUser user, int64_t bytes) {
   return true;
 }
 
+void NodeMemory::wish_for(int64_t bytes, MonoTime now) {
+  if (now < wished_until_ && bytes < wished_bytes_) return;
+  wished_bytes_ = bytes;
+  wished_until_ = now + kWishedFor;
+}
+
+int64_t NodeMemory::wished(MonoTime now) const {
+  const std::lock_guard lock(mutex_);
+  return now < wished_until_ ? wished_bytes_ : 0;
+}
+
 std::shared_ptr<NodeMemory::Account> NodeMemory::first_to_stop() const {
   std::shared_ptr<Account> first;
   std::pair<bool, int64_t> highest{false, -1};
@@ -114,9 +127,10 @@ int64_t NodeMemory::look(MonoTime now) {
   if (!tight_)
     for (const auto& account : accounts) account->calm_bytes_ = account->bytes();
 
+  const int64_t demand = held_bytes + std::max(wanted, wished(now));
   if (held_bytes + wanted_by_job <= budget().usable()) {
     full_since_.reset();
-    return held_bytes + wanted;
+    return demand;
   }
   if (!full_since_) full_since_ = now;
   const bool in_danger = held_bytes > (budget().usable() + figure_) / 2;
@@ -126,7 +140,7 @@ int64_t NodeMemory::look(MonoTime now) {
     first->stop();
     full_since_ = last_stop_ = now;
   }
-  return held_bytes + wanted;
+  return demand;
 }
 
 NodeMemory::Account::Account(std::shared_ptr<NodeMemory> memory, MemoryUser user, Stop stop)

@@ -12,9 +12,12 @@
 #include "base/config/config.h"
 #include "base/util/memory_account.h"
 #include "base/util/memory_budget.h"
+#include "base/util/shares.h"
 #include "base/util/types.h"
 
 namespace weir::service {
+
+class MemoryCredit;
 
 /// The budget that a node's settings give. `machine_bytes` is the default of weir.memory.bytes; 0: unknown.
 MemoryBudget memory_budget_of(const config::BrokerConfig& config, uint64_t machine_bytes);
@@ -33,6 +36,8 @@ enum class MemoryUser : uint8_t {
 /// - A query never waits long, and goes before any job, because nothing is lost with it. So does a scan.
 /// - Among jobs, it is the one that has grown most since memory became tight, or else the largest.
 /// - Nothing is stopped if all of them together hold too little for that to help.
+///
+/// It also keeps the books of the credits of HTTP requests and scrapes (memory_credit.h).
 ///
 /// Lives in a shared_ptr. Any thread may use it.
 class NodeMemory : public std::enable_shared_from_this<NodeMemory> {
@@ -71,9 +76,13 @@ class NodeMemory : public std::enable_shared_from_this<NodeMemory> {
   int64_t stopped(MemoryUser user) const { return stopped_[static_cast<size_t>(user)]; }
 
  private:
+  friend MemoryCredit;
   using Accounts = std::vector<std::shared_ptr<Account>>;
   Accounts open_accounts() const;
   bool take_room(MemoryUser user, int64_t bytes);
+  /// Makes the parts give way to a credit that was refused. Needs the lock.
+  void wish_for(int64_t bytes, MonoTime now);
+  int64_t wished(MonoTime now) const;
   /// Null if stopping one would not help.
   std::shared_ptr<Account> first_to_stop() const;
 
@@ -86,10 +95,13 @@ class NodeMemory : public std::enable_shared_from_this<NodeMemory> {
   std::atomic<size_t> open_count_ = 0;
   std::atomic<bool> tight_ = false;
 
-  mutable std::mutex mutex_;  // for the next three
+  mutable std::mutex mutex_;  // for this group
   std::vector<std::weak_ptr<Account>> accounts_;
   int64_t promised_bytes_ = 0;  // large blocks that were admitted, and may not be resident yet
   MonoTime promised_until_{};
+  Shares credits_;
+  int64_t wished_bytes_ = 0;
+  MonoTime wished_until_{};
 
   std::optional<MonoTime> full_since_, last_stop_;  // they belong to look()
 };

@@ -24,8 +24,6 @@ Result<Buffer> inflate_body(ConstBytes in, size_t most) {
   }
 }
 
-}  // namespace
-
 Result<Buffer> decompress_body(const std::string& encoding, ConstBytes body, size_t most) {
   const auto codec = wire::parse_compression(encoding);
   if (encoding != "deflate" && (!codec || *codec == wire::Compression::none)) {
@@ -36,16 +34,20 @@ Result<Buffer> decompress_body(const std::string& encoding, ConstBytes body, siz
   if (plain) return plain;
   if (plain.code() != ErrorCode::limit_reached)
     return Error(ErrorCode::malformed, "body", "the body is not valid " + encoding);
-  return Error(ErrorCode::message_too_large, "body",
-               fmt::format("more than {} bytes after decompression; send less at a time", most));
+  return Error::complete(ErrorCode::message_too_large, "body",
+                         fmt::format("the body has more than {} bytes after decompression; send less at a time", most));
 }
 
-Result<Buffer> plain_body(const Request& request, size_t most) {
-  const std::string encoding = ascii_lower(request.content_encoding);
-  const ConstBytes body = as_bytes(request.body);
+}  // namespace
+
+Result<PlainBody> plain_body(const Request& request, size_t most, std::string_view assumed) {
+  const std::string encoding = ascii_lower(request.content_encoding.empty() ? assumed : request.content_encoding);
   // Some senders do not compress an empty request.
-  if (encoding.empty() || encoding == "identity" || body.empty()) return Buffer::copy_of(body);
-  return decompress_body(encoding, body, most);
+  if (encoding.empty() || encoding == "identity" || request.body.empty()) return PlainBody{request.body};
+  auto plain = decompress_body(encoding, as_bytes(request.body), most);
+  if (plain.code() == ErrorCode::malformed && request.content_encoding.empty()) return PlainBody{request.body};
+  if (!plain) return plain.error();
+  return PlainBody{as_string(plain->bytes()), std::move(*plain)};
 }
 
 }  // namespace weir::service

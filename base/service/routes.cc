@@ -72,10 +72,14 @@ int http_status_of(ErrorCode code) {
       return 409;
     case ErrorCode::message_too_large:
       return 413;
+    case ErrorCode::unsupported_compression_type:
+      return 415;
     case ErrorCode::limit_reached:
       return 429;
     case ErrorCode::unsupported:
       return 501;
+    case ErrorCode::broker_not_available:
+      return 503;
     case ErrorCode::request_timed_out:
       return 504;
     default:

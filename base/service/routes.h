@@ -13,6 +13,8 @@
 
 namespace weir::service {
 
+class MemoryCredit;
+
 struct Request {
   std::string method;  // HEAD arrives as GET
   std::string path;    // as sent
@@ -25,6 +27,8 @@ struct Request {
   auth::Rights rights{};             // the sender's
   bool charged = false;              // to the sender's quotas, where the request first arrived
   std::string action{};              // the Reply::action that the sender was allowed; the request is then audited
+  /// The part of the node's memory that the body, and what is made from it, may use. It returns with the last copy.
+  std::shared_ptr<MemoryCredit> credit{};
 };
 
 /// A body that is made while it is sent. Destroying it cancels the work.
@@ -107,6 +111,8 @@ struct Route {
   std::vector<std::string> body_types = {"application/json"};
   bool large_body = false;    // the limit for metrics applies
   bool for_commands = false;  // also served over the Kafka protocol, to the commands of `weir` and to other nodes
+  /// Rewrites an error_reply() into the form of the route's protocol, whoever has refused the request; null: it stays.
+  void (*word_error)(std::string_view content_type, Reply& error) = nullptr;
 };
 
 /// The topic that a request to the route concerns; empty if its permission and path do not tell.

@@ -51,7 +51,7 @@ def values(cluster, topic):
 
 
 def lines():
-    """Lines arrive in order, a list of records means what it did, and what is refused writes nothing and is counted."""
+    """Lines arrive in order, a list of records means what it did, and what is refused costs only itself and is counted."""
     with Cluster(1) as cluster:
         path = "/v1/topics/app/records"
         assert post(cluster, path, b"a\n", "text/plain")[0] == 404
@@ -61,7 +61,7 @@ def lines():
         zipped = gzip.compress("\n".join(many).encode())
         assert post(cluster, path, zipped, "application/x-ndjson", **{"Content-Encoding": "gzip"}) == (200, '{"written":6000}\n')
         assert post(cluster, path, b'{"a":1}\n', "application/jsonl") == (200, '{"written":1}\n')
-        for status, body, kind, headers in ((413, b"fine\n" + b"x" * 1_000_001, "text/plain", {}),
+        for status, body, kind, headers in ((413, b"\n" + b"x" * 1_000_001, "text/plain", {}),
                                             (400, zipped, "text/plain", {}),
                                             (415, b"a", "text/plain", {"Content-Encoding": "br"}),
                                             (415, b"a", "application/x-www-form-urlencoded", {}),
@@ -70,14 +70,22 @@ def lines():
             reply = post(cluster, path, body, kind, **headers)
             assert reply[0] == status, (status, headers, reply)
         assert values(cluster, "app") == ["first", "\tsecond", *many, '{"a":1}']
-        wait_for("the refusal", 60, lambda: "line 2 has more than" in weir(cluster, "client", "ls", "--json"), 0.3)
+        wait_for("the refusal", 60, lambda: "line 2: it has more than" in weir(cluster, "client", "ls", "--json"), 0.3)
         for kind in "application/json", "application/jsonl":
             assert "offset" in post(cluster, path, b'{"records":[{"value":"listed"}]}', kind)[1]
 
         weir(cluster, "topic", "create", "small", "--config", "max.message.bytes=1000")
         status, text = post(cluster, "/v1/topics/small/records", b"a\n" + b"x" * 2000 + b"\nb\n", "text/plain")
-        assert status == 413 and json.loads(text)["written"] == 1, text
-        batch = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "x" * size}} for size in (1, 2000)]}]}]}
+        assert status == 200 and text.startswith('{"written":2,"refused":1,"reason":"line 2: ') and "max.message.bytes" in text, text
+        status, text = post(cluster, "/v1/topics/small/records?value_format=int", b"1\nx\n" + b"2" * 1_000_001 + b"\n3", "text/plain")
+        assert status == 200 and text.startswith('{"written":2,"refused":2,"reason":"line 2: '), text
+        wait_for("their count", 60, lambda: "A line sent over HTTP" in run([WEIR, "health", "--json", "-b", cluster.bootstrap], check=False).stdout, 0.5)
+        listed = json.dumps({"records": [{"value": "x" * size, "partition": 0} for size in (1, 2000, 1)]}).encode()
+        status, text = post(cluster, "/v1/topics/small/records", listed, "application/json")
+        assert status == 413 and [place is None for place in json.loads(text)["records"]] == [False, True, False], text
+        weir(cluster, "topic", "alter", "small", "--config", "max.message.bytes=3000")
+        wait_for("the remedy", 60, lambda: post(cluster, "/v1/topics/small/records", b"x" * 2000, "text/plain")[0] == 200, 0.3)
+        batch = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "x" * size}} for size in (1, 4000)]}]}]}
         status, text = post(cluster, "/v1/topics/small/logs", json.dumps(batch).encode(), "application/json")
         assert status == 200 and json.loads(text)["partialSuccess"]["rejectedLogRecords"] == "1", text
         wait_for("the diagnosis", 60, lambda: "logs_refused" in run([WEIR, "health", "--json", "-b", cluster.bootstrap], check=False).stdout, 0.5)

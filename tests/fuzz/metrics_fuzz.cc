@@ -5,9 +5,9 @@
 #include "base/util/check.h"
 #include "processor/monitor/ingest/exposition_reader.h"
 #include "processor/monitor/ingest/otlp.h"
+#include "processor/monitor/ingest/pushed_records.h"
 #include "processor/monitor/ingest/remote_write.h"
 
-using weir::Status;
 using namespace weir::processor;
 
 constexpr int64_t kNow = 1'700'000'000'000;
@@ -23,8 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (data[0] == 1) keep(parse_remote_write_2(text));
   if (data[0] == 2) keep(parse_otlp(text));
   if (data[0] == 3) keep(parse_otlp_json(text));
-  if (data[0] == 4)
-    (void)parse_metric_records(text, kNow, [&](auto r) { return records.push_back(std::move(r)), Status(); });
+  if (data[0] == 4) keep(parse_pushed_records(text, kNow));
   if (data[0] == 5) records = parse_exposition(text, kNow).ok() ? *parse_exposition(text, kNow) : records;
   // What is written to a topic must be readable from there.
   for (const MetricRecord& r : records)

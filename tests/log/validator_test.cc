@@ -186,6 +186,9 @@ TEST_F(Validator, SizesBeforeAndAfterCompression) {
   Buffer bomb = make_batch({.records = 1, .value_size = 130u << 20, .compression = wire::Compression::zstd});
   ASSERT_LT(bomb.size(), config_.max_message_bytes);
   EXPECT_EQ(judge(bomb), ErrorCode::message_too_large);
+  limit_decompression(2 << 20);
+  EXPECT_EQ(judge(packed), ErrorCode::message_too_large) << "a small node allows less";
+  limit_decompression(SIZE_MAX);
   config_.segment_bytes = 3 * batch.size();
   config_.max_message_bytes = 1 << 20;
   EXPECT_EQ(judge(concat({batch, batch, batch})), ErrorCode::none);

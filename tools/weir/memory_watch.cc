@@ -11,6 +11,7 @@
 #include "base/util/huge_pages.h"
 #include "base/util/machine_limits.h"
 #include "base/util/process_memory.h"
+#include "log/validator.h"
 
 namespace weir::main {
 namespace {
@@ -99,6 +100,7 @@ void MemoryWatch::follow_default() {
 void MemoryWatch::apply_figure() {
   const MemoryBudget budget = memory_.budget();
   keep_freed_memory(static_cast<size_t>(budget.figure() / 64));
+  log::limit_decompression(static_cast<size_t>(budget.figure()));
   io::SocketMemory::of_process().set_pool_bytes(budget.socket_pool());
 }
 

@@ -585,7 +585,7 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
   broker::NodeTrends trends(node.services(), services);
   std::shared_ptr<const client::Security> own_security;
   const auto way = [&] { return way_to_cluster(node, opened.plan, own_security); };
-  console::ClientWork client_work(rt, way);
+  console::ClientWork client_work(rt, local.node_id(), way);
   const auto make_copier = [&](auto record) {
     return broker::Copier::make(rt, node.services().replicas, std::move(record));
   };

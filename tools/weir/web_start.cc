@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/auth/guessing.h"
+#include "base/service/node_memory.h"
 #include "base/util/diag.h"
 #include "broker/diagnosis/clients/http_tally.h"
 #include "broker/security/auth/node_authority.h"
@@ -50,6 +51,7 @@ Result<WebUrls> start_web(web::WebServer& server, broker::Services& node, servic
   if (!config.weir_http_token.empty()) options.token = config.weir_http_token;
   options.authority = &node.authority;
   options.logins = node.authenticator;
+  options.memory = node.memory->shared_from_this();
   options.on_exchanges = broker::http_tally(node);
   const bool secured = node.authority.enforces() || node.security->plan().authenticates_clients(config);
   options.login_required = config.weir_http_login == "auto" ? secured : config.weir_http_login == "required";

@@ -1,3 +1,4 @@
+#include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/http.hpp>
 #include <boost/beast/websocket/rfc6455.hpp>
@@ -27,6 +28,8 @@ constexpr const char* kContentSecurityPolicy =
     "'none'";
 
 constexpr size_t kCountedTextMax = 1000;
+/// Beast reads no more at a time than its buffer has room for.
+constexpr size_t kBodyReadBytes = 32 << 10;
 constexpr auto kLoginWaitMax = std::chrono::duration_cast<std::chrono::milliseconds>(auth::GuessPace::kWaitMax);
 
 class HttpSession final : public Session, public std::enable_shared_from_this<HttpSession> {
@@ -46,7 +49,10 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
                        [self = shared_from_this()](WebStream::Handshake result) { self->on_handshake(result); });
   }
 
-  void close() override { stream_.close(); }
+  void close() override {
+    incoming_.reset();
+    stream_.close();
+  }
   const Caller* receiver() const override { return body_ && caller_ ? &*caller_ : nullptr; }
   std::optional<int64_t> waiting_since_ms() const override { return waiting_since_ms_; }
   std::string_view holder() const override {
@@ -136,7 +142,9 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     keep_alive_ = request.keep_alive() && !core_.closing;
     http_version_ = request.version();
     head_ = request.method() == http::verb::head;
-    of_registry_ = service::is_registry_path(service::path_of_target(to_std(request.target())));
+    wording_ = core_.routes.wording_of(to_std(request.method_string()), to_std(request.target()));
+    const std::string_view type = to_std(request[http::field::content_type]), media = type.substr(0, type.find(';'));
+    content_type_ = ascii_lower(media).append(type.substr(media.size()));
     pins_https_ = stream_.tls() != nullptr && may_pin_https(to_std(request[http::field::host]));
     const AccessRequest sender = access();
     warn_if_proxy_opens_writes(sender);
@@ -160,27 +168,70 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
       keep_alive_ = keep_alive_ && parser_->is_done();  // its body stays unread
       return reply(std::move(*admission.refusal));
     }
-    body_limit_ = caller_ ? core_.options.body_bytes_max : core_.options.login_bytes_max;
-    if (caller_ && core_.routes.takes_large_body(to_std(parser_->get().target())))
-      body_limit_ = core_.options.metrics_bytes_max;
+    body_limit_ = caller_ ? core_.routes.body_bytes_max(to_std(parser_->get().target()), core_.options)
+                          : core_.options.login_bytes_max;
     if (parser_->content_length() > body_limit_) return on_read_error(http::error::body_limit);
     parser_->body_limit(body_limit_);
-    if (beast::iequals(parser_->get()[http::field::expect], "100-continue")) {
-      static constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
-      asio::async_write(stream_, asio::buffer(kContinue), [self = shared_from_this()](error_code failed, size_t) {
-        if (failed) return self->finish();
-        self->read_body();
-      });
-      return;
-    }
-    read_body();
+    parser_->eager(true);
+    if (!parser_->is_done()) return await_room();
+    asio::post(stream_.get_executor(), [self = shared_from_this()] { self->on_request(); });
+  }
+
+  void await_room() {
+    credit_ = std::make_shared<service::MemoryCredit>(core_.options.memory, exchange_.who.principal);
+    // The session owns the body, so its functions do not outlive the session.
+    const auto body = std::make_shared<BodyQueue::Body>(credit_, parser_->content_length().value_or(0));
+    body->admit = [this] { begin_body(); };
+    body->refuse = [this](const Error& why) {
+      if (!std::exchange(incoming_, nullptr)->is_arriving) return refuse_body(why);
+      displaced_ = why;
+      error_code ignored;
+      stream_.socket().cancel(ignored);
+    };
+    incoming_ = body;
+    stream_.expires_never();
+    core_.bodies.add(body);
+  }
+
+  void begin_body() {
+    stream_.expires_after(core_.options.request_timeout);
+    if (incoming_->bytes > kBodyReadBytes || parser_->chunked()) buffer_.reserve(kBodyReadBytes);
+    if (!beast::iequals(parser_->get()[http::field::expect], "100-continue")) return read_body();
+    static constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
+    asio::async_write(stream_, asio::buffer(kContinue), [self = shared_from_this()](error_code failed, size_t) {
+      if (failed) return self->finish();
+      self->read_body();
+    });
   }
 
   void read_body() {
-    http::async_read(stream_, buffer_, *parser_, [self = shared_from_this()](error_code error, size_t) {
-      if (error) return self->on_read_error(error);
-      self->on_request();
-    });
+    http::async_read_some(stream_, buffer_, *parser_,
+                          [self = shared_from_this()](error_code error, size_t) { self->on_body_read(error); });
+  }
+
+  void on_body_read(error_code error) {
+    if (displaced_) return refuse_body(*std::exchange(displaced_, std::nullopt));
+    if (error) return on_read_error(error);
+    // A body in chunks cannot wait for more room, because others may wait for the room that it holds.
+    const Status taken = parser_->chunked() ? credit_->take_body(parser_->get().body().size()) : Status();
+    if (!taken) return refuse_body(taken.error());
+    if (!parser_->is_done()) return read_body();
+    incoming_.reset();
+    on_request();
+  }
+
+  void refuse_body(const Error& why) {
+    keep_alive_ = false;
+    reply(service::error_reply(why));
+  }
+
+  /// The route's copy of the credit covers the request for as long as the route keeps it.
+  void release_body() {
+    if (!credit_) return;
+    std::string().swap(parser_->get().body());
+    incoming_.reset();
+    credit_.reset();
+    if (buffer_.capacity() >= kBodyReadBytes) buffer_.shrink_to_fit();
   }
 
   void on_read_error(error_code error) {
@@ -213,8 +264,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     in.method = std::string(to_std(request.method_string()));
     in.path = std::string(to_std(request.target()));
     root_ = root_link(sender.forwarded.prefix, in.path);
-    const std::string_view type = to_std(request[http::field::content_type]), media = type.substr(0, type.find(';'));
-    in.content_type = ascii_lower(media).append(type.substr(media.size()));
+    in.content_type = content_type_;
+    in.credit = credit_;
     in.content_encoding = std::string(to_std(request[http::field::content_encoding]));
 
     if (caller_ && beast::websocket::is_upgrade(request) && in.path.substr(0, in.path.find('?')) == "/v1/live") {
@@ -235,7 +286,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     }
     // A login that is being checked may have to make room like an idle connection.
     if (caller_) waiting_since_ms_.reset();
-    if (of_registry_ && parser_->get()["Confluent-Accept-Unknown-Properties"] == "true")
+    if (request["Confluent-Accept-Unknown-Properties"] == "true" &&
+        service::is_registry_path(service::path_of_target(in.path)))
       in.path += in.path.find('?') == std::string::npos ? "?details=true" : "&details=true";
     in.address = peer_address_;
     in.body = std::move(parser_->get().body());
@@ -259,8 +311,9 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
 
   void reply(HttpReply out) {
     if (std::exchange(answered_, true) && response_) return;
-    if (std::exchange(of_registry_, false)) service::put_in_registry_form(out);
+    release_body();
     count(out.status, out.body);
+    if (wording_) std::exchange(wording_, nullptr)(content_type_, out);
     waiting_since_ms_ = core_.loop->now_ms();
     http::response<http::string_body> response;
     response.version(http_version_);
@@ -271,6 +324,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     if (pins_https_) response.set("Strict-Transport-Security", "max-age=15552000");
     response.set("Referrer-Policy", "no-referrer");
     response.set("Cross-Origin-Resource-Policy", "same-origin");
+    if (out.status == 429 || out.status == 503) response.set(http::field::retry_after, "1");
     for (const auto& [name, value] : out.headers) response.set(name, value);
     if (out.asset) {
       const bool is_page = out.asset->path == "/index.html";
@@ -379,6 +433,9 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   WebStream stream_;
   beast::flat_buffer buffer_;
   std::optional<Parser> parser_;
+  std::shared_ptr<service::MemoryCredit> credit_;  // of the request's body, until its response
+  std::shared_ptr<BodyQueue::Body> incoming_;      // while that body waits or arrives
+  std::optional<Error> displaced_;                 // why the read in flight was cancelled
   std::unique_ptr<http::response<http::string_body>> response_;
   std::optional<http::response_serializer<http::string_body>> serializer_;
   std::shared_ptr<BodyStream> body_;  // while more of it follows
@@ -391,7 +448,9 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   std::string root_;                // its root_link()
   std::optional<int64_t> waiting_since_ms_;
   unsigned http_version_ = 11;
-  bool of_registry_ = false, had_prefix_ = false;
+  Routes::Wording wording_ = nullptr;  // until the response
+  std::string content_type_;
+  bool had_prefix_ = false;
   bool peer_loopback_ = false, keep_alive_ = false, head_ = false, gzip_ = false, answered_ = true, pins_https_ = false;
 };
 

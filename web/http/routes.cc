@@ -159,9 +159,20 @@ void Routes::tell_readiness(const std::string& query, Done done) {
               }));
 }
 
-bool Routes::takes_large_body(std::string_view target) const {
+size_t Routes::body_bytes_max(std::string_view target, const WebOptions& options) const {
   const Route* route = target.starts_with('/') ? table_.find("POST", service::path_of_target(target)) : nullptr;
-  return route && route->large_body;
+  if (!route || !route->large_body) return options.body_bytes_max;
+  const bool is_for_agents = std::ranges::count(route->body_types, "application/x-protobuf") > 0;
+  return is_for_agents ? options.pushed_bytes_max : options.large_bytes_max;
+}
+
+Routes::Wording Routes::wording_of(std::string_view method, std::string_view target) const {
+  const std::string_view path = service::path_of_target(target);
+  // The registry also words the paths that have no route.
+  if (service::is_registry_path(path))
+    return [](std::string_view, Reply& reply) { service::put_in_registry_form(reply); };
+  const Route* route = path.starts_with('/') ? table_.find(method, path) : nullptr;
+  return route ? route->word_error : nullptr;
 }
 
 service::HttpExchange Routes::classify(std::string_view method, std::string_view target,

@@ -45,8 +45,11 @@ class Routes {
   /// Any thread may call this.
   void set_stuck(bool stuck) { stuck_ = stuck; }
   const AccessRules& rules() const { return rules_; }
-  /// Whether the target takes metrics, whose bodies may be larger than others.
-  bool takes_large_body(std::string_view target) const;
+  size_t body_bytes_max(std::string_view target, const WebOptions& options) const;
+  /// Puts a reply into the form of the target's protocol.
+  using Wording = void (*)(std::string_view content_type, Reply& reply);
+  /// Null if that is Weir's own.
+  Wording wording_of(std::string_view method, std::string_view target) const;
   /// Fills in the route, the purpose and the topic.
   service::HttpExchange classify(std::string_view method, std::string_view target, std::string_view content_type) const;
 

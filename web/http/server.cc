@@ -190,6 +190,11 @@ Status WebServer::start(const std::vector<Endpoint>& listen, Backend& backend, c
   CHECK(!impl_, "a WebServer is started once");
   CHECK(options.authority || !options.login_required, "logins need an authority");
   CHECK(options.tls || std::ranges::none_of(listen, &Endpoint::https), "https needs a context");
+  if (!options.memory) {
+    PartBytes caps;
+    caps[MemoryPart::requests] = MemoryBudget::kUnlimited;
+    options.memory = std::make_shared<service::NodeMemory>(MemoryBudget(MemoryBudget::kUnlimited, caps), kNoBroker);
+  }
   auto impl = std::make_unique<Impl>();
   impl->backend = &backend;
 

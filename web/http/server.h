@@ -15,6 +15,10 @@
 #include "base/util/result.h"
 #include "web/live/views.h"
 
+namespace weir::service {
+class NodeMemory;
+}
+
 namespace weir::web {
 
 /// Where the server listens.
@@ -42,13 +46,15 @@ struct WebOptions {
   bool trusts_network = false;              // weir.http.trust.network
   /// The operator has set weir.http.trust.network, which promises a check of Host even if it opens no writes.
   bool has_known_names = false;
-  service::HttpExchangeSink on_exchanges;  // gets every refusal, and what programs were served
+  service::HttpExchangeSink on_exchanges;       // gets every refusal, and what programs were served
+  std::shared_ptr<service::NodeMemory> memory;  // on which bodies draw; null: there is no limit
   size_t connections_max = 512;
   size_t subscriptions_max = 32;  // per WebSocket
   size_t header_bytes_max = 16 * 1024;
   size_t body_bytes_max = 256 * 1024;
   size_t login_bytes_max = 16 * 1024;            // body of a request without a login
-  size_t metrics_bytes_max = 4 * 1024 * 1024;    // body of a request with metrics
+  size_t large_bytes_max = 4 * 1024 * 1024;      // body of a request with records or schemas
+  size_t pushed_bytes_max = 64 * 1024 * 1024;    // body of a request with metrics or OTLP's logs
   size_t message_bytes_max = 16 * 1024;          // a WebSocket message from a browser
   size_t series_bytes_max = 64 * 1024 * 1024;    // rows kept for pages that open later
   size_t series_rows_max = 4000;                 // per table and key

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "web/http/body_queue.h"
 #include "web/http/routes.h"
 #include "web/http/stream.h"
 #include "web/live/hub.h"
@@ -81,6 +82,7 @@ struct ServerCore {
   std::shared_ptr<Hub> hub;
   std::shared_ptr<Gate> gate;
   Routes routes;
+  BodyQueue bodies{loop};
   std::vector<boost::asio::ip::tcp::acceptor> acceptors;
   std::map<uint64_t, std::shared_ptr<Session>> sessions;
   std::vector<service::HttpExchange> exchanges;

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/service/memory_credit.h"
 #include "base/util/murmur2.h"
 #include "base/util/own_topics.h"
 #include "processor/monitor/ingest/pushed_logs.h"
@@ -18,11 +19,10 @@ Error takes_no_logs(const char* why) { return Error(ErrorCode::broker_not_availa
 
 struct LogIntake::Push {
   const PushFormat format;
-  const std::string user;
+  const std::shared_ptr<service::MemoryCredit> credit;  // also for the batches
   TopicPartition to;
   service::Request request;  // until it is decoded
   service::Respond respond;  // null once it has been called
-  size_t held_bytes = 0;
   PushedLogs logs{};
 };
 
@@ -34,16 +34,21 @@ void LogIntake::add_routes(service::RouteTable& routes) {
                                                                        service::Respond respond) {
     node.runtime.post([this, alive, request = std::move(request), respond = std::move(respond)]() mutable {
       if (alive) return take(std::move(request), std::move(respond));
-      respond(push_reply(PushedLogs::format_of(request), takes_no_logs("this node is stopping")));
+      respond(push_error(takes_no_logs("this node is stopping")));
     });
   };
-  const std::vector<std::string> types = {"application/json", "application/x-protobuf"};
-  const auto write = [](service::Resource topic) {
-    return service::writes(auth::Operation::write, topic, auth::Quota::produce);
+  const auto add = [&](const char* path, service::Resource topic) {
+    routes.add({.method = "POST",
+                .path = path,
+                .permission = service::writes(auth::Operation::write, topic, auth::Quota::produce),
+                .handle = handle,
+                .body_types = {"application/json", "application/x-protobuf"},
+                .large_body = true,
+                .word_error = word_otlp_error});
   };
-  routes.add({"POST", "/v1/logs", write(service::topic_named(kTopic)), handle, types, true});
+  add("/v1/logs", service::topic_named(kTopic));
   // Some SDKs drop the query of their endpoint, so the topic is in the path.
-  routes.add({"POST", "/v1/topics/NAME/logs", write(service::kTopicInPath), handle, types, true});
+  add("/v1/topics/NAME/logs", service::kTopicInPath);
 }
 
 void LogIntake::stop() {
@@ -55,20 +60,13 @@ void LogIntake::stop() {
 
 void LogIntake::take(service::Request request, service::Respond respond) {
   const std::string topic = request.names.empty() ? kTopic : request.names[0];
-  const auto push = std::make_shared<Push>(Push{PushedLogs::format_of(request),
-                                                request.rights.who().principal,
-                                                {topic, 0},
-                                                std::move(request),
-                                                std::move(respond)});
+  const auto push = std::make_shared<Push>(
+      Push{PushedLogs::format_of(request), request.credit, {topic, 0}, std::move(request), std::move(respond)});
   if (node_.safe_mode) return fail(push, takes_no_logs("this node is in safe mode and takes no logs"));
   if (is_internal_topic(topic)) {
     return fail(push, Error(ErrorCode::invalid_request, "logs",
                             "this topic holds the cluster's own state; choose another topic"));
   }
-  const size_t bytes = push->request.body.size();
-  if (bytes_in_progress_.total() > 0 && !bytes_in_progress_.has_room(push->user, kBytesMax, bytes))
-    return fail(push, takes_no_logs("too many requests at once; try again"));
-  hold(*push, bytes);
   pushes_.insert(push);
   if (topic != kTopic) return decode(push);
   node_.ensure_topic(topic, lifetime_.guard([this, push](ErrorCode code) {
@@ -81,10 +79,8 @@ void LogIntake::take(service::Request request, service::Respond respond) {
 void LogIntake::decode(const PushPtr& push) {
   const auto topic = node_.topic(push->to.topic);
   if (!topic) {
-    service::Reply reply = push_reply(push->format, Error(ErrorCode::unknown_topic_or_partition, "logs",
-                                                          "the topic does not exist; `weir topic create` makes it"));
-    reply.status = 404;
-    return finish(push, std::move(reply));
+    return finish(push, service::error_reply(Error(ErrorCode::unknown_topic_or_partition, "logs",
+                                                   "the topic does not exist; `weir topic create` makes it")));
   }
   push->to.partition = static_cast<PartitionId>(partition_of_key(as_bytes(push->request.address), topic->partitions));
   const auto scope = scopes_.make("logs push", [this, push](const Error& crash) { fail(push, crash); });
@@ -92,13 +88,15 @@ void LogIntake::decode(const PushPtr& push) {
     if (!push->respond) return;
     if (!logs) return fail(push, logs.error());
     push->logs = std::move(*logs);
-    hold(*push, push->logs.stored_bytes);
     append(push, 0);
   });
   decoder_.post([on_decoded, scope, request = std::move(push->request), &loop = node_.runtime,
                  batch_bytes_max = node_.batch_bytes_max(push->to.topic), now = node_.runtime.wall_now()] {
     Result<PushedLogs> logs = PushedLogs();
-    const Status done = scope->attempt([&] { logs = PushedLogs::decode(request, batch_bytes_max, now); });
+    const Status done = scope->attempt([&] {
+      logs = service::within_credit(request.credit.get(),
+                                    [&] { return PushedLogs::decode(request, batch_bytes_max, now); });
+    });
     if (!done) logs = done.error();
     loop.post(std::bind_front(on_decoded, std::move(logs)));
   });
@@ -126,16 +124,10 @@ void LogIntake::append(const PushPtr& push, size_t batch) {
   finish(push, logs.reply(push->format));
 }
 
-void LogIntake::hold(Push& push, size_t bytes) {
-  push.held_bytes += bytes;
-  bytes_in_progress_.take(push.user, bytes);
-}
-
-void LogIntake::fail(const PushPtr& push, const Error& error) { finish(push, push_reply(push->format, error)); }
+void LogIntake::fail(const PushPtr& push, const Error& error) { finish(push, push_error(error)); }
 
 void LogIntake::finish(const PushPtr& push, service::Reply reply) {
   if (!push->respond) return;
-  bytes_in_progress_.release(push->user, push->held_bytes);
   pushes_.erase(push);
   std::exchange(push->respond, nullptr)(std::move(reply));
 }

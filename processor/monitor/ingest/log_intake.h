@@ -7,7 +7,6 @@
 #include "base/service/loss_tally.h"
 #include "base/service/node.h"
 #include "base/util/lifetime.h"
-#include "base/util/shares.h"
 #include "processor/monitor/ingest/push_scopes.h"
 
 namespace weir::processor::monitor {
@@ -18,8 +17,6 @@ class LogIntake {
  public:
   /// The topic of /v1/logs. It is created if necessary, unlike one that the sender names.
   static constexpr const char* kTopic = "logs";
-  /// While requests and their batches have this many bytes, other requests are refused.
-  static constexpr size_t kBytesMax = 32 << 20;
 
   /// Requests are decoded on the thread of `decoder`.
   LogIntake(service::Node& node, io::Runtime& decoder);
@@ -27,7 +24,7 @@ class LogIntake {
   void add_routes(service::RouteTable& routes);
   /// Requests in progress get 503.
   void stop();
-  /// The records that were beyond a limit. A request that fails as a whole is counted where its response leaves.
+  /// The records that were refused. A request that fails as a whole is counted where its response leaves.
   void add_losses(std::vector<service::Loss>& out) const { losses_.add_to(out, node_.runtime.wall_now()); }
 
  private:
@@ -36,7 +33,6 @@ class LogIntake {
   void take(service::Request request, service::Respond respond);
   void decode(const PushPtr& push);
   void append(const PushPtr& push, size_t batch);
-  void hold(Push& push, size_t bytes);
   void fail(const PushPtr& push, const Error& error);
   void finish(const PushPtr& push, service::Reply reply);
 
@@ -44,7 +40,6 @@ class LogIntake {
   io::Runtime& decoder_;
   const std::unique_ptr<service::Partitions> partitions_;
   std::set<PushPtr> pushes_;  // in progress
-  Shares bytes_in_progress_;
   service::LossTally losses_{node_.node_id()};
   PushScopes scopes_{node_.runtime};
   Lifetime lifetime_;

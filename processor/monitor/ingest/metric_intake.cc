@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/service/memory_credit.h"
 #include "base/text/json_text.h"
 #include "base/util/diag.h"
 
@@ -88,16 +89,14 @@ Error unavailable(const char* why) { return Error(ErrorCode::broker_not_availabl
 
 struct MetricIntake::Push : std::enable_shared_from_this<Push> {
   Push(MetricIntake& intake, service::Request r, PushFormat format, service::Respond reply)
-      : bytes(r.body.size()),
-        user(r.rights.who().principal),
+      : credit(r.credit),
         request(std::move(r)),
         respond(std::move(reply)),
         decoded{format},
         history_deadline(intake.node_.runtime.now() + kStoreWait),
         timer([this, &intake] { intake.on_timer(shared_from_this()); }) {}
 
-  const size_t bytes;
-  const std::string user;
+  const std::shared_ptr<service::MemoryCredit> credit;  // also for the batches
   service::Request request;
   service::Respond respond;  // null once it has been called
   DecodedPush decoded;
@@ -123,19 +122,22 @@ void MetricIntake::add_routes(service::RouteTable& routes) {
                                           "remote write is application/x-protobuf, with proto=prometheus.WriteRequest "
                                           "or proto=io.prometheus.write.v2.Request"));
     }
-    if (node.safe_mode)
-      return respond(push_reply(*format, unavailable("this node is in safe mode and takes no metrics")));
+    if (node.safe_mode) return respond(push_error(unavailable("this node is in safe mode and takes no metrics")));
     node.runtime.post([this, alive, format, request = std::move(request), respond = std::move(respond)]() mutable {
-      alive ? take(std::move(request), *format, respond)
-            : respond(push_reply(*format, unavailable("this node is stopping")));
+      alive ? take(std::move(request), *format, respond) : respond(push_error(unavailable("this node is stopping")));
     });
   };
   constexpr const char *kProtobuf = "application/x-protobuf", *kJson = "application/json";
   const auto write = service::writes(auth::Operation::write, service::topic_named(writer_.topic().c_str()),
                                      auth::Quota::produce);
-  routes.add({"POST", "/v1/metrics", write, handle, {kJson, "application/x-ndjson", kProtobuf}, true});
-  routes.add({"POST", "/api/v1/otlp/v1/metrics", write, handle, {kJson, kProtobuf}, true});
-  routes.add({"POST", "/api/v1/write", write, handle, {kProtobuf}, true});
+  const auto add = [&](const char* path, std::vector<std::string> types, auto word_error) {
+    service::Route route{"POST", path, write, handle, std::move(types), true};
+    route.word_error = word_error;
+    routes.add(std::move(route));
+  };
+  add("/v1/metrics", {kJson, "application/x-ndjson", kProtobuf}, word_otlp_error);
+  add("/api/v1/otlp/v1/metrics", {kJson, kProtobuf}, word_otlp_error);
+  add("/api/v1/write", {kProtobuf}, word_remote_write_error);
 }
 
 void MetricIntake::stop() {
@@ -145,13 +147,7 @@ void MetricIntake::stop() {
 }
 
 void MetricIntake::take(service::Request request, PushFormat format, const service::Respond& respond) {
-  if (bytes_in_progress_.total() > 0 &&
-      !bytes_in_progress_.has_room(request.rights.who().principal, kBytesMax, request.body.size())) {
-    return respond(push_reply(
-        format, Error(ErrorCode::throttling_quota_exceeded, "metrics", "too many requests at once; try again")));
-  }
   const auto push = std::make_shared<Push>(*this, std::move(request), format, respond);
-  bytes_in_progress_.take(push->user, push->bytes);
   pushes_.insert(push);
   on_timer(push);
 }
@@ -180,13 +176,14 @@ void MetricIntake::decode(const PushPtr& push, size_t partitions) {
   decoder_.post([on_decoded, partitions, request = std::move(push->request), format = push->decoded.format, subject,
                  judge = store_.judge, deltas = deltas_, &loop = node_.runtime, now = node_.runtime.wall_now()] {
     DecodedPush decoded{format};
-    const Status done = subject->attempt([&] {
-      Result<PushedMetrics> metrics = decode_push(request, decoded.format, now);
-      if (!metrics) return void(decoded.status = metrics.error());
-      decoded.metrics = std::move(*metrics);
+    const auto work = [&]() -> Status {
+      TRY_ASSIGN(decoded.metrics, decode_push(request, decoded.format, now));
       const std::vector<uint32_t> chosen = admit(decoded, judge, *deltas);
       decoded.batches = MetricWriter::encode(decoded.metrics.records(), partitions, now, &chosen);
-    });
+      decoded.metrics.drop_records();
+      return {};
+    };
+    const Status done = subject->attempt([&] { decoded.status = service::within_credit(request.credit.get(), work); });
     if (!done) decoded.status = done;
     decoded.metrics.drop_records();
     loop.post(std::bind_front(on_decoded, std::move(decoded)));
@@ -243,10 +240,9 @@ void MetricIntake::finish(const PushPtr& push, const Status& status) {
   }
   node_.runtime.disarm(push->timer);
   push->reading.reset();
-  bytes_in_progress_.release(push->user, push->bytes);
   pushes_.erase(push);
-  std::exchange(push->respond, nullptr)(status ? push_reply(decoded.format, decoded.metrics)
-                                               : push_reply(decoded.format, status.error()));
+  std::exchange(push->respond,
+                nullptr)(status ? push_reply(decoded.format, decoded.metrics) : push_error(status.error()));
 }
 
 }  // namespace weir::processor::monitor

@@ -6,7 +6,6 @@
 
 #include "base/service/routes.h"
 #include "base/util/lifetime.h"
-#include "base/util/shares.h"
 #include "processor/monitor/ingest/metric_writer.h"
 #include "processor/monitor/ingest/push_protocol.h"
 #include "processor/monitor/ingest/push_scopes.h"
@@ -20,8 +19,6 @@ namespace weir::processor::monitor {
 /// has read the records, and tells what it did with them. Lives on the event loop.
 class MetricIntake {
  public:
-  /// While requests with this many bytes are in progress, others are refused.
-  static constexpr size_t kBytesMax = 32 << 20;
   /// How long a request waits for the store to load its history, and then to read the request's records.
   static constexpr Duration kStoreWait = std::chrono::seconds(10);
   using Counts = std::array<uint64_t, kSampleOutcomes.size()>;
@@ -50,7 +47,6 @@ class MetricIntake {
   MetricWriter& writer_;
   const SampleStore store_;
   std::set<PushPtr> pushes_;  // in progress
-  Shares bytes_in_progress_;
   Counts refused_{};
   MonoTime next_warning_{};
   bool advised_ = false;

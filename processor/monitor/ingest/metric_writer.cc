@@ -18,8 +18,8 @@ constexpr Duration kTimeout = std::chrono::seconds(10);
 constexpr std::array kDropTexts = {
     "They were pushed over HTTP and refused; their sender was told why.",
     "They were scraped and not kept; GET /api/v1/targets shows the target.",
-    "StatsD lines were malformed, changed the type of a series, or were beyond 20,000 series. The node's log quotes "
-    "one; correct its sender.",
+    "StatsD lines were malformed, changed the type of a series, or were beyond 20,000 series or a quarter of "
+    "weir.memory.bytes. The node's log quotes one; correct its sender.",
     "StatsD packets came faster than they were read. Put more lines into each packet, or raise net.core.rmem_max.",
     "The topic did not take them in time, so their series have a gap.",
     "The topic is a read-only copy. Send them to the mirror's source, or finish the cutover or restore."};

@@ -9,6 +9,7 @@
 #include "base/text/base64.h"
 #include "base/text/json_text.h"
 #include "processor/monitor/ingest/histogram_series.h"
+#include "processor/monitor/ingest/otlp_json.h"
 #include "processor/monitor/ingest/otlp_names.h"
 #include "processor/monitor/ingest/protobuf_fields.h"
 
@@ -195,8 +196,11 @@ class OtlpResource {
     instance_ = take_attribute(attributes, "service.instance.id");
     normalize(attributes);
     origin_ = hash_labels(attributes);
-    while (proto::next(in, 2))
-      for (proto::Reader scope = in.get_message(); proto::next(scope, 2);) TRY(add_metric(scope.get_message()));
+    const auto add = [this](proto::Reader metric) { return add_metric(metric); };
+    while (proto::next(in, 2)) {
+      for (proto::Reader scope = in.get_message(); proto::next(scope, 2);)
+        TRY(out_.refuse_rest_if_malformed(proto::read(scope.get_message(), "a metric", add)));
+    }
     if (attributes.empty() || (job_.empty() && instance_.empty()) || first_ms_ > last_ms_) return {};
     const Labels labels = labels_of(std::move(attributes), "target_info");
     out_.begin(PushedMetrics::Kind::derived);
@@ -245,13 +249,14 @@ class OtlpResource {
     if (metric.data > OtlpData::sum) metric.type = metric.data == OtlpData::summary ? "summary" : "histogram";
     const bool level = metric.data == OtlpData::sum && !is_one(3);
     metric.name = otlp_metric_name(name, unit, level ? "" : metric.type);
+    const auto add = [&](const proto::Reader& point) { return add_point(point, metric); };
     while (proto::next(data, 1)) {
       const proto::Reader point = data.get_message();
       out_.begin(PushedMetrics::Kind::sample);
       if (level && metric.delta)  // its total would be wrong for good once a single change is lost
         out_.refuse("a sum that may fall has delta temporality; send it with cumulative temporality");
       else
-        TRY(add_point(point, metric));
+        TRY(out_.refuse_if_malformed(proto::read(point, "a point", add)));
     }
     return {};
   }
@@ -284,11 +289,22 @@ class OtlpResource {
 }  // namespace
 
 Result<PushedMetrics> parse_otlp(std::string_view request) {
-  PushedMetrics out;
-  TRY(proto::read(request, "otlp", [&](proto::Reader in) -> Status {
-    while (proto::next(in, 1)) TRY(OtlpResource(out).read(in.get_message()));
+  PushedMetrics out(request.size());
+  const auto add = [&](proto::Reader resource) { return OtlpResource(out).read(resource); };
+  TRY(proto::read_request(request, [&](proto::Reader in) -> Status {
+    while (proto::next(in, 1)) TRY(out.refuse_rest_if_malformed(proto::read(in.get_message(), "a resource", add)));
     return {};
   }));
+  return out;
+}
+
+Result<PushedMetrics> parse_otlp_json(std::string_view request) {
+  TRY_ASSIGN(const TranslatedOtlp translated, otlp_metrics_from_json(request));
+  TRY_ASSIGN(PushedMetrics out, parse_otlp(translated.protobuf));
+  for (size_t i = 0; i < translated.refused; ++i) {
+    out.begin(PushedMetrics::Kind::sample);
+    out.refuse(translated.why);
+  }
   return out;
 }
 

@@ -1,18 +1,23 @@
+#include "processor/monitor/ingest/otlp_json.h"
+
 #include <simdjson.h>
 
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <new>
 
+#include <fmt/format.h>
 #include <protozero/pbf_writer.hpp>
 
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
-#include "processor/monitor/ingest/otlp.h"
+#include "processor/monitor/ingest/json_cursor.h"
 #include "processor/monitor/ingest/otlp_logs.h"
+#include "processor/monitor/ingest/pushed_metrics.h"
 
-// JSON is translated to protobuf, so that one reader decides what both mean. It follows protobuf's JSON mapping:
-// numbers may be strings, null stands for a missing field, and unknown fields are skipped.
+// This follows protobuf's JSON mapping: numbers may be strings, null stands for a missing field, and unknown fields are
+// skipped.
 namespace weir::processor {
 namespace {
 namespace otlp_json {
@@ -150,13 +155,16 @@ constexpr Field kFields[] = {
 /// `key`: in lowerCamelCase, or with underscores as in the .proto file.
 const Field* find_field(Type message, std::string_view key) {
   std::string name;
-  for (size_t i = 0; i < key.size(); ++i)
-    name += key[i] == '_' && i + 1 < key.size() ? static_cast<char>(key[++i] & ~0x20) : key[i];
+  if (key.contains('_')) {
+    for (size_t i = 0; i < key.size(); ++i)
+      name += key[i] == '_' && i + 1 < key.size() ? static_cast<char>(key[++i] & ~0x20) : key[i];
+    key = name;
+  }
   const Type any = message >= Type::numbers && message <= Type::summaries ? Type::any_data
                    : message >= Type::number && message <= Type::summary  ? Type::any_point
                                                                           : message;
   const Field* found = std::ranges::find_if(
-      kFields, [&](const Field& f) { return (f.in == message || f.in == any) && f.name == name; });
+      kFields, [&](const Field& f) { return (f.in == message || f.in == any) && f.name == key; });
   return found == std::end(kFields) ? nullptr : found;
 }
 
@@ -188,6 +196,18 @@ bool add_hex(uint32_t field, element value, protozero::pbf_writer& out) {
   return true;
 }
 
+/// Protobuf's mapping takes both alphabets of Base64, with or without padding.
+bool add_base64(uint32_t field, element value, protozero::pbf_writer& out) {
+  std::string_view sent;
+  if (value.get(sent)) return false;
+  std::string text(sent), bytes;
+  std::ranges::replace(text, '-', '+');
+  std::ranges::replace(text, '_', '/');
+  if (!decode_base64(text, bytes) && !decode_base64(text.append((4 - text.size() % 4) % 4, '='), bytes)) return false;
+  out.add_bytes(field, bytes);
+  return true;
+}
+
 /// OTLP prescribes a number, but the printers of protobuf write a name such as SEVERITY_NUMBER_ERROR2.
 bool add_severity(uint32_t field, element value, protozero::pbf_writer& out) {
   int64_t number = 0;
@@ -205,7 +225,6 @@ bool add_severity(uint32_t field, element value, protozero::pbf_writer& out) {
 /// False if the value is not of the field's type.
 bool add_scalar(const Field& field, element value, protozero::pbf_writer& out) {
   std::string_view text;
-  std::string bytes;
   bool flag = false;
   int64_t integer = 0;
   uint64_t natural = 0;
@@ -215,7 +234,7 @@ bool add_scalar(const Field& field, element value, protozero::pbf_writer& out) {
     case Type::string:
       return !value.get(text) && (out.add_string(n, text.data(), text.size()), true);
     case Type::bytes:
-      return !value.get(text) && decode_base64(text, bytes) && (out.add_bytes(n, bytes), true);
+      return add_base64(n, value, out);
     case Type::hex:
       return add_hex(n, value, out);
     case Type::severity:
@@ -246,6 +265,31 @@ Error wrong_value(std::string_view name) {
   return Error(ErrorCode::malformed, "otlp", "`" + std::string(name) + "` has a value of the wrong type");
 }
 
+/// An AnyValue with the text of any JSON.
+std::string as_text_value(element value) {
+  std::string bytes;
+  std::string_view text;
+  protozero::pbf_writer(bytes).add_string(1, value.get(text) ? simdjson::minify(value) : std::string(text));
+  return bytes;
+}
+
+/// Keeps a field of a log record that cannot be read, as an attribute of the same name.
+void add_as_attribute(std::string_view name, element value, protozero::pbf_writer& record) {
+  protozero::pbf_writer attribute(record, 6);
+  attribute.add_string(1, name.data(), name.size());
+  attribute.add_message(2, as_text_value(value));
+}
+
+Result<std::string> translate(element json, const Field& message);
+
+Status add_field(const Field& field, element value, protozero::pbf_writer& out) {
+  if (field.type < Type::request) return add_scalar(field, value, out) ? Status() : wrong_value(field.name);
+  const Result<std::string> inner = translate(value, field);
+  if (!inner && field.type != Type::any_value) return inner.error();
+  out.add_message(field.number, inner ? *inner : as_text_value(value));
+  return {};
+}
+
 Result<std::string> translate(element json, const Field& message) {
   simdjson::dom::object object;
   if (json.get(object)) return wrong_value(message.name);
@@ -255,11 +299,14 @@ Result<std::string> translate(element json, const Field& message) {
     const Field* field = find_field(message.type, key);
     if (!field || value.is_null()) continue;
     const auto add = [&](element one) -> Status {
-      if (field->type < Type::request) return add_scalar(*field, one, out) ? Status() : wrong_value(field->name);
-      TRY_ASSIGN(const std::string inner, translate(one, *field));
-      return out.add_message(field->number, inner), Status();
+      Status added = add_field(*field, one, out);
+      if (added) return {};
+      if (message.type == Type::log_record) return add_as_attribute(field->name, one, out), Status();
+      if (message.type != Type::any_value || one.is_object()) return added;
+      bytes += as_text_value(one);
+      return {};
     };
-    if (simdjson::dom::array many; !value.get(many)) {
+    if (simdjson::dom::array many; field->type != Type::any_value && !value.get(many)) {
       for (const element one : many) TRY(add(one));
     } else {
       TRY(add(value));
@@ -268,26 +315,115 @@ Result<std::string> translate(element json, const Field& message) {
   return bytes;
 }
 
-Result<std::string> translate_request(std::string_view request, Type type) {
-  constexpr size_t kDepthMax = 64;
-  simdjson::dom::parser parser;
-  element root;
-  auto error = parser.allocate(std::max<size_t>(request.size(), 32), kDepthMax);
-  if (!error) error = parser.parse(request.data(), request.size()).get(root);
-  if (error) return Error(ErrorCode::malformed, "otlp", simdjson::error_message(error));
-  return translate(root, {type, "request", 0, type});
+/// Whether a message holds records or points.
+bool is_envelope(Type type) {
+  return type == Type::resource_logs || type == Type::scope_logs || type == Type::resource_metrics ||
+         (type >= Type::scope_metrics && type <= Type::summaries);
 }
+
+bool is_record(Type type) { return type == Type::log_record || (type >= Type::number && type <= Type::summary); }
+
+/// Walks through the envelopes of a request, and parses each of their parts by itself.
+class Translator {
+ public:
+  Translator(std::string_view request, size_t part_bytes_max) : in_(request), part_bytes_max_(part_bytes_max) {}
+
+  Result<TranslatedOtlp> run(Type type) {
+    const size_t size = in_.rest().size();
+    Envelope request;
+    const bool whole = read_members(type, request) && in_.rest().empty();
+    if (out_.refused > PushedMetrics::kMalformedMax)
+      return Error(ErrorCode::message_too_large, "otlp", "too many records are malformed; correct them: " + out_.why);
+    if (!whole) {
+      return Error(ErrorCode::malformed, "otlp",
+                   fmt::format("the body is not a valid JSON object, near byte {}", size - in_.rest().size()));
+    }
+    out_.protobuf = std::move(request.bytes);
+    return std::move(out_);
+  }
+
+ private:
+  struct Envelope {
+    std::string bytes;
+    size_t records = 0;
+    Status fault;  // in what its records have in common
+  };
+
+  /// These return false if the request cannot be read any further.
+  bool read_members(Type type, Envelope& out) {
+    return in_.members([&](std::string_view key) {
+      const Field* field = find_field(type, key);
+      if (!field || in_.rest().starts_with("null")) return !in_.value().empty();
+      const auto read_one = [&] {
+        const bool read = is_envelope(field->type) && in_.rest().starts_with('{') ? read_envelope(*field, out)
+                                                                                  : read_part(*field, out);
+        return read && out_.refused <= PushedMetrics::kMalformedMax;
+      };
+      return in_.rest().starts_with('[') ? in_.elements(read_one) : read_one();
+    });
+  }
+
+  bool read_envelope(const Field& field, Envelope& outer) {
+    Envelope inner;
+    if (!read_members(field.type, inner)) return false;
+    if (!inner.fault) return refuse(inner.records, inner.fault.error()), true;
+    protozero::pbf_writer(outer.bytes).add_message(field.number, inner.bytes);
+    outer.records += inner.records;
+    return true;
+  }
+
+  bool read_part(const Field& field, Envelope& outer) {
+    const std::string_view json = in_.value();
+    if (json.empty()) return false;
+    protozero::pbf_writer out(outer.bytes);
+    const Status added = add_part(field, json, out);
+    if (added)
+      outer.records += is_record(field.type) ? 1 : 0;
+    else if (is_record(field.type) || is_envelope(field.type))
+      refuse(1, added.error());
+    else
+      outer.fault = added;
+    return true;
+  }
+
+  Status add_part(const Field& field, std::string_view json, protozero::pbf_writer& out) {
+    constexpr size_t kDepthMax = 64;
+    const auto fault = [&](const std::string& what) {
+      return Error(ErrorCode::malformed, "otlp", fmt::format("a value of `{}` {}", field.name, what));
+    };
+    if (json.size() > part_bytes_max_) return fault(fmt::format("has more than {} bytes; shorten it", part_bytes_max_));
+    element parsed;
+    auto error = json.size() > parser_.capacity() ? parser_.allocate(json.size() + 4096, kDepthMax) : simdjson::SUCCESS;
+    if (!error) error = parser_.parse(json.data(), json.size()).get(parsed);
+    if (error == simdjson::UTF8_ERROR || error == simdjson::STRING_ERROR) {
+      const std::string mended = with_valid_unicode(json);
+      error = parser_.parse(mended.data(), mended.size()).get(parsed);
+    }
+    if (error == simdjson::MEMALLOC) throw std::bad_alloc();
+    if (error) return fault(std::string("is not valid JSON: ") + simdjson::error_message(error));
+    return add_field(field, parsed, out);
+  }
+
+  void refuse(size_t records, const Error& why) {
+    if (out_.refused == 0) out_.why = why.detail;
+    out_.refused += records;
+  }
+
+  JsonCursor in_;
+  const size_t part_bytes_max_;
+  simdjson::dom::parser parser_;
+  TranslatedOtlp out_;
+};
 
 }  // namespace otlp_json
 }  // namespace
 
-Result<PushedMetrics> parse_otlp_json(std::string_view request) {
-  TRY_ASSIGN(const std::string bytes, otlp_json::translate_request(request, otlp_json::Type::request));
-  return parse_otlp(bytes);
+Result<TranslatedOtlp> otlp_logs_from_json(std::string_view request, size_t part_bytes_max) {
+  return otlp_json::Translator(request, part_bytes_max).run(otlp_json::Type::logs_request);
 }
 
-Result<std::string> otlp_logs_from_json(std::string_view request) {
-  return otlp_json::translate_request(request, otlp_json::Type::logs_request);
+Result<TranslatedOtlp> otlp_metrics_from_json(std::string_view request) {
+  return otlp_json::Translator(request, kOtlpPartBytesMax).run(otlp_json::Type::request);
 }
 
 }  // namespace weir::processor

@@ -22,8 +22,24 @@ namespace otlp_logs {
 /// A record, a scope or a resource may have this many attributes, and a body as many fields.
 constexpr size_t kAttributesMax = 10'000;
 
+/// How many more bytes a record may have.
+class Room {
+ public:
+  explicit Room(size_t bytes) : left_(bytes) {}
+  Status check(size_t bytes) const { return bytes <= left_ ? Status() : log_record_too_large(); }
+  Status take(size_t bytes) {
+    TRY(check(bytes));
+    left_ -= bytes;
+    return {};
+  }
+
+ private:
+  size_t left_;
+};
+
 /// Writes an AnyValue. Bytes become Base64, and the numbers that JSON lacks become texts.
-Status write_value(JsonWriter& out, proto::Reader in, int depth = 0) {
+Status write_value(JsonWriter& out, proto::Reader in, const Room& room, int depth = 0) {
+  TRY(room.check(out.text().size()));
   if (depth > kLogValueDepthMax) {
     return Error(ErrorCode::malformed, "otlp",
                  fmt::format("a value is in more than {} lists or maps; flatten it", kLogValueDepthMax));
@@ -31,8 +47,13 @@ Status write_value(JsonWriter& out, proto::Reader in, int depth = 0) {
   while (in.next()) {
     switch (in.tag_and_type()) {
       case proto::bytes(1):
-        out.value(proto::text(in));
+      case proto::bytes(7): {
+        const bool is_binary = in.tag() == 7;
+        const std::string_view text = proto::text(in);
+        TRY(room.check(text.size()));
+        is_binary ? out.value(base64_of(text)) : out.value(text);
         return {};
+      }
       case proto::varint(2):
         out.value(in.get_uint64() != 0);
         return {};
@@ -48,19 +69,17 @@ Status write_value(JsonWriter& out, proto::Reader in, int depth = 0) {
       case proto::bytes(5):
         out.begin_array();
         for (proto::Reader list = in.get_message(); proto::next(list, 1);)
-          TRY(write_value(out, list.get_message(), depth + 1));
+          TRY(write_value(out, list.get_message(), room, depth + 1));
         out.end_array();
         return {};
       case proto::bytes(6):
         out.begin_object();
         for (proto::Reader map = in.get_message(); proto::next(map, 1);) {
           const auto [key, value] = proto::key_and_value(map.get_message());
-          TRY(write_value(out.key(key), value, depth + 1));
+          TRY(room.check(key.size()));
+          TRY(write_value(out.key(key), value, room, depth + 1));
         }
         out.end_object();
-        return {};
-      case proto::bytes(7):
-        out.value(base64_of(proto::text(in)));
         return {};
       default:
         in.skip();
@@ -70,9 +89,10 @@ Status write_value(JsonWriter& out, proto::Reader in, int depth = 0) {
   return {};
 }
 
-Result<std::string> json_of(proto::Reader value) {
+Result<std::string> json_of(proto::Reader value, Room& room) {
   JsonWriter out;
-  TRY(write_value(out, value));
+  TRY(write_value(out, value, room));
+  TRY(room.take(out.text().size()));
   return out.take();
 }
 
@@ -83,7 +103,7 @@ struct Attribute {
 using Attributes = std::vector<Attribute>;
 
 /// The KeyValues in this field of a message.
-Result<Attributes> attributes_of(proto::Reader in, uint32_t field) {
+Result<Attributes> attributes_of(proto::Reader in, uint32_t field, Room& room) {
   Attributes out;
   while (proto::next(in, field)) {
     if (out.size() == kAttributesMax) {
@@ -91,7 +111,8 @@ Result<Attributes> attributes_of(proto::Reader in, uint32_t field) {
                    fmt::format("there are more than {} attributes; send fewer", kAttributesMax));
     }
     const auto [name, value] = proto::key_and_value(in.get_message());
-    TRY_ASSIGN(std::string json, json_of(value));
+    TRY(room.take(name.size()));
+    TRY_ASSIGN(std::string json, json_of(value, room));
     out.push_back({name, std::move(json)});
   }
   return out;
@@ -106,10 +127,11 @@ std::string_view text_of(proto::Reader in, uint32_t field) { return proto::next(
 
 /// What the records of a scope have in common. It is read once, however many they are.
 struct Origin {
-  std::string service;  // in JSON; empty if the resource names none
-  Attributes resource;
-  std::string_view scope_name;
-  Attributes scope;
+  Room room;              // what they leave to a record
+  std::string service{};  // in JSON; empty if the resource names none
+  Attributes resource{};
+  std::string_view scope_name{};
+  Attributes scope{};
 };
 
 struct Record {
@@ -192,6 +214,14 @@ class FlatObject {
 
 Result<std::string> flat_record(proto::Reader in, const Origin& origin, WallMillis now) {
   const Record record = read_record(in);
+  Room room = origin.room;
+  TRY(room.take(record.severity_text.size() + record.event.size() + record.trace_id.size() + record.span_id.size()));
+  // A map gives fields. Any other body gives a text, so that `message` has one type in all records.
+  Room room_of_body = room;
+  TRY_ASSIGN(const std::string body, json_of(record.body, room_of_body));
+  TRY_ASSIGN(const Attributes fields, attributes_of(part_of(record.body, 6), 1, room));
+  TRY_ASSIGN(const Attributes attributes, attributes_of(in, 6, room));
+
   const uint64_t time_ns = record.time_ns != 0 ? record.time_ns : record.observed_ns;
   const std::string named_level = ascii_lower(record.severity_text);
   const bool has_number = record.severity >= 1 && record.severity <= kLogLevels.size() * kSeveritiesPerLevel;
@@ -201,8 +231,6 @@ Result<std::string> flat_record(proto::Reader in, const Origin& origin, WallMill
   out.add_text("time", rfc3339(time_ns != 0 ? static_cast<int64_t>(time_ns / 1'000'000) : now));
   out.add_text("level", level);
   if (!origin.service.empty()) out.add_json("service", origin.service);
-  // A map gives fields. Any other body gives a text, so that `message` has one type in all records.
-  TRY_ASSIGN(const std::string body, json_of(record.body));
   if (body.starts_with('"'))
     out.add_json("message", body);
   else if (body != "null" && !body.starts_with('{'))
@@ -212,9 +240,6 @@ Result<std::string> flat_record(proto::Reader in, const Origin& origin, WallMill
   out.add_text("trace_id", id_text(record.trace_id));
   out.add_text("span_id", id_text(record.span_id));
   out.add_text("scope", origin.scope_name);
-
-  TRY_ASSIGN(const Attributes fields, attributes_of(part_of(record.body, 6), 1));
-  TRY_ASSIGN(const Attributes attributes, attributes_of(in, 6));
   out.add_all("body", fields);
   out.add_all("attributes", attributes);
   out.add_all("scope", origin.scope);
@@ -222,31 +247,72 @@ Result<std::string> flat_record(proto::Reader in, const Origin& origin, WallMill
   return out.take();
 }
 
-Status read_resource_logs(proto::Reader in, WallMillis now, const TakeLogRecord& take) {
-  Origin origin;
-  TRY_ASSIGN(origin.resource, attributes_of(part_of(in, 1), 1));
-  if (const auto named = std::ranges::find(origin.resource, "service.name", &Attribute::name);
-      named != origin.resource.end()) {
-    origin.service = std::move(named->json);
-    origin.resource.erase(named);
-  }
-  while (proto::next(in, 2)) {
-    proto::Reader scope_logs = in.get_message();
-    const proto::Reader scope = part_of(scope_logs, 1);
-    origin.scope_name = text_of(scope, 1);
-    TRY_ASSIGN(origin.scope, attributes_of(scope, 3));
-    while (proto::next(scope_logs, 2)) TRY(take(flat_record(scope_logs.get_message(), origin, now)));
+Status read_resource(proto::Reader in, Origin& out) {
+  TRY_ASSIGN(out.resource, attributes_of(part_of(in, 1), 1, out.room));
+  if (const auto named = std::ranges::find(out.resource, "service.name", &Attribute::name);
+      named != out.resource.end()) {
+    out.service = std::move(named->json);
+    out.resource.erase(named);
   }
   return {};
 }
 
+Status read_scope(proto::Reader in, Origin& out) {
+  const proto::Reader scope = part_of(in, 1);
+  out.scope_name = text_of(scope, 1);
+  TRY(out.room.take(out.scope_name.size()));
+  TRY_ASSIGN(out.scope, attributes_of(scope, 3, out.room));
+  return {};
+}
+
+/// A fault in a resource or a scope costs only their records.
+class RequestReader {
+ public:
+  RequestReader(WallMillis now, size_t record_bytes_max, const TakeLogRecord& take)
+      : now_(now), room_(record_bytes_max), take_(take) {}
+
+  /// Reads each message in this field. The unreadable rest of one counts as a refused record.
+  template <class Read>
+  Status each(proto::Reader in, uint32_t field, const char* what, const Read& read) {
+    while (proto::next(in, field)) {
+      const Status done = proto::read(in.get_message(), what, read);
+      TRY(done.code() == ErrorCode::malformed ? take_(done.error()) : done);
+    }
+    return {};
+  }
+
+  Status read_resource_logs(proto::Reader in) {
+    Origin origin{room_};
+    const Status of_resource = proto::read(in, "a resource", [&](auto at) { return read_resource(at, origin); });
+    const Room room = origin.room;
+    return each(in, 2, "a scope", [&](proto::Reader scope_logs) {
+      origin.room = room;
+      const auto read = [&](auto at) { return read_scope(at, origin); };
+      const Status common = of_resource ? proto::read(scope_logs, "a scope", read) : of_resource;
+      return each(scope_logs, 2, "a record", [&](proto::Reader record) {
+        return take_(common ? flat_record(record, origin, now_) : common.error());
+      });
+    });
+  }
+
+ private:
+  const WallMillis now_;
+  const Room room_;
+  const TakeLogRecord& take_;
+};
+
 }  // namespace otlp_logs
 }  // namespace
 
-Status read_otlp_logs(std::string_view request, WallMillis now, const TakeLogRecord& take) {
-  return proto::read(request, "otlp", [&](proto::Reader in) -> Status {
-    while (proto::next(in, 1)) TRY(otlp_logs::read_resource_logs(in.get_message(), now, take));
-    return {};
+Error log_record_too_large() {
+  return Error(ErrorCode::invalid_record, "logs",
+               "a record exceeds the topic's max.message.bytes; shorten it, or raise that setting");
+}
+
+Status read_otlp_logs(std::string_view request, WallMillis now, size_t record_bytes_max, const TakeLogRecord& take) {
+  otlp_logs::RequestReader reader(now, record_bytes_max, take);
+  return proto::read_request(request, [&](proto::Reader in) {
+    return reader.each(in, 1, "a resource", [&](proto::Reader one) { return reader.read_resource_logs(one); });
   });
 }
 

@@ -16,14 +16,15 @@ inline constexpr size_t kSeveritiesPerLevel = 4;
 /// How many lists and maps may enclose a value.
 inline constexpr int kLogValueDepthMax = 16;
 
-/// Gets a log record as a JSON object, or else the limit that the record exceeds.
+/// Gets a log record as a JSON object, or else why it is refused.
 using TakeLogRecord = std::function<Status(const Result<std::string>&)>;
 
-/// Calls `take` for each log record of a request in protobuf, until it returns an error. The work grows only with the
-/// request and with what `take` gets, so `take` can limit it. Errors: those of `take`, malformed.
-Status read_otlp_logs(std::string_view request, WallMillis now, const TakeLogRecord& take);
+/// The refusal of a record that its topic cannot take.
+Error log_record_too_large();
 
-/// Translates a request in JSON to protobuf. Errors: malformed.
-Result<std::string> otlp_logs_from_json(std::string_view request);
+/// Calls `take` for each log record of a request in protobuf, until it returns an error. A record is given up as soon
+/// as its texts have more than `record_bytes_max`. The work grows only with the request and with what `take` gets, so
+/// `take` can limit it. Errors: those of `take`; malformed if the bounds of the resources are.
+Status read_otlp_logs(std::string_view request, WallMillis now, size_t record_bytes_max, const TakeLogRecord& take);
 
 }  // namespace weir::processor

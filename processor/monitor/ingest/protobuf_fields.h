@@ -41,14 +41,19 @@ inline std::pair<std::string_view, Reader> key_and_value(Reader in) {
   return out;
 }
 
-/// Calls `read` with a reader of the message. Errors: its own; malformed.
+/// Calls `read` with the reader of a message, which `what` names. Errors: its own; malformed.
 template <class Read>
-Status read(std::string_view message, const char* what, const Read& read) {
+Status read(Reader message, const char* what, const Read& read) {
   try {
-    return read(Reader(message.data(), message.size()));
+    return read(message);
   } catch (const protozero::exception& e) {
-    return Error(ErrorCode::malformed, what, std::string("the request is not valid protobuf: ") + e.what());
+    return Error(ErrorCode::malformed, "protobuf", std::string(what) + " is not valid protobuf: " + e.what());
   }
+}
+
+template <class Read>
+Status read_request(std::string_view request, const Read& read_it) {
+  return read(Reader(request.data(), request.size()), "the request", read_it);
 }
 
 }  // namespace weir::processor::proto

@@ -2,19 +2,25 @@
 
 #include <re2/re2.h>
 
+#include <algorithm>
+#include <map>
+
 #include <fmt/format.h>
 #include <protozero/pbf_writer.hpp>
 
 #include "base/service/request_body.h"
 #include "base/text/characters.h"
+#include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "processor/monitor/ingest/otlp.h"
+#include "processor/monitor/ingest/pushed_records.h"
 #include "processor/monitor/ingest/remote_write.h"
 
 namespace weir::processor::monitor {
 namespace {
 
 constexpr const char *kProtobufType = "application/x-protobuf", *kJsonType = "application/json";
+constexpr const char* kWrittenPrefix = "X-Prometheus-Remote-Write-";
 
 /// OTLP's request may be empty, and may have unknown fields before its one known field.
 bool is_otlp_json(std::string_view json) {
@@ -22,22 +28,12 @@ bool is_otlp_json(std::string_view json) {
   return RE2::PartialMatch(re2::StringPiece(json.data(), json.size()), kOtlp);
 }
 
-Result<PushedMetrics> parse_pushed_records(std::string_view body, WallMillis now) {
-  PushedMetrics out;
-  TRY(parse_metric_records(body, now, [&](MetricRecord record) {
-    out.begin(PushedMetrics::Kind::sample);
-    return out.add(std::move(record));
-  }));
-  return out;
-}
-
 /// Remote write 2.0 requires these in every response.
 service::Reply with_written(service::Reply reply, const PushedMetrics& metrics) {
   using Kind = PushedMetrics::Kind;
   for (const auto& [name, kind] : {std::pair("Samples", Kind::sample), std::pair("Histograms", Kind::histogram),
                                    std::pair("Exemplars", Kind::exemplar)})
-    reply.headers.emplace_back(fmt::format("X-Prometheus-Remote-Write-{}-Written", name),
-                               std::to_string(metrics.taken(kind)));
+    reply.headers.emplace_back(fmt::format("{}{}-Written", kWrittenPrefix, name), std::to_string(metrics.taken(kind)));
   return reply;
 }
 
@@ -59,19 +55,10 @@ std::optional<PushFormat> push_format(const service::Request& request) {
 }
 
 Result<PushedMetrics> decode_push(const service::Request& request, PushFormat& format, WallMillis now) {
-  std::string encoding = request.content_encoding;
-  for (char& c : encoding) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  std::string_view body = request.body;
-  const size_t most = format <= PushFormat::otlp_json ? kJsonBodyMax : kProtobufBodyMax;
   // Prometheus assumes snappy without the header.
-  const bool guess = encoding.empty() && format >= PushFormat::remote_write;
-  Buffer storage;
-  if (guess || (!encoding.empty() && encoding != "identity")) {
-    auto plain = service::decompress_body(guess ? "snappy" : encoding, as_bytes(body), most);
-    // Some senders do not compress an empty request.
-    if (!plain && (plain.code() != ErrorCode::malformed || !(guess || body.empty()))) return plain.error();
-    if (plain) body = as_string((storage = std::move(*plain)).bytes());
-  }
+  TRY_ASSIGN(const service::PlainBody plain, service::plain_body(request, service::kPushedBodyBytesMax,
+                                                                 format >= PushFormat::remote_write ? "snappy" : ""));
+  const std::string_view body = plain.text;
   if (format == PushFormat::records && is_otlp_json(body)) format = PushFormat::otlp_json;
   if (body.empty()) return PushedMetrics();
   switch (format) {
@@ -116,7 +103,7 @@ service::Reply push_reply(PushFormat format, const PushedMetrics& metrics) {
     return with_written(refusal.empty() ? service::Reply{204, "", "text/plain"} : service::error_reply(refused),
                         metrics);
   // OTLP/HTTP, "Partial Success": 200, unless nothing was taken.
-  if (!refusal.empty() && (format == PushFormat::records || metrics.taken() == 0)) return push_reply(format, refused);
+  if (!refusal.empty() && (format == PushFormat::records || metrics.taken() == 0)) return push_error(refused);
   if (format == PushFormat::otlp) return otlp_success(metrics.refused(), refusal);
   JsonWriter json;
   json.begin_object().field("samples", uint64_t{metrics.taken()});
@@ -129,26 +116,38 @@ service::Reply push_reply(PushFormat format, const PushedMetrics& metrics) {
   return reply;
 }
 
-service::Reply push_reply(PushFormat format, const Error& error) {
+service::Reply push_error(const Error& error) {
   service::Reply reply = service::error_reply(error);
-  if (error.code == ErrorCode::unsupported_compression_type) reply.status = 415;
-  if (error.code == ErrorCode::broker_not_available || reply.status == 404) reply.status = 503;  // 404: the topic
-  if (format >= PushFormat::remote_write) return with_written(reply, PushedMetrics());
-  // A google.rpc.Status, whose code is INVALID_ARGUMENT, INTERNAL or UNAVAILABLE.
-  const int32_t code = reply.status < 500 ? 3 : reply.status == 500 ? 13 : 14;
-  const std::string message = error.detail.empty() ? error.message() : error.detail;
-  if (format == PushFormat::otlp) {
-    std::string body;
-    protozero::pbf_writer status(body);
+  if (reply.status == 404) reply.status = 503;  // the topic is not known here yet
+  return reply;
+}
+
+void word_otlp_error(std::string_view content_type, service::Reply& error) {
+  std::map<std::string, std::string> said;
+  const auto read = [&](JsonFields& in) { in.field("error", said); };
+  if (error.status < 400 || !JsonFields::parse(error.body, JsonFields::Check::none, read)) return;
+  // The codes of google.rpc.Status, each for its usual status of HTTP.
+  static const std::map<int, int32_t> kCodes = {{401, 16}, {403, 7}, {404, 5}, {413, 8}, {429, 8}, {500, 13}};
+  const int32_t code = kCodes.contains(error.status) ? kCodes.at(error.status) : error.status < 500 ? 3 : 14;
+  if (content_type.starts_with(kProtobufType)) {
+    error.content_type = kProtobufType;
+    error.body.clear();
+    protozero::pbf_writer status(error.body);
     status.add_int32(1, code);
-    status.add_string(2, message);
-    return {reply.status, body, kProtobufType};
+    status.add_string(2, said["message"]);
+    return;
   }
-  // It is Weir's error as well: of a body that cannot be read, nobody knows which JSON it was meant to be.
+  // It stays Weir's error as well: nobody knows which JSON a body that cannot be read was meant to be.
   JsonWriter json;
-  json.begin_object().key("error").begin_object().field("code", error_name(error.code)).field("message", message);
-  json.end_object().field("code", code).field("message", message).end_object();
-  return {reply.status, json.take() + '\n', kJsonType};
+  json.begin_object().key("error").begin_object();
+  for (const auto& [name, text] : said) json.field(name, text);
+  error.body = json.end_object().field("code", code).field("message", said["message"]).end_object().take() + '\n';
+  error.content_type = kJsonType;
+}
+
+void word_remote_write_error(std::string_view /*content_type*/, service::Reply& error) {
+  const auto is_count = [](const auto& header) { return header.first.starts_with(kWrittenPrefix); };
+  if (std::ranges::none_of(error.headers, is_count)) error = with_written(std::move(error), PushedMetrics());
 }
 
 }  // namespace weir::processor::monitor

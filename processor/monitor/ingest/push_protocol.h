@@ -9,9 +9,6 @@
 /// How the protocols that push metrics name their formats, and which responses they prescribe.
 namespace weir::processor::monitor {
 
-/// The limits of a body once it is decompressed. The parser of JSON needs several times as much.
-inline constexpr size_t kProtobufBodyMax = 32 << 20, kJsonBodyMax = 8 << 20;
-
 enum class PushFormat : uint8_t { records, otlp_json, otlp, remote_write, remote_write_2 };
 
 /// Tells the format by path and Content-Type, or returns nothing. Only decode_push() recognizes OTLP's JSON at the path
@@ -26,8 +23,10 @@ Result<PushedMetrics> decode_push(const service::Request& request, PushFormat& f
 service::Reply otlp_success(size_t refused, const std::string& refusal);
 /// The response once the points that are not refused are stored.
 service::Reply push_reply(PushFormat format, const PushedMetrics& metrics);
-/// The response if the request has failed as a whole.
-service::Reply push_reply(PushFormat format, const Error& error);
+/// The response if the request has failed as a whole. Its route then words it with one of the next two.
+service::Reply push_error(const Error& error);
+void word_otlp_error(std::string_view content_type, service::Reply& error);
+void word_remote_write_error(std::string_view content_type, service::Reply& error);
 /// "2 of 5 samples were refused: …". Precondition: something is refused.
 std::string push_refusal(PushFormat format, const PushedMetrics& metrics);
 

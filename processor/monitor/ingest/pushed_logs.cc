@@ -6,8 +6,10 @@
 #include <re2/re2.h>
 
 #include "base/service/request_body.h"
+#include "base/text/counts.h"
 #include "base/text/json_writer.h"
 #include "base/wire/record_batch.h"
+#include "processor/monitor/ingest/otlp_json.h"
 #include "processor/monitor/ingest/otlp_logs.h"
 
 namespace weir::processor::monitor {
@@ -27,24 +29,33 @@ Error too_many_logs(const std::string& size) {
 /// Packs the records of one request into batches, within the limits.
 class LogPacker {
  public:
-  LogPacker(size_t sent_bytes, size_t batch_bytes_max, WallMillis now)
-      : stored_bytes_max_(PushedLogs::kStoredBytesFree + PushedLogs::kStoredPerSentByte * sent_bytes),
+  LogPacker(size_t sent_bytes, size_t plain_bytes, size_t batch_bytes_max, WallMillis now)
+      : json_bytes_max_(PushedLogs::kJsonBytesFree + PushedLogs::kJsonPerBodyByte * plain_bytes),
+        stored_bytes_max_(PushedLogs::kStoredBytesFree + PushedLogs::kStoredPerSentByte * sent_bytes),
         batch_bytes_max_(batch_bytes_max),
         now_(now) {}
 
   Status add(const Result<std::string>& read) {
+    if (logs_.taken + logs_.refused >= PushedLogs::kRecordsMax) {
+      return Error(ErrorCode::message_too_large, "logs",
+                   "the request has more than " + grouped(PushedLogs::kRecordsMax) + " records; send fewer at a time");
+    }
     if (!read) return refuse(read.error().detail);
     const std::string& record = *read;
     // A refused record counts too, because it was made.
     json_bytes_ += record.size();
-    if (json_bytes_ > PushedLogs::kJsonBytesMax)
-      return too_many_logs(fmt::format("{} MiB", PushedLogs::kJsonBytesMax >> 20));
+    if (json_bytes_ > json_bytes_max_) return too_many_logs(fmt::format("{} MiB", json_bytes_max_ >> 20));
     const size_t bytes = record.size() + kLogFramingBytes;
-    if (wire::kBatchHeaderBytes + bytes > batch_bytes_max_)
-      return refuse("a record exceeds the topic's max.message.bytes; shorten it, or raise that setting");
+    if (wire::kBatchHeaderBytes + bytes > batch_bytes_max_) return refuse(log_record_too_large().detail);
     if (open_.size_in_bytes() + bytes > std::min(kLogBatchBytes, batch_bytes_max_)) TRY(close());
     open_.append(now_, std::nullopt, as_bytes(record));
     ++logs_.taken;
+    return {};
+  }
+
+  Status refuse(std::string_view why, size_t records = 1) {
+    if (logs_.refused == 0) logs_.why = why;
+    logs_.refused += records;
     return {};
   }
 
@@ -58,11 +69,6 @@ class LogPacker {
     return wire::RecordBatchBuilder({.compression = wire::Compression::zstd});
   }
 
-  Status refuse(std::string_view why) {
-    if (logs_.refused++ == 0) logs_.why = why;
-    return {};
-  }
-
   Status close() {
     if (open_.empty()) return {};
     logs_.stored_bytes += logs_.batches.emplace_back(open_.build()).size();
@@ -71,7 +77,7 @@ class LogPacker {
     return too_many_logs(fmt::format("{} times the bytes of the request", PushedLogs::kStoredPerSentByte));
   }
 
-  const size_t stored_bytes_max_, batch_bytes_max_;
+  const size_t json_bytes_max_, stored_bytes_max_, batch_bytes_max_;
   const WallMillis now_;
   wire::RecordBatchBuilder open_ = empty_batch();
   size_t json_bytes_ = 0;
@@ -85,22 +91,23 @@ PushFormat PushedLogs::format_of(const service::Request& request) {
 }
 
 Result<PushedLogs> PushedLogs::decode(const service::Request& request, size_t batch_bytes_max, WallMillis now) {
-  const bool is_json = format_of(request) == PushFormat::otlp_json;
-  TRY_ASSIGN(const Buffer plain, service::plain_body(request, is_json ? kJsonBodyMax : kProtobufBodyMax));
-  std::string_view body = as_string(plain.bytes());
-  std::string translated;
-  if (is_json && !body.empty()) {
-    TRY_ASSIGN(translated, otlp_logs_from_json(body));
+  TRY_ASSIGN(const service::PlainBody plain, service::plain_body(request, service::kPushedBodyBytesMax));
+  std::string_view body = plain.text;
+  LogPacker packer(request.body.size(), body.size(), batch_bytes_max, now);
+  TranslatedOtlp translated;
+  if (format_of(request) == PushFormat::otlp_json && !body.empty()) {
+    TRY_ASSIGN(translated, otlp_logs_from_json(body, std::max(kOtlpPartBytesMax, 2 * batch_bytes_max)));
     // Unknown fields are skipped, so any other JSON would be acknowledged and lost.
     static const RE2 kEmptyRequest(R"(^[^"]*$|"resource(L|_l)ogs"\s*:)", RE2::Latin1);
-    if (translated.empty() && !RE2::PartialMatch(re2::StringPiece(body.data(), body.size()), kEmptyRequest)) {
+    if (translated.protobuf.empty() && !RE2::PartialMatch(re2::StringPiece(body.data(), body.size()), kEmptyRequest)) {
       return Error(ErrorCode::malformed, "logs",
                    "the body has no `resourceLogs` of OTLP; send other logs as lines to /v1/topics/NAME/records");
     }
-    body = translated;
+    TRY(packer.refuse(translated.why, translated.refused));
+    body = translated.protobuf;
   }
-  LogPacker packer(request.body.size(), batch_bytes_max, now);
-  TRY(read_otlp_logs(body, now, [&](const Result<std::string>& record) { return packer.add(record); }));
+  TRY(read_otlp_logs(body, now, batch_bytes_max,
+                     [&](const Result<std::string>& record) { return packer.add(record); }));
   return packer.finish();
 }
 
@@ -109,7 +116,7 @@ service::Reply PushedLogs::reply(PushFormat format) const {
                                   ? ""
                                   : fmt::format("{} of {} log records were refused: {}", refused, refused + taken, why);
   // OTLP/HTTP, "Partial Success": 200, unless nothing was taken.
-  if (refused > 0 && taken == 0) return push_reply(format, Error(ErrorCode::invalid_request, "logs", refusal));
+  if (refused > 0 && taken == 0) return push_error(Error(ErrorCode::invalid_request, "logs", refusal));
   if (format == PushFormat::otlp) return otlp_success(refused, refusal);
   JsonWriter json;
   json.begin_object();

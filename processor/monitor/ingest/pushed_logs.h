@@ -11,11 +11,13 @@ namespace weir::processor::monitor {
 struct PushedLogs {
   /// Each record repeats its resource, so a small request can make much. These limit the JSON of all its records, and
   /// their compressed batches. The second keeps what is stored close to what the sender's quota is charged.
-  static constexpr size_t kJsonBytesMax = 32 << 20;
+  static constexpr size_t kJsonPerBodyByte = 4, kJsonBytesFree = 32 << 20;
   static constexpr size_t kStoredPerSentByte = 16, kStoredBytesFree = 64 << 10;
+  /// This limits the time that a request of tiny records takes.
+  static constexpr size_t kRecordsMax = 2'000'000;
 
-  /// `batch_bytes_max` is the topic's limit. A record beyond a limit is refused, and the others are taken. Errors:
-  /// malformed, message_too_large, unsupported_compression_type.
+  /// `batch_bytes_max` is the topic's limit. A record that is malformed or beyond a limit is refused, and the others
+  /// are taken. Errors: malformed, message_too_large, unsupported_compression_type.
   static Result<PushedLogs> decode(const service::Request& request, size_t batch_bytes_max, WallMillis now);
   /// PushFormat::otlp or PushFormat::otlp_json.
   static PushFormat format_of(const service::Request& request);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/util/memory_account.h"
 #include "processor/monitor/ingest/sample_store.h"
 
 namespace weir::processor {
@@ -16,7 +17,8 @@ Error PushedMetrics::too_large() {
 
 Status PushedMetrics::add(MetricRecord record) {
   bytes_ += memory_bytes(record);  // also if it is refused: making it took as long
-  if (bytes_ > kBytesMax) return too_large();
+  if (bytes_ > bytes_max_) return too_large();
+  await_memory(0);  // labels are too small for the allocator to ask
   if (const char* why = refuse_record(record)) {
     refuse(why);
   } else if (!SeriesStore::accepts(record.labels)) {
@@ -26,6 +28,18 @@ Status PushedMetrics::add(MetricRecord record) {
     point_of_.push_back(static_cast<uint32_t>(points_.size() - 1));
   }
   return {};
+}
+
+Status PushedMetrics::refuse_if_malformed(const Status& read) {
+  if (read.code() != ErrorCode::malformed) return read;
+  refuse(read.error().detail);
+  if (++malformed_ <= kMalformedMax) return {};
+  return Error(ErrorCode::message_too_large, "metrics", "too many samples are malformed; correct them: " + why_);
+}
+
+Status PushedMetrics::refuse_rest_if_malformed(const Status& read) {
+  if (read.code() == ErrorCode::malformed) begin(Kind::sample);
+  return refuse_if_malformed(read);
 }
 
 void PushedMetrics::refuse_point(size_t point, std::string_view why) {

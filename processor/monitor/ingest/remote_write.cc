@@ -123,7 +123,8 @@ Status add_native_histogram(proto::Reader in, MetricRecord series, PushedMetrics
       default:
         in.skip();
     }
-    if (side.too_many()) return PushedMetrics::too_large();
+    if (side.too_many())
+      return Error(ErrorCode::malformed, "remote write", "a histogram has more than 65,536 buckets; lower its schema");
   }
   bool fits = false;
   if (schema == kCustomBoundsSchema) {
@@ -166,14 +167,12 @@ Status add_points(proto::Reader in, SeriesFields fields, MetricRecord series, Pu
     }
     const proto::Reader point = in.get_message();
     out.begin(histogram ? Kind::histogram : Kind::sample);
-    if (twice) {
-      out.refuse("a series has two labels with the same name");
-    } else if (histogram) {
-      TRY(add_native_histogram(point, series, out));
-    } else {
-      series.sample = read_remote_sample(point);
-      TRY(out.add(series));
-    }
+    TRY(out.refuse_if_malformed(proto::read(point, "a sample", [&](proto::Reader one) -> Status {
+      if (twice) return out.refuse("a series has two labels with the same name"), Status();
+      if (histogram) return add_native_histogram(one, series, out);
+      series.sample = read_remote_sample(one);
+      return out.add(series);
+    })));
   }
   return {};
 }
@@ -194,8 +193,8 @@ Labels labels_of_series(proto::Reader in) {
   return labels;
 }
 
-/// The labels and the type of a TimeSeries of version 2.0. `copied`: bytes of symbols so far.
-Result<MetricRecord> head_of_series(proto::Reader in, const std::vector<std::string_view>& symbols, size_t& copied) {
+/// The labels and the type of a TimeSeries of version 2.0. `left`: how many more bytes of symbols may be copied.
+Result<MetricRecord> head_of_series(proto::Reader in, const std::vector<std::string_view>& symbols, size_t& left) {
   constexpr std::array kTypes = {"", "counter", "gauge", "histogram", "", "summary"};  // Metadata.MetricType
   MetricRecord series;
   std::vector<uint32_t> references;  // name, value, name, value …
@@ -219,8 +218,8 @@ Result<MetricRecord> head_of_series(proto::Reader in, const std::vector<std::str
     if (symbol >= symbols.size())
       return Error(ErrorCode::malformed, "remote write", "a label refers to an unknown symbol");
     // Many labels may refer to the same long symbol.
-    copied += symbols[symbol].size();
-    if (copied > PushedMetrics::kBytesMax) return PushedMetrics::too_large();
+    if (symbols[symbol].size() > left) return PushedMetrics::too_large();
+    left -= symbols[symbol].size();
   }
   for (size_t i = 0; i < references.size(); i += 2)
     series.labels.push_back({std::string(symbols[references[i]]), std::string(symbols[references[i + 1]])});
@@ -230,22 +229,22 @@ Result<MetricRecord> head_of_series(proto::Reader in, const std::vector<std::str
 }  // namespace
 
 Result<PushedMetrics> parse_remote_write(std::string_view request) {
-  PushedMetrics out;
-  TRY(proto::read(request, "remote write", [&](proto::Reader in) -> Status {
+  PushedMetrics out(request.size());
+  TRY(proto::read_request(request, [&](proto::Reader in) -> Status {
     if (proto::Reader second = in; proto::next(second, 5))  // or all of it would be skipped
       return Error(ErrorCode::malformed, "remote write", "the body has version 2.0, but Content-Type does not name it");
-    while (proto::next(in, 1)) {
-      const proto::Reader series = in.get_message();
-      TRY(add_points(series, {4, 0}, {labels_of_series(series), {}, ""}, out));
-    }
+    const auto add = [&](proto::Reader series) {
+      return add_points(series, {4, 0}, {labels_of_series(series), {}, ""}, out);
+    };
+    while (proto::next(in, 1)) TRY(out.refuse_rest_if_malformed(proto::read(in.get_message(), "a series", add)));
     return {};
   }));
   return out;
 }
 
 Result<PushedMetrics> parse_remote_write_2(std::string_view request) {
-  PushedMetrics out;
-  TRY(proto::read(request, "remote write", [&](proto::Reader in) -> Status {
+  PushedMetrics out(request.size());
+  TRY(proto::read_request(request, [&](proto::Reader in) -> Status {
     if (proto::Reader first = in; proto::next(first, 1))  // the field is reserved so that this can be told
       return Error(ErrorCode::malformed, "remote write", "Content-Type names version 2.0, but the body has 1.0");
     std::vector<std::string_view> symbols;
@@ -253,11 +252,12 @@ Result<PushedMetrics> parse_remote_write_2(std::string_view request) {
       if (symbols.size() == kSymbolsMax) return PushedMetrics::too_large();
       symbols.push_back(proto::text(all));
     }
-    for (size_t copied = 0; proto::next(in, 5);) {
-      const proto::Reader series = in.get_message();
-      TRY_ASSIGN(MetricRecord head, head_of_series(series, symbols, copied));
-      TRY(add_points(series, {3, 4}, std::move(head), out));
-    }
+    size_t left = out.bytes_max();
+    const auto add = [&](proto::Reader series) -> Status {
+      TRY_ASSIGN(MetricRecord head, head_of_series(series, symbols, left));
+      return add_points(series, {3, 4}, std::move(head), out);
+    };
+    while (proto::next(in, 5)) TRY(out.refuse_rest_if_malformed(proto::read(in.get_message(), "a series", add)));
     return {};
   }));
   return out;

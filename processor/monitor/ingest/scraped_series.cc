@@ -5,11 +5,14 @@
 
 #include <fmt/format.h>
 
+#include "base/util/memory_account.h"
 #include "base/wire/compress.h"
 #include "processor/monitor/ingest/pushed_metrics.h"
 
 namespace weir::processor {
 namespace {
+
+constexpr size_t kSeriesOfScrape = 5;  // `up` and the like
 
 /// Without `honor`, a label of the page that the target has too becomes exported_NAME.
 void add_target_labels(const Labels& target, bool honor, Labels& labels) {
@@ -67,9 +70,9 @@ void ScrapedPage::read(const ScrapeTarget& target, const Result<HttpReply>& repl
                             : reply->content_type.starts_with("text/plain")                 ? PageFormat::prometheus
                                                                                             : job.fallback;
   const auto failure = [](std::string why) { return Error(ErrorCode::limit_reached, "scrape", std::move(why)); };
-  size_t bytes = 0;
   const Status read = read_exposition(*text, format, time_ms, [&](MetricRecord r, bool has_time) -> Status {
     ++scraped;
+    await_memory(0);  // labels are too small for the allocator to ask
     if (!job.honor_timestamps) r.sample.time_ms = time_ms;
     add_target_labels(target.labels, job.honor_labels, r.labels);
     if (!relabel(job.metric_rules, r.labels) || r.labels.empty()) return {};
@@ -95,6 +98,7 @@ ScrapedSeries::Records ScrapedSeries::update(const ScrapeTarget& target, Scraped
   size_t added = 0, left_out = 0, doubled = 0;
   const bool up = page.error.empty();
   if (!up) page.lines.clear();
+  out.records.reserve(page.lines.size() + kSeriesOfScrape);
   for (auto& [record, has_time] : page.lines) {
     const auto leave_out = [&, &labels = record.labels](const std::string& why) {
       if (left_out++ == 0) out.warning = fmt::format("{}. The first is of {}", why, metric_name(labels).substr(0, 100));
@@ -134,6 +138,11 @@ ScrapedSeries::Records ScrapedSeries::update(const ScrapeTarget& target, Scraped
   report("scrape_series_added", static_cast<double>(added));
   end_missing(page.time_ms, up, out.records);
   return out;
+}
+
+size_t ScrapedSeries::bytes_to_update(const ScrapedPage& page) const {
+  const size_t lines = page.lines.size(), added = lines - std::min(lines, seen_.size());
+  return lines * sizeof(MetricRecord) + (added > 0 ? page.bytes / lines * added : 0);
 }
 
 std::vector<MetricRecord> ScrapedSeries::end(int64_t now_ms) {

@@ -20,6 +20,7 @@ struct ScrapedPage {
   std::string error{};        // why it has failed; then the lines do not count
   std::vector<Line> lines{};  // with the labels of the target, and relabeled
   size_t scraped = 0, after_relabeling = 0;
+  size_t bytes = 0;  // the memory of the lines
 
   /// Sets all but the first two fields.
   void read(const ScrapeTarget& target, const Result<HttpReply>& reply);
@@ -37,6 +38,8 @@ class ScrapedSeries {
   Records update(const ScrapeTarget& target, ScrapedPage page, const SampleStore::Judge& judge);
   /// The ends of all series, for a target that is removed.
   std::vector<MetricRecord> end(int64_t now_ms);
+  /// About how much memory update() needs besides the page.
+  size_t bytes_to_update(const ScrapedPage& page) const;
 
  private:
   struct Seen {

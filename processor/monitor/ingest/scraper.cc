@@ -5,6 +5,7 @@
 
 #include "base/service/fault_scope.h"
 #include "base/service/first_findings.h"
+#include "base/service/memory_credit.h"
 #include "base/text/counts.h"
 #include "base/text/json_text.h"
 #include "base/text/printable.h"
@@ -36,6 +37,8 @@ struct Scrape : std::enable_shared_from_this<Scrape> {
   std::shared_ptr<const ScrapeTarget> target;
   std::shared_ptr<service::FaultScope> subject;
   std::shared_ptr<ScrapedSeries> series;
+  std::shared_ptr<service::MemoryCredit> credit;
+  Status body_taken;                                // belongs to the transfer until its reply comes
   std::shared_ptr<const std::atomic<bool>> wanted;  // false once the target is removed or the scraper has stopped
   SampleStore::Judge judge;
   size_t partitions = 0;
@@ -47,6 +50,10 @@ struct Scrape : std::enable_shared_from_this<Scrape> {
     if (!page.error.empty()) return fail(page.error);
     const Status sent = contain("scrape", [&]() -> Status {
       TRY_ASSIGN(HttpRequest request, target->request());
+      request.has_room = [self = shared_from_this()](size_t bytes) {
+        self->body_taken = self->credit->take_body(bytes);
+        return self->body_taken.ok();
+      };
       fetch(std::move(request), [self = shared_from_this(), began = parser->now()](Result<HttpReply> reply) {
         self->parser->post([self, began, reply = std::move(reply)] {
           self->page.seconds = std::chrono::duration<double>(self->parser->now() - began).count();
@@ -60,12 +67,25 @@ struct Scrape : std::enable_shared_from_this<Scrape> {
 
   void read(const Result<HttpReply>& reply) {
     if (!*wanted) return;
+    Status has_room = body_taken;
     const Status read = subject->attempt([&] {
       ScrapedPage whole = page;
-      whole.read(*target, reply);
-      end(std::move(whole));
+      const auto parse = [&] {
+        whole.read(*target, reply);
+        // The update must not end halfway, so its memory is asked for ahead.
+        await_memory(series->bytes_to_update(whole));
+      };
+      if (has_room) has_room = credit->spend(parse);
+      if (has_room) end(std::move(whole));
     });
-    if (!read) fail(read.error().detail);
+    credit.reset();
+    if (!read) return fail(read.error().detail);
+    if (!has_room) {
+      fail(fmt::format("{}; raise weir.memory.bytes, or drop samples with metric_relabel_configs",
+                       has_room.code() == ErrorCode::message_too_large
+                           ? "the page needs more memory than the node allows one scrape"
+                           : "the node has no memory to spare for the page now"));
+    }
   }
 
   /// Not the subject's work: a paused target gets its `up`, too.
@@ -183,6 +203,7 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
                                              alive ? paused.pause(url, why, [done](const Status&) { done(); }) : done();
                                            });
     s->series = series_;
+    s->credit = std::make_shared<service::MemoryCredit>(scraper_.node_.memory.shared_from_this(), "scrapes");
     s->wanted = wanted_;
     s->judge = scraper_.options_.judge;
     s->partitions = topic->partitions;

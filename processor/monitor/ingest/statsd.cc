@@ -11,6 +11,7 @@
 #include <optional>
 #include <utility>
 
+#include "processor/monitor/ingest/pushed_metrics.h"
 #include "processor/monitor/series/series_store.h"
 
 namespace weir::processor {
@@ -71,6 +72,13 @@ void StatsdSeries::add(std::string_view packet) {
   }
 }
 
+/// A flush makes each record once, and the list of known series keeps its labels, too.
+size_t StatsdSeries::bytes_of(const Labels& labels, Kind kind) {
+  constexpr size_t kSetBytes = 4096;
+  const size_t records = kind == Kind::timer ? 2 + kQuantiles.size() : 1;
+  return (1 + 2 * records) * memory_bytes({labels, {}, ""}) + sizeof(Series) + (kind == Kind::set ? kSetBytes : 0);
+}
+
 /// NAME:VALUE[:VALUE…]|TYPE[|@RATE][|#TAG:VALUE,…]
 bool StatsdSeries::add_line(std::string_view line) {
   const std::string_view text = line;
@@ -101,11 +109,15 @@ bool StatsdSeries::add_line(std::string_view line) {
   normalize(labels);
   auto found = series_.find(labels);
   if (found == series_.end()) {
-    needs_room_ |= series_.size() >= kSeriesMax;
-    if (series_.size() >= kSeriesMax || !SeriesStore::accepts(labels)) return false;
+    // A quarter is left to the values of timers.
+    const size_t bytes = bytes_ + bytes_of(labels, *kind);
+    const bool is_full = series_.size() >= kSeriesMax || bytes > bytes_max_ / 4 * 3;
+    needs_room_ |= is_full;
+    if (is_full || !SeriesStore::accepts(labels)) return false;
     if (std::string_view first = values; *kind != Kind::set && !number(take_field(first, ':'))) return false;
     found = series_.try_emplace(std::move(labels)).first;
     found->second.kind = *kind;
+    bytes_ = bytes;
   }
   if (found->second.kind != *kind) return false;
   found->second.idle_flushes = 0;
@@ -134,9 +146,11 @@ bool StatsdSeries::add_value(Series& s, std::string_view text, double rate, bool
   s.count += 1 / rate;
   // Reservoir sampling. The hash of a counter is as good as a random number here.
   const uint64_t seen = s.values_seen++;
-  if (s.values.size() < kValuesMax) {
+  const bool has_room = s.values.empty() || (seen == s.values.size() && bytes_ + value_bytes_ < bytes_max_);
+  if (s.values.size() < kValuesMax && has_room) {
     s.values.push_back(*value);
-  } else if (const uint64_t at = XXH3_64bits(&seen, sizeof seen) % (seen + 1); at < kValuesMax) {
+    value_bytes_ += 2 * sizeof(double);  // a vector doubles
+  } else if (const uint64_t at = XXH3_64bits(&seen, sizeof seen) % (seen + 1); at < s.values.size()) {
     s.values[at] = *value;
   }
   return true;
@@ -148,8 +162,11 @@ std::vector<MetricRecord> StatsdSeries::flush(int64_t now_ms) {
     Series& s = at->second;
     const bool idle = s.idle_flushes == kIdleFlushesMax;
     s.idle_flushes += idle ? 0 : 1;
-    at = !idle || (s.kind == Kind::gauge && keep_gauges) ? std::next(at) : series_.erase(at);
+    const bool stays = !idle || (s.kind == Kind::gauge && keep_gauges);
+    if (!stays) bytes_ -= bytes_of(at->first, s.kind);
+    at = stays ? std::next(at) : series_.erase(at);
   }
+  value_bytes_ = 0;
   std::vector<MetricRecord> out;
   auto add = [&](Labels of, double value, const char* type) { out.push_back({std::move(of), {now_ms, value}, type}); };
   for (auto& [labels, s] : series_) {
@@ -168,7 +185,7 @@ std::vector<MetricRecord> StatsdSeries::flush(int64_t now_ms) {
       normalize(of);
       add(std::move(of), s.values[rank - 1], "summary");
     }
-    s.values.clear();
+    s.values = std::vector<double>();
     s.values_seen = 0;
   }
   return out;

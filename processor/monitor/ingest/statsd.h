@@ -20,12 +20,15 @@ class StatsdSeries {
   /// A series without new values is dropped after this many flushes; a gauge only when the room is needed.
   static constexpr int kIdleFlushesMax = 60;
 
+  /// Limits the memory of the series, with the records that a flush makes of them. Beyond it, new series are refused,
+  /// and timers keep a smaller sample.
+  void set_bytes_max(size_t bytes) { bytes_max_ = bytes; }
   /// Takes the lines of one packet.
   void add(std::string_view packet);
   /// The present value of every series.
   std::vector<MetricRecord> flush(int64_t now_ms);
 
-  /// Lines that are malformed, have another type than their series, or would exceed kSeriesMax.
+  /// Lines that are malformed, have another type than their series, or find no room for a new one.
   uint64_t refused() const { return refused_; }
   /// The beginning of the last of them.
   const std::string& last_refused() const { return last_refused_; }
@@ -44,9 +47,11 @@ class StatsdSeries {
     bool has_risen = false;   // a gauge, by a value with `+`
   };
   bool add_line(std::string_view line);
-  static bool add_value(Series& series, std::string_view value, double rate, bool dogstatsd);
+  static size_t bytes_of(const Labels& labels, Kind kind);
+  bool add_value(Series& series, std::string_view value, double rate, bool dogstatsd);
 
   std::map<Labels, Series> series_;
+  size_t bytes_ = 0, value_bytes_ = 0, bytes_max_ = SIZE_MAX;
   uint64_t refused_ = 0;
   std::string last_refused_;
   bool needs_room_ = false;

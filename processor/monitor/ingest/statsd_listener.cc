@@ -67,7 +67,8 @@ StatsdListener::StatsdListener(int socket, int stop, service::Node& node, Durati
       stop_(stop),
       write_(std::move(write)),
       thread_([this, subject = service::FaultScope::make(node.runtime, "metrics statsd"), id = node.node_id(),
-               interval] { run(*subject, id, interval / std::chrono::milliseconds(1)); }) {}
+               &memory = node.memory,
+               interval] { run(*subject, memory, id, interval / std::chrono::milliseconds(1)); }) {}
 
 StatsdListener::~StatsdListener() {
   ::eventfd_write(stop_, 1);
@@ -92,7 +93,8 @@ StatsdListener::Dropped StatsdListener::take_dropped() {
   return {dropped_lines_.exchange(0), packets - std::exchange(dropped_packets_, packets)};
 }
 
-void StatsdListener::run(service::FaultScope& subject, BrokerId node, int64_t interval_ms) {
+void StatsdListener::run(service::FaultScope& subject, const service::NodeMemory& memory, BrokerId node,
+                         int64_t interval_ms) {
   processor::StatsdSeries series;
   processor::TargetSeries target(processor::Labels{{"node", std::to_string(node)}});
   std::string packet(kPacketBytesMax, '\0');
@@ -123,6 +125,7 @@ void StatsdListener::run(service::FaultScope& subject, BrokerId node, int64_t in
     pollfd fds[] = {{socket_, POLLIN, 0}, {stop_, POLLIN, 0}};
     ::poll(fds, 2, static_cast<int>(std::clamp<WallMillis>(next - now, 0, 1000)));
     if (fds[1].revents != 0) return;
+    series.set_bytes_max(static_cast<size_t>(memory.budget().figure() / 4));
     const uint64_t refused = series.refused();
     for (int i = 0; i < kPacketsPerTurn; ++i) {
       const ssize_t size = ::recv(socket_, packet.data(), packet.size(), 0);

@@ -30,7 +30,7 @@ class StatsdListener {
 
  private:
   StatsdListener(int socket, int stop, service::Node& node, Duration interval, std::function<void(Metrics)> write);
-  void run(service::FaultScope& subject, BrokerId node, int64_t interval_ms);
+  void run(service::FaultScope& subject, const service::NodeMemory& memory, BrokerId node, int64_t interval_ms);
 
   const int socket_, stop_;
   const std::function<void(Metrics)> write_;

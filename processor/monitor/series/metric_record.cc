@@ -118,9 +118,12 @@ Result<MetricRecord> read_record(element json, int64_t default_ms, bool with_ori
   return out;
 }
 
-simdjson::dom::parser& parser() {
-  static thread_local simdjson::dom::parser one;
-  return one;
+Result<MetricRecord> parse_record(std::string_view json, int64_t default_ms, bool with_origin) {
+  if (json.size() > kRecordBytesMax) return wrong("a record must not have more than 64 KiB");
+  static thread_local simdjson::dom::parser parser;
+  element parsed;
+  if (auto error = parser.parse(json.data(), json.size()).get(parsed)) return wrong(simdjson::error_message(error));
+  return read_record(parsed, default_ms, with_origin);
 }
 
 /// Whether a name keeps the byte at this position; `:` is only for names of metrics.
@@ -215,39 +218,11 @@ void normalize(Labels& labels) {
 }
 
 Result<MetricRecord> parse_metric_record(std::string_view json, int64_t default_ms) {
-  if (json.size() > kRecordBytesMax) return wrong("a record must not have more than 64 KiB");
-  element parsed;
-  if (auto error = parser().parse(json.data(), json.size()).get(parsed)) return wrong(simdjson::error_message(error));
-  return read_record(parsed, default_ms, false);
+  return parse_record(json, default_ms, false);
 }
 
-Status parse_metric_records(std::string_view json, int64_t default_ms,
-                            const std::function<Status(MetricRecord)>& take) {
-  size_t count = 0;
-  auto add = [&](element record) -> Status {
-    auto read = read_record(record, default_ms, true);
-    if (!read) return wrong("record " + std::to_string(count + 1) + ": " + read.error().detail);
-    ++count;
-    return take(std::move(*read));
-  };
-  const simdjson::padded_string padded(json);
-  simdjson::dom::parser once;  // it keeps its memory, which may be much
-  simdjson::dom::document_stream documents;
-  if (auto error = once.parse_many(padded, std::max<size_t>(padded.size(), 32)).get(documents))
-    return wrong(simdjson::error_message(error));
-  for (auto document : documents) {
-    element parsed;
-    if (auto error = document.get(parsed))
-      return wrong("after record " + std::to_string(count) + ": " + simdjson::error_message(error));
-    if (simdjson::dom::array many; !parsed.get(many)) {
-      for (element record : many) TRY(add(record));
-    } else {
-      TRY(add(parsed));
-    }
-  }
-  if (documents.truncated_bytes() > 0)
-    return wrong("after record " + std::to_string(count) + ": the last record is incomplete");
-  return {};
+Result<MetricRecord> parse_pushed_record(std::string_view json, int64_t default_ms) {
+  return parse_record(json, default_ms, true);
 }
 
 std::string to_json(const MetricRecord& record) {

@@ -26,9 +26,8 @@ struct MetricRecord {
 
 /// `default_ms`: the time of a record without "timestamp". Errors: malformed, with the reason.
 Result<MetricRecord> parse_metric_record(std::string_view json, int64_t default_ms);
-/// Calls `take` for each record. `json`: a record, an array of records, or several in a row, for example on lines.
-/// Errors: malformed, with the number of the record, counted from 1; those of `take`.
-Status parse_metric_records(std::string_view json, int64_t default_ms, const std::function<Status(MetricRecord)>& take);
+/// The same for a record that a sender has pushed. It also sets `origin`.
+Result<MetricRecord> parse_pushed_record(std::string_view json, int64_t default_ms);
 
 /// Why to_json() would not give a record that can be read again, or nullptr.
 const char* refuse_record(const MetricRecord& record);

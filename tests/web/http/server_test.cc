@@ -10,6 +10,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/service/memory_credit.h"
 #include "base/text/url_text.h"
 #include "tests/base/service/any_permission.h"
 #include "tests/web/fake_backend.h"
@@ -200,7 +201,7 @@ TEST_F(WebServerTest, WritesNeedOwnOriginAndTheTypeOfTheirRoute) {
 
 TEST_F(WebServerTest, MetricsMayBeLargerThanOtherBodies) {
   options.body_bytes_max = 4000;
-  options.metrics_bytes_max = 8000;
+  options.pushed_bytes_max = 8000;
   start();
   const std::string protobuf = "Content-Type: application/x-protobuf\r\n";
   EXPECT_THAT(request("POST /v1/metrics", protobuf + "Content-Encoding: gzip\r\n", std::string(5000, ' ')),
@@ -208,6 +209,31 @@ TEST_F(WebServerTest, MetricsMayBeLargerThanOtherBodies) {
   EXPECT_THAT(request("POST /v1/metrics", protobuf, std::string(8001, ' ')), StartsWith("HTTP/1.1 413"));
   EXPECT_THAT(request("POST /v1/jobs", "Content-Type: application/json\r\n", std::string(4001, ' ')),
               StartsWith("HTTP/1.1 413"));
+}
+
+TEST_F(WebServerTest, ABodyDrawsOnTheNodesMemoryAndItsRouteWordsTheRefusal) {
+  PartBytes caps;
+  caps[MemoryPart::requests] = 1 << 20;
+  options.memory = std::make_shared<service::NodeMemory>(MemoryBudget(1 << 20, caps), 1);
+  Route logs{"POST", "/v1/logs", service::kAnyWrite, routes.all()[0].handle, {"application/x-protobuf"}, true};
+  logs.word_error = [](std::string_view type, Reply& reply) { reply.content_type = type; };
+  routes.add(logs);
+  start();
+  const std::string protobuf = "Content-Type: application/x-protobuf\r\n";
+  const std::string never = request("POST /v1/logs", protobuf, std::string(300'000, ' '));
+  EXPECT_THAT(never, testing::AllOf(StartsWith("HTTP/1.1 413"), HasSubstr(protobuf), HasSubstr("weir.memory.bytes")));
+
+  auto other = std::make_unique<service::MemoryCredit>(options.memory, "other");
+  ASSERT_TRUE(other->take_body(250'000));
+  EXPECT_THAT(request("POST /v1/logs", protobuf, "tiny"), StartsWith("HTTP/1.1 200"));
+  const std::string head = "POST /v1/logs HTTP/1.1\r\nHost: 127.0.0.1\r\n" + protobuf, body(0x10000, ' ');
+  Socket chunked(port), waiting(port);
+  waiting.send(head + "Content-Length: 65536\r\n\r\n" + body);
+  chunked.send(head + "Transfer-Encoding: chunked\r\n\r\n10000\r\n" + body + "\r\n0\r\n\r\n");
+  EXPECT_THAT(chunked.answer(), testing::AllOf(StartsWith("HTTP/1.1 503"), HasSubstr("Retry-After: 1")));
+  EXPECT_EQ(calls, 1);
+  other.reset();
+  EXPECT_THAT(waiting.answer(), StartsWith("HTTP/1.1 200"));
 }
 
 TEST_F(WebServerTest, TokenIsAskedForWhenConfigured) {

@@ -19,8 +19,13 @@ size_t estimated_bytes(const client::OutRecord& record) {
 
 }  // namespace
 
-RecordWriter::RecordWriter(client::Client& client, client::ProducerOptions options, std::string topic, Written written)
-    : client_(client), producer_(client, options), topic_(std::move(topic)), written_(std::move(written)) {}
+RecordWriter::RecordWriter(client::Client& client, client::ProducerOptions options, std::string topic, Written written,
+                           Refused refused)
+    : client_(client),
+      producer_(client, options),
+      topic_(std::move(topic)),
+      written_(std::move(written)),
+      refused_(std::move(refused)) {}
 
 Status RecordWriter::add(IncomingRecord incoming) {
   TRY_ASSIGN(const PartitionId partition, partition_of(incoming));
@@ -64,15 +69,24 @@ Status RecordWriter::send(PartitionId partition) {
   for (size_t at = 0; at < batch.records.size();) {
     count = std::min(count, batch.records.size() - at);
     const auto base = producer_.send({topic_, partition}, std::span(batch.records).subspan(at, count));
-    // The topic's limit is for a whole batch, so its records may fit in smaller ones.
-    if (count > 1 && (base.code() == ErrorCode::message_too_large || base.code() == ErrorCode::record_list_too_large)) {
+    const ErrorCode code = base.code();
+    const bool too_large = code == ErrorCode::message_too_large || code == ErrorCode::record_list_too_large;
+    const bool skips = refused_ &&
+                       (too_large || code == ErrorCode::invalid_record || code == ErrorCode::invalid_timestamp);
+    // The topic refuses a whole batch, so it may take the records in smaller ones.
+    if (count > 1 && (too_large || skips)) {
       count /= 2;
+      continue;
+    }
+    if (skips) {
+      TRY(refused_(batch.numbers[at++], base.error()));
       continue;
     }
     if (!base) return base.error();
     for (size_t i = 0; i < count; ++i)
       written_(batch.numbers[at + i], partition, *base < 0 ? kNoOffset : *base + static_cast<Offset>(i));
     at += count;
+    count *= 2;
   }
   return {};
 }

@@ -15,7 +15,12 @@ class RecordWriter {
   /// Called for each record that was acknowledged, with its number among those added. The offset is -1 if unknown.
   using Written = std::function<void(size_t number, PartitionId, Offset)>;
 
-  RecordWriter(client::Client& client, client::ProducerOptions options, std::string topic, Written written);
+  /// Called for each record that the topic has refused for its size, key or time. An error ends the writing.
+  using Refused = std::function<Status(size_t number, const Error&)>;
+
+  /// Without `refused`, such a record ends the writing.
+  RecordWriter(client::Client& client, client::ProducerOptions options, std::string topic, Written written,
+               Refused refused = nullptr);
 
   /// A copy keeps its partition if the topic has it, and otherwise goes by its key. Errors: those of flush().
   Status add(IncomingRecord incoming);
@@ -39,6 +44,7 @@ class RecordWriter {
   client::Producer producer_;
   const std::string topic_;
   const Written written_;
+  const Refused refused_;
   std::map<PartitionId, Batch> batches_;
   std::optional<PartitionId> keyless_;  // where the next record without a key goes
   size_t added_ = 0, displaced_ = 0;

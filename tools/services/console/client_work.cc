@@ -18,6 +18,10 @@ void ClientWork::stop(std::function<void()> done) {
   done();  // the threads may be waiting for this event loop, so they are joined after it has stopped
 }
 
+void ClientWork::count_loss(service::Loss loss) {
+  loop_.post([this, loss = std::move(loss)] { losses_.count(loss, loop_.wall_now()); });
+}
+
 service::Route ClientWork::route(std::string method, std::string path, service::Permission permission,
                                  Handler handler) {
   auto run = [handler = std::move(handler)](client::Client& client, const service::Request& request,

@@ -6,6 +6,7 @@
 
 #include "base/io/blocking_task.h"
 #include "base/io/runtime.h"
+#include "base/service/loss_tally.h"
 #include "base/service/service.h"
 #include "tools/admin/client/client.h"
 #include "tools/services/console/output.h"
@@ -27,14 +28,18 @@ class ClientWork final : public service::Service {
   /// Is called on the event loop. Says where the brokers are, and how this node proves who it is.
   using Way = std::function<Result<client::ClientOptions>()>;
 
-  ClientWork(io::Runtime& loop, Way way) : loop_(loop), way_(std::move(way)) {}
+  ClientWork(io::Runtime& loop, BrokerId node, Way way) : loop_(loop), way_(std::move(way)), losses_(node) {}
   ~ClientWork() override;
 
   service::Route route(std::string method, std::string path, service::Permission permission, Handler handler);
   service::Route stream(std::string method, std::string path, service::Permission permission, Streamer streamer);
 
+  /// For handlers, on their threads.
+  void count_loss(service::Loss loss);
+
   void start() override { serving_ = true; }
   void stop(std::function<void()> done) override;
+  void add_losses(std::vector<service::Loss>& out) override { losses_.add_to(out, loop_.wall_now()); }
 
  private:
   struct Work {
@@ -48,6 +53,7 @@ class ClientWork final : public service::Service {
 
   io::Runtime& loop_;
   const Way way_;
+  service::LossTally losses_;
   bool serving_ = false;
   std::list<Work> running_;
 };

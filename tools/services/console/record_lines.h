@@ -1,9 +1,9 @@
 #pragma once
 #include <array>
-#include <vector>
+#include <functional>
+#include <string_view>
 
-#include "base/service/routes.h"
-#include "tools/admin/manage/record_text.h"
+#include "base/service/request_body.h"
 
 /// A body of lines on the route that writes records.
 namespace weir::console {
@@ -23,8 +23,13 @@ inline constexpr size_t kBodyLinesMax = 100'000, kLinesBodyBytesMax = 8 << 20;
 /// begins with that of JSON, so it keeps its meaning under `application/jsonl`.
 bool has_lines(const service::Request& request);
 
-/// A record without a key for each line that is not blank. The body is decompressed, and read like clean_text() does.
-/// Errors: invalid_argument, message_too_large, and those of service::plain_body().
-Result<std::vector<manage::IncomingRecord>> parse_record_lines(const service::Request& request, WallMillis now_ms);
+/// The decompressed body. Errors: invalid_argument, message_too_large, and those of service::plain_body().
+Result<service::PlainBody> plain_lines(const service::Request& request);
+
+/// Gets the number of a line, counted from 1, and its text or else why it is refused.
+using TakeLine = std::function<Status(size_t number, const Result<std::string_view>&)>;
+/// Calls `take` for each line that is not blank. The text is read like clean_text() does, but piece by piece. Errors:
+/// those of `take`.
+Status each_line(std::string_view text, const TakeLine& take);
 
 }  // namespace weir::console

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/io/bulk_work.h"
+#include "base/service/memory_credit.h"
 #include "base/text/json_writer.h"
 #include "base/util/clock.h"
 #include "base/util/own_topics.h"
@@ -156,21 +157,16 @@ bool is_newest_first(const std::vector<manage::IncomingRecord>& records) {
   return previous.size() < records.size();
 }
 
-Status check_records_fit(client::Client& client, const std::string& name,
-                         const std::vector<manage::IncomingRecord>& records) {
+Status check_partitions(client::Client& client, const std::string& name,
+                        const std::vector<manage::IncomingRecord>& records) {
   TRY_ASSIGN(const client::TopicMetadata* topic, client.topic(name));
-  if (topic->is_internal)
-    return manage::usage(fmt::format("{} holds the cluster's own state; choose another topic", name));
   for (const manage::IncomingRecord& record : records)
     if (record.partition && !record.offset)
       TRY(manage::check_topic_has(name, topic->partitions.size(), *record.partition));
   return {};
 }
 
-Status encode_records(const RegistryChoice& outside, const client::Client& client, const std::string& topic,
-                      const WriteRequest& asked, std::vector<manage::IncomingRecord>& records) {
-  schema::RegistryClient registry = registry_for(client, outside);
-  TRY_ASSIGN(const auto encoder, manage::RecordEncoder::open(registry, topic, asked.key, asked.value));
+Status encode_records(const manage::RecordEncoder& encoder, std::vector<manage::IncomingRecord>& records) {
   size_t bytes = 0;
   for (size_t i = 0; i < records.size(); ++i) {
     if (const Status encoded = encoder.encode(records[i]); !encoded)
@@ -178,61 +174,116 @@ Status encode_records(const RegistryChoice& outside, const client::Client& clien
     // The defaults of a schema can make a record much larger than its JSON.
     for (const auto* part : {&records[i].record.key, &records[i].record.value}) bytes += *part ? (*part)->size() : 0;
     if (bytes > 16 << 20) return manage::usage("the encoded records have more than 16 MiB; send fewer at a time");
+    await_memory(0);
   }
   return {};
 }
 
-/// `w` has the open object with what was written.
-service::Reply write_reply(JsonWriter& w, const Status& status, uint64_t written, size_t records) {
+/// Work that may wait for memory, because the request has a thread of its own.
+template <class Work>
+auto within_credit_of(const service::Request& request, const Work& work) {
+  return service::within_credit(request.credit.get(), work, service::MemoryCredit::kPatience);
+}
+
+/// `w` has the open object with what was written. `how_many`: "2 of 3 records".
+service::Reply write_reply(JsonWriter& w, const Status& status, const std::string& how_many) {
   if (status) return service::json_reply(w.end_object().take());
   write_route_error(w, status.code(),
-                    fmt::format("{} of {} records were acknowledged{}: {}", written, records,
+                    fmt::format("{} were acknowledged{}: {}", how_many,
                                 error_is_retriable(status.code()) ? ", and others may have been written" : "",
                                 manage::explain(status.error())));
   return service::json_reply(w.end_object().take(), service::http_status_of(status.code()));
 }
 
-Status write_records(client::Client& client, const std::string& topic, std::vector<manage::IncomingRecord>& records,
-                     manage::RecordWriter::Written written) {
-  manage::RecordWriter writer(client, {.delivery_timeout_ms = 25'000}, topic, std::move(written));
-  for (manage::IncomingRecord& record : records) TRY(writer.add(std::move(record)));
+constexpr client::ProducerOptions kRouteProducer{.delivery_timeout_ms = 25'000};
+
+/// What has become of the lines of a request.
+struct LineTally {
+  uint64_t written = 0, refused = 0;
+  Status first_refusal;
+
+  void refuse(size_t line, const Error& why) {
+    if (refused++ == 0)
+      first_refusal = manage::failed(fmt::format("line {}: {}", line, manage::explain(why)), why.code);
+  }
+};
+
+/// A sender's lines go to one partition, so they stay in order. A line that cannot be written costs only itself.
+Status write_lines(client::Client& client, const service::Request& request, const manage::RecordEncoder& encoder,
+                   std::string_view text, LineTally& tally) {
+  const std::string& topic = request.names[0];
+  TRY_ASSIGN(const PartitionId partition, client::Producer(client, {}).partition_for(topic, request.address));
+  std::vector<uint32_t> line_of;  // by record
+  manage::RecordWriter writer(
+      client, kRouteProducer, topic, [&](size_t, PartitionId, Offset) { ++tally.written; },
+      [&](size_t record, const Error& why) -> Status {
+        // Lines differ only in their size, so the topic would refuse all of them for any other reason.
+        if (why.code == ErrorCode::invalid_record || why.code == ErrorCode::invalid_timestamp) return why;
+        return tally.refuse(line_of[record], why), Status();
+      });
+  const WallMillis now = wall_clock_ms();
+  TRY(each_line(text, [&](size_t number, const Result<std::string_view>& line) -> Status {
+    manage::IncomingRecord incoming{{.value = std::string(line ? *line : ""), .timestamp = now}, partition};
+    if (const Status encoded = line ? encoder.encode(incoming) : line.error(); !encoded)
+      return tally.refuse(number, encoded.error()), Status();
+    line_of.push_back(static_cast<uint32_t>(number));
+    return writer.add(std::move(incoming));
+  }));
   return writer.flush();
 }
 
-/// A sender's lines go to one partition. So they stay in order, and those that were acknowledged are the first ones.
-Result<service::Reply> post_lines(const RegistryChoice& outside, client::Client& client,
-                                  const service::Request& request, const WriteRequest& asked) {
-  const std::string& topic = request.names[0];
-  auto records = parse_record_lines(request, wall_clock_ms());
-  if (records.code() == ErrorCode::unsupported_compression_type)
-    return service::error_reply(415, error_name(records.code()), records.error().detail);
-  if (!records) return records.error();
-  TRY(check_records_fit(client, topic, *records));
-  TRY(encode_records(outside, client, topic, asked, *records));
-  TRY_ASSIGN(const PartitionId partition, client::Producer(client, {}).partition_for(topic, request.address));
-  for (manage::IncomingRecord& record : *records) record.partition = partition;
-  uint64_t written = 0;
-  const Status status = write_records(client, topic, *records, [&](size_t, PartitionId, Offset) { ++written; });
+Result<service::Reply> post_lines(ClientWork& work, client::Client& client, const service::Request& request,
+                                  const manage::RecordEncoder& encoder) {
+  TRY_ASSIGN(const service::PlainBody plain, within_credit_of(request, [&] { return plain_lines(request); }));
+  LineTally tally;
+  const Status status = write_lines(client, request, encoder, plain.text, tally);
   JsonWriter w;
-  return write_reply(w.begin_object().field("written", written), status, written, records->size());
+  w.begin_object().field("written", tally.written);
+  if (tally.refused > 0) w.field("refused", tally.refused).field("reason", tally.first_refusal.error().detail);
+  // Senders drop or repeat a whole request after an error, so it is one only if no line was taken.
+  if (!status || tally.written == 0)
+    return write_reply(w, status ? tally.first_refusal : status, fmt::format("{} lines", tally.written));
+  if (tally.refused > 0) {
+    // The reason may quote the line, which not everybody may read.
+    const bool too_large = tally.first_refusal.code() == ErrorCode::message_too_large;
+    work.count_loss({.kind = "logs_refused",
+                     .subject = request.names[0],
+                     .source = "lines",
+                     .count = static_cast<int64_t>(tally.refused),
+                     .detail = too_large ? "A line sent over HTTP exceeds 1,000,000 bytes or the topic's "
+                                           "max.message.bytes. Shorten it."
+                                         : "A line sent over HTTP does not fit its format; the response says why.",
+                     .about = {.topic = request.names[0]}});
+  }
+  return service::json_reply(w.end_object().take());
 }
 
-Result<service::Reply> post_records(const RegistryChoice& outside, client::Client& client,
-                                    const service::Request& request) {
+/// A list is checked as a whole before it is written. A record that the topic then refuses keeps no other out.
+Result<service::Reply> post_list(client::Client& client, const service::Request& request,
+                                 const manage::RecordEncoder& encoder) {
   const std::string& topic = request.names[0];
-  TRY_ASSIGN(const WriteRequest asked, WriteRequest::parse(request.query));
-  if (has_lines(request)) return post_lines(outside, client, request, asked);
-  TRY_ASSIGN(auto records, manage::parse_record_list(request.body, wall_clock_ms()));
-  TRY(check_records_fit(client, topic, records));
+  const auto read = [&]() -> Result<std::vector<manage::IncomingRecord>> {
+    TRY_ASSIGN(auto listed, manage::parse_record_list(request.body, wall_clock_ms()));
+    TRY(encode_records(encoder, listed));
+    return listed;
+  };
+  TRY_ASSIGN(auto records, within_credit_of(request, read));
+  TRY(check_partitions(client, topic, records));
   const bool reversed = is_newest_first(records);
-  TRY(encode_records(outside, client, topic, asked, records));
   if (reversed) std::ranges::reverse(records);
   std::vector<std::optional<std::pair<PartitionId, Offset>>> places(records.size());
   uint64_t written = 0;
-  const Status status = write_records(client, topic, records, [&](size_t number, PartitionId partition, Offset offset) {
+  const auto on_written = [&](size_t number, PartitionId partition, Offset offset) {
     places[reversed ? places.size() - 1 - number : number] = {partition, offset};
     ++written;
+  };
+  Status status, refusal;
+  manage::RecordWriter writer(client, kRouteProducer, topic, on_written, [&](size_t, const Error& why) {
+    if (refusal) refusal = why;
+    return Status();
   });
+  for (size_t i = 0; status && i < records.size(); ++i) status = writer.add(std::move(records[i]));
+  if (status) status = writer.flush();
 
   JsonWriter w;
   w.begin_object().field("written", written).key("records").begin_array();
@@ -242,7 +293,20 @@ Result<service::Reply> post_records(const RegistryChoice& outside, client::Clien
     else
       w.null();
   }
-  return write_reply(w.end_array(), status, written, places.size());
+  return write_reply(w.end_array(), status ? refusal : status, fmt::format("{} of {} records", written, places.size()));
+}
+
+Result<service::Reply> post_records(const RegistryChoice& outside, ClientWork& work, client::Client& client,
+                                    const service::Request& request) {
+  const std::string& topic = request.names[0];
+  TRY_ASSIGN(const WriteRequest asked, WriteRequest::parse(request.query));
+  TRY_ASSIGN(const client::TopicMetadata* metadata, client.topic(topic));
+  if (metadata->is_internal)
+    return manage::usage(fmt::format("{} holds the cluster's own state; choose another topic", topic));
+  schema::RegistryClient registry = registry_for(client, outside);
+  TRY_ASSIGN(const auto encoder, manage::RecordEncoder::open(registry, topic, asked.key, asked.value));
+  TRY_ASSIGN(const bool is_lines, within_credit_of(request, [&] { return Result<bool>(has_lines(request)); }));
+  return is_lines ? post_lines(work, client, request, encoder) : post_list(client, request, encoder);
 }
 
 }  // namespace
@@ -261,7 +325,7 @@ void add_record_routes(service::RouteTable& routes, ClientWork& work, const Regi
                          std::bind_front(get_records, outside)));
   service::Route post = work.route("POST", "/v1/topics/NAME/records",
                                    service::writes(auth::Operation::write, service::kTopicInPath, auth::Quota::produce),
-                                   std::bind_front(post_records, outside));
+                                   std::bind_front(post_records, outside, std::ref(work)));
   post.body_types.insert(post.body_types.end(), kLineTypes.begin(), kLineTypes.end());
   post.large_body = true;
   routes.add(std::move(post));

@@ -88,7 +88,7 @@ paths:
           application/x-ndjson: {schema: {type: string}}
       responses:
         '200':
-          description: Where each record was written, in the order of the request. The response to lines has only `written`.
+          description: Where each record was written, in the order of the request. The response to lines has `written`, and `refused` with the first `reason` if some were left out.
           content:
             application/json:
               schema:
@@ -96,6 +96,8 @@ paths:
                 required: [written]
                 properties:
                   written: {type: integer}
+                  refused: {type: integer}
+                  reason: {type: string}
                   records: {type: array, items: {type: object, properties: {partition: {type: integer}, offset: {type: integer}}}}
         default: {$ref: '#/components/responses/Error'}
   /v1/topics/{topic}/schemas:

@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "base/service/memory_credit.h"
 #include "base/wire/compress.h"
 #include "broker/local/local_node.h"
 #include "tests/base/service/listed_rights.h"
@@ -35,7 +36,9 @@ struct LogIntakeTest : ::testing::Test {
     std::optional<service::Reply> reply;
     routes.call(request, [&](const service::Reply& r) { reply = r; });
     EXPECT_TRUE(nodes.world.run_until([&] { return reply.has_value(); }));
-    return reply.value_or(service::Reply{0});
+    if (!reply) return {0};
+    routes.find(request.method, request.path)->word_error(request.content_type, *reply);
+    return *reply;
   }
   service::Reply post(const std::string& body, const std::string& path = "/v1/logs") {
     return send(request_of(body, path));
@@ -167,7 +170,7 @@ TEST_F(LogIntakeTest, ALargeResourceInManyRecordsIsRefused) {
     return logs_request(std::vector<Proto>(records), Proto().message(1, log_attribute("a", text_value(text))));
   };
   EXPECT_THAT(post(with_resource(std::string(10'000, 'x'), 100'000)).body, HasSubstr("more than 32 MiB"));
-  EXPECT_THAT(post(with_resource(std::string(2'000'000, 'x'), 100'000)).body, HasSubstr("more than 32 MiB"));
+  EXPECT_THAT(post(with_resource(std::string(2'000'000, 'x'), 1'000)).body, HasSubstr("1000 of 1000 log records"));
   const service::Reply costly = post(with_resource(noise(rng, 400'000), 70));
   EXPECT_EQ(costly.status, 413);
   EXPECT_THAT(costly.body, HasSubstr("16 times the bytes of the request"));
@@ -175,15 +178,26 @@ TEST_F(LogIntakeTest, ALargeResourceInManyRecordsIsRefused) {
   EXPECT_EQ(post(with_resource(noise(rng, 2'000), 8'192)).status, 200) << "a batch of the Collector";
 }
 
-TEST_F(LogIntakeTest, ASenderRetriesWhenTheNodeIsBusyOrStops) {
-  const std::string padded = hello + Proto().bytes(15, std::string(LogIntake::kBytesMax / 2, ' ')).text();
-  std::vector<int> statuses;
-  const auto note = [&](const service::Reply& reply) { statuses.push_back(reply.status); };
-  for (int i = 0; i < 2; ++i) routes.call(request_of(padded), note);
-  ASSERT_TRUE(nodes.world.run_until([&] { return !statuses.empty(); }));
+TEST_F(LogIntakeTest, ASenderRetriesWhenTheNodeStopsAndItsCreditReturns) {
+  service::Request request = request_of(hello);
+  request.credit = std::make_shared<service::MemoryCredit>(node.memory.shared_from_this(), "alice");
+  const std::weak_ptr<service::MemoryCredit> credit = request.credit;
+  int status = 0;
+  routes.call(std::move(request), [&](const service::Reply& reply) { status = reply.status; });
   intake->stop();
-  EXPECT_THAT(statuses, ElementsAre(503, 503));
+  EXPECT_TRUE(nodes.world.run_until([&] { return status == 503 && credit.expired(); }));
   EXPECT_EQ(post(hello).status, 503);
+}
+
+TEST_F(LogIntakeTest, EachRefusalHasTheTypeOfItsRequest) {
+  const auto worded = [&](const char* type) {
+    service::Reply reply = service::error_reply(413, "limit_reached", "too large");
+    routes.find("POST", "/v1/logs")->word_error(type, reply);
+    return std::pair(reply.content_type, reply.body);
+  };
+  EXPECT_THAT(worded("application/x-protobuf"),
+              testing::Pair("application/x-protobuf", Proto().number(1, 8).bytes(2, "too large").text()));
+  EXPECT_THAT(worded("application/json"), testing::Pair("application/json", HasSubstr(R"(},"code":8,"message":"too)")));
 }
 
 TEST_F(LogIntakeTest, RecordsThatAreNotAcknowledgedAreNoSuccess) {

@@ -30,7 +30,9 @@ struct MetricIntakeTest : ::testing::Test {
   std::vector<Reply> send(const std::vector<service::Request>& requests) {
     std::vector<Reply> replies;
     for (const service::Request& request : requests)
-      routes.call(request, [&](const Reply& r) { replies.push_back(r); });
+      routes.call(request, [&](const Reply& r) {
+        routes.find(request.method, request.path)->word_error(request.content_type, replies.emplace_back(r));
+      });
     EXPECT_TRUE(w.nodes.world.run_until([&] { return replies.size() == requests.size(); }));
     return replies;
   }
@@ -110,7 +112,7 @@ TEST_F(MetricIntakeTest, BodiesAreDecompressedWithinLimits) {
   ASSERT_EQ(::compress(reinterpret_cast<Bytef*>(deflated.data()), &size, as_bytes(record).data(), record.size()), Z_OK);
   EXPECT_EQ(post(deflated.substr(0, size), kJson, "Deflate").status, 200);
   EXPECT_EQ(post(deflated.substr(0, size - 9), kJson, "deflate").status, 400);
-  EXPECT_EQ(post(compressed(wire::Compression::gzip, std::string(9 << 20, ' ')), kJson, "gzip").status, 413);
+  EXPECT_EQ(post(compressed(wire::Compression::zstd, std::string(65 << 20, ' ')), kJson, "zstd").status, 413);
   EXPECT_EQ(write("hello", kProtobuf, "snappy").status, 400);
   EXPECT_EQ(write(series("a", 0, 0), kProtobuf, "br").status, 415);
   EXPECT_EQ(write(series("a", 0, 0), "application/x-protobuf;proto=io.prometheus.write.v3.Request").status, 415);
@@ -188,7 +190,8 @@ TEST_F(MetricIntakeTest, OtlpGetsItsOwnResponses) {
   const Reply garbage = post("hello", kProtobuf);
   EXPECT_EQ(garbage.status, 400);
   EXPECT_EQ(garbage.body, Proto().number(1, 3).bytes(2, garbage.body.substr(garbage.body.find("the request"))).text());
-  EXPECT_THAT(post(R"({"resourceMetrics":[7]})").body, HasSubstr(R"("code":3,"message":"`resourceMetrics` has)"));
+  EXPECT_THAT(post(R"({"resourceMetrics":[7]})").body,
+              HasSubstr(R"("code":3,"message":"1 of 1 points were refused: `resourceMetrics` has)"));
 }
 
 TEST_F(MetricIntakeTest, AnExceptionFailsOneRequest) {

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "base/text/json_text.h"
+#include "processor/monitor/ingest/otlp_json.h"
 #include "tests/processor/monitor/ingest/sent_logs.h"
 
 namespace weir::processor {
@@ -15,9 +16,9 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 /// A refusal stands in the place of its record.
-Result<std::vector<std::string>> log_records_of(std::string_view request) {
+Result<std::vector<std::string>> log_records_of(std::string_view request, size_t bytes_max = 1 << 20) {
   std::vector<std::string> out;
-  TRY(read_otlp_logs(request, 1'000, [&](const Result<std::string>& record) {
+  TRY(read_otlp_logs(request, 1'000, bytes_max, [&](const Result<std::string>& record) {
     out.push_back(record ? *record : "refused: " + record.error().detail);
     return Status();
   }));
@@ -25,8 +26,20 @@ Result<std::vector<std::string>> log_records_of(std::string_view request) {
 }
 
 Result<std::vector<std::string>> log_records_of_json(std::string_view request) {
-  TRY_ASSIGN(const std::string translated, otlp_logs_from_json(request));
-  return log_records_of(translated);
+  TRY_ASSIGN(const TranslatedOtlp translated, otlp_logs_from_json(request, 1000));
+  TRY_ASSIGN(auto records, log_records_of(translated.protobuf));
+  records.insert(records.end(), translated.refused, "refused: " + translated.why);
+  return records;
+}
+
+/// The second record of the result, or else its refusal. It is sent between two good ones.
+std::string odd_log_in_json(const std::string& record) {
+  const auto read = *log_records_of_json(R"({"resourceLogs":[{"scopeLogs":[{"logRecords":[{"eventName":"a"},)" +
+                                         record + R"(,{"eventName":"z"}]}]}]})");
+  const bool is_refused = read.at(2).starts_with("refused: ");
+  EXPECT_EQ(read.size(), 3U);
+  EXPECT_THAT(read[0] + read[is_refused ? 1 : 2], testing::ContainsRegex(R"("event":"a".*"event":"z")"));
+  return read[is_refused ? 2 : 1];
 }
 
 std::string flat_log(const Proto& record) { return log_records_of(logs_request({record}))->at(0); }
@@ -91,11 +104,47 @@ TEST(OtlpLogs, ARecordBeyondALimitKeepsNoOtherOut) {
       ElementsAre(HasSubstr("refused: a value is in more than 16"), HasSubstr("10000 attributes"), HasSubstr("[[[[")));
 }
 
-TEST(OtlpLogs, IdsInJsonMustBeHexadecimal) {
-  const auto read = log_records_of_json(
-      R"({"resourceLogs":[{"scopeLogs":[{"logRecords":[{"spanId":"7uGbfsPBsXQ="}]}]}]})");
-  ASSERT_EQ(read.code(), ErrorCode::malformed);
-  EXPECT_THAT(read.error().detail, HasSubstr("`spanId`"));
+TEST(OtlpLogs, AnOddFieldInJsonIsMendedOrKeptAsText) {
+  for (const auto& [sent, stored] : std::vector<std::pair<std::string, std::string>>{
+           {R"({"body":{"stringValue":"cut \ud83d"}})", "\"message\":\"cut \uFFFD\""},
+           {"{\"body\":{\"stringValue\":\"caf\xE9\"}}", "\"message\":\"caf\uFFFD\""},
+           {R"({"body":{"bytesValue":"-_8="}})", R"("message":"+/8=")"},
+           {R"({"body":{"bytesValue":"-_8"}})", R"("message":"+/8=")"},
+           {R"({"body":{"bytesValue":"?"}})", R"("message":"?")"},
+           {R"({"body":"plain"})", R"("message":"plain")"},
+           {R"({"spanId":"7uGbfsPBsXQ=","eventName":"e"})", R"("event":"e","spanId":"7uGbfsPBsXQ=")"},
+           {R"({"traceId":7})", R"("traceId":"7")"},
+           {R"({"timeUnixNano":"yesterday"})", R"(00:00:01Z","timeUnixNano":"yesterday")"},
+           {R"({"attributes":[{"key":"n","value":{"intValue":"1.5"}},{"key":"m","value":{"intValue":2}}]})",
+            R"("n":"1.5","m":2)"}})
+    EXPECT_THAT(odd_log_in_json(sent), HasSubstr(stored));
+}
+
+TEST(OtlpLogs, ARecordInJsonThatCannotBeReadCostsOnlyItself) {
+  for (const std::string& record :
+       {std::string("7"), std::string(R"({"body":{"doubleValue":NaN}})"), std::string("{\"eventName\":\"\\x\"}"),
+        R"({"body":)" + std::string(100, '[') + std::string(100, ']') + "}",
+        R"({"eventName":")" + std::string(1000, 'x') + "\"}"})
+    EXPECT_THAT(odd_log_in_json(record), testing::StartsWith("refused: ")) << record;
+}
+
+TEST(OtlpLogs, ABadResourceCostsOnlyItsRecords) {
+  const auto read = log_records_of_json(R"({"resourceLogs":[{"scopeLogs":[{"logRecords":[{},{}]}],"resource":7},)"
+                                        R"({"scopeLogs":[{"logRecords":[{"eventName":"a"}]}]}]})");
+  EXPECT_THAT(*read, ElementsAre(HasSubstr("event"), HasSubstr("`resource`"), HasSubstr("`resource`")));
+  const Proto large = Proto().message(1, log_attribute("a", text_value(std::string(2000, 'x'))));
+  EXPECT_THAT(*log_records_of(logs_request({Proto(), Proto()}, large) + logs_request({log_saying("hi")}), 1000),
+              ElementsAre(HasSubstr("max.message.bytes"), HasSubstr("max.message.bytes"), HasSubstr("hi")));
+}
+
+TEST(OtlpLogs, ADamagedOrLargeRecordInProtobufCostsOnlyItself) {
+  const std::string large(2000, '\0');
+  const std::vector<Proto> records = {Proto().bytes(5, "\x0a\x7f"), log_saying(large), Proto().bytes(12, large),
+                                      Proto().message(6, log_attribute(large, Proto())), log_saying("hi")};
+  const auto too_large = HasSubstr("max.message.bytes");
+  EXPECT_THAT(
+      *log_records_of(logs_request(records), 1000),
+      ElementsAre(HasSubstr("a record is not valid protobuf"), too_large, too_large, too_large, HasSubstr("hi")));
 }
 
 TEST(OtlpLogs, EachRecordKeepsItsTextItsPlaceAndItsOwnResource) {
@@ -128,7 +177,7 @@ TEST(OtlpLogs, EachRecordKeepsItsTextItsPlaceAndItsOwnResource) {
 }
 
 TEST(OtlpLogs, ADamagedRequestIsRefusedOrGivesValidJson) {
-  const std::string protobuf = *otlp_logs_from_json(kLogsInJson);
+  const std::string protobuf = otlp_logs_from_json(kLogsInJson)->protobuf;
   simdjson::dom::parser parser;
   int refused = 0, taken = 0;
   for (uint64_t seed = 0; seed < 4'000; ++seed) {
@@ -146,7 +195,7 @@ TEST(OtlpLogs, ADamagedRequestIsRefusedOrGivesValidJson) {
       ++taken;
     }
   }
-  EXPECT_GT(refused, 400);
+  EXPECT_GT(refused, 200);
   EXPECT_GT(taken, 400);
 }
 

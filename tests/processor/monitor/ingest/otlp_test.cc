@@ -102,9 +102,25 @@ TEST(Otlp, SaysWhatItDoesNotTake) {
   EXPECT_EQ(refused(9, M().message(1, M().fixed(3, kTimeNs).reals(7, {1, 2}))), "1 a histogram needs ri");
   EXPECT_EQ(refused(9, M().message(1, M().fixeds(6, {1, 2}).reals(7, {1}))), "1 a sample has no time");
   EXPECT_EQ(parse_otlp("hello").code(), ErrorCode::malformed);
-  EXPECT_EQ(parse_otlp(M().bytes(1, "hello").text()).code(), ErrorCode::malformed);
-  EXPECT_EQ(parse_otlp_json(json_request(R"({"name":"a","gauge":{"dataPoints":[{"asInt":"12x"}]}})")).error().detail,
-            "`asInt` has a value of the wrong type");
+}
+
+TEST(Otlp, AMalformedPartCostsOnlyItself) {
+  const auto outcome = [](const Result<PushedMetrics>& r) {
+    return std::to_string(r->taken()) + " " + std::to_string(r->refused()) + " " + r->why().substr(0, 18);
+  };
+  const M point = M().fixed(3, kTimeNs).fixed(6, 12);
+  const std::string good = request(M().bytes(1, "a").message(5, M().message(1, point)));
+  EXPECT_EQ(outcome(parse_otlp(M().bytes(1, "hello").text() + good)), "1 1 a resource is not ");
+  EXPECT_EQ(outcome(parse_otlp(request(M().bytes(5, "hello")) + good)), "1 1 a metric is not va");
+  EXPECT_EQ(outcome(parse_otlp(request(M().bytes(1, "a").message(5, M().bytes(1, "hello").message(1, point))))),
+            "1 1 a point is not val");
+  const std::string json = R"({"timeUnixNano":"1700000000000000000","asInt":1})";
+  EXPECT_EQ(
+      outcome(parse_otlp_json(json_request(R"({"name":"a","gauge":{"dataPoints":[{"asInt":"12x"},)" + json + "]}}"))),
+      "1 1 `asInt` has a valu");
+  const std::string two_points = R"({"gauge":{"dataPoints":[)" + json + "," + json + R"(]},"name":)";
+  EXPECT_EQ(outcome(parse_otlp_json(json_request(two_points + "7}," + two_points + R"("a"})"))),
+            "2 2 `name` has a value");
 }
 
 TEST(Otlp, AttributesOfEveryTypeBecomeLabels) {

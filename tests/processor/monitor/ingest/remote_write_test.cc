@@ -43,12 +43,22 @@ TEST(RemoteWrite, ReadsVersion2WithItsSymbols) {
 }
 
 TEST(RemoteWrite, RefusesGarbage) {
-  for (const std::string& bad : {std::string("hello"), M().bytes(1, "hello").text(),
-                                 M().message(1, M().bytes(1, "x")).text(), M().message(1, M().bytes(2, "x")).text()})
-    EXPECT_EQ(parse_remote_write(bad).code(), ErrorCode::malformed);
-  for (const std::string& bad : {std::string("hello"), M().message(5, M().number(1, 1).number(1, 99)).text(),
-                                 M().bytes(4, "__name__").message(5, M().number(1, 0)).text()})
-    EXPECT_EQ(parse_remote_write_2(bad).code(), ErrorCode::malformed);
+  EXPECT_EQ(parse_remote_write("hello").code(), ErrorCode::malformed);
+  EXPECT_EQ(parse_remote_write_2("hello").code(), ErrorCode::malformed);
+}
+
+TEST(RemoteWrite, AMalformedSeriesCostsOnlyItself) {
+  const auto counts = [](const Result<PushedMetrics>& r) { return std::pair(r->taken(), r->refused()); };
+  const std::pair<size_t, size_t> one_of_each{1, 1};
+  const M first = M().message(1, M().message(1, label("__name__", "a")).message(2, sample(1)));
+  for (const M& bad : {M().bytes(1, "hello"), M().message(1, M().bytes(1, "x")), M().message(1, M().bytes(2, "x"))})
+    EXPECT_EQ(counts(parse_remote_write(bad.text() + first.text())), one_of_each);
+  const M second = M().bytes(4, "")
+                       .bytes(4, "__name__")
+                       .bytes(4, "a")
+                       .message(5, M().numbers(1, {1, 2}).message(2, sample(1)));
+  for (const M& bad : {M().message(5, M().number(1, 1).number(1, 99)), M().message(5, M().number(1, 0))})
+    EXPECT_EQ(counts(parse_remote_write_2(bad.text() + second.text())), one_of_each);
 }
 
 TEST(RemoteWrite, RefusesRequestsThatGrowWhenTheyAreRead) {
@@ -143,7 +153,8 @@ TEST(RemoteWrite, NativeHistogramsBecomeClassicOnes) {
                             {R"(c_bucket{le="+Inf"})", 5},
                             {"c_sum{}", 0},
                             {"c_count{}", 5}}));
-  EXPECT_EQ(parse_remote_write(with_histogram("t", native_histogram().zigzag(12, 1))).code(), ErrorCode::malformed);
+  EXPECT_EQ(parse_remote_write(with_histogram("t", native_histogram().zigzag(12, 1)))->why(),
+            "the spans of a histogram do not fit its buckets");
 }
 
 TEST(RemoteWrite, DamagedRequestsGiveAnErrorOrValidRecords) {

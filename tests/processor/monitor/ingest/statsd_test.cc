@@ -20,6 +20,19 @@ std::map<std::string, double> flush(StatsdSeries& series) {
 }
 using Values = std::map<std::string, double>;
 
+TEST(Statsd, SeriesBeyondItsMemoryAreRefusedAndTheOthersContinue) {
+  StatsdSeries series;
+  series.set_bytes_max(1 << 20);
+  for (int i = 0; i < 1000; ++i) series.add("t" + std::to_string(i) + ":1|ms|#l:" + std::string(4000, 'x'));
+  EXPECT_GT(series.refused(), 980U);
+  const uint64_t refused = series.refused();
+  series.add("t0:1|ms|#l:" + std::string(4000, 'x'));
+  EXPECT_EQ(series.refused(), refused);
+  for (int i = 0; i <= StatsdSeries::kIdleFlushesMax; ++i) series.flush(1000);
+  series.add("new:1|ms|#l:" + std::string(4000, 'x'));
+  EXPECT_EQ(series.refused(), refused) << "idle series have made room";
+}
+
 TEST(Statsd, CountersGrowAndGaugesStay) {
   StatsdSeries series;
   series.add("web.hits:1|c\nweb.hits:2|c|@0.5\r\nqueue:7|g\nqueue:-2|g\n");

@@ -98,27 +98,5 @@ TEST(MetricRecord, WritesWhatItReads) {
   EXPECT_TRUE(std::isnan(parse_metric_record(to_json(nan), 0)->sample.value));
 }
 
-/// The names of the records, or the error.
-std::string names(const std::string& json) {
-  std::string out;
-  const Status status = parse_metric_records(json, kWritten, [&](const MetricRecord& r) {
-    out.append(out.empty() ? "" : " ").append(metric_name(r.labels));
-    return Status();
-  });
-  return status ? out : status.error().detail;
-}
-
-TEST(MetricRecords, CanBeASingleOneAnArrayOrLines) {
-  const std::string a = R"({"name":"a","value":1})", b = R"({"name":"b","value":2})";
-  for (const std::string& body :
-       {a + "\n" + b, a + "\n" + b + "\n", "[" + a + "," + b + "]", " " + a + "\r\n\r\n" + b}) {
-    EXPECT_EQ(names(body), "a b") << body;
-  }
-  EXPECT_EQ(names(a), "a");
-  EXPECT_EQ(names("[" + a + R"(,{"name":"c"}])"), "record 2: the field \"value\" is missing");
-  for (const std::string& body : {a + "\n{\"name\":", std::string("{"), std::string("hello"), a + b.substr(0, 9)})
-    EXPECT_THAT(names(body), ::testing::HasSubstr("record")) << body;
-}
-
 }  // namespace
 }  // namespace weir::processor

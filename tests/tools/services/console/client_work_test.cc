@@ -23,7 +23,7 @@ class ClientWorkTest : public testing::Test {
 
   const std::unique_ptr<io::ThreadRuntime> loop = *io::make_posix_runtime();
   // No handler here uses its client, so nothing connects.
-  ClientWork work{*loop, [] { return client::ClientOptions{{{"127.0.0.1", 0}}, {}}; }};
+  ClientWork work{*loop, 1, [] { return client::ClientOptions{{{"127.0.0.1", 0}}, {}}; }};
   const service::Route action = work.route(
       "POST", "/", service::kAnyWrite,
       [](client::Client&, const service::Request&) -> Result<service::Reply> { return service::json_reply("{}"); });

@@ -15,11 +15,15 @@ service::Request lines_request(const std::string& body, const char* type = "text
   return {"POST", "/v1/topics/t/records", "", body, type, encoding};
 }
 
+/// The number of a refused line stands in its place.
 Result<std::vector<std::string>> values_of_lines(const std::string& body, const char* encoding = "") {
-  TRY_ASSIGN(const auto records, parse_record_lines(lines_request(body, "text/plain", encoding), 7));
+  const service::Request request = lines_request(body, "text/plain", encoding);
+  TRY_ASSIGN(const service::PlainBody plain, plain_lines(request));
   std::vector<std::string> out;
-  out.reserve(records.size());
-  for (const manage::IncomingRecord& incoming : records) out.push_back(*incoming.record.value);
+  TRY(each_line(plain.text, [&](size_t number, const Result<std::string_view>& line) {
+    out.push_back(line ? std::string(*line) : std::to_string(number));
+    return Status();
+  }));
   return out;
 }
 
@@ -59,14 +63,23 @@ TEST(RecordLines, Utf16IsDecoded) {
   EXPECT_THAT(*values_of_lines(std::string("\xFF\xFEx\0\r\0\n\0y\0", 10)), ElementsAre("x", "y"));
 }
 
+TEST(RecordLines, ALongLineCostsOnlyItself) {
+  const std::string longest(kBodyLineBytesMax, 'x');
+  EXPECT_THAT(*values_of_lines("a\n\n" + longest + "x\r\n" + longest + "\nb\n" + longest + longest),
+              ElementsAre("a", "3", testing::SizeIs(kBodyLineBytesMax), "b", "6"));
+}
+
+TEST(RecordLines, LinesAreWholeAcrossPieces) {
+  const auto lines = values_of_lines(copies_of("line é\r\n", 50'000));
+  EXPECT_EQ(std::ranges::count(*lines, "line é"), 50'000);
+  EXPECT_EQ(lines->size(), 50'000U);
+}
+
 TEST(RecordLines, ARefusalNamesItsCause) {
   const auto refusal = [](const std::string& body, const char* encoding = "") {
     const auto values = values_of_lines(body, encoding);
     return values ? "" : values.error().detail;
   };
-  const std::string longest(kBodyLineBytesMax, 'x');
-  EXPECT_EQ(refusal(longest), "");
-  EXPECT_THAT(refusal("a\n\n" + longest + "x"), HasSubstr("line 3 has more than 1,000,000 bytes"));
   EXPECT_THAT(refusal(copies_of("a\n", kBodyLinesMax + 1)), HasSubstr("more than 100,000 lines"));
   EXPECT_THAT(refusal(gzipped_lines("a\n")), HasSubstr("Content-Encoding: gzip"));
   EXPECT_THAT(refusal("a line\n", "gzip"), HasSubstr("not valid gzip"));
