@@ -34,6 +34,7 @@ struct Faults {
   bool tier_committed_early = false;   // tier/uploader.cc: an object counts as stored once it is sent
   bool tier_above_stable = false;      // tier/uploader.cc: records of open transactions are uploaded
   bool tier_without_aborted = false;   // tier/object_draft.cc: an object lacks its aborted transactions
+  bool tier_aborted_twice = false;     // tier/chunk_cache.cc: objects that differ on a transaction's start both name it
   bool tier_trimmed_early = false;     // tier/local_retention.cc: segments go before the tier has them
   bool tier_swept_early = false;       // tier/upkeep.cc: an object goes once the start has reached it
   bool tier_never_swept = false;       // tier/upkeep.cc: objects below the start stay

@@ -1,8 +1,10 @@
 #include "replication/tier/chunk_cache.h"
 
 #include <algorithm>
+#include <map>
 
 #include "log/batch.h"
+#include "replication/faults.h"
 
 namespace weir::replication {
 namespace {
@@ -28,6 +30,26 @@ bool take_batches(const TierChunk& chunk, const log::ReadRequest& request, size_
   }
   if (end > begin) out.batches.push_back(chunk.batches.slice(begin, end - begin));
   return end == chunk.batches.size();
+}
+
+/// The transactions that overlap [from, end), each once, sorted by first offset. A consumer would apply any further
+/// entry to the producer's next transaction, and drop committed records.
+///
+/// A transaction is known by its marker. Objects may differ on its first offset: a replica that starts inside the
+/// transaction takes its own first batch for that.
+std::vector<log::AbortedTxn> aborted_within(const std::vector<log::AbortedTxn>& listed, Offset from, Offset end) {
+  std::map<Offset, log::AbortedTxn> by_marker;
+  for (const log::AbortedTxn& txn : listed) {
+    if (txn.last_offset < from || txn.first_offset >= end) continue;
+    const Offset key = faults().tier_aborted_twice ? txn.first_offset : txn.last_offset;
+    log::AbortedTxn& known = by_marker.try_emplace(key, txn).first->second;
+    known.first_offset = std::min(known.first_offset, txn.first_offset);
+  }
+  std::vector<log::AbortedTxn> once;
+  once.reserve(by_marker.size());
+  for (const auto& [marker, txn] : by_marker) once.push_back(txn);
+  std::ranges::sort(once, {}, &log::AbortedTxn::first_offset);
+  return once;
 }
 
 }  // namespace
@@ -73,13 +95,7 @@ std::optional<log::ReadResult> ChunkCache::read(const Uuid& tier, const log::Rea
     if (is_whole || !request.sequential) mark_read(*item);
     if (!is_whole || left == 0 || !request.sequential) break;
   }
-  // A consumer would take a transaction that has ended before for an open one, and drop its producer's next.
-  std::erase_if(out.aborted, [&](const log::AbortedTxn& txn) {
-    return txn.last_offset < request.from || txn.first_offset >= out.next_offset;
-  });
-  std::ranges::sort(out.aborted, {}, &log::AbortedTxn::first_offset);
-  const auto repeated = std::ranges::unique(out.aborted, {}, &log::AbortedTxn::first_offset);
-  out.aborted.erase(repeated.begin(), repeated.end());
+  out.aborted = aborted_within(out.aborted, request.from, out.next_offset);
   return out;
 }
 

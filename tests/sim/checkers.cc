@@ -380,8 +380,10 @@ Checkers::Read Checkers::read(replication::Partition& partition, Offset from, Of
                               read ? "a read brings nothing" : read.error().message()));
     }
   }
-  std::ranges::sort(all.aborted, {}, &log::AbortedTxn::first_offset);
-  const auto repeated = std::ranges::unique(all.aborted, {}, &log::AbortedTxn::first_offset);
+  // Several reads may have named a transaction. Its marker identifies it.
+  std::ranges::sort(all.aborted, {},
+                    [](const log::AbortedTxn& txn) { return std::pair(txn.last_offset, txn.first_offset); });
+  const auto repeated = std::ranges::unique(all.aborted, {}, &log::AbortedTxn::last_offset);
   all.aborted.erase(repeated.begin(), repeated.end());
   return all;
 }

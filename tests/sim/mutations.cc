@@ -202,6 +202,8 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return faults().tier_committed_early; }},
       {"tier-above-stable", "records of open transactions are uploaded (--tier --coordinators)",
        +[]() -> bool& { return faults().tier_above_stable; }},
+      {"tier-aborted-twice", "a fetch names a transaction twice if two objects differ on its first offset (--tier)",
+       +[]() -> bool& { return faults().tier_aborted_twice; }},
       {"tier-without-aborted", "an object lacks its aborted transactions (--tier --coordinators)",
        +[]() -> bool& { return faults().tier_without_aborted; }},
       {"tier-trimmed-early", "segments leave the disk before the tier has them (--tier)",

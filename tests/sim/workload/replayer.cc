@@ -9,6 +9,7 @@
 #include "base/util/flatten.h"
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/list_offsets.h"
+#include "tests/sim/workload/aborted_list.h"
 #include "tests/sim/workload/transactor.h"
 
 namespace weir::sim {
@@ -101,10 +102,13 @@ Script Replayer::replay(Visit visit) {
       fail(visit, Error(code).message());
     if (code != Code::none) co_return code;
     const Buffer bytes = data.records ? flatten(*data.records) : Buffer();
-    wire::AbortedFilter filter = data.aborted_transactions ? wire::AbortedFilter(*data.aborted_transactions)
-                                                           : wire::AbortedFilter();
+    AbortedList aborted(data.aborted_transactions.value_or({}));
     wire::BatchIterator batches(bytes);
-    while (const auto batch = batches.next()) take(visit, *batch, filter.is_aborted(*batch));
+    while (const auto batch = batches.next()) {
+      const std::optional<bool> is_aborted = aborted.hides(*batch);
+      if (!is_aborted) fail(visit, AbortedList::kDisagreement);
+      take(visit, *batch, is_aborted.value_or(false));
+    }
     if (visit.next >= data.last_stable_offset) {
       known_[visit.tp].is_whole = is_last;
       break;
@@ -118,7 +122,7 @@ void Replayer::take(Visit& visit, const wire::RecordBatchView& batch, bool is_ab
   if (!batch.crc_matches() || batch.base_offset() > visit.next || batch.end_offset() <= visit.next)
     return fail(visit, fmt::format("the batch at {} is damaged, or is not the next", batch.base_offset()));
   Known& known = known_[visit.tp];
-  const std::pair now(crc32c(batch.bytes()), is_aborted && !batch.is_control());
+  const std::pair now(crc32c(batch.bytes()), is_aborted);
   if (const auto before = known.batches.emplace(batch.base_offset(), now).first->second; before != now)
     return fail(visit, before.first == now.first ? "a batch was aborted only once" : "a batch has changed");
   auto records = wire::RecordIterator::open(batch);

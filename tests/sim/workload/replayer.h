@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "base/wire/aborted_filter.h"
 #include "tests/sim/workload/scripted_client.h"
 
 namespace weir::sim {

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/util/check.h"
-#include "base/wire/aborted_filter.h"
 #include "base/wire/record_batch.h"
+#include "tests/sim/workload/aborted_list.h"
 
 namespace weir::sim::table {
 namespace {
@@ -45,13 +45,15 @@ void apply_committed(uint8_t writer, int64_t count, Rows& rows) {
 
 std::string check_replica(const std::vector<std::vector<uint8_t>>& batches, const std::vector<log::AbortedTxn>& aborted,
                           const Rows& expected) {
-  wire::AbortedFilter filter(aborted);
+  AbortedList list(aborted);
   Rows consumed, copied;
   std::map<ProducerId, Changes> open;
   for (const auto& bytes : batches) {
     const auto batch = wire::RecordBatchView::parse(bytes);
     CHECK(batch.ok(), "a log has bytes that are not a batch");
-    const bool skipped = filter.is_aborted(*batch);
+    const std::optional<bool> is_hidden = list.hides(*batch);
+    if (!is_hidden) return AbortedList::kDisagreement;
+    const bool skipped = *is_hidden;
     auto records = wire::RecordIterator::open(*batch);
     Changes written;
     while (const auto record = records->next()) {

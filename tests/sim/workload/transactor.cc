@@ -259,31 +259,27 @@ Script Transactor::read(PartitionId partition) {
       continue;
     }
     const auto& data = response.responses[0].partitions[0];
-    std::multimap<Offset, ProducerId> aborted;
-    if (data.aborted_transactions)
-      for (const auto& txn : *data.aborted_transactions) aborted.emplace(txn.first_offset, txn.producer_id);
     std::vector<uint8_t> bytes;
     if (data.records)
       for (const Buffer& b : *data.records) bytes.insert(bytes.end(), b.data(), b.data() + b.size());
-    take(partition, bytes, std::move(aborted));
+    take(partition, bytes, AbortedList(data.aborted_transactions.value_or({})));
     reader.high_watermark = data.high_watermark;
     reader.at_end = after_last && reader.next == data.high_watermark;
   }
 }
 
-void Transactor::take(PartitionId partition, ConstBytes bytes, std::multimap<Offset, ProducerId> aborted) {
+void Transactor::take(PartitionId partition, ConstBytes bytes, AbortedList aborted) {
   Reader& reader = readers_[partition];
-  std::set<ProducerId> skipping;
   wire::BatchIterator batches(bytes);
   while (const auto batch = batches.next()) {
-    for (; !aborted.empty() && aborted.begin()->first <= batch->last_offset(); aborted.erase(aborted.begin()))
-      skipping.insert(aborted.begin()->second);
+    const std::optional<bool> is_aborted = aborted.hides(*batch);
+    if (!is_aborted)
+      return ledger().fail(
+          fmt::format("{}-{} offset {}: {}", kTopic, partition, batch->base_offset(), AbortedList::kDisagreement));
     reader.next = batch->end_offset();
     auto records = wire::RecordIterator::open(*batch);
     const wire::RecordView record = *records->next();
-    if (batch->is_control()) {
-      if (*wire::parse_control_key(record) == wire::ControlType::abort) skipping.erase(batch->producer_id());
-    } else if (!skipping.contains(batch->producer_id()) && record.value->front() == id_) {
+    if (!batch->is_control() && !*is_aborted && record.value->front() == id_) {
       const auto count = load_be<int64_t>(record.value->data() + 1);
       if (count != reader.count++)
         return ledger().fail(

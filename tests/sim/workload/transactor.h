@@ -1,4 +1,5 @@
 #pragma once
+#include "tests/sim/workload/aborted_list.h"
 #include "tests/sim/workload/scripted_client.h"
 
 namespace weir::sim {
@@ -48,7 +49,7 @@ class Transactor final : public ScriptedClient {
   Script ask_coordinator(Request& request, int16_t version, Response& response);
 
   Script read(PartitionId partition);
-  void take(PartitionId partition, ConstBytes batches, std::multimap<Offset, ProducerId> aborted);
+  void take(PartitionId partition, ConstBytes batches, AbortedList aborted);
 
   const uint8_t id_;
   const bool version2_, table_;
