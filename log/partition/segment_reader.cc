@@ -38,6 +38,7 @@ struct NewestSearch {
   std::shared_ptr<PartitionLog> log;
   Offset cursor = 0, end = 0;
   WallMillis newest = -1;
+  TimestampOffset segment_max;  // it counts if its batch lies wholly above the first one that is read
   std::optional<Lifetime::Watch> reader;
   std::function<void(Result<TimestampOffset>)> done;
 
@@ -49,8 +50,17 @@ struct NewestSearch {
     log->read(search_read(cursor, end, kSearchChunk, reader), [self](Result<ReadResult> result) {
       if (!result) return self->done(result.error());
       for (const Buffer& chunk : result->batches) {
-        for (size_t at = 0; at < chunk.size(); at += BatchHeader(chunk.data() + at).size())
-          self->newest = std::max(self->newest, BatchHeader(chunk.data() + at).max_timestamp());
+        for (size_t at = 0; at < chunk.size(); at += BatchHeader(chunk.data() + at).size()) {
+          const BatchHeader batch(chunk.data() + at);
+          if (batch.last_offset() < self->segment_max.offset) {
+            self->newest = std::max(self->newest, self->segment_max.timestamp);
+            self->cursor = self->end;
+            return self->step(self);
+          }
+          const Result<WallMillis> largest = max_timestamp_from(batch, self->cursor);
+          if (!largest) return self->done(largest.error());
+          self->newest = std::max(self->newest, *largest);
+        }
       }
       self->cursor = result->batches.empty() ? self->end : result->next_offset;
       self->step(self);
@@ -620,15 +630,17 @@ void PartitionLogImpl::offset_of_max_timestamp(std::function<void(Result<Timesta
                                                std::optional<Lifetime::Watch> reader) {
   auto search = std::make_shared<NewestSearch>();
   for (const auto& s : contents_.segments) {
-    if (s->max_timestamp_offset >= contents_.start) search->newest = std::max(search->newest, s->max_timestamp);
+    if (s->base >= contents_.start) search->newest = std::max(search->newest, s->max_timestamp);
   }
   search->log = shared_from_this();
   search->reader = std::move(reader);
   search->done = std::move(done);
-  // If the log start has passed the largest timestamp in its segment, another record there may now have the largest.
+  // If the log starts inside a segment, the largest timestamp of that segment may belong to a deleted record.
   const Segment& first = *contents_.segments[contents_.segment_of(contents_.start)];
   search->cursor = contents_.start;
-  search->end = first.max_timestamp_offset < contents_.start ? first.end : contents_.start;
+  const bool may_have_newest = first.base < contents_.start && first.max_timestamp > search->newest;
+  search->end = may_have_newest ? first.end : contents_.start;
+  search->segment_max = {first.max_timestamp, first.max_timestamp_offset};
   search->step(search);
 }
 

@@ -1,5 +1,7 @@
 #include "log/segment/record_search.h"
 
+#include <algorithm>
+
 #include "base/wire/record_batch.h"
 
 namespace weir::log {
@@ -14,6 +16,18 @@ Result<TimestampOffset> first_record_at(BatchHeader batch, WallMillis target, Of
   }
   TRY(records.status());
   return TimestampOffset{};
+}
+
+Result<WallMillis> max_timestamp_from(BatchHeader batch, Offset from) {
+  if (batch.base_offset() >= from) return batch.max_timestamp();
+  TRY_ASSIGN(auto view, wire::RecordBatchView::parse(batch.bytes()));
+  TRY_ASSIGN(auto records, wire::RecordIterator::open(view));
+  WallMillis largest = -1;
+  while (auto record = records.next()) {
+    if (record->offset >= from) largest = std::max(largest, record->timestamp);
+  }
+  TRY(records.status());
+  return largest;
 }
 
 }  // namespace weir::log

@@ -8,4 +8,8 @@ namespace weir::log {
 /// is none. Decompresses the batch.
 Result<TimestampOffset> first_record_at(BatchHeader batch, WallMillis target, Offset from);
 
+/// The largest timestamp of the batch's records at or above `from`; -1 if there is none. The header tells it, unless
+/// `from` lies inside the batch.
+Result<WallMillis> max_timestamp_from(BatchHeader batch, Offset from);
+
 }  // namespace weir::log

@@ -119,8 +119,11 @@ void TimeSearch::raise_timestamp(const SearchPtr& search) {
   }
   reader_.read(request_at(*search), [this, search](const Result<log::ReadResult>& read) {
     if (!read) return search->done(failed_search(read.error()));
-    for (const log::BatchHeader batch : batches_of(*read))
-      search->timestamp = std::max(search->timestamp, batch.max_timestamp());
+    for (const log::BatchHeader batch : batches_of(*read)) {
+      const Result<WallMillis> largest = log::max_timestamp_from(batch, search->cursor);
+      if (!largest) return search->done(largest.error());
+      search->timestamp = std::max(search->timestamp, *largest);
+    }
     search->cursor = read->next_offset;
     raise_timestamp(search);
   });

@@ -151,6 +151,24 @@ TEST(PartitionLog, TimestampsAreFound) {
   EXPECT_EQ(log.epoch_of(301), std::nullopt);
 }
 
+TEST(PartitionLog, TheNewestRecordIsNotADeletedOneOfTheFirstBatch) {
+  SimLogs s;
+  ASSERT_TRUE(s.open().ok());
+  PartitionLog& log = s.make();
+  for (const std::vector<WallMillis>& times : {std::vector<WallMillis>{10, 900, 80, 30}, {40, 70, 50}}) {
+    wire::RecordBatchBuilder batch;
+    for (const WallMillis t : times) batch.append(t, std::nullopt, as_bytes("x"));
+    ASSERT_TRUE(log.append_as_leader(batch.build(), 0).ok());
+  }
+  const Offset newest_by_start[] = {1, 1, 2, 5, 5, 5, 6, kNoOffset};
+  for (Offset start = 0; start < std::ssize(newest_by_start); ++start) {
+    EXPECT_TRUE(log.advance_log_start(start).ok());
+    TimestampOffset found;
+    log.offset_of_max_timestamp([&](Result<TimestampOffset> r) { found = *r; });
+    EXPECT_EQ(found.offset, newest_by_start[start]) << "from " << start;
+  }
+}
+
 TEST(PartitionLog, TheNewestRecordIsOneThatIsLeft) {
   SimLogs s;
   s.config.segment_bytes = 4 * make_batch({}).size();
