@@ -12,9 +12,10 @@ WallMillis Runtime::lasting_now() const { return clock().without_lead(wall_now()
 
 WallMillis Runtime::sure_now() const {
   // The clock may jump between these calls, so the larger of two doubts counts.
-  const int64_t doubt_ms = clock().doubt_ms();
+  const auto lag_ms = [this] { return clock().doubt_ms() + clock().margin_ms(); };
+  const int64_t before_ms = lag_ms();
   const WallMillis now = wall_now();
-  return std::max<WallMillis>(0, now - std::max(doubt_ms, clock().doubt_ms()));
+  return std::max<WallMillis>(0, now - std::max(before_ms, lag_ms()));
 }
 
 }  // namespace weir::io

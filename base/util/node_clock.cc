@@ -115,8 +115,8 @@ void NodeClock::recall(WallMillis last_run_ms) {
   decide(steady_ms);
 }
 
-void NodeClock::hear(BrokerId node, int64_t ahead_ms, int64_t step_ms) {
-  others_[node] = {own_ + ahead_ms, read_().steady_ms, step_ms};
+void NodeClock::hear(BrokerId node, int64_t ahead_ms, int64_t step_ms, int64_t error_ms) {
+  others_[node] = {own_ + ahead_ms, read_().steady_ms, step_ms, error_ms};
   bound_by_others();
 }
 
@@ -172,15 +172,18 @@ void NodeClock::decide(int64_t steady_ms) {
     earlier_.push_back({offset_, steady_ms + kDoubtMs + (outvoted && !step_ ? kFollowMs + kHeardWithinMs : 0)});
     jumped_until_ = steady_ms + kDoubtMs;
   }
-  int64_t doubt_ms = offset - sure_offset(steady_ms);
-  if (doubt_ms < kStepMs) doubt_ms = 0;
+  // A small distance to the sure time is no reason to distrust the clock, but nothing may expire early by it.
+  const int64_t distance_ms = std::max<int64_t>(offset - sure_offset(steady_ms), 0);
+  const int64_t doubt_ms = distance_ms < kStepMs ? 0 : distance_ms;
 
   // Other threads read the two one after the other, and must never see a later time with the smaller doubt.
   doubt_ms_ = std::max<int64_t>(doubt_ms_, doubt_ms);
+  margin_ms_ = std::max<int64_t>(margin_ms_, distance_ms - doubt_ms);
   jumped_ = steady_ms < jumped_until_;
   offset_ = offset;
   outvoted_ = outvoted;
   doubt_ms_ = doubt_ms;
+  margin_ms_ = distance_ms - doubt_ms;
   if (lead_ms() == 0) return;
   // It will be a jump, too, if the step is taken back.
   jumped_until_ = steady_ms + kDoubtMs;
@@ -193,7 +196,8 @@ int64_t NodeClock::sure_offset(int64_t steady_ms) const {
   for (const auto& [id, other] : others_) {
     // A node that has not been heard lately may have been corrected meanwhile.
     const bool is_fresh = steady_ms - other.steady_ms < kFollowMs;
-    clocks.push_back(is_fresh ? other.offset : std::min<int64_t>(other.offset, own_));
+    const int64_t earliest = other.offset - other.error_ms;
+    clocks.push_back(is_fresh ? earliest : std::min<int64_t>(earliest, own_));
   }
   std::ranges::sort(clocks);
   int64_t sure = clocks[(clocks.size() - 1) / 2];

@@ -17,7 +17,7 @@ namespace weir {
 ///   the time goes on with the steady clock. And if most nodes agree on another time, theirs counts.
 /// - The best known time, now(), takes a step forward at once, unless most nodes are against it. It waits with a step
 ///   back, because a stamp that is too early gets its record deleted.
-/// - The sure time, doubt_ms() before now(), is the latest one that nothing speaks against.
+/// - The sure time, doubt_ms() and margin_ms() before now(), is the latest one that nothing speaks against.
 class NodeClock {
  public:
   /// Smaller steps, and smaller differences between nodes, are taken as they are.
@@ -43,6 +43,8 @@ class NodeClock {
   WallMillis without_lead(WallMillis now_ms) const;
   /// Returns by how much now() may be too late; 0 while the clock is trusted. See Runtime::sure_now().
   int64_t doubt_ms() const;
+  /// Returns by how much even a trusted clock may be too late, judging by the other nodes. It is below kStepMs.
+  int64_t margin_ms() const { return margin_ms_; }
   /// Whether now() has jumped, in either direction, within kDoubtMs.
   bool has_just_jumped() const { return lead_ms() > 0 || jumped_; }
 
@@ -56,8 +58,9 @@ class NodeClock {
   /// `last_run_ms` is the last sure time that the node has stored. If that is long ago, the time since then is in doubt
   /// for kDoubtMs: the machine may have started with a wrong clock.
   void recall(WallMillis last_run_ms);
-  /// The clock of `node` is `ahead_ms` ahead of own_ms(), apart from its unfollowed_step_ms().
-  void hear(BrokerId node, int64_t ahead_ms, int64_t step_ms = 0);
+  /// The clock of `node` is `ahead_ms` ahead of own_ms(), apart from its unfollowed_step_ms(). The measurement may be
+  /// too high by `error_ms`.
+  void hear(BrokerId node, int64_t ahead_ms, int64_t step_ms = 0, int64_t error_ms = 0);
   /// Looks at the clocks. Call it about every second.
   void tick();
   /// The lasting time by this machine's clock alone, which is what nodes tell each other.
@@ -73,6 +76,7 @@ class NodeClock {
     int64_t offset = 0;
     int64_t steady_ms = 0;  // when it began, was heard, or lapses
     int64_t step_ms = 0;    // that another node has not followed yet
+    int64_t error_ms = 0;   // by which another node's offset may be too high
   };
   WallMillis lasting_at(const Reading& reading) const;
   WallMillis best_at(const Reading& reading) const;
@@ -86,7 +90,7 @@ class NodeClock {
 
   std::function<Reading()> read_;
   std::atomic<bool> started_ = false, jumped_ = false, outvoted_ = false;
-  std::atomic<int64_t> offset_ = 0, doubt_ms_ = 0;  // both belong to the lasting time
+  std::atomic<int64_t> offset_ = 0, doubt_ms_ = 0, margin_ms_ = 0;  // they belong to the lasting time
   /// With their steps, the other nodes outvote a system's clock whose offset is outside of these.
   std::atomic<int64_t> offset_min_ = INT64_MIN, offset_max_ = INT64_MAX;
 

@@ -58,7 +58,10 @@ void ClockWatch::ask(BrokerId other) {
     const MonoTime now = node_.runtime.now();
     next_request_[other] = now + (state ? kAskForTimeEvery : kAskForTimeAgain);
     if (!heard) return;
-    node_.runtime.clock().hear(other, clock_ahead_ms(node_.runtime, state->time_ms, now - asked_at), state->step_ms);
+    const int64_t ahead_ms = clock_ahead_ms(node_.runtime, state->time_ms, now - asked_at);
+    // A clock that is behind may be so by the time that the request took, too.
+    const int64_t error_ms = ahead_ms < 0 ? (now - asked_at) / 1ms : 0;
+    node_.runtime.clock().hear(other, ahead_ms, state->step_ms, error_ms);
   };
   replication::call<wire::WeirNodeViewResponse>(node_.peers, other, replication::Lane::view,
                                                 Request{.wanted = Request::kDamage, .only_time = true}, 0,

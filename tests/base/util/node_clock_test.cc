@@ -22,7 +22,7 @@ struct ClockScene {
   WallMillis truth() const { return 1'800'000'000'000 + steady_ms; }
   int64_t off_ms() const { return clock.without_lead(clock.now()) - truth(); }
   int64_t stamp_off_ms() const { return clock.now() - truth(); }
-  int64_t sure_off_ms() const { return stamp_off_ms() - clock.doubt_ms(); }
+  int64_t sure_off_ms() const { return stamp_off_ms() - clock.doubt_ms() - clock.margin_ms(); }
   void pass(int seconds) {
     for (int i = 0; i < seconds; ++i) {
       steady_ms += 1000;
@@ -110,6 +110,26 @@ TEST(NodeClock, TrustsTheEarlierOfTwoClocks) {
   EXPECT_EQ(s.off_ms(), kDayMs);
   EXPECT_EQ(s.sure_off_ms(), 0);
   EXPECT_FALSE(s.clock.has_just_jumped());
+}
+
+TEST(NodeClock, NothingExpiresEarlyByASmallError) {
+  ClockScene s(3000, true);
+  s.others = {{2, 0}, {3, 0}};
+  s.pass(5);
+  EXPECT_EQ(s.off_ms(), 3000) << "too little to be outvoted";
+  EXPECT_EQ(s.clock.doubt_ms(), 0);
+  EXPECT_EQ(s.sure_off_ms(), 0);
+}
+
+TEST(NodeClock, AnOutvotedClockAllowsForSlowMeasurements) {
+  ClockScene s(kDayMs, true);
+  for (int second = 0; second < 200; ++second) {
+    const int64_t late_ms = second % 50 < 25 ? 500 : 0;
+    for (const BrokerId id : {2, 3}) s.clock.hear(id, s.truth() + late_ms - s.clock.own_ms(), 0, late_ms);
+    s.pass(1);
+    ASSERT_LE(s.sure_off_ms(), 0) << second;
+  }
+  EXPECT_EQ(s.sure_off_ms(), 0);
 }
 
 TEST(NodeClock, DoesNotWaverAtTheLimit) {
