@@ -21,9 +21,11 @@ inline constexpr WeirVersion kLevel0_4 = 4;
 inline constexpr WeirVersion kLevel0_5 = 5;
 /// Release 0.6.0: jobs that count late records, rules that judge each window, and tiers.
 inline constexpr WeirVersion kLevel0_6 = 6;
+/// Release 0.7.0: a topic that keeps the whole histories of its entities.
+inline constexpr WeirVersion kLevel0_7 = 7;
 
 /// The highest level that this program understands. It works at every lower one, too.
-inline constexpr WeirVersion kNewestLevel = kLevel0_6;
+inline constexpr WeirVersion kNewestLevel = kLevel0_7;
 
 /// The next step for a user whose request needs a higher level than the cluster has.
 inline constexpr const char* kLevelAdvice =

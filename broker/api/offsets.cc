@@ -4,6 +4,7 @@
 #include <unordered_set>
 
 #include "base/util/copy_mark.h"
+#include "base/util/entity_setting.h"
 #include "broker/api/handlers.h"
 #include "broker/api/listing.h"
 #include "replication/partition/leader.h"
@@ -177,7 +178,8 @@ struct Deletion {
 
 /// Moves the log start of one partition to `to` (-1: the high watermark) on the whole ISR. Clients may not delete
 /// records of internal topics, which belong to the coordinators, or of compacted topics, which hold the latest value of
-/// each key. Kafka: ReplicaManager.deleteRecordsOnLocalLog, Partition.deleteRecordsOnLeader.
+/// each key, or of topics that keep the histories of entities. Kafka: ReplicaManager.deleteRecordsOnLocalLog,
+/// Partition.deleteRecordsOnLeader.
 void delete_records_of(Services& node, const TopicPartition& tp, Offset to, Duration timeout,
                        std::function<void(Result<Offset>)> done) {
   if (!node.image().partition(tp)) return done(ErrorCode::unknown_topic_or_partition);
@@ -185,6 +187,8 @@ void delete_records_of(Services& node, const TopicPartition& tp, Offset to, Dura
   replication::Partition* partition = node.replicas.find(tp);
   if (!partition || !partition->leads()) return done(ErrorCode::not_leader_or_follower);
   if (!partition->log().config().cleanup_delete) return done(ErrorCode::policy_violation);
+  if (histories_of(node.image().config(replication::ConfigType::topic, tp.topic)) == Histories::whole)
+    return done(ErrorCode::policy_violation);
   if (!partition->high_watermark_known() && (to == -1 || to > partition->high_watermark()))
     return done(ErrorCode::offset_not_available);
   partition->delete_records(to == -1 ? partition->high_watermark() : to, timeout, std::move(done));

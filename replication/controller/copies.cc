@@ -77,7 +77,7 @@ Result<CopyDecision> begin_copies(const ControllerContext& c, const CopyRequest&
     const Uuid id = comes_back ? free_id_in_lineage(c, t.id, taken) : t.id;
     if (!c.image.topic(id) && taken.insert(id).second) ids[t.name] = id;
   }
-  TRY_ASSIGN(auto created, decide(c, create, ids));
+  TRY_ASSIGN(auto created, decide(c, create, ids, /*by_copier=*/true));
   TRY_ASSIGN(const auto grown, decide(c, grow, /*by_copier=*/true));
   CopyDecision d;
   d.records = std::move(created.records);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include <fmt/format.h>
+
 #include "base/config/properties.h"
 #include "replication/call.h"
 #include "replication/faults.h"
@@ -106,6 +108,28 @@ Result<ControllerDecision<wire::WeirTiersResponse>> decide(const ControllerConte
   return d;
 }
 
+PartError check_local_retention(const ControllerContext& c, const ConfigMap& before, const ConfigMap& after) {
+  constexpr int64_t kUnlimited = -1;
+  if (!is_turned_on(after) || !c.options.configs.topic_default) return {};
+  const auto number_of = [&](const std::string& key) {
+    return std::stoll(setting_in(after, key, c.options.configs.topic_default(c.image, key).value_or("-1")));
+  };
+  for (const std::string total_key : {"retention.ms", "retention.bytes"}) {
+    const std::string local_key = "local." + total_key;
+    const auto stays = [&](const std::string& key) { return setting_in(before, key) == setting_in(after, key); };
+    if (is_turned_on(before) && stays(total_key) && stays(local_key)) continue;
+    const int64_t total = number_of(total_key), local = number_of(local_key);
+    // The nodes' default promises nothing if it sets no limit, or if the topic has chosen its own total.
+    if (!after.contains(local_key) && (local == kUnlimited || after.contains(total_key))) continue;
+    if (total == kUnlimited || (local != kUnlimited && local <= total)) continue;
+    return {ErrorCode::invalid_config,
+            fmt::format("{0}={1} exceeds {2}={3}, which deletes records from the disks and the tier. Raise {2}, or "
+                        "lower {0}.",
+                        local_key, local, total_key, total)};
+  }
+  return {};
+}
+
 PartError settle_tiers(const ControllerContext& c, ConfigType type, const std::string& resource, const ConfigMap& after,
                        MetadataRecords& out) {
   if (type == ConfigType::broker) {
@@ -113,6 +137,10 @@ PartError settle_tiers(const ControllerContext& c, ConfigType type, const std::s
     return too_early.code != ErrorCode::none ? too_early : check_default_policy(c.image, after);
   }
   if (type != ConfigType::topic) return {};
+  if (c.image.copy_mark(resource).empty()) {  // a copy has the settings of its source, whatever they are
+    const PartError too_long = check_local_retention(c, c.image.config(type, resource), after);
+    if (too_long.code != ErrorCode::none) return too_long;
+  }
   const std::vector<TierPtr> tiers = c.image.tiers_of(c.image.topic(resource)->id);
   if (tiers.empty()) return {};
   if (is_turned_on(after)) {

@@ -20,4 +20,8 @@ Result<ControllerDecision<wire::WeirTiersResponse>> decide(const ControllerConte
 PartError settle_tiers(const ControllerContext& c, ConfigType type, const std::string& resource, const ConfigMap& after,
                        MetadataRecords& out);
 
+/// Refuses new settings of a tiered topic that promise records on the disks for longer than they are kept at all.
+/// Kafka: LogConfig.validateRemoteStorageRetentionTime and …Size.
+PartError check_local_retention(const ControllerContext& c, const ConfigMap& before, const ConfigMap& after);
+
 }  // namespace weir::replication

@@ -9,11 +9,13 @@
 
 #include "base/config/properties.h"
 #include "base/util/copy_mark.h"
+#include "base/util/entity_setting.h"
 #include "base/util/own_topics.h"
 #include "replication/controller/planned_moves.h"
 #include "replication/controller/tiers.h"
 #include "replication/controller/topics.h"
 #include "replication/metadata/share_version.h"
+#include "replication/metadata/weir_version.h"
 
 namespace weir::replication {
 
@@ -111,6 +113,31 @@ PartError settle_letter_topic(const ControllerContext& c, const ConfigMap& befor
                                          "holds the level. If the feature stays lower, raise it with kafka-features."};
 }
 
+/// A topic that keeps whole histories sets these itself, so that no change of the nodes' defaults can cut them.
+constexpr std::pair<const char*, const char*> kKeptForEntities[] = {
+    {"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
+
+PartError settle_entities(const MetadataImage& image, const std::string& topic, ConfigMap& after) {
+  if (after.contains(kEntitiesSetting) && finalized_level(image) < kLevel0_7)
+    return {ErrorCode::invalid_config,
+            fmt::format("{} needs weir.version {}: {}", kEntitiesSetting, kLevel0_7, kLevelAdvice)};
+  if (histories_of(after) != Histories::whole) return {};
+  if (is_internal_topic(topic))
+    return {ErrorCode::invalid_config, topic + " holds the cluster's own state, and cannot hold entities."};
+  const auto refuse = [&](std::string_view key, std::string_view needed) {
+    return PartError{ErrorCode::invalid_config,
+                     fmt::format("{} holds entities, which would lose events unless it has {}={}. {}", topic, key,
+                                 needed, accept_partial_histories(topic))};
+  };
+  const bool is_new = histories_of(image.config(ConfigType::topic, topic)) != Histories::whole;
+  for (const auto& [key, needed] : kKeptForEntities) {
+    if (is_new) after.try_emplace(key, needed);
+    if (!after.contains(key) || after.at(key) != needed) return refuse(key, needed);
+  }
+  constexpr const char* kDeletesTier = "remote.log.delete.on.disable";
+  return after.contains(kDeletesTier) && after.at(kDeletesTier) == "true" ? refuse(kDeletesTier, "false") : PartError{};
+}
+
 /// Shared by both requests: `edit` makes the new overrides of each resource.
 template <class Response, class Request, class Edit>
 ControllerDecision<Response> alter(const ControllerContext& c, const Request& r, Edit edit) {
@@ -174,10 +201,9 @@ PartError validate_configs(const ControllerContext& c, ConfigType type, const st
       return {ErrorCode::invalid_config,
               "weir.copy is read-only: `weir mirror` and `weir restore` set and remove it. Leave it out."};
   }
-  if (!c.options.configs.validate) return {};
-  Status s = c.options.configs.validate(type, resource, overrides);
-  if (s) return {};
-  return {s.code(), s.error().detail.empty() ? s.error().message() : s.error().detail};
+  const Status s = c.options.configs.validate ? c.options.configs.validate(type, resource, overrides) : Status();
+  if (!s) return {s.code(), s.error().detail.empty() ? s.error().message() : s.error().detail};
+  return type == ConfigType::topic ? settle_entities(c.image, resource, overrides) : PartError{};
 }
 
 PartError check_own_topic(const std::string& topic, const ConfigMap& before, const ConfigMap& after) {

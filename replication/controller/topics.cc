@@ -5,10 +5,12 @@
 #include <set>
 
 #include "base/util/check.h"
+#include "base/util/entity_setting.h"
 #include "base/util/own_topics.h"
 #include "replication/call.h"
 #include "replication/controller/partition_change.h"
 #include "replication/controller/placement.h"
+#include "replication/controller/tiers.h"
 #include "replication/controller/topic_configs.h"
 #include "replication/partition/copy.h"
 
@@ -177,7 +179,7 @@ PartError check_topic_name(std::string_view name) {
 
 Result<ControllerDecision<wire::CreateTopicsResponse>> decide(const ControllerContext& c,
                                                               const wire::CreateTopicsRequest& r,
-                                                              const std::map<std::string, Uuid>& ids) {
+                                                              const std::map<std::string, Uuid>& ids, bool by_copier) {
   ControllerDecision<wire::CreateTopicsResponse> d;
   std::map<std::string, int> named;
   for (const auto& t : r.topics) named[t.name]++;
@@ -197,6 +199,7 @@ Result<ControllerDecision<wire::CreateTopicsResponse>> decide(const ControllerCo
       e = {ErrorCode::policy_violation, "A request may create at most " + std::to_string(kTopicsMax) + " topics."};
     } else {
       e = plan_topic(c, t, room, topic);
+      if (e.code == ErrorCode::none && !by_copier) e = check_local_retention(c, {}, topic.configs);
       if (e.code == ErrorCode::none && !planned.insert(normalized(t.name)).second)
         e = {ErrorCode::invalid_topic_exception, "Topic '" + t.name + "' collides with another topic of the request"};
     }
@@ -293,6 +296,10 @@ PartError grow_topic(const ControllerContext& c, const wire::CreatePartitionsReq
   if (find_own_topic(t.name))
     return {ErrorCode::invalid_partitions,
             "The number of partitions of " + t.name + " is fixed: Weir keeps its state in them."};
+  if (histories_of(c.image.config(ConfigType::topic, t.name)) == Histories::whole)
+    return {ErrorCode::policy_violation,
+            t.name + " holds entities, and with more partitions they would move away from their events. " +
+                accept_partial_histories(t.name)};
   auto now = static_cast<int32_t>(topic->partitions.size());
   if (t.count == now)
     return {ErrorCode::invalid_partitions, "Topic already has " + std::to_string(now) + " partition(s)."};

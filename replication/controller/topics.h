@@ -14,7 +14,8 @@ inline constexpr int32_t kPartitionsMax = 100'000;  // in one request, because i
 /// `ids`: free ids for some of the topics, by name. The others get random ones.
 Result<ControllerDecision<wire::CreateTopicsResponse>> decide(const ControllerContext& c,
                                                               const wire::CreateTopicsRequest& r,
-                                                              const std::map<std::string, Uuid>& ids = {});
+                                                              const std::map<std::string, Uuid>& ids = {},
+                                                              bool by_copier = false);
 Result<ControllerDecision<wire::DeleteTopicsResponse>> decide(const ControllerContext& c,
                                                               const wire::DeleteTopicsRequest& r, int16_t version);
 Result<ControllerDecision<wire::CreatePartitionsResponse>> decide(const ControllerContext& c,

@@ -43,6 +43,7 @@ Error wrong(std::string what) { return {ErrorCode::invalid_request, "events", st
 service::Reply refusal_of(const Error& error) {
   service::Reply reply = service::error_reply(error);
   if (error.code == ErrorCode::limit_reached || error.code == ErrorCode::broker_not_available) reply.status = 503;
+  if (error.code == ErrorCode::offset_out_of_range) reply.status = 410;  // the history is not whole
   return reply;
 }
 
@@ -231,6 +232,7 @@ void EventApi::add_routes(service::RouteTable& routes) {
 }
 
 void EventApi::stop(std::function<void()> done) {
+  guard_.stop();
   client_.stop();
   done();
 }
@@ -247,7 +249,8 @@ void EventApi::call(EventCall call, Done respond) {
   };
   node_.runtime.post([this, call = std::move(call), write = std::move(*write), done] {
     attempt(done, [&] {
-      if (call.write) return call.snapshot ? store_snapshot(write, call.rights, done) : append(write, done);
+      if (call.write)
+        return call.snapshot ? store_snapshot(write, call.rights, done) : append(write, call.rights, done);
       call.snapshot ? read_with_snapshot(call, done) : read(call, call.after.value_or(-1), "", done);
     });
   });
@@ -265,19 +268,28 @@ void EventApi::ask(wire::WeirEventsRequest request, const Done& done, Then then)
   });
 }
 
-void EventApi::append(const Append& append, const Done& done) {
-  auto request = append.request(append.topic, node_.runtime.random(), node_.runtime.wall_now());
-  ask(std::move(request), done, [done, expected = append.expected_version](const wire::WeirEventsResponse& r) {
-    if (r.error_code == 0) return done(version_reply(r.repeated ? 200 : 201, r.version));
-    const std::string why = expected == wire::WeirEventsRequest::kAnyVersion
-                                ? "events with some of these ids are there already, but not all of them in this order"
-                                : fmt::format(
-                                      "the entity has version {}, not {}: read its new events, then decide again",
-                                      r.version, expected);
-    JsonWriter json;
-    json.begin_object().key("error").begin_object().field("code", error_name(ErrorCode::invalid_update_version));
-    done(version_reply(409, r.version, json.field("message", why).end_object()));
+/// The same for a request that needs the entity's whole history. Requests for snapshots do not.
+void EventApi::ask_entity(wire::WeirEventsRequest request, const auth::Rights& rights, const Done& done, Then then) {
+  const HistoryGuard::Access access{request.topic, request.key, request.append.has_value(), rights};
+  guard_.admit(access, [this, request = std::move(request), done, then = std::move(then)](const Status& admitted) {
+    attempt(done, [&] { admitted ? ask(request, done, then) : done(refusal_of(admitted.error())); });
   });
+}
+
+void EventApi::append(const Append& append, const auth::Rights& rights, const Done& done) {
+  auto request = append.request(append.topic, node_.runtime.random(), node_.runtime.wall_now());
+  ask_entity(
+      std::move(request), rights, done, [done, expected = append.expected_version](const wire::WeirEventsResponse& r) {
+        if (r.error_code == 0) return done(version_reply(r.repeated ? 200 : 201, r.version));
+        const std::string
+            why = expected == wire::WeirEventsRequest::kAnyVersion
+                      ? "events with some of these ids are there already, but not all of them in this order"
+                      : fmt::format("the entity has version {}, not {}: read its new events, then decide again",
+                                    r.version, expected);
+        JsonWriter json;
+        json.begin_object().key("error").begin_object().field("code", error_name(ErrorCode::invalid_update_version));
+        done(version_reply(409, r.version, json.field("message", why).end_object()));
+      });
 }
 
 void EventApi::store_snapshot(const Append& snapshot, const auth::Rights& rights, const Done& done) {
@@ -288,20 +300,22 @@ void EventApi::store_snapshot(const Append& snapshot, const auth::Rights& rights
     if (!allowed) return done(error_reply(allowed.error()));
   }
   // A snapshot of events that do not exist yet would hide them once they do.
-  ask(request_for(snapshot.topic, snapshot.key), done, [this, snapshot, done](const wire::WeirEventsResponse& r) {
-    if (r.version < snapshot.snapshot_version)
-      return done(error_reply(wrong(fmt::format("the entity has version {}, so there is no snapshot of version {}",
-                                                r.version, snapshot.snapshot_version))));
-    const std::string topic = snapshot_topic(snapshot.topic);
-    auto store = [this, topic, snapshot, done](ErrorCode code) {
-      if (code != ErrorCode::none) return done(error_reply(Error(code, "events", "topic " + topic)));
-      attempt(done, [&] {
-        ask(snapshot.request(topic, node_.runtime.random(), node_.runtime.wall_now()), done,
-            [done, version = snapshot.snapshot_version](const auto&) { done(version_reply(201, version)); });
+  ask_entity(
+      request_for(snapshot.topic, snapshot.key), rights, done,
+      [this, snapshot, done](const wire::WeirEventsResponse& r) {
+        if (r.version < snapshot.snapshot_version)
+          return done(error_reply(wrong(fmt::format("the entity has version {}, so there is no snapshot of version {}",
+                                                    r.version, snapshot.snapshot_version))));
+        const std::string topic = snapshot_topic(snapshot.topic);
+        auto store = [this, topic, snapshot, done](ErrorCode code) {
+          if (code != ErrorCode::none) return done(error_reply(Error(code, "events", "topic " + topic)));
+          attempt(done, [&] {
+            ask(snapshot.request(topic, node_.runtime.random(), node_.runtime.wall_now()), done,
+                [done, version = snapshot.snapshot_version](const auto&) { done(version_reply(201, version)); });
+          });
+        };
+        node_.topics.ensure(topic, std::move(store), kSnapshotConfigs);
       });
-    };
-    node_.topics.ensure(topic, std::move(store), kSnapshotConfigs);
-  });
 }
 
 /// `snapshot` is JSON, or empty if the response has none.
@@ -309,7 +323,7 @@ void EventApi::read(const EventCall& call, int64_t after, const std::string& sna
   wire::WeirEventsRequest request = request_for(call.topic, call.key);
   request.after = after;
   request.max_events = static_cast<int32_t>(call.limit.value_or(kPageEvents));
-  ask(std::move(request), done, [snapshot, done](const wire::WeirEventsResponse& r) {
+  ask_entity(std::move(request), call.rights, done, [snapshot, done](const wire::WeirEventsResponse& r) {
     JsonWriter json;
     json.begin_object();
     if (!snapshot.empty()) json.key("snapshot").raw(snapshot);

@@ -4,6 +4,7 @@
 #include "base/service/fault_scope.h"
 #include "base/service/service.h"
 #include "broker/services/events/event_client.h"
+#include "broker/services/events/history_guard.h"
 
 namespace weir::broker {
 
@@ -38,13 +39,15 @@ class EventApi final : public service::Service {
   static Result<Append> parse_snapshot(const EventCall& call);
   void attempt(const Done& done, const std::function<void()>& work);
   void ask(wire::WeirEventsRequest request, const Done& done, Then then);
-  void append(const Append& append, const Done& done);
+  void ask_entity(wire::WeirEventsRequest request, const auth::Rights& rights, const Done& done, Then then);
+  void append(const Append& append, const auth::Rights& rights, const Done& done);
   void store_snapshot(const Append& snapshot, const auth::Rights& rights, const Done& done);
   void read(const EventCall& call, int64_t after, const std::string& snapshot, const Done& done);
   void read_with_snapshot(const EventCall& call, const Done& done);
 
   broker::Services& node_;
   EventClient client_;
+  HistoryGuard guard_{node_, client_};
   const bool safe_mode_;
   const std::shared_ptr<service::FaultScope> subject_ = service::FaultScope::make(node_.runtime, "events");
 };

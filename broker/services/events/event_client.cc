@@ -22,14 +22,16 @@ bool may_retry_event(ErrorCode code) {
 struct EventClient::Call {
   wire::WeirEventsRequest request;
   Done done;
+  std::optional<PartitionId> partition;
   MonoTime began;
   std::unique_ptr<io::Timer> timer;  // between two attempts
 };
 
-void EventClient::call(wire::WeirEventsRequest request, Done done) {
+void EventClient::call(wire::WeirEventsRequest request, Done done, std::optional<PartitionId> partition) {
   auto call = std::make_shared<Call>();
   call->request = std::move(request);
   call->done = std::move(done);
+  call->partition = partition;
   call->began = node_.runtime.now();
   calls_.insert(call);
   attempt(call);
@@ -47,11 +49,12 @@ void EventClient::send(const std::shared_ptr<Call>& call) {
   const auto* topic = node_.image().topic(request.topic);
   if (!topic || topic->partitions.empty())
     return answered(call, Error(ErrorCode::unknown_topic_or_partition, "events",
-                                "there is no topic " + request.topic + "; create it with retention.ms=-1"));
+                                "there is no topic " + request.topic + "; create it with `weir topic create`"));
   request.topic_id = topic->id;
-  const auto partition = weir::partition_of_key(as_bytes(request.key), topic->partitions.size());
-  request.partition = static_cast<int32_t>(partition);
-  const BrokerId leader = topic->partitions[partition].leader;
+  const auto of_key = weir::partition_of_key(as_bytes(request.key), topic->partitions.size());
+  request.partition = call->partition.value_or(static_cast<PartitionId>(of_key));
+  const replication::PartitionImage* placed = topic->partition(request.partition);
+  const BrokerId leader = placed ? placed->leader : kNoBroker;
   auto take = [this, weak = std::weak_ptr(call)](Result<wire::WeirEventsResponse> response) {
     if (const auto open = weak.lock()) answered(open, std::move(response));
   };

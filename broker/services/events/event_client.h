@@ -1,6 +1,7 @@
 #pragma once
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 
 #include "base/wire/messages/weir_events.h"
@@ -17,8 +18,9 @@ class EventClient {
   /// `topic` and `key` of the request are set; the rest of the address is filled in. An append may be sent again after
   /// a lost connection: the ids of its events tell the leader. Errors: unknown_topic_or_partition; those of the
   /// response (event_store.h), but retriable ones only after ten seconds, and invalid_update_version is no error here.
+  /// Without `partition`, the key decides.
   using Done = std::function<void(Result<wire::WeirEventsResponse>)>;
-  void call(wire::WeirEventsRequest request, Done done);
+  void call(wire::WeirEventsRequest request, Done done, std::optional<PartitionId> partition = {});
   /// The node has caught up with the cluster's metadata. From then on, a request waits only a moment for its topic.
   void start() { started_ = true; }
   /// Whether the topic does not exist, or was created only just now.

@@ -10,6 +10,7 @@
 
 #include "base/service/partitions.h"
 #include "base/util/diag.h"
+#include "base/util/entity_setting.h"
 #include "base/util/own_topics.h"
 #include "broker/coordinators/coordinator_runtime.h"
 #include "broker/services/events/event_headers.h"
@@ -75,7 +76,7 @@ class EventStore::Part final : public CoordinatorRuntime {
   struct Reading {
     std::string key;
     std::vector<Offset> offsets;
-    size_t next = 0;
+    size_t next = 0, found = 0;  // how many of those offsets were looked for, and how many held a record
     MonoTime ends_at = MonoTime::max();
     wire::RecordBatchBuilder events;
     wire::WeirEventsResponse response;
@@ -110,9 +111,27 @@ class EventStore::Part final : public CoordinatorRuntime {
       }
       Waiting next = std::move(waiting_.front());
       waiting_.pop_front();
+      if (const Status whole = check_whole(); !whole) {
+        next.reply(failure(whole.error()));
+        continue;
+      }
       serve_events(*store_.subject_, next.reply, [&] { next.request.append ? append_events(next) : read(next); });
     }
   }
+
+  /// Nothing tells whose events the missing records were, so every entity is in doubt. A compacted topic holds
+  /// snapshots.
+  Status check_whole() {
+    const std::optional<Offset> missing = partition().log_start_offset() > 0 ? 0 : first_missing_;
+    if (!missing || partition().log().config().cleanup_compact ||
+        histories_of(node().image().config(replication::ConfigType::topic, tp_.topic)) == Histories::partial)
+      return {};
+    return Error(ErrorCode::offset_out_of_range, "events",
+                 fmt::format("{} has lost records at offset {}, to retention, deletion, compaction or damage, so the "
+                             "entity may lack events. Restore the topic from a backup. {}",
+                             tp_.to_string(), *missing, accept_partial_histories(tp_.topic)));
+  }
+  void note_missing(Offset offset) { first_missing_ = first_missing_.value_or(offset); }
 
   void replay(const CoordinatorRecord&) override {}  // replay_batches() takes its place
   void replay_batches(const Buffer& batches) override {
@@ -123,6 +142,9 @@ class EventStore::Part final : public CoordinatorRuntime {
     });
   }
   void index_batch(const wire::RecordBatchView& batch) {
+    if (batch.base_offset() > indexed_end_ || batch.records_count() < batch.end_offset() - batch.base_offset())
+      note_missing(indexed_end_);
+    indexed_end_ = batch.end_offset();
     if (batch.is_control()) {
       if (const auto marker = log::read_txn_marker(log::BatchHeader(batch.bytes().data())))
         index_.end_transaction(batch.producer_id(), marker->commit);
@@ -133,8 +155,9 @@ class EventStore::Part final : public CoordinatorRuntime {
       if (r.key) index_.add(hash(*r.key), id_of(r), r.offset, transaction);
     };
     service::each_record(batch.bytes(), next_offset(), add, [&](const wire::RecordBatchView&, const Error& why) {
-      WEIR_ERROR("{}: the events of the batch at offset {} are skipped: {}", tp_.to_string(), batch.base_offset(),
+      WEIR_ERROR("{}: the events of the batch at offset {} cannot be read: {}", tp_.to_string(), batch.base_offset(),
                  why.message());
+      note_missing(batch.base_offset());
     });
   }
 
@@ -221,6 +244,11 @@ class EventStore::Part final : public CoordinatorRuntime {
   }
 
   void read_events(const std::shared_ptr<Reading>& r) {
+    if (r->found < r->next) {
+      if (!loaded()) return r->reply(failure(Error(ErrorCode::not_leader_or_follower)));
+      note_missing(r->offsets[r->found]);
+      if (const Status whole = check_whole(); !whole) return r->reply(failure(whole.error()));
+    }
     const bool is_late = !r->events.empty() && node().runtime.now() >= r->ends_at;
     if (is_late || r->events.size_in_bytes() >= kReplyBytes || r->next == r->offsets.size()) {
       r->response.more = r->response.more || r->next < r->offsets.size();
@@ -252,6 +280,7 @@ class EventStore::Part final : public CoordinatorRuntime {
       if (r.next == r.offsets.size() || r.offsets[r.next] != event.offset) return;
       if (r.events.size_in_bytes() >= kReplyBytes) return;
       ++r.next;
+      ++r.found;
       if (!event.key || as_string(*event.key) != r.key) return;
       r.events.append_at(event.offset, event.timestamp, event.key, event.value, event.headers());
     });
@@ -262,7 +291,9 @@ class EventStore::Part final : public CoordinatorRuntime {
   EventStore& store_;
   const TopicPartition tp_;
   EventIndex index_;
-  Status indexed_;  // an exception leaves the index incomplete
+  Offset indexed_end_ = 0;
+  std::optional<Offset> first_missing_;  // the log lacks a record at this offset, or soon after
+  Status indexed_;                       // an exception leaves the index incomplete
   std::deque<Waiting> waiting_;
   std::optional<MonoTime> no_room_until_;
   bool reading_ = false;

@@ -31,6 +31,7 @@ class EventStore final : public EventService, public service::Service {
 
   /// Errors of the response: invalid_update_version, if the entity has another version than expected;
   /// concurrent_transactions, not_leader_or_follower, coordinator_load_in_progress and other retriable ones;
+  /// offset_out_of_range, if the partition has lost records and does not accept partial histories;
   /// limit_reached, if the index does not fit into memory; those of an append, such as message_too_large;
   /// unknown_server_error after an exception.
   void handle(wire::WeirEventsRequest request, Reply reply) override;

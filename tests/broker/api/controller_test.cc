@@ -41,6 +41,28 @@ TEST(AlterConfigs, ASettingWithoutEffectIsStoredWithTheOthers) {
   }
 }
 
+TEST(AlterConfigs, ATieredTopicsLocalRetentionCannotExceedItsTotalOne) {
+  NodeWorld w;
+  const std::string month = "2592000000", tiered = "remote.storage.enable";
+  const auto invalid = number(ErrorCode::invalid_config);
+  EXPECT_EQ(w.create("a", 1, {{tiered, "true"}, {"local.retention.ms", month}}), invalid);
+  EXPECT_EQ(w.create("a", 1, {{tiered, "true"}, {"local.retention.ms", "-1"}}), invalid);
+  EXPECT_EQ(w.create("a", 1, {{tiered, "true"}, {"local.retention.bytes", "11"}, {"retention.bytes", "10"}}), invalid);
+  EXPECT_EQ(w.create("a", 1, {{tiered, "true"}, {"local.retention.ms", month}, {"retention.ms", month}}), 0);
+
+  const auto change = [&](int8_t type, const std::string& name, const std::string& key, const std::string& value) {
+    wire::IncrementalAlterConfigsRequest request;
+    request.resources.push_back({type, name, {{key, 0, value}}});
+    return w.call<wire::IncrementalAlterConfigsResponse>(request, 1).responses.at(0).error_code;
+  };
+  EXPECT_EQ(change(kTopic, "a", "retention.ms", "1000"), invalid);
+  EXPECT_EQ(change(kBroker, "", "log.local.retention.ms", month), 0);
+  EXPECT_EQ(w.create("b", 1, {{tiered, "true"}}), invalid) << "both come from the nodes";
+  EXPECT_EQ(w.create("b", 1, {{tiered, "true"}, {"retention.ms", "1000"}}), 0) << "the topic has chosen its total";
+  EXPECT_EQ(change(kBroker, "", "log.retention.ms", month), 0);
+  EXPECT_EQ(w.create("c", 1, {{tiered, "true"}, {"local.retention.ms", month}}), 0);
+}
+
 TEST(AlterConfigs, AnInvalidSettingIsRefusedByName) {
   NodeWorld w;
   w.create("t");

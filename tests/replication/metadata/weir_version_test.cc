@@ -57,7 +57,7 @@ TEST(WeirVersion, ANodeThatMeetsAHigherLevelEndsWithoutUsingItsMetadata) {
   };
   c.start(3);
   ASSERT_TRUE(c.until([&] { return !why.empty(); }));
-  EXPECT_TRUE(why.starts_with("the cluster is at weir.version 6, but weir.version.max is 3")) << why;
+  EXPECT_TRUE(why.starts_with("the cluster is at weir.version 7, but weir.version.max is 3")) << why;
   c.world().run_for(std::chrono::seconds(2));
   EXPECT_TRUE(c[3].node->image()->brokers.empty());
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/entity_setting.h"
 #include "base/wire/messages/delete_records.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"
@@ -13,10 +14,14 @@
 namespace weir::manage {
 namespace {
 
-Status refuse_compacted(client::Client& client, const std::string& topic) {
+Status refuse_by_settings(client::Client& client, const std::string& topic) {
   const auto described = describe_settings(client, Resource::topic, topic);
   if (auth::is_denial(described.code())) return {};  // the leaders refuse it, too
   TRY_ASSIGN(const auto settings, described);
+  const auto entities = std::ranges::find(settings, kEntitiesSetting, &Setting::name);
+  if (entities != settings.end() && entities->value == "whole")
+    return failed(topic + " holds entities, which would lose their events. " + accept_partial_histories(topic),
+                  ErrorCode::policy_violation);
   const auto policy = std::ranges::find(settings, "cleanup.policy", &Setting::name);
   if (policy == settings.end() || policy->value.value_or("").find("delete") != std::string::npos) return {};
   return failed(
@@ -75,7 +80,7 @@ Result<Truncation> plan_truncation(client::Client& client, const std::string& to
     for (const DeletedRange& range : *request.cuts) numbers.push_back(range.partition);
   }
   TRY_ASSIGN(const auto partitions, select_partitions(client, topic, numbers));
-  TRY(refuse_compacted(client, topic));
+  TRY(refuse_by_settings(client, topic));
   TRY_ASSIGN(Offsets start, client.list_offsets(partitions, -2));
   TRY_ASSIGN(Offsets end, client.list_offsets(partitions, -1));
   Offsets before = end;
@@ -113,8 +118,8 @@ Status truncate(client::Client& client, const Truncation& plan) {
         for (const auto& p : t.partitions) {
           const bool by_policy = static_cast<ErrorCode>(p.error_code) == ErrorCode::policy_violation;
           TRY(client::answered(p.error_code, TopicPartition{t.name, p.partition_index}.to_string(),
-                               by_policy ? "records cannot be deleted from a topic that is only compacted, or is "
-                                           "read-only because of a mirror or a restore"
+                               by_policy ? "records cannot be deleted from a topic that is only compacted, holds "
+                                           "entities, or is read-only because of a mirror or a restore"
                                          : ""));
         }
       }

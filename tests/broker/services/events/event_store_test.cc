@@ -6,6 +6,7 @@
 
 #include "base/util/bytes.h"
 #include "base/util/crc32c.h"
+#include "base/wire/messages/incremental_alter_configs.h"
 #include "base/wire/record_batch.h"
 #include "broker/services/events/event_headers.h"
 #include "log/txn_marker.h"
@@ -31,6 +32,13 @@ wire::WeirEventsRequest to_read(int32_t count, bool newest = false) {
   r.max_events = count;
   r.newest = newest;
   return r;
+}
+
+void accept_partial_histories_in(EventWorld& w) {
+  wire::IncrementalAlterConfigsRequest request;
+  request.resources.push_back({2, "orders", {{"weir.entities", 0, "partial"}}});
+  w.processes.at(0)->node.quorum.call(request, 1, 5s, [](const auto&) {});
+  w.world.run_for(1s);
 }
 
 struct Found {
@@ -190,7 +198,7 @@ TEST(EventStore, AnEventOfATransactionCountsOnlyOnceThatIsCommitted) {
   }
 }
 
-TEST(EventStore, ABatchThatCannotBeReadIsReportedAndSkipped) {
+TEST(EventStore, ABatchThatCannotBeReadFailsReadsUntilThatIsAccepted) {
   namespace layout = wire::batch_layout;
   EventWorld w;
   EventWorld::Process& p = *w.processes.at(0);
@@ -207,13 +215,18 @@ TEST(EventStore, ABatchThatCannotBeReadIsReportedAndSkipped) {
   static std::string logged;
   diag::set_sink([](diag::Level, std::string_view line) { logged += line; });
   diag::set_level(diag::Level::error);
+  ErrorCode refusal = ErrorCode::none;
+  p.client.call(to_read(10), [&](const Result<wire::WeirEventsResponse>& r) { refusal = r.code(); });
+  w.world.run_for(1s);
+  diag::set_sink(nullptr);
+  EXPECT_EQ(refusal, ErrorCode::offset_out_of_range);
+  accept_partial_histories_in(w);
   std::vector<Found> found;
   p.client.call(to_read(10), [&](const Result<wire::WeirEventsResponse>& r) { found = events_of(*r); });
   w.world.run_for(1s);
-  diag::set_sink(nullptr);
   ASSERT_EQ(found.size(), 2U);
   EXPECT_EQ(found[1].offset, 2);
-  EXPECT_NE(logged.find("the batch at offset 1 are skipped"), std::string::npos) << logged;
+  EXPECT_NE(logged.find("the batch at offset 1 cannot be read"), std::string::npos) << logged;
 }
 
 TEST(EventStore, AnIndexThatDoesNotFitIsRefused) {
@@ -261,6 +274,7 @@ TEST(EventStore, ReadsACopyWithHighOffsetsAndDoesNotWriteToIt) {
   constexpr Offset kFar = Offset{1} << 33;
   EventWorld w;
   EventWorld::Process& process = *w.processes.at(0);
+  accept_partial_histories_in(w);
   const wire::WeirCopyTopicsRequest mark{wire::WeirCopyTopicsRequest::kMark, "mirror:m", {{"orders"}}};
   process.node.quorum.call(mark, 0, 5s, [](const auto&) {});
   w.world.run_for(1s);
