@@ -97,4 +97,5 @@ weir_seeds(lost_files full ${sim} --seed 11 --runs 90 --faults lost,kill,power,c
 weir_seeds(some_flipped_bits quick ${sim} --seed 1 --runs 6 --faults flip)
 weir_seeds(flipped_bits full ${sim} --seed 7 --runs 100 --faults flip,kill,power,cut)
 weir_seeds(some_stepping_clocks quick ${sim} --seed 1 --runs 4 --faults step,kill,cut)
+weir_seeds(outvoted_clock_seed quick ${sim} --seed 421316056098065 --minutes 1.5)
 weir_seeds(stepping_clocks full ${sim} --seed 5 --runs 100 --faults step,kill,cut)
