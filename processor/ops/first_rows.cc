@@ -1,5 +1,7 @@
 #include "processor/ops/first_rows.h"
 
+#include <unordered_set>
+
 #include "processor/ops/group_table.h"
 #include "processor/ops/key_ages.h"
 
@@ -17,6 +19,14 @@ FirstRows::FirstRows(const PlanNode& node, int64_t state_bytes_max)
 
 void FirstRows::prepare(int /*port*/, const RowBatch& rows, EvalContext& context) {
   partition_.eval(rows, context);
+  if (node_.refuses_more) {
+    std::unordered_set<std::string> in_batch;
+    rows.rows.each([&](size_t i) {
+      const std::string& key = partition_.encode(i);
+      if (keys_.contains(key) || !in_batch.insert(key).second)
+        context.fail(i, "a subquery that is a value has several rows; aggregate them, as with MAX, or add LIMIT 1");
+    });
+  }
   if (!time_) return;
   times_ = &time_->eval(rows.columns, rows.rows, context);
   rows.rows.each([&](size_t i) {

@@ -203,6 +203,7 @@ struct FirstRowsNode {
   std::vector<ExprPtr> partition_by;
   ExprPtr time;  // by event time, and only the first; null: as they come
   int64_t skipped = 0, count = 1;
+  bool refuses_more = false;  // a further row is an error, as in a subquery that is a value
 };
 /// How a step treats the values that do not follow from the logs (job/format.md). Set by plan_journal().
 struct ValueMemory {

@@ -183,8 +183,15 @@ bool is_single(const Subquery& query) {
          });
 }
 
-/// Keeps one row for each combination of values.
-void keep_one(Relation& rows, std::vector<ExprPtr> partition_by, Catalog& catalog) {
+/// How many rows a subquery may have for a row of the query around it.
+enum class Partners : uint8_t {
+  one,           // its plan shows that
+  one_expected,  // a second row is an error
+  any,           // they are all alike
+};
+
+/// Keeps one row for each combination of values. Rows that change may be several for a moment, so that is no error.
+void keep_one(Relation& rows, std::vector<ExprPtr> partition_by, Partners partners, Catalog& catalog) {
   apply_filter(rows, catalog);
   std::vector<Type> types = catalog.node(rows.node).types;
   PlanNode node{{rows.node}, {}, {}};
@@ -195,7 +202,7 @@ void keep_one(Relation& rows, std::vector<ExprPtr> partition_by, Catalog& catalo
     types.push_back(kBigint);
     node.step = std::move(first);
   } else {
-    node.step = FirstRowsNode{std::move(partition_by), nullptr, 0, 1};
+    node.step = FirstRowsNode{std::move(partition_by), nullptr, 0, 1, partners == Partners::one_expected};
   }
   node.types = std::move(types);
   rows.node = catalog.add(std::move(node));
@@ -209,16 +216,16 @@ size_t add_hidden(ExprPtr value, Relation& in) {
 }
 
 /// Joins each row with at most one of the subquery, whose selected columns it gets as hidden ones.
-Status join_one(Pairs equal, Subquery query, bool is_unique, Relation& in, Catalog& catalog) {
+Status join_one(Pairs equal, Subquery query, Partners partners, Relation& in, Catalog& catalog) {
   const Correlation& c = query.correlation;
   if (!c.others.empty())
     return sql_error(c.others[0]->at, "a subquery that is a value compares columns with the query around it by `=`");
   std::vector<Relation::Column>& columns = query.rows.columns;
-  if (!is_unique) {
+  if (partners != Partners::one) {
     std::vector<ExprPtr> partition_by;
     for (size_t k = 0; k < c.keys.size(); ++k) partition_by.push_back(columns[c.selected + k].expr);
     for (const auto& [mine, theirs] : equal) partition_by.push_back(theirs);
-    keep_one(query.rows, std::move(partition_by), catalog);
+    keep_one(query.rows, std::move(partition_by), partners, catalog);
   }
   for (size_t s = 0; s < c.selected; ++s) columns[s].name.clear(), columns[s].table.clear(), columns[s].hidden = true;
   TRY_ASSIGN(in, join_subquery(JoinKind::left, std::move(equal), std::move(in), query, catalog));
@@ -231,7 +238,7 @@ Result<size_t> join_mark(Pairs equal, Subquery query, Relation& in, Catalog& cat
   columns.erase(columns.begin(), columns.begin() + static_cast<ptrdiff_t>(query.correlation.selected));
   columns.insert(columns.begin(), {"", make_integer(1, kBoolean)});
   query.correlation.selected = 1;
-  TRY(join_one(std::move(equal), std::move(query), false, in, catalog));
+  TRY(join_one(std::move(equal), std::move(query), Partners::any, in, catalog));
   ExprPtr& mark = in.columns.back().expr;
   mark = make_call(Op::is_not_null, kBoolean, {mark});
   return in.columns.size() - 1;
@@ -267,7 +274,7 @@ bool is_null_by_operand(const Expr& e) {
 Result<ExprPtr> scalar_value(const ast::Expr& e, Subquery query, Relation& in, Catalog& catalog) {
   Correlation& c = query.correlation;
   if (c.selected != 1) return sql_error(e.at, "a subquery that is a value gives one column");
-  const bool is_unique = is_single(query);
+  const Partners partners = is_single(query) ? Partners::one : Partners::one_expected;
   const ast::Expr* item = e.select->items[0].expr.get();
   const bool is_count = item != nullptr && item->kind == ExprKind::call && item->text == "COUNT";
   // A row without partners has no group in the subquery, and gets what the aggregates make of no rows.
@@ -275,7 +282,7 @@ Result<ExprPtr> scalar_value(const ast::Expr& e, Subquery query, Relation& in, C
                                                  : c.always_has_row;
   const ExprPtr otherwise = is_count ? make_integer(0, kBigint) : c.of_no_rows;
   if (c.keys.empty() || !mends || (otherwise && is_null_by_operand(*otherwise))) {
-    TRY(join_one({}, std::move(query), is_unique, in, catalog));
+    TRY(join_one({}, std::move(query), partners, in, catalog));
     return in.columns.back().expr;
   }
   if (!otherwise || otherwise->op == Op::row)
@@ -284,7 +291,7 @@ Result<ExprPtr> scalar_value(const ast::Expr& e, Subquery query, Relation& in, C
     query.rows.columns.insert(query.rows.columns.begin(), {"", make_integer(1, kBoolean)});
     ++c.selected;
   }
-  TRY(join_one({}, std::move(query), is_unique, in, catalog));
+  TRY(join_one({}, std::move(query), partners, in, catalog));
   const ExprPtr value = in.columns.back().expr;
   if (is_count) return make_call(Op::coalesce, kBigint, {value, otherwise});
   return make_call(Op::case_, value->type, {is_null(in.columns[in.columns.size() - 2].expr), otherwise, value});
