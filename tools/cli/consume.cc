@@ -49,7 +49,7 @@ struct ConsumeArgs {
 };
 
 Result<RecordQuery> record_query_of(const ConsumeArgs& args) {
-  RecordQuery query{args.topic, args.partitions, args.all_partitions};
+  RecordQuery query{args.topic, args.partitions};
   TRY_ASSIGN(query.from, RecordBound::parse("-o", args.from));
   if (!args.to.empty()) {
     TRY_ASSIGN(query.to, RecordBound::parse("--to", args.to));
@@ -112,11 +112,6 @@ class SearchNotes {
   }
 
   void tell(const RecordSearch::Progress& progress) {
-    if (progress.by_key && !std::exchange(told_of_key_, true)) {
-      note(fmt::format(
-          "searched partition{} {} of {}, where the usual clients put this key; --all-partitions reads all",
-          progress.partitions.size() == 1 ? "" : "s", fmt::join(progress.partitions, ", "), progress.partition_count));
-    }
     for (const ScanRange& held : progress.held_back) {
       if (std::exchange(told_of_.try_emplace(held.partition, -1).first->second, held.from) == held.from) continue;
       note(
@@ -135,7 +130,7 @@ class SearchNotes {
   const ConsumeArgs& args_;
   std::string told_problem_;
   std::map<PartitionId, Offset> told_of_;
-  bool told_of_key_ = false, offered_ = false;
+  bool offered_ = false;
 };
 
 Status run(ConsumeArgs args) {
@@ -250,7 +245,7 @@ void add_consume(Command& app) {
       ->one_value_each();
   args->key_option = cmd->add_option(
       "--key", &args->key, "Only records with this key; reads the key's partitions, and the others if it is not there");
-  cmd->add_flag("--all-partitions", &args->all_partitions, "Look for the key in every partition")
+  cmd->add_flag("--all-partitions", &args->all_partitions, "No effect: a search by key reads every partition")
       ->needs("--key")
       ->excludes("--partition");
   cmd->add_option("-H,--header", &args->conditions.headers,

@@ -117,20 +117,14 @@ await withCluster([], async ({ home, weir, attempt, start, python, page, go, get
     await panel.getByRole('alert').getByText('RE2').waitFor();
   });
 
-  await test('a key is found wherever its producer put it, and what was left out is said', async () => {
-    for (const key of ['a', 'user-17', '温度']) {
-      const found = await search('wide', new URLSearchParams({ key }));
-      assert.deepEqual([found.records.length, found.search.by_key], [3, true]);
-      assert.ok(found.search.partitions.length <= 3);
-    }
+  await test('a key is found wherever its producers put it', async () => {
+    for (const key of ['a', 'user-17', '温度'])
+      assert.equal((await search('wide', new URLSearchParams({ key }))).records.length, 3);
     for (let p = 0; p < 12; p++) assert.equal((await search('wide', `key=placed-${p}`)).records[0].partition, p);
-    const some = await attempt(['consume', 'wide', '-e', '--key', 'everywhere']);
-    assert.ok(lines(some.out).length <= 3);
-    assert.match(some.err, /of 12.*--all-partitions/);
+    assert.equal((await consume('wide', '--key', 'everywhere')).length, 12);
     assert.equal((await consume('wide', '--key', 'everywhere', '--all-partitions')).length, 12);
     await go('/topics/wide');
     await find('Key', 'everywhere');
-    await button('Search all partitions').click();
     await shows(Array(12).fill('everywhere'));
   });
 

@@ -41,7 +41,6 @@ class RecordDecoder {
   DecodedRecord both(const wire::RecordView& record) { return {key(record), value(record)}; }
   Form key_form() const { return key_.form; }
   Form value_form() const { return value_.form; }
-  bool keys_have_schema() { return key_.form == Form::schema || (key_.form == Form::automatic && has_subject(key_)); }
 
   /// Why some record was not decoded, or may have been misread; empty if there was none.
   const std::string& problem() const { return problem_; }

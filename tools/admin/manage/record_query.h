@@ -30,9 +30,8 @@ enum class RecordOrder : uint8_t {
 
 struct RecordQuery {
   std::string topic;
-  /// Empty: all, or with a key those that key_partitions() names.
+  /// Empty: all. That goes for a key, too, because producers choose partitions in many ways.
   std::vector<PartitionId> partitions{};
-  bool all_partitions = false;
   RecordBound from{}, to{RecordBound::Kind::end};  // `to` is exclusive
   /// `from` only says where reading begins, as for a consumer: an offset must exist, and a time excludes no records
   /// that come later.

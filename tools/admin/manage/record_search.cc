@@ -8,7 +8,6 @@
 
 #include <fmt/format.h>
 
-#include "base/util/murmur2.h"
 #include "tools/admin/manage/errors.h"
 
 namespace weir::manage {
@@ -36,16 +35,6 @@ double offsets_in(const std::vector<ScanRange>& ranges) {
   return sum;
 }
 
-/// Where clients put the key as text or in the chosen form, and where Java's put it as a number or a UUID.
-std::vector<PartitionId> likely_partitions(const std::string& key, Form chosen, size_t count) {
-  const std::vector<PartitionId> usual = key_partitions(form_bytes(chosen, key).value_or(key), count);
-  std::set<PartitionId> all(usual.begin(), usual.end());
-  for (const Form form : {Form::int32, Form::int64, Form::uuid})
-    if (const auto bytes = form_bytes(form, key); bytes && chosen == Form::automatic)
-      all.insert(static_cast<PartitionId>(partition_of_key(as_bytes(*bytes), count)));
-  return {all.begin(), all.end()};
-}
-
 }  // namespace
 
 Status RecordSearch::run(OnRecord on_record, std::function<void()> on_step) {
@@ -59,36 +48,17 @@ Status RecordSearch::run(OnRecord on_record, std::function<void()> on_step) {
   if (wanted.empty()) std::ranges::transform(existing, std::back_inserter(wanted), &TopicPartition::partition);
   std::ranges::sort(wanted);
   wanted.erase(std::unique(wanted.begin(), wanted.end()), wanted.end());
-  // The bytes of a key with a schema, and so its partition, change with the schema's id.
-  const bool narrows = query_.conditions.key && query_.partitions.empty() && !query_.all_partitions && count > 1 &&
-                       !(is_plain_text(*query_.conditions.key) && decoder_.keys_have_schema());
-  const std::vector<PartitionId> likely = narrows
-                                              ? likely_partitions(*query_.conditions.key, decoder_.key_form(), count)
-                                              : wanted;
-  const auto search_in = [&](const std::vector<PartitionId>& partitions) {
-    progress_.partitions = partitions;
-    progress_.by_key = partitions.size() < wanted.size();
-  };
-  search_in(likely);
+  progress_.partitions = wanted;
 
   if (!query_.cursor.empty()) {
     TRY_ASSIGN(std::vector<ScanRange> ranges, parse_cursor(query_.cursor));
     for (const ScanRange& range : ranges) {
       if (!std::ranges::binary_search(wanted, range.partition)) return usage("the cursor is that of another search");
-      if (!std::ranges::binary_search(likely, range.partition)) search_in(wanted);
     }
     return scan(std::move(ranges));
   }
-  TRY_ASSIGN(std::vector<ScanRange> ranges, plan(likely));
+  TRY_ASSIGN(std::vector<ScanRange> ranges, plan(wanted));
   TRY(scan(std::move(ranges)));
-  // The key's producer may choose partitions in another way, or the topic may have had fewer.
-  if (progress_.by_key && progress_.found == 0 && !is_over()) {
-    std::vector<PartitionId> others;
-    std::ranges::set_difference(wanted, likely, std::back_inserter(others));
-    TRY_ASSIGN(ranges, plan(others));
-    search_in(wanted);
-    TRY(scan(std::move(ranges)));
-  }
   if (is_over()) return {};
   TRY(missing_offset_);
   return query_.live ? follow(wanted) : Status();

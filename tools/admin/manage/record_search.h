@@ -22,8 +22,6 @@ class RecordSearch {
     /// The partitions that are searched, and how many there are.
     std::vector<PartitionId> partitions;
     size_t partition_count = 0;
-    /// Some are left out only because the key is unlikely to be there.
-    bool by_key = false;
     /// What open transactions hide.
     std::vector<ScanRange> held_back;
     /// It waits for new records.

@@ -90,8 +90,8 @@ Status read_record_conditions(const RecordParameters& given, manage::RecordQuery
   if (given.has("key")) conditions.key = given.text("key");
   if (given.has("key_base64") && (conditions.key || !decode_base64(given.text("key_base64"), conditions.key.emplace())))
     return manage::usage("`key_base64` must be base64, and takes the place of `key`");
-  TRY_ASSIGN(query.all_partitions, given.flag("all_partitions"));
-  if (query.all_partitions && (!conditions.key || !query.partitions.empty()))
+  TRY_ASSIGN(const bool all_partitions, given.flag("all_partitions"));
+  if (all_partitions && (!conditions.key || !query.partitions.empty()))
     return manage::usage("`all_partitions` is for a search with `key` and without `partition`");
   return {};
 }
@@ -114,8 +114,6 @@ Result<RecordRequest> RecordRequest::parse(const std::string& topic, std::string
     if (out.is_download()) return manage::usage("a download has whole records, so it takes no `preview`");
     TRY_ASSIGN(out.preview_bytes, parameter_number<size_t>("preview", given.text("preview"), 1));
   }
-  // A file has no place to say which partitions were left out.
-  query.all_partitions = query.all_partitions || out.is_download();
   TRY_ASSIGN(query.live, given.flag("live"));
   TRY_ASSIGN(query.uncommitted, given.flag("uncommitted"));
   query.cursor = given.text("cursor");

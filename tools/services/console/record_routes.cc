@@ -115,7 +115,7 @@ class SearchResponse {
     w.begin_object().field("next", cursor.empty() ? std::nullopt : std::optional(cursor));
     w.key("search").begin_object().field("found", progress.found).field("bytes", progress.bytes);
     w.field("done", search_.share_done()).field("live", progress.live).field("partitions", progress.partitions);
-    w.field("partition_count", uint64_t{progress.partition_count}).field("by_key", progress.by_key);
+    w.field("partition_count", uint64_t{progress.partition_count});
     if (!decoder_.problem().empty()) w.field("undecoded", decoder_.problem());
     w.key("held_back").begin_array();
     for (const manage::ScanRange& held : progress.held_back)

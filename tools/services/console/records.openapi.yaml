@@ -15,7 +15,7 @@ paths:
         - {name: to, in: query, schema: {type: string}, description: 'Like `from`; exclusive.'}
         - {name: key, in: query, schema: {type: string}, description: 'Reads the partitions where the usual clients put this key, and the others if it is not there.'}
         - {name: key_base64, in: query, schema: {type: string}, description: 'Like `key`, for any bytes.'}
-        - {name: all_partitions, in: query, schema: {type: boolean}, description: Looks for the key in every partition.}
+        - {name: all_partitions, in: query, schema: {type: boolean}, description: Has no effect. A search by key reads every partition.}
         - {name: header, in: query, schema: {type: array, items: {type: string}}, description: '`NAME` or `NAME=VALUE`.'}
         - {name: field, in: query, schema: {type: array, items: {type: string}}, description: 'A JSON path and a comparison, such as `user.id=7`.'}
         - {name: contains, in: query, schema: {type: string}, description: "Text in the key, the value or a header's value, in any case."}
@@ -50,7 +50,6 @@ paths:
                       live: {type: boolean}
                       partitions: {type: array, items: {type: integer}, description: The partitions that were searched.}
                       partition_count: {type: integer}
-                      by_key: {type: boolean, description: Partitions were left out because the key is unlikely to be there.}
                       undecoded: {type: string, description: 'Why some records were not decoded, so that the conditions may have missed them.'}
                       held_back:
                         type: array

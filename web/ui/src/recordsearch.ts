@@ -12,7 +12,6 @@ interface Report {
     live: boolean;
     partitions: number[];
     partition_count: number;
-    by_key: boolean;
     undecoded?: string;
     held_back: { partition: number; from: number; to: number }[];
   };

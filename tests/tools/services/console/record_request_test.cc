@@ -18,7 +18,6 @@ TEST(RecordRequest, Defaults) {
   EXPECT_EQ(query("live=true").from.kind, manage::RecordBound::Kind::end);
   const manage::RecordQuery download = query("format=csv&key=a");
   EXPECT_EQ(download.limit, INT64_MAX);
-  EXPECT_TRUE(download.all_partitions);
 }
 
 TEST(RecordRequest, RefusesWhatItWouldIgnore) {

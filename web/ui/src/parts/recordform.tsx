@@ -26,7 +26,6 @@ export function RecordForm({ form, query, partitions, onSearch }: Props) {
     onSearch({
       ...rest,
       ...((rest.key || !query.key_base64) && { key_base64: '' }),
-      ...((rest.key !== query.key || rest.partition) && { all_partitions: '' }),
       pattern,
       contains: pattern ? '' : text,
       from: typedBound(from.trim()),

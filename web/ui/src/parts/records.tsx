@@ -18,7 +18,7 @@ import { ColumnChoice, FormatChoice, chooseColumns, chosenColumns, chosenFormats
 
 type Query = Record<string, string>;
 
-const conditions = 'contains pattern key key_base64 all_partitions header field partition from to'.split(' ');
+const conditions = 'contains pattern key key_base64 header field partition from to'.split(' ');
 const noConditions = Object.fromEntries(conditions.map((name) => [name, '']));
 const modes: [string, Key, Query][] = [
   ['newest', 'recNewest', { order: 'newest', live: '' }],
@@ -226,12 +226,6 @@ export function Records(props: { topic: string; partitions: number; total: Maybe
       </div>
       <div role="status">{done && <p class="record-note done">{done}</p>}</div>
       <Failure text={error} />
-      {progress?.by_key && (
-        <p class="record-note">
-          {t('recByKeyNote', { list: progress.partitions.join(', '), n: progress.partition_count })}{' '}
-          {quiet('recAllPartitions', () => change({ all_partitions: 'true' }))}
-        </p>
-      )}
       {!!progress?.held_back.length && (
         <p class="record-note">
           <Prose

@@ -45,8 +45,6 @@ export const en = {
   recNone: 'This topic has no records to read.',
   recNoMatch: 'No record matches.',
   recBrokenOff: 'The connection broke before the search had ended.',
-  recByKeyNote: 'Searched only where the usual clients put this key: partition {list} of {n}.',
-  recAllPartitions: 'Search all partitions',
   recHeldBack: 'An open transaction holds back {list}. `weir transaction ls` shows it.',
   recHeldPlace: 'partition {p} from offset {o}',
   recUncommitted: 'Include uncommitted records',

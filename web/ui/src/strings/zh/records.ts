@@ -46,8 +46,6 @@ export const zh: Record<keyof typeof en, string> = {
   recNone: '该主题没有可读的记录。',
   recNoMatch: '没有匹配的记录。',
   recBrokenOff: '搜索尚未结束，连接已中断。',
-  recByKeyNote: '只搜索了常见客户端存放该键的分区：{list}（共 {n} 个分区）。',
-  recAllPartitions: '搜索全部分区',
   recHeldBack: '未结束的事务挡住了{list}。可用 `weir transaction ls` 查看。',
   recHeldPlace: '分区 {p} 中从偏移量 {o} 起的记录',
   recUncommitted: '包含未提交的记录',
