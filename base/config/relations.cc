@@ -34,9 +34,8 @@ class Reconciler {
                       "(to use several disks, run a node on each)",
                       c_.log_dirs.size()));
     }
-    if (!c_.log_dirs.empty()) return {};
-    if (c_.log_dir.empty()) return conflict("log.dir is empty; set log.dirs to the directory for the node's data");
-    if (is_set("log.dirs")) warnings_.push_back(fmt::format("log.dirs is empty, so the data is in {}", c_.log_dir));
+    if (c_.log_dirs.empty() && !c_.log_dir.empty() && is_set("log.dirs"))
+      warnings_.push_back(fmt::format("log.dirs is empty, so the data is in {}", c_.log_dir));
     return {};
   }
 

@@ -163,7 +163,7 @@ Result<FileId> OsDisk::open(const std::string& path, OpenMode mode) {
   else
     flags |= O_RDWR | O_CREAT;
   if (mode == OpenMode::read_write_direct) flags |= O_DIRECT;
-  const int fd = ::open(path.c_str(), flags, 0644);
+  const int fd = ::open(path.c_str(), flags, 0640);
   if (fd < 0) {
     if (errno == EINVAL && mode == OpenMode::read_write_direct) {
       return Error(ErrorCode::unsupported, "open", path + ": the file system refuses direct I/O");

@@ -7,6 +7,14 @@
 
 namespace weir::broker {
 
+/// Who may be able to submit jobs and receivers to a node, by its settings.
+enum class Reach : uint8_t {
+  this_machine,
+  users,      // on other machines, after a login or with the token
+  strangers,  // on other machines, without either
+};
+Reach reach_of(const config::BrokerConfig& config, const ListenPlan& plan);
+
 /// The finding `listener_open`, if the node listens beyond loopback without authentication: for clients, controllers,
 /// HTTP or StatsD. That is a warning only if it undoes other protection. `bound` has the actual addresses of the first
 /// two.

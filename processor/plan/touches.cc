@@ -29,8 +29,7 @@ void add_touches_of_option(const std::string& key, const std::string& value, Tou
   if (value.empty()) return;
   std::ranges::move(passwords_of_option(key, value), std::back_inserter(out.passwords));
   if (key.ends_with("-file") || key.ends_with(".location")) out.secrets.insert(shown_option_value(key, value));
-  if (key.ends_with("url") || key.ends_with("address") || key == "hosts" || key == "proxy.host")
-    out.addresses.insert(shown_address(value));
+  if (is_address_option(key)) out.addresses.insert(shown_address(value));
 }
 
 void add_touches_of_registry(const RegistryOptions* registry, Touches& out) {
@@ -57,6 +56,10 @@ void add_touches_outside(const Table& table, Touches& out) {
 }
 
 }  // namespace
+
+bool is_address_option(const std::string& key) {
+  return key.ends_with("url") || key.ends_with("address") || key == "hosts" || key == "proxy.host";
+}
 
 void Touches::add_read(const Table& table) {
   for (const std::string& topic : guarded_topics(table)) topics_read.insert(topic);

@@ -27,6 +27,9 @@ struct Touches {
   std::string outside() const;
 };
 
+/// Whether an option of a table names servers or a proxy.
+bool is_address_option(const std::string& key);
+
 Touches touches_of(const CompiledJob& job);
 
 }  // namespace weir::processor

@@ -13,6 +13,7 @@
 #include <re2/re2.h>
 
 #include "base/objects/store.h"
+#include "base/text/secret_policy.h"
 #include "processor/sinks/path_walk.h"
 
 namespace weir::processor {
@@ -51,6 +52,12 @@ bool is_in_any(const fs::path& path, const std::vector<std::string>& places) {
 }
 
 Error outside_allowed(const std::string& path, const std::vector<std::string>& dirs) {
+  if (dirs.empty())
+    return {ErrorCode::invalid_config, "file",
+            fmt::format("'path' = '{}' is closed: other machines can reach this node, so its jobs get no files until "
+                        "weir.sinks.dirs names their folders or s3:// prefixes. Set it on each node, and restart; "
+                        "weir.sinks.dirs=/,s3:// allows all",
+                        path)};
   return {ErrorCode::invalid_config, "file",
           fmt::format("'path' = '{}' is outside the folders that weir.sinks.dirs allows; choose one below {}", path,
                       fmt::join(dirs, " or "))};
@@ -74,6 +81,13 @@ Error not_for_data(const std::string& path) {
           fmt::format("'path' = '{}' is in a folder for settings or secrets; choose a folder for data", path)};
 }
 
+Error in_store(const std::string& path) {
+  return {ErrorCode::invalid_config, "file",
+          fmt::format("'path' = '{}' overlaps the store of weir.remote.storage; choose a folder beside it", path)};
+}
+
+std::string as_folder(const std::string& url) { return url.ends_with('/') ? url : url + "/"; }
+
 }  // namespace
 
 FileAccess FileAccess::of_command() {
@@ -86,8 +100,14 @@ Result<std::string> FileAccess::secret_path(const std::string& option, const std
   const fs::path path(file), name = path.filename();
   const bool named = !name.empty() && name != "." && name != "..";
   if (named && !secrets_dir.empty() &&
-      (path == name || (path.is_absolute() && real_path(path.parent_path()) == real_path(secrets_dir))))
-    return (secrets_dir / name).string();
+      (path == name || (path.is_absolute() && real_path(path.parent_path()) == real_path(secrets_dir)))) {
+    const std::string found = secrets_dir / name;
+    // A table may trust the node's authority, which is no secret.
+    const bool is_secret = option.contains("password") || option.contains("token") || option.contains("key");
+    const std::string why = is_secret ? SecretPolicy::of_process().refuse_file(found) : "";
+    if (why.empty()) return found;
+    return Error(ErrorCode::invalid_config, "job", fmt::format("'{}' = '{}': {}", option, file, why));
+  }
   const char* set_variable = on_node ? "set the variable WEIR_SECRETS_DIR, restart, and " : "";
   return Error(ErrorCode::invalid_config, "job",
                fmt::format("'{0}' has to name a file in the secrets folder: {3}, {1}move the file into the "
@@ -100,7 +120,8 @@ Result<std::string> FileAccess::sink_folder(const std::string& path) const {
   std::error_code missing;
   fs::path folder = fs::canonical(path, missing);
   if (missing) folder = real_path(path);
-  if (!sink_dirs.empty() && !is_in_any(folder, sink_dirs)) return outside_allowed(path, sink_dirs);
+  if (is_confined() && !is_in_any(folder, sink_dirs)) return outside_allowed(path, sink_dirs);
+  if (is_in_any(folder, {store})) return in_store(path);
   if (is_in_any(folder, {secrets_dir})) return not_for_data(path);
   if (is_in_log_directory(folder))
     return Error(ErrorCode::invalid_config, "file",
@@ -140,13 +161,14 @@ Status FileAccess::open_source(const std::string& path, const Closed& closed, Op
   };
   const char* is_closed = "a node's logs, settings and secrets are closed to SQL; keep data in a folder of its own";
   const char* or_allow = on_node ? ", or name its folder in weir.sinks.dirs" : "";
-  const bool only_public = on_node && sink_dirs.empty();
+  const bool only_public = on_node && !is_confined();
   const PathWalk walk(path, only_public);
   // This comes first, so that no error tells what such a folder holds.
   if (!walk.closed_folder().empty())
     return refused(
         fmt::format("not every user of the machine may enter {}; move the data{}", walk.closed_folder(), or_allow));
-  if (!sink_dirs.empty() && !is_in_any(walk.real(), sink_dirs)) return outside_allowed(path, sink_dirs);
+  if (is_confined() && !is_in_any(walk.real(), sink_dirs)) return outside_allowed(path, sink_dirs);
+  if (is_in_any(walk.real(), {store})) return in_store(path);
   if (is_in_log_directory(walk.real()) || is_in_any(walk.real(), {secrets_dir})) return refused(is_closed);
   if (const char* why = sink_dirs.empty() ? why_not_public(walk.real()) : nullptr)
     return refused(fmt::format("{}; move the data{}", why, or_allow));
@@ -168,14 +190,15 @@ Status FileAccess::open_source(const std::string& path, const Closed& closed, Op
 }
 
 Status FileAccess::check_s3(const std::string& url) const {
-  const std::string folder = url + "/";
+  const std::string folder = as_folder(url);
+  if (store.starts_with("s3://") && (folder.starts_with(as_folder(store)) || as_folder(store).starts_with(folder)))
+    return in_store(url);
   const bool allowed = folder.find("/../") == std::string::npos &&
-                       std::ranges::any_of(sink_dirs, [&](const std::string& dir) {
-                         return folder.starts_with(dir.ends_with('/') ? dir : dir + "/");
-                       });
-  if (allowed || sink_dirs.empty()) return {};
+                       std::ranges::any_of(sink_dirs,
+                                           [&](const std::string& dir) { return folder.starts_with(as_folder(dir)); });
+  if (allowed || !is_confined()) return {};
   Error refused = outside_allowed(url, sink_dirs);
-  refused.detail += ", or add it to that setting";
+  if (!sink_dirs.empty()) refused.detail += ", or add it to that setting";
   return refused;
 }
 

@@ -16,10 +16,12 @@ namespace weir::processor {
 /// The files of a node that a job may use. Every client can submit a job, so the node decides this, not the script.
 struct FileAccess {
   std::string secrets_dir;               // WEIR_SECRETS_DIR; empty: the node has no secrets for jobs
-  std::vector<std::string> sink_dirs{};  // weir.sinks.dirs; empty: no limit
+  std::vector<std::string> sink_dirs{};  // weir.sinks.dirs
   bool any_secret = false;               // the job is exempt from the rule about secrets_dir
   bool on_node = true;
   PrivateFiles* private_files = nullptr;  // null: there are none besides those in secrets_dir
+  bool serves_others = false;             // other machines reach the node, so only sink_dirs are open to jobs
+  std::string store{};                    // weir.remote.storage; it holds the records of all tiered topics
 
   /// For a SELECT that `weir sql` runs by itself: the secrets folder is that of its own environment.
   static FileAccess of_command();
@@ -45,6 +47,9 @@ struct FileAccess {
   Status check_s3(const std::string& url) const;
   /// These rules, for the store of a table's folder.
   objects::Confinement confinement() const;
+
+ private:
+  bool is_confined() const { return serves_others || !sink_dirs.empty(); }
 };
 
 }  // namespace weir::processor

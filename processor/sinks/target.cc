@@ -7,6 +7,7 @@
 #include "base/text/secret_file.h"
 #include "base/util/diag.h"
 #include "processor/plan/touches.h"
+#include "processor/sinks/secret_destinations.h"
 
 namespace weir::processor {
 namespace {
@@ -35,7 +36,9 @@ Result<std::string> read_secret(const OutsideTable& table, const FileAccess& acc
     TRY_ASSIGN(const std::string path, access.secret_path(option, file));
     const auto line = read_secret_file(path);
     if (!line) return Error(line.code(), "job", "'" + option + "': " + path + " " + line.error().detail);
-    if (option == "password-file" || option == "token-file") secret = *line;
+    if (option != "password-file" && option != "token-file") continue;
+    TRY(check_secret_destinations(table, SecretPolicy::of_process()));
+    secret = *line;
   }
   return secret;
 }

@@ -180,7 +180,8 @@ def test_placement():
             "status": {"capacity": {"cpu": "8", "memory": "32Gi", "pods": "20"}}})
     api.helm("install", "1.long" + "g" * 47, CHART, values={
         "image": {"pullPolicy": "Never"}, "nodeSelector": {"idle": "yes"}, "spread": {"zones": "required", "machines": "required"},
-        "external": {"type": "NodePort", "addresses": [f"[fd00::1]:3009{i}" for i in range(3)]}, "serviceAccount": {"create": True, "name": "own"},
+        "external": {"type": "NodePort", "addresses": [f"[fd00::1]:3009{i}" for i in range(3)]}, "auth": {"allowAnonymous": True},
+        "serviceAccount": {"create": True, "name": "own"},
         "tolerations": [{"operator": "Exists"}], "podLabels": {"a": "b"}, "podAnnotations": {"a": "b"}, "extraArgs": ["--safe-mode"],
         "extraEnv": [{"name": "A", "value": "b"}], "extraVolumes": [{"name": "a", "emptyDir": {}}], "extraVolumeMounts": [{"name": "a", "mountPath": "/a"}]})
 

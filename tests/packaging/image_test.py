@@ -117,13 +117,14 @@ class OneNode(Case):
             self.wait_for_word("first", f"{SINKS}/out/{name}*")
             self.assertTrue(list(folder.glob(f"{name}*")))
 
-    def test_warns_only_if_a_mount_misses_the_records(self):
+    def test_objects_only_if_a_mount_misses_the_records(self):
         mine = self.folder("mine")
-        for options in (f"-v{mine}:/var/lib/kafka", "-vnamed:/bitnami/kafka", "-vother:/data", f"--tmpfs={DATA}"):
+        for option in (f"-v{mine}:/var/lib/kafka", "-vnamed:/bitnami/kafka"):
+            self.assertIn("or remove the mount", engine.once(options=[option, "--user=1000:0"], check=False), option)
+        self.assertIn("or remove the mount", engine.once(options=[f"-vdata:{DATA}", "--env=KAFKA_LOG_DIRS=/tmp/logs"], check=False))
+        for options in ("-vother:/data", f"--tmpfs={DATA}"):
             self.start(options, "--user=1000:0")  # a tmpfs belongs to root
             self.assertIn("records will be lost", engine("logs", "node"), options)
-        self.start(f"-vdata:{DATA}", KAFKA_LOG_DIRS="/tmp/logs")
-        self.assertIn("records will be lost", engine("logs", "node"))
         for options in ((), (f"-v{self.folder('out')}:{SINKS}",), (f"-v{self.folder('kept')}:{DATA}", "-vother:/backups")):
             self.start(*options)
             self.assertNotRegex(engine("logs", "node"), "lost with this container|will be lost")

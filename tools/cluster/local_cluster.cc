@@ -54,7 +54,7 @@ bool stat_of(pid_t pid, unsigned long long& start, char& state) {
 
 /// Opens a node's standard output: the file, or memory if the disk has no room for the ready line.
 int open_output(const char* path) {
-  const int out = ::open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  const int out = ::open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
   const bool has_room = out >= 0 &&
                         (::fallocate(out, FALLOC_FL_KEEP_SIZE, 0, 4096) == 0 || (errno != ENOSPC && errno != EDQUOT));
   if (has_room) return out;
@@ -213,7 +213,7 @@ Status LocalCluster::start(int node) {
   ::unlink(out_path.c_str());  // the ready line of the previous run must not count for this one
   using Isolation = SpawnOptions::Isolation;
   const int out = open_output(out_path.c_str());
-  const int log = ::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+  const int log = ::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
   const auto child = spawn(std::move(words),
                            {.program = own_program(),
                             .input = SpawnOptions::kDevNull,

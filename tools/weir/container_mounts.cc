@@ -59,6 +59,33 @@ bool awaits_data(const std::filesystem::path& folder) {
   return !failure && entry == end(entry);
 }
 
+const Mount* holder_of(const std::vector<Mount>& mounts, const std::string& log_dir) {
+  const Mount* holder = nullptr;
+  for (const Mount& mount : mounts)
+    if (lies_within(log_dir, mount.path) && (!holder || mount.path.size() >= holder->path.size())) holder = &mount;
+  return holder;
+}
+
+/// Whether the mount outlives the container, and has nothing to do with the log directory.
+bool lasts_beside(const Mount& mount, const Mount& holder, const std::string& log_dir) {
+  return !lies_within(mount.path, log_dir) && mount.path != holder.path && fleeting_kind(mount).empty();
+}
+
+std::string lost_with_container(const std::string& log_dir, const Mount& holder, const Mount& meant) {
+  return fmt::format(
+      "the records will be lost with this container: {0} is in {1}, not in the mount at {2}. Mount that volume at {0} "
+      "instead",
+      log_dir, fleeting_kind(holder), meant.path);
+}
+
+std::vector<Mount> own_mounts() {
+  std::ostringstream text;
+  text << std::ifstream("/proc/self/mountinfo").rdbuf();
+  std::vector<Mount> mounts = parse_mounts(text.str());
+  for (Mount& mount : mounts) mount.awaits_data = !has_other_purpose(mount.path) && awaits_data(mount.path);
+  return mounts;
+}
+
 }  // namespace
 
 std::vector<Mount> parse_mounts(std::string_view mountinfo) {
@@ -73,20 +100,13 @@ std::vector<Mount> parse_mounts(std::string_view mountinfo) {
 }
 
 std::string lost_records_warning(const std::vector<Mount>& mounts, const std::string& log_dir) {
-  const Mount* holder = nullptr;
-  for (const Mount& mount : mounts)
-    if (lies_within(log_dir, mount.path) && (!holder || mount.path.size() >= holder->path.size())) holder = &mount;
+  const Mount* holder = holder_of(mounts, log_dir);
   if (!holder) return "";
   const std::string_view kind = fleeting_kind(*holder);
   for (const Mount& meant : mounts) {
-    if (lies_within(meant.path, log_dir) || meant.path == holder->path || !fleeting_kind(meant).empty()) continue;
+    if (!lasts_beside(meant, *holder, log_dir)) continue;
     const bool is_usual = is_usual_data_path(meant.path);
-    if (!kind.empty() && (is_usual || meant.awaits_data)) {
-      return fmt::format(
-          "the records will be lost with this container: {0} is in {1}, not in the mount at {2}. Mount that volume at "
-          "{0} instead",
-          log_dir, kind, meant.path);
-    }
+    if (!kind.empty() && (is_usual || meant.awaits_data)) return lost_with_container(log_dir, *holder, meant);
     if (is_usual && may_be_image_volume(*holder, meant)) {
       return fmt::format(
           "the records are not in the mount at {0}, but in the volume at {1}. Unless you have mounted that one too, "
@@ -100,13 +120,26 @@ std::string lost_records_warning(const std::vector<Mount>& mounts, const std::st
       kind);
 }
 
-void warn_if_lost_with_container(const std::string& log_dir) {
-  std::ostringstream text;
-  text << std::ifstream("/proc/self/mountinfo").rdbuf();
-  std::vector<Mount> mounts = parse_mounts(text.str());
-  for (Mount& mount : mounts) mount.awaits_data = !has_other_purpose(mount.path) && awaits_data(mount.path);
+Status check_mounts(const std::vector<Mount>& mounts, const std::string& log_dir) {
+  const Mount* holder = holder_of(mounts, log_dir);
+  if (!holder || fleeting_kind(*holder).empty()) return {};
+  for (const Mount& meant : mounts) {
+    if (lasts_beside(meant, *holder, log_dir) && is_usual_data_path(meant.path))
+      return Error(
+          ErrorCode::invalid_config, "log directory",
+          lost_with_container(log_dir, *holder, meant) + ", or remove the mount to run without lasting records");
+  }
+  return {};
+}
+
+Status check_mount_of_new_log(const std::string& log_dir) {
   std::error_code ignored;
-  const std::string warning = lost_records_warning(mounts, std::filesystem::canonical(log_dir, ignored));
+  return check_mounts(own_mounts(), std::filesystem::weakly_canonical(log_dir, ignored));
+}
+
+void warn_if_lost_with_container(const std::string& log_dir) {
+  std::error_code ignored;
+  const std::string warning = lost_records_warning(own_mounts(), std::filesystem::canonical(log_dir, ignored));
   if (!warning.empty()) WEIR_WARN("{}", warning);
 }
 

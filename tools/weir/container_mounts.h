@@ -3,6 +3,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/util/result.h"
+
 namespace weir::main {
 
 struct Mount {
@@ -19,7 +21,13 @@ std::vector<Mount> parse_mounts(std::string_view mountinfo);
 /// they will not. Otherwise the text is empty, also for a throw-away container without mounts.
 std::string lost_records_warning(const std::vector<Mount>& mounts, const std::string& log_dir);
 
-/// Logs that warning for the mounts of this process.
+/// Errors: invalid_config if a lasting mount at a broker's usual path misses the log directory, which will be lost.
+Status check_mounts(const std::vector<Mount>& mounts, const std::string& log_dir);
+/// The same for the mounts of this process. It is for a directory that is not formatted yet, so it stops no node that
+/// has records.
+Status check_mount_of_new_log(const std::string& log_dir);
+
+/// Logs the warning for the mounts of this process.
 void warn_if_lost_with_container(const std::string& log_dir);
 
 }  // namespace weir::main

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 #include <set>
 
 #include "base/auth/token_text.h"
@@ -15,13 +16,23 @@
 
 namespace weir::main {
 
-void warn_if_others_read(const std::string& log_dir, const broker::ListenPlan& plan) {
-  const auto has_sasl = [&](const broker::ListenerSpec& listener) { return plan.protocol_of(listener.name).sasl; };
-  struct stat found {};
-  if (std::ranges::any_of(plan.open, has_sasl) && ::stat(log_dir.c_str(), &found) == 0 &&
-      (found.st_mode & S_IXOTH) != 0)
-    WEIR_WARN("every user of this machine can read the records and SCRAM keys in {0}; run `chmod o= {0}`", log_dir);
+void close_log_dir(const std::string& log_dir) {
+  namespace fs = std::filesystem;
+  const auto close_to_others = [](const fs::path& path) {
+    std::error_code failed;
+    if ((fs::status(path, failed).permissions() & fs::perms::others_all) != fs::perms::none)
+      fs::permissions(path, fs::perms::others_all, fs::perm_options::remove, failed);
+    return !failed;
+  };
+  (void)cluster::make_private_log_dir(log_dir);  // whoever uses the directory reports a failure
+  if (close_to_others(log_dir)) return;
+  close_new_files();
+  std::error_code failed;
+  for (fs::directory_iterator entry(log_dir, failed), end; !failed && entry != end; entry.increment(failed))
+    close_to_others(entry->path());
 }
+
+void close_new_files() { ::umask(::umask(S_IRWXO) | S_IRWXO); }
 
 void warn_if_others_read_secrets(const config::BrokerConfig& config) {
   const auto is_exposed = [](const std::string& path) {

@@ -10,6 +10,7 @@
 #include "broker/setup/listen_plan.h"
 #include "broker/setup/log_dir.h"
 #include "tools/cluster/local_security.h"
+#include "tools/weir/exposed_files.h"
 #include "tools/weir/log_dir_access.h"
 #include "tools/weir/program.h"
 #include "tools/weir/serve.h"
@@ -79,7 +80,7 @@ Status format_with(const FormatArgs& args, const config::BrokerConfig& config) {
     rest.remove_prefix(comma == std::string_view::npos ? rest.size() : comma + 1);
   }
   const std::string& dir = broker::log_dir_of(config);
-  (void)cluster::make_private_log_dir(dir);  // formatting reports a failure
+  main::close_log_dir(dir);
   TRY(store_first_users(runtime->disk(), dir, args.users));
   const Status formatted = broker::format_log_dir(runtime->disk(), dir, meta,
                                                   voters.empty() && !args.none ? broker::InitialVoters() : voters);

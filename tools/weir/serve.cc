@@ -19,6 +19,7 @@
 #include "base/io/task_runtime.h"
 #include "base/text/json_writer.h"
 #include "base/text/saved_text.h"
+#include "base/text/secret_policy.h"
 #include "base/util/clock.h"
 #include "base/util/diag.h"
 #include "base/util/machine_limits.h"
@@ -35,6 +36,7 @@
 #include "broker/local/local_node.h"
 #include "broker/node.h"
 #include "broker/security/authenticator.h"
+#include "broker/security/exposure.h"
 #include "broker/security/listener_security.h"
 #include "broker/security/throttles.h"
 #include "broker/services/events/event_api.h"
@@ -78,6 +80,9 @@
 
 namespace weir::main {
 namespace {
+
+/// Up to release 0.6.0, a node without log.dirs kept its records here.
+constexpr const char* kFormerLogDir = "/tmp/weir-logs";
 
 namespace monitor = processor::monitor;
 
@@ -166,7 +171,8 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
                                "the id of a new cluster), or start with --auto-format",
                                node.log_dir, own_user_text()));
     }
-    (void)cluster::make_private_log_dir(node.log_dir);  // formatting reports a failure
+    if (options.container) TRY(check_mount_of_new_log(node.log_dir));
+    close_log_dir(node.log_dir);
     node.meta = {node.cluster_id, c.node_id, node.directory_id};
     return broker::format_log_dir(runtime.disk(), node.log_dir, *node.meta, {});
   }
@@ -181,6 +187,7 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
                  fmt::format("{0} belongs to cluster {1}, not to {2}; set CLUSTER_ID={1} or use another volume",
                              node.log_dir, meta->cluster_id, options.cluster_id));
   }
+  close_log_dir(node.log_dir);
   node.meta = *meta;
   node.cluster_id = meta->cluster_id;
   node.directory_id = meta->directory_id;
@@ -396,7 +403,8 @@ Result<OpenedNode> open_node(const ServeOptions& options, ServiceManager& manage
   }
   TRY(broker::check_roles(options.config, node_options.voters, out.plan.warnings));
   for (const std::string& w : out.plan.warnings) WEIR_WARN("{}", w);
-  warn_if_others_read(node_options.log_dir, out.plan);
+  // Without logins, local users can read all records through Kafka's port, and so may read the files of jobs, too.
+  if (out.plan.authenticates_clients(options.config)) close_new_files();
   if (!options.container) warn_if_others_read_secrets(options.config);  // a container has no other users
   if (options.container) warn_if_lost_with_container(node_options.log_dir);
   out.cluster_id = node_options.cluster_id;
@@ -422,11 +430,18 @@ std::string folder_in_log_dir(const ServeOptions& options, const char* name) {
   return options.memory_only ? "" : broker::log_dir_of(options.config) + "/" + name;
 }
 
-void configure_jobs(processor::host::JobHost& jobs, const ServeOptions& options) {
+void configure_jobs(processor::host::JobHost& jobs, const ServeOptions& options, broker::Reach reach) {
   const char* secrets_dir = std::getenv("WEIR_SECRETS_DIR");
   processor::FileAccess access{secrets_dir ? secrets_dir : "", options.config.weir_sinks_dirs};
+  access.serves_others = reach != broker::Reach::this_machine;
+  access.store = options.config.weir_remote_storage;
   access.private_files = &PrivateFiles::of_process();
   add_private_files(options.config, *access.private_files);
+  const char* secrets_hosts = std::getenv("WEIR_SECRETS_HOSTS");
+  // No job or receiver has read a secret yet, so the private files are those of the node itself.
+  SecretPolicy::of_process() = {.hosts = secrets_hosts ? secrets_hosts : "",
+                                .serves_strangers = reach == broker::Reach::strangers,
+                                .own_files = access.private_files->identities()};
   jobs.set_file_access(std::move(access));
   jobs.set_judge(broker::health::diagnose_job);
   jobs.set_script_trial(
@@ -555,7 +570,7 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
   local.ends = &status.partition_ends();
   const auto make_job_thread = processor::job_worker_maker(io::make_task_runtime);
   processor::host::JobHost jobs(local, make_job_thread, folder_in_log_dir(options, "job-state"));
-  configure_jobs(jobs, options);
+  configure_jobs(jobs, options, broker::reach_of(options.config, opened.plan));
   processor::host::SelectHost selects(local, jobs, make_job_thread);
   const auto own_metrics = [&status](auto done) { status.own_metrics(std::move(done)); };
   TRY_ASSIGN(const auto monitoring,
@@ -610,7 +625,7 @@ Status open_and_run(const ServeOptions& options, ServiceManager& manager) {
   local.routes.add(web::peer_route(rt, status, opened.cluster_id, options.config.node_id));
   web::WebServer server;
   const auto own_host = [&] { return host_for_browsers(opened.plan, opened.voters, options.config.node_id); };
-  TRY_ASSIGN(const WebUrls urls, start_web(server, node.services(), status, local.routes, own_host));
+  TRY_ASSIGN(const WebUrls urls, start_web(server, node.services(), status, local.routes, own_host, options.container));
   if (!urls.local.empty()) {
     share_sessions(server, local);
     status.set_http_url(urls.advertised);
@@ -641,7 +656,7 @@ Result<config::BrokerConfig> load_config(const std::string& path, const std::vec
   }
   if (!values->contains("log.dirs") && !values->contains("log.dir") && values->contains("metadata.log.dir")) {
     (*values)["log.dirs"] = values->extract("metadata.log.dir").mapped();
-    literal["log.dirs"] = config::find_broker_key("log.dir")->default_text;
+    literal["log.dirs"] = kFormerLogDir;
   }
   if (zookeeper && values->contains("zookeeper.connect")) *zookeeper = values->at("zookeeper.connect");
   auto config = config::make_broker_config(*values, warnings);
@@ -650,6 +665,12 @@ Result<config::BrokerConfig> load_config(const std::string& path, const std::vec
   if (const char* java_options = std::getenv("KAFKA_OPTS")) TRY(auth::add_jaas_file(java_options, *config));
   if (config->node_id < 0)
     return Error(ErrorCode::invalid_config, "config", fmt::format("{}: node.id is missing", path));
+  if (broker::log_dir_of(*config).empty())
+    return Error(
+        ErrorCode::invalid_config, "config",
+        fmt::format("{}: log.dirs is missing; set it to a directory on a disk, for the node's records. If this "
+                    "node has run without it, its records are in {}: move that directory, or set log.dirs={}",
+                    path, kFormerLogDir, kFormerLogDir));
   config->path = path;
   keep_literal_log_dir(std::move(literal), *config);
   return config;

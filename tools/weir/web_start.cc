@@ -38,7 +38,8 @@ void warn_about_logins(const broker::Services& node, const web::WebOptions& opti
 }  // namespace
 
 Result<WebUrls> start_web(web::WebServer& server, broker::Services& node, service::Backend& backend,
-                          const service::RouteTable& routes, const std::function<std::string()>& own_host) {
+                          const service::RouteTable& routes, const std::function<std::string()>& own_host,
+                          bool in_container) {
   const config::BrokerConfig& config = node.config;
   if (config.weir_http_listeners.empty()) return WebUrls();
   TRY_ASSIGN(const std::string advertised, web::advertised_url(config.weir_http_advertised_url, true));
@@ -55,6 +56,7 @@ Result<WebUrls> start_web(web::WebServer& server, broker::Services& node, servic
   options.on_exchanges = broker::http_tally(node);
   const bool secured = node.authority.enforces() || node.security->plan().authenticates_clients(config);
   options.login_required = config.weir_http_login == "auto" ? secured : config.weir_http_login == "required";
+  options.guards_reads = config.weir_http_login == "auto";
   const broker::ListenPlan& plan = node.security->plan();
   options.kafka_is_open = !secured && std::ranges::all_of(at, [&](const web::Endpoint& http) {
     return std::ranges::any_of(plan.open, [&](const broker::ListenerSpec& kafka) {
@@ -67,6 +69,8 @@ Result<WebUrls> start_web(web::WebServer& server, broker::Services& node, servic
   options.trusts_network = config.weir_http_trust_network &&
                            (options.kafka_is_open ||
                             std::ranges::all_of(at, broker::is_loopback_host, &web::Endpoint::host));
+  // A container cannot tell which of its ports are published. A token says that strangers reach this one.
+  if (in_container && options.token) options.kafka_is_open = false;
   options.has_known_names = config.weir_http_trust_network;
   if (config.weir_http_trust_network && !options.trusts_network)
     WEIR_WARN(

@@ -16,7 +16,8 @@ struct WebUrls {
 
 /// Starts the web server as the weir.http.* settings say. `own_host` names a server that listens on all addresses.
 Result<WebUrls> start_web(web::WebServer& server, broker::Services& node, service::Backend& backend,
-                          const service::RouteTable& routes, const std::function<std::string()>& own_host);
+                          const service::RouteTable& routes, const std::function<std::string()>& own_host,
+                          bool in_container);
 /// Lets the started server and those of other brokers accept each other's sessions.
 void share_sessions(web::WebServer& server, broker::LocalNode& node);
 

@@ -51,6 +51,15 @@ std::string refuse_origin(const AccessRequest& request, const AccessRules& rules
   return {};
 }
 
+/// All requests of a page get the same verdict, because it does not depend on the Origin.
+bool is_proxied_from_outside(const AccessRequest& request, const AccessRules& rules) {
+  using enum Forwarding::Client;
+  if (request.forwarded.client == loopback) return false;
+  // Only a proxy serves the node under a path.
+  return request.forwarded.client == outside ||
+         (!rules.prefix.empty() && is_for_public_url(request, rules) && !is_loopback_name(host_name(request.host)));
+}
+
 }  // namespace
 
 std::string host_name(std::string_view header) {
@@ -86,12 +95,17 @@ bool is_for_public_url(const AccessRequest& request, const AccessRules& rules) {
 }
 
 bool is_from_beyond_proxy(const AccessRequest& request, const AccessRules& rules) {
-  using enum Forwarding::Client;
-  if (request.forwarded.client == loopback) return false;
-  if (request.origin && !same_origin(*request.origin, request.host)) return true;
-  if (rules.prefix.empty()) return false;
-  return request.forwarded.client == outside ||
-         (is_for_public_url(request, rules) && !is_loopback_name(host_name(request.host)));
+  const bool has_other_host = request.origin && !same_origin(*request.origin, request.host);
+  return is_proxied_from_outside(request, rules) ||
+         (has_other_host && request.forwarded.client != Forwarding::Client::loopback);
+}
+
+bool must_log_in(const AccessRequest& request, const AccessRules& rules) {
+  if (rules.needs_login) return true;
+  if (!rules.guards_reads || rules.trusts_network) return false;
+  // The client of a proxy may be unable to reach an open port, so a token protects against it.
+  if (is_proxied_from_outside(request, rules)) return !rules.kafka_is_open || rules.token;
+  return !request.peer_loopback && !rules.kafka_is_open;
 }
 
 bool is_deliberate(const AccessRequest& request) {
@@ -105,12 +119,13 @@ bool is_deliberate(const AccessRequest& request) {
 
 std::string refuse_read(const AccessRequest& request, const AccessRules& rules) {
   // A page under another site's name has no login and no token. It gets what the node gives for the sender's place.
-  const bool trusts_place = !rules.needs_login && !has_token(request, rules);
+  const bool trusts_place = !must_log_in(request, rules) && !has_token(request, rules);
+  const bool is_browser = request.from_browser || request.may_be_browser;
   const bool knows_names = rules.trusts_network || rules.has_known_names;
-  if (!request.peer_loopback && !(trusts_place && knows_names)) return {};
+  if (!request.peer_loopback && !(trusts_place && (is_browser || knows_names))) return {};
   if (auto why = refuse_name(request.host, rules); !why.empty()) return why;
   // A proxy may have replaced the Host.
-  const bool was_forwarded = trusts_place && request.from_browser && !request.forwarded.host.empty();
+  const bool was_forwarded = trusts_place && is_browser && !request.forwarded.host.empty();
   return was_forwarded ? refuse_name(request.forwarded.host, rules) : "";
 }
 

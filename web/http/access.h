@@ -33,6 +33,8 @@ struct AccessRequest {
   bool from_browser = false;  // by any of its headers, including User-Agent
   /// What the dashboard says of a request: whether its user has pressed Run for it. Other clients say nothing.
   std::optional<bool> clicked{};
+  /// It has Accept-Language, but no Sec-Fetch-Mode. A script can change a browser's User-Agent, but not these two.
+  bool may_be_browser = false;
 };
 
 struct AccessRules {
@@ -43,14 +45,16 @@ struct AccessRules {
   bool trusts_network = false;            // writes need not come from this machine
   bool needs_login = false;
   bool has_known_names = false;  // see WebOptions
+  bool guards_reads = false;     // see WebOptions
 };
 
 /// Whether the client has used the host and port of the advertised URL.
 bool is_for_public_url(const AccessRequest& request, const AccessRules& rules);
 /// Whether a proxy has visibly passed the request on, and does not say that its client is on loopback.
-/// Set-ups that worked with 0.2.0 rely on a local proxy counting as local, so this needs an advertised prefix or a
-/// replaced Host.
 bool is_from_beyond_proxy(const AccessRequest& request, const AccessRules& rules);
+/// Whether the sender has to say who it is, even to read. Without logins, HTTP gives another machine no more than
+/// Kafka's port does.
+bool must_log_in(const AccessRequest& request, const AccessRules& rules);
 
 /// Empty if allowed, else a sentence for the 403 response. A page of another site must not read from this server by DNS
 /// rebinding (a foreign name that resolves to loopback), nor open its WebSocket (browsers allow that across origins).
@@ -65,7 +69,7 @@ bool is_deliberate(const AccessRequest& request);
 /// the port for Kafka's protocol. The client of a proxy may be unable to reach that port.
 inline bool is_like_open_client(const AccessRequest& request, const AccessRules& rules) {
   return rules.kafka_is_open && !rules.token && !request.origin && !request.fetch_site &&
-         request.forwarded.client != Forwarding::Client::outside && !is_from_beyond_proxy(request, rules);
+         !is_from_beyond_proxy(request, rules);
 }
 /// Rules for opening the WebSocket: those of refuse_read(), and the Origin, if there is one, must be this server.
 std::string refuse_live(const AccessRequest& request, const AccessRules& rules);

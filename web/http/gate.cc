@@ -65,7 +65,6 @@ Caller Gate::without_login(const AccessRequest& request) const {
 }
 
 void Gate::identify(const AccessRequest& request, Done done) {
-  if (!requires_login()) return done(without_login(request));
   if (request.authorization) return check_header(request, std::move(done));
   const SessionId id = SessionCookie(request).session();
   if (const KnownLogins::Entry* known = own_session(id.digest)) {
@@ -97,7 +96,8 @@ Result<Caller> Gate::without_session(const AccessRequest& request, bool had_cook
   if (takes_passwords()) ways.emplace_back("a user and a password (curl -u USER)");
   if (takes_tokens()) ways.emplace_back("the header 'Authorization: Bearer TOKEN'");
   if (ways.empty()) ways.emplace_back("a client certificate");
-  return not_logged_in(fmt::format("this node needs a login: send {}", fmt::join(ways, ", or ")));
+  const char* or_open = options_.login_required ? "" : "; weir.http.login=off lets other machines read without it";
+  return not_logged_in(fmt::format("this node needs a login: send {}{}", fmt::join(ways, ", or "), or_open));
 }
 
 void Gate::check_header(const AccessRequest& request, Done done) {

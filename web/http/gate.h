@@ -41,12 +41,13 @@ class Gate : public std::enable_shared_from_this<Gate> {
   using Done = std::function<void(Result<Caller>)>;
   Gate(const WebOptions& options, std::shared_ptr<Loop> loop);
 
-  bool requires_login() const { return options_.login_required; }
   bool takes_passwords() const { return options_.logins != nullptr && options_.logins->takes_passwords(); }
   bool takes_tokens() const { return options_.token || takes_web_tokens(); }
 
   /// Identifies the user by the Authorization header if there is one, else by the cookie, else by the certificate.
   void identify(const AccessRequest& request, Done done);
+  /// The sender of a request that needs no login.
+  Caller without_login(const AccessRequest& request) const;
   void check_password(std::string user, std::string password, const std::string& address, Done done);
   /// weir.http.token, or a JSON Web Token.
   void check_token(std::string token, const std::string& address, Done done);
@@ -75,7 +76,6 @@ class Gate : public std::enable_shared_from_this<Gate> {
   bool is_own_token(std::string_view token) const;
   bool holds(const std::optional<auth::Login>& login) const;
   Caller caller_of(Caller::Proof proof, std::optional<auth::Login> login, std::string_view address) const;
-  Caller without_login(const AccessRequest& request) const;
   void check_header(const AccessRequest& request, Done done);
   void judge_token(std::string token, const std::string& address, Done done);
   auth::Logins::Done on_web_thread(const std::string& address, Done done);

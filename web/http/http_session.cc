@@ -112,6 +112,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
                       .tls = stream_.tls() != nullptr,
                       .from_page = header("Origin") || header("X-Requested-With")};
     out.from_browser = out.origin || out.fetch_site || header("User-Agent").value_or("").starts_with("Mozilla/");
+    out.may_be_browser = header("Accept-Language") && !header("Sec-Fetch-Mode");
     // No page of another origin can make a browser send these headers.
     if (header("X-Requested-With") == "weir") out.clicked = false;
     if (header("X-Weir-Action") == "run") out.clicked = true;
@@ -120,17 +121,6 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     const bool is_public = is_for_public_url(out, rules);
     if (out.forwarded.prefix.empty() && (had_prefix_ || is_public)) out.forwarded.prefix = rules.prefix;
     return out;
-  }
-
-  void warn_if_proxy_opens_writes(const AccessRequest& sender) {
-    const AccessRules& rules = core_.routes.rules();
-    if (sender.forwarded.client != Forwarding::Client::outside || core_.options.login_required || rules.token ||
-        rules.trusts_network)
-      return;
-    if (refuse_write(sender, rules).empty() && !std::exchange(core_.warned_of_proxy, true))
-      WEIR_WARN(
-          "http: a proxy on this machine lets other machines write; set weir.http.token, or weir.http.trust.network if "
-          "the proxy checks its users");
   }
 
   void on_header(error_code error) {
@@ -147,7 +137,6 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     content_type_ = ascii_lower(media).append(type.substr(media.size()));
     pins_https_ = stream_.tls() != nullptr && may_pin_https(to_std(request[http::field::host]));
     const AccessRequest sender = access();
-    warn_if_proxy_opens_writes(sender);
     exchange_ = core_.routes.classify(to_std(request.method_string()), to_std(request.target()),
                                       to_std(request[http::field::content_type]));
     exchange_.agent = to_std(request[http::field::user_agent]).substr(0, kCountedTextMax);

@@ -17,7 +17,7 @@ struct LoginForm {
 service::Reply login_state(const Gate& gate, const std::optional<Caller>& caller) {
   const bool named = caller && !caller->rights.of_node();
   JsonWriter out;
-  out.begin_object().field("required", gate.requires_login());
+  out.begin_object().field("required", !caller || caller->proof != Caller::Proof::none);
   out.field("passwords", gate.takes_passwords()).field("tokens", gate.takes_tokens());
   out.field("logged_in", caller && caller->proof != Caller::Proof::none);
   out.field("session", caller && caller->proof == Caller::Proof::session);
@@ -54,10 +54,10 @@ void log_in(Gate& gate, const service::Request& request, const AccessRequest& ac
 
 }  // namespace
 
-void serve_login(Gate& gate, const service::Request& request, const AccessRequest& access,
+void serve_login(Gate& gate, const service::Request& request, const AccessRequest& access, bool is_required,
                  const std::optional<Caller>& caller, service::Respond respond) {
   if (request.method == "GET") return respond(login_state(gate, caller));
-  if (!gate.requires_login())
+  if (!is_required)
     return respond(service::error_reply(409, "invalid_request", "this node takes no logins (weir.http.login)"));
   if (request.method == "POST") return log_in(gate, request, access, std::move(respond));
   const SessionCookie cookie(access);

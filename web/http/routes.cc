@@ -11,6 +11,10 @@
 namespace weir::web {
 namespace {
 
+constexpr const char* kOnlyThisMachine =
+    "this node serves only its own machine, as its port for Kafka does. Set weir.http.token, and send that. To let "
+    "everybody read, set weir.http.login=off; if a proxy checks its users, set weir.http.trust.network";
+
 Reply forbidden(std::string_view why) { return error_reply(403, "permission_denied", why); }
 
 /// Plain text is the only type that both a route takes and a form can send. Old browsers name no Origin for a form.
@@ -41,12 +45,12 @@ void Routes::admit(std::string_view method, std::string_view target, const Acces
                    std::function<void(Admission)> done) {
   const std::string_view path = target.substr(0, target.find('?'));
   const bool gets = method == "GET" || method == "HEAD", is_login = path == kLoginPath;
-  if (gate_.requires_login()) {
-    const bool open = gets ? path == "/healthz" || path == "/readyz" || find_asset(path) : is_login;
-    if (open) return done({});
-    // Otherwise a page of another site could try passwords.
-    if (auto why = refuse_read(access, rules_); !why.empty()) return done({.refusal = forbidden(why)});
-  }
+  if (!must_log_in(access, rules_)) return done({.caller = gate_.without_login(access)});
+  if (gets && (path == "/healthz" || path == "/readyz")) return done({});
+  if (!rules_.needs_login && !rules_.token) return done({.refusal = forbidden(kOnlyThisMachine)});
+  if (gets ? find_asset(path) != nullptr : is_login) return done({});
+  // Otherwise a page of another site could try passwords.
+  if (auto why = refuse_read(access, rules_); !why.empty()) return done({.refusal = forbidden(why)});
   gate_.identify(access, [this, is_login, from_page = access.from_page, done = std::move(done)](Result<Caller> caller) {
     if (caller) return done({.caller = std::move(*caller)});
     done(is_login ? Admission() : Admission{.refusal = login_refusal(gate_, caller.error(), from_page)});
@@ -72,7 +76,7 @@ void Routes::handle(Request request, const AccessRequest& access, const std::opt
   if (gets && request.path == "/readyz") return tell_readiness(request.query, std::move(done));
   if (request.path == kLoginPath) {
     if (auto why = refuse_live(access, rules_); !why.empty()) return done(forbidden(why));
-    return serve_login(gate_, request, access, caller, std::move(done));
+    return serve_login(gate_, request, access, must_log_in(access, rules_), caller, std::move(done));
   }
   if (const Asset* asset = gets ? find_asset(request.path) : nullptr) {
     const std::string why = refuse_read(access, rules_);

@@ -116,7 +116,7 @@ void ServerCore::accept(tcp::acceptor& acceptor, bool https) {
 void ServerCore::add_http(tcp::socket socket, bool https) {
   uint64_t id = next_session++;
   sessions[id] = make_http_session(*this, id, WebStream(std::move(socket)), https);
-  if (options.login_required && !watching_logins) watch_logins();
+  if ((options.login_required || (options.guards_reads && options.token)) && !watching_logins) watch_logins();
 }
 
 void ServerCore::watch_logins() {
@@ -188,7 +188,7 @@ WebServer::~WebServer() { stop(); }
 Status WebServer::start(const std::vector<Endpoint>& listen, Backend& backend, const RouteTable& routes,
                         WebOptions options) {
   CHECK(!impl_, "a WebServer is started once");
-  CHECK(options.authority || !options.login_required, "logins need an authority");
+  CHECK(options.authority || !(options.login_required || options.guards_reads), "logins need an authority");
   CHECK(options.tls || std::ranges::none_of(listen, &Endpoint::https), "https needs a context");
   if (!options.memory) {
     PartBytes caps;
@@ -205,7 +205,8 @@ Status WebServer::start(const std::vector<Endpoint>& listen, Backend& backend, c
                     prefix_of(options.advertised_url),
                     options.trusts_network,
                     options.login_required,
-                    options.has_known_names};
+                    options.has_known_names,
+                    options.guards_reads};
   for (const auto& name : options.allowed_hosts) rules.known_hosts.push_back(host_name(name));
   for (const auto& endpoint : listen) rules.known_hosts.push_back(host_name(endpoint.host));
   char own_name[256] = {};

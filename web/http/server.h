@@ -37,6 +37,7 @@ struct WebOptions {
   /// come from loopback.
   std::optional<std::string> token;
   bool login_required = false;
+  bool guards_reads = false;                // without logins, other machines read only what Kafka's port gives them
   bool kafka_is_open = false;               // Kafka clients need no login, on every address of this server
   auth::Authority* authority = nullptr;     // needed for logins; null: nobody's rights are limited
   auth::Logins* logins = nullptr;           // null: there are no users with passwords or JSON Web Tokens

@@ -87,7 +87,7 @@ struct ServerCore {
   std::map<uint64_t, std::shared_ptr<Session>> sessions;
   std::vector<service::HttpExchange> exchanges;
   uint64_t next_session = 1;
-  bool closing = false, watching_logins = false, warned_of_proxy = false;
+  bool closing = false, watching_logins = false;
 };
 
 std::shared_ptr<Session> make_http_session(ServerCore& core, uint64_t id, WebStream stream, bool https);

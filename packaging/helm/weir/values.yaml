@@ -29,6 +29,7 @@ tls:
   secretName: ""  # with tls.crt, tls.key and ca.crt; turns on TLS for all ports
 auth:
   secretName: ""  # with admin-password and node-password; turns on logins and ACLs
+  allowAnonymous: false  # without logins, lets `external` and `ingress` open the cluster to whoever reaches them
 secretFiles:
   secretName: ""  # its keys become the secret files of jobs and receivers
 

@@ -6,12 +6,11 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
-#include <sstream>
 
 #include <fmt/format.h>
 
-#include "base/text/ascii.h"
 #include "base/text/secret_file.h"
+#include "base/text/secret_policy.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -26,9 +25,15 @@ std::string where_to_save(const std::string& file) {
 }
 
 Result<std::string> path_among_secrets(const std::string& field, const std::string& file) {
-  if (const char* folder = std::getenv("WEIR_SECRETS_DIR")) return fmt::format("{}/{}", folder, file);
-  return Error(ErrorCode::not_found, "channel",
-               fmt::format("`{}`: WEIR_SECRETS_DIR is not set; {}", field, where_to_save(file)));
+  const char* folder = std::getenv("WEIR_SECRETS_DIR");
+  if (!folder)
+    return Error(ErrorCode::not_found, "channel",
+                 fmt::format("`{}`: WEIR_SECRETS_DIR is not set; {}", field, where_to_save(file)));
+  const std::string path = fmt::format("{}/{}", folder, file);
+  const bool is_secret = field != "ca_file" && field != "cert_file";
+  if (const std::string why = is_secret ? SecretPolicy::of_process().refuse_file(path) : ""; !why.empty())
+    return Error(ErrorCode::permission_denied, "channel", fmt::format("`{}`: {}", field, why));
+  return path;
 }
 
 std::string unset_variable(const std::string& field, const std::string& variable) {
@@ -45,26 +50,13 @@ std::string why_missing(const std::string& field, const std::string& name) {
   return fmt::format("`{}`: {} cannot be read on this node; {}", field, name, where_to_save(name));
 }
 
-/// The hosts that the operator trusts with secrets; empty if there is no such list.
-std::string trusted_hosts() {
-  const char* hosts = std::getenv("WEIR_SECRETS_HOSTS");
-  return hosts ? hosts : "";
-}
-
-bool is_trusted(const HttpUrl& url) {
-  std::string list = trusted_hosts();
-  std::ranges::replace(list, ',', ' ');
-  std::istringstream hosts(list);
-  for (std::string host; hosts >> host;)
-    if (equals_ignore_case(host, url.host) || equals_ignore_case(host, url.host + ":" + url.port)) return true;
-  return false;
-}
+bool is_trusted(const HttpUrl& url) { return SecretPolicy::of_process().allows(url.host, url.port); }
 
 /// An address from a file or variable is the operator's choice, and so is a service's own. One that the configuration
 /// names, for the server or a proxy, may belong to whoever wrote it.
 Status check_destination(const Channel& channel, ChannelRequest& request) {
   const auto refuse = [](std::string why) { return Error(ErrorCode::permission_denied, "channel", std::move(why)); };
-  const bool restricted = !trusted_hosts().empty();
+  const bool restricted = SecretPolicy::of_process().restricts_hosts();
   bool named = false;
   for (const ChannelSetting& s : channel_kind(channel.kind).settings) {
     const std::string name = s.name;
@@ -78,7 +70,7 @@ Status check_destination(const Channel& channel, ChannelRequest& request) {
   if (request.transport != Transport::http && request.transport != Transport::smtp) return {};
   const auto server = HttpUrl::parse(as_http_url(request.url));
   if (restricted && named && !(server && is_trusted(*server)))
-    return refuse("it has a secret, and its host is not in the nodes' WEIR_SECRETS_HOSTS");
+    return refuse("it has a secret, and " + SecretPolicy::of_process().refusal("its host"));
   HttpConfig& config = request.config;
   if (restricted) config.follow_redirects = false;
   const bool sealed = server && server->tls && !config.insecure_skip_verify && config.server_name.empty();
@@ -149,9 +141,10 @@ Status add_access(const Channel& channel, const SettingValue& setting, ChannelRe
   TRY_ASSIGN(const std::string credentials, setting("credentials"));
   if (!credentials.empty())
     request.headers.emplace_back("Authorization", channel.authorization_scheme + " " + credentials);
-  for (std::string* file : {&config.ca_file, &config.cert_file, &config.key_file}) {
+  for (const auto& [field, file] :
+       {std::pair("ca_file", &config.ca_file), {"cert_file", &config.cert_file}, {"key_file", &config.key_file}}) {
     if (file->empty()) continue;
-    TRY_ASSIGN(*file, path_among_secrets("tls_config", *file));
+    TRY_ASSIGN(*file, path_among_secrets(field, *file));
   }
   const bool has_secret = std::ranges::any_of(
       channel.settings, [](const auto& s) { return s.first.ends_with("_file") || s.first.ends_with("_env"); });

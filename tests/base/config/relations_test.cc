@@ -51,7 +51,6 @@ TEST(Relations, AFollowerDoesNotWaitUntilItLags) {
 TEST(Relations, ValuesWithWhichANodeCannotWorkAreRefusedByName) {
   for (const Values& values :
        {Values{{"process.roles", ""}},
-        Values{{"log.dir", ""}},
         Values{{"connections.max.idle.ms", "0"}},
         Values{{"log.cleaner.io.max.bytes.per.second", "0"}},
         Values{{"group.consumer.heartbeat.interval.ms", "45000"}},

@@ -22,7 +22,28 @@ TEST(Exposure, WithoutAnySecurityItIsOnlyInformation) {
   EXPECT_EQ(exposure_with({{"listeners", "PLAINTEXT://localhost:1"},
                            {"weir.http.listeners", ":3"},
                            {"weir.statsd.listener", "0.0.0.0:4"}}),
-            "info: HTTP at :3, StatsD at 0.0.0.0:4");
+            "info: StatsD at 0.0.0.0:4");
+  EXPECT_EQ(exposure_with({{"listeners", "PLAINTEXT://:1"}, {"weir.http.listeners", ":3"}}),
+            "info: PLAINTEXT://:1, HTTP at :3");
+}
+
+TEST(Exposure, TellsWhoReachesTheNode) {
+  const auto reach_with = [](const config::Values& values) {
+    config::Warnings warnings;
+    const config::BrokerConfig config = config::make_broker_config(values, warnings).value();
+    return reach_of(config, plan_listeners(config).value());
+  };
+  const std::string local = "PLAINTEXT://127.0.0.1:1";
+  EXPECT_EQ(reach_with({}), Reach::strangers);
+  EXPECT_EQ(reach_with({{"listeners", local}, {"weir.http.listeners", "127.0.0.1:3"}}), Reach::this_machine);
+  EXPECT_EQ(reach_with({{"listeners", local}, {"weir.http.listeners", ":3"}}), Reach::users);
+  EXPECT_EQ(reach_with({{"listeners", local}, {"weir.http.trust.network", "true"}}), Reach::users);
+  EXPECT_EQ(reach_with({{"listeners", "SASL_SSL://:1"}}), Reach::users);
+  EXPECT_EQ(reach_with({{"listeners", "SASL_SSL://:1,PLAINTEXT://:2"}}), Reach::strangers);
+  config::Values authorized{{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}};
+  EXPECT_EQ(reach_with(authorized), Reach::users);
+  authorized["super.users"] = "User:ANONYMOUS";
+  EXPECT_EQ(reach_with(authorized), Reach::strangers);
 }
 
 TEST(Exposure, AWayAroundOtherProtectionIsAWarning) {

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "base/objects/store.h"
+#include "base/text/secret_policy.h"
 #include "processor/sinks/target.h"
 
 namespace weir::processor {
@@ -57,6 +58,40 @@ TEST_F(FilesOfANode, SecretsComeFromTheirFolderOnly) {
   EXPECT_FALSE(FileAccess().secret_path("token-file", "token").ok());
   access.any_secret = true;
   EXPECT_EQ(*access.secret_path("token-file", dir + "/private"), dir + "/private");
+}
+
+TEST_F(FilesOfANode, ANodeThatOthersReachGivesOnlyTheNamedFolders) {
+  FileAccess reached{.serves_others = true};
+  const auto verdicts = [&] {
+    return std::tuple(reached.sink_folder(dir + "/outer").ok(), open_source(reached, dir + "/private").ok(),
+                      reached.check_s3("s3://lake/raw").ok());
+  };
+  EXPECT_EQ(verdicts(), std::tuple(false, false, false));
+  EXPECT_TRUE(reached.sink_folder(dir + "/outer").error().detail.contains("weir.sinks.dirs=/,s3://"));
+  reached.sink_dirs = {"/", "s3://"};
+  EXPECT_EQ(verdicts(), std::tuple(true, true, true));
+}
+
+TEST_F(FilesOfANode, TheStoreIsTheNodesOwn) {
+  access.store = dir + "/out/deep";
+  EXPECT_FALSE(access.sink_folder(dir + "/out/deep").ok());
+  EXPECT_FALSE(open_source(access, dir + "/out/deep").ok());
+  EXPECT_TRUE(access.sink_folder(dir + "/out").ok());
+  const FileAccess with_bucket{.store = "s3://lake/tier"};
+  for (const char* url : {"s3://lake/tier", "s3://lake/tier/a", "s3://lake"})
+    EXPECT_FALSE(with_bucket.check_s3(url).ok()) << url;
+  EXPECT_TRUE(with_bucket.check_s3("s3://lake/tiers").ok());
+}
+
+TEST_F(FilesOfANode, NoJobGetsTheNodesOwnPasswordOrKey) {
+  SecretPolicy::of_process().own_files = {*FileIdentity::at(dir + "/secrets/token")};
+  for (const char* option : {"token-file", "password-file", "key-file", "sslkey", "ssl.keystore.location"})
+    EXPECT_FALSE(access.secret_path(option, "token").ok()) << option;
+  EXPECT_TRUE(access.secret_path("ca-file", "token").ok());
+  SecretPolicy::of_process() = {.serves_strangers = true};
+  EXPECT_EQ(target_of("http", {{"url", "http://127.0.0.1:1"}, {"token-file", "token"}}).code(),
+            ErrorCode::invalid_config);
+  SecretPolicy::of_process() = {};
 }
 
 TEST_F(FilesOfANode, EveryConnectorObeysTheRuleAboutSecrets) {

@@ -35,6 +35,16 @@ TEST(ContainerMounts, AreReadWithAndWithoutOptionalFields) {
   EXPECT_EQ(mounts[1].type, "ext4");
 }
 
+TEST(ContainerMounts, ANewLogIsRefusedBesideAVolumeThatIsMeantForIt) {
+  const Mount root{"/", "/", "overlay"};
+  const Status missed = check_mounts({root, named_volume("/var/lib/kafka"), anonymous_volume()}, kImageVolume);
+  ASSERT_FALSE(missed.ok());
+  EXPECT_THAT(missed.error().detail, HasSubstr("Mount that volume at /var/lib/kafka/data"));
+  EXPECT_TRUE(check_mounts({root, named_volume(kImageVolume)}, kImageVolume).ok());
+  EXPECT_TRUE(check_mounts({root, anonymous_volume()}, kImageVolume).ok());
+  EXPECT_TRUE(check_mounts({root, anonymous_volume(), named_volume("/exports")}, kImageVolume).ok());
+}
+
 TEST(ContainerMounts, AThrowAwayContainerGetsNoWarning) {
   EXPECT_EQ(warning_with({}), "");
   EXPECT_EQ(warning_with({anonymous_volume()}), "");

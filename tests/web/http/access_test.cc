@@ -25,7 +25,7 @@ TEST(Access, RebindingNameIsRefusedOnLoopback) {
   EXPECT_EQ(refuse_read(remote, {}), "");
 }
 
-TEST(Access, UnderAPrefixAProxyDoesNotMakeItsClientsLocal) {
+TEST(Access, AProxyDoesNotMakeItsClientsLocal) {
   AccessRequest request = local("localhost:8080");
   request.forwarded.note("X-Forwarded-For", "127.0.0.1");
   EXPECT_EQ(refuse_write(request, {}), "");
@@ -33,7 +33,7 @@ TEST(Access, UnderAPrefixAProxyDoesNotMakeItsClientsLocal) {
   EXPECT_NE(refuse_write(request, {}), "");
   request.peer_loopback = true;
   request.forwarded.note("X-Forwarded-For", "192.0.2.1");
-  EXPECT_EQ(refuse_write(request, {}), "");
+  EXPECT_NE(refuse_write(request, {}), "");
   EXPECT_NE(refuse_write(request, {.prefix = "/weir"}), "");
   EXPECT_EQ(refuse_read(request, {.prefix = "/weir"}), "");
   EXPECT_EQ(refuse_write(request, {.prefix = "/weir", .trusts_network = true}), "");
@@ -81,6 +81,31 @@ TEST(Access, ReadsCheckTheHostWhereverWritesDo) {
     rebound.origin.reset();
     EXPECT_NE(refuse_read(rebound, rules), "") << bits;
   }
+}
+
+TEST(Access, EveryBrowserHasItsNameChecked) {
+  const AccessRules open{.known_hosts = {"weir-1"}, .kafka_is_open = true, .guards_reads = true};
+  EXPECT_NE(refuse_read({.host = "other.example", .from_browser = true}, open), "");
+  EXPECT_NE(refuse_read({.host = "other.example", .may_be_browser = true}, open), "");
+  EXPECT_EQ(refuse_read({.host = "weir-1", .from_browser = true}, open), "");
+  EXPECT_EQ(refuse_read({.host = "other.example"}, open), "") << "a program may use any name";
+}
+
+TEST(Access, HttpGivesOtherMachinesNoMoreThanKafkasPort) {
+  const AccessRequest here = local("localhost"), remote{"10.0.0.1"};
+  AccessRequest proxied = here;
+  proxied.forwarded.client = Forwarding::Client::outside;
+  const auto asked = [&](const AccessRules& rules) {
+    return std::tuple(must_log_in(here, rules), must_log_in(remote, rules), must_log_in(proxied, rules));
+  };
+  EXPECT_EQ(asked({.guards_reads = true}), std::tuple(false, true, true));
+  EXPECT_EQ(asked({.token = "t", .guards_reads = true}), std::tuple(false, true, true));
+  EXPECT_EQ(asked({.kafka_is_open = true, .guards_reads = true}), std::tuple(false, false, false));
+  EXPECT_EQ(asked({.token = "t", .kafka_is_open = true, .guards_reads = true}), std::tuple(false, false, true));
+  EXPECT_EQ(asked({.trusts_network = true, .guards_reads = true}), std::tuple(false, false, false));
+  EXPECT_EQ(asked({.token = "t"}), std::tuple(false, false, false)) << "weir.http.login=off";
+  EXPECT_EQ(asked({.kafka_is_open = true, .needs_login = true}), std::tuple(true, true, true));
+  EXPECT_NE(refuse_write(proxied, {}), "");
 }
 
 TEST(Access, OnATrustedNetworkOnlyTheTokenReadsUnderAnyName) {

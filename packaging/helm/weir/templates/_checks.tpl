@@ -19,6 +19,14 @@
 {{- if and .Values.ingress.enabled (not .Values.http.url) -}}
   {{- fail "the ingress needs http.url, such as https://ops.example.com/weir" -}}
 {{- end -}}
+{{- if not (or .Values.auth.secretName .Values.auth.allowAnonymous) -}}
+  {{- if .Values.external.addresses -}}
+    {{- fail "external.addresses would let everybody outside read and change all records; set auth.secretName, or auth.allowAnonymous=true if that is meant" -}}
+  {{- end -}}
+  {{- if and .Values.ingress.enabled (not .Values.http.tokenSecretName) -}}
+    {{- fail "the ingress would let everybody outside read all records; set auth.secretName or http.tokenSecretName, or auth.allowAnonymous=true if that is meant" -}}
+  {{- end -}}
+{{- end -}}
 
 {{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name) -}}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}

@@ -4,6 +4,7 @@
 
 #include <cstdlib>
 
+#include "base/text/secret_policy.h"
 #include "tests/processor/monitor/notify/configured_channel.h"
 
 namespace weir::processor::alert {
@@ -15,7 +16,7 @@ class SecretsTest : public testing::Test {
   SecretsTest() { ::setenv("WEIR_SECRETS_DIR", "/secrets", 1); }
   ~SecretsTest() override {
     ::unsetenv("WEIR_SECRETS_DIR");
-    ::unsetenv("WEIR_SECRETS_HOSTS");
+    SecretPolicy::of_process() = {};
   }
   static bool refused(const std::string& receiver, const char* words) {
     const auto request = configured_request(receiver, {"x"});
@@ -58,7 +59,7 @@ TEST_F(SecretsTest, AProxyThatCouldReadASecretNeedsTheOperatorsTrust) {
       slack = "slack_configs: [{api_url_env: WEIR_SECRET_X, http_config: {proxy_url: 'http://127.0.0.1:2'}}]";
   EXPECT_TRUE(refused(slack, "its proxy could read"));
   EXPECT_FALSE(refused(hook("proxy_url: 'http://127.0.0.1:2'"), ""));
-  ::setenv("WEIR_SECRETS_HOSTS", "127.0.0.1:2", 1);
+  SecretPolicy::of_process().hosts = "127.0.0.1:2";
   EXPECT_FALSE(refused(slack, ""));
   const std::string proxy = "http_config: {proxy_url: 'http://127.0.0.1:3', tls_config: {";
   EXPECT_FALSE(refused(pager("https://127.0.0.1:2/", proxy + "}}"), ""));
@@ -66,9 +67,19 @@ TEST_F(SecretsTest, AProxyThatCouldReadASecretNeedsTheOperatorsTrust) {
   EXPECT_TRUE(refused(pager("https://127.0.0.1:2/", proxy + "server_name: other}}"), "its proxy"));
 }
 
+TEST_F(SecretsTest, ANodeThatStrangersReachNeedsTheListOfHosts) {
+  SecretPolicy::of_process().serves_strangers = true;
+  EXPECT_TRUE(refused(pager("http://127.0.0.2:1/"), "without a login"));
+  EXPECT_FALSE(refused("slack_configs: [{api_url_env: WEIR_SECRET_X}]", "")) << "the operator has chosen the address";
+  for (const char* remedy : {"127.0.0.2", "*"}) {
+    SecretPolicy::of_process().hosts = remedy;
+    EXPECT_FALSE(refused(pager("http://127.0.0.2:1/"), "")) << remedy;
+  }
+}
+
 TEST_F(SecretsTest, TheOperatorCanNameTheHostsThatGetSecrets) {
   EXPECT_FALSE(refused(pager("http://127.0.0.2:1/"), ""));
-  ::setenv("WEIR_SECRETS_HOSTS", "localhost, 127.0.0.1:1", 1);
+  SecretPolicy::of_process().hosts = "localhost, 127.0.0.1:1";
   EXPECT_FALSE(refused(pager("http://LOCALHOST:5/"), ""));
   EXPECT_FALSE(refused(pager("http://127.0.0.1:1/"), ""));
   EXPECT_TRUE(refused(pager("http://127.0.0.1:2/"), "WEIR_SECRETS_HOSTS"));
