@@ -21,6 +21,13 @@ class RecordDecoder {
     continues,  // the same for a line that belongs to the one before it, as in a stack trace
   };
 
+  /// Why a value has not become that of its column.
+  enum class Misfit : uint8_t {
+    none,
+    other_type,
+    too_narrow,  // it is a number that the column's integers cannot hold
+  };
+
   virtual ~RecordDecoder() = default;
 
   /// Decodes one record into row `row` of the columns. `readable` bytes may be read from value.data(), so that a
@@ -40,7 +47,7 @@ class RecordDecoder {
   /// Whether it is the new row of an update whose old row the record does not tell.
   virtual bool lacks_old_row() const { return false; }
   /// Whether a value of that row had the wrong type and became NULL; failure() then says which.
-  virtual bool has_misfit() const { return false; }
+  virtual Misfit misfit() const { return Misfit::none; }
   /// Whether the record that `continues` begins with a blank.
   virtual bool is_indented() const { return false; }
   /// A record may give several rows: true while there are more. The value must stay valid; clear() may be called in

@@ -47,7 +47,7 @@ class TableReader {
   Outcome decode_null(size_t row);
   bool takes_back() const { return value_->takes_back(); }
   bool lacks_old_row() const { return value_->lacks_old_row(); }
-  bool has_misfit() const { return value_->has_misfit(); }
+  RecordDecoder::Misfit misfit() const { return value_->misfit(); }
   bool is_indented() const { return value_->is_indented(); }
   void keep_first_line_in(std::string* first_line) { value_->keep_first_line_in(first_line); }
   bool has_more() const { return value_->has_more(); }

@@ -252,8 +252,9 @@ bool PieceReader::decode(DecodedRows& rows) {
                                    : plan_.table.source.gives_old_rows && rows.reader.lacks_old_row() ? kReplacesUntold
                                                                                                       : 0;
       rows.offsets[rows.count++] = offset;
-      if (!tombstone && rows.reader.has_misfit())
-        rows.misfits.add({1, input_, piece_->partition, offset, rows.reader.failure()});
+      using Misfit = RecordDecoder::Misfit;
+      if (const Misfit misfit = rows.reader.misfit(); !tombstone && misfit != Misfit::none)
+        rows.misfits.add({1, input_, piece_->partition, offset, rows.reader.failure(), misfit == Misfit::too_narrow});
     } else if (outcome == TableReader::Outcome::continues) {
       rows.continued.push_back({offset, piece_->batches[next_batch_ - 1].max_timestamp(), rows.reader.is_indented()});
     } else if (outcome != TableReader::Outcome::ignored) {

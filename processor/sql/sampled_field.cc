@@ -18,12 +18,9 @@ void count_number(SampledField& field, const JsonReader::Value& number, int64_t&
   field.only_text_fits |= number.kind == JsonReader::Kind::integer && !parse_int(number.text);
 }
 
-/// A text counts as a number only if JSON would write it so: "007" is a name.
 void count_text(SampledField& field, const std::string& text) {
-  JsonReader inner(text);
-  JsonReader::Value number;
-  if (!text.empty() && is_digit(text.back()) && inner.value(number) && inner.at_end())
-    count_number(field, number, field.quoted);
+  if (const auto number = quoted_number(text))
+    count_number(field, *number, field.quoted);
   else
     ++(SampledField::is_placeholder(text) ? field.placeholders : field.texts);
 }

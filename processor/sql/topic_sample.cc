@@ -139,6 +139,15 @@ const char* watermark_delay_for(int64_t disorder_ms) {
 
 }  // namespace
 
+bool is_structured(std::string_view value) {
+  if (value.size() > 5 && value[0] == 0 && value[1] == 0) return true;
+  std::string converted;
+  if (to_utf8(value, converted)) value = converted;
+  JsonReader whole(value), first(value);
+  first.accept('[');
+  return first.accept('{') && whole.skip_value() && whole.at_end();
+}
+
 void TopicSample::add(std::optional<std::string_view> value, int64_t timestamp_ms) {
   if (!value || !is_one_object(*value)) return add_other(value.value_or(""), timestamp_ms);
   records_.push_back({timestamp_ms, std::exchange(begins_run_, false)});

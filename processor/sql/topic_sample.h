@@ -11,6 +11,9 @@
 
 namespace weir::processor {
 
+/// Whether a record's value has fields: it is a JSON object, an array of them, or begins with the id of a schema.
+bool is_structured(std::string_view value);
+
 /// Infers a CREATE TABLE from some records of a topic (docs/use/sql.md, "Topics as tables"). A column has the type of
 /// most of its values. A value is never changed to fit it.
 class TopicSample {

@@ -18,9 +18,16 @@
 #include "tools/cli/live_query.h"
 #include "tools/cli/result_table.h"
 #include "tools/cli/session.h"
+#include "tools/cli/sql_tables.h"
 
 namespace weir::cli {
 namespace {
+
+/// A query can start again until it has printed a row. So one over an inferred table holds back this much at first.
+constexpr size_t kHeldOutputBytes = 4 << 20;
+
+using processor::host::ClusterTable;
+using processor::host::UnfitRecord;
 
 void report_left_out(const processor::JobStats& stats, const std::string& first) {
   if (stats.rows_skipped > 0)
@@ -40,7 +47,7 @@ void report_broken(const processor::JobStats& stats) {
                grouped(broken), broken == 1 ? "" : "s");
 }
 
-void report_inference(const processor::host::ClusterTables& tables, const processor::CompiledJob& query) {
+void report_input(const ClusterTables& tables, const processor::CompiledJob& query, const LiveQuery& live) {
   for (const processor::host::ClusterTable& table : tables.tables)
     for (const std::string& note : table.notes) fmt::print(stderr, "weir: {}\n", printable(note));
   for (const processor::InputPlan& input : query.inputs) {
@@ -49,12 +56,16 @@ void report_inference(const processor::host::ClusterTables& tables, const proces
       fmt::print(stderr, "weir: a record of `{}` that is not a JSON object counts as a row whose fields are NULL\n",
                  printable(table->name));
   }
+  if (!live.held_back().empty())
+    fmt::print(stderr,
+               "weir: the records behind an open transaction in {} are left out; `weir transaction ls` shows it\n",
+               fmt::join(live.held_back(), ", "));
 }
 
-}  // namespace
-
-Status run_select(client::Client& client, const processor::host::ClusterTables& tables, processor::CompiledJob plan,
-                  SelectOptions options, const std::atomic<bool>& stop) {
+/// Returns the record for which the query has to start again, if it has printed nothing yet.
+Result<std::optional<UnfitRecord>> print_select(client::Client& client, const processor::host::ClusterTables& tables,
+                                                processor::CompiledJob plan, SelectOptions options,
+                                                const std::atomic<bool>& stop) {
   for (processor::InputPlan& input : plan.inputs)
     if (!options.follow && tables.table(input.table.name)) processor::host::read_history(input.table);
   processor::host::LeftOut::set_aside(tables, plan);
@@ -79,16 +90,25 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
   ResultTable table(query->outputs[0], look);
   LiveQuery live(client, select);
   TRY(processor::unless_unanswered([&] { return live.start(); }));
-  report_inference(tables, *query);
-  if (!live.held_back().empty())
-    fmt::print(stderr,
-               "weir: the records behind an open transaction in {} are left out; `weir transaction ls` shows it\n",
-               fmt::join(live.held_back(), ", "));
+  std::string output;
+  bool has_printed = false;
+  const bool holds_output = query->bounded() && std::ranges::any_of(tables.tables, &ClusterTable::assumed);
+  const auto print_output = [&] {
+    show_progress("");
+    if (!std::exchange(has_printed, true)) report_input(tables, *query, live);
+    std::fwrite(output.data(), 1, output.size(), stdout);
+    std::fflush(stdout);
+    output.clear();
+  };
+  if (!holds_output) print_output();
   for (;;) {
     const bool none_yet = select.first_left_out().empty();
     const bool none_broken = select.job().stats().rows_dropped == 0;
     const bool all_fit = select.job().stats().misfits.count == 0;
-    TRY_ASSIGN(auto rows, processor::unless_unanswered([&] { return live.poll(); }));
+    auto polled = processor::unless_unanswered([&] { return live.poll(); });
+    if (select.unfit() && (!has_printed || table.size() == 0)) return select.unfit();
+    if (!polled) print_output();
+    TRY_ASSIGN(auto rows, std::move(polled));
     if (none_yet && !select.first_left_out().empty() && !query->bounded())  // such a query may never get to its report
       fmt::print(stderr, "weir: records that do not fit the columns are left out; the first is {}\n",
                  printable(select.first_left_out()));
@@ -103,16 +123,14 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
         fmt::print(stderr, "weir: the query was stopped; the rows are those of the records that it had read\n");
     }
     const bool complete = query->rows_max && table.size() + rows.size() >= static_cast<size_t>(*query->rows_max);
-    if (!rows.empty()) show_progress("");
-    const std::string text = table.add(rows);
-    std::fwrite(text.data(), 1, text.size(), stdout);
-    std::fflush(stdout);
+    output += table.add(rows);
     if (stopped || complete || finished) break;
-    if (table.size() == 0)
+    if (output.size() > (has_printed ? 0 : kHeldOutputBytes)) print_output();
+    if (!has_printed || table.size() == 0)
       show_progress(
           fmt::format("{} records read, no row yet; Ctrl-C ends the query", grouped(select.job().stats().rows_in)));
   }
-  show_progress("");
+  print_output();
   if (!options.json && shows_progress())
     fmt::print(stderr, "{} row{}\n", grouped(static_cast<int64_t>(table.size())), table.size() == 1 ? "" : "s");
   if (const std::string note = processor::host::LeftOut::misfits_note(select.job()); !note.empty())
@@ -121,7 +139,22 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
     report_broken(select.job().stats());
   else
     report_left_out(select.job().stats(), select.first_left_out());
-  return {};
+  return std::optional<UnfitRecord>();
+}
+
+}  // namespace
+
+Status run_select(client::Client& client, const ClusterTables& tables, processor::CompiledJob plan,
+                  SelectOptions options, const std::atomic<bool>& stop) {
+  ClusterTables widened = tables;
+  std::vector<processor::host::RecordPlace> also_sampled;
+  for (;;) {
+    TRY_ASSIGN(const std::optional<UnfitRecord> unfit, print_select(client, widened, std::move(plan), options, stop));
+    if (!unfit) return {};
+    if (!unfit->widen(also_sampled)) return unfit->error();
+    TRY_ASSIGN(widened, ask_for_tables(client, tables.sql, also_sampled));
+    TRY_ASSIGN(plan, widened.compile());
+  }
 }
 
 }  // namespace weir::cli

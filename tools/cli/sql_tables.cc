@@ -14,26 +14,35 @@
 #include "tools/cli/table.h"
 
 namespace weir::cli {
-namespace {
 
-Result<ClusterTables> ask_for_tables(const ClusterOptions& cluster, const std::string& script) {
-  TRY_ASSIGN(client::Client client, connect(cluster));
-  const std::string body = JsonWriter().begin_object().field("sql", script).end_object().take();
+Result<ClusterTables> ask_for_tables(client::Client& client, const std::string& script,
+                                     const std::vector<processor::host::RecordPlace>& also_sampled) {
+  JsonWriter request;
+  request.begin_object().field("sql", script);
+  if (!also_sampled.empty()) request.field("also_sampled", also_sampled);
+  const std::string body = request.end_object().take();
   TRY_ASSIGN(const std::string reply,
              client::call_route(client, processor::host::kJobsTopic, {"POST", "/v1/sql/tables", "", body}));
   return JsonFields::parse<ClusterTables>(reply);
+}
+
+namespace {
+
+Result<ClusterTables> connect_for_tables(const ClusterOptions& cluster, const std::string& script) {
+  TRY_ASSIGN(client::Client client, connect(cluster));
+  return ask_for_tables(client, script);
 }
 
 }  // namespace
 
 Result<ClusterTables> tables_for(const ClusterOptions& cluster, const std::string& script) {
   if (!processor::check_script(script) || !processor::lacks_tables(script)) return ClusterTables{script};
-  auto found = ask_for_tables(cluster, script);
+  auto found = connect_for_tables(cluster, script);
   const bool do_without = found.code() == ErrorCode::unsupported_version || processor::table_names(script).writes;
   return !found && do_without ? ClusterTables{script} : found;
 }
 
-Result<ClusterTables> all_tables(const ClusterOptions& cluster) { return ask_for_tables(cluster, "SHOW TABLES"); }
+Result<ClusterTables> all_tables(const ClusterOptions& cluster) { return connect_for_tables(cluster, "SHOW TABLES"); }
 
 std::string compile_report(const Error& error, const ClusterTables& tables, std::string_view script,
                            std::string_view file) {

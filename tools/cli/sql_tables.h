@@ -12,6 +12,9 @@ using processor::host::ClusterTables;
 /// Asks a node only if the script lacks tables. Errors: those of connect() and of the request, unless the script is a
 /// job's: that has to declare its tables anyway.
 Result<ClusterTables> tables_for(const ClusterOptions& cluster, const std::string& script);
+/// Asks a node for the tables of a script, with a sample that includes these records.
+Result<ClusterTables> ask_for_tables(client::Client& client, const std::string& script,
+                                     const std::vector<processor::host::RecordPlace>& also_sampled = {});
 /// Every table of the cluster, by name only.
 Result<ClusterTables> all_tables(const ClusterOptions& cluster);
 

@@ -183,7 +183,7 @@ struct JsonDecoder::Impl {
   std::optional<JsonReader> text;
   std::string converted;  // what `text` reads if the record was not plain UTF-8, or had to be repaired
   bool more = false, stray_element = false;
-  bool misfit = false;  // see RecordDecoder::has_misfit()
+  Misfit misfit = Misfit::none;
 
   Impl(const JsonFormat& f, const std::vector<RecordField>& fields, size_t value_count, const std::vector<int>& wanted)
       : format(f), storage(value_count), columns(value_count), values(for_collections(f)) {
@@ -544,12 +544,14 @@ struct JsonDecoder::Impl {
         }
         if (!text->value(value, numbers_for(field->type))) return broken(text->problem());
         bool null = value.kind == JsonReader::Kind::null;
+        values.met_wide_number = false;
         if (!field->row && values.store(value, *field->out, row)) continue;
         if (field->out) field->out->null[row] = 1;
         if (null) continue;
+        if (misfit == Misfit::too_narrow) continue;
         describe_misfit(*field, value);
+        misfit = format.exact_types && values.met_wide_number ? Misfit::too_narrow : Misfit::other_type;
         if (!format.ignore_parse_errors) return Outcome::failed;
-        misfit = true;
       } while (text->accept(','));
       if (!text->accept('}')) return broken("an object needs `,` or `}`");
     }
@@ -612,7 +614,8 @@ JsonDecoder::JsonDecoder(const JsonFormat& format, const std::vector<RecordField
     : impl_(std::make_unique<Impl>(format, fields, value_count, wanted)) {}
 JsonDecoder::~JsonDecoder() = default;
 Outcome JsonDecoder::decode(std::string_view value, size_t readable, size_t row) {
-  impl_->more = impl_->misfit = false;
+  impl_->more = false;
+  impl_->misfit = Misfit::none;
   if (value.empty()) return Outcome::skipped;
   if (impl_->decode_quickly(value, readable, row)) return Outcome::decoded;
   return impl_->decode_exactly(value, row);
@@ -625,9 +628,9 @@ size_t JsonDecoder::decode_run(std::span<const std::string_view> values, const c
   return n;
 }
 bool JsonDecoder::has_more() const { return impl_->more; }
-bool JsonDecoder::has_misfit() const { return impl_->misfit; }
+RecordDecoder::Misfit JsonDecoder::misfit() const { return impl_->misfit; }
 Outcome JsonDecoder::decode_next(size_t row) {
-  impl_->misfit = false;
+  impl_->misfit = Misfit::none;
   return impl_->decode_next(row);
 }
 void JsonDecoder::clear() { impl_->values.arena().clear(); }

@@ -26,7 +26,7 @@ class JsonDecoder final : public RecordDecoder {
   /// If less than 64 bytes are readable after the value, the value is copied first.
   Outcome decode(std::string_view value, size_t readable, size_t row) override;
   size_t decode_run(std::span<const std::string_view> values, const char* readable_end, size_t row) override;
-  bool has_misfit() const override;
+  Misfit misfit() const override;
   /// A record that is an array gives one row per object.
   bool has_more() const override;
   Outcome decode_next(size_t row) override;

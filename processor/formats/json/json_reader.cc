@@ -296,4 +296,11 @@ bool to_utf8(std::string_view text, std::string& out) {
   return true;
 }
 
+std::optional<JsonReader::Value> quoted_number(std::string_view text) {
+  JsonReader inner(text);
+  JsonReader::Value number;
+  if (text.empty() || !is_digit(text.back()) || !inner.value(number) || !inner.at_end()) return std::nullopt;
+  return number;
+}
+
 }  // namespace weir::processor

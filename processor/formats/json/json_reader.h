@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -82,6 +83,9 @@ class JsonReader {
   size_t i_ = 0;
   const char* problem_ = "";
 };
+
+/// The number that a text holds, if JSON would write it so: "007" is a name.
+std::optional<JsonReader::Value> quoted_number(std::string_view text);
 
 /// False if the text needs no conversion. Otherwise `out` is the text in UTF-8 without its byte order mark: Jackson
 /// also accepts UTF-16 and UTF-32, which it detects by the mark or by the zeros around the first character.

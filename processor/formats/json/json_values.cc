@@ -184,6 +184,7 @@ bool JsonValues::store_collection(const JsonReader::Value& value, Vector& out, s
     if (nested != nested_.end()) {
       const bool structure = one.kind == JsonReader::Kind::object || one.kind == JsonReader::Kind::array;
       if (nested->second->append(text, structure || one.kind == JsonReader::Kind::null ? one.text : "0")) continue;
+      met_wide_number = nested->second->met_wide_number();
       if (!format_.ignore_parse_errors) return false;
       text += "null";
       continue;
@@ -215,9 +216,13 @@ bool JsonValues::store(const JsonReader::Value& value, Vector& out, size_t row) 
       return store_boolean(value.text == "true", out, row);
     case Kind::integer:
     case Kind::real:
-      return store_number(arena_.copy(value.text), value.kind == Kind::real, out, row);
+      if (store_number(arena_.copy(value.text), value.kind == Kind::real, out, row)) return true;
+      met_wide_number = out.type.is_integer();
+      return false;
     case Kind::string:
-      return store_string(arena_.copy(value.text), out, row);
+      if (store_string(arena_.copy(value.text), out, row)) return true;
+      met_wide_number = out.type.is_integer() && quoted_number(value.text).has_value();
+      return false;
     default:
       return out.type.is_text() && store_string(arena_.copy(value.text), out, row);
   }

@@ -31,6 +31,9 @@ class JsonValues {
   /// A value of any kind, which is copied.
   bool store(const JsonReader::Value& value, Vector& out, size_t row);
 
+  /// Set when a value has failed because it is, or holds, a number that an integer cannot hold.
+  bool met_wide_number = false;
+
   /// Holds the copies until it is cleared.
   Arena& arena() { return arena_; }
 

@@ -16,6 +16,8 @@ class NestedElements {
   NestedElements(const JsonFormat& format, const TableColumn& element);
   /// Appends the element in the form of expr/collection.h. False: it has the wrong type.
   bool append(std::string& out, std::string_view json);
+  /// After that: whether it has failed for a number that an integer cannot hold.
+  bool met_wide_number() const { return decoder_.misfit() == RecordDecoder::Misfit::too_narrow; }
 
  private:
   /// A ROW column with its fields, as JsonWriter needs it.

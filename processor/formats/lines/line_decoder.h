@@ -20,7 +20,7 @@ class LineDecoder final : public RecordDecoder {
   Outcome decode_null(size_t row) override { return takes_all_ ? decode("", 0, row) : Outcome::skipped; }
   bool is_indented() const override { return splitter_.line().starts_with(' ') || splitter_.line().starts_with('\t'); }
   void keep_first_line_in(std::string* first_line) override { first_line_ = takes_all_ ? nullptr : first_line; }
-  bool has_misfit() const override { return json_.has_misfit(); }
+  Misfit misfit() const override { return json_.misfit(); }
   void clear() override;
   const std::vector<const Vector*>& columns() const override { return json_.columns(); }
   const std::string& failure() const override { return failure_.empty() ? json_.failure() : failure_; }

@@ -7,11 +7,13 @@
 
 #include "base/text/json_writer.h"
 #include "base/util/own_topics.h"
+#include "processor/expr/text.h"
 #include "processor/record_header.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/script_limits.h"
+#include "processor/sql/topic_sample.h"
 
 namespace weir::processor::host {
 namespace {
@@ -46,6 +48,21 @@ void forbid_guesses(Format& format) {
   // In a union, the defaults of a record apply only to records of its name, and not to a type that the sample lacks.
   if (auto* avro = std::get_if<AvroFormat>(&format); avro && avro->schema.starts_with('{'))
     avro->schema = "[" + avro->schema + "]";
+}
+
+// No topic has these names.
+constexpr const char *kAsideFromInferred = "left out of an inferred table", *kAsideFromDeclared = "left out";
+
+UnfitRecord set_aside_record(const OutputRow& row) {
+  const auto header = [&](std::string_view name) {
+    for (const auto& [key, value] : row.headers)
+      if (key == name) return value.value_or("");
+    return std::string();
+  };
+  const auto number = [&](std::string_view name) { return parse_int(header(name)).value_or(-1); };
+  return {
+      {header(kErrorTopicHeader), static_cast<PartitionId>(number(kErrorPartitionHeader)), number(kErrorOffsetHeader)},
+      header(kErrorMessageHeader)};
 }
 
 }  // namespace
@@ -100,6 +117,18 @@ ClusterTables ClusterTables::find(const std::string& sql, const std::vector<std:
                     ? ""
                     : sql_error(lent->at, "unknown table `" + lent->text + "`; a job has to declare its tables").detail;
   return out;
+}
+
+void ClusterTables::refuse_private_tables() {
+  for (const ClusterTable& lent : tables) {
+    if (lent.assumed || !problem.empty()) continue;
+    const Result<Touches> touches = touches_of_table(declarations(), lent.name);
+    if (!touches || (touches->files.empty() && touches->secrets.empty())) continue;
+    problem = fmt::format(
+        "`{}` comes from a job that anybody could have submitted, and uses {}; declare it with CREATE TABLE", lent.name,
+        touches->outside());
+    only_describes = true;
+  }
 }
 
 std::string ClusterTables::declarations() const {
@@ -186,24 +215,26 @@ std::string ClusterTables::as_job(const CompiledJob& query) const {
 }
 
 void LeftOut::set_aside(const ClusterTables& tables, CompiledJob& query) {
-  constexpr const char* kAside = "left out";  // no topic has this name
-  bool any = false;
+  std::set<std::string> asides;
   for (InputPlan& input : query.inputs) {
     const ClusterTable* table = tables.table(input.table.name);
-    const bool json = std::holds_alternative<JsonFormat>(input.table.format);
+    auto* json = std::get_if<JsonFormat>(&input.table.format);
     if (table && table->assumed && (json || registry_of(input.table.format) || mixes_text(input.table))) {
       forbid_guesses(input.table.format);
       if (input.table.key_format) forbid_guesses(*input.table.key_format);
-    } else if (input.unreadable_topic.empty()) {
-      continue;
+      // A query that follows its topic cannot start again for one stray value.
+      if (json && !query.bounded()) json->ignore_parse_errors = true;
+      input.unreadable_topic = kAsideFromInferred;
+    } else if (!input.unreadable_topic.empty()) {
+      input.unreadable_topic = kAsideFromDeclared;
     }
-    any = true;
-    input.unreadable_topic = kAside;
+    if (!input.unreadable_topic.empty()) asides.insert(input.unreadable_topic);
   }
-  if (!any) return;
-  OutputPlan& aside = query.outputs.emplace_back();
-  aside.table.name = aside.table.topic = kAside;
-  aside.node = -1;
+  for (const std::string& name : asides) {
+    OutputPlan& aside = query.outputs.emplace_back();
+    aside.table.name = aside.table.topic = name;
+    aside.node = -1;
+  }
 }
 
 bool LeftOut::mixes_text(const Table& table) {
@@ -219,18 +250,21 @@ std::string LeftOut::misfits_note(const JobCore& core) {
                      from.partition, misfits.offset, misfits.why);
 }
 
-void LeftOut::take(std::vector<OutputRow>& rows) {
+void LeftOut::take(const JobCore& core, std::vector<OutputRow>& rows) {
   const auto is_aside = [](const OutputRow& row) { return row.output > 0; };
-  if (const auto row = std::ranges::find_if(rows, is_aside); row != rows.end() && first_.empty()) {
-    const auto header = [&](std::string_view name) {
-      for (const auto& [key, value] : row->headers)
-        if (key == name) return value.value_or("");
-      return std::string();
-    };
-    first_ = fmt::format("{}/{}/{}: {}", header(kErrorTopicHeader), header(kErrorPartitionHeader),
-                         header(kErrorOffsetHeader), header(kErrorMessageHeader));
+  for (const OutputRow& row : rows) {
+    if (!is_aside(row)) continue;
+    const bool is_inferred = core.job().outputs[static_cast<size_t>(row.output)].table.topic == kAsideFromInferred;
+    if (!unfit_ && is_inferred && is_structured(row.value)) unfit_ = set_aside_record(row);
+    if (!first_.empty()) continue;
+    const auto [place, why] = set_aside_record(row);
+    first_ = fmt::format("{}/{}/{}: {}", place.topic, place.partition, place.offset, why);
   }
   std::erase_if(rows, is_aside);
+  if (const Misfits misfits = core.stats().misfits; !unfit_ && misfits.count > 0 && misfits.is_too_narrow) {
+    const PartitionOrigin from = core.origin(misfits.input, misfits.partition);
+    unfit_ = {{from.topic, from.partition, misfits.offset}, misfits.why};
+  }
 }
 
 }  // namespace weir::processor::host

@@ -1,9 +1,11 @@
 #pragma once
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "processor/host/select/job_tables.h"
+#include "processor/host/select/unfit_record.h"
 #include "processor/job/job_core.h"
 #include "processor/plan/plan.h"
 #include "processor/sink.h"
@@ -55,6 +57,9 @@ struct ClusterTables {
   static ClusterTables find(const std::string& sql, const std::vector<std::string>& scripts,
                             const std::set<std::string>& topics, const std::vector<OthersJob>& others = {});
 
+  /// Sets `problem` if a table of a job uses a file or a secret. `weir sql` would take those from its own machine.
+  void refuse_private_tables();
+
   /// Each ends with a line break.
   std::string declarations() const;
   processor::SqlSession::Script script() const;
@@ -69,7 +74,8 @@ struct ClusterTables {
   std::string as_job(const processor::CompiledJob& query) const;
 };
 
-/// The records that a query has read and not used. Those that do not fit an assumed table do not end the query.
+/// The records that a query has read and not used. What is not data of an assumed table's kind, such as a line of
+/// text among JSON objects, does not end the query.
 class LeftOut {
  public:
   /// Makes the assumed tables of a compiled SELECT set such records aside, instead of converting their values.
@@ -80,13 +86,16 @@ class LeftOut {
   static bool mixes_text(const processor::Table& table);
   /// The sentence about the values that became NULL; empty if there were none.
   static std::string misfits_note(const processor::JobCore& core);
-  /// Removes what was set aside from the query's rows.
-  void take(std::vector<processor::OutputRow>& rows);
+  /// Removes what was set aside from the rows that `core` has given.
+  void take(const processor::JobCore& core, std::vector<processor::OutputRow>& rows);
+  /// The first record without which the result would be wrong.
+  const std::optional<UnfitRecord>& unfit() const { return unfit_; }
   /// "TOPIC/PARTITION/OFFSET: why"; empty if there was none.
   const std::string& first() const { return first_; }
 
  private:
   std::string first_;
+  std::optional<UnfitRecord> unfit_;
 };
 
 }  // namespace weir::processor::host

@@ -32,7 +32,8 @@ Result<std::vector<OutputRow>> SelectCore::step(WallMillis now) {
     TRY(job_.advance());
   }
   std::vector<OutputRow> rows = job_.take_output();
-  left_out_.take(rows);
+  left_out_.take(job_, rows);
+  if (unfit()) return unfit()->error();
   if (!keeps_rows()) return rows;
   for (OutputRow& row : rows) {
     const auto kept = kept_.try_emplace(row.key.value_or(""), Kept{kept_.size(), {}}).first;

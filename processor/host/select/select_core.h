@@ -21,6 +21,7 @@ class SelectCore {
 
   /// Takes the topic of each input. `now` is the processing time of the records that follow.
   Status begin(const std::vector<TopicBounds>& topics, WallMillis now);
+  /// Errors: that of unfit(), among others.
   Result<std::vector<OutputRow>> step(WallMillis now);
   std::vector<OutputRow> take_final_rows();
 
@@ -28,6 +29,7 @@ class SelectCore {
   bool keeps_rows() const { return changes_ != Changes::given; }
   size_t kept_bytes() const { return kept_bytes_; }
   const std::string& first_left_out() const { return left_out_.first(); }
+  const std::optional<UnfitRecord>& unfit() const { return left_out_.unfit(); }
 
  private:
   struct Kept {

@@ -26,6 +26,7 @@ struct SelectHost::Query {
   JobHost::Scripts scripts;
   bool has_registry = false;  // the cluster
   std::shared_ptr<service::FaultScope> subject;
+  std::vector<RecordPlace> also_sampled;
   Found found;  // belongs to whichever thread the work is on
   std::unique_ptr<io::Timer> sample_timeout, deadline;
   std::unique_ptr<io::Runtime> runtime;
@@ -59,8 +60,11 @@ BridgeEnds SelectHost::ends_of(const QueryPtr& query) {
 
 void SelectHost::run(auth::Rights rights, std::string action, std::string sql, WallMillis since_ms,
                      SelectRun::Done done) {
-  sql = clean_text(sql);
-  const auto start = [this, action = std::move(action), sql, since_ms](const QueryPtr& q, const SelectRun::Done& end) {
+  submit(std::move(rights), true, std::move(done), selection(action, clean_text(sql), since_ms));
+}
+
+SelectHost::Work SelectHost::selection(const std::string& action, const std::string& sql, WallMillis since_ms) {
+  const auto start = [this, action, sql, since_ms](const QueryPtr& q, const SelectRun::Done& end) {
     if (const auto inquiry = Inquiry::parse(sql)) {
       const auto listing = q->found.tables.answer(*inquiry, {});
       return listing ? end(listing_json(*listing)) : end(listing.error());
@@ -83,7 +87,13 @@ void SelectHost::run(auth::Rights rights, std::string action, std::string sql, W
     std::erase_if(assumed, [](const ClusterTable& t) { return !t.assumed; });
     q->found.batches = {};
     q->found.sample = {};
-    const auto with_assumed = [end, field = JsonWriter().value(assumed).take()](Result<std::string> result) {
+    const auto with_assumed = [end, field = JsonWriter().value(assumed).take(), weak = std::weak_ptr(q),
+                               again = selection(action, sql, since_ms)](Result<std::string> result) {
+      const QueryPtr query = weak.lock();
+      if (query && query->run && query->run->unfit() && query->run->unfit()->widen(query->also_sampled)) {
+        query->run.reset();
+        return again(query, end);
+      }
       if (result) result->insert(result->size() - 1, R"(,"assumed":)" + field);
       end(std::move(result));
     };
@@ -91,7 +101,7 @@ void SelectHost::run(auth::Rights rights, std::string action, std::string sql, W
                                          SelectLimits(), with_assumed);
     q->run->start(copier);
   };
-  submit(std::move(rights), true, std::move(done), with_tables(sql, true, start));
+  return with_tables(sql, true, start);
 }
 
 void SelectHost::names(auth::Rights rights, std::function<void(Result<std::string>)> done) {
@@ -172,7 +182,7 @@ void SelectHost::finish(const QueryPtr& query, Result<std::string> result) {
 }
 
 void SelectHost::look_at(auth::Rights rights, std::string sql, bool with_jobs, const service::Respond& respond,
-                         std::function<service::Reply(const Found&)> reply) {
+                         std::function<service::Reply(const Found&)> reply, std::vector<RecordPlace> also_sampled) {
   const auto made = std::make_shared<service::Reply>();
   const auto done = [made, respond](const Result<std::string>& ended) {
     respond(ended ? std::move(*made) : service::error_reply(ended.error()));
@@ -181,7 +191,12 @@ void SelectHost::look_at(auth::Rights rights, std::string sql, bool with_jobs, c
     *made = reply(q->found);
     end(std::string());
   };
-  submit(std::move(rights), false, done, with_tables(std::move(sql), with_jobs, make));
+  submit(std::move(rights), false, done,
+         [also = std::move(also_sampled), find = with_tables(std::move(sql), with_jobs, make)](
+             const QueryPtr& q, const SelectRun::Done& end) {
+           q->also_sampled = also;
+           find(q, end);
+         });
 }
 
 SelectHost::Work SelectHost::with_tables(std::string sql, bool with_jobs, Work then) {
@@ -212,24 +227,25 @@ void SelectHost::sample(const QueryPtr& query, size_t next, const std::function<
                               "topic `" + topic + "` cannot be read; `weir health` says what is wrong"));
   });
   node_.runtime.arm_in(*query->sample_timeout, kSampleTimeout);
-  read_sample(node_, *partitions_, topic, [this, query, next, then](Result<std::vector<SampledBatches>> batches) {
-    if (query->over) return;
-    if (!batches) return finish(query, batches.error());
-    query->sample_timeout.reset();
-    query->found.batches = std::move(*batches);
-    query->runtime->post([this, alive = lifetime_.watch(), &loop = node_.runtime, query, next, then] {
-      Found& found = query->found;
-      schema::RegistryClient registry(found.registries.own);
-      Result<TopicSample> inferred = declare_from_sample(found.batches, ColumnUses::of(found.tables.sql),
-                                                         found.tables.tables[next],
-                                                         query->has_registry ? &registry : nullptr);
-      const Status declared = inferred ? Status() : inferred.error();
-      if (inferred) found.sample = std::move(*inferred);
-      loop.post([this, alive, query, next, then, declared] {
-        if (alive) declared ? sample(query, next + 1, then) : finish(query, declared.error());
-      });
-    });
-  });
+  read_sample(node_, *partitions_, topic, query->also_sampled,
+              [this, query, next, then](Result<std::vector<SampledBatches>> batches) {
+                if (query->over) return;
+                if (!batches) return finish(query, batches.error());
+                query->sample_timeout.reset();
+                query->found.batches = std::move(*batches);
+                query->runtime->post([this, alive = lifetime_.watch(), &loop = node_.runtime, query, next, then] {
+                  Found& found = query->found;
+                  schema::RegistryClient registry(found.registries.own);
+                  Result<TopicSample> inferred = declare_from_sample(found.batches, ColumnUses::of(found.tables.sql),
+                                                                     found.tables.tables[next],
+                                                                     query->has_registry ? &registry : nullptr);
+                  const Status declared = inferred ? Status() : inferred.error();
+                  if (inferred) found.sample = std::move(*inferred);
+                  loop.post([this, alive, query, next, then, declared] {
+                    if (alive) declared ? sample(query, next + 1, then) : finish(query, declared.error());
+                  });
+                });
+              });
 }
 
 }  // namespace weir::processor::host

@@ -53,15 +53,18 @@ class SelectHost final : public service::Service {
     TopicSample sample;
   };
   /// Finds the tables that a script lacks, among the topics and, `with_jobs`, the jobs' tables. Responds with what
-  /// `reply` returns, which is called on the thread of the queries. From any thread.
+  /// `reply` returns, which is called on the thread of the queries. See UnfitRecord for `also_sampled`. From any
+  /// thread.
   void look_at(auth::Rights rights, std::string sql, bool with_jobs, const service::Respond& respond,
-               std::function<service::Reply(const Found&)> reply);
+               std::function<service::Reply(const Found&)> reply, std::vector<RecordPlace> also_sampled = {});
 
  private:
   struct Query;
   using QueryPtr = std::shared_ptr<Query>;
   /// Called on the thread. Sets Query::run, or calls `finish`.
   using Work = std::function<void(const QueryPtr& query, const SelectRun::Done& finish)>;
+  /// Work that runs a SELECT, and starts it again if its sample was too narrow.
+  Work selection(const std::string& action, const std::string& sql, WallMillis since_ms);
   /// Work that sets Query::found, and then continues with `then`.
   Work with_tables(std::string sql, bool with_jobs, Work then);
   /// Samples the assumed tables one after the other, from the `next` on.

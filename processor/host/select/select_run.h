@@ -48,6 +48,8 @@ class SelectRun {
             SelectLimits limits, Done done);
 
   void start(TableCopier copier);
+  /// The record for which the run has failed, if a wider sample may help.
+  const std::optional<UnfitRecord>& unfit() const { return select_.unfit(); }
 
  private:
   struct Partition {

@@ -111,6 +111,11 @@ components:
       required: [sql]
       properties:
         sql: {type: string}
+        also_sampled:
+          type: array
+          maxItems: 32
+          description: For `/v1/sql/tables`, records that the sample of a topic must include.
+          items: {type: object, properties: {topic: {type: string}, partition: {type: integer}, offset: {type: integer}}}
     ClusterTable:
       type: object
       properties:

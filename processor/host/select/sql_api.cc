@@ -5,6 +5,7 @@
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/saved_text.h"
+#include "base/text/secret_policy.h"
 #include "processor/plan/explain.h"
 #include "processor/plan/topic_set.h"
 #include "processor/sql/flink_script.h"
@@ -20,15 +21,19 @@ namespace {
 
 struct ScriptBody {
   std::string sql, bootstrap;
+  std::vector<RecordPlace> also_sampled;
 };
 
 Result<ScriptBody> script_body(const service::Request& request, bool with_bootstrap = false) {
   ScriptBody body;
   TRY(JsonFields::parse(request.body, JsonFields::Check::names, [&](JsonFields& in) {
-    in.field("sql", body.sql);
+    in.field("sql", body.sql).field("also_sampled", body.also_sampled);
     if (with_bootstrap) in.field("bootstrap", body.bootstrap);
   }));
   if (body.sql.empty()) return Error(ErrorCode::invalid_request, "sql", "'sql' must hold the script");
+  if (body.also_sampled.size() > UnfitRecord::kPlacesMax)
+    return Error(ErrorCode::invalid_request, "sql",
+                 fmt::format("'also_sampled' may name {} records", UnfitRecord::kPlacesMax));
   static const RE2 kAddresses(R"([\w.:,\[\]%-]+)");
   if (with_bootstrap && !RE2::FullMatch(body.bootstrap, kAddresses))
     return Error(ErrorCode::invalid_request, "sql", "'bootstrap' must be HOST:PORT,… as Flink reaches the nodes");
@@ -102,8 +107,14 @@ void add_sql_routes(service::RouteTable& routes, SelectHost& host) {
   const auto tables = [&host](const Request& request, const Respond& respond) {
     auto body = script_body(request);
     if (!body) return respond(service::error_reply(body.error()));
-    host.look_at(request.rights, std::move(body->sql), true, respond,
-                 [](const Found& found) { return service::json_reply(JsonWriter().value(found.tables).take()); });
+    host.look_at(
+        request.rights, std::move(body->sql), true, respond,
+        [](const Found& found) {
+          ClusterTables lent = found.tables;
+          if (SecretPolicy::of_process().serves_strangers) lent.refuse_private_tables();
+          return service::json_reply(JsonWriter().value(lent).take());
+        },
+        std::move(body->also_sampled));
   };
   const auto topic = [&host](const Request& request, const Respond& respond) {
     const std::string& name = request.names[0];

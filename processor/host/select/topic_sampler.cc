@@ -55,12 +55,19 @@ LineSample sampled_lines(const std::vector<SampledBatches>& sample) {
 }
 
 void read_sample(service::Node& node, service::Partitions& partitions, const std::string& topic,
+                 const std::vector<RecordPlace>& also,
                  const std::function<void(Result<std::vector<SampledBatches>>)>& done) {
   const std::optional<service::Topic> found = node.topic(topic);
   if (!found) return done(Error(ErrorCode::unknown_topic_or_partition, "sql", "there is no topic `" + topic + "`"));
-  const auto read = [&partitions, topic, done](const Result<std::vector<service::Bounds>>& bounds) {
+  const auto read = [&partitions, topic, also, done](const Result<std::vector<service::Bounds>>& bounds) {
     if (!bounds) return done(bounds.error());
-    const std::vector<SamplePlace> places = sample_places(*bounds);
+    std::vector<SamplePlace> places = sample_places(*bounds);
+    for (const RecordPlace& place : also) {
+      if (place.topic != topic || place.partition < 0 || place.partition >= std::ssize(*bounds)) continue;
+      const service::Bounds& of = (*bounds)[static_cast<size_t>(place.partition)];
+      if (place.offset >= of.log_start_offset && place.offset < of.high_watermark)
+        places.push_back({place.partition, place.offset});
+    }
     const auto read_one = [&](size_t i, const auto& answered) {
       const auto take = [answered, from = places[i].from](Result<service::ReadBatches> batches) {
         if (batches) return answered(SampledBatches{std::move(batches->buffers), from});

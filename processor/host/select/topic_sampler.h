@@ -16,9 +16,10 @@ struct SampledBatches {
   Offset from = 0;
 };
 
-/// Reads from the start and from the end of up to 16 partitions that have records. On the event loop; waits while a
-/// partition has no leader. Errors: those of Partitions.
+/// Reads from the start and from the end of up to 16 partitions that have records, and from those of `also` that are in
+/// the topic. On the event loop; waits while a partition has no leader. Errors: those of Partitions.
 void read_sample(service::Node& node, service::Partitions& partitions, const std::string& topic,
+                 const std::vector<RecordPlace>& also,
                  const std::function<void(Result<std::vector<SampledBatches>>)>& done);
 
 /// Calls `take` with the records of the batches that count as the sample.

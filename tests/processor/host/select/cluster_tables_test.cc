@@ -54,7 +54,7 @@ std::vector<std::string> selected(const std::string& sql, TopicValues values, co
   if (const Status s = core.add_batches(0, 0, batch_with(values)); !s) return {s.error().message()};
   std::vector<OutputRow> rows = core.take_output();
   LeftOut left_out;
-  left_out.take(rows);
+  left_out.take(core, rows);
   std::vector<std::string> out;
   std::ranges::transform(rows, std::back_inserter(out), &OutputRow::value);
   if (const int64_t skipped = core.stats().rows_skipped)
@@ -105,6 +105,53 @@ TEST(TopicsAsTables, TextInTheSampleDoesNotHideWhatDoesNotFit) {
                          {misfit, R"({"n":2.0,"ok":null,"x":1,"p":{"s":[1]}})"}),
                 ElementsAre(R"({"n":2,"ok":null,"x":1.0,"s":"[1]"})", StartsWith("1 t/0/2: ")))
         << misfit;
+}
+
+/// The offset of the record for which the query has to start again, or -1. `later` come behind the sample.
+Offset unfit_offset(const std::string& sql, TopicValues values, const TopicValues& later) {
+  auto plan = compile_select(sampled_with(sql, values), 0);
+  values.insert(values.end(), later.begin(), later.end());
+  SelectCore select(std::make_shared<const CompiledJob>(std::move(*plan)), SelectCore::Changes::given);
+  select.job().set_partitions(0, {{.end_offset = std::ssize(values)}});
+  EXPECT_TRUE(select.job().add_batches(0, 0, batch_with(values)).ok());
+  const bool has_rows = select.step(0).ok();
+  EXPECT_EQ(has_rows, !select.unfit().has_value());
+  return select.unfit() ? select.unfit()->place.offset : -1;
+}
+
+TEST(TopicsAsTables, ARecordThatTheSampleLacksIsNeverLeftOutOrCut) {
+  const std::string fits = R"({"n":1,"a":[1],"r":[{"n":1}]})";
+  const TopicValues clean = {fits, fits}, dirty = {fits, R"({"n":"-"})"};
+  for (const char* query : {"SELECT n, a, r FROM t", "SELECT SUM(n) AS n, COUNT(a) AS a, COUNT(r) AS r FROM t"}) {
+    for (const char* wide : {R"({"n":19.99})", R"({"n":"19.99"})", R"({"n":99999999999999999999})", R"({"a":[1,2.5]})",
+                             R"({"r":[{"n":2.5}]})", R"({"a":7,"n":2.5})", R"({"n":2.5,"a":7})", R"([{"n":2.5}])"}) {
+      EXPECT_EQ(unfit_offset(query, clean, {"a line of text", wide}), 3) << wide;
+      EXPECT_EQ(unfit_offset(query, dirty, {R"({"n":"x"})", wide}), 3) << wide;
+      EXPECT_EQ(unfit_offset(query, {fits, fits, fits, wide}, {}), wide[0] == '[' ? 3 : -1) << wide;
+    }
+    EXPECT_EQ(unfit_offset(query, clean, {R"({"n":"x"})"}), 2) << "the record would not be counted";
+    EXPECT_EQ(unfit_offset(query, dirty, {R"({"n":"x"})", R"({"a":[1,"x"]})"}), -1);
+    EXPECT_EQ(unfit_offset(query, clean, {"a line of text", "[1]", "", std::nullopt}), -1);
+  }
+  EXPECT_EQ(unfit_offset("SELECT n, value FROM t", {fits, "text"}, {R"({"n":19.99})"}), 2);
+}
+
+TEST(TopicsAsTables, AQueryStartsAgainOnlyOnceForARecord) {
+  std::vector<RecordPlace> places;
+  const UnfitRecord unfit{{"t", 0, 5}, "why"};
+  EXPECT_TRUE(unfit.widen(places));
+  EXPECT_FALSE(unfit.widen(places));
+  EXPECT_THAT(unfit.error().detail, HasSubstr("t/0/5"));
+}
+
+TEST(TopicsAsTables, AJobThatAnybodyMayHaveSubmittedLendsNoFileOrSecret) {
+  const std::vector<std::string> jobs = {
+      kOneJob[0] + "CREATE TABLE f (v STRING) WITH ('connector' = 'filesystem', 'path' = '/data', 'format' = 'csv');"};
+  for (const auto& [table, is_refused] : {std::pair("calls", false), {"f", true}}) {
+    ClusterTables found = ClusterTables::find(std::string("SELECT * FROM ") + table, jobs, kSomeTopics);
+    found.refuse_private_tables();
+    EXPECT_EQ(found.compile().ok(), !is_refused) << table;
+  }
 }
 
 TEST(TopicsAsTables, ALineOfTextIsLeftOutAndChangesNoColumn) {
