@@ -240,7 +240,8 @@ def passwords():
              cluster.log_of(1)]
 
     def stored():
-        return subprocess.run(["kcat", "-C", "-t", "__weir_jobs", "-e", "-q", "-b", cluster.bootstrap], capture_output=True, timeout=60).stdout.decode(errors="replace")
+        command = ["kcat", "-C", "-t", "__weir_jobs", "-e", "-q", "-b", cluster.bootstrap]
+        return subprocess.run(command, capture_output=True, timeout=60).stdout.decode(errors="replace")
 
     secret = base64.b64encode(script.replace("***", "s3cret").encode()).decode()[:-8]
     has(stored(), secret)

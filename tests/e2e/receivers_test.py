@@ -312,11 +312,11 @@ def alertmanager_files():
         run([WEIR, "alert", "raise", 'alertname=Down, to=jo, host="<a>\\nBcc: x@example.org"', "-b", cluster.bootstrap])
         wait_for("the mail and the page", 60, lambda: mailbox.mails and pager.requests)
     recipients, mail = mailbox.mails[0]
-    assert recipients == ["jo@example.org"] and mail["Subject"] == "1 on <a> Bcc: x@example.org" and not mail["Bcc"], mail
+    assert recipients == ["jo@example.org"] and mail["Subject"] == r"1 on <a>\x0aBcc: x@example.org" and not mail["Bcc"], mail
     assert [mail[name].addresses[0].display_name for name in ("From", "To")] == ["Überwachung", "Doe, Jo"], mail
     assert mail.get_body(["html"]).get_content().startswith("<b>&lt;a&gt;") and mail.get_body(["plain"]), mail
     page = pager.at("/generic/2010-04-15/create_event.json")[0].body
-    assert (page["service_key"], page["description"]) == ("key", "1 on <a>\nBcc: x@example.org!"), page
+    assert (page["service_key"], page["description"]) == ("key", r"1 on <a>\x0aBcc: x@example.org!"), page
 
 
 def amtool():
