@@ -125,9 +125,11 @@ PartError settle_entities(const MetadataImage& image, const std::string& topic, 
   if (is_internal_topic(topic))
     return {ErrorCode::invalid_config, topic + " holds the cluster's own state, and cannot hold entities."};
   const auto refuse = [&](std::string_view key, std::string_view needed) {
-    return PartError{ErrorCode::invalid_config,
-                     fmt::format("{} holds entities, which would lose events unless it has {}={}. {}", topic, key,
-                                 needed, accept_partial_histories(topic))};
+    return PartError{
+        ErrorCode::invalid_config,
+        fmt::format(
+            "Entities in {} would lose events. Give the topic {}={}, or {}=partial to accept incomplete histories.",
+            topic, key, needed, kEntitiesSetting)};
   };
   const bool is_new = histories_of(image.config(ConfigType::topic, topic)) != Histories::whole;
   for (const auto& [key, needed] : kKeptForEntities) {

@@ -3,13 +3,15 @@
 
     whole_reads_test.py [-k entity|select|key]"""
 import json
+import tempfile
+import time
 import urllib.error
 import urllib.parse
 import urllib.request
 
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewPartitions
-from harness import WEIR, Cluster, main, run
+from harness import WEIR, Cluster, main, run, wait_for
 
 
 def weir(*words, **options):
@@ -34,7 +36,7 @@ def test_an_entity_keeps_its_events():
     assert open_account("accounts", "a") == 201
     for change in (("truncate", "accounts"), ("add-partitions", "accounts", "--to", 12), ("alter", "accounts", "-c", "retention.ms=1h")):
         refused = weir("topic", *change, "--yes", check=False)
-        assert refused.returncode != 0 and "weir topic alter accounts -c weir.entities=partial" in refused.stdout, refused.stdout
+        assert refused.returncode != 0 and "weir.entities=partial" in refused.stdout, refused.stdout
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
     assert "holds entities" in str(admin.create_partitions([NewPartitions("accounts", 12)])["accounts"].exception(60))
     assert open_account("accounts", "a") == 409
@@ -42,6 +44,43 @@ def test_an_entity_keeps_its_events():
     weir("topic", "alter", "accounts", "-c", "weir.entities=partial")
     weir("topic", "truncate", "accounts", "--yes")
     assert http("/v1/events/accounts/a") == (200, {"version": -1, "events": [], "more": False})
+
+
+def test_an_entity_goes_back_with_its_topic():
+    """A snapshot of events that are gone must not stand in for those that the topic has now."""
+    def append(*numbers):
+        return http("/v1/events/again/a", {"events": [{"type": "Added", "data": n} for n in numbers]})[1]["version"]
+
+    def take_snapshot(version):
+        assert http("/v1/events/again/a/snapshot", {"version": version, "data": "state"})[0] == 201
+        assert state() == ("state", [])
+
+    def state():
+        status, body = http("/v1/events/again/a/snapshot")
+        assert status == 200, body
+        return body["snapshot"] and body["snapshot"]["data"], [event["data"] for event in body["events"]]
+
+    def delete():
+        weir("topic", "delete", "again", "--yes")
+        wait_for("the deletion on that node", 30, lambda: http("/v1/events/again/a")[0] == 404)
+
+    weir("topic", "create", "again", "-p", 2)
+    append(1, 2)
+    with tempfile.TemporaryDirectory() as target:
+        weir("backup", "create", target)
+        take_snapshot(append(3, 4))
+        delete()
+        weir("restore", target, "--topics", "again")
+    wait_for("the end of the restore on that node", 30, lambda: http("/v1/events/again/a")[0] == 200)
+    assert state() == (None, [1, 2])
+    append(5)
+    assert state() == (None, [1, 2, 5])
+
+    take_snapshot(append(6))
+    delete()
+    weir("topic", "create", "again", "-p", 2)
+    append(*range(7))
+    assert state() == (None, list(range(7)))
 
 
 def test_an_entity_notices_the_events_of_another_partitioner():
@@ -52,12 +91,17 @@ def test_an_entity_notices_the_events_of_another_partitioner():
         producer = Producer({"bootstrap.servers": cluster.bootstrap, "partitioner": partitioner})
         for key in keys:
             assert open_account("mixed", key) == 201
-            producer.produce("mixed", "{}", key)
+            producer.produce("mixed", "{}", key, timestamp=int(time.time() * 1000) + 2)
         assert producer.flush(60) == 0
         replies = [http(f"/v1/events/mixed/{key}") for key in keys]
         assert all(len(body["events"]) == 2 if status == 200 else "murmur2_random" in body["error"]["message"] for status, body in replies), replies
         statuses[partitioner] = {status for status, _ in replies}
     assert statuses["murmur2_random"] == {200} and 410 in statuses["consistent_random"], statuses
+
+    weir("topic", "create", "mended", "-p", 6)
+    weir("produce", "mended", "--json", "--repartition", input=weir("consume", "mixed", "-e", "--json", "--order", "oldest").stdout)
+    for key in keys:
+        assert [event["type"] for event in http(f"/v1/events/mended/{key}")[1]["events"]] == ["Opened", None]
 
 
 def fill(topic, middle, count=700, first=()):
@@ -83,7 +127,8 @@ def test_a_select_that_has_printed_rows_fails():
     failed = weir("sql", "--json", "-e", "SELECT *, REPEAT('x', 100) AS more FROM long", check=False)
     assert failed.returncode != 0 and "long/0/100000 does not fit" in failed.stdout[-1000:], failed.stdout[-1000:]
     declared = weir("sql", "-e", "SHOW CREATE TABLE long").stdout.replace("`amount` BIGINT", "`amount` DOUBLE")
-    assert '{"amount":19.5}' in weir("sql", "--json", "-e", declared + "SELECT amount FROM long WHERE amount < 20 LIMIT 1").stdout
+    declared = declared.replace("'connector'", "'scan.bounded.mode' = 'latest-offset', 'connector'")
+    assert '{"amount":19.5}' in weir("sql", "--json", "-e", declared + "SELECT amount FROM long WHERE amount < 20").stdout
 
 
 def test_a_search_by_key_reads_the_partitions_of_before_a_change():
@@ -98,5 +143,6 @@ def test_a_search_by_key_reads_the_partitions_of_before_a_change():
 
 if __name__ == "__main__":
     with Cluster(3) as cluster:
-        main([test_an_entity_keeps_its_events, test_an_entity_notices_the_events_of_another_partitioner, test_a_select_widens_its_columns,
+        main([test_an_entity_keeps_its_events, test_an_entity_goes_back_with_its_topic,
+              test_an_entity_notices_the_events_of_another_partitioner, test_a_select_widens_its_columns,
               test_a_select_that_has_printed_rows_fails, test_a_search_by_key_reads_the_partitions_of_before_a_change])

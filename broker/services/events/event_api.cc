@@ -10,6 +10,7 @@
 #include "base/text/json_text.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
+#include "base/util/entity_setting.h"
 #include "base/util/uuid.h"
 #include "broker/context/topic_creator.h"
 #include "broker/services/events/event_headers.h"
@@ -24,6 +25,9 @@ constexpr const char* kSnapshotType = "snapshot";
 std::string snapshot_topic(const std::string& topic) { return topic + ".snapshots"; }
 /// An entity may have only one old snapshot, so none may expire.
 const replication::ConfigMap kSnapshotConfigs = {{"cleanup.policy", "compact"}};
+
+/// A snapshot's header with the timestamp of its last event. It tells that event from one of a later topic.
+constexpr const char* kSnapshotOfHeader = "weir.event.timestamp";
 
 constexpr size_t kEntityKeyBytesMax = 1024;
 
@@ -81,6 +85,23 @@ wire::WeirEventsRequest request_for(const std::string& topic, const std::string&
   return out;
 }
 
+/// Asks for the entity's event with this version, or else for the next one.
+wire::WeirEventsRequest request_for_version(const std::string& topic, const std::string& key, int64_t version) {
+  wire::WeirEventsRequest out = request_for(topic, key);
+  out.after = version - 1;
+  out.max_events = 1;
+  return out;
+}
+
+/// The timestamp of the response's event with this version; empty if there is none.
+std::string timestamp_at(const wire::WeirEventsResponse& response, int64_t version) {
+  std::string found;
+  service::each_record(response.events.value_or(BufferChain()), 0, [&](const wire::RecordView& event) {
+    if (event.offset == version) found = std::to_string(event.timestamp);
+  });
+  return found;
+}
+
 Result<std::string> name_in(simdjson::dom::object event, const char* field, bool required) {
   simdjson::dom::element value;
   std::string_view text;
@@ -124,6 +145,7 @@ struct EventApi::Append {
   int64_t expected_version = wire::WeirEventsRequest::kAnyVersion;
   std::vector<Event> events;
   int64_t snapshot_version = -1;
+  std::string snapshot_of{};  // see kSnapshotOfHeader
 
   wire::WeirEventsRequest request(const std::string& to, Random& random, WallMillis now) const {
     wire::WeirEventsRequest out = request_for(to, key);
@@ -140,6 +162,7 @@ struct EventApi::Append {
                                                                   {kContentTypeHeader, "application/json"}};
       std::vector<wire::RecordHeaderView> views;
       for (const auto& [name, value] : headers) views.push_back({name, as_bytes(value)});
+      if (!snapshot_of.empty()) views.push_back({kSnapshotOfHeader, as_bytes(snapshot_of)});
       batch.append(now, as_bytes(key), as_bytes(e.data), views);
     }
     out.append = BufferChain{batch.build()};
@@ -292,8 +315,8 @@ void EventApi::append(const Append& append, const auth::Rights& rights, const Do
       });
 }
 
-void EventApi::store_snapshot(const Append& snapshot, const auth::Rights& rights, const Done& done) {
-  if (const std::string topic = snapshot_topic(snapshot.topic);
+void EventApi::store_snapshot(const Append& wanted, const auth::Rights& rights, const Done& done) {
+  if (const std::string topic = snapshot_topic(wanted.topic);
       !node_.image().topic(topic) &&
       !rights.may(auth::Operation::create, auth::ResourceType::cluster, auth::kCluster)) {
     const Status allowed = rights.require(auth::Operation::create, auth::ResourceType::topic, topic);
@@ -301,8 +324,10 @@ void EventApi::store_snapshot(const Append& snapshot, const auth::Rights& rights
   }
   // A snapshot of events that do not exist yet would hide them once they do.
   ask_entity(
-      request_for(snapshot.topic, snapshot.key), rights, done,
-      [this, snapshot, done](const wire::WeirEventsResponse& r) {
+      request_for_version(wanted.topic, wanted.key, wanted.snapshot_version), rights, done,
+      [this, wanted, done](const wire::WeirEventsResponse& r) {
+        Append snapshot = wanted;
+        snapshot.snapshot_of = timestamp_at(r, snapshot.snapshot_version);
         if (r.version < snapshot.snapshot_version)
           return done(error_reply(wrong(fmt::format("the entity has version {}, so there is no snapshot of version {}",
                                                     r.version, snapshot.snapshot_version))));
@@ -339,15 +364,25 @@ void EventApi::read_with_snapshot(const EventCall& call, const Done& done) {
   client_.call(std::move(newest), [this, call, done](const Result<wire::WeirEventsResponse>& r) {
     if (!r && r.code() != ErrorCode::unknown_topic_or_partition) return done(refusal_of(r.error()));
     attempt(done, [&] {
-      std::string snapshot = "null";
+      std::string snapshot = "null", snapshot_of;
       int64_t version = -1;
       service::each_record(r && r->events ? *r->events : BufferChain(), 0, [&](const wire::RecordView& event) {
         simdjson::dom::parser parser;
         simdjson::dom::element of;
         snapshot = data_text(event.value);
+        snapshot_of = header_of(event, kSnapshotOfHeader).value_or("");
         if (parser.parse(snapshot).get(of) || of["version"].get(version)) snapshot = "null";
       });
-      read(call, version, snapshot, done);
+      if (version < 0) return read(call, -1, "null", done);
+      // The snapshot may be of events that are gone: the topic was created again, or restored from an earlier backup.
+      ask(request_for_version(call.topic, call.key, version), done, [=, this](const wire::WeirEventsResponse& found) {
+        const std::string timestamp = timestamp_at(found, version);
+        const bool may_expire = histories_of(node_.image().config(replication::ConfigType::topic, call.topic)) ==
+                                Histories::partial;
+        const bool has_expired = may_expire && timestamp.empty() && (found.version < 0 || found.version > version);
+        const bool fits = !timestamp.empty() && (snapshot_of.empty() || snapshot_of == timestamp);
+        fits || has_expired ? read(call, version, snapshot, done) : read(call, -1, "null", done);
+      });
     });
   });
 }

@@ -41,7 +41,7 @@ class EventApi final : public service::Service {
   void ask(wire::WeirEventsRequest request, const Done& done, Then then);
   void ask_entity(wire::WeirEventsRequest request, const auth::Rights& rights, const Done& done, Then then);
   void append(const Append& append, const auth::Rights& rights, const Done& done);
-  void store_snapshot(const Append& snapshot, const auth::Rights& rights, const Done& done);
+  void store_snapshot(const Append& wanted, const auth::Rights& rights, const Done& done);
   void read(const EventCall& call, int64_t after, const std::string& snapshot, const Done& done);
   void read_with_snapshot(const EventCall& call, const Done& done);
 

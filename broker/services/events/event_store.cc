@@ -142,8 +142,10 @@ class EventStore::Part final : public CoordinatorRuntime {
     });
   }
   void index_batch(const wire::RecordBatchView& batch) {
-    if (batch.base_offset() > indexed_end_ || batch.records_count() < batch.end_offset() - batch.base_offset())
-      note_missing(indexed_end_);
+    const bool has_gap = batch.records_count() < batch.end_offset() - indexed_end_;
+    // With such a batch, a restore skips the offsets that were used after its backup. That sets all histories back.
+    const bool skips_offsets = batch.records_count() == 0 && !batch.is_idempotent();
+    if (has_gap && !skips_offsets) note_missing(indexed_end_);
     indexed_end_ = batch.end_offset();
     if (batch.is_control()) {
       if (const auto marker = log::read_txn_marker(log::BatchHeader(batch.bytes().data())))

@@ -1,13 +1,13 @@
 #include "broker/services/events/history_guard.h"
 
 #include <algorithm>
-#include <memory>
-#include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
 #include "base/util/diag.h"
 #include "base/util/entity_setting.h"
+#include "base/util/gather.h"
 #include "base/util/murmur2.h"
 #include "base/util/own_topics.h"
 #include "base/wire/messages/incremental_alter_configs.h"
@@ -34,25 +34,14 @@ Error compacted_entities(const std::string& topic) {
                       topic, accept_partial_histories(topic))};
 }
 
-Error stray_events(const std::string& topic, PartitionId found, PartitionId own) {
+Error stray_events(const std::string& topic, size_t found, size_t own) {
   return {ErrorCode::offset_out_of_range, "events",
           fmt::format("the entity belongs in partition {} of {}, but it has events in partition {}. Either partitions "
                       "were added, or a producer does not hash keys as Java's does; librdkafka needs "
-                      "partitioner=murmur2_random. Copy the events to a new topic. {}",
-                      own, topic, found, accept_partial_histories(topic))};
+                      "partitioner=murmur2_random. To copy all events to a new topic, run `weir consume {} -e --json "
+                      "--order oldest | weir produce NEW --json --repartition`. {}",
+                      own, topic, found, topic, accept_partial_histories(topic))};
 }
-
-/// Collects the verdicts on several partitions. The first error ends the wait.
-struct PartitionVerdicts {
-  HistoryGuard::Done done;
-  size_t open = 1;
-
-  void take(const Status& verdict) {
-    CHECK(open > 0, "a verdict that nobody asked for");
-    --open;
-    if (done && (!verdict || open == 0)) std::exchange(done, nullptr)(verdict);
-  }
-};
 
 }  // namespace
 
@@ -73,23 +62,25 @@ void HistoryGuard::admit(const Access& access, const Done& done) {
     return done(compacted_entities(access.topic));
 
   const bool marks = needs_mark(access);
-  const auto verdicts = std::make_shared<PartitionVerdicts>([this, access, done, marks](const Status& verdict) {
-    if (!verdict || !marks) return done(verdict);
-    mark(access, done);
-  });
-  const auto count = static_cast<PartitionId>(topic->partitions.size());
-  const auto own = static_cast<PartitionId>(weir::partition_of_key(as_bytes(access.key), topic->partitions.size()));
-  for (PartitionId partition = 0; partition < count; ++partition) {
-    if (partition == own && !marks) continue;  // the request itself will find out
-    const auto judge = [verdicts, name = access.topic, partition, own](const Result<wire::WeirEventsResponse>& found) {
-      if (!found) return verdicts->take(found.error());
-      const bool is_stray = partition != own && found->version >= 0;
-      verdicts->take(is_stray ? stray_events(name, partition, own) : Status());
-    };
-    ++verdicts->open;
-    client_.call(probe, judge, partition);
-  }
-  verdicts->take({});
+  const size_t count = topic->partitions.size();
+  const size_t own = weir::partition_of_key(as_bytes(access.key), count);
+  const auto ask = [&](size_t partition, const auto& answered) {
+    // In its own partition, the request itself will find out.
+    if (partition == own && !marks) return answered(wire::WeirEventsResponse());
+    client_.call(probe, answered, static_cast<PartitionId>(partition));
+  };
+  const auto judge = [this, access, done, marks, own](const Result<std::vector<wire::WeirEventsResponse>>& found) {
+    if (!found) return done(found.error());
+    for (size_t partition = 0; partition < found->size(); ++partition)
+      if (partition != own && (*found)[partition].version >= 0) return done(stray_events(access.topic, partition, own));
+    marks ? mark_if_allowed(access, found->size(), done) : done({});
+  };
+  gather<wire::WeirEventsResponse>(count, ask, judge);
+}
+
+void HistoryGuard::stop() {
+  lifetime_.end();
+  if (partitions_) partitions_->close();
 }
 
 bool HistoryGuard::needs_mark(const Access& access) const {
@@ -98,21 +89,32 @@ bool HistoryGuard::needs_mark(const Access& access) const {
          image.copy_mark(access.topic).empty() && replication::finalized_level(image) >= kLevel0_7;
 }
 
-void HistoryGuard::mark(const Access& access, const Done& done) {
-  // Write alone must not make a topic grow for ever.
+/// The first writer decides what an empty topic is for. But Write alone must not make a topic in use grow for ever.
+void HistoryGuard::mark_if_allowed(const Access& access, size_t partition_count, const Done& done) {
   const config::TopicConfig settings = settings_in_effect(node_, access.topic);
-  if (settings.retention_ms >= 0 || settings.retention_bytes >= 0) {
-    const Status allowed = access.rights.require(auth::Operation::alter_configs, auth::ResourceType::topic,
-                                                 access.topic);
-    if (!allowed) {
-      Error denial = allowed.error();
-      denial.detail += fmt::format(
-          ". The events of {0} would expire. Ask an administrator to run `weir topic alter "
-          "{0} -c weir.entities=whole`",
-          access.topic);
-      return done(denial);
-    }
-  }
+  const bool expires = settings.retention_ms >= 0 || settings.retention_bytes >= 0;
+  if (!expires || access.rights.may(auth::Operation::alter_configs, auth::ResourceType::topic, access.topic))
+    return mark(access, done);
+  if (!partitions_) partitions_ = node_.open_partitions();
+  const auto ask = [&](size_t partition, const auto& answered) {
+    partitions_->bounds({access.topic, static_cast<PartitionId>(partition)}, -1, answered);
+  };
+  const auto judge = [this, access, done](const Result<std::vector<service::Bounds>>& bounds) {
+    if (!bounds) return done(bounds.error());
+    const bool is_empty = std::ranges::all_of(*bounds, [](const auto& of) { return of.high_watermark == 0; });
+    // Another request may have marked the topic, and appended to it.
+    if (!needs_mark(access)) return admit(access, done);
+    if (is_empty) return mark(access, done);
+    done(
+        Error(ErrorCode::topic_authorization_failed, "events",
+              fmt::format("the events of {0} would expire, and changing that needs AlterConfigs, because the topic has "
+                          "records. Ask an administrator to run `weir topic alter {0} -c weir.entities=whole`",
+                          access.topic)));
+  };
+  gather<service::Bounds>(partition_count, ask, judge);
+}
+
+void HistoryGuard::mark(const Access& access, const Done& done) {
   wire::IncrementalAlterConfigsRequest request;
   request.resources.push_back({static_cast<int8_t>(replication::ConfigType::topic), access.topic});
   request.resources[0].configs.push_back({.name = kEntitiesSetting, .value = "whole"});

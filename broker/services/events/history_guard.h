@@ -1,7 +1,9 @@
 #pragma once
 #include <functional>
+#include <memory>
 #include <string>
 
+#include "base/service/partitions.h"
 #include "base/util/lifetime.h"
 #include "broker/services/events/event_client.h"
 
@@ -22,18 +24,21 @@ class HistoryGuard {
     auth::Rights rights{};
   };
   /// Errors: offset_out_of_range if the history may be incomplete; invalid_config if the topic's own settings would
-  /// cut it; a denial if the topic's retention has to change, and the sender may not do that; those of EventClient.
+  /// cut it; a denial if the retention of other records would change, and the sender may not do that; those of
+  /// EventClient.
   using Done = std::function<void(const Status&)>;
   void admit(const Access& access, const Done& done);
   /// What is open then has no response.
-  void stop() { lifetime_.end(); }
+  void stop();
 
  private:
   bool needs_mark(const Access& access) const;
+  void mark_if_allowed(const Access& access, size_t partition_count, const Done& done);
   void mark(const Access& access, const Done& done);
 
   Services& node_;
   EventClient& client_;
+  std::unique_ptr<service::Partitions> partitions_;  // opened at its first use
   Lifetime lifetime_;
 };
 

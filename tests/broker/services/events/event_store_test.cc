@@ -248,7 +248,7 @@ TEST(EventStore, AnIndexInUseIsNotDroppedForAnother) {
   EventWorld w(1, 1, {.index_bytes_max = 5'000});
   EventWorld::Process& p = *w.processes.at(0);
   std::optional<ErrorCode> made;
-  p.node.topics.ensure("bills", [&](ErrorCode code) { made = code; });
+  p.node.topics.ensure("bills", [&](ErrorCode code) { made = code; }, {{"retention.ms", "-1"}});
   ASSERT_TRUE(w.world.run_until([&] { return made.has_value(); }, 60s));
   int next = 0;
   auto append_to = [&](const char* topic) {
