@@ -36,6 +36,15 @@ bool looks_like_names(const SampledField& field) {
   });
 }
 
+/// Whether a DOUBLE would round one of the field's integers, as it does a long id.
+bool has_long_integers(const SampledField& field) {
+  constexpr int64_t kExactMax = int64_t{1} << 53;
+  return std::ranges::any_of(field.scalars, [](const SampledField::Scalar& value) {
+    const int64_t integer = parse_int(value.text).value_or(0);
+    return integer > kExactMax || integer < -kExactMax;
+  });
+}
+
 /// Gives sampled fields their types for one query.
 class FieldTypes {
  public:
@@ -97,8 +106,9 @@ class FieldTypes {
   bool has_misfits = false;
 
  private:
-  /// The majority decides, with two exceptions. Numbers in quotes may be names, so they stay text unless the query
-  /// needs their size. And a field with any text stays text for a query that treats it so.
+  /// The majority decides, with two exceptions. Numbers in quotes may be names, and long integers among fractions would
+  /// be rounded, so they stay text unless the query needs their size. And a field with any text stays text for a query
+  /// that treats it so.
   SampledKind choose(const SampledField& field, const std::string& name) {
     SampledKind kind = field.kind();
     const bool has_text = field.quoted + field.texts + field.placeholders > 0;
@@ -106,6 +116,9 @@ class FieldTypes {
     const bool is_ordered = uses_.ordered.contains(name);
     if (kind == SampledKind::number && field.quoted >= field.numbers && !uses_.as_number.contains(name) &&
         (!is_ordered || looks_like_names(field)))
+      kind = SampledKind::text;
+    if (kind == SampledKind::number && field.has_fractions && !uses_.as_number.contains(name) && !is_ordered &&
+        has_long_integers(field))
       kind = SampledKind::text;
     if (has_text && uses_.as_text.contains(name)) kind = SampledKind::text;
     if (kind == SampledKind::text && field.numbers + field.quoted > 0 && is_ordered)

@@ -36,11 +36,12 @@ struct UnfitRecord {
     return true;
   }
   Error error() const {
-    return Error::complete(ErrorCode::invalid_record, "sql",
-                           fmt::format("the record {0}/{1}/{2} does not fit the columns that Weir has inferred: {3}. "
-                                       "Run SHOW CREATE TABLE `{0}`, change the column's type, and put the statement "
-                                       "before the query",
-                                       place.topic, place.partition, place.offset, why));
+    return Error::complete(
+        ErrorCode::invalid_record, "sql",
+        fmt::format("the record {0}/{1}/{2} does not fit the columns that Weir has inferred: {3}. "
+                    "Run SHOW CREATE TABLE `{0}`, change the column's type, add 'scan.bounded.mode' = 'latest-offset' "
+                    "so that the query ends, and put the statement before the query",
+                    place.topic, place.partition, place.offset, why));
   }
 };
 

@@ -122,7 +122,7 @@ Offset unfit_offset(const std::string& sql, TopicValues values, const TopicValue
 TEST(TopicsAsTables, ARecordThatTheSampleLacksIsNeverLeftOutOrCut) {
   const std::string fits = R"({"n":1,"a":[1],"r":[{"n":1}]})";
   const TopicValues clean = {fits, fits}, dirty = {fits, R"({"n":"-"})"};
-  for (const char* query : {"SELECT n, a, r FROM t", "SELECT SUM(n) AS n, COUNT(a) AS a, COUNT(r) AS r FROM t"}) {
+  for (const char* query : {"SELECT n, a, r FROM t", "SELECT COUNT(n) AS n, COUNT(a) AS a, COUNT(r) AS r FROM t"}) {
     for (const char* wide : {R"({"n":19.99})", R"({"n":"19.99"})", R"({"n":99999999999999999999})", R"({"a":[1,2.5]})",
                              R"({"r":[{"n":2.5}]})", R"({"a":7,"n":2.5})", R"({"n":2.5,"a":7})", R"([{"n":2.5}])"}) {
       EXPECT_EQ(unfit_offset(query, clean, {"a line of text", wide}), 3) << wide;
@@ -134,6 +134,12 @@ TEST(TopicsAsTables, ARecordThatTheSampleLacksIsNeverLeftOutOrCut) {
     EXPECT_EQ(unfit_offset(query, clean, {"a line of text", "[1]", "", std::nullopt}), -1);
   }
   EXPECT_EQ(unfit_offset("SELECT n, value FROM t", {fits, "text"}, {R"({"n":19.99})"}), 2);
+}
+
+TEST(TopicsAsTables, AFractionRoundsNoLongInteger) {
+  const TopicValues ids = {R"({"n":9007199254740993})", R"({"n":1.5})"};
+  EXPECT_THAT(selected("SELECT n FROM t", ids), ElementsAre(R"({"n":"9007199254740993"})", R"({"n":"1.5"})"));
+  EXPECT_THAT(sampled_with("SELECT SUM(n) FROM t", ids).declarations(), HasSubstr("`n` DOUBLE"));
 }
 
 TEST(TopicsAsTables, AQueryStartsAgainOnlyOnceForARecord) {
