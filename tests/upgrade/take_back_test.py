@@ -16,7 +16,7 @@ from upgrade_test import HERE, NEWEST_LEVEL, WEIR
 OLD = Path(os.environ["WEIR_OLD_BIN"])
 OLD_RELEASE = subprocess.check_output([OLD, "--version"], text=True).split()[1]
 OLD_FIXTURE = HERE / f"fixtures/{OLD_RELEASE}.tar.xz"
-OLD_LEVEL = {"0.3.0": 3, "0.4.0": 4, "0.5.0": 5}[OLD_RELEASE]
+OLD_LEVEL = {"0.3.0": 3, "0.4.0": 4, "0.5.0": 5, "0.6.0": 6}[OLD_RELEASE]
 
 
 def is_within_its_error(old, new):

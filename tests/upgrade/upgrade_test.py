@@ -12,7 +12,7 @@ from node import eventually, running
 
 HERE = Path(__file__).resolve().parent
 WEIR = Path(os.environ.get("WEIR_BIN", HERE.parents[1] / "build/release/weir"))
-NEWEST_LEVEL = 6
+NEWEST_LEVEL = 7
 LOG_SCRIPT = """
 CREATE TABLE lines (s STRING) WITH ('connector' = 'kafka', 'topic' = 'kept', 'format' = 'raw');
 CREATE TABLE numbers (n DOUBLE) WITH ('connector' = 'kafka', 'topic' = 'numbers', 'format' = 'json');
