@@ -82,7 +82,8 @@ def prepare(cluster):
     def silence():
         return made("/v1/alerts/silences", {"matchers": 'alertname="Slow"', "ends_ms": 4102444800000})["id"]
 
-    for words in (["topic", "create", "orders"], ["sql", "--name", "copy", "-e", JOB], ["sql", "--name", "service_metrics", "-e", WINDOWED],
+    for words in (["topic", "create", "orders", "-c", "weir.entities=partial"],  # the examples append events to it, and empty it
+                  ["sql", "--name", "copy", "-e", JOB], ["sql", "--name", "service_metrics", "-e", WINDOWED],
                   ["group", "seek", "readers", "--topic", "orders", "--to-earliest", "--yes"]):
         harness.run([harness.WEIR, *words, "-b", cluster.bootstrap])
     made("/v1/alerts/rules?file=first", DETECTOR)

@@ -138,12 +138,14 @@ def scrapes_and_statsd():
 
 
 def room_for_the_largest():
-    """With more memory, OTLP takes the 64 MiB that its specification recommends."""
+    """With more memory, OTLP takes the 64 MiB that its specification recommends in gzip, and half of that as they are."""
     with Cluster(1, settings={"weir.memory.bytes": 1 << 30}) as cluster:
-        assert delivered(cluster, "/v1/logs", logs(*[b"x" * 100_000] * 670), PROTOBUF) == (200, b"")
+        assert delivered(cluster, "/v1/logs", logs(*[b"x" * 100_000] * 330), PROTOBUF) == (200, b"")
+        largest = logs(*[b"x" * 100_000] * 670)
+        assert post(cluster, "/v1/logs", largest, PROTOBUF)[0] == 413
+        assert delivered(cluster, "/v1/logs", gzip.compress(largest), PROTOBUF, "gzip") == (200, b"")
         batch = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "x" * 100_000}}] * 670}]}]}
-        assert delivered(cluster, "/v1/logs", json.dumps(batch).encode(), JSON) == (200, b"{}\n")
-        assert post(cluster, "/v1/logs", bytes((64 << 20) + 1), PROTOBUF)[0] == 413
+        assert delivered(cluster, "/v1/logs", gzip.compress(json.dumps(batch).encode()), JSON, "gzip") == (200, b"{}\n")
 
 
 if __name__ == "__main__":

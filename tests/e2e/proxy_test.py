@@ -18,11 +18,11 @@ def call(method, url, body=None, headers=None):
         return reply
 
 
-def a_local_proxy_counts_as_local_with_a_warning():
+def a_local_proxy_does_not_make_its_clients_local():
     with harness.Cluster(1) as cluster:
-        assert call("POST", cluster.http(1) + "/v1/topics", {"name": "proxied"}, PROXIED).status < 300
-        assert call("PUT", cluster.http(1) + "/config", {"compatibility": "FULL"}, PROXIED).status == 200
-        harness.wait_for("one warning", 30, lambda: cluster.tail(f"{cluster.dir}/node-1.log", 1 << 20).count("lets other machines write") == 1)
+        for method, path, body in (("POST", "/v1/topics", {"name": "proxied"}), ("PUT", "/config", {"compatibility": "FULL"})):
+            assert call(method, cluster.http(1) + path, body, PROXIED).status == 403, path
+            assert call(method, cluster.http(1) + path, body, {"X-Forwarded-For": "127.0.0.1"}).status < 300, path
 
 
 def writes_under_a_prefix_need_a_trusted_network():
@@ -55,4 +55,4 @@ def a_session_begins_and_ends_on_all_nodes():
 
 
 if __name__ == "__main__":
-    harness.main([a_local_proxy_counts_as_local_with_a_warning, writes_under_a_prefix_need_a_trusted_network, a_session_begins_and_ends_on_all_nodes])
+    harness.main([a_local_proxy_does_not_make_its_clients_local, writes_under_a_prefix_need_a_trusted_network, a_session_begins_and_ends_on_all_nodes])

@@ -83,8 +83,8 @@ def http(cluster, user, path, document=None):
         return refused.code, refused.headers, refused.read().decode()
 
 
-def append_event(cluster, user, name):
-    return http(cluster, user, "/v1/events/t/key", {"events": [{"id": name, "type": "T", "data": "x" * 5000}]})
+def append_event(cluster, user, name, topic="entities"):
+    return http(cluster, user, f"/v1/events/{topic}/key", {"events": [{"id": name, "type": "T", "data": "x" * 5000}]})
 
 
 def quotas_hold_for_their_user_alone():
@@ -104,6 +104,12 @@ def quotas_hold_for_their_user_alone():
         set_quota(cluster, "alice", "producer_byte_rate", None)
         produce(cluster, "alice", limited=False)
 
+        status, _, body = append_event(cluster, "bob", "refused", "t")
+        assert status == 403 and "weir topic alter t -c weir.entities=whole" in body, "Write alone must not end the retention of other records"
+        with cluster.conn() as c:
+            wire.create_topic(c, "entities")
+        for user in ("alice", "bob"):
+            cluster.allow(user, "topic", "entities", "write")
         set_quota(cluster, "bob", "producer_byte_rate", 1)
         assert append_event(cluster, "bob", "first")[0] == 201
         status, headers, body = append_event(cluster, "bob", "second")

@@ -133,6 +133,7 @@ WAYS = {
     compose: (True, True),
     chart: (True, True),
 }
+WITH_TOKEN = (package_with_token, image_with_token)
 
 
 def afar(*command, **options):
@@ -154,7 +155,7 @@ def read_over_http(*options):
 def machine_over_http(_node, way):
     assert read_over_http() == WAYS[way][1]
     assert ('"actions"' in afar(*curl(HERE, "/v1/audit")).stdout) == WAYS[way][1]
-    if way in (package_with_token, image_with_token):
+    if way in WITH_TOKEN:
         assert read_over_http("-H", f"Authorization: Bearer {TOKEN}")
     if way in (package_with_token, package_with_open_http):
         assert "weir.http.login=off" in afar(*curl(HERE, "/v1/audit")).stdout
@@ -163,7 +164,8 @@ def machine_over_http(_node, way):
 
 def client_of_a_proxy(_node, way):
     proxied = ("-H", "X-Forwarded-For: 192.0.2.1")
-    assert (RECORD in run(curl("127.0.0.1", "/v1/topics/orders/records", *proxied)).stdout) == WAYS[way][1]
+    assert (RECORD in run(curl("127.0.0.1", "/v1/topics/orders/records", *proxied)).stdout) == (way not in WITH_TOKEN)
+    assert read_over_http(*proxied) == WAYS[way][1], "anybody can send that header"
     run(curl("127.0.0.1", "/v1/topics", *proxied, "--json", '{"name":"theirs"}'))
     assert ("theirs" in run([WEIR, "topic", "list", "-b", "127.0.0.1:9092"]).stdout) == (way is compose)
 

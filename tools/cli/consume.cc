@@ -243,8 +243,7 @@ void add_consume(Command& app) {
   cmd->add_option("-p,--partition", &args->partitions, "Read only these partitions, separated by commas")
       ->separator(',')
       ->one_value_each();
-  args->key_option = cmd->add_option(
-      "--key", &args->key, "Only records with this key; reads the key's partitions, and the others if it is not there");
+  args->key_option = cmd->add_option("--key", &args->key, "Only records with this key");
   cmd->add_flag("--all-partitions", &args->all_partitions, "No effect: a search by key reads every partition")
       ->needs("--key")
       ->excludes("--partition");

@@ -103,9 +103,9 @@ bool is_from_beyond_proxy(const AccessRequest& request, const AccessRules& rules
 bool must_log_in(const AccessRequest& request, const AccessRules& rules) {
   if (rules.needs_login) return true;
   if (!rules.guards_reads || rules.trusts_network) return false;
-  // The client of a proxy may be unable to reach an open port, so a token protects against it.
-  if (is_proxied_from_outside(request, rules)) return !rules.kafka_is_open || rules.token;
-  return !request.peer_loopback && !rules.kafka_is_open;
+  if (!request.peer_loopback && !rules.kafka_is_open) return true;
+  // Whoever sets up a proxy means its clients to read. But they may be unable to reach an open port, so a token counts.
+  return rules.token && is_proxied_from_outside(request, rules);
 }
 
 bool is_deliberate(const AccessRequest& request) {

@@ -96,7 +96,10 @@ Result<Caller> Gate::without_session(const AccessRequest& request, bool had_cook
   if (takes_passwords()) ways.emplace_back("a user and a password (curl -u USER)");
   if (takes_tokens()) ways.emplace_back("the header 'Authorization: Bearer TOKEN'");
   if (ways.empty()) ways.emplace_back("a client certificate");
-  const char* or_open = options_.login_required ? "" : "; weir.http.login=off lets other machines read without it";
+  const char* or_open =
+      options_.login_required
+          ? ""
+          : ", with the value of weir.http.token. To let other machines read without it, set weir.http.login=off";
   return not_logged_in(fmt::format("this node needs a login: send {}{}", fmt::join(ways, ", or "), or_open));
 }
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr const char* kOnlyThisMachine =
     "this node serves only its own machine, as its port for Kafka does. Set weir.http.token, and send that. To let "
-    "everybody read, set weir.http.login=off; if a proxy checks its users, set weir.http.trust.network";
+    "everybody read, set weir.http.login=off";
 
 Reply forbidden(std::string_view why) { return error_reply(403, "permission_denied", why); }
 

@@ -55,7 +55,7 @@ struct WebOptions {
   size_t body_bytes_max = 256 * 1024;
   size_t login_bytes_max = 16 * 1024;            // body of a request without a login
   size_t large_bytes_max = 4 * 1024 * 1024;      // body of a request with records or schemas
-  size_t pushed_bytes_max = 64 * 1024 * 1024;    // body of a request with metrics or OTLP's logs
+  size_t pushed_bytes_max = 32 * 1024 * 1024;    // body of a request with metrics or OTLP's logs, as it is sent
   size_t message_bytes_max = 16 * 1024;          // a WebSocket message from a browser
   size_t series_bytes_max = 64 * 1024 * 1024;    // rows kept for pages that open later
   size_t series_rows_max = 4000;                 // per table and key

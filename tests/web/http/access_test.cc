@@ -98,7 +98,7 @@ TEST(Access, HttpGivesOtherMachinesNoMoreThanKafkasPort) {
   const auto asked = [&](const AccessRules& rules) {
     return std::tuple(must_log_in(here, rules), must_log_in(remote, rules), must_log_in(proxied, rules));
   };
-  EXPECT_EQ(asked({.guards_reads = true}), std::tuple(false, true, true));
+  EXPECT_EQ(asked({.guards_reads = true}), std::tuple(false, true, false));
   EXPECT_EQ(asked({.token = "t", .guards_reads = true}), std::tuple(false, true, true));
   EXPECT_EQ(asked({.kafka_is_open = true, .guards_reads = true}), std::tuple(false, false, false));
   EXPECT_EQ(asked({.token = "t", .kafka_is_open = true, .guards_reads = true}), std::tuple(false, false, true));
@@ -106,6 +106,8 @@ TEST(Access, HttpGivesOtherMachinesNoMoreThanKafkasPort) {
   EXPECT_EQ(asked({.token = "t"}), std::tuple(false, false, false)) << "weir.http.login=off";
   EXPECT_EQ(asked({.kafka_is_open = true, .needs_login = true}), std::tuple(true, true, true));
   EXPECT_NE(refuse_write(proxied, {}), "");
+  proxied.peer_loopback = false;
+  EXPECT_TRUE(must_log_in(proxied, {.guards_reads = true})) << "anybody can send a proxy's header";
 }
 
 TEST(Access, OnATrustedNetworkOnlyTheTokenReadsUnderAnyName) {
