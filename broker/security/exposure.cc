@@ -31,7 +31,8 @@ bool authenticates(const config::BrokerConfig& config, const ListenPlan& plan, c
 
 Reach reach_of(const config::BrokerConfig& config, const ListenPlan& plan) {
   const Result<Authorizer> authorizer = Authorizer::from(config);
-  const bool limits_strangers = authorizer && authorizer->enforces() && !authorizer->allows_all({});
+  const bool limits_strangers = authorizer && authorizer->enforces() && !authorizer->allows_all({}) &&
+                                !config.allow_everyone_if_no_acl_found;
   const bool serves_others = config.weir_http_trust_network ||
                              !std::ranges::all_of(config.weir_http_listeners, names_loopback);
   Reach reach = serves_others ? Reach::users : Reach::this_machine;

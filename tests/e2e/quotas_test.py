@@ -104,8 +104,6 @@ def quotas_hold_for_their_user_alone():
         set_quota(cluster, "alice", "producer_byte_rate", None)
         produce(cluster, "alice", limited=False)
 
-        status, _, body = append_event(cluster, "bob", "refused", "t")
-        assert status == 403 and "weir topic alter t -c weir.entities=whole" in body, "Write alone must not end the retention of other records"
         with cluster.conn() as c:
             wire.create_topic(c, "entities")
         for user in ("alice", "bob"):
@@ -121,5 +119,26 @@ def quotas_hold_for_their_user_alone():
             assert float(samples[f'weir_throttle_time_seconds_total{{quota="{key}"}}']) > 0, samples
 
 
+def write_alone_marks_only_an_empty_topic():
+    """The first event ends the topic's retention, which Write alone must not do to other records."""
+    with SecuredCluster(1) as cluster:
+        if cluster.peer != "weir":
+            return
+
+        def fill(topic, partition):
+            with cluster.conn() as c:
+                wait_for("a record", 30, lambda: wire.produce(c, topic, partition, wire.batch([b"x"]))[0] == 0)
+
+        for topic, used, wanted in (("empty", None, 201), ("first", 0, 403), ("second", 1, 403)):
+            with cluster.conn() as c:
+                wire.create_topic(c, topic, partitions=2)
+            if used is not None:
+                fill(topic, used)
+            cluster.allow("bob", "topic", topic, "write")
+            status, _, body = append_event(cluster, "bob", "one", topic)
+            assert status == wanted, (topic, status, body)
+            assert status == 201 or f"weir topic alter {topic} -c weir.entities=whole" in body, body
+
+
 if __name__ == "__main__":
-    main([quotas_hold_for_their_user_alone])
+    main([quotas_hold_for_their_user_alone, write_alone_marks_only_an_empty_topic])

@@ -42,6 +42,9 @@ TEST(Exposure, TellsWhoReachesTheNode) {
   EXPECT_EQ(reach_with({{"listeners", "SASL_SSL://:1,PLAINTEXT://:2"}}), Reach::strangers);
   config::Values authorized{{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}};
   EXPECT_EQ(reach_with(authorized), Reach::users);
+  config::Values open_by_default = authorized;
+  open_by_default["allow.everyone.if.no.acl.found"] = "true";
+  EXPECT_EQ(reach_with(open_by_default), Reach::strangers);
   authorized["super.users"] = "User:ANONYMOUS";
   EXPECT_EQ(reach_with(authorized), Reach::strangers);
 }

@@ -91,6 +91,17 @@ TEST(Access, EveryBrowserHasItsNameChecked) {
   EXPECT_EQ(refuse_read({.host = "other.example"}, open), "") << "a program may use any name";
 }
 
+TEST(Access, ADisguisedBrowserBehindAProxyHasItsNameChecked) {
+  const AccessRules rules{.known_hosts = {"weir-1"}, .guards_reads = true};
+  AccessRequest page{.host = "127.0.0.1", .peer_loopback = true, .may_be_browser = true};
+  page.forwarded.host = "weir-1";
+  EXPECT_EQ(refuse_read(page, rules), "");
+  page.forwarded.host = "other.example";
+  EXPECT_NE(refuse_read(page, rules), "");
+  page.may_be_browser = false;
+  EXPECT_EQ(refuse_read(page, rules), "") << "a program may use any name";
+}
+
 TEST(Access, HttpGivesOtherMachinesNoMoreThanKafkasPort) {
   const AccessRequest here = local("localhost"), remote{"10.0.0.1"};
   AccessRequest proxied = here;
