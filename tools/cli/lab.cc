@@ -30,6 +30,7 @@ Error exec_lab(std::vector<std::string> words, std::string_view feature) {
   if (std::getenv(kCallerVersion) == nullptr) {
     ::setenv(kCallerVersion, version_text().c_str(), 1);
     std::vector<char*> arguments;
+    arguments.reserve(words.size() + 1);
     for (std::string& word : words) arguments.push_back(word.data());
     arguments.push_back(nullptr);
     ::execv(lab.c_str(), arguments.data());
