@@ -306,7 +306,8 @@ Result<std::string> translate(element json, const Field& message) {
       bytes += as_text_value(one);
       return {};
     };
-    if (simdjson::dom::array many; field->type != Type::any_value && !value.get(many)) {
+    const bool may_repeat = field->type != Type::any_value || message.type == Type::list;
+    if (simdjson::dom::array many; may_repeat && !value.get(many)) {
       for (const element one : many) TRY(add(one));
     } else {
       TRY(add(value));
