@@ -7,7 +7,7 @@
 
 namespace weir::broker {
 
-/// Who may be able to submit jobs and receivers to a node, by its settings.
+/// A node's settings decide who may be able to submit jobs and receivers to it.
 enum class Reach : uint8_t {
   this_machine,
   users,      // on other machines, after a login or with the token

@@ -9,7 +9,7 @@
 
 namespace weir::broker {
 
-/// Lets a request through only if the entity's own partition holds its whole history. Lives on the shard's thread.
+/// Lets a request through only if the entity's own partition holds its whole history. Lives on the event loop.
 ///
 /// Events end up elsewhere when partitions are added, and when a producer hashes keys in another way. So each request
 /// asks all other partitions for the key. Their leaders also refuse if their logs have lost records (event_store.h).

@@ -219,13 +219,16 @@ Status write_lines(client::Client& client, const service::Request& request, cons
       [&](size_t record, const Error& why) -> Status {
         // Lines differ only in their size, so the topic would refuse all of them for any other reason.
         if (why.code == ErrorCode::invalid_record || why.code == ErrorCode::invalid_timestamp) return why;
-        return tally.refuse(line_of[record], why), Status();
+        tally.refuse(line_of[record], why);
+        return {};
       });
   const WallMillis now = wall_clock_ms();
   TRY(each_line(text, [&](size_t number, const Result<std::string_view>& line) -> Status {
     manage::IncomingRecord incoming{{.value = std::string(line ? *line : ""), .timestamp = now}, partition};
-    if (const Status encoded = line ? encoder.encode(incoming) : line.error(); !encoded)
-      return tally.refuse(number, encoded.error()), Status();
+    if (const Status encoded = line ? encoder.encode(incoming) : line.error(); !encoded) {
+      tally.refuse(number, encoded.error());
+      return {};
+    }
     line_of.push_back(static_cast<uint32_t>(number));
     return writer.add(std::move(incoming));
   }));
