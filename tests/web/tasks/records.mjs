@@ -229,7 +229,7 @@ await withCluster([], async ({ home, weir, attempt, start, python, page, go, get
     const partial = await post('small', { records });
     assert.deepEqual(
       [partial.status, partial.records],
-      [413, [{ partition: 0, offset: 0 }, { partition: 0, offset: 1 }, null, null]],
+      [413, [{ partition: 0, offset: 0 }, { partition: 0, offset: 1 }, null, { partition: 0, offset: 2 }]],
     );
   });
 
