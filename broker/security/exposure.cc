@@ -44,6 +44,10 @@ Reach reach_of(const config::BrokerConfig& config, const ListenPlan& plan) {
   return reach;
 }
 
+bool guards_http_reads(const config::BrokerConfig& config) {
+  return config.weir_http_login == "auto" && (!config.weir_http_trust_network || !config.weir_http_token.empty());
+}
+
 std::optional<service::Finding> find_exposure(const config::BrokerConfig& config, const ListenPlan& plan,
                                               const std::vector<ListenerSpec>& bound) {
   const Result<Authorizer> authorizer = Authorizer::from(config);
@@ -60,8 +64,7 @@ std::optional<service::Finding> find_exposure(const config::BrokerConfig& config
   }
   const bool http_login = config.weir_http_login == "required" ||
                           (config.weir_http_login == "auto" && (has_authorizer || plan.authenticates_clients(config)));
-  // With `auto`, HTTP is as open to other machines as Kafka's port.
-  const bool http_is_open = config.weir_http_login == "off" || !open.empty();
+  const bool http_is_open = !guards_http_reads(config) || !open.empty();
   for (const std::string& address : config.weir_http_listeners) {
     if (http_login || (ascii_lower(address).starts_with("https://") && needs_certificate(config, plan, kHttpListener)))
       some_authenticate = true;

@@ -15,6 +15,10 @@ enum class Reach : uint8_t {
 };
 Reach reach_of(const config::BrokerConfig& config, const ListenPlan& plan);
 
+/// Whether HTTP without logins is as closed to readers on other machines as Kafka's port. A node that is told to trust
+/// its network, and has no token, lets them read.
+bool guards_http_reads(const config::BrokerConfig& config);
+
 /// The finding `listener_open`, if the node listens beyond loopback without authentication: for clients, controllers,
 /// HTTP or StatsD. That is a warning only if it undoes other protection. `bound` has the actual addresses of the first
 /// two.

@@ -40,7 +40,7 @@ constexpr Difference kDifferences[] = {
     {"broker num.network.threads", "0", true, "the event loop then serves the sockets itself"},
     {"broker node.id", "-1", true, "it means unset, and broker.id may give the id"},
     {"broker broker.id", "*", true, "node.id wins, so that it can override the image's broker.id"},
-    {"broker @(log.dirs|advertised.listeners|inter.broker.listener.name|group.consumer.assignors)", "", true,
+    {"broker @(log.dir|log.dirs|advertised.listeners|inter.broker.listener.name|group.consumer.assignors)", "", true,
      "empty means unset, as compose files use it"},
     {"broker controller.@(listener.names|quorum.bootstrap.servers)", "*", true,
      "a node needs neither voters nor a listener for controllers"},

@@ -9,6 +9,7 @@
 #include "broker/diagnosis/clients/http_tally.h"
 #include "broker/security/auth/node_authority.h"
 #include "broker/security/authenticator.h"
+#include "broker/security/exposure.h"
 #include "broker/security/listener_security.h"
 #include "broker/security/login_watch.h"
 #include "web/http/peers.h"
@@ -56,7 +57,7 @@ Result<WebUrls> start_web(web::WebServer& server, broker::Services& node, servic
   options.on_exchanges = broker::http_tally(node);
   const bool secured = node.authority.enforces() || node.security->plan().authenticates_clients(config);
   options.login_required = config.weir_http_login == "auto" ? secured : config.weir_http_login == "required";
-  options.guards_reads = config.weir_http_login == "auto";
+  options.guards_reads = broker::guards_http_reads(config);
   const broker::ListenPlan& plan = node.security->plan();
   options.kafka_is_open = !secured && std::ranges::all_of(at, [&](const web::Endpoint& http) {
     return std::ranges::any_of(plan.open, [&](const broker::ListenerSpec& kafka) {
@@ -74,8 +75,8 @@ Result<WebUrls> start_web(web::WebServer& server, broker::Services& node, servic
   options.has_known_names = config.weir_http_trust_network;
   if (config.weir_http_trust_network && !options.trusts_network)
     WEIR_WARN(
-        "http: weir.http.trust.network has no effect, because Kafka's protocol is not open at the same addresses; use "
-        "weir.http.token or logins");
+        "http: weir.http.trust.network allows no writes, because Kafka's protocol is not open at the same addresses; "
+        "use weir.http.token or logins");
   if (std::ranges::any_of(at, &web::Endpoint::https)) {
     TRY_ASSIGN(options.tls, node.security->add(broker::kHttpListener));
   }

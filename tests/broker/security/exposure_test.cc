@@ -27,6 +27,14 @@ TEST(Exposure, WithoutAnySecurityItIsOnlyInformation) {
             "info: PLAINTEXT://:1, HTTP at :3");
 }
 
+TEST(Exposure, ATrustedNetworkReadsUnlessThereIsAToken) {
+  config::Values trusting{
+      {"listeners", "PLAINTEXT://localhost:1"}, {"weir.http.listeners", ":3"}, {"weir.http.trust.network", "true"}};
+  EXPECT_EQ(exposure_with(trusting), "info: HTTP at :3");
+  trusting["weir.http.token"] = "a-token-of-some-length";
+  EXPECT_EQ(exposure_with(trusting), "none");
+}
+
 TEST(Exposure, TellsWhoReachesTheNode) {
   const auto reach_with = [](const config::Values& values) {
     config::Warnings warnings;
