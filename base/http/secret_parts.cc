@@ -9,6 +9,7 @@
 
 #include "base/text/base64.h"
 #include "base/text/url_text.h"
+#include "base/util/check.h"
 
 namespace weir {
 namespace {
@@ -47,6 +48,7 @@ std::string with_matches_replaced(const std::string& text, const RE2& pattern,
   std::array<re2::StringPiece, 2> found;
   while (pattern.Match(text, copied, text.size(), RE2::UNANCHORED, found.data(), found.size())) {
     const auto at = static_cast<size_t>(found[1].data() - text.data());
+    CHECK(at >= copied && at <= text.size(), "a pattern for secrets matched without its group");
     out.append(text, copied, at - copied).append(replace({found[1].data(), found[1].size()}));
     copied = at + found[1].size();
   }

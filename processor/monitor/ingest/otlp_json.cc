@@ -301,7 +301,10 @@ Result<std::string> translate(element json, const Field& message) {
     const auto add = [&](element one) -> Status {
       Status added = add_field(*field, one, out);
       if (added) return {};
-      if (message.type == Type::log_record) return add_as_attribute(field->name, one, out), Status();
+      if (message.type == Type::log_record) {
+        add_as_attribute(field->name, one, out);
+        return {};
+      }
       if (message.type != Type::any_value || one.is_object()) return added;
       bytes += as_text_value(one);
       return {};
@@ -367,7 +370,10 @@ class Translator {
   bool read_envelope(const Field& field, Envelope& outer) {
     Envelope inner;
     if (!read_members(field.type, inner)) return false;
-    if (!inner.fault) return refuse(inner.records, inner.fault.error()), true;
+    if (!inner.fault) {
+      refuse(inner.records, inner.fault.error());
+      return true;
+    }
     protozero::pbf_writer(outer.bytes).add_message(field.number, inner.bytes);
     outer.records += inner.records;
     return true;

@@ -168,7 +168,10 @@ Status add_points(proto::Reader in, SeriesFields fields, MetricRecord series, Pu
     const proto::Reader point = in.get_message();
     out.begin(histogram ? Kind::histogram : Kind::sample);
     TRY(out.refuse_if_malformed(proto::read(point, "a sample", [&](proto::Reader one) -> Status {
-      if (twice) return out.refuse("a series has two labels with the same name"), Status();
+      if (twice) {
+        out.refuse("a series has two labels with the same name");
+        return {};
+      }
       if (histogram) return add_native_histogram(one, series, out);
       series.sample = read_remote_sample(one);
       return out.add(series);
