@@ -47,19 +47,33 @@ void Replayer::fail(const Visit& visit, const std::string& why) {
 }
 
 Script Replayer::run(std::string name) {
-  for (size_t turn = 0;; ++turn) {
+  for (size_t turn = 0, last_reads = 0;; ++turn) {
     co_await pause(finishing_ ? 500ms : 1500ms);
     refresh();
     const Topic* known = topic(name);
     if (!known || known->partitions.empty()) continue;
-    const size_t p = turn % known->partitions.size();
-    const Visit visit{{name, static_cast<PartitionId>(p)}, known->partitions[p]};
-    Known& of_partition = known_[visit.tp];
-    if (of_partition.is_whole || visit.at.epoch < of_partition.epoch) continue;
-    of_partition.epoch = visit.at.epoch;
-    co_await replay(visit);
-    co_await search(visit);
+    // One after the other, the partitions would take minutes from a slow store with small chunks.
+    while (finishing_ && last_reads < known->partitions.size())
+      spawn(read_whole({name, static_cast<PartitionId>(last_reads++)}));
+    if (!finishing_) co_await look_at({name, static_cast<PartitionId>(turn % known->partitions.size())});
   }
+}
+
+Script Replayer::read_whole(TopicPartition tp) {
+  while (!known_[tp].is_whole) {
+    co_await look_at(tp);
+    co_await pause(500ms);
+  }
+  co_return Code::none;
+}
+
+Script Replayer::look_at(TopicPartition tp) {
+  const Partition* at = partition(tp);
+  if (!at || at->epoch < known_[tp].epoch) co_return Code::none;
+  const Visit visit{tp, *at};
+  known_[tp].epoch = at->epoch;
+  co_await replay(visit);
+  co_return co_await search(visit);
 }
 
 Script Replayer::list_offset(const Visit& visit, int64_t timestamp, Offset& offset) {

@@ -35,6 +35,8 @@ class Replayer final : public ScriptedClient {
     bool is_whole = false;  // it was read to its end after finish()
   };
   Script run(std::string name);
+  Script read_whole(TopicPartition tp);
+  Script look_at(TopicPartition tp);
   Script list_offset(const Visit& visit, int64_t timestamp, Offset& offset);
   Script replay(Visit visit);
   Script search(Visit visit);
