@@ -2,7 +2,7 @@ weir_library(weir_processor HOT expr aggregates functions formats formats/json f
   COLD sql plan sinks/connectors handover job/job_start job/input_topics job/state_* state/forks formats/*/*_columns formats/protobuf/protobuf_binding formats/protobuf/protobuf_lineage formats/parquet/parquet_options formats/parquet/parquet_schema
   DEPS weir_schema ${WEIR_SIMDJSON} ${WEIR_XXHASH} ${WEIR_ROARING} ${WEIR_RE2} ${WEIR_CRYPTO} ${WEIR_ROCKSDB})
 add_subdirectory(sinks)
-weir_library(weir_jobs HOT host/run/job_bridge host/run/job_sink host/run/job_scan_*
+weir_library(weir_jobs HOT host/run/job_bridge host/run/job_sink host/run/job_scan_* host/select/select_core host/select/result_order
   WARM host/jobs/job_status host/jobs/job_table host/run/job_scheduler host/run/job_view host/run/status_writer
        host/jobs/job_scripts host/homes/job_placer host/jobs/job_host
   COLD host/jobs host/homes host/run host/select host/draft host/handover DEPS weir_sinks weir_log)

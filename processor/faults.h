@@ -5,7 +5,7 @@ namespace weir::processor {
 
 /// Deliberate bugs for the simulator to catch (log/faults.h has the rules).
 struct Faults {
-  bool watermark_of_fastest = false;  // job_core.cc: the fastest partition's watermark counts, not the slowest one's
+  bool watermark_of_fastest = false;  // step_times.cc: the fastest partition's watermark counts, not the slowest one's
   bool late_rows_counted = false;     // job_core.cc: a row is not late by the watermark of its own partition
   bool checkpoint_ahead = false;      // job_core.cc: a checkpoint's offsets are ahead of its state
   bool rows_written_again = false;    // output_writer.cc: a restarted job does not skip the rows that are written

@@ -67,8 +67,10 @@ class Node {
   virtual BrokerId leader(const TopicPartition& tp) const = 0;
   /// Calls `changed` at the end of each turn in which topic(), leader() or somebody's rights may have changed.
   [[nodiscard]] virtual Subscription on_metadata(std::function<void()> changed) = 0;
-  /// Creates the topic unless it exists, and calls `done` once all its partitions have leaders.
-  virtual void ensure_topic(const std::string& name, std::function<void(ErrorCode)> done) = 0;
+  /// Creates the topic unless it exists, and calls `done` once all its partitions have leaders. A new one gets
+  /// the cluster's default number of partitions, or `partitions_min` if that is more.
+  virtual void ensure_topic(const std::string& name, std::function<void(ErrorCode)> done,
+                            int32_t partitions_min = 1) = 0;
   virtual void next_producer_id(std::function<void(Result<ProducerId>)> done) = 0;
 
   virtual std::unique_ptr<Partitions> partitions(PartitionsOptions options = {}) = 0;

@@ -39,15 +39,44 @@ struct JobLoad {
   }
 };
 
+/// The partition that keeps a step from giving the rows that it holds.
+struct JobHold {
+  int64_t step = 0;  // in the plan
+  std::string topic;
+  int64_t partition = 0;
+  std::optional<int64_t> watermark_ms;  // of the partition
+  WallMillis since_ms = 0;              // The partition has had this watermark since then, as far as the run knows.
+  int64_t lag = 0;                      // its unread records
+  bool in_transaction = false;          // an open transaction keeps its next records from the job
+  bool gets_records = false;            // but their times do not move its watermark far enough
+  std::optional<int64_t> others_ms;     // the highest watermark of the step's other partitions
+  int64_t due_ms = 0;                   // the watermark at which the step next gives rows
+  JobStretch overdue;                   // records arrive, and the others have passed that watermark
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("step", step).field("topic", topic).field("partition", partition).field("watermark_ms", watermark_ms);
+    v.field("since_ms", since_ms).field("lag", lag).field("in_transaction", in_transaction);
+    v.field("gets_records", gets_records).field("others_ms", others_ms).field("due_ms", due_ms);
+    v.field("overdue", overdue);
+  }
+};
+
 struct JobProgressView {
   JobStretch silent;           // records arrive, and no row is written
   int64_t silent_records = 0;  // since the last row
   bool empty_windows = false;  // a window has closed since the last row
 
-  JobStretch standing;         // records arrive, and the event time of the slowest input hardly moves
-  std::string standing_topic;  // that input
-  int64_t standing_at_ms = 0;  // its event time
+  JobStretch standing;         // records arrive, and no partition of the held step moves its event time much
+  std::string standing_topic;  // that of the hold
+  int64_t standing_at_ms = 0;  // the highest watermark of these partitions
   int64_t last_stand_ms = 0;   // the span of the stretch before this one
+
+  std::optional<JobHold> hold;  // of the step that is most overdue, or else due first
+
+  JobStretch late_versions;  // a temporal join gets versions of a time that it has passed
+  int64_t late_version_count = 0;
+  std::string late_versions_topic;
 
   JobStretch emptied;                         // a column that used to have values is NULL
   std::string emptied_column, emptied_topic;  // a nested column has no name
@@ -69,7 +98,9 @@ struct JobProgressView {
     v.field("emptied_topic", emptied_topic).field("load", load);
     v.field("checkpoint_stalled_since_ms", checkpoint_stalled_since_ms).field("keeps_late", keeps_late);
     v.field("restarts_ms", restarts_ms).field("sink_outages_ms", sink_outages_ms);
-    v.field("restart_reason", restart_reason).field("failed_sink", failed_sink);
+    v.field("restart_reason", restart_reason).field("failed_sink", failed_sink).field("hold", hold);
+    v.field("late_versions", late_versions).field("late_version_count", late_version_count);
+    v.field("late_versions_topic", late_versions_topic);
   }
 };
 

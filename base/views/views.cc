@@ -46,22 +46,4 @@ std::string_view event_kind_name(EventKind kind) {
   return "other";
 }
 
-const JobInputView* slowest_partition(const JobView& job) {
-  // An input without an event time has no watermark in any partition.
-  const auto has_event_time = [&](const std::string& topic) {
-    return std::ranges::any_of(job.inputs,
-                               [&](const JobInputView& in) { return in.topic == topic && in.watermark_ms; });
-  };
-  const JobInputView* slowest = nullptr;
-  std::string_view timeless;  // the partitions of a topic follow each other
-  for (const JobInputView& in : job.inputs) {
-    if (in.idle || in.topic == timeless || (slowest && in.watermark_ms >= slowest->watermark_ms)) continue;
-    if (in.watermark_ms || has_event_time(in.topic))
-      slowest = &in;
-    else
-      timeless = in.topic;
-  }
-  return slowest;
-}
-
 }  // namespace weir::service

@@ -691,9 +691,6 @@ struct JobView {
   }
 };
 
-/// The partition for which the job's watermark waits; null if all are idle.
-const JobInputView* slowest_partition(const JobView& job);
-
 struct JobsView {
   WallMillis time_ms = 0;
   std::vector<JobView> jobs;

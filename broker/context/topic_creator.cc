@@ -92,7 +92,7 @@ Status TopicCreator::check_brokers(const std::string& topic) const {
 }
 
 void TopicCreator::ensure(const std::string& topic, std::function<void(ErrorCode)> done,
-                          const replication::ConfigMap& configs) {
+                          const replication::ConfigMap& configs, int32_t partitions_min) {
   if (has_leaders(node_->image(), topic)) return done(ErrorCode::none);
   if (const Status enough = check_brokers(topic); !enough) {
     if (const auto it = next_warning_.find(topic); it == next_warning_.end() || runtime_.now() >= it->second) {
@@ -102,6 +102,8 @@ void TopicCreator::ensure(const std::string& topic, std::function<void(ErrorCode
     return done(enough.code());
   }
   wire::CreateTopicsRequest::CreatableTopic described = describe(topic, *node_);
+  if (partitions_min > std::max(described.num_partitions, node_->config.num_partitions))
+    described.num_partitions = partitions_min;
   for (const auto& [name, value] : configs) described.configs.push_back({name, value});
   ensure(std::move(described), [done = std::move(done)](const Status& status) { done(status.code()); });
 }

@@ -20,9 +20,9 @@ class TopicCreator {
 
   /// Calls `done(none)` when the topic exists in this node's image with a leader for every partition, otherwise `done`
   /// with the error. Internal topics (`__consumer_offsets`, `__weir_…`) get their own partition counts and configs;
-  /// others those in `configs`, if they are new.
-  void ensure(const std::string& topic, std::function<void(ErrorCode)> done,
-              const replication::ConfigMap& configs = {});
+  /// others those in `configs` and at least `partitions_min` partitions, if they are new.
+  void ensure(const std::string& topic, std::function<void(ErrorCode)> done, const replication::ConfigMap& configs = {},
+              int32_t partitions_min = 1);
   /// The same for a topic that the caller describes. An error has the controller's reason.
   void ensure(wire::CreateTopicsRequest::CreatableTopic topic, std::function<void(const Status&)> done);
 

@@ -58,8 +58,8 @@ BrokerId LocalNode::leader(const TopicPartition& tp) const {
   return found ? found->leader : kNoBroker;
 }
 
-void LocalNode::ensure_topic(const std::string& name, std::function<void(ErrorCode)> done) {
-  node_.topics.ensure(name, std::move(done));
+void LocalNode::ensure_topic(const std::string& name, std::function<void(ErrorCode)> done, int32_t partitions_min) {
+  node_.topics.ensure(name, std::move(done), {}, partitions_min);
 }
 
 void LocalNode::next_producer_id(std::function<void(Result<ProducerId>)> done) {

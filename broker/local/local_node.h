@@ -25,7 +25,7 @@ class LocalNode final : public service::Node, private replication::MetadataListe
   std::string cluster_id() const override { return node_.image().cluster_id; }
   BrokerId leader(const TopicPartition& tp) const override;
   Subscription on_metadata(std::function<void()> changed) override { return listeners_->add(std::move(changed)); }
-  void ensure_topic(const std::string& name, std::function<void(ErrorCode)> done) override;
+  void ensure_topic(const std::string& name, std::function<void(ErrorCode)> done, int32_t partitions_min = 1) override;
   void next_producer_id(std::function<void(Result<ProducerId>)> done) override;
   std::unique_ptr<service::Partitions> partitions(service::PartitionsOptions options = {}) override;
   std::unique_ptr<service::StateLog> state_log(std::string topic, service::StateLog::Follower& follower,

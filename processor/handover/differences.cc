@@ -69,6 +69,9 @@ void add_step_differences(const PlanNode& node, DifferenceList& list) {
   list.add(groups && groups->window.kind == WindowKind::session,
            "Flink forms sessions across partitions at once. A record that is late or exactly one gap behind may extend "
            "a session that Weir has closed, also one that is already written.");
+  list.add(node.as<TemporalJoinNode>(),
+           "Flink's join with versions gives no rows while these are quiet, unless their table has a "
+           "'scan.watermark.idle-timeout'.");
   list.add(node.as<WindowRankNode>() || node.as<FirstRowsNode>(),
            "Among rows that are equal under ORDER BY, Flink may choose others.");
   const bool changes = (groups && !closes_windows(node)) || node.as<LatestNode>();

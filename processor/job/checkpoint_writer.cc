@@ -10,8 +10,10 @@ Status CheckpointWriter::restore(ConstBytes bytes, PartSource& parts, const Comp
   const uint8_t version = in.u8();
   if (version < 1 || version > kCheckpointVersion) return unknown_checkpoint_version(version);
   if (version == kCheckpointVersion) stored_parts_.load(in);
-  if (writer) stored_parts_ = {};  // each job stores parts of its own
-  TRY_ASSIGN(run_.forks, Forks::of(stored_parts_));
+  if (!writer || run_.options.replacements > 0) {
+    TRY_ASSIGN(run_.forks, Forks::of(stored_parts_));
+  }
+  if (writer) stored_parts_ = {};  // each script stores parts of its own
   const Error bad(ErrorCode::malformed, "checkpoint", "its contents do not fit the job");
   if (!inputs_.load(in, version) || !outputs_.load(in, version, writer)) return bad;
   const std::string_view core = in.string();
@@ -53,6 +55,7 @@ void CheckpointWriter::take_snapshot() {
   StateWriter out;
   parts.list.journal = outputs_.journal().cut();
   run_.forks.add_to(parts.list);
+  note_replacements(parts.list, run_.options.replacements);
   inputs_.save(out);
   outputs_.save(out);
   out.string(as_string(core.bytes()));

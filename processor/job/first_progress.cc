@@ -34,7 +34,7 @@ Error no_commit(const std::string& group, const std::string& topic, PartitionId 
 }  // namespace
 
 Result<std::vector<PartitionProgress>> first_progress(const SourceOptions& source, const std::string& name,
-                                                      const TopicBounds& topic) {
+                                                      const TopicBounds& topic, bool holds_backlog) {
   std::vector<PartitionProgress> out(topic.partitions.size());
   for (size_t p = 0; p < out.size(); ++p) {
     const auto partition = static_cast<PartitionId>(p);
@@ -45,7 +45,7 @@ Result<std::vector<PartitionProgress>> first_progress(const SourceOptions& sourc
       out[p].next_offset = log.committed_offset;
     else if (source.needs_commit)
       return no_commit(source.group, name, partition, log);
-    if (source.holds_backlog) out[p].backlog_end = log.high_watermark;
+    if (holds_backlog) out[p].backlog_end = log.high_watermark;
     if (source.bounded == BoundedMode::latest) out[p].end_offset = topic.partitions[p].high_watermark;
     if (source.bounded != BoundedMode::specific_offsets) continue;
     auto it = source.bounded_offsets.find(partition);

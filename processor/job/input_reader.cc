@@ -1,9 +1,11 @@
 #include "processor/job/input_reader.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
+#include "base/util/gather.h"
 #include "base/util/memory_account.h"
 #include "base/util/time_marks.h"
 #include "base/util/topic_lineage.h"
@@ -24,7 +26,8 @@ constexpr size_t kFetchBytesMin = 16 << 10;
 constexpr size_t kUsualBatchBytesMax = 1 << 20;
 constexpr size_t kDelayedBytes = 128 << 10;  // per partition: they stay in memory until they are old enough
 constexpr Duration kTurnOverdue = std::chrono::milliseconds(500);
-constexpr Duration kReadTakesAtMost = std::chrono::seconds(10);
+constexpr int64_t kFetchesPerState = 16;                         // A step may have to keep the rows of a few fetches.
+constexpr Duration kFetchTakesAtMost = std::chrono::seconds(2);  // unless a transaction is open
 
 /// When a batch is old enough. A time in the future counts as that of the fetch, so that no clock can hold up a job.
 WallMillis due_ms(const wire::RecordBatchView& batch, WallMillis fetched_ms, int64_t delay_ms) {
@@ -267,7 +270,8 @@ void InputReader::fetch(size_t i, size_t p) {
 bool InputReader::needs_fetch(size_t i, size_t p) const {
   const Partition& in = topics_[i].parts[p];
   const PartitionProgress& at = progress(i, p);
-  if (in.fetching || in.lost || in.deleted || !in.held.empty() || at.status == PartitionStatus::ended) return false;
+  if (in.fetching || in.lost || in.deleted || in.is_ahead || !in.held.empty() || at.status == PartitionStatus::ended)
+    return false;
   return (at.end_offset < 0 || in.next_fetch < at.end_offset) && (!in.fork || in.next_fetch < *in.fork);
 }
 
@@ -318,8 +322,10 @@ void InputReader::begin_fetch(size_t i, size_t p, size_t bytes) {
 /// Workers wait for each other at the end of a round, so rounds are longer when there are several.
 size_t InputReader::round_bytes() const {
   const auto workers = static_cast<size_t>(run_.core->workers());
+  const int64_t state = run_.job->state_bytes_max > 0 ? run_.job->state_bytes_max : run_.options.core.state_bytes_max;
   const size_t best = workers == 1 ? kRoundBytes : kWorkerRoundBytes * workers;
-  return std::clamp(read_ahead_allowance() / 2, kFetchBytesMin, best);
+  return std::clamp(std::min(read_ahead_allowance() / 2, static_cast<size_t>(state / kFetchesPerState)), kFetchBytesMin,
+                    best);
 }
 
 /// Several workers need more at a time than one, unless it comes from many partitions.
@@ -349,6 +355,7 @@ void InputReader::on_fetched(size_t i, size_t p, Result<Source::Batches> result)
   if (!has_several(i)) topics_[i].missing = false;
   in.fetched_ms = run_.runtime.lasting_now();
   in.high_watermark = result->high_watermark;
+  in.log_end = 0;
   in.scanned_by = result->scanned_by;
   if (in.fork) end_at_fork(in, *result);
   const bool is_sound = hold(i, p, std::move(*result));
@@ -415,10 +422,8 @@ bool InputReader::hold(size_t i, size_t p, Source::Batches batches) {
   return true;
 }
 
-/// The core would reactivate an idle partition at once, at a point that a restart would not repeat.
-bool InputReader::must_wait(size_t i, size_t p) const {
-  return !run_.core_is_free() || progress(i, p).status == PartitionStatus::idle;
-}
+/// The core would reactivate a resting partition at once, at a point that a restart would not repeat.
+bool InputReader::must_wait(size_t i, size_t p) const { return !run_.core_is_free() || progress(i, p).rests(); }
 
 /// Lets the core have what was fetched: at once, or when it is as old as 'scan.delay' demands.
 void InputReader::offer(size_t i, size_t p) {
@@ -431,12 +436,13 @@ void InputReader::offer(size_t i, size_t p) {
     if (!delay_timer_.armed() || at < delay_timer_.due()) run_.runtime.arm(delay_timer_, at);
   } else if (!must_wait(i, p)) {
     take_soon(i, p);
-  } else if (progress(i, p).status == PartitionStatus::idle && !in.held.empty()) {
+  } else if (progress(i, p).rests() && !in.held.empty()) {
     run_.request({RunContext::Change::Kind::active, i, p});
   }
 }
 
 void InputReader::release_held() {
+  follow_leads();
   for (size_t i = 0; i < topics_.size(); ++i)
     for (size_t p = 0; p < topics_[i].parts.size(); ++p)
       if (!topics_[i].parts[p].held.empty()) take_soon(i, p);
@@ -459,6 +465,10 @@ InputReader::Round InputReader::take_round() {
   for (size_t bytes = 0; !arrivals_.empty() && bytes < round_bytes(); arrivals_.pop_front()) {
     const auto [i, p, at] = arrivals_.front();
     if (must_wait(i, p)) continue;  // release_held() comes back to it
+    if (leads_too_far(i, p)) {
+      leave_in_log(i, p);
+      continue;
+    }
     for (FetchedBatches& f : take_aged(i, p)) {
       bytes += f.size();
       round.fetched.push_back(std::move(f));
@@ -470,6 +480,52 @@ InputReader::Round InputReader::take_round() {
   // In another turn: other jobs may share this thread.
   if (!arrivals_.empty()) run_.runtime.post(run_.guard([this] { run_.on_records(); }));
   return round;
+}
+
+/// The watermark that the input's slowest partition with unread records will soon have.
+int64_t InputReader::next_watermark(size_t i) const {
+  int64_t least = INT64_MAX;
+  for (size_t p = 0; p < topics_[i].partitions; ++p) {
+    const Partition& in = topics_[i].parts[p];
+    const PartitionProgress& at = progress(i, p);
+    if (at.status != PartitionStatus::active || in.lost || at.next_offset >= in.high_watermark || !has_unread(i, p))
+      continue;
+    least = std::min(least, at.is_in_backlog() ? INT64_MIN : at.event_time_watermark + in.stride_ms);
+  }
+  return least;
+}
+
+/// A step keeps the rows of a partition until the slowest one has caught up, so the oldest records are read first.
+void InputReader::follow_leads() {
+  std::vector<int64_t> next(topics_.size());
+  for (size_t i = 0; i < topics_.size(); ++i) next[i] = next_watermark(i);
+  for (size_t i = 0; i < topics_.size(); ++i) {
+    topics_[i].lead_max = INT64_MAX;
+    for (const int peer : run_.core->times().peers(static_cast<int>(i)))
+      topics_[i].lead_max = std::min(topics_[i].lead_max, next[static_cast<size_t>(peer)]);
+    for (size_t p = 0; p < topics_[i].partitions; ++p) {
+      Partition& in = topics_[i].parts[p];
+      if (!in.is_ahead || leads_too_far(i, p)) continue;
+      in.is_ahead = false;
+      in.held.empty() ? fetch(i, p) : take_soon(i, p);
+    }
+  }
+}
+
+/// The last fetch of a partition does not wait, so live records never do.
+bool InputReader::leads_too_far(size_t i, size_t p) const {
+  const Partition& in = topics_[i].parts[p];
+  return in.next_fetch < in.high_watermark && progress(i, p).effective_watermark() > topics_[i].lead_max;
+}
+
+/// What was fetched is dropped if other partitions need its memory.
+void InputReader::leave_in_log(size_t i, size_t p) {
+  Partition& in = topics_[i].parts[p];
+  in.is_ahead = true;
+  if (!turns_.has_waiting() || in.held.empty() || table(i).outside || table(i).source.delay_ms > 0) return;
+  in.held.clear();
+  in.next_fetch = progress(i, p).next_offset;
+  count_held(i, p);
 }
 
 /// What the core may take of a partition. With 'scan.delay', a batch waits until its newest record is old enough, and
@@ -506,8 +562,13 @@ std::vector<FetchedBatches> InputReader::take_aged(size_t i, size_t p) {
 
 void InputReader::note_read(const Round& round) {
   for (const FetchedBatches& f : round.fetched) {
-    if (table(static_cast<size_t>(f.input)).has_files()) continue;  // their timestamps are watermarks
-    WallMillis& newest = topics_[static_cast<size_t>(f.input)].parts[static_cast<size_t>(f.partition)].read_timestamp;
+    const auto i = static_cast<size_t>(f.input), p = static_cast<size_t>(f.partition);
+    Partition& in = topics_[i].parts[p];
+    if (const int64_t now = progress(i, p).event_time_watermark; now > in.watermark)
+      in.stride_ms = in.watermark == INT64_MIN ? 0 : now - in.watermark;
+    in.watermark = progress(i, p).event_time_watermark;
+    if (table(i).has_files()) continue;  // their timestamps are watermarks
+    WallMillis& newest = in.read_timestamp;
     if (f.scanned || f.stored) {
       newest = std::max(newest, f.stored ? f.stored->newest_timestamp : scanned_range(f.bytes).newest);
       continue;
@@ -515,6 +576,7 @@ void InputReader::note_read(const Round& round) {
     wire::BatchIterator batches(f.bytes.bytes());
     while (auto batch = batches.next()) newest = std::max(newest, batch->max_timestamp());
   }
+  follow_leads();
 }
 
 void InputReader::look_at_topics(size_t i) {
@@ -536,17 +598,31 @@ void InputReader::look(size_t i) {
   }));
 }
 
+void InputReader::ask_for_bounds(size_t i, const std::function<void(Partition&, const PartitionBounds&)>& take,
+                                 const std::function<void(Status)>& done) {
+  describe_table(has_several(i) ? cluster_ : source_, table(i), false, run_.guard([=, this](Result<TopicBounds> topic) {
+    // A topic that is gone or replaced has no records of the partitions that the job knows.
+    if (!topic) return done(topic.code() == ErrorCode::unknown_topic_or_partition ? Status() : topic.error());
+    Topic& in = topics_[i];
+    if (has_several(i)) topic = in_own_order(i, *topic);
+    for (size_t p = 0; topic->id == in.id && p < std::min(topic->partitions.size(), in.partitions); ++p)
+      take(in.parts[p], topic->partitions[p]);
+    done({});
+  }));
+}
+
 void InputReader::follow_ends() {
-  for (size_t i = 0; i < topics_.size(); ++i) {
-    describe_table(has_several(i) ? cluster_ : source_, table(i), false,
-                   run_.guard([this, i](Result<TopicBounds> topic) {
-                     Topic& in = topics_[i];
-                     if (topic && has_several(i)) topic = in_own_order(i, *topic);
-                     if (!topic || topic->id != in.id) return;
-                     for (size_t p = 0; p < std::min(topic->partitions.size(), in.partitions); ++p)
-                       in.parts[p].high_watermark = topic->partitions[p].high_watermark;
-                   }));
-  }
+  const auto take = [](Partition& in, const PartitionBounds& log) { in.high_watermark = log.high_watermark; };
+  for (size_t i = 0; i < topics_.size(); ++i) ask_for_bounds(i, take, [](const Status&) {});
+}
+
+void InputReader::find_log_ends(const std::vector<size_t>& inputs, const std::function<void(bool)>& done) {
+  const auto take = [](Partition& in, const PartitionBounds& log) { in.log_end = log.high_watermark; };
+  const auto ask = [&](size_t k, const auto& answered) {
+    ask_for_bounds(inputs[k], take, [answered](const Status& found) { answered(Result<bool>(found.ok())); });
+  };
+  gather<bool>(inputs.size(), ask,
+               [done](const Result<std::vector<bool>>& found) { done(!std::ranges::contains(*found, false)); });
 }
 
 /// The input's topic has changed: looks up its current state.
@@ -586,18 +662,21 @@ bool InputReader::is_stale(size_t i, const TopicBounds& topic) const {
   return !is_recreated(i, topic.id) && topic.partitions.size() < topics_[i].partitions;
 }
 
-bool InputReader::is_silent(size_t i, size_t p) const {
+bool InputReader::is_silent(size_t i, size_t p, Duration wait) const {
   const Partition& in = topics_[i].parts[p];
-  if (in.deleted) return true;
-  // Records that are known to be there may take longer to arrive, from a busy leader for example.
-  const Duration grace = in.next_fetch < in.high_watermark ? kReadTakesAtMost : Duration{};
-  return in.fetching &&
-         run_.runtime.now() - in.waiting_since >= std::chrono::milliseconds(table(i).source.idle_timeout_ms) + grace;
+  return is_at_end(i, p) && run_.runtime.now() - in.waiting_since >= wait;
+}
+
+bool InputReader::has_unread(size_t i, size_t p) const {
+  const Partition& in = topics_[i].parts[p];
+  const PartitionProgress& at = progress(i, p);
+  if (in.deleted || at.status == PartitionStatus::ended || (in.fork && at.next_offset >= *in.fork)) return false;
+  return (at.next_offset < in.high_watermark && lag(i, p) > 0) || (in.held.empty() && at.next_offset < in.log_end);
 }
 
 bool InputReader::is_at_end(size_t i, size_t p) const {
   const Partition& in = topics_[i].parts[p];
-  return in.deleted || progress(i, p).status == PartitionStatus::ended || (in.fetching && lag(i, p) == 0);
+  return in.deleted || progress(i, p).status == PartitionStatus::ended || (in.fetching && !has_unread(i, p));
 }
 
 bool InputReader::has_read_again() const {
@@ -618,7 +697,8 @@ int64_t InputReader::lag() const {
 
 int64_t InputReader::lag(size_t i, size_t p) const {
   const Partition& in = topics_[i].parts[p];
-  if (in.due_ms > run_.runtime.lasting_now()) return 0;  // all records that are old enough have been read
+  // All records that are old enough have been read.
+  if (in.due_ms > 0 && in.due_ms > run_.runtime.lasting_now()) return 0;
   const PartitionProgress& at = progress(i, p);
   return std::max<int64_t>(0, (at.end_offset >= 0 ? at.end_offset : in.high_watermark) - at.next_offset);
 }
@@ -635,14 +715,16 @@ void InputReader::add_to(JobInfo& info) const {
       if (part.deleted) continue;
       // To those who look, a partition that windows do not wait for is idle.
       if (const std::chrono::milliseconds wait(table(i).source.max_wait_ms);
-          wait > Duration{} && at.status == PartitionStatus::active && is_at_end(i, p) &&
-          run_.runtime.now() - part.waiting_since >= wait)
+          at.rests() || (wait > Duration{} && at.status == PartitionStatus::active && is_silent(i, p, wait)))
         at.status = PartitionStatus::idle;
-      in.partitions.push_back({at, part.high_watermark, lag(i, p), part.read_timestamp, part.scanned_by});
-      if (!info.wait && table(i).watermark && in.event_time_watermark_ms == INT64_MIN && topic.partitions > 1 &&
-          at.status == PartitionStatus::active && at.event_time_watermark == INT64_MIN)
-        info.wait = JobWait::of(WaitKind::first_record,
-                                origin(i, p).topic + "/" + std::to_string(origin(i, p).partition));
+      const bool in_transaction = part.fetching && part.next_fetch < part.log_end &&
+                                  run_.runtime.now() - part.waiting_since >= kFetchTakesAtMost;
+      in.partitions.push_back(
+          {at, part.high_watermark, lag(i, p), part.read_timestamp, part.scanned_by, in_transaction});
+      if (!info.hold || info.hold->input != static_cast<int>(i) || std::cmp_not_equal(info.hold->partition, p))
+        continue;
+      info.holder = origin(i, p);
+      info.holder_figures = in.partitions.back();
     }
     if (topic.missing && table(i).source.topics == TopicChoice::pattern)
       info.wait = JobWait::of(WaitKind::topic_pattern, in.topic);

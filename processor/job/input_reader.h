@@ -49,13 +49,19 @@ class InputReader {
   void look(size_t input);
   /// Updates the lag without fetching.
   void follow_ends();
+  /// Finds out where the logs of these inputs really end, with the records of open transactions. `done` is told whether
+  /// that has succeeded.
+  void find_log_ends(const std::vector<size_t>& inputs, const std::function<void(bool)>& done);
 
   bool was_missing(size_t input) const { return topics_[input].was_missing; }
+  bool is_deleted(size_t input, size_t partition) const { return topics_[input].parts[partition].deleted; }
   bool is_recreated(size_t input, const Uuid& id) const;
   /// Whether the topic has fewer partitions than in the checkpoint, so that this node's metadata is out of date.
   bool is_stale(size_t input, const TopicBounds& topic) const;
-  /// Whether the partition has had no new records for its table's idle timeout.
-  bool is_silent(size_t input, size_t partition) const;
+  /// Whether the partition is at its end, and has had no new records for so long.
+  bool is_silent(size_t input, size_t partition, Duration wait) const;
+  /// Whether the partition is known to have records that the core will get, and has not got yet.
+  bool has_unread(size_t input, size_t partition) const;
   /// Whether the core has all records that the partition is known to have. Not while it cannot be read.
   bool is_at_end(size_t input, size_t partition) const;
   /// Whether everything that earlier hosts can have read was read.
@@ -72,8 +78,11 @@ class InputReader {
     uint32_t life = 0;  // changes with the log behind the partition, so that results of older fetches are dropped
     MonoTime waiting_since{};
     Offset next_fetch = 0, high_watermark = 0;
-    Offset replay_end = 0;         // earlier hosts cannot have read past this
-    std::optional<Offset> fork{};  // records from here on wait until the job has passed its next fork
+    Offset log_end = 0;                            // as find_log_ends() has seen it since the last fetch
+    bool is_ahead = false;                         // in event time, so it is not read until the others have caught up
+    int64_t watermark = INT64_MIN, stride_ms = 0;  // after its last round, and how far that round has moved it
+    Offset replay_end = 0;                         // earlier hosts cannot have read past this
+    std::optional<Offset> fork{};                  // records from here on wait until the job has passed its next fork
     WallMillis read_timestamp = -1;
     BrokerId scanned_by = kNoBroker;
     bool scan_refused = false;           // another node gave rows that make no sense
@@ -88,6 +97,7 @@ class InputReader {
     size_t partitions = 0;  // in the topic; the core may have more, which ended with an earlier topic of this name
     bool missing = false, was_missing = false, describing = false;
     std::vector<Partition> parts;
+    int64_t lead_max = INT64_MAX;  // A partition with a backlog waits while its watermark lies beyond this.
   };
   /// A partition with records that the core may take.
   struct Arrival {
@@ -113,6 +123,13 @@ class InputReader {
   void look_at_topics(size_t input);
   bool has_several(size_t input) const { return table(input).source.topics != TopicChoice::one; }
   PartitionOrigin origin(size_t input, size_t partition) const;
+  /// Calls `take` with each of the input's partitions and its present bounds, and then `done`.
+  void ask_for_bounds(size_t input, const std::function<void(Partition&, const PartitionBounds&)>& take,
+                      const std::function<void(Status)>& done);
+  int64_t next_watermark(size_t input) const;
+  void follow_leads();
+  bool leads_too_far(size_t input, size_t partition) const;
+  void leave_in_log(size_t input, size_t partition);
   void describe_again(size_t input);
   void find_what_is_left(size_t input, size_t partition);
   bool must_wait(size_t input, size_t partition) const;

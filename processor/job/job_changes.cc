@@ -10,22 +10,44 @@ namespace weir::processor {
 
 constexpr int64_t kClockWaitMsMax = 5000;  // the wall clock may jump, and a TTL may be longer than any timer
 constexpr Duration kCheckWaitsEvery = std::chrono::milliseconds(500);
+constexpr int64_t kCheckRestsMsMax = 500;
+constexpr Duration kWatchEndsEvery = std::chrono::seconds(1);
+constexpr int64_t kPausePerLook = 9;  // so the leaders are asked for their ends a tenth of the time at most
+constexpr Duration kLookPauseMax = std::chrono::milliseconds(100);
 constexpr Duration kFollowEvery = std::chrono::seconds(2);
 constexpr int64_t kCheckpointsPerExpiry = 4;  // a job reads for the time of so many between two barriers for its TTL
 
+bool JobChanges::has_event_time() const {
+  return std::ranges::any_of(run_.job->inputs, [](const InputPlan& in) { return in.table.watermark != nullptr; });
+}
+
+/// Versions rest at every pause, so the job must not spend its time at barriers for them.
+Duration JobChanges::wait_before(const JobCore::Rest& rest) const {
+  const Duration wait = std::chrono::milliseconds(rest.after_ms);
+  if (rest.status == PartitionStatus::idle) return wait;
+  return std::max({wait, kCheckWaitsEvery, kCheckpointsPerExpiry * checkpoints_.last_duration()});
+}
+
 void JobChanges::check_idle() {
-  int64_t next_ms = INT64_MAX;
+  if (!run_.running() || !has_event_time()) return;
+  int64_t next_ms = kCheckRestsMsMax;
   for (size_t i = 0; i < run_.job->inputs.size(); ++i) {
-    const int64_t timeout_ms = run_.job->inputs[i].table.source.idle_timeout_ms;
-    if (timeout_ms <= 0) continue;
-    next_ms = std::min(next_ms, std::clamp<int64_t>(timeout_ms / 4, 1, 1000));
+    const std::optional<JobCore::Rest> rest = run_.core->rest_of(static_cast<int>(i));
+    if (!rest) continue;
+    const Duration wait = wait_before(*rest);
+    next_ms = std::clamp<int64_t>(wait / 4 / std::chrono::milliseconds(1), 1, next_ms);
     const auto& partitions = run_.core->partitions(static_cast<int>(i));
+    std::vector<size_t> silent;
+    for (size_t p = 0; p < partitions.size(); ++p)
+      if (partitions[p].status == PartitionStatus::active && inputs_.is_silent(i, p, wait)) silent.push_back(p);
+    if (silent.empty()) continue;
     // The request is posted behind the records that have arrived while this thread waited for another system.
-    for (size_t p = 0; p < partitions.size() && run_.running(); ++p)
-      if (partitions[p].status == PartitionStatus::active && inputs_.is_silent(i, p))
-        run_.runtime.post(run_.guard([this, i, p] { request({Change::Kind::idle, i, p}); }));
+    run_.runtime.post(run_.guard([this, i, silent = std::move(silent)] {
+      for (const size_t p : silent) note({Change::Kind::idle, i, p});
+      apply();
+    }));
   }
-  if (next_ms != INT64_MAX && run_.running()) run_.runtime.arm_in(idle_timer_, std::chrono::milliseconds(next_ms));
+  run_.runtime.arm_in(idle_timer_, std::chrono::milliseconds(next_ms));
 }
 
 void JobChanges::check_waits() {
@@ -34,8 +56,69 @@ void JobChanges::check_waits() {
   for (const auto& [input, wait] : waits_) {
     if (run_.core_is_free() && WindowWait::is_stale(run_.core->watermark_ceiling(), look_at_windows(input)))
       request({Change::Kind::ceiling});
-    if (run_.core_is_free() && !overdue_partitions(input).empty()) request({Change::Kind::waited, input});
+    if (run_.core_is_free() && !overdue_partitions(input).empty()) look_at_ends();
   }
+}
+
+/// Time also has to pass where no rows are due, so that steps forget old ones. And the diagnosis has to know whether a
+/// transaction holds a step.
+void JobChanges::watch_ends() {
+  if (!run_.running() || !has_event_time()) return;
+  run_.runtime.arm_in(ends_timer_, kWatchEndsEvery);
+  const JobCore& core = *run_.core;
+  if (core.times().reached() != core.times().allowed() || std::ranges::any_of(core.holds(), &StepHold::is_overdue))
+    look_at_ends();
+}
+
+void JobChanges::confirm_due_rows() {
+  if (!run_.core_is_free() || looks_at_ends_ || confirm_timer_.armed() || !run_.core->unconfirmed_due()) return;
+  if (run_.runtime.now() < next_look_at_ends_) return run_.runtime.arm(confirm_timer_, next_look_at_ends_);
+  look_at_ends();
+}
+
+void JobChanges::look_at_ends() {
+  if (!run_.core_is_free() || looks_at_ends_ || confirmed_) return;
+  const JobCore& core = *run_.core;
+  std::vector<bool> is_asked(run_.job->inputs.size());
+  for (const StepHold& hold : core.holds())
+    if (hold.is_overdue()) is_asked[static_cast<size_t>(hold.input)] = true;
+  std::vector<size_t> asked;
+  for (size_t i = 0; i < is_asked.size(); ++i) {
+    const bool rests = std::ranges::any_of(core.partitions(static_cast<int>(i)), &PartitionProgress::rests);
+    if (is_asked[i] || rests || waits_.contains(i)) asked.push_back(i);
+  }
+  looks_at_ends_ = true;
+  inputs_.find_log_ends(asked, [this, asked, reached = core.times().reached(), began = run_.runtime.now()](bool found) {
+    looks_at_ends_ = false;
+    const MonoTime now = run_.runtime.now();
+    next_look_at_ends_ = now + (found ? std::min(kPausePerLook * (now - began), kLookPauseMax) : kWatchEndsEvery);
+    if (found) on_ends_found(asked, reached);
+  });
+}
+
+void JobChanges::on_ends_found(const std::vector<size_t>& inputs, StepTimes::ByNode reached) {
+  bool wakes = false;
+  for (const size_t i : inputs) {
+    const auto& partitions = run_.core->partitions(static_cast<int>(i));
+    for (size_t p = 0; p < partitions.size(); ++p) {
+      if (!partitions[p].rests() || !inputs_.has_unread(i, p)) continue;
+      note({Change::Kind::active, i, p});
+      wakes = true;
+    }
+    if (waits_.contains(i) && run_.core_is_free() && !overdue_partitions(i).empty()) note({Change::Kind::waited, i});
+  }
+  if (wakes)
+    confirmed_ = std::move(reached);
+  else
+    run_.core->confirm_times(reached);
+  run_.on_confirmed();
+}
+
+/// A restored job repeats the original's rows by the original's rule, and starts anew at its fork.
+void JobChanges::follow_level(WeirVersion level) {
+  run_.options.core.level = level;
+  if (run_.state() == JobState::starting || !run_.forks.ahead.empty()) return;
+  if (level >= kLevel0_7 && !run_.core->has_own_times()) note({Change::Kind::own_times});
 }
 
 WindowWait::Look JobChanges::look_at_windows(size_t input) const {
@@ -137,10 +220,14 @@ void JobChanges::watch_expiry() {
   run_.runtime.arm_in(expiry_timer_, std::chrono::milliseconds(std::min(due - now, kClockWaitMsMax)));
 }
 
-void JobChanges::request(Change change) {
+void JobChanges::note(Change change) {
   for (const Change& c : changes_)
     if (c.kind == change.kind && c.input == change.input && c.partition == change.partition) return;
   changes_.push_back(std::move(change));
+}
+
+void JobChanges::request(Change change) {
+  note(std::move(change));
   apply();
 }
 
@@ -156,6 +243,7 @@ void JobChanges::apply() {
   }
   any |= end_replay();
   for (const Change& c : std::exchange(changes_, {})) any |= apply(c);
+  if (const auto times = std::exchange(confirmed_, {})) run_.core->confirm_times(*times);
   if (!any) return;
   run_.at_barrier = true;
   checkpoints_.take_snapshot();
@@ -201,6 +289,14 @@ bool JobChanges::end_replay() {
   return true;
 }
 
+/// The partition may have received records since the change was requested.
+PartitionStatus JobChanges::status_in_silence(const Change& c) const {
+  if (inputs_.is_deleted(c.input, c.partition)) return PartitionStatus::idle;
+  const std::optional<JobCore::Rest> rest = run_.core->rest_of(static_cast<int>(c.input));
+  if (rest && inputs_.is_silent(c.input, c.partition, std::chrono::milliseconds(rest->after_ms))) return rest->status;
+  return run_.core->partitions(static_cast<int>(c.input))[c.partition].status;
+}
+
 /// False if the change no longer applies.
 bool JobChanges::apply(const Change& c) {
   using enum Change::Kind;
@@ -218,6 +314,8 @@ bool JobChanges::apply(const Change& c) {
     core.set_watermark_ceiling(WindowWait::ceiling_at(core.event_time_at(run_.runtime.lasting_now())));
   } else if (c.kind == backlog) {
     core.end_backlogs();
+  } else if (c.kind == own_times) {
+    core.use_own_times();
   } else if (c.kind == waited) {
     const auto overdue = overdue_partitions(c.input);  // records may have come meanwhile
     for (const auto& [p, watermark] : overdue) core.raise_watermark(static_cast<int>(c.input), p, watermark);
@@ -225,11 +323,13 @@ bool JobChanges::apply(const Change& c) {
   } else {
     PartitionProgress at = core.partitions(static_cast<int>(c.input))[c.partition];
     if (at.status == PartitionStatus::ended) return false;
-    if (c.kind == idle && !inputs_.is_silent(c.input, c.partition)) return false;  // it has received records meanwhile
-    if (c.kind == lost)
-      inputs_.skip(c), at.next_offset = c.next_offset;
-    else
-      at.status = c.kind == idle ? PartitionStatus::idle : PartitionStatus::active;
+    if (c.kind == lost) {
+      inputs_.skip(c);
+      at.next_offset = c.next_offset;
+    } else if (const PartitionStatus status = c.kind == idle ? status_in_silence(c) : PartitionStatus::active;
+               std::exchange(at.status, status) == status) {
+      return false;
+    }
     core.set_partition(static_cast<int>(c.input), static_cast<PartitionId>(c.partition), at);
   }
   return true;

@@ -6,13 +6,16 @@
 
 namespace weir::processor {
 
-/// Decides when changes that depend on time reach a job's core: a partition becomes idle or active again, an input
+/// Decides when changes that depend on time reach a job's core: a partition rests or wakes, an input
 /// grows, is recreated or has lost records, windows have waited long enough, a backlog outgrows the memory, windows
 /// over processing time end, keys expire, unused notes of the journal are dropped.
 ///
 /// They are applied at a barrier: no records enter the core, and no row that depends on the change is written, until a
 /// checkpoint with the change is durable. After a restart they wait until every row that an earlier host wrote has been
 /// produced again.
+///
+/// Time passes a partition without its records only after a look at the true end of its log, which open transactions do
+/// not hide. All partitions in which that look finds unread records wake in one barrier.
 ///
 /// If the job's clock is far ahead of the node's, it goes back in two steps. Barriers move it on until all its windows
 /// have ended. Then no row depends on it, and it is set back before the next records.
@@ -30,6 +33,7 @@ class JobChanges {
   void watch_inputs() {
     check_idle();
     check_waits();
+    watch_ends();
     look_for_partitions();
   }
   /// Brings the job's clock to the present for the records that follow, but not to a moment at which windows end: that
@@ -37,6 +41,10 @@ class JobChanges {
   void follow_clock();
   /// Ends windows over processing time when their time has come or no record can follow, and lets keys expire.
   void watch_clock();
+  /// Looks at the ends of the logs if rows wait for that.
+  void confirm_due_rows();
+  /// The cluster is at this level now.
+  void follow_level(WeirVersion level);
   void request(Change change);
   /// Begins a barrier with the requested changes, if that is possible.
   void apply();
@@ -45,11 +53,18 @@ class JobChanges {
   void add_to(JobInfo& info) const;
 
  private:
+  bool has_event_time() const;
   void check_idle();
   void check_waits();
   WindowWait::Look look_at_windows(size_t input) const;
   /// The partitions that windows no longer wait for, each with its new watermark.
   std::vector<std::pair<PartitionId, int64_t>> overdue_partitions(size_t input);
+  /// How long a partition has to be silent before it rests.
+  Duration wait_before(const JobCore::Rest& rest) const;
+  void watch_ends();
+  void look_at_ends();
+  void on_ends_found(const std::vector<size_t>& inputs, StepTimes::ByNode reached);
+  void note(Change change);
   void look_for_partitions();
   void watch_expiry();
   int64_t follow_state_time();
@@ -58,6 +73,7 @@ class JobChanges {
   bool cannot_replay();
   void approach_fork();
   bool end_replay();
+  PartitionStatus status_in_silence(const Change& change) const;
   bool apply(const Change& change);
 
   RunContext& run_;
@@ -71,12 +87,16 @@ class JobChanges {
   bool at_fork_ = false;                // the barrier is that of a fork
   std::vector<MonoTime> next_looks_;    // by input
   std::map<size_t, WindowWait> waits_;  // by input
+  bool looks_at_ends_ = false;
+  MonoTime next_look_at_ends_;
+  std::optional<StepTimes::ByNode> confirmed_;  // These times hold once the requested partitions have woken.
   MonoTime began_;
   int64_t began_ms_ = 0;    // the time by which keys age, at that moment
   int64_t expired_ms_ = 0;  // when keys last expired, by that time
   io::Timer idle_timer_{[this] { check_idle(); }}, look_timer_{[this] { look_for_partitions(); }};
   io::Timer clock_timer_{[this] { watch_clock(); }}, expiry_timer_{[this] { watch_expiry(); }};
-  io::Timer wait_timer_{[this] { check_waits(); }};
+  io::Timer wait_timer_{[this] { check_waits(); }}, ends_timer_{[this] { watch_ends(); }};
+  io::Timer confirm_timer_{[this] { confirm_due_rows(); }};
 };
 
 }  // namespace weir::processor

@@ -1,6 +1,7 @@
 #include "processor/job/job_core.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/util/check.h"
 #include "base/util/codec.h"
@@ -8,12 +9,14 @@
 #include "base/wire/record_batch.h"
 #include "processor/faults.h"
 #include "processor/job/intake.h"
+#include "processor/job/state_match.h"
 #include "processor/ops/group_table.h"
 #include "processor/ops/journal.h"
 #include "processor/ops/operator_graph.h"
 #include "processor/ops/state_ttl.h"
 #include "processor/plan/event_time.h"
 #include "processor/plan/journaled_steps.h"
+#include "processor/plan/time_sources.h"
 #include "processor/source.h"
 #include "processor/sql/dialect.h"
 #include "processor/sql/settings.h"
@@ -33,7 +36,11 @@ uint64_t plan_hash(const std::string& script) { return GroupTable::hash_of(scrip
 size_t FetchedBatches::size() const { return stored ? stored->size() : bytes.size(); }
 
 JobCore::JobCore(std::shared_ptr<const CompiledJob> job, JobCoreOptions options)
-    : job_(std::move(job)), options_(options), partitions_(job_->inputs.size()), side_(*job_) {
+    : job_(std::move(job)),
+      options_(options),
+      partitions_(job_->inputs.size()),
+      times_(*job_, partitions_, options.confirms_times),
+      side_(*job_) {
   if (job_->state_bytes_max > 0) options_.state_bytes_max = job_->state_bytes_max;
   if (auto set = job_->settings.find(kWorkersSetting); set != job_->settings.end())
     options_.workers = std::stoi(set->second);
@@ -45,10 +52,13 @@ JobCore::JobCore(std::shared_ptr<const CompiledJob> job, JobCoreOptions options)
                                            options_.around, journal_.get());
   ttl_ = std::make_unique<StateTtl>(job_->state_ttl_ms);
   graph_->age_by(*ttl_);
+  if (options_.only_final_rows) graph_->hold_changes();
+  if (options_.level >= kLevel0_7) use_own_times();
   // With records to leave out, each has to be seen here.
   const bool may_scan = !options_.ignore_errors && options_.skip.empty();
   for (size_t i = 0; i < job_->inputs.size(); ++i)
-    scans_.push_back(may_scan ? processor::scan_plan(*job_, i) : std::nullopt);
+    scans_.push_back(may_scan && !times_.is_only_versions(static_cast<int>(i)) ? processor::scan_plan(*job_, i)
+                                                                               : std::nullopt);
   intake_ = std::make_unique<Intake>(*job_, options_, *graph_, partitions_, side_, scans_);
   if (journal_ && has_journal(*job_)) intake_->rows().note_failures(journal_->failures(), options_.ignore_errors);
 }
@@ -86,6 +96,55 @@ Status JobCore::advance() {
   for (size_t i = 0; i < partitions_.size(); ++i) TRY(advance(static_cast<int>(i)));
   clock_moved_ = has_clock();
   return follow_clock();
+}
+
+void JobCore::use_own_times() {
+  has_own_times_ = true;
+  graph_->set_pairing_at_once(true);
+}
+
+std::optional<int64_t> JobCore::unconfirmed_due() const {
+  if (std::ranges::none_of(partitions_ | std::views::join, &PartitionProgress::rests)) return std::nullopt;
+  const StepTimes::ByNode reached = times_.reached(), allowed = times_.allowed();
+  std::optional<int64_t> first;
+  for (size_t n = 0; n < reached.size(); ++n) {
+    if (!times_.step(n).is_timed || reached[n] <= allowed[n]) continue;
+    if (const int64_t due = graph_->due(n); due > allowed[n] && due <= reached[n])
+      first = std::min(first.value_or(due), due);
+  }
+  return first;
+}
+
+std::vector<StepHold> JobCore::holds() const {
+  std::vector<StepHold> out;
+  for (size_t n = 0; n < job_->nodes.size(); ++n)
+    if (const auto hold = times_.hold(n, graph_->due(n)); hold && !graph_->pairs_at_once(n)) out.push_back(*hold);
+  return out;
+}
+
+std::optional<JobCore::Rest> JobCore::rest_of(int input) const {
+  const Table& table = job_->inputs[static_cast<size_t>(input)].table;
+  if (table.source.idle_timeout_ms > 0) return Rest{PartitionStatus::idle, table.source.idle_timeout_ms};
+  // Each rest costs a checkpoint, so versions rest only while rows wait for them.
+  for (size_t n = 0; has_own_times_ && n < job_->nodes.size(); ++n)
+    if (times_.step(n).takes(input, Say::as_versions) && graph_->due(n) != kEndOfInput)
+      return Rest{PartitionStatus::quiet, constant_watermark_delay(table).value_or(0)};
+  return std::nullopt;
+}
+
+bool JobCore::holds_backlog(int input) const {
+  return job_->inputs[static_cast<size_t>(input)].table.source.holds_backlog ||
+         (has_own_times_ && times_.is_only_versions(input));
+}
+
+Status JobCore::pair_at_once() {
+  if (!graph_->busy()) TRY(graph_->pair_at_once(context_));
+  return state_status();
+}
+
+Status JobCore::give_final_rows() {
+  TRY(graph_->give_held_changes(context_));
+  return state_status();
 }
 
 Status JobCore::follow_clock() {
@@ -222,9 +281,9 @@ int64_t JobCore::event_time_watermark(int input) const {
   for (const PartitionProgress& p : partitions) {
     ended = ended && p.status == PartitionStatus::ended;
     const int64_t own = p.effective_watermark();
-    if (p.status == PartitionStatus::active) {
+    if (p.status == PartitionStatus::active || p.status == PartitionStatus::quiet) {
       active = true;
-      low = faults().watermark_of_fastest && low != kEndOfInput ? std::max(low, own) : std::min(low, own);
+      low = std::min(low, own);
     } else {
       idle_high = std::max(idle_high, own);
     }
@@ -236,20 +295,17 @@ int64_t JobCore::event_time_watermark(int input) const {
 
 WindowWait::Look JobCore::look_at_windows(int input) const {
   WindowWait::Look out;
-  for (const PartitionProgress& p : partitions(input)) {
-    out.highest = std::max(out.highest, p.event_time_watermark);
-    out.newest = std::max(out.newest, p.offered_watermark);
-  }
-  std::vector<bool> reads_input(job_->nodes.size());
+  for (const PartitionProgress& p : partitions(input)) out.newest = std::max(out.newest, p.offered_watermark);
+  for (const int peer : times_.peers(input))
+    for (const PartitionProgress& p : partitions(peer)) out.highest = std::max(out.highest, p.event_time_watermark);
+  const std::optional<int64_t> delay_ms = constant_watermark_delay(job_->inputs[static_cast<size_t>(input)].table);
   for (size_t n = 0; n < job_->nodes.size(); ++n) {
-    const PlanNode& node = job_->nodes[n];
-    const auto* scan = node.as<ScanNode>();
-    reads_input[n] = scan ? scan->input == input : std::ranges::any_of(node.inputs, [&](int from) -> bool {
-      return reads_input[static_cast<size_t>(from)];
-    });
-    if (!reads_input[n] || graph_->lives_by_clock(static_cast<int>(n)) || graph_->due(n) >= out.due) continue;
+    const StepSources& step = times_.step(n);
+    if (!step.inputs.contains(input) || step.by_clock || graph_->due(n) >= out.due) continue;
     out.due = graph_->due(n);
     out.late_window_ms = graph_->step(n).late_window_ms();
+    if (out.newest != kNoWatermark && delay_ms)
+      out.last_due = out.newest + *delay_ms + longest_window_ms(job_->nodes[n]) - 1;
   }
   return out;
 }
@@ -309,14 +365,22 @@ Status JobCore::state_status() const {
                    "or keep groups on disk with 'state.backend.type' = 'rocksdb'");
 }
 
+StepTimes::ByNode JobCore::allowed_times(int input) const {
+  StepTimes::ByNode times = times_.allowed();
+  if (has_own_times_) return times;
+  int64_t shared = kEndOfInput;
+  for (const int i : graph_->inputs_with(input)) shared = std::min(shared, event_time_watermark(i));
+  for (int64_t& time : times) time = std::min(time, shared);
+  return times;
+}
+
 Status JobCore::advance(int input) {
   if (graph_->busy()) return waiting_inputs_.push_back(input), Status();
   TRY(state_status());
   TRY(graph_->flush(input, context_));
-  int64_t w = kEndOfInput;
-  for (int i : graph_->inputs_with(input)) w = std::min(w, event_time_watermark(i));
-  if (w == kNoWatermark) return state_status();
-  TRY(graph_->watermark(input, w, context_));
+  if (options_.only_final_rows)
+    graph_->note_ended_inputs([this](int i) { return event_time_watermark(i) == kEndOfInput; });
+  TRY(graph_->watermark(input, allowed_times(input), context_));
   // Windows may have given rows to a GROUP BY without one.
   if (!graph_->busy()) TRY(graph_->flush(input, context_));
   return state_status();
@@ -330,7 +394,8 @@ Status JobCore::end_partition(int input, PartitionId partition) {
 Status JobCore::set_idle(int input, PartitionId partition, bool idle) {
   PartitionProgress& p = partitions_[static_cast<size_t>(input)][static_cast<size_t>(partition)];
   if (p.status == PartitionStatus::ended) return {};
-  p.status = idle ? PartitionStatus::idle : PartitionStatus::active;
+  const std::optional<Rest> rest = rest_of(input);
+  p.status = !idle ? PartitionStatus::active : rest ? rest->status : PartitionStatus::idle;
   return advance(input);
 }
 
@@ -367,7 +432,7 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
   CHECK(ready_.rows.empty() && !graph_->busy(), "rows not taken would be lost");
   graph_->write_back();
   StateWriter out(parts);
-  out.u8(static_cast<uint8_t>(StateVersion::current));
+  out.u8(static_cast<uint8_t>(has_own_times_ ? StateVersion::current : StateVersion::shared_time));
   out.u64(plan_hash(job_->sql));
   out.i64(intake_->rows().rows_in);
   out.i64(intake_->rows().rows_skipped);
@@ -380,7 +445,7 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
       out.i64(p.event_time_watermark);
       out.u8(static_cast<uint8_t>(p.status));
       if (job_->inputs[i].table.source.max_wait_ms > 0) out.i64(p.offered_watermark);
-      if (job_->inputs[i].table.source.holds_backlog) out.i64(p.backlog_end);
+      if (has_own_times_ || job_->inputs[i].table.source.holds_backlog) out.i64(p.backlog_end);
       if (!job_->inputs[i].table.continues_lines()) continue;
       out.i64(p.continued.since_ms);
       out.i64(p.continued.unindented);
@@ -390,6 +455,7 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
   }
   if (journal_ && has_journal(*job_)) journal_->save(out);
   graph_->checkpoint(out);
+  if (has_own_times_) graph_->save_gaps(out);
   ttl_->save(out);
   if (options_.journaled && job_->dialect >= Dialect::v0_3) {  // no older release reads it
     if (!ttl_->is_used()) out.count(0);
@@ -404,6 +470,8 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
   const auto version = static_cast<StateVersion>(in.u8());
   if (version < StateVersion::first || version > StateVersion::current)
     return unknown_checkpoint_version(static_cast<int>(version));
+  has_own_times_ = version == StateVersion::current;
+  graph_->set_pairing_at_once(has_own_times_);
   if (in.u64() != plan_hash(writer ? writer->sql : job_->sql))
     return Error(ErrorCode::invalid_argument, "checkpoint", "it belongs to another script");
   Error bad(ErrorCode::malformed, "checkpoint", "its contents do not fit the job");
@@ -422,11 +490,11 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
       progress.end_offset = in.i64();
       progress.event_time_watermark = in.i64();
       uint8_t status = in.u8();
-      if (status > 2) return bad;
+      if (status > static_cast<uint8_t>(PartitionStatus::quiet)) return bad;
       progress.status = static_cast<PartitionStatus>(status);
       progress.offered_watermark = has_wait ? in.i64() : progress.event_time_watermark;
-      const Offset backlog_end = written.holds_backlog ? in.i64() : 0;
-      if (job_->inputs[i].table.source.holds_backlog) progress.backlog_end = backlog_end;
+      const Offset backlog_end = has_own_times_ || written.holds_backlog ? in.i64() : 0;
+      if (holds_backlog(static_cast<int>(i))) progress.backlog_end = backlog_end;
       if ((writer ? *writer : *job_).inputs[i].table.continues_lines()) progress.continued = {in.i64(), in.i64()};
       if ((writer ? *writer : *job_).inputs[i].table.joins_lines()) progress.first_line = in.string();
       partitions.push_back(progress);
@@ -435,10 +503,20 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
   }
   if (!writer && journal_ && has_journal(*job_)) journal_->load(in);
   if (writer && options_.journaled && has_journal(*writer)) Journal(writer->nodes.size()).load(in);
-  if (!(version == StateVersion::first ? graph_->restore_first_version(in) : graph_->restore(in, writer))) return bad;
+  const ScriptChanges changes = writer ? changes_between(*writer, *job_) : ScriptChanges();
+  if (version == StateVersion::first && !changes.regrouped.empty()) return bad;
+  if (!(version == StateVersion::first ? graph_->restore_first_version(in)
+                                       : graph_->restore(in, writer, changes.regrouped)))
+    return bad;
+  graph_->load_gaps(has_own_times_ ? &in : nullptr, changes.regrouped);
   ttl_->load(in);
-  intake_->rows().trail.load(in, partitions_, writer && has_setting(*job_, kAcceptChanges, "true"));
+  intake_->rows().trail.load(in, partitions_,
+                             writer && (has_setting(*job_, kAcceptChanges, "true") || !changes.all.empty()));
   if (!in.ok() || !in.at_end()) return bad;
+  if (writer && options_.level >= kLevel0_7) use_own_times();  // it repeats no rows
+  if (!has_own_times_ && graph_->has_gaps())
+    return Error(ErrorCode::invalid_argument, "job",
+                 std::string("a new aggregate needs weir.version 7: ") + kLevelAdvice);
   refused_before_ = graph_->stats().refused_rows;
   graph_->set_replaying(replays_ = options_.journaled && !writer);
   return {};
@@ -470,9 +548,12 @@ JobStats JobCore::stats() const {
 std::vector<StepStats> JobCore::step_stats() const {
   std::vector<StepStats> out;
   out.reserve(job_->nodes.size());
+  const StepTimes::ByNode times = times_.allowed();
   for (size_t n = 0; n < job_->nodes.size(); ++n) {
     const OperatorStats s = graph_->stats(n);
-    out.push_back({s.late_rows, s.groups, s.state_bytes, graph_->due(n)});
+    const StepSources& step = times_.step(n);
+    out.push_back({s.late_rows, s.groups, s.state_bytes, graph_->pairs_at_once(n) ? kEndOfInput : graph_->due(n),
+                   step.by_clock ? clock() : times[n], step.feeds_timed, s.late_versions});
   }
   return out;
 }

@@ -10,12 +10,12 @@
 #include "base/util/result.h"
 #include "base/util/types.h"
 #include "base/util/version_levels.h"
-#include "processor/job/continued_lines.h"
 #include "processor/job/misfits.h"
 #include "processor/job/null_columns.h"
 #include "processor/job/record_counts.h"
 #include "processor/job/record_range.h"
 #include "processor/job/side_records.h"
+#include "processor/job/step_times.h"
 #include "processor/job/window_wait.h"
 #include "processor/ops/sink_rows.h"
 #include "processor/ops/surroundings.h"
@@ -47,36 +47,6 @@ struct LateRow {
   Offset offset = 0;
 };
 
-enum class PartitionStatus : uint8_t { active = 0, idle = 1, ended = 2 };
-
-struct PartitionProgress {
-  Offset next_offset = 0;
-  Offset end_offset = -1;  // where reading ends; -1: never
-  int64_t event_time_watermark = INT64_MIN;
-  PartitionStatus status = PartitionStatus::active;
-  Offset latest_first = kNoOffset, latest_last = kNoOffset;  // around the record that set the watermark; not
-                                                             // checkpointed
-  OriginPtr origin{};                                        // checkpointed by the InputReader
-  /// How many records of this run were late or unreadable, and the last record that was read together with one of them.
-  /// Not checkpointed.
-  int64_t left_out = 0;
-  Offset left_out_at = kNoOffset;
-  /// With 'scan.watermark.max-wait', a record only offers a watermark, and the next one that offers any confirms it. So
-  /// one wrong time makes no other record late.
-  int64_t offered_watermark = INT64_MIN;
-  /// With 'scan.watermark.hold-backlog', the partition ended here when the job began. Its watermark takes effect only
-  /// from this offset on, so no earlier record is late.
-  Offset backlog_end = 0;
-  Offset first_backlog_end = 0;  // from before end_backlogs() has lowered that; not checkpointed
-  ContinuedLines continued{};    // since its last row
-  std::string first_line{};      // of an entry whose second line has not been read; see LineSplitter
-
-  /// The records before this offset existed when the job began.
-  Offset old_records_end() const { return backlog_end > first_backlog_end ? backlog_end : first_backlog_end; }
-  bool is_in_backlog() const { return next_offset < backlog_end; }
-  int64_t effective_watermark() const { return is_in_backlog() ? INT64_MIN : event_time_watermark; }
-};
-
 struct JobStats {
   int64_t rows_in = 0, rows_skipped = 0, rows_late = 0, rows_refused = 0, rows_out = 0;
   int64_t groups = 0, state_bytes = 0;
@@ -92,7 +62,10 @@ struct JobStats {
 /// Of one node of the plan.
 struct StepStats {
   int64_t rows_late = 0, groups = 0, state_bytes = 0;
-  int64_t due = INT64_MAX;  // the watermark, or time of the clock, at which it next gives rows
+  int64_t due = INT64_MAX;    // the watermark, or time of the clock, at which it next gives rows
+  int64_t time = INT64_MIN;   // its present watermark, or the time of the clock
+  bool feeds_timed = false;   // its rows wait again in a later step
+  int64_t late_versions = 0;  // see OperatorStats
 };
 
 /// Whole record batches of one partition, in the order of the log, or the rows that its leader has read from them.
@@ -118,14 +91,17 @@ struct JobCoreOptions {
   std::shared_ptr<DiskState> disk;  // takes state beyond the memory of operators that can use it; may be null
   Surroundings around{};
   bool journaled = false;            // the caller stores the entries of journal()
-  WeirVersion level = kNewestLevel;  // of the cluster: nodes of older releases do not keep a journal
+  WeirVersion level = kNewestLevel;  // of the cluster: a node of an older release may continue the job
+  bool confirms_times = false;       // the caller looks at resting partitions, and calls confirm_times()
+  bool only_final_rows = false;      // rows that change may wait for give_final_rows(); no checkpoint is taken
 };
 
 /// A job without a clock, and without I/O but for its state on disk: batches in, rows out. The same records of
 /// each partition in the same order give the same rows with the same sequences, no matter how partitions interleave,
 /// how records are batched, how many workers there are, and when checkpoints are restored. set_idle(),
-/// set_partition(), raise_watermark() and expire_state() depend on time: after a restart the caller must repeat them at
-/// the same point. Stamps and lookups read their Surroundings, and repeat themselves only with a journal (format.md).
+/// set_partition(), raise_watermark(), use_own_times() and expire_state() depend on time: after a restart the caller
+/// must repeat them at the same point. Stamps and lookups read their Surroundings, and repeat themselves only with a
+/// journal (format.md).
 ///
 /// When an operator has no memory for a row, the call fails with limit_reached, and no row that could be wrong is
 /// given.
@@ -149,6 +125,29 @@ class JobCore {
   void set_partition(int input, PartitionId partition, const PartitionProgress& progress);
   /// Fires the windows that the current state of the partitions and the clock allow. Errors: as add_batches().
   Status advance();
+  /// Whether each step has its own event time. Before level 7, all connected steps share one, and so does a job that is
+  /// restored from a checkpoint of that time until use_own_times(). That fires no windows: advance() does.
+  bool has_own_times() const { return has_own_times_; }
+  void use_own_times();
+  const StepTimes& times() const { return times_; }
+  /// See StepTimes::confirm(). Fires no windows: advance() does.
+  void confirm_times(const StepTimes::ByNode& times) { times_.confirm(times); }
+  /// The earliest time at which a step has rows that only lack a confirmation; none if there are no such rows.
+  std::optional<int64_t> unconfirmed_due() const;
+  /// For each step with rows that wait, the partition that they wait for.
+  std::vector<StepHold> holds() const;
+  /// What becomes of a partition of the input that has been at its end for so long. None: it keeps its say.
+  struct Rest {
+    PartitionStatus status;
+    int64_t after_ms;
+  };
+  std::optional<Rest> rest_of(int input) const;
+  /// Whether the records that the input has at the start may lie in any order; see PartitionProgress::backlog_end.
+  bool holds_backlog(int input) const;
+  /// For a caller that has read all records; see OperatorGraph::pair_at_once(). Errors: as add_batches().
+  Status pair_at_once();
+  /// See JobCoreOptions::only_final_rows. Errors: as add_batches().
+  Status give_final_rows();
   /// Processing time, if the job has windows over it. Records get the time of the clock. set_clock() only moves
   /// it forward, and fires no windows: advance() does. kEndOfInput: no record will follow, so that all windows end.
   bool has_clock() const;
@@ -218,7 +217,8 @@ class JobCore {
   Status add_records(int input, PartitionId partition, const std::vector<Record>& records);
   /// Ends a partition: no more records will come.
   Status end_partition(int input, PartitionId partition);
-  /// Excludes a silent partition from the watermark, or includes it again; its next record does that by itself.
+  /// Lets a silent partition rest as rest_of() says, or else as an idle one, or wakes it. Its next record wakes it,
+  /// too.
   Status set_idle(int input, PartitionId partition, bool idle);
   /// Raises the watermark of a partition that a window no longer waits for. Fires no windows: advance() does.
   void raise_watermark(int input, PartitionId partition, int64_t watermark);
@@ -261,7 +261,7 @@ class JobCore {
   int64_t row_sequence(int output, int64_t lane) const;
   /// How many rows an output has had.
   int64_t rows(int output) const;
-  /// The watermark of an input: the minimum over its active partitions, or the maximum if none is active.
+  /// The watermark of an input: the minimum over its partitions that are not idle, or the maximum if all are.
   int64_t event_time_watermark(int input) const;
   /// What a WindowWait needs to know of the input, apart from the time and the lag.
   WindowWait::Look look_at_windows(int input) const;
@@ -271,6 +271,7 @@ class JobCore {
   Status take_all(const std::vector<FetchedBatches>& fetched);
   Status take(const std::vector<FetchedBatches>& fetched, bool share);
   Status advance(int input);
+  StepTimes::ByNode allowed_times(int input) const;
   Status state_status() const;
   Status follow_clock();
   Status flush_all();
@@ -278,6 +279,7 @@ class JobCore {
   std::shared_ptr<const CompiledJob> job_;
   JobCoreOptions options_;
   std::vector<std::vector<PartitionProgress>> partitions_;  // by input
+  StepTimes times_;
   ReadyRows ready_;
   std::unique_ptr<Journal> journal_;
   std::unique_ptr<OperatorGraph> graph_;
@@ -292,6 +294,7 @@ class JobCore {
   bool clock_moved_ = false;         // follow_clock() has not seen it yet
   bool clock_ended_ = false;         // all windows over processing time have fired
   bool replays_ = false;
+  bool has_own_times_ = false;
 };
 
 }  // namespace weir::processor

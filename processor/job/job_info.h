@@ -22,6 +22,7 @@ struct JobInputInfo {
     int64_t lag = 0;                  // records, to the high watermark or the end offset
     WallMillis read_timestamp = -1;   // newest of the records that were read; -1: none yet
     BrokerId scanned_by = kNoBroker;  // the node that reads the records for the job; none: the job's own
+    bool in_transaction = false;      // its next records are in the log, and cannot be read yet
   };
   std::vector<Partition> partitions;
 };
@@ -60,8 +61,13 @@ struct JobInfo {
   std::vector<std::string> printed;  // the last rows of tables with 'connector' = 'print'
   JobStats stats;
   std::vector<StepStats> steps;  // by node of the plan
-  int workers = 1;               // that share its records
-  int64_t busy_ms = 0;           // for which this run has worked on records
+  std::optional<StepHold> hold;  // of the step that is most overdue, or else due first
+  PartitionOrigin holder{};      // the partition of `hold`
+  JobInputInfo::Partition holder_figures{};
+  std::string late_versions_topic;    // of the first step that has any
+  bool awaits_first_records = false;  // this run has not read any yet, although there are some
+  int workers = 1;                    // that share its records
+  int64_t busy_ms = 0;                // for which this run has worked on records
   WallMillis started_ms = 0;
   WallMillis last_checkpoint_ms = 0;  // 0: none yet
   int64_t last_checkpoint_bytes = 0;

@@ -29,7 +29,7 @@ JobRunner::JobRunner(io::Runtime& on, std::string job_id, std::shared_ptr<const 
   const bool on_disk = uses_rocksdb(*job) && !options.state_dir.empty();
   const std::string directory = options.state_dir + "/" + id + "-" + std::to_string(host_);
   options.core.disk = on_disk ? make_rocks_state(directory, options.disk_memory_bytes) : nullptr;
-  options.core.journaled = true;
+  options.core.journaled = options.core.confirms_times = true;
   options.core.around.clock = [this] { return runtime.wall_now(); };
   options.core.around.seed = host_;
   core = std::make_unique<JobCore>(job, options.core);
@@ -119,6 +119,7 @@ void JobRunner::on_started() {
   // A change made durable by the last checkpoint may have let windows fire whose rows are not written yet.
   if (!advance()) return;
   checkpoints_.take_regularly();
+  changes_.follow_level(options.core.level);
   changes_.watch_inputs();
   changes_.watch_clock();
   changes_.apply();
@@ -155,7 +156,9 @@ void JobRunner::process(const InputReader::Round& round) {
     if (!s) return fail_at_record(s.error());
   }
   inputs_.note_read(round);
+  if (!give_waiting_rows()) return;
   report_own_memory();
+  if (!round.fetched.empty() && !std::exchange(has_read_, true) && observer_.on_state) observer_.on_state(info());
   if (!caught_up_ && inputs_.lag() == 0) caught_up_ = true, info_.since_ms = runtime.wall_now();
   if (job->early_fire_ms > 0 && !early_timer_.armed())
     runtime.arm_in(early_timer_, std::chrono::milliseconds(job->early_fire_ms));
@@ -171,8 +174,44 @@ void JobRunner::process(const InputReader::Round& round) {
 bool JobRunner::advance() {
   if (Status s = core->advance(); !s) return fail(s.error()), false;
   outputs_.emit(runtime.now());
+  if (!give_waiting_rows()) return false;
   send_more();
   return true;
+}
+
+/// Gives the rows that need no further record. Those that earlier hosts have written need no look at the logs either,
+/// and time passes only as far as they demand. False: the job has failed.
+bool JobRunner::give_waiting_rows() {
+  if (at_barrier) return true;
+  const auto repeats_rows = [this] { return !outputs_.replayed() || !forks.ahead.empty(); };
+  Status given = repeats_rows() || inputs_.lag() == 0 ? core->pair_at_once() : Status();
+  outputs_.emit(runtime.now());
+  while (given && !core->busy() && repeats_rows()) {
+    const std::optional<int64_t> due = core->unconfirmed_due();
+    if (!due) break;
+    StepTimes::ByNode times = core->times().reached();
+    for (int64_t& time : times) time = std::min(time, *due);
+    core->confirm_times(times);
+    given = core->advance();
+    outputs_.emit(runtime.now());
+  }
+  if (!given) fail(given.error());
+  changes_.confirm_due_rows();
+  return given.ok();
+}
+
+void JobRunner::on_confirmed() {
+  if (!core_is_free()) return;  // whatever frees the core advances it
+  const int64_t rows_before = core->stats().rows_out;
+  if (!advance()) return;
+  unsaved |= core->stats().rows_out > rows_before;
+  changes_.watch_clock();
+  changes_.apply();
+}
+
+void JobRunner::set_level(WeirVersion level) {
+  changes_.follow_level(level);
+  changes_.apply();
 }
 
 void JobRunner::end_barrier() {
@@ -192,6 +231,7 @@ void JobRunner::send_more() {
     outputs_.emit(runtime.now());
     if (!s) return fail_at_record(s.error());
     if (core->busy()) return send_more();
+    if (!advance() || core->busy()) return;
     changes_.watch_clock();
     if (state_ == JobState::paused || checkpoints_.savepoint_waits()) checkpoints_.take();
     inputs_.release_held();
@@ -276,7 +316,10 @@ static void make_instants(const TimeZone& zone, JobInfo& info) {
   const auto convert = [&zone](int64_t& time_ms) {
     if (is_valid_time(time_ms)) time_ms = zone.to_utc(time_ms);
   };
-  for (StepStats& step : info.steps) convert(step.due);
+  for (StepStats& step : info.steps)
+    for (int64_t* time : {&step.due, &step.time}) convert(*time);
+  if (info.hold)
+    for (int64_t* time : {&info.hold->due, &info.hold->watermark, &info.hold->others}) convert(*time);
   for (JobInputInfo& input : info.inputs) {
     convert(input.event_time_watermark_ms);
     for (auto& partition : input.partitions) convert(partition.progress.event_time_watermark);
@@ -296,6 +339,15 @@ JobInfo JobRunner::info() const {
          .text = "Broken records in its lookup files are left out: " + std::to_string(lookups->broken_records) +
                  ". A SELECT without 'ignore-parse-errors' names the first one."});
   out.steps = core->step_stats();
+  out.awaits_first_records = out.catching_up && !has_read_;
+  const std::vector<StepHold> holds = core->holds();
+  const auto urgency = [](const StepHold& hold) { return std::pair(!hold.is_overdue(), hold.due); };
+  if (!holds.empty()) out.hold = std::ranges::min(holds, {}, urgency);
+  if (const auto late = std::ranges::find_if(out.steps, &StepStats::late_versions); late != out.steps.end()) {
+    const PlanNode& join = job->nodes[static_cast<size_t>(late - out.steps.begin())];
+    const int input = core->times().step(static_cast<size_t>(join.inputs[1])).inputs.begin()->first;
+    out.late_versions_topic = job->inputs[static_cast<size_t>(input)].table.topic;
+  }
   out.workers = core->workers();
   out.records_gone = records_gone;
   if (const auto& column = out.stats.emptied; column && column->index < job->inputs[column->input].table.columns.size())

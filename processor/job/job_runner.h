@@ -30,6 +30,8 @@ class JobRunner final : private RunContext {
   /// info() shows the pause once all part files are published.
   void pause();
   void resume();
+  /// Tells the job that the cluster's level has risen.
+  void set_level(WeirVersion level);
   /// Pauses at a point where the outputs have exactly the rows of the records that were read. Calls `done` when a new
   /// checkpoint of that point is durable.
   void hold(const std::function<void(Status)>& done);
@@ -50,12 +52,14 @@ class JobRunner final : private RunContext {
   void on_started() override;
   void on_records() override;
   void on_acknowledged() override;
+  void on_confirmed() override;
   void on_checkpoint(bool last) override;
 
   void set_state(JobState s);
   void fail_at_record(const Error& error);
   void process(const InputReader::Round& round);
   bool advance();
+  bool give_waiting_rows();
   void end_barrier();
   void send_more();
   void give_early_rows();
@@ -72,7 +76,7 @@ class JobRunner final : private RunContext {
   JobChanges changes_{*this, inputs_, outputs_, checkpoints_};
   JobStart start_{*this, store_, inputs_, outputs_, checkpoints_};
   JobInfo info_;  // what none of the parts knows
-  bool pause_wanted_ = false, caught_up_ = false;
+  bool pause_wanted_ = false, caught_up_ = false, has_read_ = false;
   bool sending_ = false;        // send_more() has been posted
   Duration checkpoint_wait_{};  // before the next round, if a checkpoint is being written then
   io::Timer checkpoint_wait_timer_{guard([this] { on_records(); })}, early_timer_{[this] { give_early_rows(); }};

@@ -24,12 +24,21 @@ void JobStart::read_checkpoint() {
   const auto read = [this](auto done) { store_.read_latest(run_.id, std::move(done)); };
   run_.ask(read, [this](Result<std::optional<Buffer>> last) {
     if (!last) return run_.fail(last.error());
-    if (*last) return begin_with({std::move(**last), run_.id});
+    if (*last && replacements_before(**last) == run_.options.replacements)
+      return begin_with({std::move(**last), run_.id});
     run_.unsaved = true;
+    if (*last) return continue_replaced_script(std::move(**last));
     if (const std::string name = savepoint_of(*run_.job); !name.empty()) return read_savepoint(name);
     const Status opened = restore();
     opened ? describe_inputs() : run_.fail(opened.error());
   });
+}
+
+void JobStart::continue_replaced_script(Buffer checkpoint) {
+  auto writer = compile_stored(run_.options.replaced_sql);
+  if (!writer) return run_.fail(writer.error());
+  if (const auto fits = describe_replacement(*writer, *run_.job); !fits) return run_.fail(fits.error());
+  begin_with({std::move(checkpoint), run_.id, std::move(*writer)});
 }
 
 /// A new job that continues with the state of another one.
@@ -123,7 +132,7 @@ void JobStart::describe_input(size_t i) {
       // A pattern's first topic has appeared after the start, so all its records are new.
       const bool appeared = t.source.topics == TopicChoice::pattern && inputs_.was_missing(i);
       const auto first = first_progress(appeared ? SourceOptions{.bounded = t.source.bounded} : t.source, t.topic,
-                                        topic);
+                                        topic, !appeared && run_.core->holds_backlog(static_cast<int>(i)));
       if (!first) return run_.fail(first.error());
       run_.core->set_partitions(static_cast<int>(i), *first);
       run_.core->set_watermark_ceiling(WindowWait::ceiling_at(run_.core->event_time_at(run_.runtime.lasting_now())));

@@ -31,6 +31,7 @@ class JobStart {
   };
 
   void read_checkpoint();
+  void continue_replaced_script(Buffer checkpoint);
   void read_savepoint(const std::string& name);
   void begin_with(Stored stored);
   void read_parts();

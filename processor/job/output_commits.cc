@@ -50,7 +50,7 @@ int64_t OutputCommits::watermark(const Output& output) const {
   for (const PlanNode& node : run_.job->nodes) {
     const int64_t due = steps[behind.size()].due;
     int64_t w = due == INT64_MIN ? due : due - 1;
-    if (const auto* scan = node.as<ScanNode>()) w = run_.core->event_time_watermark(scan->input);
+    if (node.as<ScanNode>()) w = steps[behind.size()].time;
     for (const int input : node.inputs) w = std::min(w, behind[static_cast<size_t>(input)]);
     if (const auto* join = node.as<IntervalJoinNode>();
         join && __builtin_sub_overflow(w, std::max({int64_t{0}, -join->lower_ms, join->upper_ms}), &w))

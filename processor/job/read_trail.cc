@@ -2,20 +2,14 @@
 
 #include <algorithm>
 
+#include "processor/plan/time_sources.h"
+
 namespace weir::processor {
 namespace {
 
 constexpr size_t kFreshMarksMax = 32;
 // A gap between marks is at most their distance from the last one, divided by this.
 constexpr Offset kMarkDensity = 4, kStoredMarkDensity = 1;
-
-std::optional<int64_t> constant_watermark_delay(const Table& table) {
-  if (!table.watermark) return std::nullopt;
-  const Expr& e = *table.watermark;
-  if (same_expr(e, *table.time)) return 0;
-  if (e.op != Op::sub || !same_expr(*e.args[0], *table.time)) return std::nullopt;
-  return e.args[1]->op == Op::literal && !e.args[1]->null ? std::optional(e.args[1]->integer) : std::nullopt;
-}
 
 void thin_marks(std::vector<PartitionTrail::Mark>& marks, Offset density) {
   if (marks.size() < 3) return;

@@ -154,7 +154,7 @@ bool RowLane::take_rows(const Piece& piece, const DecodedRows& from, PartitionPr
   follow_continued_lines(piece, from, progress.continued);
   progress.first_line = from.first_line;
   progress.next_offset = std::max(progress.next_offset, from.offsets[n - 1] + 1);
-  if (progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
+  if (progress.rests()) progress.status = PartitionStatus::active;
   rows_in += static_cast<int64_t>(rows.rows.count);
   const auto failed = static_cast<int64_t>(from.readable.count - rows.rows.count);
   rows_skipped += from.skipped + failed;
@@ -207,7 +207,7 @@ void RowLane::move(const Piece& piece, int64_t watermark, int64_t rows_read, int
     trail.note(piece.input, static_cast<size_t>(piece.partition), piece.scanned_to, progress.event_time_watermark);
   if (progress.latest_last == kNoOffset && piece.scanned_to > progress.latest_first)
     progress.latest_last = piece.scanned_to - 1;
-  if (rows_read > 0 && progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
+  if (rows_read > 0 && progress.rests()) progress.status = PartitionStatus::active;
   rows_in += rows_read;
   rows_skipped += skipped;
   rows_dropped += dropped;

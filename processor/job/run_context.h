@@ -26,6 +26,10 @@ struct JobRunnerOptions {
   std::string state_dir;                                    // for state on disk; empty: there is no disk
   size_t disk_memory_bytes = kRocksMemoryBytes;             // for its caches and write buffers
   TableCopier copier;                                       // for inputs in databases
+  /// How often the job's script has been replaced. A checkpoint from before the last time is one of `replaced_sql`, and
+  /// has to cover all rows of that script (JobRunner::hold()).
+  int64_t replacements = 0;
+  std::string replaced_sql{};
 };
 
 /// What the parts of a JobRunner share, and what they may tell it.
@@ -39,7 +43,7 @@ class RunContext {
   };
   /// A change that depends on time and must become part of the job's state.
   struct Change {
-    enum class Kind : uint8_t { idle, active, topology, lost, clock, expiry, waited, ceiling, backlog } kind;
+    enum class Kind : uint8_t { idle, active, topology, lost, clock, expiry, waited, ceiling, backlog, own_times } kind;
     size_t input = 0, partition = 0;
     TopicBounds bounds{};    // topology
     Offset next_offset = 0;  // lost
@@ -52,6 +56,8 @@ class RunContext {
   /// InputReader::take_round() has records.
   virtual void on_records() = 0;
   virtual void on_acknowledged() = 0;
+  /// The core may let more time pass.
+  virtual void on_confirmed() = 0;
   /// A checkpoint is durable. `last`: it has the job's final state.
   virtual void on_checkpoint(bool last) = 0;
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 
 #include "processor/job/state_meaning.h"
 #include "processor/plan/explain.h"
@@ -11,12 +12,6 @@
 namespace weir::processor {
 
 namespace {
-
-/// A difference between two scripts.
-struct ScriptChange {
-  std::string what;
-  bool acceptable = false;  // the job can run, with old records counted the old way
-};
 
 struct StateAspect {
   Meaning StateMeaning::*meaning;
@@ -76,22 +71,29 @@ std::vector<std::string> partitioning_key(const CompiledJob& job, const OutputPl
 /// Compares two scripts with the same inputs.
 class ScriptComparison {
  public:
-  ScriptComparison(const CompiledJob& from, const CompiledJob& to)
+  /// `by_place`: an aggregate over other values continues with the state of the one in its place.
+  ScriptComparison(const CompiledJob& from, const CompiledJob& to, bool by_place)
       : from_(from),
         to_(to),
+        by_place_(by_place),
         old_(meaning_of(as_lenient_as(from, to), dictionary_)),
         new_(meaning_of(to, dictionary_)),
         old_steps_(explain(from)),
         new_steps_(explain(to)) {}
 
-  /// All that stands in the way. Of a state, only the first difference is named.
-  std::vector<ScriptChange> changes() const {
-    if (std::string why = other_parts(); !why.empty()) return {{std::move(why)}};
-    std::vector<ScriptChange> out;
-    for (size_t s = 0; s < new_.states.size(); ++s) add_change_of_state(old_.states[s], new_.states[s], out);
-    if (something_moved()) out.push_back({"keys, aggregates or columns have changed places in the state"});
-    for (const OutputMeaning& before : old_.outputs)
-      for (const OutputMeaning& now : new_.outputs) add_change_of_table(before, now, out);
+  ScriptChanges changes() const {
+    if (std::string why = other_parts(); !why.empty()) return {{{std::move(why)}}};
+    ScriptChanges out;
+    std::vector<StateMeaning> before = old_.states, now = new_.states;
+    for (size_t s = 0; s < now.size(); ++s) {
+      regroup(before[s], now[s], out);
+      add_change_of_state(before[s], now[s], out.all);
+      out.kept_steps.push_back(step_name(new_steps_[now[s].node]));
+    }
+    if (something_moved(before, now))
+      out.all.push_back({"keys, aggregates or columns have changed places in the state"});
+    for (const OutputMeaning& was : old_.outputs)
+      for (const OutputMeaning& is : new_.outputs) add_change_of_table(was, is, out.all);
     return out;
   }
 
@@ -119,11 +121,59 @@ class ScriptComparison {
                                  [&](const StateMeaning& s) { return job.nodes[s.node].as<SinkNode>() != nullptr; });
   }
 
+  /// Whether a later step keeps the node's columns, which it knows only by their places.
+  bool feeds_state(size_t node) const {
+    std::vector<bool> reached(to_.nodes.size());
+    reached[node] = true;
+    for (size_t n = node + 1; n < reached.size(); ++n)
+      reached[n] = std::ranges::any_of(to_.nodes[n].inputs,
+                                       [&](int i) -> bool { return reached[static_cast<size_t>(i)]; });
+    return std::ranges::any_of(new_.states, [&](const StateMeaning& s) { return s.node != node && reached[s.node]; });
+  }
+
+  /// Lets a GROUP BY continue with those of its aggregates that stay, and takes them out of the comparison. A new one
+  /// needs windows that end, in which it is NULL.
+  void regroup(StateMeaning& before, StateMeaning& now, ScriptChanges& out) const {
+    const bool has_same_layout = before.definition == now.definition;
+    if (now.definition_of_groups == 0 || before.definition_of_groups != now.definition_of_groups) return;
+    const auto &was = *from_.nodes[before.node].as<WindowAggregateNode>(),
+               &is = *to_.nodes[now.node].as<WindowAggregateNode>();
+    const std::span<const Meaning> old_ones = std::span(before.places).last(was.aggregates.size());
+    const std::span<const Meaning> new_ones = std::span(now.places).last(is.aggregates.size());
+    if (has_same_layout && (by_place_ || std::ranges::equal(old_ones, new_ones))) return;
+    StoredAggregates stored{was.aggregates, std::vector<std::optional<size_t>>(old_ones.size())};
+    std::string added;
+    for (size_t a = 0; a < new_ones.size(); ++a) {
+      const auto same = static_cast<size_t>(std::ranges::find(old_ones, new_ones[a]) - old_ones.begin());
+      if (same < old_ones.size() && !stored.places[same])
+        stored.places[same] = a;
+      else
+        added += (added.empty() ? "" : ", ") + is.aggregates[a].function;
+    }
+    const std::string new_aggregate = "the new aggregate " + added + " of the step " + step_name(new_steps_[now.node]);
+    const bool can_add = is_aligned(is.window.kind) && !is.over_changes;
+    if (uses_rocksdb(to_) || feeds_state(now.node) || (!added.empty() && !can_add)) {
+      if (has_same_layout && !added.empty())
+        out.all.push_back({new_aggregate + " would continue with the state of another one, which needs SET '" +
+                           kAcceptChanges + "' = 'true'"});
+      return;
+    }
+    if (!added.empty()) out.all.push_back({new_aggregate + " is NULL in the windows that are open", true});
+    out.regrouped.emplace(now.node, std::move(stored));
+    before.places.resize(before.places.size() - was.aggregates.size());
+    now.places.resize(now.places.size() - is.aggregates.size());
+    for (StateMeaning* state : {&before, &now}) {
+      state->definition = state->definition_of_groups;
+      state->values = state->values_of_groups;
+    }
+  }
+
   /// Whether a value has left its place for another, where it would continue with the state of a different value.
-  bool something_moved() const {
+  static bool something_moved(const std::vector<StateMeaning>& old_states,
+                              const std::vector<StateMeaning>& new_states) {
     std::set<Meaning> left, came;
-    for (size_t s = 0; s < new_.states.size(); ++s) {
-      const std::vector<Meaning>&before = old_.states[s].places, &now = new_.states[s].places;
+    for (size_t s = 0; s < new_states.size(); ++s) {
+      const std::vector<Meaning>&before = old_states[s].places, &now = new_states[s].places;
       for (size_t p = 0; p < std::min(before.size(), now.size()); ++p)
         if (before[p] != now[p]) left.insert(before[p]), came.insert(now[p]);
     }
@@ -134,7 +184,7 @@ class ScriptComparison {
     for (const StateAspect& aspect : kStateAspects) {
       if (before.*aspect.meaning == now.*aspect.meaning) continue;
       const std::string was = step_name(old_steps_[before.node]), is = step_name(new_steps_[now.node]);
-      out.push_back({"the step " + is + " " + aspect.complaint + (was == is ? "" : " (the savepoint has " + was + ")"),
+      out.push_back({"the step " + is + " " + aspect.complaint + (was == is ? "" : " (it was " + was + ")"),
                      aspect.acceptable && !now.looks_rows_up});
       return;
     }
@@ -156,21 +206,46 @@ class ScriptComparison {
   }
 
   const CompiledJob &from_, &to_;
+  const bool by_place_;
   MeaningDictionary dictionary_;
   const JobMeaning old_, new_;
   const std::vector<PlanStep> old_steps_, new_steps_;
 };
 
+ScriptChanges compare_scripts(const CompiledJob& from, const CompiledJob& to, bool by_place) {
+  if (std::string why = other_inputs(from, to); !why.empty()) return {{{std::move(why)}}};
+  return ScriptComparison(from, to, by_place).changes();
+}
+
 }  // namespace
+
+ScriptChanges changes_between(const CompiledJob& from, const CompiledJob& to) {
+  return compare_scripts(from, to, has_setting(to, kAcceptChanges, "true"));
+}
+
+Result<ScriptReplacement> describe_replacement(const CompiledJob& from, const CompiledJob& to) {
+  const ScriptChanges changes = changes_between(from, to);
+  ScriptReplacement out{{"The job reads on where it stands, and writes no row again."}};
+  for (const ScriptChange& change : changes.all) {
+    if (!change.acceptable)
+      return Error(ErrorCode::invalid_argument, "job",
+                   change.what + ". Undo that change, or start the script as a new job");
+    out.changes.push_back("From now on, " + change.what + ".");
+  }
+  for (const std::string& step : changes.kept_steps) out.stays.push_back("The step " + step + " keeps its state.");
+  for (const auto& [node, stored] : changes.regrouped)
+    for (size_t a = 0; a < stored.calls.size(); ++a)
+      if (!stored.places[a])
+        out.changes.push_back("The state of the aggregate " + stored.calls[a].function + " is removed.");
+  return out;
+}
 
 std::string state_mismatch(const CompiledJob& from, const CompiledJob& to) {
   const std::string undo = ". Undo that change, or start the script without the savepoint";
-  if (std::string why = other_inputs(from, to); !why.empty()) return why + undo;
-  const std::vector<ScriptChange> changes = ScriptComparison(from, to).changes();
+  const std::vector<ScriptChange> changes = compare_scripts(from, to, true).all;
   if (const auto fatal = std::ranges::find(changes, false, &ScriptChange::acceptable); fatal != changes.end())
     return fatal->what + undo;
-  const auto accepts = to.settings.find(kAcceptChanges);
-  if (changes.empty() || (accepts != to.settings.end() && accepts->second == "true")) return {};
+  if (changes.empty() || has_setting(to, kAcceptChanges, "true")) return {};
   return changes[0].what + ". To apply the change to new records only, add SET '" + kAcceptChanges + "' = 'true'";
 }
 

@@ -347,6 +347,12 @@ class PlanDescriber {
                        .kept_types = of_(kept_types),
                        .values = over(flow, left)(step, named, kept),
                        .looks_rows_up = kIsAmong<Step, TableJoinNode, StampNode, LookupNode>};
+    if constexpr (kGroups) {
+      Step groups = step;
+      groups.aggregates.clear();
+      state.definition_of_groups = layout_of_(groups, named.size(), off_disk);
+      state.values_of_groups = over(flow, left)(groups, named);
+    }
     state.places = kept;
     auto add_places = [&](const auto& parts) {
       for (const auto& part : parts) state.places.push_back(over(flow, left)(part));

@@ -29,6 +29,8 @@ struct StateMeaning {
   std::vector<Meaning> places{};  // what each key, aggregate and held column stands for
   /// Rows may be taken back, and must then be found in the state as they were put there.
   bool looks_rows_up = false;
+  /// Only for a GROUP BY: `definition` and `values` without its aggregates, which are the last of `places`.
+  Meaning definition_of_groups = 0, values_of_groups = 0;
 };
 
 /// What decides which rows an INSERT leaves in its table.

@@ -20,11 +20,12 @@ class WindowWait {
  public:
   struct Look {
     MonoTime now;
-    WallMillis wall_ms = 0;       // as an event time
-    int64_t highest = INT64_MIN;  // watermark of a partition
-    int64_t newest = INT64_MIN;   // watermark of a record; see PartitionProgress::offered_watermark
-    int64_t due = INT64_MAX;      // the watermark at which the next window closes
-    int64_t late_window_ms = 0;   // the length of that window, if it has taken late records
+    WallMillis wall_ms = 0;        // as an event time
+    int64_t highest = INT64_MIN;   // watermark of a partition that flows into the same steps
+    int64_t newest = INT64_MIN;    // watermark of a record; see PartitionProgress::offered_watermark
+    int64_t due = INT64_MAX;       // the watermark at which the next window closes
+    int64_t last_due = INT64_MIN;  // and the one at which the last window of the newest record does, if that is known
+    int64_t late_window_ms = 0;    // the length of that window, if it has taken late records
     bool has_read_all = false;
   };
   static constexpr Duration kLongSilence = std::chrono::minutes(1);

@@ -1,6 +1,7 @@
 #include "processor/ops/aggregates.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/util/long_step.h"
 #include "processor/aggregates/distinct.h"
@@ -10,12 +11,15 @@ namespace weir::processor {
 Aggregates::Aggregates(std::vector<AggregateCall> calls, bool texts_in_states)
     : calls_(std::move(calls)), texts_in_states_(texts_in_states) {
   for (const AggregateCall& c : calls_) {
-    const AggregateKernel* kernel = c.distinct ? &kDistinctKernel : c.kernel;
-    bool texts = c.distinct && c.argument->type.is_string();
-    parts_.push_back({kernel, words_, {&c, &external_bytes_, &dictionary_}, texts});
+    const AggregateKernel* kernel = parts_.emplace_back(part_of(c, words_)).kernel;
     words_ += kernel->words;
     counts_rows_ = counts_rows_ || kernel->order == RowOrder::arrival;
   }
+}
+
+Aggregates::Part Aggregates::part_of(const AggregateCall& c, size_t word) {
+  const bool texts = c.distinct && c.argument->type.is_string();
+  return {c.distinct ? &kDistinctKernel : c.kernel, word, {&c, &external_bytes_, &dictionary_}, texts};
 }
 
 bool Aggregates::order_matters() const {
@@ -76,13 +80,26 @@ void Aggregates::save(const uint64_t* state, StateWriter& out) const {
   }
 }
 
+void Aggregates::expect_stored(StoredAggregates stored) { stored_ = std::move(stored); }
+
+void Aggregates::load(const Part& p, uint64_t* words, StateReader& in, StateVersion version) {
+  if (p.texts && texts_in_states_ && version != StateVersion::first)
+    load_texts(p.context, words, in);
+  else
+    p.kernel->load(p.context, words, in);
+}
+
 bool Aggregates::load(uint64_t* state, StateReader& in, StateVersion version) {
   stop_if_overdue();
-  for (const Part& p : parts_) {
-    if (p.texts && texts_in_states_ && version != StateVersion::first)
-      load_texts(p.context, state + p.word, in);
-    else
-      p.kernel->load(p.context, state + p.word, in);
+  for (size_t i = 0; i < (stored_ ? stored_->calls.size() : parts_.size()); ++i) {
+    if (const std::optional<size_t> place = stored_ ? stored_->places[i] : i) {
+      load(parts_[*place], state + parts_[*place].word, in, version);
+      continue;
+    }
+    const Part removed = part_of(stored_->calls[i], 0);
+    std::array<uint64_t, kAggregateWordsMax> words{};
+    load(removed, words.data(), in, version);
+    if (removed.kernel->release) removed.kernel->release(removed.context, words.data());
   }
   return in.ok();
 }

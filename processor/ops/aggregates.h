@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "processor/aggregates/kernel.h"
@@ -9,6 +10,12 @@
 #include "processor/state/checkpoint_version.h"
 
 namespace weir::processor {
+
+/// The aggregates of a GROUP BY in the script that has written a checkpoint, if they are others than now.
+struct StoredAggregates {
+  std::vector<AggregateCall> calls;
+  std::vector<std::optional<size_t>> places;  // of each among the present ones; none: it was removed
+};
 
 /// The aggregates of one GROUP BY. A group's state is words() 64-bit words, in which each aggregate has its own
 /// (aggregates/kernel.h); zeroed words are the state of no rows. What the words point to is freed only by release().
@@ -43,6 +50,8 @@ class Aggregates {
   void finish(size_t i, const uint64_t* state, Vector& out, size_t row) const;
 
   void save(const uint64_t* state, StateWriter& out) const;
+  /// Lets load() read states of these aggregates. One that they lack has the state of no rows.
+  void expect_stored(StoredAggregates stored);
   /// False if the bytes are not a valid state. As after update(), the state needs release().
   bool load(uint64_t* state, StateReader& in, StateVersion version = StateVersion::current);
 
@@ -71,7 +80,11 @@ class Aggregates {
     bool texts;  // DISTINCT on strings
   };
 
+  Part part_of(const AggregateCall& call, size_t word);
+  void load(const Part& part, uint64_t* words, StateReader& in, StateVersion version);
+
   std::vector<AggregateCall> calls_;
+  std::optional<StoredAggregates> stored_;
   std::vector<Part> parts_;  // parallel to calls_
   size_t words_ = 0;
   StringDictionary dictionary_;

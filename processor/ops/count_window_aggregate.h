@@ -22,6 +22,7 @@ class CountWindowAggregate : public Operator {
   void batch(int port, const RowBatch& rows) override;
   int64_t due() const override { return closed_.empty() ? kEndOfInput : closed_.front().end - 1; }
   void watermark(int64_t w, EvalContext& context) override;
+  Aggregates* aggregates() override { return &aggregates_; }
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override { return {0, refused_rows_, groups_, state_bytes()}; }

@@ -22,6 +22,7 @@ class GivenWindowAggregate : public Operator {
   int64_t due() const override { return tables_.empty() ? kEndOfInput : tables_.begin()->first.end - 1; }
   void watermark(int64_t w, EvalContext& context) override;
   void rewind() override { progress_.fired = kNoWatermark; }
+  Aggregates* aggregates() override { return &groups_.aggregates(); }
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   int64_t fired() const override { return progress_.fired; }

@@ -2,9 +2,13 @@
 
 #include <algorithm>
 
+#include "base/util/check.h"
+
 namespace weir::processor {
 
 using State = TimedRows::State;
+
+constexpr int64_t kPairedBytes = 120;  // about what an entry of Side::paired takes
 
 IntervalJoin::Side::Side(const PlanNode& node, int port, WindowRows::Budget& budget)
     : input(make_side(node, *node.as<IntervalJoinNode>(), port)),
@@ -17,7 +21,7 @@ IntervalJoin::Side::Side(const PlanNode& node, int port, WindowRows::Budget& bud
 
 void IntervalJoin::Side::watch(uint64_t place) {
   const Row& row = rows.at(place);
-  if (row.late && row.state != State::ended) late_ends.emplace(std::max(row.time, row.event_time() + wait_ms), place);
+  if (row.late && row.state != State::ended) late_ends.emplace(end_of(row), place);
 }
 
 int64_t IntervalJoin::Side::first_end() const {
@@ -97,17 +101,70 @@ void IntervalJoin::take(int port, EvalContext& context) {
   side.watch(side.taken);
   Row& row = side.rows.at(side.taken++);
   if (row.state == State::no_match) return;
-  const int64_t time = row.event_time();
-  const int64_t low = port == 0 ? time - upper_ms_ : time + lower_ms_;
-  const int64_t high = port == 0 ? time - lower_ms_ : time + upper_ms_;
+  if (row.state == State::paired) return forget_paired(side, row);
+  const int64_t high = row.event_time() + side.reach_ms;
   // Only a late row can happen before `high` and count after it.
   const int64_t until = other.late_ends.empty() ? high : kEndOfInput;
   other.rows.find(row.hash, row.key(), other.rows.end_of(until, other.taken), [&](Row& partner) {
     stop_if_overdue();
-    if (partner.state == State::ended || partner.event_time() < low || partner.event_time() > high) return;
+    if (partner.state == State::ended || !match(port, row, partner)) return;
     row.state = partner.state = State::matched;
-    port == 0 ? give(&row, &partner, row.time, context) : give(&partner, &row, row.time, context);
+    give_pair(port, row, partner, context);
   });
+  if (!other.paired.empty()) join_with_paired(port, row, context);
+}
+
+/// Whether two rows with equal keys are close enough, and neither has ended when the other one counts.
+bool IntervalJoin::match(int port, const Row& row, const Row& partner) const {
+  const Side &side = sides_[port], &other = sides_[1 - port];
+  const int64_t later_ms = partner.event_time() - row.event_time();
+  return later_ms <= side.reach_ms && -later_ms <= other.reach_ms && side.end_of(row) >= partner.time &&
+         other.end_of(partner) >= row.time;
+}
+
+void IntervalJoin::give_pair(int port, const Row& row, const Row& partner, EvalContext& context) {
+  const int64_t time = std::max(row.time, partner.time);
+  port == 0 ? give(&row, &partner, time, context) : give(&partner, &row, time, context);
+}
+
+void IntervalJoin::join_with_paired(int port, const Row& row, EvalContext& context) {
+  const Side &side = sides_[port], &other = sides_[1 - port];
+  const auto end = other.paired.upper_bound({row.hash, side.end_of(row), UINT32_MAX});
+  for (auto one = other.paired.lower_bound({row.hash, row.time - other.wait_ms, 0}); one != end; ++one) {
+    stop_if_overdue();
+    const Row& partner = one->second;
+    if (partner.key() == row.key() && match(port, row, partner)) give_pair(port, row, partner, context);
+  }
+}
+
+void IntervalJoin::keep_paired(Side& side, const Row& row) {
+  side.paired.emplace(std::tuple(row.hash, row.time, row.arrival), row);
+  budget_.bytes += kPairedBytes;
+}
+
+void IntervalJoin::forget_paired(Side& side, const Row& row) {
+  const size_t erased = side.paired.erase({row.hash, row.time, row.arrival});
+  CHECK(erased == 1, "a paired row is missing", row.time);
+  budget_.bytes -= kPairedBytes;
+}
+
+/// A pair is given when the second of its rows is taken or paired.
+void IntervalJoin::pair_ahead(EvalContext& context) {
+  for (const int port : {0, 1}) {
+    Side &side = sides_[port], &other = sides_[1 - port];
+    side.rows.each_new_ahead([&](Row& row) {
+      stop_if_overdue();
+      if (row.state != State::open) return;
+      other.rows.find(row.hash, row.key(), other.taken, [&](const Row& partner) {
+        stop_if_overdue();
+        if (match(port, row, partner)) give_pair(port, row, partner, context);
+      });
+      join_with_paired(port, row, context);
+      row.state = State::paired;
+      keep_paired(side, row);
+    });
+  }
+  if (!out_.empty()) send(context);
 }
 
 /// Ends the rows that nothing after the watermark `w` can match, in the order of their ends.
@@ -154,6 +211,9 @@ bool IntervalJoin::restore(StateReader& in) {
       return false;
     side.taken = side.rows.end();
     for (uint64_t place = side.rows.first(); place < side.taken; ++place) side.watch(place);
+    side.rows.each_ahead([&](const Row& row) {
+      if (row.state == State::paired) keep_paired(side, row);
+    });
   }
   return in.ok();
 }

@@ -1,6 +1,8 @@
 #pragma once
+#include <map>
 #include <set>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "processor/ops/join_side.h"
@@ -23,6 +25,8 @@ class IntervalJoin : public Operator {
   void batch(int port, const RowBatch& rows) override;
   int64_t due() const override;
   void watermark(int64_t w, EvalContext& context) override;
+  /// Gives the pairs of the rows that the watermark has not reached, which it then leaves out. Only for an inner join.
+  void pair_ahead(EvalContext& context);
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override {
@@ -43,7 +47,10 @@ class IntervalJoin : public Operator {
     uint64_t taken = 0;  // the place of the first row that the other side does not see yet
     std::set<std::pair<int64_t, uint64_t>> late_ends{};  // of the late rows among the others: when they end, and their
                                                          // places
+    std::map<std::tuple<uint64_t, int64_t, uint32_t>, Row> paired{};  // and not taken yet; by hash, time and arrival
 
+    /// When no later row can match this one any more.
+    int64_t end_of(const Row& row) const { return std::max(row.time, row.event_time() + wait_ms); }
     /// Notes the end of a late row, which comes before that of its place.
     void watch(uint64_t place);
     /// When the first of the rows that were taken ends; kEndOfInput if there is none.
@@ -53,6 +60,11 @@ class IntervalJoin : public Operator {
   };
 
   void take(int port, EvalContext& context);
+  bool match(int port, const Row& row, const Row& partner) const;
+  void give_pair(int port, const Row& row, const Row& partner, EvalContext& context);
+  void join_with_paired(int port, const Row& row, EvalContext& context);
+  void keep_paired(Side& side, const Row& row);
+  void forget_paired(Side& side, const Row& row);
   void end_rows(int64_t w, EvalContext& context);
   void give(const Row* left, const Row* right, int64_t time, EvalContext& context);
   void send(EvalContext& context);

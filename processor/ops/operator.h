@@ -11,6 +11,7 @@
 
 namespace weir::processor {
 
+class Aggregates;
 class KeyAges;
 
 inline constexpr int64_t kNoWatermark = INT64_MIN;
@@ -52,6 +53,7 @@ struct OperatorStats {
   int64_t late_rows = 0;
   int64_t refused_rows = 0;  // beyond the memory budget; the first one fails the job
   int64_t groups = 0, state_bytes = 0;
+  int64_t late_versions = 0;  // of a temporal join; they count from a later time than their own
 };
 
 /// One step of a running job, on one thread and without a clock. Its rows, and their order within a lane, depend only
@@ -78,7 +80,7 @@ class Operator {
   virtual int64_t due() const { return kEndOfInput; }
   /// The step from one window to the next, if the one that is due has taken rows of closed ones; else 0.
   virtual int64_t late_window_ms() const { return 0; }
-  /// Sends the rows that the watermark `w` releases. All inputs have the same watermark, and it never skips a due().
+  /// Sends the rows that the watermark `w` releases. It holds for all inputs, and never skips a due().
   virtual void watermark(int64_t /*w*/, EvalContext& /*context*/) {}
 
   /// Lets the watermark begin again, for the job's clock when it goes back. Precondition: nothing is due.
@@ -92,6 +94,11 @@ class Operator {
 
   /// Called when the records that have arrived so far were taken. Sends rows that wait for neither a time nor a window.
   virtual void flush(EvalContext& /*context*/) {}
+
+  /// Only the final table matters, and no checkpoint will be taken. So flush() may keep the changes of the operator's
+  /// table until stop_holding_changes(). Called before the first row.
+  virtual void hold_changes() {}
+  virtual void stop_holding_changes() {}
 
   /// Called before checkpoint(): brings the state on disk up to date, if there is one.
   virtual void write_back() {}
@@ -108,6 +115,8 @@ class Operator {
   virtual void checkpoint(StateWriter& /*out*/) const {}
   /// Called when the checkpoint is durable.
   virtual void commit() {}
+  /// Those of a GROUP BY that can continue with other ones (Aggregates::expect_stored()); otherwise null.
+  virtual Aggregates* aggregates() { return nullptr; }
   /// Needs a fresh operator. False: the bytes are not a valid state of this operator.
   virtual bool restore(StateReader& in) { return in.ok(); }
 

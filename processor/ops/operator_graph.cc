@@ -34,6 +34,7 @@
 #include "processor/ops/window_rank.h"
 #include "processor/plan/event_time.h"
 #include "processor/plan/journaled_steps.h"
+#include "processor/plan/time_sources.h"
 
 namespace weir::processor {
 
@@ -147,27 +148,13 @@ std::vector<size_t> components(const std::vector<PlanNode>& nodes) {
   return root;
 }
 
-/// By node: whether it lives by the job's clock.
-std::vector<bool> clocked(const std::vector<PlanNode>& nodes) {
-  std::vector<bool> out;
-  for (const PlanNode& node : nodes) {
-    bool clocked = node.as<ClockNode>() != nullptr;
-    for (int input : node.inputs) clocked = clocked || out[static_cast<size_t>(input)];
-    out.push_back(clocked);
-  }
-  return out;
-}
-
 /// See OperatorGraph::clock_span_ms(). Steps that keep rows in the order of their times get those from the clock only
 /// through MATCH_ROWTIME().
 int64_t clock_span_of(const PlanNode& node) {
-  if (const auto* aggregate = node.as<WindowAggregateNode>()) return aggregate->window.size_ms;
-  if (const auto* assign = node.as<WindowAssignNode>()) return assign->window.size_ms;
-  if (const auto* match = node.as<MatchNode>()) return match->within_ms;
   const auto* first = node.as<FirstRowsNode>();
   const bool keeps_order = (first && first->time) || node.as<OverNode>() || node.as<IntervalJoinNode>() ||
                            node.as<TemporalJoinNode>();
-  return keeps_order ? kEndOfInput : 0;
+  return keeps_order ? kEndOfInput : longest_window_ms(node);
 }
 
 /// By node: whether it turns held records into changes, which must reach their windows before the watermark does.
@@ -179,15 +166,6 @@ std::vector<bool> find_in_step(const std::vector<PlanNode>& nodes) {
     out.push_back(held.back() && (node.as<LatestNode>() || node.as<WindowRankNode>()));
   }
   return out;
-}
-
-/// Whether the node gives its rows when the watermark reaches their event time.
-bool waits_for_event_time(const PlanNode& node) {
-  if (const auto* aggregate = node.as<WindowAggregateNode>()) return aggregate->window.kind != WindowKind::none;
-  if (const auto* rank = node.as<WindowRankNode>()) return rank->windowed;
-  if (const auto* first = node.as<FirstRowsNode>()) return first->time != nullptr;
-  return node.as<OverNode>() || node.as<MatchNode>() || node.as<WindowJoinNode>() || node.as<IntervalJoinNode>() ||
-         node.as<TemporalJoinNode>();
 }
 
 bool forms_sessions(const PlanNode& node) {
@@ -241,6 +219,23 @@ std::vector<bool> find_at_ease(const std::vector<PlanNode>& nodes) {
       if (!passes) to_sink[static_cast<size_t>(input)] = false;
   }
   return out;
+}
+
+/// The outputs that the node's rows reach; none unless they only pass calculations, and are appended to topics.
+std::vector<int> plain_topics_behind(const CompiledJob& job, size_t node) {
+  std::vector<bool> reached(job.nodes.size());
+  reached[node] = true;
+  std::vector<int> outputs;
+  for (size_t n = node + 1; n < job.nodes.size(); ++n) {
+    reached[n] = std::ranges::any_of(job.nodes[n].inputs,
+                                     [&](int i) -> bool { return reached[static_cast<size_t>(i)]; });
+    if (!reached[n] || job.nodes[n].as<CalcNode>()) continue;
+    const auto* sink = job.nodes[n].as<SinkNode>();
+    const Table* table = sink ? &job.outputs[static_cast<size_t>(sink->output)].table : nullptr;
+    if (!table || table->outside || table->upsert || sink->merges) return {};
+    outputs.push_back(sink->output);
+  }
+  return outputs;
 }
 
 }  // namespace
@@ -315,9 +310,9 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
     sinks_[o] = sink.get();
     operators_.push_back(std::move(sink));
   }
-  const std::vector<bool> by_clock = clocked(job.nodes);
-  for (size_t n = 0; n < by_clock.size(); ++n)
-    if (by_clock[n]) clocked_.push_back(n);
+  const std::vector<StepSources> steps = time_sources(job);
+  for (size_t n = 0; n < steps.size(); ++n)
+    if (steps[n].by_clock) clocked_.push_back(n);
   for (const size_t n : clocked_) clock_span_ms_ = std::max(clock_span_ms_, clock_span_of(job.nodes[n]));
   std::vector<size_t> component = components(job.nodes);
   for (size_t a = 0; a < job.nodes.size(); ++a) {
@@ -327,7 +322,7 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
     for (size_t b = 0; b < job.nodes.size(); ++b) {
       if (component[a] != component[b]) continue;
       nodes_of_[input].push_back(b);
-      if (!by_clock[b]) timed_of_[input].push_back(b);
+      if (!steps[b].by_clock) timed_of_[input].push_back(b);
       if (const auto* other = job.nodes[b].as<ScanNode>()) together_[input].push_back(other->input);
     }
   }
@@ -393,9 +388,9 @@ void OperatorGraph::advance(size_t node, int64_t w, EvalContext& context) {
   if (!context.failed && in_step_[node]) op.flush(context);
 }
 
-Status OperatorGraph::watermark(int input, int64_t w, EvalContext& context) {
+Status OperatorGraph::watermark(int input, std::vector<int64_t> watermarks, EvalContext& context) {
   CHECK(!busy(), "a watermark is on its way");
-  walk_ = Walk{input, w, kNoWatermark, timed_of_[static_cast<size_t>(input)].size()};
+  walk_ = Walk{input, std::move(watermarks), kNoWatermark, timed_of_[static_cast<size_t>(input)].size()};
   return resume(context);
 }
 
@@ -421,7 +416,8 @@ int64_t OperatorGraph::clock_due() const {
 
 Status OperatorGraph::follow_clock(EvalContext& context) {
   CHECK(!busy(), "a watermark is on its way");
-  walk_ = Walk{kJobClock, clock() == kEndOfInput ? kEndOfInput : clock() - 1, kNoWatermark, clocked_.size()};
+  const int64_t target = clock() == kEndOfInput ? kEndOfInput : clock() - 1;
+  walk_ = Walk{kJobClock, std::vector(job_.nodes.size(), target), kNoWatermark, clocked_.size()};
   return resume(context);
 }
 
@@ -432,6 +428,66 @@ Status OperatorGraph::early(EvalContext& context) {
   }
   context.arena.clear();
   return {};
+}
+
+void OperatorGraph::set_pairing_at_once(bool on) {
+  pairing_.clear();
+  for (size_t n = 0; n < job_.nodes.size() && !job_.bounded(); ++n) {
+    const auto* join = job_.nodes[n].as<IntervalJoinNode>();
+    if (!join || join->kind != JoinKind::inner || lives_by_clock(static_cast<int>(n))) continue;
+    const std::vector<int> outputs = plain_topics_behind(job_, n);
+    for (const int output : outputs) sink(output).set_rows_come_at_once(on);
+    if (on && !outputs.empty()) pairing_.push_back(n);
+  }
+}
+
+Status OperatorGraph::pair_at_once(EvalContext& context) {
+  for (const size_t n : pairing_) {
+    static_cast<IntervalJoin&>(*operators_[n]).pair_ahead(context);
+    if (context.failed) return result_row_error(n, context.failure);
+  }
+  return {};
+}
+
+void OperatorGraph::hold_changes() {
+  const std::vector<bool> merged = find_merged(job_.nodes);
+  const std::vector<StepSources> steps = time_sources(job_);
+  for (size_t n = 0; n < job_.nodes.size(); ++n)
+    if (!merged[n] && !steps[n].feeds_timed && !steps[n].by_clock) operators_[n]->hold_changes();
+}
+
+void OperatorGraph::note_ended_inputs(const std::function<bool(int input)>& has_ended) {
+  std::vector<bool> is_over;  // by node: it has given all its rows
+  for (const PlanNode& node : job_.nodes) {
+    const auto is_done = [&](int from) -> bool { return is_over[static_cast<size_t>(from)]; };
+    if (auto* join = dynamic_cast<TableJoin*>(operators_[is_over.size()].get()))
+      for (const int port : {0, 1})
+        if (is_done(node.inputs[static_cast<size_t>(port)])) join->end_input(port);
+    const auto* scan = node.as<ScanNode>();
+    is_over.push_back(scan ? has_ended(scan->input) : keeps_lanes(node) && std::ranges::all_of(node.inputs, is_done));
+  }
+}
+
+Status OperatorGraph::give_held_changes(EvalContext& context) {
+  for (size_t n = 0; n < job_.nodes.size(); ++n) {
+    operators_[n]->stop_holding_changes();
+    operators_[n]->flush(context);
+    if (context.failed) return result_row_error(n, context.failure);
+  }
+  context.arena.clear();
+  return {};
+}
+
+std::optional<int64_t> OperatorGraph::next_step(const std::vector<size_t>& nodes) const {
+  std::optional<int64_t> last;  // of the targets that lie ahead
+  int64_t next = kEndOfInput;
+  for (const size_t n : nodes) {
+    const int64_t target = walk_->targets[n];
+    if (target <= walk_->step) continue;
+    last = std::max(last.value_or(target), target);
+    if (!at_ease_[n] && due(n) <= target) next = std::min(next, due(n));
+  }
+  return last ? std::optional(std::min(next, *last)) : std::nullopt;
 }
 
 Status OperatorGraph::resume(EvalContext& context) {
@@ -454,15 +510,13 @@ Status OperatorGraph::resume(EvalContext& context) {
     }
     if (walk_->next == nodes.size()) {
       context.arena.clear();
-      if (walk_->step >= walk_->target) break;
-      int64_t next = walk_->target;
-      for (size_t n : nodes)
-        if (!at_ease_[n]) next = std::min(next, due(n));
-      CHECK(next > walk_->step, "an operator did not release what was due", next, walk_->step);
-      walk_->step = next, walk_->next = 0;
+      const std::optional<int64_t> next = next_step(nodes);
+      if (!next) break;
+      CHECK(*next > walk_->step, "an operator did not release what was due", *next, walk_->step);
+      walk_->step = *next, walk_->next = 0;
     }
     size_t n = nodes[walk_->next++];
-    advance(n, walk_->step, context);
+    if (walk_->targets[n] != kNoWatermark) advance(n, std::min(walk_->step, walk_->targets[n]), context);
     if (context.failed) return failed_at(n);
   }
   walk_.reset();
@@ -509,7 +563,26 @@ void OperatorGraph::commit() {
   for (const auto& op : operators_) op->commit();
 }
 
-bool OperatorGraph::restore(StateReader& in, const CompiledJob* writer) {
+void OperatorGraph::save_gaps(StateWriter& out) const {
+  for (const auto& op : operators_)
+    if (const auto* windows = dynamic_cast<const WindowAggregate*>(op.get())) windows->save_gaps(out);
+}
+
+void OperatorGraph::load_gaps(StateReader* in, const Regrouped& regrouped) {
+  for (size_t n = 0; n < operators_.size(); ++n)
+    if (auto* windows = dynamic_cast<WindowAggregate*>(operators_[n].get()))
+      windows->load_gaps(in, regrouped.contains(n) ? &regrouped.at(n) : nullptr);
+}
+
+bool OperatorGraph::has_gaps() const {
+  return std::ranges::any_of(operators_, [](const auto& op) {
+    const auto* windows = dynamic_cast<const WindowAggregate*>(op.get());
+    return windows && windows->has_gaps();
+  });
+}
+
+bool OperatorGraph::restore(StateReader& in, const CompiledJob* writer, const Regrouped& regrouped) {
+  for (const auto& [node, stored] : regrouped) operators_[node]->aggregates()->expect_stored(stored);
   const size_t steps = job_.nodes.size();
   for (size_t n = 0; n < (writer ? steps : operators_.size()); ++n)
     if (!operators_[n]->restore(in)) return false;
@@ -553,6 +626,7 @@ OperatorStats OperatorGraph::stats() const {
     OperatorStats one = op->stats();
     sum.late_rows += one.late_rows;
     sum.refused_rows += one.refused_rows;
+    sum.late_versions += one.late_versions;
     sum.groups += one.groups;
     sum.state_bytes += one.state_bytes;
   }

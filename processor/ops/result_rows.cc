@@ -57,6 +57,7 @@ bool ResultRows::put(int64_t window_start, int64_t window_end, const Group& grou
   key_hash_[i] = GroupTable::hash_of(group.key);
   const size_t first_aggregate = kFirstKeyColumn + keys_.types().size();
   for (size_t a = 0; a < aggregates_.size(); ++a) aggregates_.finish(a, group.state, columns_[first_aggregate + a], i);
+  for (const size_t a : unknown_) columns_[first_aggregate + a].null[i] = 1;
   return size_ == kBatchRows;
 }
 

@@ -29,6 +29,8 @@ class ResultRows {
   ResultRows(const Aggregates& aggregates, const GroupKeyCodec& keys, const ExprPtr& time = nullptr,
              Type window = kTimestamp3);
 
+  /// From here on, these aggregates are NULL.
+  void set_unknown(std::vector<size_t> aggregates) { unknown_ = std::move(aggregates); }
   /// Calls `emit` with batches of up to kBatchRows rows. They point into the groups.
   void emit(int64_t window_start, int64_t window_end, std::vector<Group> groups, const Emit& emit);
   /// The same for groups of any windows, in the order in which they come.
@@ -53,6 +55,7 @@ class ResultRows {
   std::vector<Vector> columns_;
   std::vector<uint64_t> key_hash_;
   std::vector<Place> places_;
+  std::vector<size_t> unknown_;
   size_t size_ = 0;  // rows that were not taken yet
 };
 

@@ -1,6 +1,7 @@
 #include "processor/ops/running_aggregate.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "processor/ops/key_ages.h"
 
@@ -10,6 +11,7 @@ namespace {
 
 // Freeing groups moves all others, so it waits until one in so many has been emptied.
 constexpr size_t kGroupsPerEmptied = 16;
+constexpr size_t kGroupsInCache = 1024;
 
 std::vector<Type> result_types(const WindowAggregateNode& node) {
   std::vector<Type> out;
@@ -42,6 +44,10 @@ void RunningAggregate::batch(int /*port*/, const RowBatch& rows) {
   std::fill(states_.begin(), states_.begin() + static_cast<ptrdiff_t>(rows.size), nullptr);
   groups_.aggregates().arrive(rows.lane, rows.size);
   leaving_.clear();
+  if (table_.size() > kGroupsInCache) {
+    rows.rows.each([&](size_t i) { table_.expect(input_.hash(i)); });
+    rows.rows.each([&](size_t i) { table_.expect_state(input_.hash(i)); });
+  }
   rows.rows.each([&](size_t i) {
     if (!rows.taken_back || !rows.taken_back[i])
       states_[i] = group_of(i);
@@ -67,6 +73,7 @@ uint64_t* RunningAggregate::group_of(size_t row) {
   }
   const bool is_new = table_.size() > known;
   if (ages_) ages_->touch(input_.key(row));
+  if (holds_) return state;
   if (takes_back_ || over_changes_)
     remember(state, is_new);
   else if (is_new || groups_.aggregates().size() > 0)  // SELECT DISTINCT gives each row once
@@ -108,11 +115,15 @@ RunningAggregate::Results RunningAggregate::results_of(const uint64_t* state) {
   return result_codec_.encode(columns, 0, scratch_);
 }
 
+void RunningAggregate::stop_holding_changes() { gives_all_ = std::exchange(holds_, false); }
+
 void RunningAggregate::flush(EvalContext& context) {
   if (!before_.empty()) flush_changes(context);
-  if (changed_.empty()) return;
   std::sort(changed_.begin(), changed_.end());
   changed_.erase(std::unique(changed_.begin(), changed_.end()), changed_.end());
+  if (std::exchange(gives_all_, false))
+    for (size_t g = 0; g < table_.size(); ++g) changed_.push_back(table_.state(g));
+  if (changed_.empty()) return;
   std::vector<ResultRows::Group> rows;  // emit() brings them into the order of their keys
   for (const uint64_t* state : changed_) rows.push_back({table_.key(state), state});
   changed_.clear();

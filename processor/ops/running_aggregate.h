@@ -29,9 +29,12 @@ class RunningAggregate : public Operator {
   void prepare(int /*port*/, const RowBatch& rows, EvalContext& context) override { input_.take(rows, context); }
   void batch(int port, const RowBatch& rows) override;
   void flush(EvalContext& context) override;
+  void hold_changes() override { holds_ = !ages_ && !over_changes_; }
+  void stop_holding_changes() override;
   void write_back() override { groups_.write_back(table_); }
   bool can_expire() const override { return true; }
   void expire() override;
+  Aggregates* aggregates() override { return &groups_.aggregates(); }
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override { return {0, refused_rows_, groups_.groups(), groups_.bytes()}; }
@@ -49,10 +52,12 @@ class RunningAggregate : public Operator {
   void give(const uint64_t* state, std::string_view results, bool taken_back, EvalContext& context);
 
   bool takes_back_, over_changes_, keeps_order_ = false;
+  bool holds_ = false;  // no group has been given, and changes are not followed
   GroupedInput input_;
   GroupStates groups_;
   ResultRows results_;
   GroupTable table_;
+  bool gives_all_ = false;          // with the next flush(), because their changes were held
   std::vector<uint64_t*> changed_;  // since the last flush(); may repeat
   int64_t refused_rows_ = 0;
   std::vector<uint64_t*> states_;  // one for each row of a batch

@@ -31,6 +31,7 @@ class SessionAggregate : public Operator {
   int64_t due() const override { return schedule_.empty() ? kEndOfInput : schedule_.next() - 1; }
   void watermark(int64_t w, EvalContext& context) override;
   void rewind() override { progress_.fired = kNoWatermark; }
+  Aggregates* aggregates() override { return &aggregates_; }
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   int64_t fired() const override { return progress_.fired; }

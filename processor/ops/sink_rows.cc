@@ -65,7 +65,7 @@ void SinkRows::batch(int /*port*/, const RowBatch& rows) {
     rows.rows.each([&](size_t i) { encode(rows, i, changes_.emplace_back()); });
     return note_old_rows(rows, changes_);
   }
-  int64_t& sequence = sequences_[node_.unordered ? kUnorderedLane : rows.lane];
+  int64_t& sequence = sequences_[unordered_ ? kUnorderedLane : rows.lane];
   rows.rows.each([&](size_t i) {
     OutputRow& row = ready_.rows.emplace_back();
     encode(rows, i, row);
@@ -157,7 +157,7 @@ void SinkRows::encode(const RowBatch& rows, size_t i, OutputRow& row) {
   if (node_.by_primary_key) row.key_hash = GroupTable::hash_of(writer_.primary_key(rows.columns.at, i));
   if (writer_.has_key(rows.columns.at, i)) writer_.append_key(row.key.emplace(), rows.columns.at, i);
   row.window_end_ms = rows.time_ms ? rows.time_ms[i] : 0;
-  if (!node_.unordered) return;
+  if (!unordered_) return;
   row.lane = kUnorderedLane;
   row.key_hash = GroupTable::hash_of(row.value);
   // The value may lack the columns of the key.

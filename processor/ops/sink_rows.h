@@ -42,6 +42,8 @@ class SinkRows : public Operator {
 
   /// For a job whose release did not enforce NOT NULL.
   void accept_nulls() { writer_.accept_nulls(); }
+  /// While set, the order of the rows depends on how records arrive, whatever the plan says.
+  void set_rows_come_at_once(bool on) { unordered_ = on || node_.unordered; }
   void prepare(int /*port*/, const RowBatch& rows, EvalContext& context) override {
     writer_.check(rows.columns.at, rows.rows, context);
   }
@@ -77,6 +79,7 @@ class SinkRows : public Operator {
   void number_equal(OutputRow& row);
 
   const SinkNode node_;
+  bool unordered_ = node_.unordered;
   int64_t bytes_max_;
   TableWriter writer_;
   ReadyRows& ready_;

@@ -32,11 +32,12 @@ void TableJoin::batch(int port, const RowBatch& rows) {
   Side& side = sides_[port];
   const std::vector<const Vector*> values = side.kept.of(rows);
   rows.rows.each([&](size_t i) {
-    Change change{port, rows.taken_back && rows.taken_back[i], !nulls_equal_ && side.keys.has_null(i), {}, {}};
+    Change change{port, rows.taken_back && rows.taken_back[i], !nulls_equal_ && side.keys.has_null(i), {}, {}, 0};
     if (change.null_key && !side.outer) return;  // it equals nothing
-    change.key = side.keys.encode(i);
-    change.values = side.codec.encode(values, i, scratch_);
-    changes_.push_back(std::move(change));
+    change.key = change_bytes_.copy(side.keys.encode(i));
+    change.values = change_bytes_.copy(side.codec.encode(values, i, scratch_));
+    change.hash = GroupTable::hash_of(change.key);
+    changes_.push_back(change);
   });
 }
 
@@ -51,23 +52,38 @@ void TableJoin::unseen(int port, const UnseenRow& row, EvalContext& context) {
 
 void TableJoin::flush(EvalContext& context) {
   if (changes_.empty()) return;
-  for (const Change& change : changes_) {
+  for (size_t c = 0; c < changes_.size() && !context.failed; ++c) {
     stop_if_overdue();
-    if (context.failed) break;
-    apply(change, context);
+    expect_partners(c);
+    apply(changes_[c], context);
   }
   out_.take([&](const RowBatch& rows) { emit(rows, context); });
   changes_.clear();
+  change_bytes_.clear();
+  for (Side& side : sides_) side.groups.sweep();
+}
+
+/// Prefetches the slot, the group and the first row that later changes will look up, each once its address is known.
+void TableJoin::expect_partners(size_t next) {
+  constexpr size_t kAhead = 6;
+  if (next + 3 * kAhead >= changes_.size()) return;
+  const Change &far = changes_[next + 3 * kAhead], &middle = changes_[next + 2 * kAhead],
+               &near = changes_[next + kAhead];
+  sides_[1 - far.port].groups.table().expect(far.hash);
+  sides_[1 - middle.port].groups.table().expect_state(middle.hash);
+  if (const Group* group = sides_[1 - near.port].groups.find(near.key, near.hash); group && !group->empty())
+    prefetch(&*group->rows.begin());
 }
 
 void TableJoin::apply(const Change& change, EvalContext& context) {
   const int port = change.port;
-  const uint64_t hash = GroupTable::hash_of(change.key);
-  const std::string* alone[2] = {};
-  alone[port] = &change.values;
+  const uint64_t hash = change.hash;
+  Pair alone;
+  alone[port] = change.values;
   if (change.null_key) return give(hash, alone, 1, change.taken_back, context);
   Side &side = sides_[port], &other = sides_[1 - port];
-  Group* group = keep(side, change);
+  Group unkept;
+  Group* group = side.is_kept ? keep(side, change) : &unkept;
   if (!group) return;
   const int64_t step = change.taken_back ? -1 : 1;
   // Without a condition, a row of the other side is joined with every row of this one.
@@ -81,20 +97,20 @@ void TableJoin::apply(const Change& change, EvalContext& context) {
     const int64_t had = condition_ ? count.matches : before, has = condition_ ? count.matches += step : now;
     if (!change.taken_back) count_matches(change, partner, had, has, context);
     if (gives_pairs_) {
-      const std::string* pair[2] = {};
-      pair[port] = &change.values, pair[1 - port] = &partner.first;
+      Pair pair;
+      pair[port] = change.values, pair[1 - port] = partner.first;
       give(hash, pair, count.times, change.taken_back, context);
     }
     if (change.taken_back) count_matches(change, partner, had, has, context);
   };
-  if (auto partners = other.groups.find(change.key); partners != other.groups.end()) {
+  if (Group* partners = other.groups.find(change.key, hash)) {
     const bool matters = gives_pairs_ || (port == 1 && (before == 0 || now == 0));
     if (condition_) {
-      for (Rows::value_type* partner : matches_of(change, partners->second.rows, context)) meet(*partner);
+      for (Rows::value_type* partner : matches_of(change, partners->rows, context)) meet(*partner);
     } else if (matters) {
-      for (Rows::value_type& partner : partners->second.rows) meet(partner);
+      for (Rows::value_type& partner : partners->rows) meet(partner);
     } else {
-      matches = partners->second.size;
+      matches = partners->size;
     }
   }
   if (matches > 0 ? side.semi : side.outer) give(hash, alone, 1, change.taken_back, context);
@@ -107,7 +123,7 @@ void TableJoin::apply(const Change& change, EvalContext& context) {
     else if (!change.taken_back)
       ages_->touch(aging);
   }
-  if (group->rows.empty()) side.groups.erase(change.key);
+  if (side.is_kept && group->empty()) side.groups.note_emptied();
 }
 
 /// Gives or takes back a row of the other side that has got its first match or lost its last one.
@@ -116,9 +132,9 @@ void TableJoin::count_matches(const Change& change, const Rows::value_type& part
   const Side& side = sides_[1 - change.port];
   if ((before == 0) == (now == 0) || (!side.outer && !side.semi)) return;
   if (ages_ && ages_->is_marked(age_key(1 - change.port, change.key, partner.first))) return;
-  const std::string* alone[2] = {};
-  alone[1 - change.port] = &partner.first;
-  give(GroupTable::hash_of(change.key), alone, partner.second.times, side.outer == (before == 0), context);
+  Pair alone;
+  alone[1 - change.port] = partner.first;
+  give(change.hash, alone, partner.second.times, side.outer == (before == 0), context);
 }
 
 /// The rows of the other side that fulfil the condition together with this one.
@@ -135,8 +151,8 @@ std::vector<TableJoin::Rows::value_type*> TableJoin::matches_of(const Change& ch
   };
   for (Rows::value_type& partner : partners) {
     stop_if_overdue();
-    const std::string* pair[2] = {};
-    pair[change.port] = &change.values, pair[1 - change.port] = &partner.first;
+    Pair pair;
+    pair[change.port] = change.values, pair[1 - change.port] = partner.first;
     fill(pair, pairs_.columns(), pairs_.size());
     asked.push_back(&partner);
     if (pairs_.end_row(0, 0)) ask();
@@ -147,30 +163,30 @@ std::vector<TableJoin::Rows::value_type*> TableJoin::matches_of(const Change& ch
 
 /// Adds the row to its side, or removes it. Returns its group, which may be empty then; null if nothing has changed.
 TableJoin::Group* TableJoin::keep(Side& side, const Change& change) {
-  auto group = side.groups.find(change.key);
   if (!change.taken_back) {
     if (bytes_ + cost(change.key, change.values) > bytes_max_) {
       ++refused_rows_;
       return nullptr;
     }
-    if (group == side.groups.end()) group = side.groups.try_emplace(change.key).first;
-    if (++group->second.rows[change.values].times == 1) bytes_ += cost(change.key, change.values);
-    ++group->second.size;
+    Group& group = side.groups.find_or_add(change.key, change.hash);
+    if (++group.rows[std::string(change.values)].times == 1) bytes_ += cost(change.key, change.values);
+    ++group.size;
     ++held_rows_;
-    return &group->second;
+    return &group;
   }
-  if (group == side.groups.end()) return nullptr;
-  auto row = group->second.rows.find(change.values);
-  if (row == group->second.rows.end()) return nullptr;  // it has expired
+  Group* group = side.groups.find(change.key, change.hash);
+  if (!group) return nullptr;
+  auto row = group->rows.find(change.values);
+  if (row == group->rows.end()) return nullptr;  // it has expired
   --held_rows_;
-  --group->second.size;
-  if (--row->second.times > 0) return &group->second;
+  --group->size;
+  if (--row->second.times > 0) return group;
   bytes_ -= cost(change.key, change.values);
-  group->second.rows.erase(row);
-  return &group->second;
+  group->rows.erase(row);
+  return group;
 }
 
-void TableJoin::fill(const std::string* (&rows)[2], std::vector<Vector>& columns, size_t at, Arena* copies) const {
+void TableJoin::fill(const Pair& rows, std::vector<Vector>& columns, size_t at, Arena* copies) const {
   size_t column = 0;
   for (int port : {0, 1}) {
     const size_t end = column + sides_[port].kept.types.size();
@@ -182,8 +198,7 @@ void TableJoin::fill(const std::string* (&rows)[2], std::vector<Vector>& columns
   }
 }
 
-void TableJoin::give(uint64_t hash, const std::string* (&rows)[2], int64_t times, bool taken_back,
-                     EvalContext& context) {
+void TableJoin::give(uint64_t hash, const Pair& rows, int64_t times, bool taken_back, EvalContext& context) {
   for (; times > 0 && !context.failed; --times) {
     fill(rows, out_.columns(), out_.size(), &out_.arena());
     if (out_.end_row(hash, taken_back)) out_.take([&](const RowBatch& batch) { emit(batch, context); });
@@ -193,9 +208,7 @@ void TableJoin::give(uint64_t hash, const std::string* (&rows)[2], int64_t times
 void TableJoin::expire() {
   for (int port : {0, 1}) {
     auto& groups = sides_[port].groups;
-    for (auto at = groups.begin(); at != groups.end();) {
-      const std::string& key = at->first;
-      Group& group = at->second;
+    groups.each([&](std::string_view key, Group& group) {
       const size_t gone = std::erase_if(group.rows, [&](const Rows::value_type& row) {
         if (!ages_->expired(age_key(port, key, row.first))) return false;
         bytes_ -= cost(key, row.first);
@@ -204,23 +217,26 @@ void TableJoin::expire() {
         return true;
       });
       if (gone > 0 && !condition_) mark_partners(1 - port, key);  // with a condition, each row counts its matches
-      at = group.rows.empty() ? groups.erase(at) : std::next(at);
-    }
+      if (group.empty()) groups.note_emptied();
+    });
+    groups.sweep();
   }
 }
 
-void TableJoin::mark_partners(int port, const std::string& key) {
-  const Side& side = sides_[port];
-  const auto partners = side.groups.find(key);
-  if (partners == side.groups.end() || (!side.outer && !side.semi)) return;
-  for (const Rows::value_type& row : partners->second.rows) ages_->mark(age_key(port, key, row.first));
+void TableJoin::mark_partners(int port, std::string_view key) {
+  Side& side = sides_[port];
+  const Group* partners = side.groups.find(key, GroupTable::hash_of(key));
+  if (!partners || (!side.outer && !side.semi)) return;
+  for (const Rows::value_type& row : partners->rows) ages_->mark(age_key(port, key, row.first));
 }
 
 void TableJoin::checkpoint(StateWriter& out) const {
   out.i64(refused_rows_);
   for (const Side& side : sides_) {
-    out.count(side.groups.size());
-    for (const auto& [key, group] : side.groups) {
+    size_t keys = 0;
+    side.groups.each([&](std::string_view, const Group&) { ++keys; });
+    out.count(keys);
+    side.groups.each([&](std::string_view key, const Group& group) {
       out.string(key);
       out.count(group.rows.size());
       for (const auto& [values, count] : group.rows) {
@@ -229,7 +245,7 @@ void TableJoin::checkpoint(StateWriter& out) const {
         if (condition_) out.count(static_cast<uint64_t>(count.matches));
         out.may_end_part();
       }
-    }
+    });
   }
 }
 
@@ -243,7 +259,7 @@ bool TableJoin::restore(StateReader& in) {
         Count count{static_cast<int64_t>(in.count(0)), 0};
         if (condition_) count.matches = static_cast<int64_t>(in.count(0));
         if (!in.ok() || count.times <= 0 || count.matches < 0 || !side.codec.valid(values)) return in.fail(), false;
-        Group& group = side.groups[key];
+        Group& group = side.groups.find_or_add(key, GroupTable::hash_of(key));
         group.rows[values] = count;
         group.size += count.times;
         bytes_ += cost(key, values);

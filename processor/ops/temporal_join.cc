@@ -92,6 +92,7 @@ void TemporalJoin::hold_version(const RowBatch& rows, size_t i, const std::strin
     versions_.erase(known);
     return;
   }
+  if (!untimed && time < w && time > version.last_time) ++progress_.late_rows;
   version.last_time = time;
   ++version.waiting;
 }

@@ -33,7 +33,8 @@ class TemporalJoin : public Operator {
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override {
-    return {0, progress_.refused_rows, budget_.rows + static_cast<int64_t>(versions_.size()), budget_.bytes};
+    return {0, progress_.refused_rows, budget_.rows + static_cast<int64_t>(versions_.size()), budget_.bytes,
+            progress_.late_rows};
   }
 
  private:

@@ -31,6 +31,7 @@ void TimedRows::keep(Times times, int64_t lane, State state, std::string_view ke
   }
   uint8_t* bytes = to.bytes->allocate(key.size() + values.size() + (late ? sizeof(int64_t) : 0));
   std::vector<Row>& rows = to.rows->rows;
+  if (rows.size() == to.rows->seen) spans_with_new_.insert(span);
   // Rows are spread over more spans than the hardware prefetcher can track.
   prefetch(bytes + 128), prefetch(bytes + 192);
   if (!rows.empty()) prefetch(rows.data() + rows.size() + 3);
@@ -89,6 +90,7 @@ void TimedRows::pass(int64_t w) {
     }
     span_rows_ = span.rows.size();
     recent(ahead_.begin()->first) = {};
+    spans_with_new_.erase(ahead_.begin()->first);
     ahead_.erase(ahead_.begin());
     if (ahead_.empty()) {
       next_ahead_ = kEndOfInput;

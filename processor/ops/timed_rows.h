@@ -2,8 +2,10 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/util/bytes.h"
@@ -19,7 +21,8 @@ namespace weir::processor {
 class TimedRows {
  public:
   /// `no_match`: a null in its key equals nothing. `ended`: a late row that only waits for its place to be dropped.
-  enum class State : uint8_t { open, matched, no_match, ended };
+  /// `paired`: it was joined while it was ahead.
+  enum class State : uint8_t { open, matched, no_match, ended, paired };
   struct Row {
     int64_t time, lane;  // a late row has the time at which it counts
     uint64_t hash;       // of the key
@@ -49,6 +52,22 @@ class TimedRows {
   int64_t next_ahead() const { return next_ahead_; }
   /// Gives places to the rows ahead whose time is at most `w`: by time, lane and arrival.
   void pass(int64_t w);
+
+  template <class F>
+  void each_ahead(const F& f) const {
+    for (const auto& [number, span] : ahead_)
+      for (const Row& row : span.rows)
+        if (row.time > span.passed) f(row);
+  }
+  /// Calls `f` with each row ahead that no earlier call has seen.
+  template <class F>
+  void each_new_ahead(const F& f) {
+    for (const int64_t number : std::exchange(spans_with_new_, {})) {
+      Span& span = ahead_.at(number);
+      for (; span.seen < span.rows.size(); ++span.seen)
+        if (Row& row = span.rows[span.seen]; row.time > span.passed) f(row);
+    }
+  }
 
   /// The rows with places, [first(), end()). A place never changes.
   uint64_t first() const { return first_; }
@@ -81,11 +100,12 @@ class TimedRows {
   static constexpr int kSpanBits = 6;  // of milliseconds
   static constexpr uint64_t kNone = UINT64_MAX, kFewRows = 8;
   static constexpr int kScans = 16;
-  static constexpr std::string_view kStateLetters = "omne";  // by State
+  static constexpr std::string_view kStateLetters = "omnep";  // by State
   struct Span {
     std::vector<Row> rows;
     std::vector<uint32_t> order;  // of the first `sorted` rows without those that have places
     size_t sorted = 0;
+    size_t seen = 0;             // by each_new_ahead()
     int64_t passed = INT64_MIN;  // the rows up to this time have places
   };
   struct Slot {
@@ -110,6 +130,7 @@ class TimedRows {
   WindowRows::Budget& budget_;
   std::map<int64_t, Span> ahead_;   // by time >> kSpanBits
   std::map<int64_t, Arena> bytes_;  // the same for all rows
+  std::set<int64_t> spans_with_new_;
   int64_t next_ahead_ = INT64_MAX;
   struct Recent {
     int64_t span = 0;

@@ -87,7 +87,7 @@ void TopRows::erase(Rows& rows, Rows::iterator row) {
 }
 
 void TopRows::flush(EvalContext& context) {
-  if (changed_.empty()) return;
+  if (changed_.empty() || holds_) return;
   std::vector<Coming> coming;
   for (const auto& [key, before] : changed_) {
     const auto group = groups_.find(key);

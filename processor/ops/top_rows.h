@@ -29,6 +29,8 @@ class TopRows : public Operator {
   void prepare(int port, const RowBatch& rows, EvalContext& context) override;
   void batch(int port, const RowBatch& rows) override;
   void flush(EvalContext& context) override;
+  void hold_changes() override { holds_ = !ages_ && !may_drop_keys_; }
+  void stop_holding_changes() override { holds_ = false; }
   bool can_expire() const override { return true; }
   void expire() override;
   void checkpoint(StateWriter& out) const override;
@@ -74,6 +76,7 @@ class TopRows : public Operator {
   std::set<std::tuple<const Rows*, std::string_view, std::string_view>> by_values_;
   uint64_t arrivals_ = 0;
   int64_t held_rows_ = 0, bytes_ = 0, refused_rows_ = 0;
+  bool holds_ = false;
   ChangeBuilder out_;
   std::vector<uint8_t> scratch_;
 };

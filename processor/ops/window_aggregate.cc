@@ -183,6 +183,7 @@ void WindowAggregate::end_watermark() {
   progress_.fired = w;
   for (auto p = panes_.begin(); p != panes_.end() && slices_.last_end(p->slice) - 1 <= w; p = panes_.erase(p))
     groups_.drop(*p->groups);
+  while (!gaps_.empty() && slices_.last_end(gaps_.begin()->first) - 1 <= w) gaps_.erase(gaps_.begin());
   if (slices_.window.kind == WindowKind::cumulate && !disk_ && !over_changes_) fold_fired_panes();
   plan_next_fire();
   groups_.aggregates().sweep_dictionary([&](const auto& visit) {
@@ -261,6 +262,10 @@ void WindowAggregate::fire(const Window& w, EvalContext& context) {
 void WindowAggregate::emit_window(const Window& w, const GroupTable& groups, EvalContext& context) {
   std::vector<ResultRows::Group> closed;
   for (size_t g = 0; g < groups.size(); ++g) closed.push_back({groups.key(groups.state(g)), groups.state(g)});
+  std::set<size_t> unknown;
+  for (auto gap = gaps_.lower_bound({w.start, 0}); gap != gaps_.end() && gap->first < w.end; ++gap)
+    unknown.insert(gap->second);
+  results_.set_unknown({unknown.begin(), unknown.end()});
   results_.emit(w.start, w.end, std::move(closed), [&](const RowBatch& rows) { emit(rows, context); });
 }
 
@@ -273,6 +278,29 @@ void WindowAggregate::checkpoint(StateWriter& out) const {
     out.i64(p.first_end);
     out.i64(p.lane);
     groups_.save(*p.groups, out);
+  }
+}
+
+void WindowAggregate::save_gaps(StateWriter& out) const {
+  out.count(gaps_.size());
+  for (const auto& [slice, aggregate] : gaps_) {
+    out.i64(slice);
+    out.count(aggregate);
+  }
+}
+
+void WindowAggregate::load_gaps(StateReader* in, const StoredAggregates* stored) {
+  const size_t count = groups_.aggregates().size();
+  for (uint64_t left = in ? in->count(9) : 0; left > 0; --left) {
+    const int64_t slice = in->i64();
+    const size_t aggregate = in->count(0);
+    if (slices_.slice_of(slice) != slice || aggregate >= (stored ? stored->places.size() : count)) return in->fail();
+    if (const std::optional<size_t> place = stored ? stored->places[aggregate] : aggregate)
+      gaps_.emplace(slice, *place);
+  }
+  for (size_t a = 0; stored && a < count; ++a) {
+    if (std::ranges::contains(stored->places, std::optional(a))) continue;
+    for (const Pane& p : panes_) gaps_.emplace(p.slice, a);
   }
 }
 

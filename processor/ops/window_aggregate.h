@@ -40,6 +40,13 @@ class WindowAggregate : public Operator {
   void write_back() override {
     for (const Pane& p : panes_) groups_.write_back(*p.groups);
   }
+  /// The slices that have rows from before an aggregate was added, which is NULL in their windows. They have a place of
+  /// their own in a checkpoint. load_gaps() follows restore(); `in` is null if the checkpoint has none, and `stored` if
+  /// it has the present aggregates.
+  void save_gaps(StateWriter& out) const;
+  void load_gaps(StateReader* in, const StoredAggregates* stored);
+  bool has_gaps() const { return !gaps_.empty(); }
+  Aggregates* aggregates() override { return &groups_.aggregates(); }
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override { return load(in, StateVersion::current); }
   bool load(StateReader& in, StateVersion version);
@@ -108,7 +115,8 @@ class WindowAggregate : public Operator {
   std::deque<Window> due_;                // windows that it closes and that have not been sent
   std::unique_ptr<StoredGroups> stored_;  // the one that is being sent from disk
 
-  std::vector<uint64_t*> states_;  // one for each row of a batch
+  std::vector<uint64_t*> states_;              // one for each row of a batch
+  std::set<std::pair<int64_t, size_t>> gaps_;  // slices and aggregates
   std::vector<Placed> placed_;
 };
 

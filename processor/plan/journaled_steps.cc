@@ -137,6 +137,11 @@ bool keeps_lanes(const PlanNode& node) {
          node.as<ClockNode>() || node.as<SinkNode>() || value_memory(node);
 }
 
+std::optional<int> input_of_lanes(const CompiledJob& job, int node) {
+  const RowFlow flow = row_flows(job)[static_cast<size_t>(node)];
+  return flow.lanes.size() == 1 && !flow.unordered ? std::optional(*flow.lanes.begin()) : std::nullopt;
+}
+
 std::vector<bool> mixed_lanes(const CompiledJob& job) {
   std::vector<bool> mixed;
   for (const RowFlow& flow : row_flows(job)) mixed.push_back(flow.mixed);

@@ -1,4 +1,5 @@
 #pragma once
+#include <optional>
 #include <vector>
 
 #include "processor/plan/plan.h"
@@ -19,6 +20,8 @@ std::vector<bool> undo_steps(const CompiledJob& job);
 std::vector<std::vector<int64_t>> union_lane_shifts(const CompiledJob& job);
 /// Whether the node passes its rows on at once, in the lanes in which they came.
 bool keeps_lanes(const PlanNode& node);
+/// The input whose partitions are the lanes of all of the node's rows; none if there is no such input.
+std::optional<int> input_of_lanes(const CompiledJob& job, int node);
 /// Marks the nodes in whose rows several ways from one partition share a lane.
 std::vector<bool> mixed_lanes(const CompiledJob& job);
 /// Null unless the node is a stamp or a lookup.

@@ -16,7 +16,7 @@ constexpr NoEffect kWithoutEffect[] = {
     {.place = OptionPlace::any_table,
      .names =
          "scan.watermark.alignment.group scan.watermark.alignment.max-drift scan.watermark.alignment.update-interval",
-     .reason = "it only makes Flink's fast readers wait for the slow ones"},
+     .reason = "a job always reads the partitions first that are behind in event time"},
     {.place = OptionPlace::kafka_table,
      .names = "sink.buffer-flush.max-rows sink.buffer-flush.interval",
      .reason = "it only sets how many changes Flink writes on the way to the same table"},

@@ -42,7 +42,7 @@ Relation keep_first(const ast::Select& select, SortValues order, std::vector<Exp
   rank.partition_by = std::move(partition_by);
   for (size_t k = 0; k < order.values.size(); ++k)
     rank.order_by.push_back(sort_key(select.order_by[k], order.values[k]));
-  rank.limit = *select.limit + select.offset;
+  rank.limit = select.limit ? *select.limit + select.offset : INT64_MAX;
   std::vector<Type> types = catalog.node(in.node).types;
   types.push_back(kBigint);
   const ExprPtr number = make_column(static_cast<int>(types.size()) - 1, kBigint);
@@ -85,7 +85,9 @@ Result<Relation> bind_order(const ast::Select& select, SortValues order, std::ve
                             Catalog& catalog) {
   if (select.order_by.empty() && !select.limit && select.offset == 0) return in;
   apply_filter(in, catalog);
-  if (select.limit && (in.updating || !order.values.empty()))
+  const bool follows_time = !in.updating && order.by_time && !select.order_by[0].descending && select.offset == 0;
+  const bool sorts_at_end = !order.values.empty() && !follows_time && catalog.is_select();
+  if (sorts_at_end || (select.limit && (in.updating || !order.values.empty())))
     return keep_first(select, std::move(order), std::move(partition_by), std::move(in), catalog);
   if (select.limit) {
     std::vector<Type> types = catalog.node(in.node).types;

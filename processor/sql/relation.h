@@ -69,6 +69,8 @@ class Catalog {
   virtual Dialect dialect() const = 0;
   /// Whether the first row by event time comes at once, and an earlier one replaces it, as with Flink's mini-batches.
   virtual bool replaces_first_rows() const = 0;
+  /// Whether the query is a SELECT by itself. Whoever runs that decides whether its tables end.
+  virtual bool is_select() const = 0;
 
  private:
   friend bool lives_by_clock(const Catalog& catalog, int node);

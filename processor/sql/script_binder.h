@@ -34,6 +34,7 @@ class ScriptBinder : public Catalog {
   bool has_zone() const override { return job_.zone != nullptr; }
   Dialect dialect() const override { return job_.dialect; }
   bool replaces_first_rows() const override { return replaces_first_rows_; }
+  bool is_select() const override { return job_.purpose == ScriptPurpose::rows; }
   int add(PlanNode node) override;
   const PlanNode& node(int index) const override { return job_.nodes[static_cast<size_t>(index)]; }
 

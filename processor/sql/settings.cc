@@ -83,7 +83,7 @@ constexpr Setting kSettings[] = {
      "over "
      "`TUMBLE`, `HOP` and `CUMULATE` windows, and without a window, go to disk when their memory is used up."},
     {"execution.state-recovery.path", "the name of a savepoint", is_name,
-     "The job starts with the state of this savepoint, see [Changing a job](jobs.md#changing-a-job)."},
+     "The job starts with the state of this savepoint, see [Savepoints](jobs.md#savepoints)."},
     {"execution.savepoint.path", "the name of a savepoint", is_name,
      "The same under the name that it had before Flink 2."},
     {kAcceptChanges, "'true' or 'false'",

@@ -6,13 +6,14 @@
 #include <algorithm>
 
 #include "base/wire/compress.h"
+#include "processor/expr/text.h"
 
 namespace weir::processor {
 
 namespace {
 
 constexpr uint64_t kFilePartBytes = 1 << 20;
-const std::string kJournalFile = "journal/", kNoteFile = "note/", kDraftsFile = "drafts/";
+const std::string kJournalFile = "journal/", kNoteFile = "note/", kDraftsFile = "drafts/", kScriptFile = "script/";
 
 std::array<uint64_t, 2> hash_of_part(ConstBytes bytes) {
   XXH128_hash_t h = XXH3_128bits(bytes.data(), bytes.size());
@@ -98,6 +99,20 @@ bool has_drafts(ConstBytes checkpoint) {
   PartList parts;
   return in.u8() == kCheckpointVersion && parts.load(in) &&
          std::ranges::any_of(parts.files, [](const PartList::File& f) { return f.name.starts_with(kDraftsFile); });
+}
+
+int64_t replacements_before(ConstBytes checkpoint) {
+  StateReader in(checkpoint);
+  PartList parts;
+  if (in.u8() != kCheckpointVersion || !parts.load(in)) return 0;
+  for (const PartList::File& f : parts.files)
+    if (f.name.starts_with(kScriptFile))
+      return parse_int(std::string_view(f.name).substr(kScriptFile.size())).value_or(0);
+  return 0;
+}
+
+void note_replacements(PartList& parts, int64_t count) {
+  if (count > 0) parts.files.push_back({kScriptFile + std::to_string(count), {}});
 }
 
 NewParts::NewParts(const PartList& stored, uint64_t& next_id) : next_id_(next_id) {

@@ -44,6 +44,9 @@ inline bool is_in_journal(std::optional<uint64_t> start, uint64_t part) { return
 std::string note_file(size_t output, bool has_drafts);
 /// The output whose note a file is, if any.
 std::optional<size_t> output_of_note(const std::string& file);
+/// How often the job's script had been replaced when it wrote the checkpoint.
+int64_t replacements_before(ConstBytes checkpoint);
+void note_replacements(PartList& parts, int64_t count);
 /// Whether some of the rows before a checkpoint are in files that readers cannot see yet.
 bool has_drafts(ConstBytes checkpoint);
 

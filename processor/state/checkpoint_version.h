@@ -7,8 +7,8 @@
 
 namespace weir::processor {
 
-/// The layout of a job's state (format.md). Only the current one is written.
-enum class StateVersion : uint8_t { first = 1, current = 2 };
+/// The layout of a job's state (format.md). A job writes `shared_time` until its steps have times of their own.
+enum class StateVersion : uint8_t { first = 1, shared_time = 2, current = 3 };
 
 inline constexpr std::string_view kUnknownVersion = "unknown version";
 

@@ -37,6 +37,7 @@ weir_e2e(client.java-verifiable full 600 clients_test.py java-verifiable --codec
 weir_e2e(transactions.confluent e2e 240 transactions_test.py confluent)
 weir_e2e(committed_reads e2e 240 committed_reads_test.py)
 weir_e2e(whole_reads e2e 240 whole_reads_test.py)
+weir_e2e(live_jobs e2e 400 live_jobs_test.py)
 weir_e2e(strangers interop 400 strangers_test.py)
 foreach(client confluent-2 kafka-python sarama aiokafka kafkajs platformatic rust-rdkafka java-2.8.2 java-3.9.1 java-4.3.1)
   weir_e2e(transactions.${client} interop 240 transactions_test.py ${client})
@@ -162,6 +163,7 @@ weir_e2e(cassandra full 900 cassandra_test.py)
 weir_e2e(debezium full 600 debezium_test.py)
 weir_e2e(flink_avro full 600 flink_avro_test.py)
 weir_e2e(flink_boundary full 1200 flink_boundary_test.py)
+weir_e2e(flink_live full 1200 flink_live_test.py)
 weir_e2e(flink_gateway e2e 400 flink_gateway_test.py)
 weir_e2e(flink_handover full 1200 flink_handover_test.py)
 weir_e2e(dashboard e2e 300 dashboard_test.py)
@@ -196,7 +198,7 @@ weir_e2e(image full 900 ../packaging/image_test.py)
 # Whole systems on the JVM keep a core busy each. The tests with a disk of their own sync all file systems.
 set_tests_properties(e2e.java e2e.streams e2e.exactly_once e2e.streams_protocol e2e.exactly_once_one_node e2e.spark e2e.spark_one_node e2e.flink e2e.connect
   e2e.tier_kafka e2e.storm e2e.lambda e2e.cassandra e2e.parquet_spark
-  e2e.connect_one_node e2e.mirror_three_nodes e2e.differential e2e.differential_acls e2e.debezium e2e.flink_avro e2e.flink_boundary e2e.flink_handover e2e.from_kafka PROPERTIES RESOURCE_LOCK jvm)
+  e2e.connect_one_node e2e.mirror_three_nodes e2e.differential e2e.differential_acls e2e.debezium e2e.flink_avro e2e.flink_boundary e2e.flink_live e2e.flink_handover e2e.from_kafka PROPERTIES RESOURCE_LOCK jvm)
 set_tests_properties(e2e.power_cut e2e.full_disk e2e.jobs_bad_input PROPERTIES RESOURCE_LOCK loop_device)
 set_tests_properties(e2e.packages e2e.systemd e2e.image e2e.chart PROPERTIES RESOURCE_LOCK packaging)  # tools/package stages in the build directory
 weir_tests_need(. weir weir-lab loadgen)

@@ -1,29 +1,13 @@
 """A real Flink runs the statements for each form of job that tests/processor/handover cuts, and writes the rows that the job had left."""
 import json
 import os
-import urllib.error
-import urllib.request
 
 from confluent_kafka import Producer
 from harness import WEIR, Cluster, main, run, say, wait_for
 from load import committed_reader, create_topic
-from real_flink import real_flink
+from real_flink import execute, open_session, real_flink
 
 CUTTER = os.path.join(os.path.dirname(WEIR), "tests/weir_processor_tests")
-
-
-def call(url, body=None):
-    request = urllib.request.Request(url, None if body is None else json.dumps(body).encode(), {"Content-Type": "application/json"})
-    try:
-        with urllib.request.urlopen(request) as reply:
-            return json.load(reply)
-    except urllib.error.HTTPError as error:
-        raise AssertionError([line for text in json.load(error)["errors"] for line in text.split("\n") if not line.startswith("\t")]) from None
-
-
-def execute(session, statement):
-    result = f"{session}/operations/{call(session + '/statements', {'statement': statement})['operationHandle']}/result/0"
-    return wait_for(statement, 300, lambda: call(result).get("results"))["data"][0]["fields"][0]
 
 
 def check(cluster, gateway, number, case):
@@ -41,7 +25,7 @@ def check(cluster, gateway, number, case):
             for record in case[str(partition)]:
                 producer.produce(topic, record, partition=partition)
     assert producer.flush(60) == 0
-    session = f"{gateway}/v1/sessions/{call(gateway + '/v1/sessions', {})['sessionHandle']}"
+    session = open_session(gateway)
     for statement in setup + setup:
         execute(session, statement)
     if "WHERE window_end" not in insert and "HAVING" in insert and "ROLLUP" not in insert:

@@ -1,7 +1,11 @@
 """A real Flink cluster with its SQL Gateway, in one JVM. Needs `tools/setup --all`."""
 import contextlib
+import json
 import subprocess
+import urllib.error
+import urllib.request
 from collections.abc import Iterator
+from typing import Any
 
 from harness import CACHE, HERE, free_base, port_open, run, wait_for
 
@@ -20,3 +24,21 @@ def real_flink(directory: str, slots: int = 16) -> Iterator[tuple[str, str]]:
             yield f"http://127.0.0.1:{port}", f"http://127.0.0.1:{port + 1}"
         finally:
             process.kill()
+
+
+def call(url: str, body: object = None) -> Any:
+    request = urllib.request.Request(url, None if body is None else json.dumps(body).encode(), {"Content-Type": "application/json"})
+    try:
+        with urllib.request.urlopen(request) as reply:
+            return json.load(reply)
+    except urllib.error.HTTPError as error:
+        raise AssertionError([line for text in json.load(error)["errors"] for line in text.split("\n") if not line.startswith("\t")]) from None
+
+
+def execute(session: str, statement: str) -> Any:
+    result = f"{session}/operations/{call(session + '/statements', {'statement': statement})['operationHandle']}/result/0"
+    return wait_for(statement, 300, lambda: call(result).get("results"))["data"][0]["fields"][0]
+
+
+def open_session(gateway: str) -> str:
+    return f"{gateway}/v1/sessions/{call(gateway + '/v1/sessions', {})['sessionHandle']}"

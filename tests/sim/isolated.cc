@@ -16,7 +16,8 @@ namespace {
 
 struct Numbers {
   uint8_t ok, blocked;
-  uint64_t trace_hash, events, acknowledged, seen, commits, retries, checks, job_rows, job_moves, transactions;
+  uint64_t trace_hash, events, acknowledged, seen, commits, retries, checks, job_rows, job_moves, job_replacements,
+      transactions;
   uint64_t notifications, entity_events, mirrored, objects, store_reads;
   double virtual_seconds;
   uint32_t failure_bytes, faults_bytes;
@@ -51,6 +52,7 @@ void put(int fd, const void* data, size_t n) {
                   out.checks,
                   out.job_rows,
                   out.job_moves,
+                  out.job_replacements,
                   out.transactions,
                   out.notifications,
                   out.entity_events,
@@ -74,6 +76,7 @@ SimulationReport decode(const std::string& bytes) {
   out.seen = n.seen, out.commits = n.commits;
   out.retries = n.retries, out.checks = n.checks, out.job_rows = n.job_rows, out.virtual_seconds = n.virtual_seconds;
   out.transactions = n.transactions, out.blocked = n.blocked, out.job_moves = n.job_moves;
+  out.job_replacements = n.job_replacements;
   out.notifications = n.notifications, out.entity_events = n.entity_events, out.mirrored = n.mirrored;
   out.objects = n.objects;
   out.store_reads = n.store_reads;

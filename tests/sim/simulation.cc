@@ -403,7 +403,11 @@ SimulationReport Simulation::run() {
   report.commits = ledger_.commits();
   for (Producer* p : producers_) report.retries += p->retries();
   report.checks = checkers_.checks();
-  for (const JobLoad* job : jobs_) report.job_rows += job->rows(), report.job_moves += job->moves();
+  for (const JobLoad* job : jobs_) {
+    report.job_rows += job->rows();
+    report.job_moves += job->moves();
+    report.job_replacements += job->replacements();
+  }
   for (Transactor* t : transactors_) report.transactions += static_cast<uint64_t>(t->committed());
   report.notifications = receiver_.ids.size();
   report.entity_events = events_.acknowledged();
@@ -434,7 +438,8 @@ std::string SimulationReport::summary() const {
   std::string f;
   for (const auto& [kind, n] : faults) f += fmt::format("{}{} {}", f.empty() ? "" : ", ", n, kind);
   std::string more = transactions > 0 ? fmt::format(", {} transactions", transactions) : "";
-  if (job_rows > 0) more += fmt::format(", {} rows of a job, {} moves of a job", job_rows, job_moves);
+  if (job_rows > 0)
+    more += fmt::format(", {} rows, {} moves and {} replacements of a job", job_rows, job_moves, job_replacements);
   if (notifications > 0) more += fmt::format(", {} notifications", notifications);
   if (entity_events > 0) more += fmt::format(", {} events of an entity", entity_events);
   if (mirrored > 0) more += fmt::format(", {} records equal in the mirror", mirrored);

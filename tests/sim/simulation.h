@@ -41,7 +41,7 @@ struct SimulationReport {
   uint64_t events = 0;
   double virtual_seconds = 0;
   uint64_t acknowledged = 0, seen = 0, commits = 0, retries = 0, checks = 0, job_rows = 0, transactions = 0;
-  uint64_t job_moves = 0;
+  uint64_t job_moves = 0, job_replacements = 0;
   uint64_t notifications = 0, entity_events = 0, mirrored = 0;
   uint64_t objects = 0, store_reads = 0;
   std::map<std::string, int> faults;

@@ -11,6 +11,7 @@
 #include "base/text/shell_word.h"
 #include "base/text/url_text.h"
 #include "base/util/uuid.h"
+#include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
 #include "tools/cli/session.h"
 
@@ -75,6 +76,23 @@ Result<JobDetails> JobClient::submit(processor::host::NewJob job, processor::Dia
     return failed(fmt::format("job {} is refused by the cluster: {}", job.name, body.error().detail));
   if (!body) return body.error();
   return JsonFields::parse<JobDetails>(*body);
+}
+
+Result<processor::host::ReplacementPreview> JobClient::preview_replacement(const processor::host::NewJob& job) {
+  const auto body = call({"POST", "/v1/jobs", "replace=true&preview=true", JsonWriter().value(job).take()});
+  if (body.code() == ErrorCode::invalid_argument) return failed(body.error().detail);
+  if (!body) return body.error();
+  return JsonFields::parse<processor::host::ReplacementPreview>(*body);
+}
+
+Result<JobDetails> JobClient::replace(const processor::host::NewJob& job, int64_t revision) {
+  auto body = call({"POST", "/v1/jobs", fmt::format("wait=false&replace=true&revision={}", revision),
+                    JsonWriter().value(job).take()});
+  if (body) return JsonFields::parse<JobDetails>(*body);
+  // The change that came between may be this one, whose response was lost.
+  TRY_ASSIGN(JobDetails now, find(job.name, true));
+  if (now.script && now.script->text == processor::hide_passwords(job.sql) && now.revision == revision + 1) return now;
+  return body.error();
 }
 
 Result<JobDetails> JobClient::change(const JobDetails& job,

@@ -33,6 +33,10 @@ class JobClient {
 
   /// Returns when a node has compiled and stored the job.
   Result<JobDetails> submit(processor::host::NewJob job, processor::Dialect dialect = processor::kNewestDialect);
+  /// What replace() would do.
+  Result<processor::host::ReplacementPreview> preview_replacement(const processor::host::NewJob& job);
+  /// Gives the job of that name the script, unless it has been changed since its `revision`.
+  Result<JobDetails> replace(const processor::host::NewJob& job, int64_t revision);
   /// Pauses the job or, with `resume`, resumes it. Returns it as it is then.
   Result<JobDetails> change(const JobDetails& job, const std::optional<processor::host::ResumeOptions>& resume);
   /// Returns the job when its move has begun.

@@ -1,5 +1,6 @@
 #include "tools/cli/live_query.h"
 
+#include <algorithm>
 #include <chrono>
 #include <thread>
 
@@ -18,6 +19,11 @@ namespace {
 constexpr int kWaitMs = 500, kFileBatchesAtOnce = 16;
 constexpr size_t kGeneratedBytes = 1 << 20;
 constexpr auto kGeneratedPause = std::chrono::milliseconds(20);
+
+/// The records of an open transaction count as unread.
+bool is_at_end(const client::Consumer::Position& position) {
+  return position.end >= 0 && position.next >= std::max(position.end, position.high_watermark);
+}
 
 }  // namespace
 
@@ -142,20 +148,21 @@ Status LiveQuery::end_wait(size_t input) {
   const std::optional<int64_t> watermark = in.wait->look(look);
   if (!watermark) return {};
   for (const auto& [tp, position] : in.consumer.positions())
-    if (position.end >= 0 && position.next >= position.end)
-      core_.raise_watermark(number, in.numbers.at(tp), *watermark);
+    if (is_at_end(position)) core_.raise_watermark(number, in.numbers.at(tp), *watermark);
   return core_.advance();
 }
 
-/// A partition without new records stops holding back the watermark after the table's idle timeout.
+/// A partition rests once it has been at its end for its wait.
 Status LiveQuery::set_idle(size_t input) {
-  const std::chrono::milliseconds timeout(job_.inputs[input].table.source.idle_timeout_ms);
-  if (timeout.count() == 0) return {};
   const auto number = static_cast<int>(input);
-  for (size_t p = 0; p < inputs_[input].last_records.size(); ++p) {
-    const bool silent = mono_clock() - inputs_[input].last_records[p] > timeout;
-    if (silent && core_.partitions(number)[p].status == PartitionStatus::active)
-      TRY(core_.set_idle(number, static_cast<PartitionId>(p), true));
+  const std::optional<processor::JobCore::Rest> rest = core_.rest_of(number);
+  if (!rest) return {};
+  const Input& in = inputs_[input];
+  for (const auto& [tp, position] : in.consumer.positions()) {
+    const PartitionId p = in.numbers.at(tp);
+    const Duration silence = mono_clock() - in.last_records[static_cast<size_t>(p)];
+    const bool rests = is_at_end(position) && silence > std::chrono::milliseconds(rest->after_ms);
+    if (rests != core_.partitions(number)[static_cast<size_t>(p)].rests()) TRY(core_.set_idle(number, p, rests));
   }
   return core_.advance();
 }

@@ -99,7 +99,7 @@ std::string ResultTable::add(const std::vector<processor::OutputRow>& rows) {
   const bool first = widths_.empty();
   std::vector<std::pair<const processor::OutputRow*, Cells>> printed;
   for (const processor::OutputRow& r : rows) {
-    if (output_.updating && !apply(r)) continue;
+    if (rows_change() && !apply(r)) continue;
     Cells& cells = printed.emplace_back(&r, Cells()).second;
     if (!r.deletes && !options_.json) widen(cells = cells_of(r.value));
   }

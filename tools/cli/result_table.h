@@ -20,13 +20,14 @@ class ResultTable {
     bool numbers_equal_rows = false;              // SinkNode::keeps_equal: readers have to count the rows and deletions
     processor::host::ResultOrder order{};         // of a table that is drawn anew
     bool avoids_exponents = false;                // 0.0005 instead of 5.0E-4
+    bool is_final = false;                        // no row changes, whatever the query
   };
   ResultTable(const processor::OutputPlan& output, Options options) : output_(output), options_(std::move(options)) {}
 
   /// The text to print for more rows.
   std::string add(const std::vector<processor::OutputRow>& rows);
   /// How many rows the result has now.
-  size_t size() const { return output_.updating ? row_of_key_.size() : size_; }
+  size_t size() const { return rows_change() ? row_of_key_.size() : size_; }
 
  private:
   using Cells = std::vector<std::string>;
@@ -38,7 +39,8 @@ class ResultTable {
   std::string line(const Cells& cells) const;
   std::string head();
   std::string redraw();
-  bool replaces() const { return output_.updating && options_.screen_lines > 0 && !options_.json; }
+  bool rows_change() const { return output_.updating && !options_.is_final; }
+  bool replaces() const { return rows_change() && options_.screen_lines > 0 && !options_.json; }
 
   const processor::OutputPlan& output_;
   Options options_;

@@ -81,7 +81,8 @@ Result<std::optional<UnfitRecord>> print_select(client::Client& client, const pr
 
   ResultTable::Options look{.json = options.json,
                             .order = processor::host::ResultOrder(*query),
-                            .avoids_exponents = options.avoids_exponents};
+                            .avoids_exponents = options.avoids_exponents,
+                            .is_final = select.keeps_rows()};
   look.numbers_equal_rows = query->nodes[static_cast<size_t>(query->outputs[0].node)]
                                 .as<processor::SinkNode>()
                                 ->keeps_equal;
@@ -118,7 +119,7 @@ Result<std::optional<UnfitRecord>> print_select(client::Client& client, const pr
       fmt::print(stderr, "weir: so far, {}\n", printable(processor::host::LeftOut::misfits_note(select.job())));
     const bool stopped = stop, finished = select.job().finished();
     if (select.keeps_rows() && (finished || stopped)) {
-      rows = select.take_final_rows();
+      TRY_ASSIGN(rows, select.take_final_rows());
       if (!finished)
         fmt::print(stderr, "weir: the query was stopped; the rows are those of the records that it had read\n");
     }

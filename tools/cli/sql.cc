@@ -135,6 +135,8 @@ Status run_script(const SqlArgs& args, const ClusterTables& tables, const std::a
                printable(processor::plan_text(processor::explain(plan)), "\n"));
     return {};
   }
+  if (args.replace && plan.purpose == processor::ScriptPurpose::rows) return usage("--replace is for a job");
+  if (args.check && args.replace) return show_replacement(args, script, plan);
   if (args.check) {
     TRY_ASSIGN(const std::string verdict, check_savepoint(args, plan));
     print_check(args, tables, plan);
@@ -241,6 +243,8 @@ void add_sql(Command& app) {
   cmd->add_option("--var", &args->variables, "KEY=VALUE: replaces ${KEY} in the script; repeatable");
   cmd->add_option("--name", &args->name, "Name of the job (default: SET 'pipeline.name', else the table it writes to)");
   cmd->add_flag("--detach", &args->detach, "Return once a node has compiled and stored the job");
+  cmd->add_flag("--replace", &args->replace,
+                "Let the running job of that name go on with this script; with --check, only show what would change");
   cmd->add_flag("--check", &args->check,
                 "Only compile the script, list all its obstacles, and compare it with its savepoint if it names one");
   cmd->add_flag("--explain", &args->explain, "Print the steps of the job instead of running it");

@@ -79,7 +79,7 @@ void print_result(const SubmitOptions& options, const JobDetails& job, const Job
   }
 }
 
-/// Waits until a bounded job has finished, or an unbounded one runs.
+/// Waits until a bounded job has finished, or an unbounded one has read its first records or found none.
 Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetails job, bool bounded) {
   // A bounded job may read for hours: without --timeout only its start is limited.
   auto limit = std::chrono::seconds(options.cluster.timeout_given ? options.cluster.timeout_s : kStartSeconds);
@@ -94,8 +94,13 @@ Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetai
                       job.name, grouped(*status->refused)));
     }
     if (status) {
-      bool over = status->state == "finished" || (status->state == "running" && !bounded) || status->state == "paused";
-      if (over) return job;
+      const bool runs = status->state == "running" && !bounded && status->replacements == job.replacements;
+      const bool is_untried = status->awaits_first_records && !status->wait;
+      if (status->state == "finished" || status->state == "paused" || (runs && !is_untried)) return job;
+      if (runs && mono_clock() > until) {
+        fmt::print(stderr, "weir: the job has not got to read its first records yet; a transaction may be open\n");
+        return job;
+      }
       if (status->state == "failed") {
         return failed(fmt::format("job {} failed{}: {}; `weir job drop {}` removes it\n{}", job.name,
                                   status->node ? fmt::format(" on node {}", *status->node) : "",
@@ -123,7 +128,43 @@ Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetai
   }
 }
 
+processor::host::NewJob new_job(const SubmitOptions& options, const std::string& script,
+                                const processor::CompiledJob& plan) {
+  return {.sql = script, .name = options.name.empty() ? plan.name : options.name};
+}
+
+/// Prints what stays and what changes. Returns the job's revision; none if there is no job to replace.
+Result<std::optional<int64_t>> preview_replacement(client::Client& client, const processor::host::NewJob& job,
+                                                   FILE* out) {
+  TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
+  if (level < kLevel0_7)
+    return failed(std::string("--replace needs weir.version 7: ") + kLevelAdvice, ErrorCode::unsupported_version);
+  TRY_ASSIGN(const auto preview, JobClient(client).preview_replacement(job));
+  if (!preview.revision)
+    fmt::print(out, "There is no job {} to replace, so the script starts a new one.\n", printable(job.name));
+  for (const std::string& line : preview.stays) fmt::print(out, "Stays    {}\n", printable(line));
+  for (const std::string& line : preview.changes) fmt::print(out, "Changes  {}\n", printable(line));
+  return preview.revision;
+}
+
+Result<JobDetails> store_job(client::Client& client, const SubmitOptions& options, const std::string& script,
+                             const processor::CompiledJob& plan) {
+  const processor::host::NewJob job = new_job(options, script, plan);
+  if (options.replace) {
+    TRY_ASSIGN(const auto revision, preview_replacement(client, job, options.cluster.json ? stderr : stdout));
+    if (revision) return JobClient(client).replace(job, *revision);
+  }
+  TRY_ASSIGN(const processor::Dialect dialect, dialect_for(client, script, plan));
+  return JobClient(client).submit(job, dialect);
+}
+
 }  // namespace
+
+Status show_replacement(const SubmitOptions& options, const std::string& script, const processor::CompiledJob& plan) {
+  TRY_ASSIGN(client::Client client, connect(options.cluster));
+  TRY(preview_replacement(client, new_job(options, script, plan), stdout));
+  return {};
+}
 
 Status start_job(client::Client& client, const ClusterOptions& cluster, const std::string& script,
                  const processor::CompiledJob& plan) {
@@ -138,9 +179,7 @@ Status start_job(client::Client& client, const ClusterOptions& cluster, const st
 Status submit_job(const SubmitOptions& options, const std::string& script, const processor::CompiledJob& plan) {
   TRY_ASSIGN(client::Client client, connect(options.cluster));
   JobClient jobs(client);
-  TRY_ASSIGN(const processor::Dialect dialect, dialect_for(client, script, plan));
-  TRY_ASSIGN(JobDetails job,
-             jobs.submit({.sql = script, .name = options.name.empty() ? plan.name : options.name}, dialect));
+  TRY_ASSIGN(JobDetails job, store_job(client, options, script, plan));
   if (!plan.bounded() && std::ranges::any_of(plan.outputs, [](auto& o) { return o.table.has_connector("print"); }))
     fmt::print(stderr, "weir: printed rows go to the log of the job's node; {}\n",
                runnable(fmt::format("`weir job show {}` has the last ones", shell_word(job.name))));

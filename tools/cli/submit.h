@@ -11,9 +11,13 @@ inline constexpr int kStartSeconds = 60;
 
 struct SubmitOptions {
   ClusterOptions cluster;
-  std::string name;     // empty: that of the plan
-  bool detach = false;  // returns once the job has started, or says what it waits for
+  std::string name;      // empty: that of the plan
+  bool detach = false;   // returns once the job has started, or says what it waits for
+  bool replace = false;  // a job of that name goes on with this script
 };
+
+/// Prints what the script would do to the job of its name.
+Status show_replacement(const SubmitOptions& options, const std::string& script, const processor::CompiledJob& plan);
 
 /// Hands a job that never ends to the cluster, and waits until it runs. Prints no result.
 Status start_job(client::Client& client, const ClusterOptions& cluster, const std::string& script,

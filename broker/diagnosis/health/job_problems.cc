@@ -1,6 +1,5 @@
 // The one judge of jobs. Their hosts only measure (base/views/job_progress.h).
 #include <algorithm>
-#include <map>
 #include <span>
 #include <utility>
 
@@ -32,6 +31,7 @@ constexpr int64_t kJobStretchTimes = 5, kOverdueMs = 10'000;
 /// Late records are critical once nearly all have been late for the first time, until others have come for the second.
 constexpr int64_t kAllLateMs = 3000, kRecoveredMs = 10'000;
 constexpr int64_t kRefusedMs = 60'000;
+constexpr int64_t kTransactionMs = 300'000;  // Flink's sinks commit with each checkpoint
 constexpr size_t kNamedPartitionsMax = 5;
 constexpr int64_t kHandoverMs = 300'000, kFlinkSilentMs = 120'000;
 /// A backlog matters if it is so much work. A job is saturated if it computes for this share of the time.
@@ -206,6 +206,7 @@ class JobProblems {
   void add_lost_rows() {
     const service::JobTrendsView& t = job_.trends;
     add_left_out_records();
+    add_late_versions();
     // A wrong time harms only a job that waits for its watermark.
     if (job_.due_ms || job_.late_rows > 0) add_wrong_times();
     if (t.refused_ms && age(t.refused_ms) <= kRefusedMs)
@@ -326,21 +327,13 @@ class JobProblems {
     // A job without any input must not hold up an upgrade because its node does not name the kind.
     if (kind == WaitKind::unknown) return job_.state == "running" && job_.rows_in == 0 && job_.lag == 0;
     if (kind == WaitKind::long_step || kind == WaitKind::lookup_retry) return for_ms < kJobPatienceMs;
-    if (kind == WaitKind::first_record) return job_.rows_in == 0 || for_ms < kJobPatienceMs || !has_unheard_topic();
-    return kind == WaitKind::file_check || kind == WaitKind::table_copy || kind == WaitKind::move;
-  }
-
-  /// Whether a whole topic has no watermark, so that add_slowest_partition() has nothing to compare it with.
-  bool has_unheard_topic() const {
-    std::map<std::string_view, bool> heard;
-    for (const JobInputView& in : job_.inputs) heard[in.topic] |= in.watermark_ms.has_value();
-    return std::ranges::any_of(heard, [](const auto& topic) { return !topic.second; });
+    return kind == WaitKind::first_record || kind == WaitKind::file_check || kind == WaitKind::table_copy ||
+           kind == WaitKind::move;
   }
 
   void add_wait(const service::JobWait& wait) {
     const std::optional<WallMillis> since = job_.trends.waiting_since_ms;
     if (since && age(since) < kJobWaitMs) return;
-    if (wait.kind == WaitKind::first_record && add_slowest_partition()) return;
     ProblemView& p = add("job_waiting", since, {{{"what", wait.text}}});
     if (is_harmless(wait.kind, age(since))) p.severity = Severity::info;
     if (wait.kind == WaitKind::topic || wait.kind == WaitKind::topics || wait.kind == WaitKind::topic_pattern)
@@ -393,49 +386,52 @@ class JobProblems {
 
   void add_missing_results() {
     const service::JobProgressView& progress = job_.progress;
-    if (age(job_.trends.input_ms) > kJobPatienceMs) {
-      if (job_.watermark_ms && job_.lag == 0)
-        add("job_quiet", job_.trends.input_ms, {{{"age_ms", age(job_.trends.input_ms)}}});
-    } else if (job_.state == "running") {
-      add_slowest_partition();
-    }
+    const bool is_quiet = age(job_.trends.input_ms) > kJobPatienceMs;
+    if (is_quiet && job_.watermark_ms && job_.lag == 0)
+      add("job_quiet", job_.trends.input_ms, {{{"age_ms", age(job_.trends.input_ms)}}});
+    if (progress.hold && job_.state == "running" && (!is_quiet || !progress.hold->watermark_ms))
+      add_hold(*progress.hold);
     if (stretch_lasts(progress.emptied)) return add_emptied_column();
     if (!stretch_lasts(progress.silent)) return;
     if (!job_.due_ms) return add_silent_filter();
     if (stretch_lasts(progress.standing)) add_standing_time(*job_.due_ms);
   }
 
-  bool gets_records(const JobInputView& in) const {
-    return std::ranges::any_of(facts_.cluster.partitions, [&](const service::PartitionView& p) {
-      return p.partition == in.partition && p.topic == in.topic && p.records_in_rate > 0;
-    });
+  /// Names the partition for which a step waits while others are ahead. It is a note until the step's rows are overdue.
+  void add_hold(const service::JobHold& hold) {
+    if (!hold.others_ms || (hold.watermark_ms && is_in_future(hold.others_ms))) return;
+    const auto in = std::ranges::find_if(
+        job_.inputs, [&](const JobInputView& i) { return i.topic == hold.topic && i.partition == hold.partition; });
+    if (in != job_.inputs.end() && in->idle && !hold.in_transaction) return;  // a record of any partition would do
+    const bool in_seconds = looks_like_seconds(hold.watermark_ms.value_or(0)) && !looks_like_seconds(*hold.others_ms);
+    const bool is_far_behind = hold.watermark_ms ? *hold.watermark_ms < *hold.others_ms - service::kWatermarkSkewMs &&
+                                                       age(hold.watermark_ms) > service::kWatermarkSkewMs
+                                                 : age(hold.since_ms) >= kJobWaitMs;
+    if (!is_far_behind && !stretch_lasts(hold.overdue)) return;
+    if (hold.lag > 0 && !hold.in_transaction && !in_seconds) return;  // the job is reading its records
+    const bool has_old_times = !hold.in_transaction && (in_seconds || (hold.watermark_ms && hold.gets_records));
+    const char* kind = hold.in_transaction ? "job_held_by_transaction"
+                       : has_old_times     ? "job_held_by_old_times"
+                                           : "job_held_by_partition";
+    ProblemView& p = add(kind, hold.since_ms,
+                         {{{"partition", fmt::format("{}-{}", hold.topic, hold.partition)},
+                           {"since", rfc3339(hold.since_ms / 1000 * 1000)},
+                           {"watermark", rfc3339(hold.watermark_ms.value_or(0) / 1000 * 1000)}}});
+    const bool is_overdue = *hold.others_ms - kOverdueMs >= hold.due_ms || stretch_lasts(hold.overdue);
+    const bool may_commit_soon = hold.in_transaction && age(hold.since_ms) < kTransactionMs;
+    if (!in_seconds && (!is_overdue || may_commit_soon)) p.severity = Severity::info;
+    p.next = command_on("topic describe", hold.topic);
+    if (has_old_times && in != job_.inputs.end()) offer_records_before(p, *in, in->position);
   }
 
-  /// Names a partition that holds the watermark back, by its silence or by old times. It is a note until a window
-  /// should have closed.
-  bool add_slowest_partition() {
-    const JobInputView* in = service::slowest_partition(job_);
-    if (!in || !job_.due_ms) return false;
-    std::optional<WallMillis> fastest;
-    for (const JobInputView& other : job_.inputs)
-      if (other.topic == in->topic && !(in->watermark_ms && is_in_future(other.watermark_ms)))
-        fastest = std::max(fastest, other.watermark_ms);
-    if (!fastest) return false;
-    if (in->watermark_ms && (*fastest - service::kWatermarkSkewMs <= *in->watermark_ms ||
-                             age(in->watermark_ms) <= service::kWatermarkSkewMs))
-      return false;
-    const bool in_seconds = looks_like_seconds(in->watermark_ms.value_or(0)) && !looks_like_seconds(*fastest);
-    if (in->lag != 0 && !in_seconds) return false;
-    // An idle timeout does not help against a partition that is not idle.
-    const bool has_old_times = in_seconds || (in->watermark_ms && gets_records(*in));
-    ProblemView& p = has_old_times ? add("job_held_by_old_times", std::nullopt,
-                                         {{{"partition", input_name(*in)},
-                                           {"watermark", rfc3339(*in->watermark_ms / 1000 * 1000)}}})
-                                   : add("job_held_by_partition", std::nullopt, {{{"partition", input_name(*in)}}});
-    if (!in_seconds && *fastest - kOverdueMs < *job_.due_ms) p.severity = Severity::info;
-    p.next = command_on("topic describe", in->topic);
-    if (has_old_times) offer_records_before(p, *in, in->position);
-    return true;
+  /// Some versions always come a little out of order. It is a warning if they keep doing so.
+  void add_late_versions() {
+    const service::JobProgressView& progress = job_.progress;
+    if (progress.late_versions.times == 0) return;
+    ProblemView& p = add("job_late_versions", progress.late_versions.since_ms,
+                         {{{"topic", progress.late_versions_topic}, {"versions", progress.late_version_count}}});
+    if (!stretch_lasts(progress.late_versions)) p.severity = Severity::info;
+    offer_newest_records(p, progress.late_versions_topic);
   }
 
   void add_emptied_column() {
@@ -458,8 +454,6 @@ class JobProblems {
     const int64_t at_ms = progress.standing_at_ms, for_ms = progress.standing.span_ms();
     const bool in_seconds = looks_like_seconds(at_ms);
     const char* remedy = "Check the column of the table's WATERMARK, and the sender's clock.";
-    if (std::ranges::any_of(job_.inputs, [&](const auto& in) { return in.topic != job_.inputs[0].topic; }))
-      remedy = "Check its sender. If the topic may be silent, set 'scan.watermark.idle-timeout' on its table.";
     if (in_seconds) remedy = "Its times fit seconds that are read as milliseconds; use TO_TIMESTAMP_LTZ(…, 0).";
     ProblemView& p = add_as_finding("job_without_output", job_.name, progress.standing.since_ms,
                                     fmt::format("Its rows wait for the watermark of `{}`, which stands at {}. {}",

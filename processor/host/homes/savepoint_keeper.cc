@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "processor/state/checkpoint_parts.h"
+
 namespace weir::processor::host {
 
 void SavepointKeeper::clear() {
@@ -41,7 +43,8 @@ void SavepointKeeper::on_checkpoint(const std::string& job_id, ConstBytes checkp
     const JobTable::Job* job = wanted && wanted->job_id == job_id ? table_.find(wanted->job) : nullptr;
     if (!job || pin_for(savepoint)) continue;
     JobSavepoint taken = *wanted;
-    taken.sql = job->definition.sql;
+    const bool is_of_replaced = replacements_before(checkpoint) < job->definition.replacements;
+    taken.sql = is_of_replaced ? job->definition.replaced_sql : job->definition.sql;
     taken.owner = job->definition.owner;
     taken.checkpoint = as_string(checkpoint);
     taken.taken_ms = node_.runtime.wall_now();

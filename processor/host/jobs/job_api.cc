@@ -159,14 +159,13 @@ void JobApi::submit(const Request& request, const Respond& respond) {
   const auto id_is_taken = [&] { respond(job_refusal(ErrorCode::already_exists, "this id is taken; leave 'id' out")); };
   if (const auto open = std::ranges::find(submissions_, job.id, &Submission::id); open != submissions_.end())
     return rights.unlimited() || open->sender == sender ? open->responses.push_back(respond) : id_is_taken();
-  const bool waits = waits_for_verdict(request);
   for (const auto& [name, known] : table_.jobs()) {
     if (known.definition.id != job.id) continue;
     if (!rights.unlimited() && scope_of(known.definition.owner).owner != sender) return id_is_taken();
     const std::string_view sent = script_as_written(job.sql);
     if ((sent == script_as_written(known.definition.whole_sql()) || sent == known.shown_sql) &&
         (job.name.empty() || job.name == name))
-      return await_start(known.definition, rights, waits, respond);
+      return await_start(known.definition, request, respond);
     return respond(job_refusal(ErrorCode::already_exists, "job " + name + " has this id; leave 'id' out"));
   }
   // The parts of a savepoint stay under the id of its job.
@@ -185,13 +184,14 @@ void JobApi::submit(const Request& request, const Respond& respond) {
     for (const Respond& each : open->responses) each(reply);
     submissions_.erase(open);
   };
-  compile(job, *wanted, rights, waits, finish);
+  compile(job, *wanted, request, finish);
 }
 
-void JobApi::compile(const JobDefinition& submitted, std::optional<Dialect> wanted, const auth::Rights& rights,
-                     bool waits, const Respond& finish) {
+void JobApi::compile(const JobDefinition& submitted, std::optional<Dialect> wanted, const Request& request,
+                     const Respond& finish) {
   scripts_.check(
-      submitted.sql, [this, job = submitted, wanted, rights, waits, finish](const Result<ScriptPtr>& script) mutable {
+      submitted.sql, [this, job = submitted, wanted, request, finish](const Result<ScriptPtr>& script) mutable {
+        const auth::Rights& rights = request.rights;
         const Dialect dialect = marked_dialect(job.sql);
         const bool held_back = dialect < std::min(wanted.value_or(kNewestDialect), kNewestDialect);
         constexpr const char*
@@ -204,23 +204,33 @@ void JobApi::compile(const JobDefinition& submitted, std::optional<Dialect> want
         const CompiledJob& plan = *(*script)->job;
         if (held_back && plan.released && !plan.warnings.empty())
           return finish(job_refusal(ErrorCode::invalid_argument, plan.warnings[0] + kHeldBack));
+        const bool replaces = query_value(request.query, "replace") == "true";
+        const JobDefinition* old = replaces ? job_to_replace(job.name.empty() ? plan.name : job.name) : nullptr;
+        // A job keeps its dialect for life.
+        if (const Dialect own = old ? marked_dialect(old->sql) : dialect; own != dialect) {
+          job.sql = marked_script(std::string(script_as_written(job.sql)), own);
+          return compile(job, own, request, finish);
+        }
         // Callers that were written for release 0.2.0 expect its savepoints to fit.
         if (const auto from = table_.savepoints().find(savepoint_of(plan));
-            !wanted && dialect > Dialect::v0_2 && from != table_.savepoints().end() &&
+            !wanted && !old && dialect > Dialect::v0_2 && from != table_.savepoints().end() &&
             marked_dialect(from->second.sql) == Dialect::v0_2) {
           job.sql = script_to_store(script_as_written(job.sql), Dialect::v0_2);
-          return compile(job, Dialect::v0_2, rights, waits, finish);
+          return compile(job, Dialect::v0_2, request, finish);
         }
         const auto whole = with_passwords(job, plan, rights);
         if (!whole) return finish(service::error_reply(whole.error()));
         if (*whole != script_as_written(job.sql)) {
           job.sql = marked_script(*whole, dialect);
-          return compile(job, wanted, rights, waits, finish);
+          return compile(job, wanted, request, finish);
         }
         if (const Status admitted = admit(job, **script, rights); !admitted)
           return finish(service::error_reply(admitted.error()));
-        catch_up(finish, [=, this, savepoint = savepoint_of(*(*script)->job)] {
-          store(job, savepoint, rights, waits, finish);
+        catch_up(finish, [=, this, compiled = *script] {
+          if (replaces && job_to_replace(job.name)) return replace(job, compiled, request, finish);
+          if (query_value(request.query, "preview") == "true")
+            return finish(job_document(ReplacementPreview{job.name}));
+          store(job, savepoint_of(*compiled->job), request, finish);
         });
       });
 }
@@ -258,8 +268,9 @@ Status JobApi::admit(JobDefinition& job, const CompiledScript& script, const aut
 }
 
 /// The name of a job that has ended is free.
-void JobApi::store(const JobDefinition& job, const std::string& savepoint, const auth::Rights& rights, bool waits,
+void JobApi::store(const JobDefinition& job, const std::string& savepoint, const Request& request,
                    const Respond& respond) {
+  const auth::Rights& rights = request.rights;
   const JobTable::Job* old = table_.find(job.name);
   const JobStatus& status = table_.status(job.name);
   if (const Status allowed = old ? require_control(rights, old->definition.owner, "job " + job.name) : Status();
@@ -279,11 +290,11 @@ void JobApi::store(const JobDefinition& job, const std::string& savepoint, const
   }
   if ((old && !old->definition.has_ended(status)) || !storing_.insert(job.name).second) {
     const bool known = old && old->definition.owns(status) && !status.is_final();
-    return respond(
-        job_refusal(ErrorCode::already_exists,
-                    fmt::format("a job named {} {}; `weir job drop {}` ends it, --name or SET "
-                                "'pipeline.name' = '…' gives this one another name",
-                                job.name, known ? "is " + status.state : "exists already", shell_word(job.name))));
+    return respond(job_refusal(
+        ErrorCode::already_exists,
+        fmt::format("a job named {} {}; --replace gives it this script, `weir job drop {}` ends it, --name or SET "
+                    "'pipeline.name' = '…' gives this one another name",
+                    job.name, known ? "is " + status.state : "exists already", shell_word(job.name))));
   }
   WEIR_INFO("job {} is submitted", job.name);
   const Respond failed = [this, name = job.name, respond](const service::Reply& reply) {
@@ -293,7 +304,7 @@ void JobApi::store(const JobDefinition& job, const std::string& savepoint, const
   keep_logins(old ? &old->definition : nullptr, failed, [=, this] {
     write(record_of(job, node_.weir_version()), failed, [=, this] {
       storing_.erase(job.name);
-      await_start(job, rights, waits, respond);
+      await_start(job, request, respond);
     });
   });
 }
@@ -304,18 +315,21 @@ void JobApi::keep_logins(const JobDefinition* job, const Respond& respond, const
   logins ? write(logins->record(), respond, then) : then();
 }
 
-/// Responds once the job runs, has ended, or says what it waits for.
-void JobApi::await_start(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond) {
+/// Responds once the job has read its first records or found none, has ended, or says what it waits for.
+void JobApi::await_start(const JobDefinition& job, const Request& request, const Respond& respond) {
+  const bool waits = waits_for_verdict(request);
   const auto current = [this, name = job.name, id = job.id]() -> const JobTable::Job* {
     const JobTable::Job* found = table_.find(name);
     return found && found->definition.id == id ? found : nullptr;
   };
   const auto decided = [this, current, waits, name = job.name] {
     const JobStatus& s = table_.status(name);
-    return !waits || !current() ||
-           (current()->definition.owns(s) && ((s.state != "created" && s.state != "starting") || s.wait));
+    const bool starts = s.state == "created" || s.state == "starting" || s.awaits_first_records;
+    if (!waits || !current()) return true;
+    const JobDefinition& d = current()->definition;
+    return d.has_ended(s) || (d.owns(s) && s.replacements == d.replacements && (!starts || s.wait));
   };
-  wait(decided, kVerdictTimeout, [this, current, rights, respond, waits, name = job.name](bool) {
+  wait(decided, kVerdictTimeout, [this, current, rights = request.rights, respond, waits, name = job.name](bool) {
     if (!current())
       return respond(job_refusal(ErrorCode::already_exists, "job " + name + " was dropped or replaced meanwhile"));
     service::Sight sight(rights);
@@ -324,7 +338,8 @@ void JobApi::await_start(const JobDefinition& job, const auth::Rights& rights, b
     if (state == "failed" && waits)
       return respond(
           service::error_reply(422, "job_failed", "job " + name + " failed: " + now.status->error.value_or("")));
-    respond(job_document(now, state == "running" || state == "finished" ? 201 : 202));
+    const bool runs = state == "running" && now.status->replacements == now.replacements;
+    respond(job_document(now, runs || state == "finished" ? 201 : 202));
   });
 }
 
@@ -503,6 +518,7 @@ JobDetails JobApi::details(const JobTable::Job& job, bool with_script, service::
   JobDetails out{d.name, d.id, d.paused, d.created_ms, d.revision, d.state_bytes_max};
   const service::JobScope scope = scripts_.scope(d);
   out.owner = scope.owner;
+  out.replacements = d.replacements;
   out.results = scripts_.results(d.name);
   if (const auto placement = table_.placement(d)) {
     const TopicPartition tp = partition_of_home(placement->home);

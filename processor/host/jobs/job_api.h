@@ -65,16 +65,20 @@ class JobApi {
   void take_savepoint(const Request& request, const Respond& respond);
   void drop_savepoint(const Request& request, const Respond& respond);
 
-  void compile(const JobDefinition& submitted, std::optional<Dialect> wanted, const auth::Rights& rights, bool waits,
+  void compile(const JobDefinition& submitted, std::optional<Dialect> wanted, const Request& request,
                const Respond& finish);
   Result<std::string> with_passwords(const JobDefinition& job, const CompiledJob& plan,
                                      const auth::Rights& rights) const;
   void keep_logins(const JobDefinition* job, const Respond& respond, const std::function<void()>& then);
   std::string random_id();
   Status admit(JobDefinition& job, const CompiledScript& script, const auth::Rights& rights) const;
-  void store(const JobDefinition& job, const std::string& savepoint, const auth::Rights& rights, bool waits,
-             const Respond& respond);
-  void await_start(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond);
+  void store(const JobDefinition& job, const std::string& savepoint, const Request& request, const Respond& respond);
+  // These three are in job_replacement.cc.
+  /// Null if a script of this name starts a new job.
+  const JobDefinition* job_to_replace(const std::string& name) const;
+  void replace(const JobDefinition& wanted, const ScriptPtr& script, const Request& request, const Respond& respond);
+  void store_replacement(const JobDefinition& job, const Request& request, const Respond& respond);
+  void await_start(const JobDefinition& job, const Request& request, const Respond& respond);
   void publish_files(const JobDefinition& job, bool waits, const Respond& respond, const std::function<void()>& then);
   void await_move(const JobDefinition& job, const JobMove& move, const Request& request, const Respond& respond);
   Result<JobDefinition> find_free(const Request& request) const;

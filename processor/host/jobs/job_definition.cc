@@ -1,6 +1,8 @@
 #include "processor/host/jobs/job_definition.h"
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -35,12 +37,16 @@ std::string JobDefinition::to_json(WeirVersion level) const {
   std::string secret;
   append_base64(secret, secret_sql);  // keeps it off the screen of an operator who reads the topic
   if (!secret.empty()) w.field("secret", secret);
+  std::string replaced_secret;
+  append_base64(replaced_secret, replaced_secret_sql);
+  if (replacements > 0) w.field("replacements", replacements).field("replaced_sql", replaced_sql);
+  if (!replaced_secret.empty()) w.field("replaced_secret", replaced_secret);
   return w.end_object().take();
 }
 
 Result<JobDefinition> JobDefinition::parse(std::string_view json) {
   JobDefinition d;
-  std::string state, secret;
+  std::string state, secret, replaced_secret;
   ScriptFields script;
   (void)JsonFields::parse(json, JsonFields::Check::none, [&](JsonFields& r) {
     script.fields(r);
@@ -50,17 +56,23 @@ Result<JobDefinition> JobDefinition::parse(std::string_view json) {
         .field("skip_lost", d.skip_lost)
         .field("skip_lost_drafts", d.skip_lost_drafts);
     r.field("state_bytes_max", d.state_bytes_max).field("spread", d.spread).field("secret", secret);
+    r.field("replacements", d.replacements)
+        .field("replaced_sql", d.replaced_sql)
+        .field("replaced_secret", replaced_secret);
   });
   d.paused = state == "paused";
   TRY(script.read(d.sql, d.owner));
   d.had_fields = script.dialect > 0;
-  if (d.id.empty() || d.name.empty() || d.sql.empty() || !decode_base64(secret, d.secret_sql))
+  if (d.id.empty() || d.name.empty() || d.sql.empty() || !decode_base64(secret, d.secret_sql) ||
+      !decode_base64(replaced_secret, d.replaced_secret_sql))
     return Error(ErrorCode::malformed, "job definition", "id, name and sql are needed");
   return d;
 }
 
 bool JobDefinition::older_than(const JobDefinition& other) const {
-  return id == other.id && std::pair(attempt, revision) < std::pair(other.attempt, other.revision);
+  if (id != other.id) return false;
+  if (replacements > 0 && replacements == other.replacements && whole_sql() != other.whole_sql()) return true;
+  return std::tie(replacements, attempt, revision) < std::tie(other.replacements, other.attempt, other.revision);
 }
 
 std::string dropped_job(const wire::RecordView& record) {
@@ -72,6 +84,22 @@ std::string dropped_job(const wire::RecordView& record) {
 JobDefinition paused(JobDefinition job) {
   job.paused = true;
   ++job.revision;
+  return job;
+}
+
+JobDefinition replaced(JobDefinition job, const JobDefinition& wanted) {
+  job.replaced_sql = std::exchange(job.sql, wanted.sql);
+  job.replaced_secret_sql = std::exchange(job.secret_sql, wanted.secret_sql);
+  job.owner = wanted.owner;
+  ++job.replacements;
+  ++job.revision;
+  return job;
+}
+
+JobDefinition before_replacement(JobDefinition job) {
+  job.sql = std::exchange(job.replaced_sql, {});
+  job.secret_sql = std::exchange(job.replaced_secret_sql, {});
+  --job.replacements;
   return job;
 }
 

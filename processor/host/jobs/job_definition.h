@@ -19,7 +19,8 @@ using weir::kJobsTopic;
 /// job whose id is in its header kDroppedJobHeader.
 ///
 /// A write may be retried until long after newer ones. What an older write says does not count: a dropped or replaced
-/// job's id is never valid again, and a change of the same job is older if its attempt or else its revision is lower.
+/// job's id is never valid again, and a change of the same job is older if it has fewer replacements, or else a lower
+/// attempt or revision. Of two replacements with one number, the first counts.
 struct JobDefinition {
   std::string id, name, sql;
   bool paused = false;
@@ -37,6 +38,9 @@ struct JobDefinition {
   /// The script with its passwords, if `sql` has `***` for them. It is only ever compiled: savepoints, checkpoints and
   /// all that people see have `sql`.
   std::string secret_sql{};
+  /// How often the script has been replaced, and the two forms of the one before. The job's checkpoint may be of that.
+  int64_t replacements = 0;
+  std::string replaced_sql{}, replaced_secret_sql{};
 
   const std::string& whole_sql() const { return secret_sql.empty() ? sql : secret_sql; }
   /// Moves the passwords out of `sql`. Nodes below kLevel0_3 would lose them.
@@ -73,6 +77,10 @@ struct ResumeOptions {
 };
 /// The definition with which a job pauses.
 JobDefinition paused(JobDefinition job);
+/// The definition with which a job goes on with the script and the owner of `wanted`.
+JobDefinition replaced(JobDefinition job, const JobDefinition& wanted);
+/// The job as it was before its last replacement.
+JobDefinition before_replacement(JobDefinition job);
 /// The definition with which a paused or failed job runs again. Errors: invalid_argument with a sentence for the user.
 Result<JobDefinition> resumed(JobDefinition job, const JobStatus& status, const ResumeOptions& options);
 

@@ -19,6 +19,17 @@ struct NewJob {
   }
 };
 
+/// What becomes of a job if it gets another script.
+struct ReplacementPreview {
+  std::string job;
+  std::optional<int64_t> revision{};  // of the job; none: there is no such job, so the script starts a new one
+  std::vector<std::string> stays{}, changes{};
+  template <class V>
+  void fields(V& v) const {
+    v.field("job", job).field("revision", revision).field("stays", stays).field("changes", changes);
+  }
+};
+
 struct MoveOptions {
   std::optional<BrokerId> node;  // none: the cluster chooses, now and later
   template <class V>
@@ -69,12 +80,13 @@ struct JobDetails {
   std::optional<HomeDetails> home{};
   std::optional<service::JobHandoverView> handover{};
   std::vector<service::JobResultView> results{};
+  int64_t replacements = 0;  // The status has as many once the present script runs.
   template <class V>
   void fields(V& v) const {
     v.field("name", name).field("id", id).field("paused", paused).field("created_ms", created_ms);
     v.field("revision", revision).field("state_bytes_max", state_bytes_max).field("status", status);
     v.field("script", script).field("flow", flow).field("owner", owner).field("home", home);
-    v.field("handover", handover).field("results", results);
+    v.field("handover", handover).field("results", results).field("replacements", replacements);
   }
 };
 

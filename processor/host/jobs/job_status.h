@@ -92,7 +92,9 @@ struct JobStatus {
   bool state_full = false;  // its state needs more memory
   /// It has thrown, crashed or looped. Any node may write that, and no later status of the same attempt counts.
   bool culprit = false;
+  int64_t replacements = 0;  // of the script that runs; see JobDefinition
   bool catching_up = false;
+  bool awaits_first_records = false;  // see JobInfo
   std::string name;
   std::optional<BrokerId> node;
   Number since_ms, updated_ms, started_ms, rows_in, rows_out, late, skipped, refused, state_bytes, keys, workers,
@@ -136,8 +138,10 @@ struct JobStatus {
     v.field("steps", steps).field("checkpoints", checkpoints).field("last_checkpoint_ms", last_checkpoint_ms);
     v.field("last_checkpoint_bytes", last_checkpoint_bytes).field("checkpoint_us", checkpoint_us);
     v.field("emit_p50_us", emit_p50_us).field("emit_p99_us", emit_p99_us).field("state_full", state_full);
-    v.field("trends", trends).field("culprit", culprit);
-    v.field("lookup_keys", lookup_keys).field("lookup_cache_hits", lookup_cache_hits);
+    v.field("trends", trends).field("culprit", culprit).field("awaits_first_records", awaits_first_records);
+    v.field("replacements", replacements)
+        .field("lookup_keys", lookup_keys)
+        .field("lookup_cache_hits", lookup_cache_hits);
     v.field("lookup_misses", lookup_misses).field("lookup_wait_ms", lookup_wait_ms);
     v.field("files", files).field("held", held).field("progress", progress);
     note_fields(v);

@@ -27,7 +27,14 @@ paths:
         202: it is stored, and `status.waiting_for` says what it waits for, or it has not started within 20 s. 400: the script is refused. 409: the
         name is taken. 422: it has failed. With `wait=false`, the response comes once it is stored. The job gets the newest SQL dialect that
         all nodes have, or dialect 2 if its savepoint has that. `dialect=N` sets the limit instead; `"older_rules":true` means 1.
-      parameters: [{name: wait, in: query, schema: {type: boolean}}, {name: dialect, in: query, schema: {type: integer}}]
+        With `replace=true`, a running job of that name [goes on with the script](../use/jobs.md#changing-a-job), unless its `revision` is
+        another than the given one. With `preview=true`, nothing is done: the response is 200, and lists what `stays` and what `changes`.
+      parameters:
+        - {name: wait, in: query, schema: {type: boolean}}
+        - {name: dialect, in: query, schema: {type: integer}}
+        - {name: replace, in: query, schema: {type: boolean}}
+        - {name: preview, in: query, schema: {type: boolean}}
+        - {name: revision, in: query, schema: {type: integer}}
       requestBody:
         content:
           application/json:
@@ -39,6 +46,18 @@ paths:
                 CREATE TABLE b WITH ('topic' = 'copies') LIKE a;
                 INSERT INTO b SELECT n FROM a;
       responses:
+        '200':
+          description: The preview. `revision` is null if the script would start a new job.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [job, revision, stays, changes]
+                properties:
+                  job: {type: string}
+                  revision: {type: [integer, 'null']}
+                  stays: {type: array, items: {type: string}}
+                  changes: {type: array, items: {type: string}}
         '201': {description: Created., content: {application/json: {schema: {$ref: '#/components/schemas/StoredJob'}}}}
         '202': {description: 'Stored, and not running yet.'}
         default: {$ref: '#/components/responses/Error'}
@@ -266,7 +285,7 @@ components:
           description: |
             What the job waits for. A node of 0.3.0 or earlier writes the kind `unknown`. The other kinds are:
             - `topic`, `topics`, `topic_pattern`: an input topic to exist. The subject is the topic, list or pattern.
-            - `first_record`: the first record of a partition, which is the subject.
+            - `first_record`: the first record of a partition, which is the subject. Only a node of 0.6.0 or earlier writes it.
             - `file_check`, `table_copy`, `input_table`: the check of input files, the copy of a database's table, or access to either.
               The subject is the table.
             - `lookup`, `lookup_retry`: the database or files of a lookup, or rows that the hint LOOKUP demands. The subject is the table.
@@ -303,6 +322,7 @@ components:
         paused: {type: boolean}
         created_ms: {type: integer}
         revision: {type: integer}
+        replacements: {type: integer, description: How often its script was replaced. `status` has the same number once the present script runs.}
         state_bytes_max: {type: integer}
         owner: {type: [string, 'null'], description: 'The user for whom it acts; null for the cluster.'}
         status: {type: [object, 'null']}

@@ -551,8 +551,9 @@ void BridgeSink::close() {
 void BridgeSink::open(const std::string& topic, Opened done) {
   if (!writer_) return;  // closed
   auto back = on_worker<Result<Topic>>(ends_, lifetime_, std::move(done));
-  on_shard(ends_, [ends = ends_, writer = writer_, topic, back]() mutable {
-    ends.node.ensure_topic(topic, [ends, writer, topic, back](ErrorCode code) mutable {
+  const std::string model = models_.contains(topic) ? models_.at(topic) : "";
+  on_shard(ends_, [ends = ends_, writer = writer_, topic, model, back]() mutable {
+    const auto on_created = [ends, writer, topic, back](ErrorCode code) mutable {
       if (code != ErrorCode::none) return back(Error(code, "job", "output topic " + topic));
       describe_all(ends, topic, -1, [ends, writer, topic, back](Result<KnownTopic> all) {
         if (!all) return back(all.error());
@@ -562,7 +563,9 @@ void BridgeSink::open(const std::string& topic, Opened done) {
         for (const auto& b : all->partitions) out.ends.push_back(b.high_watermark);
         back(std::move(out));
       });
-    });
+    };
+    const auto input = ends.node.topic(model);
+    ends.node.ensure_topic(topic, on_created, input ? static_cast<int32_t>(input->partitions) : 1);
   });
 }
 

@@ -85,6 +85,8 @@ class BridgeSink final : public processor::Sink {
  public:
   explicit BridgeSink(BridgeEnds ends);
   ~BridgeSink() override { close(); }
+  /// If open() has to create `topic`, that gets at least as many partitions as `input` has.
+  void create_like(const std::string& topic, std::string input) { models_[topic] = std::move(input); }
   void open(const std::string& topic, Opened done) override;
   void take_over(const std::string& job_id, std::vector<Output> outputs, TakenOver done) override;
   void append(const std::string& topic, PartitionId partition, const std::string& job_header,
@@ -101,6 +103,7 @@ class BridgeSink final : public processor::Sink {
   std::shared_ptr<Writer> writer_;
   WriterId writer_id_;
   std::map<TopicPartition, int32_t> sequences_;  // of the next batch
+  std::map<std::string, std::string> models_;    // see create_like()
   Lifetime lifetime_;
 };
 

@@ -82,7 +82,8 @@ JobFlow unhindered(const JobView& job, WallMillis now) {
 }
 
 /// Gives a problem the kind and the values that it has as a flow. `plain` is the flow without that problem.
-JobFlow flow_of_problem(const service::ProblemView& p, const JobView& job, const JobFlow& plain, bool is_held_up) {
+JobFlow flow_of_problem(const service::ProblemView& p, const JobView& job, const JobFlow& plain, bool is_held_up,
+                        WallMillis now) {
   const service::JobTrendsView& t = job.trends;
   if (p.kind == "job_drops_late" || (p.kind == "job_watermark_ahead" && t.late_rows > 0))
     return {
@@ -92,9 +93,11 @@ JobFlow flow_of_problem(const service::ProblemView& p, const JobView& job, const
         .time_ms = job.watermark_ms};
   if (p.kind == "job_skips_records") return {.kind = "unreadable", .count = t.skipped_rows, .of = t.skipped_of_rows};
   if (p.kind == "sink_refusing") return {.kind = "refused", .count = job.refused_rows};
-  if (const service::JobInputView* in = service::slowest_partition(job); in && p.kind == "job_held_by_partition")
-    return {
-        .kind = "idle_partition", .about = fmt::format("{}/{}", in->topic, in->partition), .time_ms = in->watermark_ms};
+  if (const auto& hold = job.progress.hold; hold && p.kind == "job_held_by_partition")
+    return {.kind = "idle_partition",
+            .about = fmt::format("{}/{}", hold->topic, hold->partition),
+            .time_ms = hold->watermark_ms,
+            .span_ms = now - hold->since_ms};
   const bool explains = is_held_up ? p.kind != "sink_slow" : plain.kind == "filtered" && p.kind == "job_without_output";
   return explains ? plain : JobFlow{.kind = p.kind};
 }
@@ -107,10 +110,10 @@ std::optional<JobFlow> flow_of(const JobView& job, const std::vector<service::Pr
   const std::optional<JobFlow> held = held_up(job, now);
   const JobFlow plain = held ? *held : unhindered(job, now);
   const auto worst = std::ranges::find_if(problems, [](const service::ProblemView& p) {
-    return p.severity > service::Severity::info || p.kind == "job_held_by_partition" || p.kind == "sink_slow";
+    return p.severity > service::Severity::info || p.kind.starts_with("job_held_by_") || p.kind == "sink_slow";
   });
   if (worst == problems.end()) return plain;
-  JobFlow flow = flow_of_problem(*worst, job, plain, held.has_value());
+  JobFlow flow = flow_of_problem(*worst, job, plain, held.has_value(), now);
   flow.warns = worst->severity > service::Severity::info;
   flow.message = worst->message;
   return flow;

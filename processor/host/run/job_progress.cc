@@ -29,26 +29,21 @@ void extend_stretch(service::JobStretch& stretch, WallMillis now) {
   stretch.last_ms = now;
 }
 
-struct SlowestInput {
-  int64_t event_ms = INT64_MAX;  // The input's fastest partition has reached this event time.
-  std::string topic{};           // empty: none has an event time
-};
-
-SlowestInput slowest_input(const JobInfo& info) {
-  SlowestInput out;
-  for (const JobInputInfo& input : info.inputs) {
-    int64_t event_ms = INT64_MIN;
-    for (const JobInputInfo::Partition& p : input.partitions)
-      if (p.progress.status == PartitionStatus::active) event_ms = std::max(event_ms, p.progress.event_time_watermark);
-    if (event_ms != INT64_MIN && event_ms < out.event_ms) out = {event_ms, input.topic};
+/// Whether a window has closed whose rows would go to an output without waiting again.
+bool has_closed_last_window(const JobInfo& before, const JobInfo& now) {
+  for (size_t n = 0; n < std::min(before.steps.size(), now.steps.size()); ++n) {
+    const StepStats& step = now.steps[n];
+    if (!step.feeds_timed && step.due > before.steps[n].due && step.time >= before.steps[n].due) return true;
   }
-  return out;
+  return false;
 }
 
-int64_t earliest_due(const JobInfo& info) {
-  int64_t due_ms = INT64_MAX;
-  for (const StepStats& step : info.steps) due_ms = std::min(due_ms, step.due);
-  return due_ms;
+std::optional<int64_t> known_watermark(int64_t ms) { return ms == INT64_MIN ? std::nullopt : std::optional(ms); }
+
+int64_t late_versions(const JobInfo& info) {
+  int64_t versions = 0;
+  for (const StepStats& step : info.steps) versions += step.late_versions;
+  return versions;
 }
 
 int64_t unread_records(const JobInfo& info) {
@@ -96,6 +91,8 @@ const service::JobProgressView& JobProgress::look(const JobInfo& info, WallMilli
     view_.empty_windows = false;
   }
   follow_event_time(info, arrived, now);
+  follow_hold(info, arrived, now);
+  follow_late_versions(info, now);
   follow_columns(info, now);
   follow_sinks(info, now);
   follow_load(info, now);
@@ -110,23 +107,53 @@ const service::JobProgressView& JobProgress::look(const JobInfo& info, WallMilli
 void JobProgress::follow_rows(const JobInfo& info, bool arrived, WallMillis now) {
   if (arrived) extend_stretch(view_.silent, now);
   view_.silent_records += info.stats.rows_in - last_.stats.rows_in;
-  const auto passes = [due_ms = earliest_due(last_)](const JobInputInfo& in) {
-    return in.event_time_watermark_ms >= due_ms;
-  };
-  view_.empty_windows |= earliest_due(info) > earliest_due(last_) && std::ranges::all_of(info.inputs, passes);
+  view_.empty_windows |= has_closed_last_window(last_, info);
 }
 
 void JobProgress::follow_event_time(const JobInfo& info, bool arrived, WallMillis now) {
-  SlowestInput slowest = slowest_input(info);
+  const int64_t event_ms = info.hold ? std::max(info.hold->watermark, info.hold->others) : INT64_MIN;
   const int64_t creep_ms = std::max<int64_t>(view_.standing.span_ms(), 1000) / kStandingRatio;
   const int64_t at_ms = view_.standing_at_ms;
-  if (slowest.topic.empty() || slowest.event_ms < at_ms || slowest.event_ms - creep_ms > at_ms) {
+  if (event_ms == INT64_MIN || event_ms < at_ms || event_ms - creep_ms > at_ms) {
     view_.last_stand_ms = std::exchange(view_.standing, {}).span_ms();
-    view_.standing_at_ms = slowest.topic.empty() ? 0 : slowest.event_ms;
+    view_.standing_at_ms = known_watermark(event_ms).value_or(0);
   } else if (arrived) {
     extend_stretch(view_.standing, now);
   }
-  view_.standing_topic = std::move(slowest.topic);
+  view_.standing_topic = info.hold ? info.holder.topic : "";
+}
+
+void JobProgress::follow_hold(const JobInfo& info, bool arrived, WallMillis now) {
+  const std::optional<service::JobHold> before = std::exchange(view_.hold, {});
+  if (!info.hold) return;
+  const JobInputInfo::Partition& figures = info.holder_figures;
+  service::JobHold& hold = view_.hold.emplace();
+  hold.step = static_cast<int64_t>(info.hold->node);
+  hold.topic = info.holder.topic;
+  hold.partition = info.holder.partition;
+  hold.watermark_ms = known_watermark(info.hold->watermark);
+  hold.lag = figures.lag;
+  hold.in_transaction = figures.in_transaction;
+  hold.others_ms = known_watermark(info.hold->others);
+  hold.due_ms = info.hold->due;
+  const bool is_same = before && before->topic == hold.topic && before->partition == hold.partition;
+  hold.since_ms = is_same && before->watermark_ms == hold.watermark_ms ? before->since_ms : now;
+  if (!is_same)
+    holder_read_ms_.reset();
+  else if (figures.progress.next_offset > last_.holder_figures.progress.next_offset)
+    holder_read_ms_ = now;
+  hold.gets_records = holder_read_ms_ && now - *holder_read_ms_ < kLoadSpanMs;
+  if (!info.hold->is_overdue()) return;
+  if (is_same && before->due_ms >= hold.due_ms) hold.overdue = before->overdue;
+  if (arrived) extend_stretch(hold.overdue, now);
+}
+
+void JobProgress::follow_late_versions(const JobInfo& info, WallMillis now) {
+  const int64_t more = last_.steps.empty() ? 0 : late_versions(info) - late_versions(last_);
+  if (now - view_.late_versions.last_ms > service::kLateStretchMs) view_.late_versions = {};
+  if (more > 0) extend_stretch(view_.late_versions, now);
+  view_.late_version_count = late_versions(info);
+  view_.late_versions_topic = info.late_versions_topic;
 }
 
 void JobProgress::follow_columns(const JobInfo& info, WallMillis now) {

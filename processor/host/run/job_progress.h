@@ -26,6 +26,8 @@ class JobProgress {
  private:
   void follow_rows(const JobInfo& info, bool arrived, WallMillis now);
   void follow_event_time(const JobInfo& info, bool arrived, WallMillis now);
+  void follow_hold(const JobInfo& info, bool arrived, WallMillis now);
+  void follow_late_versions(const JobInfo& info, WallMillis now);
   void follow_columns(const JobInfo& info, WallMillis now);
   void follow_sinks(const JobInfo& info, WallMillis now);
   void follow_load(const JobInfo& info, WallMillis now);
@@ -40,6 +42,7 @@ class JobProgress {
   JobInfo last_;
   WallMillis looked_ms_ = 0;
   std::optional<WallMillis> sink_failing_since_ms_;
+  std::optional<WallMillis> holder_read_ms_;  // when the partition that holds a step last gave records
   std::optional<Span> span_;
 };
 

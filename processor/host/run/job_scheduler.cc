@@ -10,6 +10,7 @@
 #include "processor/host/run/job_trends.h"
 #include "processor/host/run/job_view.h"
 #include "processor/sql/passwords.h"
+#include "processor/state/checkpoint_parts.h"
 #include "processor/state/checkpoint_version.h"
 #include "processor/state/disk_state.h"
 
@@ -81,11 +82,24 @@ void JobScheduler::reconcile() {
     } else if (const std::string right = lacking(d); !right.empty()) {
       stop_for_right(d, slot, right);
     } else if (slot.running) {
-      slot.running->set_paused(d.paused);
+      if (!slot.is_ending_script) slot.running->set_paused(d.paused);
+      slot.running->set_level(parts_.node.weir_version());
+      if (slot.replacements < d.replacements) end_replaced_script(slot);
     } else if (const auto* script = parts_.scripts.find(name); script && !draining_ && loop_.now() >= slot.not_before) {
       *script ? run(d, ***script, slot) : report(slot, failure(d, script->error().message()));
     }
   }
+}
+
+/// The new script could not tell which rows the old one has written since a checkpoint, so there must be none.
+void JobScheduler::end_replaced_script(Slot& slot) {
+  if (std::exchange(slot.is_ending_script, true)) return;
+  slot.running->set_paused(false);  // it may have rows to repeat
+  slot.running->hold([this, &slot](const processor::JobInfo&) {
+    slot.cleared = slot.replacements + 1;
+    slot.running.reset();
+    loop_.arm_in(restart_timer_, {});
+  });
 }
 
 /// With a checkpoint after its last row, the next host repeats nothing, even in a sink that cannot tell what it has.
@@ -186,11 +200,18 @@ void JobScheduler::run(const JobDefinition& job, const CompiledScript& script, S
   slot.losses.begin_run(own);
   slot.progress = JobProgress(own, std::exchange(slot.restart_reason, {}), loop_.wall_now());
   JobStore& store = *parts_.homes.find(slot.home);
-  RunningJob::Setup setup{parts_.node, parts_.partitions, store, parts_.threads, make_scope(job), job};
+  const std::optional<Buffer> checkpoint = store.last_checkpoint(job.id);
+  const bool ends_old_script = slot.cleared < job.replacements && checkpoint &&
+                               replacements_before(*checkpoint) < job.replacements;
+  RunningJob::Setup setup{parts_.node,    parts_.partitions, store,
+                          parts_.threads, make_scope(job),   ends_old_script ? before_replacement(job) : job};
+  slot.replacements = setup.definition.replacements;
+  slot.is_ending_script = false;
   setup.scope->draw_on(parts_.node.memory, service::MemoryUser::job);
   setup.sink_scope = make_scope(job, " (sink)");
-  setup.calls_functions = script.calls_functions;
-  if (!script.calls_functions) setup.scanned = {&leaders_, job.id, script.fingerprint, scan_bytes_min_};
+  setup.calls_functions = script.calls_functions || ends_old_script;
+  if (!script.calls_functions && !ends_old_script)
+    setup.scanned = {&leaders_, job.id, script.fingerprint, scan_bytes_min_};
   setup.access = file_access;
   setup.access.any_secret = store.is_exempt(job);
   setup.left_out = slot.left_out;
@@ -201,11 +222,12 @@ void JobScheduler::run(const JobDefinition& job, const CompiledScript& script, S
   setup.on_info = std::bind_front(&JobScheduler::on_info, this, job.name);
   setup.on_restart = std::bind_front(&JobScheduler::on_restart, this, job.name);
   slot.running = std::make_unique<RunningJob>(std::move(setup));
+  if (ends_old_script) end_replaced_script(slot);
 }
 
 void JobScheduler::on_info(const std::string& name, processor::JobInfo info) {
   Slot& slot = slots_.at(name);
-  if (slot.leaves_at && info.state == JobState::paused) info.state = JobState::starting;
+  if ((slot.leaves_at || slot.is_ending_script) && info.state == JobState::paused) info.state = JobState::starting;
   // A sink counts refused rows from its start on, people from the job's.
   for (processor::JobOutputInfo& o : info.outputs)
     if (const auto before = slot.refused_before.find(o.table); before != slot.refused_before.end())
@@ -217,6 +239,7 @@ void JobScheduler::on_info(const std::string& name, processor::JobInfo info) {
   if (std::string note = outdated_monitor_note(job.sql, parts_.node.weir_version()); !note.empty())
     info.warnings.push_back({.kind = service::WarningKind::job, .text = std::move(note)});
   JobStatus status = status_of(job, info, parts_.node.node_id());
+  status.replacements = slot.replacements;
   status.progress = slot.progress.look(info, loop_.wall_now());
   status.trends = job_trends(parts_.table.status(name), status, loop_.wall_now());
   slot.losses.recent().add_to(status);

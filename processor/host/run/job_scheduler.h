@@ -76,7 +76,10 @@ class JobScheduler {
     HomeId home = kMainHome;
     std::optional<MonoTime> leaves_at;  // when it stops for a move, with or without a new checkpoint
     std::unique_ptr<RunningJob> running;
-    bool over = false;                              // it has finished or failed here
+    int64_t replacements = 0;       // of the script that runs, or has run last
+    bool is_ending_script = false;  // that run has been asked to end with a checkpoint
+    int64_t cleared = 0;            // The checkpoint covers all rows of the script before this replacement.
+    bool over = false;              // it has finished or failed here
     std::vector<processor::RecordRange> left_out;   // records that failed it here and are skipped (ignore_errors)
     MonoTime not_before;                            // earliest start, after a restart
     std::map<std::string, int64_t> refused_before;  // JobStatus::refused_rows(), before its present run
@@ -87,6 +90,7 @@ class JobScheduler {
     std::optional<Hold> hold{};
   };
   void end_slots(const std::function<bool(const std::string&, const Slot&)>& ends);
+  void end_replaced_script(Slot& slot);
   void leave(const JobDefinition& job, Slot& slot, HomeId to);
   void hold(const JobDefinition& job, Slot& slot, const std::string& attempt);
   bool is_over(const JobDefinition& job) const;

@@ -4,6 +4,7 @@
 #include "base/util/gather.h"
 #include "processor/formats/part_row.h"
 #include "processor/plan/file_options.h"
+#include "processor/plan/journaled_steps.h"
 #include "processor/plan/output_shape.h"
 #include "processor/sinks/connectors/point_role.h"
 #include "processor/sinks/files/part_target.h"
@@ -35,6 +36,16 @@ std::vector<OutputRow> packs_of_rows(std::span<const OutputRow> rows) {
   return packs;
 }
 
+/// Each partition of this table is in the order of its event time, and its rows stay so in a partition of their own in
+/// the output. Null if there is no such table.
+const Table* input_in_order_of_time(const CompiledJob& job, const OutputPlan& output) {
+  const Table& to = output.table;
+  if (!output.is_insert() || to.outside || to.key_format || to.partitioner != Partitioner::by_key) return nullptr;
+  const std::optional<int> input = input_of_lanes(job, output.node);
+  const Table* from = input ? &job.inputs[static_cast<size_t>(*input)].table : nullptr;
+  return from && from->watermark ? from : nullptr;
+}
+
 }  // namespace
 
 JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const processor::FileAccess& access,
@@ -42,6 +53,7 @@ JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const proce
     : worker_(ends.worker), topics_(ends), from_savepoint_(!savepoint_of(job).empty()) {
   for (size_t output = 0; output < job.outputs.size(); ++output) {
     const processor::OutputPlan& o = job.outputs[output];
+    if (const Table* input = input_in_order_of_time(job, o)) topics_.create_like(o.table.topic, input->topic);
     if (!o.table.outside) continue;
     TargetJob own_rules = rules;
     own_rules.local_windows = !shape_of(job, output).has_instants;

@@ -18,6 +18,7 @@ JobStatus status_of(const JobDefinition& job, const processor::JobInfo& info, Br
   s.state_lost = info.state_lost;
   s.state_full = info.state_full;
   s.catching_up = info.catching_up;
+  s.awaits_first_records = info.awaits_first_records;
   s.since_ms = info.since_ms;
   s.started_ms = info.started_ms;
   s.workers = info.workers;

@@ -102,6 +102,8 @@ struct RunningJob::Place {
     options.core.skip = setup.left_out;
     options.core.around.databases = databases_of(*job, setup.access);
     options.skip_lost = d.skip_lost;
+    options.replacements = d.replacements;
+    options.replaced_sql = d.replaced_sql;
     options.copier = table_copier(*job, setup.access);
     options.state_dir = setup.state_dir;
     options.disk_memory_bytes = std::min(kRocksMemoryBytes,
@@ -148,7 +150,8 @@ RunningJob::RunningJob(Setup setup)
       thread_(setup.threads->assign()),
       link_(std::make_shared<Link>(std::move(setup), thread_, this)),
       place_(std::make_shared<Place>()),
-      paused_(link_->setup.definition.paused) {
+      paused_(link_->setup.definition.paused),
+      level_(link_->level) {
   last_.state = processor::JobState::starting;
   if (link_->setup.prepare) thread_.runtime().post(link_->setup.prepare);
   link_->runtime->post([link = link_, place = place_] {
@@ -173,6 +176,13 @@ void RunningJob::end_now() {
   link_->setup.scope->cancel();
   thread_.call([this] { place_->leave(); });
   threads_.lock()->release(thread_);
+}
+
+void RunningJob::set_level(WeirVersion level) {
+  if (std::exchange(level_, level) == level) return;
+  link_->runtime->post([place = place_, level] {
+    if (place->parts) place->parts->runner->set_level(level);
+  });
 }
 
 void RunningJob::set_paused(bool paused) {

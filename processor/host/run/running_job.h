@@ -43,6 +43,7 @@ class RunningJob {
   /// Has the runner destroyed before it returns.
   void end_now();
   void set_paused(bool paused);
+  void set_level(WeirVersion level);
   /// `done` is called on the event loop, unless the run ends first.
   void checkpoint(const std::function<void()>& done);
   /// See JobRunner::hold(). `done` is called on the event loop, unless the run ends first, and may destroy the run.
@@ -70,6 +71,7 @@ class RunningJob {
   const std::shared_ptr<Link> link_;
   const std::shared_ptr<Place> place_;
   bool paused_;
+  WeirVersion level_;
   std::optional<MonoTime> pause_due_, asked_;
   processor::JobInfo last_;
   std::vector<Progress> outputs_;

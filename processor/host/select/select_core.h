@@ -16,14 +16,14 @@ class SelectCore {
  public:
   /// Rows that change are given by step(), or kept for take_final_rows(). Their order applies where ORDER BY has none.
   enum class Changes : uint8_t { given, kept_by_key, kept_by_arrival };
-  SelectCore(std::shared_ptr<const CompiledJob> query, Changes changes, JobCoreOptions options = {})
-      : changes_(query->outputs[0].updating ? changes : Changes::given), job_(std::move(query), std::move(options)) {}
+  SelectCore(const std::shared_ptr<const CompiledJob>& query, Changes changes, JobCoreOptions options = {});
 
   /// Takes the topic of each input. `now` is the processing time of the records that follow.
   Status begin(const std::vector<TopicBounds>& topics, WallMillis now);
   /// Errors: that of unfit(), among others.
   Result<std::vector<OutputRow>> step(WallMillis now);
-  std::vector<OutputRow> take_final_rows();
+  /// Also for a query that is stopped before its end.
+  Result<std::vector<OutputRow>> take_final_rows();
 
   JobCore& job() { return job_; }
   bool keeps_rows() const { return changes_ != Changes::given; }
@@ -36,10 +36,16 @@ class SelectCore {
     size_t arrival = 0;
     std::string value;  // empty if it is deleted
   };
+  /// Errors: as step().
+  Result<std::vector<OutputRow>> take_rows();
+  void keep(std::vector<OutputRow>& changes);
+  Status keep_held_rows();
+
   const Changes changes_;
   JobCore job_;
   LeftOut left_out_;
-  std::map<std::string, Kept> kept_;  // by key
+  std::map<std::string, Kept> kept_;     // by key
+  std::vector<OutputRow> whole_result_;  // instead, if the steps have given all rows at once, and so in their order
   size_t kept_bytes_ = 0;
 };
 

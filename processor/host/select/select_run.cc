@@ -240,8 +240,10 @@ bool SelectRun::add(std::vector<processor::OutputRow> rows) {
   return !full_;
 }
 
-std::string SelectRun::result() {
-  if (select_.keeps_rows()) rows_ = select_.take_final_rows();
+Result<std::string> SelectRun::result() {
+  if (select_.keeps_rows()) {
+    TRY_ASSIGN(rows_, select_.take_final_rows());
+  }
   std::string out = "{\"columns\":" + columns_json(query_->outputs[0].table.columns);
   if (const processor::OutputShape shape = shape_of(*query_, 0); shape.windowed && is_aligned(shape.window.kind))
     out += fmt::format(R"(,"window_ms":{})", shape.window.size_ms);

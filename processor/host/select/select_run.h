@@ -71,7 +71,7 @@ class SelectRun {
   /// False if the result is full.
   bool add(std::vector<processor::OutputRow> rows);
   void finish(Result<std::string> result);
-  std::string result();
+  Result<std::string> result();
 
   io::Runtime& runtime_;
   const std::shared_ptr<const processor::CompiledJob> query_;

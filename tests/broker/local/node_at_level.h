@@ -28,8 +28,8 @@ class NodeAtLevel final : public service::Node {
   std::string cluster_id() const override { return node_.cluster_id(); }
   BrokerId leader(const TopicPartition& tp) const override { return node_.leader(tp); }
   Subscription on_metadata(std::function<void()> changed) override { return node_.on_metadata(std::move(changed)); }
-  void ensure_topic(const std::string& name, std::function<void(ErrorCode)> done) override {
-    node_.ensure_topic(name, std::move(done));
+  void ensure_topic(const std::string& name, std::function<void(ErrorCode)> done, int32_t partitions_min) override {
+    node_.ensure_topic(name, std::move(done), partitions_min);
   }
   void next_producer_id(std::function<void(Result<ProducerId>)> done) override {
     node_.next_producer_id(std::move(done));

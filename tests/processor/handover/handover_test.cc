@@ -94,7 +94,7 @@ struct Reading {
       : job(compiled(script)), log(from), written(to) {
     const TopicBounds topic{{}, std::vector<PartitionBounds>(log.size(), {.high_watermark = present})};
     for (size_t i = 0; i < job->inputs.size(); ++i)
-      core->set_partitions(static_cast<int>(i), *first_progress(job->inputs[i].table.source, "", topic));
+      core->set_partitions(static_cast<int>(i), *first_progress(job->inputs[i].table.source, "", topic, false));
   }
 
   std::unique_ptr<JobCore> fresh(bool keeps_trail = true) const {

@@ -54,6 +54,10 @@ TEST(FetchTurns, AJobWithoutMemoryGivesTheSameRows) {
 TEST(FetchTurns, APartitionThatDoesNotAnswerGivesUpItsTurn) {
   const NoReadAhead account;
   World w(eight_partitions());
+  w.compiled = compile_job(  // a window would wait for that partition, and leave the others in the log
+      "CREATE TABLE i (v BIGINT) WITH ('connector'='kafka','topic'='in','format'='json');"
+      "CREATE TABLE o (v BIGINT) WITH ('connector'='kafka','topic'='out','format'='json');"
+      "INSERT INTO o SELECT v FROM i;");
   w.host = std::make_unique<Process>(w);
   w.host->source.hold_back();
   w.runtime.settle();

@@ -61,10 +61,8 @@ TEST(JobChanges, PartitionIsNotSetAsideWhileItsRecordsAreOnTheirWay) {
   w.host->source.hold_back();
   w.runtime.settle();
   auto status = [&] { return w.info().inputs[0].partitions[1].progress.status; };
-  for (int i = 0; i < 16; ++i) w.runtime.advance(500ms);
+  for (int i = 0; i < 200; ++i) w.runtime.advance(500ms);
   EXPECT_EQ(status(), PartitionStatus::active);
-  for (int i = 0; i < 10; ++i) w.runtime.advance(500ms);
-  EXPECT_EQ(status(), PartitionStatus::idle) << "the others do not wait for ever";
   w.host->source.deliver();
   w.runtime.settle();
   EXPECT_EQ(w.rows_in(), 2);

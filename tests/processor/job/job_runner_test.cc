@@ -30,7 +30,8 @@ TEST(JobRunner, BoundedJobFinishesWithEveryRowWritten) {
   World w({}, kBounded);
   fill(w, 300, 7);
   w.start();
-  EXPECT_EQ(w.host->states, (std::vector<JobState>{JobState::starting, JobState::running, JobState::finished}));
+  using enum JobState;
+  EXPECT_EQ(w.host->states, (std::vector{starting, running, running, finished})) << "the first records are reported";
   JobInfo info = w.info();
   EXPECT_EQ(info.state, JobState::finished);
   EXPECT_EQ(info.stats.rows_in, 600);
@@ -384,7 +385,7 @@ TEST(JobRunner, SinkThatMayRecoverIsAskedLessAndLessOftenAndIsNamed) {
     sink.down = false;
     w.runtime.advance(10s);
     EXPECT_EQ(runner.state(), JobState::running);
-    EXPECT_EQ(text_of(runner.info().wait), "the first record of in/1");
+    EXPECT_EQ(runner.info().wait, std::nullopt);
     sink.problem = {service::WaitKind::sink, "t", "a server that responds with 503"};
     EXPECT_EQ(runner.info().wait, sink.problem);
     runner.pause();

@@ -131,10 +131,11 @@ struct World {
   SplitMix64 random{1};
   std::map<std::string, std::vector<std::vector<std::string>>> inputs;
   std::map<std::string, std::vector<std::vector<Written>>> outputs;
-  std::map<std::string, uint64_t> ids;                              // of topics; one more when a topic is recreated
-  Offset log_start = 0;                                             // of all inputs
-  WallMillis first_timestamp = 0;                                   // of the records, which are 10 ms apart
-  std::map<std::pair<PartitionId, size_t>, WallMillis> timestamps;  // of those that are not
+  std::map<std::string, uint64_t> ids;                                 // of topics; one more when a topic is recreated
+  Offset log_start = 0;                                                // of all inputs
+  WallMillis first_timestamp = 0;                                      // of the records, which are 10 ms apart
+  std::map<std::pair<PartitionId, size_t>, WallMillis> timestamps;     // of those that are not
+  std::map<std::pair<std::string, PartitionId>, size_t> transactions;  // where an open one begins
   std::map<std::string, Buffer> checkpoints;
   std::map<uint64_t, Buffer> parts;  // of the checkpoints
   size_t parts_until_crash = SIZE_MAX;
@@ -242,17 +243,19 @@ class FakeSource : public Source {
     auto& rows = w_.inputs[topic][static_cast<size_t>(partition)];
     auto at = static_cast<size_t>(from);
     if (from < w_.log_start || at > rows.size()) return done(ErrorCode::offset_out_of_range);
-    if (at >= rows.size()) {
+    const auto open = w_.transactions.find({topic, partition});
+    const size_t stable = open == w_.transactions.end() ? rows.size() : open->second;
+    if (at >= stable) {
       waiting_.push_back([=, this] { answer(topic, id, partition, from, done); });
       return;
     }
     wire::RecordBatchBuilder b({.base_offset = from});
-    for (size_t n = 0; n < 1 + w_.random.below(w_.batch_rows) && at < rows.size(); ++n, ++at) {
+    for (size_t n = 0; n < 1 + w_.random.below(w_.batch_rows) && at < stable; ++n, ++at) {
       const auto own = w_.timestamps.find({partition, at});
       const WallMillis usual = w_.first_timestamp + static_cast<WallMillis>(at) * 10;
       b.append(own == w_.timestamps.end() ? usual : own->second, std::nullopt, as_bytes(rows[at]));
     }
-    Batches read{{b.build()}, static_cast<Offset>(rows.size()), 0};
+    Batches read{{b.build()}, static_cast<Offset>(stable), 0};
     if (holding_)
       held_back_.push_back([done, read] { done(read); });
     else

@@ -130,7 +130,7 @@ TEST(StateMatch, ChangesBeforeAStateNeedConsent) {
                   {{needs_consent, " GROUP BY", " WHERE v > 2 GROUP BY", "gets other rows"},
                    {needs_consent, "v * 2", "v * 3", "other fields or expressions"},
                    {refused, "SUM(twice), SUM(n.p)", "SUM(n.p), SUM(twice)", "changed places"},
-                   {needs_consent, "SUM(n.p)", "SUM(n.q)", "the savepoint has"},
+                   {needs_consent, "SUM(n.p)", "SUM(n.q)", "it was"},
                    {needs_consent, "window_end, k", "window_end, UPPER(k)"},
                    {needs_consent, "(ts, 3)", "(ts + 1, 3)"},
                    {needs_consent, "et AS et)", "et AS et - INTERVAL '1' SECOND)", "WATERMARK"},
@@ -142,13 +142,66 @@ TEST(StateMatch, AnotherStateIsRefused) {
                   {{refused, "'10' SECOND", "'20' SECOND", "TUMBLE(et, 20 s), k: SUM(v), COUNT(w)` has another def"},
                    {refused, "'10' SECOND", "'10' SECOND, INTERVAL '1' SECOND"},
                    {refused, "window_end, k", "window_end, v"},
-                   {refused, "COUNT(w)", "COUNT(DISTINCT w)"},
-                   {refused, "COUNT(w)", "COUNT(w) FILTER (WHERE v > 1)"},
-                   {refused, "SUM(v), COUNT(w)", "COUNT(w), SUM(v)"},
-                   {refused, "v INT", "v BIGINT"},
                    {refused, "", "SET 'table.local-time-zone' = 'America/New_York';", "time zone"},
                    {refused, "", "SET 'state.backend.type' = 'rocksdb';", "'hashmap'"},
                    {refused, "'in',", "'in','scan.bounded.mode'='latest-offset',", "another end"}});
+}
+
+TEST(StateMatch, AnAggregateCanGoAndANewOneNeedsWindowsThatEnd) {
+  expect_verdicts("INSERT INTO o " + window_sums("SUM(v), COUNT(DISTINCT w)"),
+                  {{starts, "SUM(v), COUNT(DISTINCT w)", "COUNT(DISTINCT w), SUM(v)"},
+                   {starts, "COUNT(DISTINCT w)", "0"},
+                   {starts, "SUM(v),", "0,"},
+                   {needs_consent, "DISTINCT w", "w", "the new aggregate COUNT"},
+                   {needs_consent, "SUM(v)", "SUM(v) FILTER (WHERE v > 1)", "is NULL in the windows that are open"},
+                   {needs_consent, "v INT", "v BIGINT"}});
+  expect_verdicts("INSERT INTO u SELECT k, COUNT(*), SUM(v) FROM i GROUP BY k",
+                  {{starts, "COUNT(*),", "0,"}, {refused, "SUM(v)", "MAX(v)"}});
+  expect_verdicts("INSERT INTO o SELECT SUM(n), COUNT(s) FROM (" +
+                      window_sums("window_start, window_end, COUNT(*) n, SUM(v) s") +
+                      ") GROUP BY window_start, window_end",
+                  {{refused, "COUNT(*) n", "1 n"}});
+}
+
+Result<ScriptReplacement> replacement_of(const std::string& from, const std::string& to) {
+  return describe_replacement(*plan_to_match(kMatchTables + from + ";"), *plan_to_match(kMatchTables + to + ";"));
+}
+
+TEST(StateMatch, AReplacementMixesNoAggregatesUnasked) {
+  const auto windowed = replacement_of("INSERT INTO o " + window_sums("SUM(v), 0"),
+                                       "INSERT INTO o " + window_sums("SUM(w), 0"));
+  ASSERT_TRUE(windowed.ok());
+  ASSERT_EQ(windowed->changes.size(), 2u);
+  EXPECT_TRUE(windowed->changes[0].contains("is NULL in the windows that are open"));
+  EXPECT_EQ(windowed->changes[1], "The state of the aggregate SUM is removed.");
+
+  const std::string of_v = "INSERT INTO u SELECT k, SUM(v), 0 FROM i GROUP BY k";
+  const std::string of_w = "INSERT INTO u SELECT k, SUM(w), 0 FROM i GROUP BY k";
+  const auto for_ever = replacement_of(of_v, of_w);
+  ASSERT_FALSE(for_ever.ok());
+  EXPECT_TRUE(for_ever.error().detail.contains("accept-changes")) << for_ever.error().detail;
+  EXPECT_TRUE(replacement_of(of_v, "SET 'weir.state-recovery.accept-changes' = 'true';" + of_w).ok());
+}
+
+TEST(StateMatch, ANewAggregateIsNullInEachWindowThatHasOlderRows) {
+  const auto hops = [](const char* sums) {
+    return plan_to_match(fmt::format(
+        "{}INSERT INTO o SELECT {} FROM TABLE(HOP(TABLE i, DESCRIPTOR(et), INTERVAL '2' SECOND, INTERVAL '6' SECOND)) "
+        "GROUP BY window_start, window_end;",
+        kMatchTables, sums));
+  };
+  const auto from = hops("SUM(v), 0"), to = hops("SUM(v), COUNT(*)");
+  JobCore old(from), changed(to), restarted(to), unchanged(to);
+  feed_records(old, 0, kSavedAt);  // the last one is at 13.3 s
+  feed_records(unchanged, 0, kSavedAt);
+  ASSERT_TRUE(changed.restore(old.checkpoint(), nullptr, from.get()).ok());
+  ASSERT_TRUE(restarted.restore(changed.checkpoint()).ok());
+  for (Offset at = kSavedAt; at < kRecordsInAll; ++at) {
+    std::vector<std::string> expected = feed_records(unchanged, at, at + 1);
+    if (at * 700 < 20'000)  // the window of 14 to 20 s is the first without such rows
+      for (std::string& row : expected) row.replace(row.rfind(':') + 1, std::string::npos, "null}");
+    EXPECT_EQ(feed_records(restarted, at, at + 1), expected) << at;
+  }
 }
 
 TEST(StateMatch, ColumnsAreTheirFieldsNotTheirNumbers) {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/json_writer.h"
 #include "base/util/check.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_topics.h"
@@ -13,10 +14,12 @@
 #include "base/wire/record_batch.h"
 #include "processor/host/jobs/job_definition.h"
 #include "processor/host/jobs/job_host.h"
+#include "processor/host/jobs/job_messages.h"
 #include "processor/host/run/lookup_databases.h"
 #include "processor/sink.h"
 #include "processor/sql/stored_script.h"
 #include "processor/state/checkpoint_parts.h"
+#include "processor/state/checkpoint_version.h"
 #include "tests/processor/job/fake_database.h"
 
 namespace weir::sim {
@@ -51,10 +54,14 @@ std::vector<Offset> next_offsets(ConstBytes checkpoint) {
   const std::string_view core = in.string();
   CHECK(in.ok() && in.at_end(), "a whole checkpoint");
   StateReader state(as_bytes(core));
-  state.u8(), state.u64(), state.i64(), state.i64();
+  const bool has_backlog_ends = static_cast<processor::StateVersion>(state.u8()) == processor::StateVersion::current;
+  state.u64(), state.i64(), state.i64();
   CHECK(state.count() == 1, "the job has one input");
   std::vector<Offset> next(state.count(25));
-  for (Offset& offset : next) offset = state.i64(), state.i64(), state.i64(), state.u8();
+  for (Offset& offset : next) {
+    offset = state.i64(), state.i64(), state.i64(), state.u8();
+    if (has_backlog_ends) state.i64();
+  }
   return next;
 }
 
@@ -114,7 +121,27 @@ void JobLoad::define() {
   wire::RecordBatchBuilder batch;
   const std::string key = "job/" + job.name, value = job.to_json();
   batch.append(runtime().wall_now(), as_bytes(key), as_bytes(value));
-  produce({kJobsTopic, 0}, batch.build(), [this] { feed(), move_later(); });
+  produce({kJobsTopic, 0}, batch.build(), [this] {
+    feed();
+    move_later();
+    replace_later();
+  });
+}
+
+/// The script has another text and the same meaning, so the model's rows hold.
+void JobLoad::replace_later() {
+  after(std::chrono::milliseconds(random().below(20'000)), [this] {
+    if (finishing_) return;
+    const std::string sql = fmt::format("-- {}\n{}", random().below(1000), processor::script_as_written(script()));
+    const std::string body = JsonWriter().value(processor::host::NewJob{.sql = sql, .name = job_}).take();
+    wire::WeirCallRequest request{
+        "POST", "/v1/jobs", "wait=false&replace=true", "application/json", {body.begin(), body.end()}};
+    call<wire::WeirCallResponse>(any_broker(), Lane::call, std::move(request), 0, 3s,
+                                 [this](const Result<wire::WeirCallResponse>& r) {
+                                   replacements_ += r && r->status == 202;
+                                   replace_later();
+                                 });
+  });
 }
 
 void JobLoad::move_later() {

@@ -9,8 +9,8 @@
 namespace weir::sim {
 
 /// Defines a SQL job of the kind that the seed chooses, and feeds its input. At the end the output must hold exactly
-/// the rows that the kind's model computes from the whole input, each of them once. The job is moved between the nodes
-/// at random.
+/// the rows that the kind's model computes from the whole input, each of them once. The job is moved between the nodes,
+/// and its script is replaced, at random.
 class JobLoad final : public Client {
  public:
   /// Job 0 is defined as older releases did, so it begins in `__weir_jobs`.
@@ -29,6 +29,7 @@ class JobLoad final : public Client {
   void check();
   size_t rows() const { return rows_; }
   size_t moves() const { return moves_; }
+  size_t replacements() const { return replacements_; }
 
   static constexpr int kJobs = 2, kHomes = 5, kInputPartitions = 2, kOutputPartitions = 3;
   static std::string name_of(int number) { return "job" + std::to_string(number); }
@@ -47,6 +48,7 @@ class JobLoad final : public Client {
   void define();
   void feed();
   void move_later();
+  void replace_later();
   void write(PartitionId partition, std::vector<JobRecord> records, std::function<void()> done);
   void produce(const TopicPartition& tp, Buffer batch, std::function<void()> done);
   bool saved_all();
@@ -68,7 +70,7 @@ class JobLoad final : public Client {
   bool finishing_ = false;
   int closed_ = 0;
   size_t rows_ = 0;
-  size_t moves_ = 0;
+  size_t moves_ = 0, replacements_ = 0;
 };
 
 }  // namespace weir::sim

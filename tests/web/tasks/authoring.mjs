@@ -140,11 +140,26 @@ await withCluster([], async ({ weir, attempt, start, page, go, get, look, home, 
   });
 
   await test('the page and the command say why a job is silent', async () => {
-    await page.locator('.flow', { hasText: 'idle partition clicks/1' }).waitFor();
+    await page.locator('.flow', { hasText: 'Rows wait for the partition clicks/1' }).waitFor();
     await page.locator('.plan .figures', { hasText: '1 key' }).waitFor();
     assert.match(await weir(['job', 'describe', 'clicks_per_minute']), /clicks-1 gets no newer records[^]*GROUP BY/);
     await page.locator('[data-chart="Lag"] [aria-label*="Lag 0"]').waitFor();
     await look('job-silent');
+  });
+
+  await test('a running job gets another script, after a preview', async () => {
+    await button('Change the script').click();
+    const script = await page.inputValue('textarea');
+    await page.fill('textarea', script.replace("'1' MINUTE", "'2' MINUTE"));
+    await button('Review the change').click();
+    await page.getByRole('alert').getByText('has another definition').waitFor();
+    await page.fill('textarea', script.replace('COUNT(*)', 'COUNT(*) + COUNT(DISTINCT `page`)'));
+    await button('Review the change').click();
+    await dialog.getByText('is NULL in the windows that are open').waitFor();
+    await look('job-change');
+    await button('Change the job', dialog).click();
+    await page.waitForURL('**/jobs/clicks_per_minute');
+    await page.locator('.plan', { hasText: 'DISTINCT' }).waitFor();
   });
 
   await test('a job is exported, saved, dropped, and continued from its savepoint', async () => {

@@ -52,9 +52,10 @@ export function useJobDetails(name: string) {
 }
 
 /** It outlives the editor, so that looking at another page loses nothing. */
-export const draft = signal({ sql: '', name: '' });
-export function writeJob(sql: string, name = '') {
-  draft.value = { sql, name };
+export const draft = signal({ sql: '', name: '', replaces: false });
+/** With `replaces`, the job of that name is to go on with the script. */
+export function writeJob(sql: string, name = '', replaces = false) {
+  draft.value = { sql, name, replaces };
   navigate('/jobs?new=1');
 }
 /** A SELECT with a mistake goes to the editor as it is, which shows that, too. */

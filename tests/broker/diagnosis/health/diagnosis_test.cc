@@ -81,6 +81,16 @@ void set_watermarks(Facts& f, WallMillis ms) {
   job(f).watermark_ms = ms;
   for (service::JobInputView& in : job(f).inputs) in.watermark_ms = ms;
 }
+/// The job's windows wait for its second partition, and are overdue.
+service::JobHold& hold_at(Facts& f, std::optional<WallMillis> watermark_ms) {
+  job(f).watermark_ms = job(f).inputs[1].watermark_ms = watermark_ms;
+  return job(f).progress.hold.emplace(service::JobHold{.topic = job(f).inputs[1].topic,
+                                                       .partition = 1,
+                                                       .watermark_ms = watermark_ms,
+                                                       .since_ms = kNow - 60'000,
+                                                       .others_ms = kNow,
+                                                       .due_ms = kNow - 30'000});
+}
 void lag(Facts& f, int64_t for_ms) {
   job(f).lag = 70;
   job(f).lag_ms = 90'000;
@@ -307,11 +317,8 @@ TEST(Diagnosis, OfJobs) {
        },
        {"info job_waiting j"}},
       {"joins a topic that never had a record",
-       [](Facts& f) {
-         wait_for(f, WaitKind::first_record, 60'000);
-         job(f).inputs.push_back({"empty", 0, 0, 0});
-       },
-       {"warning job_waiting j"}},
+       [](Facts& f) { hold_at(f, std::nullopt).topic = "empty"; },
+       {"warning job_held_by_partition j"}},
       {"checks its files", [](Facts& f) { wait_for(f, WaitKind::file_check, 6000); }, {"info job_waiting j"}},
       {"its sink fails", [](Facts& f) { wait_for(f, WaitKind::sink, 6000); }, {"warning sink_failing j"}},
       {"its lookup fails", [](Facts& f) { wait_for(f, WaitKind::lookup, 6000); }, {"warning job_waiting j"}},
@@ -360,17 +367,34 @@ TEST(Diagnosis, OfJobs) {
        },
        {"warning job_watermark_ahead j"}},
       {"one partition has seconds for milliseconds",
-       [](Facts& f) { job(f).watermark_ms = job(f).inputs[1].watermark_ms = kNow / 1000; },
+       [](Facts& f) { hold_at(f, kNow / 1000); },
        {"warning job_held_by_old_times j"}},
       {"one partition gets records, but no newer times",
-       [](Facts& f) {
-         job(f).watermark_ms = job(f).inputs[1].watermark_ms = kNow - 90'000;
-         f.cluster.partitions[1].records_in_rate = 2;
-       },
+       [](Facts& f) { hold_at(f, kNow - 90'000).gets_records = true; },
        {"warning job_held_by_old_times j"}},
       {"one partition has fallen silent",
-       [](Facts& f) { job(f).watermark_ms = job(f).inputs[1].watermark_ms = kNow - 90'000; },
+       [](Facts& f) { hold_at(f, kNow - 90'000); },
        {"warning job_held_by_partition j"}},
+      {"its idle timeout has set that partition aside",
+       [](Facts& f) {
+         hold_at(f, kNow - 90'000);
+         job(f).inputs[1].idle = true;
+       },
+       {}},
+      {"its rows are not due yet",
+       [](Facts& f) { hold_at(f, kNow - 90'000).due_ms = kNow + 1; },
+       {"info job_held_by_partition j"}},
+      {"the job is reading that partition", [](Facts& f) { hold_at(f, kNow - 90'000).lag = 5; }, {}},
+      {"a transaction is open",
+       [](Facts& f) { hold_at(f, kNow - 90'000).in_transaction = true; },
+       {"info job_held_by_transaction j"}},
+      {"a transaction stays open",
+       [](Facts& f) {
+         service::JobHold& hold = hold_at(f, kNow - 400'000);
+         hold.in_transaction = true;
+         hold.since_ms = kNow - 400'000;
+       },
+       {"warning job_held_by_transaction j"}},
       {"warnings",
        [](Facts& f) {
          job(f).warnings = {{service::WarningKind::job, "", "table `t` has a hint."}};

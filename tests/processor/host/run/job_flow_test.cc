@@ -63,7 +63,7 @@ TEST_F(JobFlowTest, TellsABacklogFromABlock) {
 }
 
 TEST_F(JobFlowTest, NeverKeepsUpBesideAWarning) {
-  job.inputs[0].watermark_ms = now;
+  job.progress.hold = {.topic = "in", .partition = 1};
   for (const auto& [kind, as_flow] : {std::pair{"job_drops_late", "late"},
                                       {"job_skips_records", "unreadable"},
                                       {"sink_refusing", "refused"},

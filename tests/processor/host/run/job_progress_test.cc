@@ -27,6 +27,7 @@ struct JobProgressTest : testing::Test {
       info.stats.rows_in += 10;
       partition().progress.next_offset += 10;
       if (change) change();
+      find_hold();
       JobStatus next = status_of(job, info, 1);
       next.progress = progress.look(info, now);
       next.trends = job_trends(status, next, now);
@@ -35,6 +36,21 @@ struct JobProgressTest : testing::Test {
     const auto problems = broker::health::diagnose_job(job_view(job, *JobStatus::parse(status.to_json()), now), now);
     if (problems.empty()) return "";
     return problems[0].severity == service::Severity::info ? "note" : problems[0].kind + ": " + problems[0].message;
+  }
+  /// All partitions flow into the only step.
+  void find_hold() {
+    info.hold.reset();
+    std::vector<int64_t> watermarks;
+    for (const JobInputInfo& in : info.inputs) {
+      for (size_t p = 0; p < in.partitions.size(); ++p) {
+        const int64_t own = watermarks.emplace_back(in.partitions[p].progress.event_time_watermark);
+        if (info.steps[0].due == INT64_MAX || (info.hold && info.hold->watermark <= own)) continue;
+        info.hold = StepHold{.due = info.steps[0].due, .watermark = own};
+        info.holder = {in.topic, {}, static_cast<PartitionId>(p)};
+        info.holder_figures = in.partitions[p];
+      }
+    }
+    if (info.hold && watermarks.size() > 1) info.hold->others = std::ranges::max(watermarks);
   }
   JobInputInfo::Partition& partition(size_t input = 0) { return info.inputs[input].partitions[0]; }
   int64_t& event_ms(size_t input = 0) { return partition(input).progress.event_time_watermark; }
@@ -81,15 +97,45 @@ TEST_F(JobProgressTest, TheSilentSideOfAJoinIsNamed) {
   info.inputs.push_back({.topic = "rates", .partitions = {{}}});
   event_ms(1) = now;
   info.steps[0].due = now + 1000;
-  EXPECT_THAT(after(35, [&] { event_ms() = now; }), HasSubstr("rates"));
+  EXPECT_THAT(after(35, [&] { event_ms() = now; }), HasSubstr("rates-0 gets no newer records"));
 }
 
 TEST_F(JobProgressTest, APartitionWithoutRecordsWarnsOnceAWindowIsOverdue) {
   info.inputs[0].partitions.emplace_back();
-  info.wait = service::JobWait::of(service::WaitKind::first_record, "in/1");
   info.steps[0].due = now + 60'000;
   EXPECT_EQ(after(50, [&] { event_ms() = now; }), "note");
   EXPECT_THAT(after(30, [&] { event_ms() = now; }), HasSubstr("in-1 gets no newer records"));
+}
+
+TEST_F(JobProgressTest, AnOpenTransactionIsNamedAndMayTakeMinutes) {
+  info.inputs[0].partitions.emplace_back().in_transaction = true;
+  info.steps[0].due = now + 1000;
+  EXPECT_EQ(after(290, [&] { event_ms() = now; }), "note");
+  EXPECT_THAT(after(20, [&] { event_ms() = now; }), HasSubstr("a transaction is open in in-1"));
+}
+
+TEST_F(JobProgressTest, LateVersionsWarnWhileTheyKeepComing) {
+  info.late_versions_topic = "rates";
+  const auto come_late = [&] {
+    ++info.steps[0].late_versions;
+    write();
+  };
+  EXPECT_EQ(after(3, come_late), "note");
+  EXPECT_THAT(after(40, come_late), HasSubstr("43 versions from rates"));
+  EXPECT_EQ(flowing(70), "");
+}
+
+TEST_F(JobProgressTest, OnlyTheLastWindowsCanBeEmpty) {
+  const auto close = [&] {
+    info.steps[0].time = now;
+    info.steps[0].due = now + 500;
+  };
+  info.steps[0].feeds_timed = true;
+  after(3, close);
+  EXPECT_FALSE(status.progress.empty_windows);
+  info.steps[0].feeds_timed = false;
+  after(3, close);
+  EXPECT_TRUE(status.progress.empty_windows);
 }
 
 TEST_F(JobProgressTest, OnlyAFilterThatUsedToPassMuchWarns) {

@@ -23,14 +23,26 @@ std::string selected_rows(const std::string& query, SelectCore::Changes changes)
     for (const OutputRow& row : rows.value()) out += row.value;
   }
   EXPECT_TRUE(select.job().finished());
-  for (const OutputRow& row : select.take_final_rows()) out += row.value;
+  const auto last = select.take_final_rows();
+  for (const OutputRow& row : last.value()) out += row.value;
   return out;
 }
 
 TEST(SelectCore, KeepsOnlyTheFinalRows) {
   const std::string query = "SELECT k FROM t GROUP BY k HAVING COUNT(*) = 1";
   EXPECT_EQ(selected_rows(query, SelectCore::Changes::kept_by_key), R"({"k":1}{"k":2})");
-  EXPECT_EQ(selected_rows(query, SelectCore::Changes::kept_by_arrival), R"({"k":2}{"k":1})");
+  EXPECT_EQ(selected_rows(query, SelectCore::Changes::kept_by_arrival), R"({"k":1}{"k":2})");
+}
+
+TEST(SelectCore, SortsAllRowsWithoutALimit) {
+  using enum SelectCore::Changes;
+  for (const SelectCore::Changes changes : {kept_by_key, kept_by_arrival}) {
+    EXPECT_EQ(selected_rows("SELECT k FROM t ORDER BY k DESC", changes), R"({"k":3}{"k":3}{"k":2}{"k":1})");
+    EXPECT_EQ(selected_rows("SELECT k FROM t ORDER BY MOD(k, 2), k OFFSET 1 ROWS", changes),
+              R"({"k":1}{"k":3}{"k":3})");
+    EXPECT_EQ(selected_rows("SELECT k FROM t GROUP BY k ORDER BY COUNT(*) DESC, k", changes),
+              R"({"k":3}{"k":1}{"k":2})");
+  }
 }
 
 TEST(SelectCore, TheFirstRecordHasAProcessingTime) {

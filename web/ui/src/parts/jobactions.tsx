@@ -58,6 +58,11 @@ export function JobActions({ job, id = '' }: { job: JobView; id?: string }) {
             </Field>
           </Action>
         )}
+        {manages && job.state === 'running' && (
+          <button class="control" onClick={() => writeJob(job.sql, name, true)}>
+            {t('changeScript')}
+          </button>
+        )}
         {manages && (
           <button class="control" onClick={() => writeJob(job.sql)}>
             {t('editAsNewJob')}

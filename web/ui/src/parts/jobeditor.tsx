@@ -1,4 +1,4 @@
-// Where a job is written, explained and started.
+// Where a job is written, explained and started, or gets another script.
 import { useEffect, useState } from 'preact/hooks';
 import { assumedTable, explain, sqlOptions, sqlNames, type Explained } from '../ask';
 import { sqlPlace } from '../completion';
@@ -13,8 +13,15 @@ import { Editor, Mistake } from './editor';
 import { Field, FormDialog, useAction } from './forms';
 import { Plan } from './plan';
 
+/** What the node says will become of a job that gets another script. */
+interface Preview {
+  revision: number | null;
+  stays: string[];
+  changes: string[];
+}
+
 export function JobEditor() {
-  const { sql, name } = draft.value;
+  const { sql, name, replaces } = draft.value;
   const edit = (changed: Partial<typeof draft.value>) => (draft.value = { ...draft.value, ...changed });
   const { busy, error, run } = useAction();
   const [topics, setTopics] = useState<string[]>([]);
@@ -22,6 +29,7 @@ export function JobEditor() {
   const [said, setSaid] = useState<{ sql: string; plan?: Explained; completed?: string }>({ sql: '' });
   /** A template that waits for the permission to replace the text. */
   const [template, setTemplate] = useState('');
+  const [preview, setPreview] = useState<Preview>();
   const savepoints = usePoll(listingPoll)?.savepoints.filter((s) => s.taken_ms) ?? [];
   useEffect(() => void sqlNames().then((names) => setTopics(names.topics)), []);
 
@@ -41,8 +49,12 @@ export function JobEditor() {
       if ((thrown as Refusal).status !== 501) throw thrown; // that script is only checked when it starts
     });
     if (plan?.as_job) return;
-    const job = await change<{ name: string }>('POST', '/v1/jobs', { sql, name: name.trim() });
-    draft.value = { sql: '', name: '' };
+    if (!replaces) return submit('/v1/jobs');
+    setPreview(await change<Preview>('POST', '/v1/jobs?replace=true&preview=true', { sql, name }));
+  }
+  async function submit(path: string) {
+    const job = await change<{ name: string }>('POST', path, { sql, name: name.trim() });
+    draft.value = { sql: '', name: '', replaces: false };
     navigate(api`/jobs/${job.name}`);
   }
   const replace = (script: string) => {
@@ -60,10 +72,10 @@ export function JobEditor() {
         <a class="back" href="/jobs">
           {t('jobs')}
         </a>
-        <h1>{t('newJob')}</h1>
+        <h1>{replaces ? t('changeScriptOf', { name }) : t('newJob')}</h1>
       </div>
       <section class="panel ask writing">
-        <div class="form-row">
+        {replaces ? (<p class="muted">{t('changeScriptText')} <button class="control" onClick={() => edit({ name: '', replaces: false })}>{t('editAsNewJob')}</button></p>) : (<div class="form-row">
           <Field label={t('jobTemplate')}>
             <select value="" onChange={(e) => useTopic(e.currentTarget.value)}>
               <option value="">{t('jobChooseTopic')}</option>
@@ -86,7 +98,7 @@ export function JobEditor() {
               onInput={(e) => edit({ name: e.currentTarget.value })}
             />
           </Field>
-        </div>
+        </div>)}
         <Editor
           value={sql}
           language="sql"
@@ -117,7 +129,7 @@ export function JobEditor() {
               {t('explainJob')}
             </button>
             <button class="control primary" disabled={busy || !sql.trim()} onClick={() => run(start)}>
-              {busy ? t('working') : t('startJob')}
+              {busy ? t('working') : t(replaces ? 'reviewChange' : 'startJob')}
             </button>
           </div>
         </div>
@@ -126,6 +138,14 @@ export function JobEditor() {
         <Panel title={t('plan')} side={<span class="muted">{t(plan.bounded ? 'jobEnds' : 'jobRunsOn')}</span>}>
           <Plan steps={plan.plan} from={[]} />
         </Panel>
+      )}
+      {preview && (
+        <FormDialog title={t('changeScriptOf', { name })} submit={t('applyChange')} wide
+          onSubmit={() => submit(api`/v1/jobs?replace=true&revision=${preview.revision ?? ''}`)} onClose={() => setPreview(undefined)}>
+          {preview.revision === null && <p>{t('noJobToReplace')}</p>}
+          <Sentences title={t('whatStays')} lines={preview.stays} />
+          <Sentences title={t('whatChanges')} lines={preview.changes} />
+        </FormDialog>
       )}
       {template && (
         <FormDialog
@@ -137,4 +157,9 @@ export function JobEditor() {
       )}
     </>
   );
+}
+
+function Sentences({ title, lines }: { title: string; lines: string[] }) {
+  if (!lines.length) return null;
+  return (<div><h3>{title}</h3><ul>{lines.map((line) => (<li key={line}><Prose text={line} /></li>))}</ul></div>);
 }

@@ -76,7 +76,10 @@ export const problemsZh: Record<string, string> = {
   sink_refusing: '作业 {job} 的输出目标正在拒收数据：已拒收 {rows} 行。',
   job_waiting: '作业 {job} 正在等待：{what}。',
   job_held_by_partition:
-    "{partition} 没有新记录，因此作业 {job} 无法关闭窗口。设置 'scan.watermark.idle-timeout' 可使其继续。",
+    "{partition} 没有新记录，作业 {job} 自 {since} 起一直在等它。在该表上设置 'scan.watermark.idle-timeout' 可使其继续。",
+  job_held_by_transaction: '{partition} 中有未结束的事务，作业 {job} 自 {since} 起一直在等它。生产者提交或中止后即可继续。',
+  job_late_versions:
+    '作业 {job} 有 {versions} 个来自 {topic} 的版本迟到，部分行因此用了旧版本或没有版本。请加大该表 WATERMARK 的延迟。',
   job_held_by_old_times: '{partition} 的记录时间过旧（{watermark}），作业 {job} 的窗口无法关闭。请检查发送方。',
   job_saturated: '作业 {name} 已占满一个核心，仍落后输入。{why}',
   job_silent_in_flink: '作业 {job} 已移交 Flink {url}，但已有 {age_ms} 没有提交。请检查其作业 {id}。',
