@@ -12,6 +12,8 @@ struct Faults {
   bool late_groups_counted = false;   // row_lane.cc: groups of a leader count in windows that had closed before
   bool seam_skipped = false;          // scan_stage.cc: the first record after those scanned before is left out
   bool journal_ignored = false;       // journal_writer.cc: rows that are read again get new values
+  bool rest_unconfirmed = false;      // step_times.cc: time passes a resting partition without a look at its log
+  bool leads_unchecked = false;       // input_reader.cc: a backlog is read however far it is ahead of the others
 };
 WEIR_SWITCHES(Faults, faults)
 

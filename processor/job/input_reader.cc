@@ -10,6 +10,7 @@
 #include "base/util/time_marks.h"
 #include "base/util/topic_lineage.h"
 #include "base/wire/record_batch.h"
+#include "processor/faults.h"
 #include "processor/job/generated_records.h"
 #include "processor/job/input_topics.h"
 #include "processor/job/scanned_rows.h"
@@ -515,7 +516,8 @@ void InputReader::follow_leads() {
 /// The last fetch of a partition does not wait, so live records never do.
 bool InputReader::leads_too_far(size_t i, size_t p) const {
   const Partition& in = topics_[i].parts[p];
-  return in.next_fetch < in.high_watermark && progress(i, p).effective_watermark() > topics_[i].lead_max;
+  return !faults().leads_unchecked && in.next_fetch < in.high_watermark &&
+         progress(i, p).effective_watermark() > topics_[i].lead_max;
 }
 
 /// What was fetched is dropped if other partitions need its memory.

@@ -50,7 +50,7 @@ StepTimes::StepTimes(const CompiledJob& job, const Partitions& partitions, bool 
     : nodes_(job.nodes),
       partitions_(partitions),
       steps_(time_sources(job)),
-      confirmed_(nodes_.size(), needs_confirmation ? kNoWatermark : kEndOfInput) {
+      confirmed_(nodes_.size(), needs_confirmation && !faults().rest_unconfirmed ? kNoWatermark : kEndOfInput) {
   std::vector<std::set<int>> peers(job.inputs.size());
   for (const StepSources& step : steps_) {
     if (!step.is_timed || step.feeds_timed) continue;  // a later step has its inputs, too

@@ -32,8 +32,11 @@ void TopRows::batch(int /*port*/, const RowBatch& rows) {
   const std::vector<const Vector*> columns = kept_.of(rows);
   rows.rows.each([&](size_t i) {
     const std::string &key = partition_.encode(i), &order = order_.encode(i);
-    std::string_view values = codec_.encode(columns, i, scratch_);
     Rows& group = groups_[key];
+    if (!over_changes_ && group.size() >= limit_ && !group.empty() &&
+        group.rbegin()->first.compare(0, order.size(), order) < 0)
+      return;  // most rows end here
+    const std::string_view values = codec_.encode(columns, i, scratch_);
     if (!changed_.contains(key)) changed_.emplace(key, first_of(group));
     if (rows.taken_back && rows.taken_back[i])
       take_back(group, order, values);

@@ -6,6 +6,7 @@
 #include "processor/expr/text.h"
 #include "processor/plan/refused_rows.h"
 #include "processor/plan/values.h"
+#include "processor/plan/whole_order.h"
 
 namespace weir::processor {
 
@@ -281,9 +282,9 @@ class Explainer {
     if (rank.windowed) of.insert(of.begin(), "window");
     if (!of.empty()) out.details = "of each " + join(of, " and ") + ", ";
     out.details += "ORDER BY " + join(order);
-    if (rank.limit != INT64_MAX) out.details += ", the first " + std::to_string(rank.limit);
+    if (rank.limit < kAllRanks) out.details += ", the first " + std::to_string(rank.limit);
     out.keeps = rank.limit == INT64_MAX ? "the rows of open windows" : "the first rows of open windows";
-    if (!rank.windowed) out.keeps = rank.over_changes ? "all rows" : "the first rows";
+    if (!rank.windowed) out.keeps = rank.over_changes || rank.limit == kAllRanks ? "all rows" : "the first rows";
     ExprNames given{names.columns};
     given.columns.push_back(out.title + "()");
     return given;

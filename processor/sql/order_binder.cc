@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "processor/expr/text.h"
+#include "processor/plan/whole_order.h"
 
 namespace weir::processor {
 
@@ -42,7 +43,7 @@ Relation keep_first(const ast::Select& select, SortValues order, std::vector<Exp
   rank.partition_by = std::move(partition_by);
   for (size_t k = 0; k < order.values.size(); ++k)
     rank.order_by.push_back(sort_key(select.order_by[k], order.values[k]));
-  rank.limit = select.limit ? *select.limit + select.offset : INT64_MAX;
+  rank.limit = select.limit ? *select.limit + select.offset : kAllRanks;
   std::vector<Type> types = catalog.node(in.node).types;
   types.push_back(kBigint);
   const ExprPtr number = make_column(static_cast<int>(types.size()) - 1, kBigint);

@@ -15,7 +15,7 @@ struct SortValues {
 /// has.
 Status add_sort_value(const ast::Expr& e, const Relation& out, const Relation& from, Scope& scope, SortValues& order);
 
-/// Applies ORDER BY, LIMIT and OFFSET. Rows without a LIMIT are ordered by event time, which never takes one back.
+/// Applies ORDER BY, LIMIT and OFFSET. Without a LIMIT, a job can only order by event time, which takes no row back.
 /// `partition_by`: the values that the LIMIT is for, each by itself.
 Result<Relation> bind_order(const ast::Select& select, SortValues order, std::vector<ExprPtr> partition_by, Relation in,
                             Catalog& catalog);

@@ -5,16 +5,10 @@
 
 #include "processor/host/select/result_order.h"
 #include "processor/job/first_progress.h"
+#include "processor/plan/whole_order.h"
 
 namespace weir::processor::host {
 namespace {
-
-bool sorts_all_rows(const CompiledJob& query) {
-  return std::ranges::any_of(query.nodes, [](const PlanNode& node) {
-    const auto* rank = node.as<WindowRankNode>();
-    return rank && !rank->windowed && rank->limit == INT64_MAX && rank->partition_by.empty();
-  });
-}
 
 SelectCore::Changes changes_of(const CompiledJob& query, SelectCore::Changes wanted) {
   using enum SelectCore::Changes;

@@ -20,7 +20,8 @@ struct Form {
   const char* name;
   const char* query;  // over the views `a` and `b`; gives a time and a number
   std::array<Role, 2> roles;
-  int64_t due_ms = 0;  // A row is due when the watermark lies so far behind its time.
+  int64_t due_ms = 0;      // A row is due when the watermark lies so far behind its time.
+  bool keeps_all = false;  // Its state grows with a backlog, or for ever.
 };
 
 enum class Option : uint8_t { none, idle_timeout, max_wait };
@@ -59,14 +60,16 @@ class Run {
   /// What has gone wrong; empty if nothing has.
   std::string check() {
     for (Partition& p : partitions_) p.until = random_.chance(1, 4) ? kSeconds : 0;  // it stays empty
-    world_.start(options_);
+    random_.chance(1, 2) ? start_with_backlogs() : void(world_.start(options_));
     for (second_ = 0; second_ < kSeconds + kLastSeconds && fault_.empty(); ++second_) live_a_second();
+    if (fault_.empty()) check_state(kKeys);  // time has passed all rows
     return fault_.empty() ? check_rows() : fault_;
   }
 
  private:
   static constexpr int kSeconds = 120, kLastSeconds = 30;  // in the last ones, all partitions move their time
   static constexpr int kSlackSeconds = 7, kTicks = 4;
+  static constexpr int64_t kKeys = 3, kRowsOfAFewFetches = 100;
 
   struct Partition {
     Traffic traffic = Traffic::silent;
@@ -79,6 +82,27 @@ class Run {
     return {kTopics[p / 2], static_cast<PartitionId>(p % 2)};
   }
   int64_t now() const { return world_.runtime.wall_now(); }
+
+  /// The partitions begin days apart, with a record every five minutes.
+  void start_with_backlogs() {
+    constexpr int64_t kDayMs = 86'400'000, kStepMs = 300'000;
+    for (size_t p = 0; p < partitions_.size(); ++p) {
+      Partition& part = partitions_[p];
+      for (int64_t ago = static_cast<int64_t>(1 + random_.below(3)) * kDayMs; ago > 0; ago -= kStepMs) {
+        part.readable_ms = part.written_ms = now() - ago + static_cast<int64_t>(p);
+        const auto key = static_cast<int64_t>(random_.below(kKeys));
+        world_.inputs[place_of(p).first][p % 2].push_back(record(part.written_ms, key, 1 + key));
+      }
+      part.readable_since_ms = now();
+    }
+    world_.host = std::make_unique<Process>(world_, options_);
+    while (world_.runtime.turn()) check_state(kRowsOfAFewFetches);
+  }
+
+  void check_state(int64_t most) {
+    const int64_t kept = world_.info().stats.groups;
+    if (kept > most && !form_.keeps_all) fault_ = fmt::format("the state has {} entries in second {}", kept, second_);
+  }
 
   void write(size_t p) {
     Partition& part = partitions_[p];
@@ -97,7 +121,7 @@ class Run {
     if (part.traffic != Traffic::silent) {
       part.written_ms = now() + static_cast<int64_t>(p);  // no two records have the same time
       const int64_t value = part.traffic == Traffic::filtered ? 0 : 1 + static_cast<int64_t>(random_.below(9));
-      log.push_back(record(part.written_ms, static_cast<int64_t>(random_.below(3)), value));
+      log.push_back(record(part.written_ms, static_cast<int64_t>(random_.below(kKeys)), value));
     }
     if (part.traffic == Traffic::in_transaction || part.readable_ms == part.written_ms) return;
     part.readable_ms = part.written_ms;

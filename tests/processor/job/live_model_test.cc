@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "processor/faults.h"
 #include "tests/processor/job/seed_count.h"
 
 namespace weir::processor::live_model {
@@ -32,7 +33,8 @@ constexpr Form kForms[] = {
     {"first_rows",
      "SELECT ts, v FROM a QUALIFY ROW_NUMBER() OVER (PARTITION BY ts / 3000 ORDER BY et) = 1",
      {waited_for, none},
-     1},
+     1,
+     true},
     {"pattern",
      "SELECT t, n FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY et MEASURES Y.ts AS t, X.v AS n "
      "PATTERN (X Y) DEFINE Y AS Y.v > X.v)",
@@ -69,14 +71,17 @@ constexpr Form kForms[] = {
     {"temporal_join",
      "WITH newest AS (SELECT k, ts, et FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY et DESC) AS place "
      "FROM b) WHERE place = 1) SELECT a.ts, r.ts FROM a LEFT JOIN newest FOR SYSTEM_TIME AS OF a.et AS r ON a.k = r.k",
-     {waited_for, versions}},
+     {waited_for, versions},
+     0,
+     true},
     // Each row of `b` has one window as its partner, which closes after the row has come.
     {"windows_before_a_join",
      "SELECT GREATEST(w.t, b.ts), b.ts FROM (SELECT MAX(ts) AS t FROM "
      "TABLE(TUMBLE(TABLE a, DESCRIPTOR(et), INTERVAL '2' SECOND)) GROUP BY window_start, window_end) w "
      "JOIN b ON w.t / 2000 = b.ts / 2000",
      {waited_for, joined},
-     2000},
+     2000,
+     true},
 };
 
 const Form& form_named(std::string_view name) {
@@ -87,11 +92,31 @@ class LiveModel : public testing::TestWithParam<Form> {};
 
 TEST_P(LiveModel, GivesTheRowsOfTheBoundedRunWhenTheyAreDue) {
   for (const Option option : {Option::none, Option::idle_timeout, Option::max_wait})
-    for (uint64_t seed = 1; seed <= seed_count(3); ++seed)
+    for (uint64_t seed = 1; seed <= seed_count(4); ++seed)
       ASSERT_EQ(live_model::Run(GetParam(), option, seed).check(), "") << "option " << int(option) << ", seed " << seed;
 }
 
 INSTANTIATE_TEST_SUITE_P(Forms, LiveModel, testing::ValuesIn(kForms), [](const auto& one) { return one.param.name; });
+
+std::string first_fault(const char* form, Option option, WeirVersion level = kNewestLevel) {
+  std::string fault;
+  for (uint64_t seed = 1; seed <= 40 && fault.empty(); ++seed)
+    fault = live_model::Run(form_named(form), option, seed, level).check();
+  return fault;
+}
+
+TEST(LiveModelWithABug, FindsRecordsThatAreLateForLackOfALook) {
+  faults().rest_unconfirmed = true;
+  EXPECT_TRUE(first_fault("tumble", Option::idle_timeout).contains("is late"));
+  faults().rest_unconfirmed = false;
+}
+
+TEST(LiveModelWithABug, FindsABacklogThatFillsTheState) {
+  faults().leads_unchecked = true;
+  for (const char* form : {"tumble", "inner_interval_join"})
+    EXPECT_TRUE(first_fault(form, Option::none).contains("the state has")) << form;
+  faults().leads_unchecked = false;
+}
 
 TEST(LiveModelOfLevel6, FindsTheStepsThatWaitForEverything) {
   for (const auto& [name, option] : {std::pair("temporal_join", Option::none),
@@ -99,9 +124,7 @@ TEST(LiveModelOfLevel6, FindsTheStepsThatWaitForEverything) {
                                      {"inner_interval_join", Option::none},
                                      {"hop_over_union", Option::idle_timeout},
                                      {"windows_before_a_join", Option::none}}) {
-    std::string fault;
-    for (uint64_t seed = 1; seed <= 40 && fault.empty(); ++seed)
-      fault = live_model::Run(form_named(name), option, seed, kLevel0_6).check();
+    const std::string fault = first_fault(name, option, kLevel0_6);
     EXPECT_NE(fault, "") << name;
     EXPECT_FALSE(fault.contains("bounded run")) << name << ": its rows come late, but they are right";
   }

@@ -58,7 +58,7 @@ TEST_F(JobReplacementTest, AKillAtAnyMomentLeavesEachRowOnce) {
     ASSERT_EQ(results(round), expected);
     ASSERT_EQ(replace(script_with("COUNT(*)", fmt::format("COUNT(*) + {}", round)), "&wait=false").status, 202);
     world_.run_for(std::chrono::milliseconds((round - 1) * (round - 1)));
-    const int host = job()->node - 1;
+    const int host = job()->node.value() - 1;
     cluster_.kill(host);
     world_.run_for(5s);
     ASSERT_TRUE(cluster_.start(host));

@@ -75,30 +75,39 @@ export function JobEditor() {
         <h1>{replaces ? t('changeScriptOf', { name }) : t('newJob')}</h1>
       </div>
       <section class="panel ask writing">
-        {replaces ? (<p class="muted">{t('changeScriptText')} <button class="control" onClick={() => edit({ name: '', replaces: false })}>{t('editAsNewJob')}</button></p>) : (<div class="form-row">
-          <Field label={t('jobTemplate')}>
-            <select value="" onChange={(e) => useTopic(e.currentTarget.value)}>
-              <option value="">{t('jobChooseTopic')}</option>
-              {topics.map((topic) => (
-                <option key={topic}>{topic}</option>
-              ))}
-            </select>
-          </Field>
-          <Field label={t('jobStartsFrom')}>
-            <select value={from} onChange={(e) => edit({ sql: withSavepoint(sql, e.currentTarget.value) })}>
-              <option value="">{t('noSavepoint')}</option>
-              {[...new Set([...savepoints.map((s) => s.name), from])].map((s) => s && <option key={s}>{s}</option>)}
-            </select>
-          </Field>
-          <Field label={t('jobName')}>
-            <input
-              class="field"
-              value={name}
-              placeholder={plan && !plan.as_job ? plan.name : t('jobNameDefault')}
-              onInput={(e) => edit({ name: e.currentTarget.value })}
-            />
-          </Field>
-        </div>)}
+        {replaces ? (
+          <p class="muted">
+            {t('changeScriptText')}{' '}
+            <button class="control" onClick={() => edit({ name: '', replaces: false })}>
+              {t('editAsNewJob')}
+            </button>
+          </p>
+        ) : (
+          <div class="form-row">
+            <Field label={t('jobTemplate')}>
+              <select value="" onChange={(e) => useTopic(e.currentTarget.value)}>
+                <option value="">{t('jobChooseTopic')}</option>
+                {topics.map((topic) => (
+                  <option key={topic}>{topic}</option>
+                ))}
+              </select>
+            </Field>
+            <Field label={t('jobStartsFrom')}>
+              <select value={from} onChange={(e) => edit({ sql: withSavepoint(sql, e.currentTarget.value) })}>
+                <option value="">{t('noSavepoint')}</option>
+                {[...new Set([...savepoints.map((s) => s.name), from])].map((s) => s && <option key={s}>{s}</option>)}
+              </select>
+            </Field>
+            <Field label={t('jobName')}>
+              <input
+                class="field"
+                value={name}
+                placeholder={plan && !plan.as_job ? plan.name : t('jobNameDefault')}
+                onInput={(e) => edit({ name: e.currentTarget.value })}
+              />
+            </Field>
+          </div>
+        )}
         <Editor
           value={sql}
           language="sql"
@@ -140,8 +149,13 @@ export function JobEditor() {
         </Panel>
       )}
       {preview && (
-        <FormDialog title={t('changeScriptOf', { name })} submit={t('applyChange')} wide
-          onSubmit={() => submit(api`/v1/jobs?replace=true&revision=${preview.revision ?? ''}`)} onClose={() => setPreview(undefined)}>
+        <FormDialog
+          title={t('changeScriptOf', { name })}
+          submit={t('applyChange')}
+          wide
+          onSubmit={() => submit(api`/v1/jobs?replace=true&revision=${preview.revision ?? ''}`)}
+          onClose={() => setPreview(undefined)}
+        >
           {preview.revision === null && <p>{t('noJobToReplace')}</p>}
           <Sentences title={t('whatStays')} lines={preview.stays} />
           <Sentences title={t('whatChanges')} lines={preview.changes} />
@@ -161,5 +175,16 @@ export function JobEditor() {
 
 function Sentences({ title, lines }: { title: string; lines: string[] }) {
   if (!lines.length) return null;
-  return (<div><h3>{title}</h3><ul>{lines.map((line) => (<li key={line}><Prose text={line} /></li>))}</ul></div>);
+  return (
+    <div>
+      <h3>{title}</h3>
+      <ul>
+        {lines.map((line) => (
+          <li key={line}>
+            <Prose text={line} />
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
 }

@@ -27,8 +27,7 @@ export const en = {
   savepoints: 'Savepoints',
   takeSavepoint: 'Take a savepoint',
   takeIt: 'Take it',
-  savepointText:
-    'A savepoint keeps the job’s state, so that another job can continue from it.',
+  savepointText: 'A savepoint keeps the job’s state, so that another job can continue from it.',
   savepointReplaces: 'It replaces a savepoint of the same name.',
   savepointPending: 'being taken',
   startFromSavepoint: 'Start a job from it',
