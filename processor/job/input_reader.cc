@@ -706,6 +706,19 @@ int64_t InputReader::lag(size_t i, size_t p) const {
 }
 
 void InputReader::add_to(JobInfo& info) const {
+  // A partition that is left in the log waits for the slowest one with unread records, and so does its step.
+  if (info.hold &&
+      topics_[static_cast<size_t>(info.hold->input)].parts[static_cast<size_t>(info.hold->partition)].is_ahead) {
+    for (const int peer : run_.core->times().peers(info.hold->input)) {
+      const auto i = static_cast<size_t>(peer);
+      for (size_t p = 0; p < topics_[i].partitions; ++p) {
+        if (!has_unread(i, p) || progress(i, p).effective_watermark() >= info.hold->watermark) continue;
+        info.hold->input = peer;
+        info.hold->partition = static_cast<PartitionId>(p);
+        info.hold->watermark = progress(i, p).effective_watermark();
+      }
+    }
+  }
   using service::JobWait;
   using service::WaitKind;
   for (size_t i = 0; i < topics_.size(); ++i) {

@@ -287,6 +287,11 @@ void JobRunner::pause() {
 
 void JobRunner::hold(const std::function<void(Status)>& done) {
   if (ended()) return;
+  // The next record may be one that fails the job, so it reads on only if it has rows to repeat.
+  if (state_ == JobState::starting)
+    pause_wanted_ = true;
+  else if (!outputs_.replayed())
+    resume();
   if (state_ == JobState::starting || at_barrier || core->busy() || !outputs_.replayed())
     return retry([this, done] { hold(done); });
   pause();

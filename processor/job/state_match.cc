@@ -1,6 +1,7 @@
 #include "processor/job/state_match.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <span>
 
@@ -156,6 +157,9 @@ class ScriptComparison {
       if (has_same_layout && !added.empty())
         out.all.push_back({new_aggregate + " would continue with the state of another one, which needs SET '" +
                            kAcceptChanges + "' = 'true'"});
+      else if (!added.empty() && !can_add)
+        out.all.push_back(
+            {new_aggregate + " would lack the earlier records; only TUMBLE, HOP and CUMULATE can get one"});
       return;
     }
     if (!added.empty()) out.all.push_back({new_aggregate + " is NULL in the windows that are open", true});
@@ -232,6 +236,10 @@ Result<ScriptReplacement> describe_replacement(const CompiledJob& from, const Co
                    change.what + ". Undo that change, or start the script as a new job");
     out.changes.push_back("From now on, " + change.what + ".");
   }
+  for (const auto& [before, now] : std::views::zip(from.outputs, to.outputs))
+    if (before.table.topic != now.table.topic && !now.table.outside && !before.table.outside)
+      out.changes.push_back("New rows go to `" + now.table.topic + "`, and earlier ones stay in `" +
+                            before.table.topic + "`.");
   for (const std::string& step : changes.kept_steps) out.stays.push_back("The step " + step + " keeps its state.");
   for (const auto& [node, stored] : changes.regrouped)
     for (size_t a = 0; a < stored.calls.size(); ++a)

@@ -3,6 +3,7 @@
 
     live_jobs_test.py [-k PART]"""
 import json
+import re
 import time
 
 from confluent_kafka import Producer
@@ -82,7 +83,7 @@ def test_a_transaction_is_committed_or_aborted():
         send(name, 1, 1, 2, by=transactor)
         send(name, 0, 0, 70, 200)
         submit(cluster, name, windows(name, options=IDLE))
-        assert f"{name}-1" in told(name, "job_held_by_transaction")["message"]
+        wait_for("the cause", 60, lambda name=name: re.search(f"Flow +Open transaction .* {name}-1", weir(cluster, "job", "show", name).stdout), 0.3)
         assert rows(f"{name}_out") == []
         (transactor.commit_transaction if name == "commits" else transactor.abort_transaction)(60)
         expect(f"{name}_out", expected)
@@ -134,8 +135,24 @@ def test_a_start_fails_at_a_record_that_exists():
     weir(cluster, "produce", "broken", input="no JSON\n")
     failed = weir(cluster, "sql", "--name", "broken", "-e", windows("broken"), check=False)
     assert failed.returncode != 0 and "broken/0/0" in failed.stdout, failed.stdout
-    refused = replace("broken", windows("broken", ("MAX(v)",)), check=False)
-    assert refused.returncode != 0 and "weir job savepoint broken" in refused.stdout, refused.stdout
+    send("broken", 0, 0, 70)
+    replace("broken", windows("broken", options={"value.json.ignore-parse-errors": "true"}))
+    expect("broken_out", [[1]])
+
+
+def test_a_script_that_fails_at_once_is_taken_back():
+    def copy(value):
+        return events("plain") + table("plain_out", "v BIGINT", "json") + f"INSERT INTO plain_out SELECT {value} FROM plain;"
+    create_topic(cluster, "plain", 1)
+    send("plain", 0, 0, v=1)
+    submit(cluster, "plain", copy("v"))
+    replace("plain", copy("v / (v - v)"))
+    send("plain", 0, 1, v=2)
+    wait_for("the failure", 60, lambda: job(cluster, "plain")["state"] == "failed")
+    failed = replace("plain", copy("v / (2 - v)"), check=False)
+    assert failed.returncode != 0 and "It keeps its state" in failed.stdout, failed.stdout
+    replace("plain", copy("v"))
+    expect("plain_out", [[1], [2]])
 
 
 def test_a_new_output_keeps_the_order_of_each_partition():
@@ -174,4 +191,4 @@ if __name__ == "__main__":
         producer = producer_with()
         main([test_a_silent_partition_gets_an_idle_timeout, test_a_transaction_is_committed_or_aborted, test_a_sender_of_old_times_is_corrected,
               test_late_versions_get_more_delay, test_the_last_window_of_a_quiet_job_closes_with_max_wait, test_a_start_fails_at_a_record_that_exists,
-              test_a_new_output_keeps_the_order_of_each_partition, test_aggregates_come_and_go_across_a_kill])
+              test_a_script_that_fails_at_once_is_taken_back, test_a_new_output_keeps_the_order_of_each_partition, test_aggregates_come_and_go_across_a_kill])

@@ -101,6 +101,12 @@ Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetai
         fmt::print(stderr, "weir: the job has not got to read its first records yet; a transaction may be open\n");
         return job;
       }
+      if (status->state == "failed" && options.replace && status->checkpoints == 1) {
+        return failed(
+            fmt::format("job {} fails with this script: {}\nIt keeps its state. Run this command again with a "
+                        "corrected script, or with the earlier one.",
+                        job.name, status->error.value_or("no reason was given")));
+      }
       if (status->state == "failed") {
         return failed(fmt::format("job {} failed{}: {}; `weir job drop {}` removes it\n{}", job.name,
                                   status->node ? fmt::format(" on node {}", *status->node) : "",

@@ -31,7 +31,6 @@ constexpr int64_t kJobStretchTimes = 5, kOverdueMs = 10'000;
 /// Late records are critical once nearly all have been late for the first time, until others have come for the second.
 constexpr int64_t kAllLateMs = 3000, kRecoveredMs = 10'000;
 constexpr int64_t kRefusedMs = 60'000;
-constexpr int64_t kTransactionMs = 300'000;  // Flink's sinks commit with each checkpoint
 constexpr size_t kNamedPartitionsMax = 5;
 constexpr int64_t kHandoverMs = 300'000, kFlinkSilentMs = 120'000;
 /// A backlog matters if it is so much work. A job is saturated if it computes for this share of the time.
@@ -389,8 +388,7 @@ class JobProblems {
     const bool is_quiet = age(job_.trends.input_ms) > kJobPatienceMs;
     if (is_quiet && job_.watermark_ms && job_.lag == 0)
       add("job_quiet", job_.trends.input_ms, {{{"age_ms", age(job_.trends.input_ms)}}});
-    if (progress.hold && job_.state == "running" && (!is_quiet || !progress.hold->watermark_ms))
-      add_hold(*progress.hold);
+    if (progress.hold && job_.state == "running") add_hold(*progress.hold, is_quiet);
     if (stretch_lasts(progress.emptied)) return add_emptied_column();
     if (!stretch_lasts(progress.silent)) return;
     if (!job_.due_ms) return add_silent_filter();
@@ -398,28 +396,26 @@ class JobProblems {
   }
 
   /// Names the partition for which a step waits while others are ahead. It is a note until the step's rows are overdue.
-  void add_hold(const service::JobHold& hold) {
+  void add_hold(const service::JobHold& hold, bool is_quiet) {
     if (!hold.others_ms || (hold.watermark_ms && is_in_future(hold.others_ms))) return;
     const auto in = std::ranges::find_if(
         job_.inputs, [&](const JobInputView& i) { return i.topic == hold.topic && i.partition == hold.partition; });
-    if (in != job_.inputs.end() && in->idle && !hold.in_transaction) return;  // a record of any partition would do
+    if (in != job_.inputs.end() && in->idle) return;  // a record of any partition would do
+    if (hold.in_transaction) return;                  // `transaction_open` names it, and the job
     const bool in_seconds = looks_like_seconds(hold.watermark_ms.value_or(0)) && !looks_like_seconds(*hold.others_ms);
     const bool is_far_behind = hold.watermark_ms ? *hold.watermark_ms < *hold.others_ms - service::kWatermarkSkewMs &&
                                                        age(hold.watermark_ms) > service::kWatermarkSkewMs
                                                  : age(hold.since_ms) >= kJobWaitMs;
-    if (!is_far_behind && !stretch_lasts(hold.overdue)) return;
-    if (hold.lag > 0 && !hold.in_transaction && !in_seconds) return;  // the job is reading its records
-    const bool has_old_times = !hold.in_transaction && (in_seconds || (hold.watermark_ms && hold.gets_records));
-    const char* kind = hold.in_transaction ? "job_held_by_transaction"
-                       : has_old_times     ? "job_held_by_old_times"
-                                           : "job_held_by_partition";
-    ProblemView& p = add(kind, hold.since_ms,
+    const bool all_have_stopped = is_quiet && hold.watermark_ms;
+    if (all_have_stopped ? *hold.others_ms < hold.due_ms : !is_far_behind && !stretch_lasts(hold.overdue)) return;
+    if (hold.lag > 0 && !in_seconds) return;  // the job is reading its records
+    const bool has_old_times = in_seconds || (hold.watermark_ms && hold.gets_records);
+    ProblemView& p = add(has_old_times ? "job_held_by_old_times" : "job_held_by_partition", hold.since_ms,
                          {{{"partition", fmt::format("{}-{}", hold.topic, hold.partition)},
                            {"since", rfc3339(hold.since_ms / 1000 * 1000)},
                            {"watermark", rfc3339(hold.watermark_ms.value_or(0) / 1000 * 1000)}}});
     const bool is_overdue = *hold.others_ms - kOverdueMs >= hold.due_ms || stretch_lasts(hold.overdue);
-    const bool may_commit_soon = hold.in_transaction && age(hold.since_ms) < kTransactionMs;
-    if (!in_seconds && (!is_overdue || may_commit_soon)) p.severity = Severity::info;
+    if (all_have_stopped || (!in_seconds && !is_overdue)) p.severity = Severity::info;
     p.next = command_on("topic describe", hold.topic);
     if (has_old_times && in != job_.inputs.end()) offer_records_before(p, *in, in->position);
   }

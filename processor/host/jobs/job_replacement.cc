@@ -20,6 +20,8 @@ Error refusal_to_replace(const JobDefinition& job, ErrorCode code, const std::st
 /// The old script has to reach a checkpoint that covers all its rows.
 Status require_steady(const JobDefinition& job, const JobStatus& status) {
   const auto refuse = [&](const std::string& why) { return refusal_to_replace(job, ErrorCode::policy_violation, why); };
+  // A script that has failed right after its first checkpoint goes back to that, as if it had never run.
+  if (job.has_ended(status) && status.replacements == job.replacements && status.checkpoints == 1) return {};
   if (job.has_ended(status))
     return refuse(fmt::format("it has failed. Take `weir job savepoint {}`, and start the script from that savepoint",
                               shell_word(job.name)));
@@ -67,7 +69,9 @@ void JobApi::replace(const JobDefinition& wanted, const ScriptPtr& script, const
     if (query_value(request.query, "preview") == "true")
       return respond(service::json_reply(JsonWriter().value(*preview).take()));
     if (job.whole_sql() == wanted.whole_sql()) return await_start(job, request, respond);
-    store_replacement(replaced(job, wanted), request, respond);
+    JobDefinition next = replaced(job, wanted);
+    if (const JobStatus& status = table_.status(job.name); job.has_ended(status)) next.attempt = status.attempt + 1;
+    store_replacement(next, request, respond);
   }));
 }
 

@@ -51,8 +51,27 @@ std::optional<JobFlow> held_up(const JobView& job, WallMillis now) {
   return f;
 }
 
+JobFlow flow_of_hold(const service::JobHold& hold, WallMillis now) {
+  JobFlow f{.kind = "idle_partition",
+            .about = fmt::format("{}/{}", hold.topic, hold.partition),
+            .time_ms = hold.watermark_ms,
+            .span_ms = now - hold.since_ms};
+  f.message = fmt::format(
+      "Rows wait for {}-{}, which has had no newer records for {}. 'scan.watermark.idle-timeout' on that table lets "
+      "the job go on without them.",
+      hold.topic, hold.partition, rough_span(*f.span_ms));
+  return f;
+}
+
+/// Whether rows would have come but for one silent partition.
+bool waits_for_silence(const service::JobHold& hold, WallMillis now) {
+  return hold.others_ms >= hold.due_ms && hold.lag == 0 && !hold.gets_records && !hold.in_transaction &&
+         now - hold.since_ms >= kCauseSettlesMs;
+}
+
 JobFlow unhindered(const JobView& job, WallMillis now) {
   const service::JobProgressView& progress = job.progress;
+  if (progress.hold && waits_for_silence(*progress.hold, now)) return flow_of_hold(*progress.hold, now);
   const bool has_read = job.rows_in > 0;
   if (progress.empty_windows ||
       (!job.due_ms && has_read && (job.rows_out == 0 || progress.silent.span_ms() >= kFlowQuietMs)))
@@ -93,11 +112,7 @@ JobFlow flow_of_problem(const service::ProblemView& p, const JobView& job, const
         .time_ms = job.watermark_ms};
   if (p.kind == "job_skips_records") return {.kind = "unreadable", .count = t.skipped_rows, .of = t.skipped_of_rows};
   if (p.kind == "sink_refusing") return {.kind = "refused", .count = job.refused_rows};
-  if (const auto& hold = job.progress.hold; hold && p.kind == "job_held_by_partition")
-    return {.kind = "idle_partition",
-            .about = fmt::format("{}/{}", hold->topic, hold->partition),
-            .time_ms = hold->watermark_ms,
-            .span_ms = now - hold->since_ms};
+  if (job.progress.hold && p.kind == "job_held_by_partition") return flow_of_hold(*job.progress.hold, now);
   const bool explains = is_held_up ? p.kind != "sink_slow" : plain.kind == "filtered" && p.kind == "job_without_output";
   return explains ? plain : JobFlow{.kind = p.kind};
 }
@@ -109,7 +124,8 @@ std::optional<JobFlow> flow_of(const JobView& job, const std::vector<service::Pr
     return std::nullopt;
   const std::optional<JobFlow> held = held_up(job, now);
   const JobFlow plain = held ? *held : unhindered(job, now);
-  const auto worst = std::ranges::find_if(problems, [](const service::ProblemView& p) {
+  const auto worst = std::ranges::find_if(problems, [&](const service::ProblemView& p) {
+    if (p.kind.starts_with("transaction_") && job.progress.hold && job.progress.hold->in_transaction) return true;
     return p.severity > service::Severity::info || p.kind.starts_with("job_held_by_") || p.kind == "sink_slow";
   });
   if (worst == problems.end()) return plain;

@@ -94,7 +94,6 @@ void JobScheduler::reconcile() {
 /// The new script could not tell which rows the old one has written since a checkpoint, so there must be none.
 void JobScheduler::end_replaced_script(Slot& slot) {
   if (std::exchange(slot.is_ending_script, true)) return;
-  slot.running->set_paused(false);  // it may have rows to repeat
   slot.running->hold([this, &slot](const processor::JobInfo&) {
     slot.cleared = slot.replacements + 1;
     slot.running.reset();

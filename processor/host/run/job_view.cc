@@ -60,6 +60,9 @@ JobStatus status_of(const JobDefinition& job, const processor::JobInfo& info, Br
                           unless(part.progress.latest_last, part.progress.latest_last < 0)});
     }
   }
+  // No step waits for an input that rests.
+  if (!info.steps.empty())
+    watermark = std::max(watermark, std::ranges::min(info.steps, {}, &processor::StepStats::time).time);
   s.watermark_ms = unless(watermark, watermark == INT64_MIN || watermark == INT64_MAX);
   constexpr size_t kStepsMax = 100;
   for (size_t n = 0; n < info.steps.size() && s.steps.size() < kStepsMax; ++n) {

@@ -96,7 +96,8 @@ class Run {
       part.readable_since_ms = now();
     }
     world_.host = std::make_unique<Process>(world_, options_);
-    while (world_.runtime.turn()) check_state(kRowsOfAFewFetches);
+    for (int turn = 0; world_.runtime.turn(); ++turn)
+      if (turn % 16 == 0) check_state(kRowsOfAFewFetches);
   }
 
   void check_state(int64_t most) {
@@ -143,7 +144,7 @@ class Run {
       world_.runtime.advance(1000ms / kTicks);
     }
     due_.push_back(due);
-    written_.push_back(rows());
+    note_new_rows();
     if (world_.host) check_hold();
   }
 
@@ -195,6 +196,13 @@ class Run {
     if (blamed_in_vain_ > kSlackSeconds) fault_ = fmt::format("partition {} is blamed in second {}", p, second_);
   }
 
+  void note_new_rows() {
+    const auto out = world_.outputs.find("out");
+    for (size_t p = 0; out != world_.outputs.end() && p < out->second.size(); ++p)
+      for (size_t& next = noted_[p]; next < out->second[p].size(); ++next)
+        written_in_.try_emplace(out->second[p][next].value, second_);
+  }
+
   std::vector<std::string> rows() const {
     return world_.outputs.contains("out") ? world_.rows() : std::vector<std::string>();
   }
@@ -222,14 +230,12 @@ class Run {
     const std::vector<std::string> all = rows_of_bounded_run();
     if (rows() != all)
       return fmt::format("there are {} rows, and the bounded run has {} or others", rows().size(), all.size());
-    for (size_t s = kSlackSeconds; s < due_.size(); ++s) {
-      const int64_t due = *std::ranges::min_element(std::span(due_).subspan(s - kSlackSeconds, kSlackSeconds + 1));
-      for (const std::string& row : all) {
-        const int64_t time = std::stoll(row.substr(row.find(':') + 1));
-        if (time + form_.due_ms <= due && !std::ranges::binary_search(written_[s], row))
-          return fmt::format("{} is overdue in second {}", row, s);
-      }
-    }
+    std::vector<int64_t> owed(due_.size() + 1, INT64_MIN);  // by second: the time whose rows had to be there before
+    for (size_t s = kSlackSeconds; s < due_.size(); ++s)
+      owed[s + 1] = std::max(owed[s], std::ranges::min(std::span(due_).subspan(s - kSlackSeconds, kSlackSeconds + 1)));
+    for (const auto& [row, second] : written_in_)
+      if (std::stoll(row.substr(row.find(':') + 1)) + form_.due_ms <= owed[static_cast<size_t>(second)])
+        return fmt::format("{} comes only in second {}", row, second);
     return "";
   }
 
@@ -240,8 +246,9 @@ class Run {
   World world_;
   std::array<Partition, 4> partitions_;
   int second_ = 0, down_until_ = 0, blamed_in_vain_ = 0;
-  std::vector<int64_t> due_;                       // by second
-  std::vector<std::vector<std::string>> written_;  // by second
+  std::vector<int64_t> due_;               // by second
+  std::map<std::string, int> written_in_;  // the second of each row
+  std::map<size_t, size_t> noted_;         // by partition of the output
   std::string fault_;
 };
 

@@ -1,6 +1,7 @@
 #include "tests/sim/workload/replayer.h"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 
@@ -17,6 +18,9 @@ namespace {
 
 constexpr int64_t kAskForStart = -2;
 constexpr int kFetchesOfReplay = 12;  // until finish()
+/// A node answers the requests of one connection in turn.
+constexpr std::array kConnections = {Lane::fetch,      Lane::scan,        Lane::view,       Lane::append,
+                                     Lane::txn_verify, Lane::txn_markers, Lane::share_state};
 
 }  // namespace
 
@@ -47,30 +51,31 @@ void Replayer::fail(const Visit& visit, const std::string& why) {
 }
 
 Script Replayer::run(std::string name) {
-  for (size_t turn = 0, last_reads = 0;; ++turn) {
+  for (size_t turn = 0, started = 0;; ++turn) {
     co_await pause(finishing_ ? 500ms : 1500ms);
     refresh();
     const Topic* known = topic(name);
     if (!known || known->partitions.empty()) continue;
     // One after the other, the partitions would take minutes from a slow store with small chunks.
-    while (finishing_ && last_reads < known->partitions.size())
-      spawn(read_whole({name, static_cast<PartitionId>(last_reads++)}));
-    if (!finishing_) co_await look_at({name, static_cast<PartitionId>(turn % known->partitions.size())});
+    while (finishing_ && started < known->partitions.size())
+      spawn(read_whole({name, static_cast<PartitionId>(started++)}));
+    if (!finishing_) co_await look_at({name, static_cast<PartitionId>(turn % known->partitions.size())}, Lane::fetch);
   }
 }
 
 Script Replayer::read_whole(TopicPartition tp) {
+  const Lane lane = kConnections[last_reads_++ % kConnections.size()];
   while (!known_[tp].is_whole) {
-    co_await look_at(tp);
+    co_await look_at(tp, lane);
     co_await pause(500ms);
   }
   co_return Code::none;
 }
 
-Script Replayer::look_at(TopicPartition tp) {
+Script Replayer::look_at(TopicPartition tp, Lane lane) {
   const Partition* at = partition(tp);
   if (!at || at->epoch < known_[tp].epoch) co_return Code::none;
-  const Visit visit{tp, *at};
+  const Visit visit{tp, *at, lane};
   known_[tp].epoch = at->epoch;
   co_await replay(visit);
   co_return co_await search(visit);
@@ -102,7 +107,7 @@ Script Replayer::replay(Visit visit) {
                                             .fetch_offset = visit.next,
                                             .partition_max_bytes = random().chance(1, 4) ? 300 : 1 << 20});
     wire::FetchResponse response;
-    code = co_await ask(visit.at.leader, Lane::fetch, request, 12, response);
+    code = co_await ask(visit.at.leader, visit.lane, request, 12, response);
     if (code != Code::none || response.responses.empty()) co_return code;
     const auto& data = response.responses[0].partitions.at(0);
     code = static_cast<Code>(data.error_code);

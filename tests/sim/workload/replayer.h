@@ -25,6 +25,7 @@ class Replayer final : public ScriptedClient {
   struct Visit {
     TopicPartition tp;
     Partition at;
+    Lane lane = Lane::fetch;
     Offset next = 0;
     std::map<uint8_t, int64_t> counts{};  // the last of each Transactor
   };
@@ -36,7 +37,7 @@ class Replayer final : public ScriptedClient {
   };
   Script run(std::string name);
   Script read_whole(TopicPartition tp);
-  Script look_at(TopicPartition tp);
+  Script look_at(TopicPartition tp, Lane lane);
   Script list_offset(const Visit& visit, int64_t timestamp, Offset& offset);
   Script replay(Visit visit);
   Script search(Visit visit);
@@ -46,6 +47,7 @@ class Replayer final : public ScriptedClient {
 
   const std::vector<std::string> topics_;
   std::map<TopicPartition, Known> known_;
+  size_t last_reads_ = 0;
 };
 
 }  // namespace weir::sim

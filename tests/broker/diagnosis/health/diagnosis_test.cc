@@ -385,16 +385,9 @@ TEST(Diagnosis, OfJobs) {
        [](Facts& f) { hold_at(f, kNow - 90'000).due_ms = kNow + 1; },
        {"info job_held_by_partition j"}},
       {"the job is reading that partition", [](Facts& f) { hold_at(f, kNow - 90'000).lag = 5; }, {}},
-      {"a transaction is open",
+      {"a transaction holds that partition, which is a problem of its own",
        [](Facts& f) { hold_at(f, kNow - 90'000).in_transaction = true; },
-       {"info job_held_by_transaction j"}},
-      {"a transaction stays open",
-       [](Facts& f) {
-         service::JobHold& hold = hold_at(f, kNow - 400'000);
-         hold.in_transaction = true;
-         hold.since_ms = kNow - 400'000;
-       },
-       {"warning job_held_by_transaction j"}},
+       {}},
       {"warnings",
        [](Facts& f) {
          job(f).warnings = {{service::WarningKind::job, "", "table `t` has a hint."}};

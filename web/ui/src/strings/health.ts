@@ -77,8 +77,6 @@ export const problemsZh: Record<string, string> = {
   job_waiting: '作业 {job} 正在等待：{what}。',
   job_held_by_partition:
     "{partition} 没有新记录，作业 {job} 自 {since} 起一直在等它。在该表上设置 'scan.watermark.idle-timeout' 可使其继续。",
-  job_held_by_transaction:
-    '{partition} 中有未结束的事务，作业 {job} 自 {since} 起一直在等它。生产者提交或中止后即可继续。',
   job_late_versions:
     '作业 {job} 有 {versions} 个来自 {topic} 的版本迟到，部分行因此用了旧版本或没有版本。请加大该表 WATERMARK 的延迟。',
   job_held_by_old_times: '{partition} 的记录时间过旧（{watermark}），作业 {job} 的窗口无法关闭。请检查发送方。',
