@@ -707,8 +707,12 @@ int64_t InputReader::lag(size_t i, size_t p) const {
 
 void InputReader::add_to(JobInfo& info) const {
   // A partition that is left in the log waits for the slowest one with unread records, and so does its step.
-  if (info.hold &&
-      topics_[static_cast<size_t>(info.hold->input)].parts[static_cast<size_t>(info.hold->partition)].is_ahead) {
+  const auto is_ahead = [this](const StepHold& hold) {
+    const std::vector<Partition>& parts = topics_[static_cast<size_t>(hold.input)].parts;  // none if the start has
+                                                                                           // failed
+    return hold.partition < std::ssize(parts) && parts[static_cast<size_t>(hold.partition)].is_ahead;
+  };
+  if (info.hold && is_ahead(*info.hold)) {
     for (const int peer : run_.core->times().peers(info.hold->input)) {
       const auto i = static_cast<size_t>(peer);
       for (size_t p = 0; p < topics_[i].partitions; ++p) {

@@ -12,8 +12,8 @@ void live_for(World& w, Duration time) {
   for (Duration lived{}; lived < time; lived += 250ms) w.runtime.advance(250ms);
 }
 
-/// Joins `in` with `rates`. Both have the fields of record().
-std::shared_ptr<const CompiledJob> join_of(const std::string& join) {
+/// A script over `in` and `rates`, which have the fields of record().
+std::shared_ptr<const CompiledJob> over_two_topics(const std::string& statements) {
   std::string script;
   for (const char* topic : {"in", "rates"})
     script += fmt::format(
@@ -24,9 +24,35 @@ std::shared_ptr<const CompiledJob> join_of(const std::string& join) {
                      "CREATE VIEW versions AS SELECT k, v, et FROM t_rates "
                      "QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY et DESC) = 1;"
                      "CREATE TABLE o (v BIGINT) WITH ('connector'='kafka','topic'='out','format'='json');"
-                     "INSERT INTO o SELECT r.v FROM t_in AS l " +
-                     join + ";");
+                     "CREATE TABLE u (k STRING, v BIGINT, PRIMARY KEY (k) NOT ENFORCED) WITH "
+                     "('connector'='upsert-kafka','topic'='out','key.format'='json','value.format'='json');" +
+                     statements);
 }
+std::shared_ptr<const CompiledJob> join_of(const std::string& join) {
+  return over_two_topics("INSERT INTO o SELECT r.v FROM t_in AS l " + join);
+}
+const std::string kWithNear =
+    "JOIN t_rates AS r ON l.k = r.k AND r.et BETWEEN l.et - INTERVAL '5' SECOND AND l.et + INTERVAL '5' SECOND";
+
+/// A core with one partition of each input, and the values of its rows.
+struct FedCore {
+  static constexpr int kIn = 0, kRates = 1;
+  JobCore core;
+  std::vector<std::string> rows;
+
+  explicit FedCore(const std::shared_ptr<const CompiledJob>& job, const JobCoreOptions& options = {})
+      : core(job, options) {
+    for (const int input : {kIn, kRates}) core.set_partitions(input, {{}});
+  }
+  void add(int input, const std::string& value) {
+    EXPECT_TRUE(core.add_records(input, 0, {{core.partitions(input)[0].next_offset, value}}).ok());
+    EXPECT_TRUE(core.pair_at_once().ok());
+    take();
+  }
+  void take() {
+    for (OutputRow& row : core.take_output()) rows.push_back(std::move(row.value));
+  }
+};
 const std::string kWithVersions = "LEFT JOIN versions FOR SYSTEM_TIME AS OF l.et AS r ON l.k = r.k";
 
 TEST(QuietInputs, AnIdlePartitionWithABacklogWakesBeforeTimePassesIt) {
@@ -73,6 +99,53 @@ TEST(QuietInputs, TheVersionsOfTheStartMayLieInAnyOrder) {
   EXPECT_EQ(w.rows(), (std::vector<std::string>{R"({"v":10})", R"({"v":20})"}));
   EXPECT_EQ(w.info().stats.rows_late, 0);
   EXPECT_EQ(w.info().late_versions_topic, "");
+}
+
+TEST(QuietInputs, TheVersionsOfTheStartStayOpenAcrossARestart) {
+  FedCore before(join_of(kWithVersions)), after(join_of(kWithVersions));
+  before.core.set_partition(FedCore::kRates, 0, {.backlog_end = 2});
+  before.add(FedCore::kRates, record(80'000, 2, 30));
+  ASSERT_TRUE(after.core.restore(before.core.checkpoint()).ok());
+  after.add(FedCore::kIn, record(50'000));
+  after.add(FedCore::kIn, record(90'000));
+  after.add(FedCore::kRates, record(40'000, 1, 10));
+  EXPECT_EQ(after.rows, std::vector<std::string>{R"({"v":10})"});
+}
+
+TEST(QuietInputs, TwoLateRecordsMakeAPairAtOnce) {
+  FedCore job(join_of(kWithNear));
+  job.add(FedCore::kIn, record(11'000, 2));
+  job.add(FedCore::kRates, record(11'000, 3));
+  job.add(FedCore::kIn, record(4000));
+  job.add(FedCore::kRates, record(4500, 1, 7));
+  EXPECT_EQ(job.rows, std::vector<std::string>{R"({"v":7})"});
+}
+
+TEST(QuietInputs, PairsReachAnUpsertTableInTheOrderOfTime) {
+  FedCore job(over_two_topics("INSERT INTO u SELECT l.k, l.v FROM t_in AS l " + kWithNear));
+  job.add(FedCore::kRates, record(3500));
+  job.add(FedCore::kIn, record(5000, 1, 2));
+  job.add(FedCore::kIn, record(4500, 1, 1));
+  job.add(FedCore::kIn, record(60'000, 2));
+  job.add(FedCore::kRates, record(60'000, 3));
+  ASSERT_FALSE(job.rows.empty());
+  EXPECT_EQ(job.rows.back(), R"({"k":"k1","v":2})");
+}
+
+TEST(QuietInputs, AJoinTakesRowsBackAfterItsOtherInputHasEnded) {
+  FedCore job(
+      over_two_topics("INSERT INTO u SELECT r.k, SUM(l.v) FROM (SELECT k, SUM(v) AS v FROM t_in GROUP BY k) AS l "
+                      "JOIN t_rates AS r ON l.k = r.k GROUP BY r.k"),
+      {.only_final_rows = true});
+  job.add(FedCore::kRates, record(0));
+  ASSERT_TRUE(job.core.end_partition(FedCore::kRates, 0).ok());
+  for (const int64_t v : {1, 2}) {
+    job.add(FedCore::kIn, record(0, 1, v));
+    ASSERT_TRUE(job.core.give_final_rows().ok());  // as for a query that is stopped
+    job.take();
+  }
+  ASSERT_FALSE(job.rows.empty());
+  EXPECT_EQ(job.rows.back(), R"({"k":"k1","v":3})");
 }
 
 TEST(QuietInputs, AVersionThatTheJoinHasPassedIsCountedAndServesLaterRows) {

@@ -204,6 +204,20 @@ TEST(StateMatch, ANewAggregateIsNullInEachWindowThatHasOlderRows) {
   }
 }
 
+TEST(StateMatch, ANewAggregateStaysNullWhenItChangesItsPlace) {
+  const auto sums = [](const char* sums) {
+    return plan_to_match(kMatchTables + ("INSERT INTO o " + window_sums(sums)));
+  };
+  const auto first = sums("SUM(v), 0"), second = sums("SUM(v), COUNT(*)"), third = sums("COUNT(*), SUM(v)");
+  JobCore without(first), with(second), moved(third);
+  feed_records(without, 0, 3);
+  ASSERT_TRUE(with.restore(without.checkpoint(), nullptr, first.get()).ok());
+  ASSERT_TRUE(moved.restore(with.checkpoint(), nullptr, second.get()).ok());
+  const std::vector<std::string> rows = feed_records(moved, 3, kSavedAt);
+  ASSERT_EQ(rows.size(), 3u);
+  for (const std::string& row : rows) EXPECT_TRUE(row.contains(R"({"a":null,"b":)") && !row.ends_with("null}")) << row;
+}
+
 TEST(StateMatch, ColumnsAreTheirFieldsNotTheirNumbers) {
   auto sums = [](const char* format, const char* columns, const char* sums) {
     return *plan_to_match(

@@ -107,11 +107,10 @@ TEST_F(JobProgressTest, APartitionWithoutRecordsWarnsOnceAWindowIsOverdue) {
   EXPECT_THAT(after(30, [&] { event_ms() = now; }), HasSubstr("in-1 gets no newer records"));
 }
 
-TEST_F(JobProgressTest, AnOpenTransactionIsNamedAndMayTakeMinutes) {
+TEST_F(JobProgressTest, APartitionWithAnOpenTransactionIsNotCalledSilent) {
   info.inputs[0].partitions.emplace_back().in_transaction = true;
   info.steps[0].due = now + 1000;
-  EXPECT_EQ(after(290, [&] { event_ms() = now; }), "note");
-  EXPECT_THAT(after(20, [&] { event_ms() = now; }), HasSubstr("a transaction is open in in-1"));
+  EXPECT_EQ(after(300, [&] { event_ms() = now; }), "") << "the transaction has a problem of its own";
 }
 
 TEST_F(JobProgressTest, LateVersionsWarnWhileTheyKeepComing) {
