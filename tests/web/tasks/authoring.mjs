@@ -73,7 +73,7 @@ await withCluster([], async ({ weir, attempt, start, page, go, get, look, home, 
     assert.match(await weir(['sql', '-e', 'DESCRIBE shop.orders-v2']), /to +ROW<city STRING>/);
     const { out, err } = await attempt(['sql', '--json', '-e', 'SELECT COUNT(n) AS n FROM drift']);
     assert.equal(out, '{"n":1199}\n');
-    assert.match(err, /left out 1 record .* drift\/0\/600: field `n` is not a valid BIGINT/);
+    assert.match(err, /1 record .* counts as NULL.* drift\/0\/600: field `n` is not a valid BIGINT/);
     const live = start(binary, ['sql', '--follow', '-e', "SELECT value FROM notes WHERE value LIKE 'new%' LIMIT 1"]);
     await weir(['produce', 'notes'], 'newer\n');
     assert.match((await live.done).out, /newer/);
