@@ -44,7 +44,7 @@ struct JobHold {
   int64_t step = 0;  // in the plan
   std::string topic;
   int64_t partition = 0;
-  std::optional<int64_t> watermark_ms;  // of the partition
+  std::optional<int64_t> watermark_ms;  // the partition's
   WallMillis since_ms = 0;              // The partition has had this watermark since then, as far as the run knows.
   int64_t lag = 0;                      // its unread records
   bool in_transaction = false;          // an open transaction keeps its next records from the job
@@ -72,7 +72,7 @@ struct JobProgressView {
   int64_t standing_at_ms = 0;  // the highest watermark of these partitions
   int64_t last_stand_ms = 0;   // the span of the stretch before this one
 
-  std::optional<JobHold> hold;  // of the step that is most overdue, or else due first
+  std::optional<JobHold> hold;  // belongs to the step that is most overdue, or else due first
 
   JobStretch late_versions;  // a temporal join gets versions of a time that it has passed
   int64_t late_version_count = 0;

@@ -36,7 +36,7 @@ struct PartitionProgress {
   Offset backlog_end = 0;
   Offset first_backlog_end = 0;  // from before end_backlogs() has lowered that; not checkpointed
   ContinuedLines continued{};    // since its last row
-  std::string first_line{};      // of an entry whose second line has not been read; see LineSplitter
+  std::string first_line{};      // begins an entry whose second line has not been read; see LineSplitter
 
   /// The records before this offset existed when the job began.
   Offset old_records_end() const { return backlog_end > first_backlog_end ? backlog_end : first_backlog_end; }

@@ -18,7 +18,7 @@ bool has_say(PartitionStatus status, Say say) {
 /// The watermarks of some partitions.
 struct WatermarkRange {
   std::optional<int64_t> least_with_say{};
-  int64_t least = kEndOfInput;  // of those that have not ended
+  int64_t least = kEndOfInput;  // leaves out those that have ended
   int64_t highest = kNoWatermark;
 
   void add(const WatermarkRange& more) {

@@ -14,7 +14,7 @@ struct StepHold {
   int input = 0;
   PartitionId partition = 0;
   int64_t due = 0;                // the watermark at which the step next gives rows
-  int64_t watermark = INT64_MIN;  // of the partition
+  int64_t watermark = INT64_MIN;  // the partition's
   int64_t others = INT64_MIN;     // the highest watermark of the step's other partitions
 
   bool is_overdue() const { return others >= due; }

@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "base/wire/compress.h"
-#include "processor/expr/text.h"
 
 namespace weir::processor {
 
@@ -106,8 +105,7 @@ int64_t replacements_before(ConstBytes checkpoint) {
   PartList parts;
   if (in.u8() != kCheckpointVersion || !parts.load(in)) return 0;
   for (const PartList::File& f : parts.files)
-    if (f.name.starts_with(kScriptFile))
-      return parse_int(std::string_view(f.name).substr(kScriptFile.size())).value_or(0);
+    if (f.name.starts_with(kScriptFile)) return std::strtoll(f.name.c_str() + kScriptFile.size(), nullptr, 10);
   return 0;
 }
 

@@ -22,7 +22,7 @@ struct NewJob {
 /// What becomes of a job if it gets another script.
 struct ReplacementPreview {
   std::string job;
-  std::optional<int64_t> revision{};  // of the job; none: there is no such job, so the script starts a new one
+  std::optional<int64_t> revision{};  // the job's; none: there is no such job, so the script starts a new one
   std::vector<std::string> stays{}, changes{};
   template <class V>
   void fields(V& v) const {

@@ -75,7 +75,7 @@ void JobApi::replace(const JobDefinition& wanted, const ScriptPtr& script, const
   }));
 }
 
-/// Of two replacements at once, the table keeps the first.
+/// The table keeps the first of two replacements that come at once.
 void JobApi::store_replacement(const JobDefinition& job, const Request& request, const Respond& respond) {
   WEIR_INFO("job {} gets another script ({})", job.name, request.principal);
   write(record_of(job, node_.weir_version()), respond, [=, this] {

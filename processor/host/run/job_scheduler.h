@@ -76,7 +76,7 @@ class JobScheduler {
     HomeId home = kMainHome;
     std::optional<MonoTime> leaves_at;  // when it stops for a move, with or without a new checkpoint
     std::unique_ptr<RunningJob> running;
-    int64_t replacements = 0;       // of the script that runs, or has run last
+    int64_t replacements = 0;       // counts up to the script that runs, or has run last
     bool is_ending_script = false;  // that run has been asked to end with a checkpoint
     int64_t cleared = 0;            // The checkpoint covers all rows of the script before this replacement.
     bool over = false;              // it has finished or failed here

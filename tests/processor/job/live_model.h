@@ -60,7 +60,10 @@ class Run {
   /// What has gone wrong; empty if nothing has.
   std::string check() {
     for (Partition& p : partitions_) p.until = random_.chance(1, 4) ? kSeconds : 0;  // it stays empty
-    random_.chance(1, 2) ? start_with_backlogs() : void(world_.start(options_));
+    if (random_.chance(1, 2))
+      start_with_backlogs();
+    else
+      world_.start(options_);
     for (second_ = 0; second_ < kSeconds + kLastSeconds && fault_.empty(); ++second_) live_a_second();
     if (fault_.empty()) check_state(kKeys);  // time has passed all rows
     return fault_.empty() ? check_rows() : fault_;

@@ -173,7 +173,10 @@ TEST(QuietInputs, AJobOfLevel6TakesOverTheRuleWhileItRunsOrWhenItStarts) {
     JobRunner& runner = w.start(old);
     live_for(w, 30s);
     EXPECT_EQ(w.appends, 0) << "a node of 0.6.0 could not repeat the row";
-    restarts ? void(w.start()) : runner.set_level(kLevel0_7);
+    if (restarts)
+      w.start();
+    else
+      runner.set_level(kLevel0_7);
     live_for(w, 3s);
     w.start();
     live_for(w, 3s);
