@@ -708,8 +708,8 @@ int64_t InputReader::lag(size_t i, size_t p) const {
 void InputReader::add_to(JobInfo& info) const {
   // A partition that is left in the log waits for the slowest one with unread records, and so does its step.
   const auto is_ahead = [this](const StepHold& hold) {
-    const std::vector<Partition>& parts = topics_[static_cast<size_t>(hold.input)].parts;  // none if the start has
-                                                                                           // failed
+    // A start that has failed leaves no partitions.
+    const std::vector<Partition>& parts = topics_[static_cast<size_t>(hold.input)].parts;
     return hold.partition < std::ssize(parts) && parts[static_cast<size_t>(hold.partition)].is_ahead;
   };
   if (info.hold && is_ahead(*info.hold)) {
