@@ -10,17 +10,18 @@ find_package(Threads REQUIRED)
 find_package(Python 3.15 REQUIRED)
 find_program(WEIR_CCACHE ccache)
 if(WEIR_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # Sources of two checkouts share results; the precompiled header needs the two sloppiness flags (ccache manual, "Precompiled headers").
-  # The tunables give the compiler huge pages, and let it reuse freed blocks without a search.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=60000:glibc.malloc.top_pad=67108864
-      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
-      CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${WEIR_CCACHE})
+  # ccache does not recognize GCC behind a script, and then shares no precompiled header.
+  string(TOLOWER ${CMAKE_CXX_COMPILER_ID} family)
+  string(REPLACE gnu gcc family ${family})
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_COMPILERTYPE=${family} ${CMAKE_SOURCE_DIR}/cmake/cached_compile ${WEIR_CCACHE})
 endif()
+set(CMAKE_UNITY_BUILD_RELOCATABLE ON)
 set(WEIR_PCH_FLAGS $<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess> "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")  # so that ccache can cache them
-# The levels of weir_library(), and that of the unit tests: optimizing their cases takes longer than running them.
+# The levels of weir_library(), and those of the unit tests: optimizing most cases takes longer than running them.
 set(WEIR_WARM $<IF:$<CXX_COMPILER_ID:Clang>,-Oz,-O1>)
 set(WEIR_COLD -O0)
 set(WEIR_TEST -O0)
+set(WEIR_LONG_TEST -Og)
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=mold WEIR_LINKS_WITH_MOLD)  # a cross compiler may not find it
 if(WEIR_LINKS_WITH_MOLD)
@@ -59,9 +60,9 @@ if(WEIR_SANITIZE)
   target_compile_definitions(weir_flags INTERFACE WEIR_SANITIZED)
 endif()
 
-# weir_level(TARGET HOT|WARM|COLD|TEST): the target is compiled at that level, with the level's precompiled header. Only the release build tells the first three apart.
+# weir_level(TARGET HOT|WARM|COLD|TEST|LONG_TEST): the target is compiled at that level, with the level's precompiled header. Only the release build tells the first three apart.
 function(weir_level target level)
-  if(NOT CMAKE_BUILD_TYPE STREQUAL Release AND NOT level STREQUAL TEST)
+  if(NOT CMAKE_BUILD_TYPE STREQUAL Release AND NOT level MATCHES TEST)
     set(level HOT)
   endif()
   target_compile_options(${target} PRIVATE ${WEIR_${level}})
@@ -78,9 +79,9 @@ function(weir_level target level)
       <future> <list> <map> <memory> <mutex> <optional> <random> <ranges> <set> <span> <sstream> <string> <string_view> <thread> <unordered_map> <unordered_set>
       <utility> <variant> <vector> <fmt/format.h> <fmt/ranges.h> <re2/re2.h> <simdjson.h>)
     if(CMAKE_UNITY_BUILD)
-      target_precompile_headers(${pch} PRIVATE ${CMAKE_SOURCE_DIR}/cmake/precompiled.h)
+      target_precompile_headers(${pch} PRIVATE <cmake/precompiled.h>)
     endif()
-    if(level STREQUAL TEST)
+    if(level MATCHES TEST)
       target_link_libraries(${pch} PRIVATE GTest::gtest GTest::gmock)
       target_precompile_headers(${pch} PRIVATE <gtest/gtest.h> <gmock/gmock.h>)
     endif()
@@ -174,10 +175,10 @@ function(weir_tests_need folder)
 endfunction()
 
 # weir_test(NAME DIRS … DEPS …): one GoogleTest binary of every *_test.cc in the folders under tests/, registered case by case with ctest.
-# OPTIMIZE: for cases that would run for minutes without optimization. LONG: patterns of the cases that `tools/test` leaves to the next tier.
+# OPTIMIZE: for cases that would run for minutes without optimization. LONG and FULL: patterns of the cases that `tools/test` leaves to the second and the last tier.
 # tools/sanitize runs the binary with ASan, unless NO_ASAN gives a reason against it. THREADS: its cases start threads, so it runs with TSan, too.
 function(weir_test name)
-  cmake_parse_arguments(ARG "OPTIMIZE;THREADS" "NO_ASAN" "DIRS;DEPS;SOURCES;LONG" ${ARGN})
+  cmake_parse_arguments(ARG "OPTIMIZE;THREADS" "NO_ASAN" "DIRS;DEPS;SOURCES;LONG;FULL" ${ARGN})
   set(sources ${ARG_SOURCES})
   foreach(dir ${ARG_DIRS})
     file(GLOB found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/*_test.cc)
@@ -197,17 +198,21 @@ function(weir_test name)
   endif()
   include(GoogleTest)
   add_executable(${name} ${sources})
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gtest GTest::gmock GTest::gtest_main)
-  target_compile_definitions(${name} PRIVATE WEIR_SOURCE_DIR="${CMAKE_SOURCE_DIR}" WEIR_BINARY_DIR="${CMAKE_BINARY_DIR}")
+  target_link_libraries(${name} PRIVATE ${ARG_DEPS} weir_source_path GTest::gtest GTest::gmock GTest::gtest_main)
   if(ARG_OPTIMIZE AND NOT WEIR_SANITIZE)
-    weir_level(${name} WARM)
+    weir_level(${name} LONG_TEST)
   else()
     weir_level(${name} TEST)
   endif()
   weir_unity(${name})
-  list(JOIN ARG_LONG ":" long)
-  gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 120 TEST_FILTER "*-${long}" PROPERTIES TIMEOUT 300)
-  if(long)
-    gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 120 TEST_FILTER "${long}" PROPERTIES TIMEOUT 900 LABELS long)
-  endif()
+  set(later ${ARG_LONG} ${ARG_FULL})
+  list(JOIN later ":" later)
+  gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 120 TEST_FILTER "*-${later}" PROPERTIES TIMEOUT 300)
+  foreach(tier LONG FULL)
+    list(JOIN ARG_${tier} ":" cases)
+    string(TOLOWER ${tier} label)
+    if(cases)
+      gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 120 TEST_FILTER "${cases}" PROPERTIES TIMEOUT 900 LABELS ${label})
+    endif()
+  endforeach()
 endfunction()

@@ -1,6 +1,10 @@
 # Tests that use Debian's Kafka clients or its other modules run in Debian's Python, which alone can load them.
 find_program(WEIR_DEBIAN_PYTHON NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH)
 
+add_library(weir_source_path STATIC source_path.cc)
+target_link_libraries(weir_source_path PRIVATE weir_flags)
+target_compile_definitions(weir_source_path PRIVATE WEIR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+
 weir_test(weir_util_tests DIRS base/util base/text DEPS weir_util)
 weir_test(weir_wire_tests DIRS base/wire DEPS weir_wire)
 add_test(NAME wire.tables COMMAND ${Python_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/base/wire/tables_test.py)

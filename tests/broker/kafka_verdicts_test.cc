@@ -9,6 +9,7 @@
 
 #include "broker/context/topic_settings.h"
 #include "broker/setup/listen_plan.h"
+#include "tests/source_path.h"
 
 namespace weir::broker {
 namespace {
@@ -80,7 +81,7 @@ bool weir_accepts(const std::string& kind, const std::string& name, const std::s
 }
 
 TEST(KafkaVerdicts, EveryKeyIsKnownAndItsSpecialValuesAreJudgedAlike) {
-  std::ifstream table(WEIR_SOURCE_DIR "/tests/broker/kafka_verdicts.tsv");
+  std::ifstream table(source_path("tests/broker/kafka_verdicts.tsv"));
   const std::map<std::string, std::span<const config::KeyInfo>> effective{
       {"broker", config::broker_keys()},
       {"topic", config::topic_keys()},

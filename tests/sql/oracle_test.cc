@@ -14,6 +14,7 @@
 #include "processor/job/job_core.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/variables.h"
+#include "tests/source_path.h"
 
 namespace weir::processor {
 namespace {
@@ -98,7 +99,7 @@ struct Case {
 };
 
 Case load(const std::string& name) {
-  std::filesystem::path dir = std::filesystem::path(WEIR_SOURCE_DIR) / "tests/sql/oracle" / name;
+  std::filesystem::path dir = source_path("tests/sql/oracle/" + name);
   Case c;
   auto script = substitute_variables(read_file(dir / "job.sql"),
                                      {{"IN", "in"}, {"OUT", "out"}, {"BOOTSTRAP", "127.0.0.1:9092"}});

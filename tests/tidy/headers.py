@@ -70,7 +70,7 @@ def main():
     os.makedirs(stamps, exist_ok=True)
     subprocess.run([sys.executable, "-B", os.path.join(ROOT, "base/wire/tables/generate.py"), GENERATED], check=True)
     flags = ["-std=c++23", "-fsyntax-only", "-I" + ROOT, "-I" + GENERATED, "-Wall", "-Wextra", "-Wno-missing-field-initializers", "-DFMT_HEADER_ONLY=0",
-             "-DWEIR_SOURCE_DIR=\"\"", "-DWEIR_BINARY_DIR=\"\"", "-x", "c++"]
+             "-x", "c++"]
 
     def stamp_of(path):
         return os.path.join(stamps, key_of(path, a.compiler))

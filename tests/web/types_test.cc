@@ -9,6 +9,7 @@
 #include <typeindex>
 
 #include "base/views/clients.h"
+#include "tests/source_path.h"
 #include "web/live/views.h"
 
 namespace weir::web {
@@ -107,7 +108,7 @@ TEST(Types, OfThePageAreThoseOfTheViews) {
   types.add("ClientView", service::ClientView{});
   types.add("ClientsView", service::ClientsView{});
 
-  const std::string path = WEIR_SOURCE_DIR "/web/ui/src/types.ts";
+  const std::string path = source_path("web/ui/src/types.ts");
   if (std::getenv("WEIR_WRITE_DOCS")) std::ofstream(path) << types.text();
   std::ifstream file(path);
   EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), types.text())

@@ -5,6 +5,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "tests/source_path.h"
+
 namespace weir::config {
 
 TEST(Properties, JavaRules) {
@@ -192,7 +194,7 @@ TEST(TopicConfig, AKeyWithoutEffectTakesWhatKafkaTakes) {
 }
 
 TEST(TopicConfig, KeysWithoutEffectAreDocumented) {
-  std::ifstream file(WEIR_SOURCE_DIR "/docs/operate/settings.md");
+  std::ifstream file(source_path("docs/operate/settings.md"));
   const std::string page{std::istreambuf_iterator<char>(file), {}};
   for (const KeyInfo& key : topic_keys()) {
     if (key.check.kind == Check::Kind::no_effect) {

@@ -7,6 +7,8 @@
 #include <iterator>
 #include <set>
 
+#include "tests/source_path.h"
+
 namespace weir::metrics {
 namespace {
 
@@ -46,7 +48,7 @@ TEST(Exposition, HistogramCountsWhatIsShorter) {
 
 /// `WEIR_WRITE_DOCS=1 weir_config_tests` writes the page.
 TEST(Exposition, PageIsUpToDate) {
-  const char* path = WEIR_SOURCE_DIR "/docs/reference/metrics.md";
+  const std::string path = source_path("docs/reference/metrics.md");
   if (std::getenv("WEIR_WRITE_DOCS")) std::ofstream(path) << reference_page();
   std::ifstream file(path);
   const std::string page(std::istreambuf_iterator<char>(file), {});

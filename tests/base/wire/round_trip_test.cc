@@ -61,6 +61,8 @@ const std::vector<Codec>& codecs() {
   static const std::vector<Codec> all = {
 #define API(key, Name, snake, min, max, flexible_since, flags) codec_of<Name##Request>(), codec_of<Name##Response>(),
 #include "base/wire/apis.def"
+
+#include "tests/source_path.h"
 #undef API
 #define DATA(Name) codec_of<Name>(),
       WEIR_WIRE_DATA_MESSAGES(DATA)
@@ -205,7 +207,7 @@ struct Golden {
 
 std::vector<Golden> read_golden() {
   std::vector<Golden> all;
-  for (const auto& entry : std::filesystem::directory_iterator(WEIR_SOURCE_DIR "/tests/golden/wire")) {
+  for (const auto& entry : std::filesystem::directory_iterator(source_path("tests/golden/wire"))) {
     std::ifstream file(entry.path());
     Golden g;
     std::string hex;

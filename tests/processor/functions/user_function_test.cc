@@ -13,11 +13,12 @@
 #include "processor/job/side_records.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/parser.h"
+#include "tests/source_path.h"
 
 namespace weir::processor {
 namespace {
 
-const std::string kModules = std::string(WEIR_SOURCE_DIR) + "/tests/processor/functions/modules";
+const std::string kModules = source_path("tests/processor/functions/modules");
 
 /// A job that calls one function for the text of each record.
 class UserFunctions : public ::testing::Test {
@@ -131,7 +132,7 @@ TEST_F(UserFunctions, ComeOnlyFromTheOperatorsDirectory) {
 }
 
 TEST_F(UserFunctions, TheExamplesWork) {
-  allow({std::string(WEIR_SOURCE_DIR) + "/examples/functions", {std::chrono::minutes(2)}});
+  allow({source_path("examples/functions"), {std::chrono::minutes(2)}});
   const std::string tables =
       "CREATE FUNCTION distance RETURNS DOUBLE AS 'geo.distance' LANGUAGE PYTHON;"
       "CREATE TEMPORARY FUNCTION IF NOT EXISTS cell AS 'geo.cell' LANGUAGE PYTHON;"
@@ -144,7 +145,7 @@ TEST_F(UserFunctions, TheExamplesWork) {
 }
 
 TEST_F(UserFunctions, GetAllValuesOfAWindow) {
-  allow({std::string(WEIR_SOURCE_DIR) + "/examples/functions", {std::chrono::minutes(2)}});
+  allow({source_path("examples/functions"), {std::chrono::minutes(2)}});
   const std::string sql =
       "CREATE FUNCTION trend RETURNS DOUBLE AS 'stats.trend' LANGUAGE PYTHON;"
       "CREATE TABLE t (ts BIGINT, v INT, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK FOR et AS et)"
@@ -159,7 +160,7 @@ TEST_F(UserFunctions, GetAllValuesOfAWindow) {
 TEST_F(UserFunctions, MayBeInASharedLibrary) {
   const std::string directory = ::testing::TempDir() + "functions." + std::to_string(::getpid());
   std::filesystem::create_directory(directory);
-  const std::string source = std::string(WEIR_SOURCE_DIR) + "/examples/functions/text.cc";
+  const std::string source = source_path("examples/functions/text.cc");
   ASSERT_EQ(std::system(("c++ -std=c++17 -shared -fPIC -o " + directory + "/text.so " + source).c_str()), 0);
   allow({directory, {std::chrono::minutes(2)}});
   auto call = [](const std::string& function, const std::string& type, const std::string& arguments) {

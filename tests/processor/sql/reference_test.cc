@@ -5,12 +5,14 @@
 #include <fstream>
 #include <iterator>
 
+#include "tests/source_path.h"
+
 namespace weir::processor {
 namespace {
 
 TEST(SqlReference, ThePagesAreUpToDate) {
   for (const std::string name : {"docs/use/sql.md", "docs/reference/functions.md", "docs/use/sinks.md"}) {
-    std::ifstream file(WEIR_SOURCE_DIR "/" + name);
+    std::ifstream file(source_path(name));
     const std::string page{std::istreambuf_iterator<char>(file), {}};
     auto updated = update_reference(page);
     ASSERT_TRUE(updated.ok()) << updated.error().message();

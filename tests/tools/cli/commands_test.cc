@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "tests/source_path.h"
 #include "tools/cli/session.h"
 #include "tools/command/help.h"
 #include "tools/weir/program.h"
@@ -219,7 +220,7 @@ TEST(Commands, AllThatConnectTakeACommandConfig) {
 }
 
 TEST(Commands, ThePageInTheDocsIsCurrent) {
-  const std::string path = WEIR_SOURCE_DIR "/docs/reference/cli.md";
+  const std::string path = source_path("docs/reference/cli.md");
   std::ifstream in(path);
   std::string page{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
   const size_t mark = page.find(kGeneratedMark);
@@ -229,9 +230,8 @@ TEST(Commands, ThePageInTheDocsIsCurrent) {
     ASSERT_TRUE(std::ofstream(path) << current << std::flush);
     page = current;
   }
-  EXPECT_TRUE(page == current)
-      << "docs/reference/cli.md is out of date; regenerate it with\n  WEIR_UPDATE_DOCS=1 " WEIR_BINARY_DIR
-         "/tests/tools/weir_tools_tests --gtest_filter='Commands.*'";
+  EXPECT_TRUE(page == current) << "docs/reference/cli.md is out of date; regenerate it with\n  WEIR_UPDATE_DOCS=1 "
+                                  "build/release/tests/tools/weir_tools_tests --gtest_filter='Commands.*'";
 }
 
 }  // namespace

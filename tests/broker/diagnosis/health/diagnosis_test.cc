@@ -11,6 +11,7 @@
 #include "broker/diagnosis/health/incidents.h"
 #include "broker/diagnosis/health/problem_clock.h"
 #include "broker/diagnosis/health/problem_list.h"
+#include "tests/source_path.h"
 
 namespace weir::broker::health {
 namespace {
@@ -603,7 +604,7 @@ TEST(Diagnosis, KnowsTheEffectOfEachKind) {
 
 /// The page shows the English message of a kind that has no Chinese text, so a misspelled key would go unnoticed.
 TEST(Diagnosis, HasAKindForEachChineseText) {
-  std::ifstream file(WEIR_SOURCE_DIR "/web/ui/src/strings/health.ts");
+  std::ifstream file(source_path("web/ui/src/strings/health.ts"));
   std::string line;
   while (std::getline(file, line) && !line.starts_with("export const problemsZh")) continue;
   int texts = 0;

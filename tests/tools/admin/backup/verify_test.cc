@@ -4,6 +4,7 @@
 
 #include "base/util/crc32c.h"
 #include "base/util/rng.h"
+#include "tests/source_path.h"
 #include "tests/tools/admin/backup/memory_store.h"
 
 namespace weir::backup {
@@ -14,7 +15,7 @@ struct StoredBackup : testing::Test {
   SplitMix64 random{1};
 
   StoredBackup() {
-    const auto files = objects::open_store(WEIR_SOURCE_DIR "/tests/tools/admin/backup/stored").value();
+    const auto files = objects::open_store(source_path("tests/tools/admin/backup/stored")).value();
     const auto listed = files->list("").value();
     for (const objects::Object& file : listed) store.objects[file.name] = files->get(file.name, file.bytes).value();
   }
