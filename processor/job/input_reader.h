@@ -130,6 +130,7 @@ class InputReader {
   void follow_leads();
   bool leads_too_far(size_t input, size_t partition) const;
   void leave_in_log(size_t input, size_t partition);
+  void blame_slowest(StepHold& hold) const;
   void describe_again(size_t input);
   void find_what_is_left(size_t input, size_t partition);
   bool must_wait(size_t input, size_t partition) const;

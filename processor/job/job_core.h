@@ -111,6 +111,8 @@ class JobCore {
   ~JobCore();
 
   const CompiledJob& job() const;
+  /// The limit for each operator: the script's, or else that of the options.
+  int64_t state_bytes_max() const { return options_.state_bytes_max; }
   /// What leaders may do of the job for this input; null: add() needs its records as they are.
   const ScanPlan* scan_plan(int input) const {
     const auto& plan = scans_[static_cast<size_t>(input)];

@@ -37,6 +37,8 @@ class GroupTable {
     return nullptr;
   }
   uint64_t* insert(const uint8_t* key, size_t size, uint64_t hash);
+  /// Up to so many groups fit into the processor's cache, and need no prefetch.
+  static constexpr int kGroupsInCache = 1024;
   /// Prefetch for a later find(): call expect() first, and expect_state() a few rows later.
   void expect(uint64_t hash) const { prefetch(&slots_[hash & (slots_.size() - 1)]); }
   void expect_state(uint64_t hash) const { prefetch(slots_[hash & (slots_.size() - 1)].state); }

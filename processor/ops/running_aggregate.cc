@@ -11,7 +11,6 @@ namespace {
 
 // Freeing groups moves all others, so it waits until one in so many has been emptied.
 constexpr size_t kGroupsPerEmptied = 16;
-constexpr size_t kGroupsInCache = 1024;
 
 std::vector<Type> result_types(const WindowAggregateNode& node) {
   std::vector<Type> out;
@@ -44,7 +43,7 @@ void RunningAggregate::batch(int /*port*/, const RowBatch& rows) {
   std::fill(states_.begin(), states_.begin() + static_cast<ptrdiff_t>(rows.size), nullptr);
   groups_.aggregates().arrive(rows.lane, rows.size);
   leaving_.clear();
-  if (table_.size() > kGroupsInCache) {
+  if (table_.size() > GroupTable::kGroupsInCache) {
     rows.rows.each([&](size_t i) { table_.expect(input_.hash(i)); });
     rows.rows.each([&](size_t i) { table_.expect_state(input_.hash(i)); });
   }

@@ -49,8 +49,7 @@ void WindowAggregate::batch(int /*port*/, const RowBatch& rows) {
   const size_t n = place_rows(rows);
   // Large tables do not fit in the cache, so slots and states are prefetched a few rows ahead.
   constexpr size_t kAhead = 8;
-  constexpr int64_t kGroupsInCache = 1024;
-  const bool large = groups_.groups() > kGroupsInCache;
+  const bool large = groups_.groups() > GroupTable::kGroupsInCache;
   for (size_t k = 0; k < n; ++k) {
     if (large && k + 2 * kAhead < n) {
       const Placed &far = placed_[k + 2 * kAhead], &near = placed_[k + kAhead];
