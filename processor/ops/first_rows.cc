@@ -23,8 +23,7 @@ void FirstRows::prepare(int /*port*/, const RowBatch& rows, EvalContext& context
     std::unordered_set<std::string> in_batch;
     rows.rows.each([&](size_t i) {
       const std::string& key = partition_.encode(i);
-      if (keys_.contains(key) || !in_batch.insert(key).second)
-        context.fail(i, "a subquery that is a value has several rows; aggregate them, as with MAX, or add LIMIT 1");
+      if (keys_.contains(key) || !in_batch.insert(key).second) context.fail(i, kSeveralRows);
     });
   }
   if (!time_) return;

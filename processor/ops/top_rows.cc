@@ -12,6 +12,7 @@ TopRows::TopRows(const PlanNode& node, int64_t state_bytes_max)
     : limit_(static_cast<size_t>(std::max<int64_t>(0, node.as<WindowRankNode>()->limit))),
       over_changes_(node.as<WindowRankNode>()->over_changes),
       newest_first_(node.as<WindowRankNode>()->newest_first),
+      refuses_more_(node.as<WindowRankNode>()->refuses_more),
       takes_back_(node.takes_back),
       number_needed_(node.needed.back()),
       may_drop_keys_(limit_ == 1 && newest_first_ && node.as<WindowRankNode>()->order_by.empty() && !over_changes_ &&
@@ -95,6 +96,7 @@ void TopRows::flush(EvalContext& context) {
   for (const auto& [key, before] : changed_) {
     const auto group = groups_.find(key);
     Rows& rows = group->second;
+    if (refuses_more_ && rows.size() > limit_) return context.fail(0, kSeveralRows);
     compare(key, before, first_of(rows), coming, context);
     if (may_drop_keys_ && bytes_ > bytes_max_) erase(rows, rows.begin());
     if (rows.empty()) groups_.erase(group);

@@ -61,7 +61,7 @@ class TopRows : public Operator {
   void give(const std::string& key, const std::string& values, size_t number, bool taken_back, EvalContext& context);
 
   size_t limit_;
-  bool over_changes_, newest_first_, takes_back_, number_needed_;
+  bool over_changes_, newest_first_, refuses_more_, takes_back_, number_needed_;
   // The last row to arrive replaces the one before it, which nobody needs to know. The state then only spares writing
   // equal rows and settles the order of partitions of the input, so a full state drops keys and refuses no row.
   bool may_drop_keys_;

@@ -104,6 +104,7 @@ struct WindowRankNode {
   bool windowed = true;       // false: over all rows, so that the result changes with every record
   bool over_changes = false;  // the input takes rows back
   bool newest_first = false;  // among equal rows
+  bool refuses_more = false;  // a row beyond the limit is an error, as in a subquery that is a value
   WindowColumns window;
   std::vector<ExprPtr> partition_by;
   struct SortKey {
@@ -198,6 +199,9 @@ struct TableJoinNode {
   ExprPtr condition{};       // that a match fulfils, too, over the columns of both inputs; none for an inner join
   bool nulls_equal = false;  // NULL equals NULL
 };
+/// The error of a step that refuses more rows.
+inline constexpr const char*
+    kSeveralRows = "a subquery that is a value has several rows; aggregate them, as with MAX, or add LIMIT 1";
 /// The first rows of each partition, none of which is ever taken back. Gives the columns of the input.
 struct FirstRowsNode {
   std::vector<ExprPtr> partition_by;

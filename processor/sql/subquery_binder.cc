@@ -190,7 +190,7 @@ enum class Partners : uint8_t {
   any,           // they are all alike
 };
 
-/// Keeps one row for each combination of values. Rows that change may be several for a moment, so that is no error.
+/// Keeps one row for each combination of values.
 void keep_one(Relation& rows, std::vector<ExprPtr> partition_by, Partners partners, Catalog& catalog) {
   apply_filter(rows, catalog);
   std::vector<Type> types = catalog.node(rows.node).types;
@@ -198,6 +198,7 @@ void keep_one(Relation& rows, std::vector<ExprPtr> partition_by, Partners partne
   if (rows.updating) {
     WindowRankNode first;
     first.windowed = false, first.over_changes = true, first.limit = 1;
+    first.refuses_more = partners == Partners::one_expected;
     first.partition_by = std::move(partition_by);
     types.push_back(kBigint);
     node.step = std::move(first);
