@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""A reader gets all committed records, or an error: an entity's history, a SELECT beyond its sample, and a search by key.
+"""A reader gets all committed records, or an error: an entity's history, a SELECT beyond its sample, a search by key, and a restore.
 
-    whole_reads_test.py [-k entity|select|key]"""
+    whole_reads_test.py [-k entity|select|key|restore]"""
 import json
 import tempfile
 import time
@@ -141,8 +141,28 @@ def test_a_search_by_key_reads_the_partitions_of_before_a_change():
         assert weir("consume", "grown", "-e", "--key", key).stdout.split() == ["before", "after"]
 
 
+def test_a_restore_takes_no_backup_of_another_cluster_by_chance():
+    with tempfile.TemporaryDirectory() as target, Cluster(1) as other:
+        def there(*words, **options):
+            return run([WEIR, *words, "-b", other.bootstrap], **options)
+
+        def restore(*words):
+            return weir("restore", target, "--topics", "shared", "--rename", "shared=back", *words, check=False)
+
+        for command, record in ((weir, "ours"), (there, "theirs")):
+            command("produce", "shared", input=record + "\n")
+            command("backup", "create", target)
+        assert "several clusters" not in restore("--dry-run").stdout, "the second cluster may have replaced the first"
+        weir("backup", "create", target)
+        there("backup", "create", target)
+        assert "several clusters use this target: backup 4 " in restore().stdout
+        assert restore("--backup", 3).returncode == 0
+        assert weir("consume", "back", "-e").stdout.split() == ["ours"]
+
+
 if __name__ == "__main__":
     with Cluster(3) as cluster:
         main([test_an_entity_keeps_its_events, test_an_entity_goes_back_with_its_topic,
               test_an_entity_notices_the_events_of_another_partitioner, test_a_select_widens_its_columns,
-              test_a_select_that_has_printed_rows_fails, test_a_search_by_key_reads_the_partitions_of_before_a_change])
+              test_a_select_that_has_printed_rows_fails, test_a_search_by_key_reads_the_partitions_of_before_a_change,
+              test_a_restore_takes_no_backup_of_another_cluster_by_chance])

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/printable.h"
 #include "base/util/topic_lineage.h"
 #include "tools/admin/backup/history.h"
 #include "tools/admin/backup/restore_plan.h"
@@ -50,6 +52,25 @@ bool is_meant(const std::string& topic, const copy::TopicPattern& pattern) {
 }
 
 Error ask_to_choose(const std::string& why) { return manage::failed(why + ". Choose one with --backup"); }
+
+/// A cluster that replaces another may continue in its target. Clusters that take turns there run side by side, and
+/// it is chance which of them has made the newest backup.
+Status check_is_not_shared(Repository& repository, const Manifest& newest) {
+  constexpr size_t kComparedMax = 100;
+  std::optional<int64_t> foreign;
+  for (const int64_t number : repository.numbers() | std::views::reverse | std::views::take(kComparedMax)) {
+    const auto earlier = repository.manifest(number);
+    if (!earlier) continue;
+    if (earlier->cluster_id != newest.cluster_id) {
+      foreign = foreign.value_or(number);
+    } else if (foreign) {
+      return ask_to_choose(
+          fmt::format("several clusters use this target: backup {} is from the cluster {}, and backup {} from another",
+                      newest.number, printable(newest.cluster_id), *foreign));
+    }
+  }
+  return {};
+}
 
 /// One backup serves all topics only if no later one has more of any.
 Status check_serves_all(const Manifest& chosen, const TopicsInBackup& latest, const copy::TopicPattern& pattern) {
@@ -182,6 +203,7 @@ Result<Manifest> choose_backup(Repository& repository, const RestoreOptions& opt
   if (repository.numbers().empty()) return manage::failed("no backup in this target is complete");
   TRY_ASSIGN(Manifest chosen, repository.manifest(options.number.value_or(repository.numbers().back())));
   if (options.number) return newest_with_topics(repository, std::move(chosen), {}, options, warnings);
+  TRY(check_is_not_shared(repository, chosen));
   TRY_ASSIGN(copy::Breaks breaks, history_of(repository, chosen));
   if (!options.is_whole()) {
     TRY_ASSIGN(chosen, newest_with_topics(repository, std::move(chosen), breaks, options, warnings));
