@@ -15,8 +15,15 @@ inline constexpr const char* kOwnTopicPrefix = "__weir_";
 #define OWN_TOPIC(constant, name, ...) inline constexpr const char* constant = name;
 #include "base/util/own_topics.def"
 
+/// Backups and restores go to the topics above as clients, under this name.
+inline constexpr const char* kBackupClientId = "weir-backup";
+/// The cause and the remedy, for a cluster without an authorizer.
+inline constexpr const char* kOwnTopicDenial =
+    "without a login, only a node's own machine reads Weir's topics with secrets or writes to its topics; "
+    "super.users=User:ANONYMOUS opens them to all";
+
 /// It can be neither deleted nor given more partitions or another cleanup policy. Clients with ClusterAction may
-/// write to it, as the commands of releases 0.1.0 and 0.1.1 do, unless is_closed_topic().
+/// write to it, as a restore does, unless is_closed_topic().
 struct OwnTopic {
   enum class Kind : uint8_t {
     state,  // compacted; no record may expire
@@ -25,7 +32,7 @@ struct OwnTopic {
   /// What reading takes besides the topic's ACL.
   enum class Readers : uint8_t {
     cluster,  // ClusterAction
-    secret,   // the same, and it is not served over HTTP, because it may hold passwords
+    secret,   // the same, and no route, job or stranger gets it, because it may hold passwords
     auditors  // Describe on auth::kAudit
   };
   std::string_view name;
@@ -40,6 +47,7 @@ struct OwnTopic {
 const OwnTopic* find_own_topic(std::string_view name);
 bool is_state_topic(std::string_view name);
 OwnTopic::Readers readers_of_topic(std::string_view name);
+inline bool is_secret_topic(std::string_view name) { return readers_of_topic(name) == OwnTopic::Readers::secret; }
 /// The settings with which a node creates it. Precondition: is_own_topic().
 std::map<std::string, std::string> own_topic_settings(std::string_view name);
 inline int32_t own_topic_partitions(std::string_view name) { return name == kJobStateTopic ? 24 : 1; }

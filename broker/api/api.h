@@ -47,8 +47,12 @@ bool may_be_node(const ApiRequest& request);
 bool may_be_node_with_logins(const ApiRequest& request);
 /// Whether Authorizer::withholds_logins_from() applies to the sender.
 bool withholds_logins(const ApiRequest& request);
+/// For a cluster without an authorizer: whether the sender has no login, is on another machine, and is neither a node
+/// nor a backup. A stranger reads no secrets, and writes to none of Weir's own topics.
+bool is_stranger(const ApiRequest& request);
 
 /// The metadata log holds SCRAM keys and secret configs. Once anything is secured, only nodes get it and its snapshots.
+/// Strangers get it only where Kafka serves it, too.
 bool may_read_metadata_log(const ApiRequest& request);
 
 /// The host and port under which a client should reach a broker, given the listener that the client connected to;

@@ -10,6 +10,7 @@
 #include "base/auth/quota.h"
 #include "base/text/printable.h"
 #include "base/util/diag.h"
+#include "base/util/own_topics.h"
 #include "base/wire/apis.h"
 #include "base/wire/repeated_bytes.h"
 #include "broker/api/guard.h"
@@ -21,6 +22,7 @@
 #include "broker/net/peer_route.h"
 #include "broker/security/auth/node_authority.h"
 #include "broker/security/authenticator.h"
+#include "broker/setup/listen_plan.h"
 #include "replication/call.h"
 
 namespace weir::broker {
@@ -141,6 +143,12 @@ bool is_from_peer(const ApiRequest& request) {
          (request.node.authority.enforces() || may_be_node(request)) &&
          request.node.authority.allows(request.connection->session.identity, auth::Operation::cluster_action,
                                        auth::ResourceType::cluster, auth::kCluster);
+}
+
+bool has_other_nodes(const Services& node) {
+  if (node.image().brokers.size() > 1) return true;
+  const replication::VoterSet voters = node.quorum.voters();
+  return voters.size() > 1 || !voters.contains(node.config.node_id);
 }
 
 /// KIP-511: a client newer than this broker learns the range from a version 0 response; the connection stays open.
@@ -325,6 +333,17 @@ bool may_be_node_with_logins(const ApiRequest& request) {
 bool withholds_logins(const ApiRequest& request) {
   return !(request.from_peer && may_be_node_with_logins(request)) &&
          request.node.authority.authorizer().withholds_logins_from(request.connection->session.identity);
+}
+
+bool is_stranger(const ApiRequest& request) {
+  const Authorizer& authorizer = request.node.authority.authorizer();
+  const Connection& from = *request.connection;
+  const bool has_login = from.session.identity.principal != auth::kAnonymous && !from.session.acts_without_login;
+  if (authorizer.enforces() || has_login || authorizer.is_super_user(auth::kAnonymous)) return false;
+  if (is_loopback_host(from.peer().host) || from.peer().host == from.local().host) return false;
+  // Without logins, only its listener tells a node from others. A backup needs what a node has, and comes the same way.
+  const bool claims_trust = request.from_peer || (request.header.client_id == kBackupClientId && may_be_node(request));
+  return !claims_trust || !has_other_nodes(request.node);
 }
 
 ErrorCode wire_error(ErrorCode code) {

@@ -1,3 +1,4 @@
+#include "base/util/own_topics.h"
 #include "broker/api/screen.h"
 #include "broker/fetch/fetch_handler.h"
 #include "broker/security/auth/node_authority.h"
@@ -38,7 +39,8 @@ bool may_read_metadata_log(const ApiRequest& request) {
   if (request.from_peer && through_controller_listener) return true;
   if (node.authority.enforces()) return through_controller_listener;  // the guard has demanded ClusterAction
   const auto plan = plan_listeners(node.config);
-  return node.authenticator == nullptr && plan && !plan->authenticates_clients(node.config);
+  return node.authenticator == nullptr && plan && !plan->authenticates_clients(node.config) &&
+         (through_controller_listener || !is_stranger(request));
 }
 
 /// A session remembers partitions, so the handler checks a consumer's Read on each as it looks at it.
@@ -85,6 +87,7 @@ WEIR_API(Fetch, fetch) {
     context.may_read = read_check({request.node.authority, request.connection->session.identity});
     context.rights_version = request.node.authority.version();
   }
+  if (is_stranger(request)) context.may_read = std::not_fn(is_secret_topic);
   context.waits_for_store = !request.from_peer;
   context.reader = request.connection->session.input.watch();
   request.connection->session.fetch = request.node.fetch.handle(std::move(context), std::move(body), request.version(),

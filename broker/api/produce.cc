@@ -213,6 +213,8 @@ void produce_one(const std::shared_ptr<Pending>& p, const PartPtr& part, BatchRa
   if (body.acks < -1 || body.acks > 1) return fail(ErrorCode::invalid_required_acks);
   if (is_closed_topic(known->name))
     return fail(ErrorCode::invalid_topic_exception, "clients may not write to internal topics");
+  if (is_own_topic(known->name) && is_stranger(p->request))
+    return fail(ErrorCode::topic_authorization_failed, kOwnTopicDenial);
   if (transactional && is_own_topic(known->name))
     return fail(ErrorCode::invalid_topic_exception, "Weir's own topics take no transactions");
   const auto* image = known->partition(data.index);

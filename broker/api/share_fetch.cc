@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/util/own_topics.h"
 #include "broker/api/handlers.h"
 #include "broker/context/topic_settings.h"
 #include "broker/coordinators/group/heartbeat.h"
@@ -64,9 +65,11 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
 
   /// Every use of a partition begins here, so a right that is revoked ends also in a session.
   Result<std::shared_ptr<LedShare>> share_of(const TopicIdPartition& tp) {
-    const bool is_limited = !request_.unlimited() || withholds_logins(request_);
-    if (const auto* topic = is_limited ? request_.image().topic(tp.topic_id) : nullptr)
+    const auto* topic = request_.image().topic(tp.topic_id);
+    if (topic && (!request_.unlimited() || withholds_logins(request_)))
       TRY(request_.rights().require(auth::Operation::read, auth::ResourceType::topic, topic->name));
+    if (topic && is_secret_topic(topic->name) && is_stranger(request_))
+      return Error(ErrorCode::topic_authorization_failed, "topic", kOwnTopicDenial);
     return request_.node.share_sessions.share_of(*session_, tp);
   }
 

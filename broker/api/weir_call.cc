@@ -47,8 +47,10 @@ WEIR_API(WeirCall, weir_call) {
 
 WEIR_API(WeirActFor, weir_act_for) {
   if (const Status allowed = may_act_for(request, body.principal); !allowed) return reply({wire_code(allowed.code())});
-  request.connection->session.identity = {std::move(body.principal), std::move(body.host)};
-  request.connection->session.client.reset();
+  ClientSession& session = request.connection->session;
+  session.acts_without_login |= session.identity.principal == auth::kAnonymous;
+  session.identity = {std::move(body.principal), std::move(body.host)};
+  session.client.reset();
   reply({});
 }
 

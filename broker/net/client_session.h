@@ -17,6 +17,7 @@ struct ClientSession {
   auth::Identity identity;
   /// False until the TLS handshake and the login that its listener demands are complete.
   bool authenticated = true;
+  bool acts_without_login = false;              // it was anonymous when it took another's name
   std::shared_ptr<SaslSession> sasl;            // on a listener with SASL
   std::string software_name, software_version;  // from its ApiVersions request (KIP-511)
   bool told_metadata = false;                   // it has requested metadata on this connection

@@ -121,8 +121,8 @@ def check_logins_are_withheld(new):
         CREATE TABLE m (v STRING) WITH ('connector' = 'kafka', 'topic' = '__weir_mirrors', 'format' = 'raw', 'scan.startup.mode' = 'earliest-offset');
         CREATE TABLE o (v STRING) WITH ('connector' = 'kafka', 'topic' = 'peeked', 'format' = 'raw');
         INSERT INTO o SELECT v FROM m"""
-    if "holds logins" not in alice("sql --detach -e", script, code=None):
-        until(alice, "job show peek", "holds logins")
+    if "may hold passwords" not in alice("sql --detach -e", script, code=None):
+        until(alice, "job show peek", "may hold passwords")
 
 
 def credentials_without_an_authorizer():

@@ -189,6 +189,38 @@ def machine_over_kafka(node, way):
     assert not list((node.root / "home").glob("*.jsonl"))
 
 
+def store_a_password(address="127.0.0.1:9092"):
+    """The name of a job stands in for one, because it is stored as plain text."""
+    run([WEIR, "sql", "--detach", "--name", SECRET, "-b", address, "-e",
+         "CREATE TABLE a (v STRING) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');"
+         "CREATE TABLE b (v STRING) WITH ('connector' = 'kafka', 'topic' = 'b', 'format' = 'json'); INSERT INTO b SELECT v FROM a"])
+
+
+def reads_secrets(port=9092, client_id="rdkafka"):
+    said = afar("kcat", "-C", "-e", "-t", "__weir_jobs", "-b", f"{HERE}:{port}", "-X", f"client.id={client_id}", errors="replace").stdout
+    assert SECRET in said or "authorization failed" in said, said
+    return SECRET in said
+
+
+def back_up_from_afar(node, port=9092):
+    return afar(WEIR, "backup", "create", node.root / "backups", "-b", f"{HERE}:{port}")
+
+
+def machine_over_own_topics(node, way):
+    if not WAYS[way][0]:
+        return
+    store_a_password()
+    assert SECRET in run([WEIR, "consume", "__weir_jobs", "-e", "-b", f"{HERE}:9092"]).stdout, "the node's own machine is no stranger"
+    assert not reads_secrets()
+    assert not reads_secrets(client_id="__weir_peer"), "there is no other node"
+    assert "super.users=User:ANONYMOUS" in back_up_from_afar(node).stdout
+    assert "super.users=User:ANONYMOUS" in afar(WEIR, "produce", "__weir_jobs", "-k", ":", "-b", f"{HERE}:9092", input="forged:1\n").stdout
+    said = afar(WEIR, "sql", "--name", "peek", "-b", f"{HERE}:9092", "-e",
+                "CREATE TABLE j (v STRING) WITH ('connector' = 'kafka', 'topic' = '__weir_jobs', 'format' = 'raw');"
+                "CREATE TABLE o (v STRING) WITH ('connector' = 'kafka', 'topic' = 'peeked', 'format' = 'raw'); INSERT INTO o SELECT v FROM j").stdout
+    wait_for(f"the refusal of the job: {said}", 30, lambda: "may hold passwords" in said + run([WEIR, "job", "show", "peek"], check=False).stdout, 0.2)
+
+
 def page_of_another_site(_node, _way):
     """Its name resolves to the node: through loopback, or through a container's bridge."""
     for browser in (BROWSER, DISGUISED_BROWSER):
@@ -203,7 +235,7 @@ def user_of_the_machine(node, _way):
     assert run(["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", *search], check=False).stdout == ""
 
 
-STRANGERS = (machine_over_http, client_of_a_proxy, machine_over_kafka, page_of_another_site, user_of_the_machine)
+STRANGERS = (machine_over_http, client_of_a_proxy, machine_over_kafka, machine_over_own_topics, page_of_another_site, user_of_the_machine)
 
 
 def row(way):
@@ -225,6 +257,44 @@ def test_the_remedies_open_a_node_again():
         package(Node(stack), f"weir.http.listeners=0.0.0.0:8080\nweir.http.token={TOKEN}\nweir.http.login=off\n")
         run([WEIR, "produce", "orders", "-k", ":", "-b", "127.0.0.1:9092"], input="key:" + json.dumps({"card": RECORD}) + "\n")
         assert read_over_http()
+    with contextlib.ExitStack() as stack:
+        node = Node(stack)
+        node.serve(f"node.id=1\nlog.dirs={node.root}/data\nadvertised.listeners=PLAINTEXT://{HERE}:9092\nsuper.users=User:ANONYMOUS\n")
+        store_a_password()
+        assert reads_secrets()
+        assert back_up_from_afar(node).returncode == 0
+
+
+def test_nodes_and_backups_get_secrets_only_on_the_listener_of_nodes():
+    def start(number, host, roles, more_listeners, *place):
+        node = Node(stack)
+        path = node.root / "server.properties"
+        path.write_text(f"""node.id={number}
+            process.roles={roles}
+            log.dirs={node.root}/data
+            controller.quorum.voters=1@{HERE}:9093
+            controller.listener.names=CONTROLLER
+            inter.broker.listener.name=INSIDE
+            listeners=INSIDE://{host}:9092,OUTSIDE://{host}:9094{more_listeners}
+            listener.security.protocol.map=INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT
+            """)
+        run([WEIR, "format", "-c", path, "-t", CLUSTER_ID])
+        node.start(*place, WEIR, "server", path)
+        return node
+
+    def jobs_partition():
+        return json.loads(run([WEIR, "topic", "describe", "__weir_jobs", "--json", "-b", f"{HERE}:9092"]).stdout)[0]["partitions"][0]
+
+    with contextlib.ExitStack() as stack:
+        first = start(1, HERE, "broker,controller", f",CONTROLLER://{HERE}:9093")
+        store_a_password(f"{HERE}:9092")
+        start(2, THERE, "broker", "", "nsenter", "--net", "--target", neighbour.pid)
+        wait_for("a second replica of the jobs", 60, lambda: len(jobs_partition()["isr"]) == 2, 0.5)
+        assert jobs_partition()["leader"] == 1
+        assert not reads_secrets()
+        assert back_up_from_afar(first).returncode == 0
+        assert not reads_secrets(9094, "__weir_peer")
+        assert "super.users=User:ANONYMOUS" in back_up_from_afar(first, 9094).stdout
 
 
 def test_a_directory_of_an_earlier_release_is_closed():
@@ -255,7 +325,7 @@ def connect_neighbour():
     wait_for("a second namespace", 10, lambda: os.readlink(f"/proc/{process.pid}/ns/net") != os.readlink("/proc/self/ns/net"))
     run(["sh", "-ec", f"ip link set lo up; ip link add here type veth peer name there netns {process.pid}"])
     run(["sh", "-ec", f"ip address add {HERE}/24 dev here; ip link set here up"])
-    run(["nsenter", "--net", "--target", process.pid, "sh", "-ec", f"ip address add {THERE}/24 dev there; ip link set there up"])
+    run(["nsenter", "--net", "--target", process.pid, "sh", "-ec", f"ip link set lo up; ip address add {THERE}/24 dev there; ip link set there up"])
     return process
 
 
@@ -267,4 +337,5 @@ if __name__ == "__main__":
         os.execvpe("unshare", ["unshare", "--net", sys.executable, *sys.argv], os.environ | {"WEIR_OWN_NETWORK": "1"})
     os.umask(0o022)
     neighbour = connect_neighbour()
-    main([*map(row, WAYS), test_the_remedies_open_a_node_again, test_a_directory_of_an_earlier_release_is_closed, test_the_chart_opens_nothing_unasked])
+    main([*map(row, WAYS), test_the_remedies_open_a_node_again, test_nodes_and_backups_get_secrets_only_on_the_listener_of_nodes,
+          test_a_directory_of_an_earlier_release_is_closed, test_the_chart_opens_nothing_unasked])

@@ -81,6 +81,8 @@ config::BrokerConfig SimCluster::config_of(int i) const {
   for (const auto& [key, value] : options_.config) values[key] = value;
   if (const auto own = options_.machine_config.find(i); own != options_.machine_config.end())
     for (const auto& [key, value] : own->second) values[key] = value;
+  // Workloads and checkers on other machines use Weir's own topics.
+  if (!values.contains("authorizer.class.name")) values.try_emplace("super.users", auth::kAnonymous);
   std::vector<std::string> warnings;
   auto config = config::make_broker_config(values, warnings);
   CHECK(config.ok(), "the simulator's configuration", config.ok() ? "" : config.error().message());

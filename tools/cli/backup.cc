@@ -6,6 +6,7 @@
 
 #include "base/config/config.h"
 #include "base/text/printable.h"
+#include "base/util/own_topics.h"
 #include "tools/admin/backup/create.h"
 #include "tools/admin/backup/damage.h"
 #include "tools/admin/backup/history.h"
@@ -25,7 +26,7 @@ namespace weir::cli {
 namespace {
 
 struct BackupArgs {
-  ClusterOptions cluster;
+  ClusterOptions cluster{.client_id = kBackupClientId};
   std::string location, throttle = "off", older_than, topics, until;
   std::optional<int64_t> number;
   std::optional<int> keep;

@@ -43,7 +43,7 @@ Result<client::Client> connect_to(const std::string& addresses, const ClusterOpt
   options.connection.request_timeout_ms = std::min(8'000, timeout_s * 1000);
   options.connection.connect_timeout_ms = std::min(5000, timeout_s * 1000);
   if (given.timeout_given) options.set_timeout(timeout_s * 1000);
-  options.connection.client_id = config.client_id.empty() ? "weir-cli" : config.client_id;
+  options.connection.client_id = config.client_id.empty() ? given.client_id : config.client_id;
   options.connection.security = config.security;
   client::Client client(std::move(options));
   TRY(given.timeout_given ? client.retry([&] { return client.any(); }) : client.any());

@@ -160,7 +160,7 @@ Status run(ConsumeArgs args) {
       printed = failed(fmt::format("standard output: {}", std::strerror(errno)), ErrorCode::io_error);
     out.clear();
   };
-  const bool holds_secrets = readers_of_topic(args.topic) == OwnTopic::Readers::secret;
+  const bool holds_secrets = is_secret_topic(args.topic);
   const auto print = [&](PartitionId partition, wire::RecordView record) {
     std::string shown;
     if (holds_secrets && record.value) {

@@ -23,6 +23,7 @@ struct ClusterOptions {
   bool runs_nodes = false;
   /// Then `timeout_s` replaces the shorter limits of single requests.
   bool timeout_given = false;
+  const char* client_id = "weir-cli";  // unless the command's settings have one
 };
 
 /// -b/--bootstrap, --dir, --command-config, --json and --timeout.

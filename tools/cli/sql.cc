@@ -148,7 +148,7 @@ Status run_script(const SqlArgs& args, const ClusterTables& tables, const std::a
     return submit_job(args, script, plan);
   }
   for (const std::string& topic : processor::touches_of(plan).topics_read)
-    if (readers_of_topic(topic) == OwnTopic::Readers::secret)
+    if (is_secret_topic(topic))
       return usage("topic `" + topic + "` may hold passwords; `weir consume` prints it without them");
   for (const processor::InputPlan& in : plan.inputs)
     if (in.table.source.topics == processor::TopicChoice::pattern && !plan.bounded())

@@ -14,6 +14,7 @@
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
 #include "base/text/shortened.h"
+#include "base/util/own_topics.h"
 
 namespace weir::broker {
 namespace {
@@ -42,6 +43,11 @@ RefusalAdvice advice_on(const ClientRefusal& r) {
   const std::string settings = command_on("config describe topic", r.topic, " --all");
   const std::string topic = command_on("topic describe", r.topic), group = command_on("group describe", r.group);
   if (r.remedy) return {r.remedy, r.kind == ClientRefusal::Kind::logins ? "weir history --actions" : ""};
+  if (auth::is_denial(r.code) && is_own_topic(r.topic))
+    return {
+        "Stop the client, or keep it from Weir's own topics. With an authorizer, they need ClusterAction. Without one, "
+        "super.users=User:ANONYMOUS opens them to other machines.",
+        ""};
   if (auth::is_denial(r.code))
     return {"Remove any ACL that denies it (`weir acl rm`), grant the right (`weir acl allow`), or stop the client.",
             "weir acl ls"};

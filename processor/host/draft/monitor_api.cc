@@ -95,7 +95,7 @@ void split_lines(SelectHost& host, const service::Request& request, const servic
     return respond(service::error_reply(
         bad_monitor(fmt::format("name a 'topic', and send up to {} 'lines'", LineViews::kLinesMax))));
   // The names of a CSV file's fields come from the topic, and a record of these topics could pass for a header.
-  if (readers_of_topic(wanted->topic) == OwnTopic::Readers::secret)
+  if (is_secret_topic(wanted->topic))
     return respond(service::error_reply(bad_monitor("topic " + wanted->topic + " may hold passwords, and is no log")));
   const auto reply = [wanted = *wanted](const SelectHost::Found& found) {
     if (const Status exists = require_topic(wanted.topic, found); !exists) return service::error_reply(exists.error());
@@ -113,7 +113,7 @@ void add_monitor_routes(service::RouteTable& routes, SelectHost& host, const std
     if (!wanted) return respond(service::error_reply(wanted.error()));
     if (wanted->topic.empty()) return respond(service::error_reply(bad_monitor("'topic' must name the topic")));
     // The draft shows examples of values, and these topics hold passwords.
-    if (readers_of_topic(wanted->topic) == OwnTopic::Readers::secret)
+    if (is_secret_topic(wanted->topic))
       return respond(service::error_reply(
           bad_monitor("topic " + wanted->topic + " may hold passwords, so it cannot be monitored")));
     const auto reply = [wanted = *wanted, &dashboard_url](const SelectHost::Found& found) {

@@ -48,9 +48,9 @@ void on_shard(const BridgeEnds& ends, F task) {
 
 Status require_read(const BridgeEnds& ends, const std::string& topic) {
   // No owner's rights count here: without an authorizer, any client can store a job in a super user's name.
-  if (topic == kMirrorsTopic)
+  if (is_secret_topic(topic))
     return Error(ErrorCode::topic_authorization_failed, "job",
-                 "topic `" + topic + "` holds logins, so no job reads it; a super user can with `weir consume`");
+                 "topic `" + topic + "` may hold passwords, so no job reads it; `weir consume` prints it without them");
   return ends.reader.require(auth::Operation::read, auth::ResourceType::topic, topic);
 }
 

@@ -163,7 +163,7 @@ void JobScanServer::scan(const void* connection, wire::WeirScanRequest request, 
     const bool repeated = !seen.emplace(asked.job_id, asked.input, asked.partition).second;
     if (repeated || !part->job || asked.from < 0 || asked.max_bytes <= 0 || input >= part->job->script->scans.size() ||
         !part->job->script->scans[input] || part->job->script->job->inputs[input].table.topic != asked.topic ||
-        asked.topic == kMirrorsTopic)
+        is_secret_topic(asked.topic))
       part->refuse(ErrorCode::invalid_request);
     part->asked = std::move(asked);
   }

@@ -111,7 +111,7 @@ Result<processor::CompiledJob> compile_select(const ClusterTables& script, WallM
     return Error(ErrorCode::unsupported, "sql", "joins can take long; run them with `weir sql`");
   // Scripts and receivers hold passwords, which every other route hides.
   for (const std::string& topic : touches_of(*query).topics_read)
-    if (readers_of_topic(topic) == OwnTopic::Readers::secret)
+    if (is_secret_topic(topic))
       return Error(ErrorCode::unsupported, "sql",
                    "topic `" + topic + "` may hold passwords; read it with `weir consume`");
   for (processor::InputPlan& input : query->inputs) read_history(input.table, since_ms);

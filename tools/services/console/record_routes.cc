@@ -137,7 +137,7 @@ Status get_records(const RegistryChoice& outside, client::Client& client, const 
   TRY_ASSIGN(RecordRequest asked, RecordRequest::parse(request.names[0], request.query));
   TRY(client.topic(request.names[0]));
   // Scripts and receivers hold passwords, which every other route hides.
-  if (readers_of_topic(request.names[0]) == OwnTopic::Readers::secret) {
+  if (is_secret_topic(request.names[0])) {
     const char* why = "this topic may hold passwords, so it is not served over HTTP; `weir consume` reads it";
     output.begin(service::error_reply(403, "permission_denied", why), false);
     return {};
