@@ -16,6 +16,7 @@
 #include "base/wire/frame.h"
 #include "base/wire/record_batch.h"
 #include "tests/base/wire/random_message.h"
+#include "tests/source_path.h"
 
 namespace weir::wire {
 namespace {
@@ -61,8 +62,6 @@ const std::vector<Codec>& codecs() {
   static const std::vector<Codec> all = {
 #define API(key, Name, snake, min, max, flexible_since, flags) codec_of<Name##Request>(), codec_of<Name##Response>(),
 #include "base/wire/apis.def"
-
-#include "tests/source_path.h"
 #undef API
 #define DATA(Name) codec_of<Name>(),
       WEIR_WIRE_DATA_MESSAGES(DATA)

@@ -50,10 +50,8 @@ std::string_view next_step(ErrorCode code) {
       return "raise max.message.bytes of the topic (`weir topic alter`) or send smaller records";
     case ErrorCode::not_controller:
       return "the controller is moving; try again in a moment";
-    case ErrorCode::topic_authorization_failed:
-      return "an administrator grants rights with `weir acl allow`, and the node's log names the ACL that is missing. "
-             "Without an authorizer, super.users=User:ANONYMOUS opens Weir's own topics to other machines";
     case ErrorCode::transactional_id_authorization_failed:
+    case ErrorCode::topic_authorization_failed:
     case ErrorCode::cluster_authorization_failed:
     case ErrorCode::group_authorization_failed:
       return "an administrator grants rights with `weir acl allow`, and the node's log names the ACL that is missing";
