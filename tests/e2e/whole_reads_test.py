@@ -153,10 +153,10 @@ def test_a_restore_takes_no_backup_of_another_cluster_by_chance():
             command("produce", "shared", input=record + "\n")
             command("backup", "create", target)
         assert "several clusters" not in restore("--dry-run").stdout, "the second cluster may have replaced the first"
-        weir("backup", "create", target)
-        there("backup", "create", target)
-        assert "several clusters use this target: backup 4 " in restore().stdout
-        assert restore("--backup", 3).returncode == 0
+        for command in (weir, weir, there):
+            command("backup", "create", target)
+        assert "several clusters use this target: backup 5 " in restore().stdout
+        assert restore("--backup", 4).returncode == 0
         assert weir("consume", "back", "-e").stdout.split() == ["ours"]
 
 

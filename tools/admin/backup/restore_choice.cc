@@ -60,12 +60,14 @@ Status check_is_not_shared(Repository& repository, const Manifest& newest) {
   std::optional<int64_t> foreign;
   for (const int64_t number : repository.numbers() | std::views::reverse | std::views::take(kComparedMax)) {
     const auto earlier = repository.manifest(number);
-    if (!earlier) continue;
+    if (is_damage(earlier.code())) continue;
+    if (!earlier) return earlier.error();
     if (earlier->cluster_id != newest.cluster_id) {
       foreign = foreign.value_or(number);
     } else if (foreign) {
       return ask_to_choose(
-          fmt::format("several clusters use this target: backup {} is from the cluster {}, and backup {} from another",
+          fmt::format("several clusters use this target: backup {} is from the cluster {}, and backup {} from another, "
+                      "as `weir backup ls` shows",
                       newest.number, printable(newest.cluster_id), *foreign));
     }
   }
