@@ -151,6 +151,15 @@ bool has_other_nodes(const Services& node) {
   return voters.size() > 1 || !voters.contains(node.config.node_id);
 }
 
+/// A mere broker lets nodes come through every listener. But they use the named one, or else the first.
+bool is_listener_for_nodes(const ApiRequest& request) {
+  const config::BrokerConfig& config = request.node.config;
+  const std::string &listener = request.connection->listener(), &named = config.inter_broker_listener_name;
+  return may_be_node(request) &&
+         (named.empty() || std::ranges::contains(config.process_roles, "controller") ||
+          ::strcasecmp(listener.c_str(), named.c_str()) == 0 || listener == request.node.peer_listeners.front());
+}
+
 /// KIP-511: a client newer than this broker learns the range from a version 0 response; the connection stays open.
 void answer_unsupported_api_versions(const wire::RequestHeader& header, ReplyTicket& ticket) {
   wire::ApiVersionsResponse response;
@@ -342,8 +351,8 @@ bool is_stranger(const ApiRequest& request) {
   if (authorizer.enforces() || has_login || authorizer.is_super_user(auth::kAnonymous)) return false;
   if (is_loopback_host(from.peer().host) || from.peer().host == from.local().host) return false;
   // Without logins, only its listener tells a node from others. A backup needs what a node has, and comes the same way.
-  const bool claims_trust = request.from_peer || (request.header.client_id == kBackupClientId && may_be_node(request));
-  return !claims_trust || !has_other_nodes(request.node);
+  const bool claims_trust = request.from_peer || request.header.client_id == kBackupClientId;
+  return !claims_trust || !is_listener_for_nodes(request) || !has_other_nodes(request.node);
 }
 
 ErrorCode wire_error(ErrorCode code) {

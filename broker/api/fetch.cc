@@ -40,7 +40,7 @@ bool may_read_metadata_log(const ApiRequest& request) {
   if (node.authority.enforces()) return through_controller_listener;  // the guard has demanded ClusterAction
   const auto plan = plan_listeners(node.config);
   return node.authenticator == nullptr && plan && !plan->authenticates_clients(node.config) &&
-         (through_controller_listener || !is_stranger(request));
+         (plan->is_controller(request.connection->listener()) || !is_stranger(request));
 }
 
 /// A session remembers partitions, so the handler checks a consumer's Read on each as it looks at it.

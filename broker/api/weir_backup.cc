@@ -1,3 +1,4 @@
+#include "base/util/own_topics.h"
 #include "broker/api/handlers.h"
 #include "broker/coordinators/txn/txn_coordinator.h"
 #include "broker/security/auth/node_authority.h"
@@ -27,6 +28,9 @@ Status may_back_up(const ApiRequest& request) {
 /// The users' keys need ClusterAction, like the metadata log. Without an authorizer they need a super user, if
 /// clients log in.
 WEIR_API(WeirBackup, weir_backup) {
+  if (is_stranger(request))
+    return reply(error_response<wire::WeirBackupResponse>(
+        Error(ErrorCode::cluster_authorization_failed, "backup", kOwnTopicDenial)));
   if (body.step != wire::WeirBackupRequest::kUsers) return request.node.transactions.barrier().serve(body, reply);
   if (const Status allowed = may_back_up(request); !allowed)
     return reply(error_response<wire::WeirBackupResponse>(allowed.error()));

@@ -189,11 +189,14 @@ def machine_over_kafka(node, way):
     assert not list((node.root / "home").glob("*.jsonl"))
 
 
+def copy_script(source, sink):
+    return (f"CREATE TABLE a (v STRING) WITH ('connector' = 'kafka', 'topic' = '{source}', 'format' = 'raw', 'scan.startup.mode' = 'earliest-offset');"
+            f"CREATE TABLE b (v STRING) WITH ('connector' = 'kafka', 'topic' = '{sink}', 'format' = 'raw'); INSERT INTO b SELECT v FROM a")
+
+
 def store_a_password(address="127.0.0.1:9092"):
     """The name of a job stands in for one, because it is stored as plain text."""
-    run([WEIR, "sql", "--detach", "--name", SECRET, "-b", address, "-e",
-         "CREATE TABLE a (v STRING) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');"
-         "CREATE TABLE b (v STRING) WITH ('connector' = 'kafka', 'topic' = 'b', 'format' = 'json'); INSERT INTO b SELECT v FROM a"])
+    run([WEIR, "sql", "--detach", "--name", SECRET, "-b", address, "-e", copy_script("a", "b")])
 
 
 def reads_secrets(port=9092, client_id="rdkafka"):
@@ -213,12 +216,12 @@ def machine_over_own_topics(node, way):
     assert SECRET in run([WEIR, "consume", "__weir_jobs", "-e", "-b", f"{HERE}:9092"]).stdout, "the node's own machine is no stranger"
     assert not reads_secrets()
     assert not reads_secrets(client_id="__weir_peer"), "there is no other node"
+    assert "super.users=User:ANONYMOUS" in afar(WEIR, "consume", "__weir_jobs", "-e", "-b", f"{HERE}:9092").stdout
     assert "super.users=User:ANONYMOUS" in back_up_from_afar(node).stdout
     assert "super.users=User:ANONYMOUS" in afar(WEIR, "produce", "__weir_jobs", "-k", ":", "-b", f"{HERE}:9092", input="forged:1\n").stdout
-    said = afar(WEIR, "sql", "--name", "peek", "-b", f"{HERE}:9092", "-e",
-                "CREATE TABLE j (v STRING) WITH ('connector' = 'kafka', 'topic' = '__weir_jobs', 'format' = 'raw');"
-                "CREATE TABLE o (v STRING) WITH ('connector' = 'kafka', 'topic' = 'peeked', 'format' = 'raw'); INSERT INTO o SELECT v FROM j").stdout
-    wait_for(f"the refusal of the job: {said}", 30, lambda: "may hold passwords" in said + run([WEIR, "job", "show", "peek"], check=False).stdout, 0.2)
+    for source, sink, refusal in (("__weir_jobs", "peeked", "may hold passwords"), ("orders", "__weir_audit", "no job writes to it")):
+        assert refusal in afar(WEIR, "sql", "--name", "copy", "-b", f"{HERE}:9092", "-e", copy_script(source, sink)).stdout
+    assert "may hold passwords" in run(curl("127.0.0.1", "/v1/sql/topics/__weir_jobs")).stdout
 
 
 def page_of_another_site(_node, _way):
@@ -265,17 +268,33 @@ def test_the_remedies_open_a_node_again():
         assert back_up_from_afar(node).returncode == 0
 
 
-def test_nodes_and_backups_get_secrets_only_on_the_listener_of_nodes():
-    def start(number, host, roles, more_listeners, *place):
+def test_a_stored_job_does_not_run_on_own_topics():
+    """It may be from an earlier release, which took it."""
+    with contextlib.ExitStack() as stack:
+        package(Node(stack))
+        store_a_password()
+        run([WEIR, "produce", "orders"], input="one\n")
+        for name, source, sink, refusal in (("r", "__weir_jobs", "peeked", "may hold passwords"), ("w", "orders", "__weir_audit", "no job writes to it")):
+            job = {"id": name * 21 + "Q", "name": name, "sql": copy_script(source, sink), "created_ms": 1}
+            run([WEIR, "produce", "__weir_jobs", "-k", ":"], input=f"job/{name}:{json.dumps(job)}\n")
+            wait_for(f"the failure of job {name}", 30, lambda: refusal in run([WEIR, "job", "show", name], check=False).stdout, 0.2)  # noqa: B023
+
+
+def check_the_listener_of_nodes(voter):
+    """Nodes 1 and 2 are brokers on two machines. The voter is one of them, or a third node."""
+    def start(number, host, *place):
         node = Node(stack)
         path = node.root / "server.properties"
+        listeners = {"broker": f"INSIDE://{host}:{9090 + number},OUTSIDE://{host}:{9190 + number}"} if number < 3 else {}
+        if number == voter:
+            listeners["controller"] = f"CONTROLLER://{host}:9093"
         path.write_text(f"""node.id={number}
-            process.roles={roles}
+            process.roles={",".join(listeners)}
             log.dirs={node.root}/data
-            controller.quorum.voters=1@{HERE}:9093
+            controller.quorum.voters={voter}@{HERE}:9093
             controller.listener.names=CONTROLLER
             inter.broker.listener.name=INSIDE
-            listeners=INSIDE://{host}:9092,OUTSIDE://{host}:9094{more_listeners}
+            listeners={",".join(listeners.values())}
             listener.security.protocol.map=INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT
             """)
         run([WEIR, "format", "-c", path, "-t", CLUSTER_ID])
@@ -283,18 +302,26 @@ def test_nodes_and_backups_get_secrets_only_on_the_listener_of_nodes():
         return node
 
     def jobs_partition():
-        return json.loads(run([WEIR, "topic", "describe", "__weir_jobs", "--json", "-b", f"{HERE}:9092"]).stdout)[0]["partitions"][0]
+        return json.loads(run([WEIR, "topic", "describe", "__weir_jobs", "--json", "-b", f"{HERE}:9091"]).stdout)[0]["partitions"][0]
 
     with contextlib.ExitStack() as stack:
-        first = start(1, HERE, "broker,controller", f",CONTROLLER://{HERE}:9093")
-        store_a_password(f"{HERE}:9092")
-        start(2, THERE, "broker", "", "nsenter", "--net", "--target", neighbour.pid)
+        if voter == 3:
+            start(3, HERE)
+        first = start(1, HERE)
+        store_a_password(f"{HERE}:9091")
+        start(2, THERE, "nsenter", "--net", "--target", neighbour.pid)
         wait_for("a second replica of the jobs", 60, lambda: len(jobs_partition()["isr"]) == 2, 0.5)
         assert jobs_partition()["leader"] == 1
-        assert not reads_secrets()
-        assert back_up_from_afar(first).returncode == 0
-        assert not reads_secrets(9094, "__weir_peer")
-        assert "super.users=User:ANONYMOUS" in back_up_from_afar(first, 9094).stdout
+        assert not reads_secrets(9091)
+        assert back_up_from_afar(first, 9091).returncode == 0
+        assert not reads_secrets(9191, "__weir_peer")
+        assert not reads_secrets(9191, "weir-backup")
+        assert "the listener that the nodes use" in back_up_from_afar(first, 9191).stdout
+
+
+def test_nodes_and_backups_get_secrets_only_on_the_listener_of_nodes():
+    for voter in (1, 3):
+        check_the_listener_of_nodes(voter)
 
 
 def test_a_directory_of_an_earlier_release_is_closed():
@@ -338,4 +365,4 @@ if __name__ == "__main__":
     os.umask(0o022)
     neighbour = connect_neighbour()
     main([*map(row, WAYS), test_the_remedies_open_a_node_again, test_nodes_and_backups_get_secrets_only_on_the_listener_of_nodes,
-          test_a_directory_of_an_earlier_release_is_closed, test_the_chart_opens_nothing_unasked])
+          test_a_stored_job_does_not_run_on_own_topics, test_a_directory_of_an_earlier_release_is_closed, test_the_chart_opens_nothing_unasked])

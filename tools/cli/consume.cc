@@ -194,6 +194,11 @@ Status run(ConsumeArgs args) {
   notes.tell(decoder);
   if (status && printed && args.asks_to_decode() && !decoder.problem().empty())
     return failed("not all records were decoded");
+  if (holds_secrets && status.code() == ErrorCode::topic_authorization_failed) {
+    return failed(fmt::format("topic {} may hold passwords. With an authorizer, reading it needs ClusterAction; {}",
+                              args.topic, kOwnTopicDenial),
+                  status.code());
+  }
   return status ? printed : status;
 }
 

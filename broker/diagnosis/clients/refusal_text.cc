@@ -45,8 +45,8 @@ RefusalAdvice advice_on(const ClientRefusal& r) {
   if (r.remedy) return {r.remedy, r.kind == ClientRefusal::Kind::logins ? "weir history --actions" : ""};
   if (auth::is_denial(r.code) && is_own_topic(r.topic))
     return {
-        "Stop the client, or keep it from Weir's own topics. With an authorizer, they need ClusterAction. Without one, "
-        "super.users=User:ANONYMOUS opens them to other machines.",
+        "Stop the client, or keep it from Weir's own topics. If it needs them, make its user one of the nodes' "
+        "super.users. In a cluster without logins, User:ANONYMOUS opens them to everybody.",
         ""};
   if (auth::is_denial(r.code))
     return {"Remove any ACL that denies it (`weir acl rm`), grant the right (`weir acl allow`), or stop the client.",

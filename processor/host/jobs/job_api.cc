@@ -264,7 +264,8 @@ Status JobApi::admit(JobDefinition& job, const CompiledScript& script, const aut
   if (node_.weir_version() >= kLevel0_3) job.keep_passwords_apart();
   job.spread = node_.weir_version() >= kLevel0_3 && !script.writes_files;  // jobs may share a file
   job.owner = service::owner_for(rights, script.access);
-  return script.access.require(rights, &node_);
+  TRY(script.access.require(rights, &node_));
+  return require_open_topics(script.access);
 }
 
 /// The name of a job that has ended is free.

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/util/own_topics.h"
+
 namespace weir::processor::host {
 
 service::Access access_of_functions() { return {.uses = {auth::kFiles, auth::kSecrets, auth::kNetwork}}; }
@@ -12,6 +14,17 @@ service::Access access_of(const Touches& touches) {
   if (!touches.secrets.empty()) access.uses.insert(auth::kSecrets);
   if (!touches.addresses.empty()) access.uses.insert(auth::kNetwork);
   return access;
+}
+
+Status require_open_topics(const service::Access& access) {
+  const auto refuse = [](const std::string& topic, const char* why) {
+    return Error::complete(ErrorCode::invalid_argument, "job", fmt::format("topic `{}` {}", topic, why));
+  };
+  for (const std::string& topic : access.writes)
+    if (is_own_topic(topic)) return refuse(topic, "is one of Weir's own, so no job writes to it; choose another name");
+  for (const std::string& topic : access.reads)
+    if (is_secret_topic(topic)) return refuse(topic, "may hold passwords, so no job reads it; use the HTTP routes");
+  return {};
 }
 
 service::JobScope scope_of(const std::optional<service::Owner>& owner, const service::Access* compiled) {

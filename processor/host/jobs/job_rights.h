@@ -13,6 +13,9 @@ namespace weir::processor::host {
 /// Functions of the user's own are programs on the nodes, which can reach whatever the nodes can.
 service::Access access_of_functions();
 service::Access access_of(const Touches& touches);
+/// No job reads a topic with secrets, or writes to one of Weir's own. No owner's rights count here: without an
+/// authorizer, any client can submit a job in a super user's name.
+Status require_open_topics(const service::Access& access);
 
 /// `compiled` stands in for what a job without an owner does not store; null: it is not known.
 service::JobScope scope_of(const std::optional<service::Owner>& owner, const service::Access* compiled = nullptr);

@@ -16,6 +16,7 @@
 #include "log/partition_log.h"
 #include "log/producer_fence.h"
 #include "processor/host/faults.h"
+#include "processor/host/jobs/job_rights.h"
 #include "processor/job/scanned_rows.h"
 
 namespace weir::processor::host {
@@ -47,10 +48,7 @@ void on_shard(const BridgeEnds& ends, F task) {
 }
 
 Status require_read(const BridgeEnds& ends, const std::string& topic) {
-  // No owner's rights count here: without an authorizer, any client can store a job in a super user's name.
-  if (is_secret_topic(topic))
-    return Error(ErrorCode::topic_authorization_failed, "job",
-                 "topic `" + topic + "` may hold passwords, so no job reads it; `weir consume` prints it without them");
+  if (is_own_topic(topic)) TRY(require_open_topics({.reads = {topic}}));
   return ends.reader.require(auth::Operation::read, auth::ResourceType::topic, topic);
 }
 
@@ -551,6 +549,7 @@ void BridgeSink::close() {
 void BridgeSink::open(const std::string& topic, Opened done) {
   if (!writer_) return;  // closed
   auto back = on_worker<Result<Topic>>(ends_, lifetime_, std::move(done));
+  if (const Status allowed = require_open_topics({.writes = {topic}}); !allowed) return back(allowed.error());
   const std::string model = models_.contains(topic) ? models_.at(topic) : "";
   on_shard(ends_, [ends = ends_, writer = writer_, topic, model, back]() mutable {
     const auto on_created = [ends, writer, topic, back](ErrorCode code) mutable {

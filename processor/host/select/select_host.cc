@@ -4,6 +4,7 @@
 
 #include "base/text/json_writer.h"
 #include "base/text/saved_text.h"
+#include "base/util/own_topics.h"
 #include "base/util/shares.h"
 #include "processor/host/jobs/job_rights.h"
 #include "processor/host/run/lookup_databases.h"
@@ -222,6 +223,9 @@ void SelectHost::sample(const QueryPtr& query, size_t next, const std::function<
   while (next < tables.size() && !tables[next].assumed) ++next;
   if (next == tables.size()) return query->runtime->post(then);
   const std::string topic = tables[next].name;
+  if (is_secret_topic(topic))
+    return finish(query, Error(ErrorCode::unsupported, "sql",
+                               "topic `" + topic + "` may hold passwords, so SQL does not read it"));
   query->sample_timeout = std::make_unique<io::Timer>([this, weak = std::weak_ptr(query), topic] {
     finish(weak.lock(), Error(ErrorCode::request_timed_out, "sql",
                               "topic `" + topic + "` cannot be read; `weir health` says what is wrong"));

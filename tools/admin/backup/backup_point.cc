@@ -33,8 +33,9 @@ Result<wire::WeirBackupResponse> ask_for_point(client::Client& client, const Bar
   if (auth::is_denial(code)) {
     return manage::failed(
         "a backup holds all records and secrets, so this needs a super user (the nodes' super.users), or with an "
-        "authorizer All (which includes "
-        "ClusterAction) on the cluster and on the topic and group `*`",
+        "authorizer All (which includes ClusterAction) on the cluster and on the topic and group `*`. Without logins, "
+        "point -b to the listener that the nodes use, or run it on the machine of a single node; "
+        "super.users=User:ANONYMOUS allows it to everybody",
         code);
   }
   if (code != ErrorCode::none) return manage::failed(response.error_message, code);
