@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Checks every #include "…" of the tree against the table of who may use whom. Exit 1 and one line per broken edge.
+"""Checks every #include "…" of the tree against the table of who may use whom, and that no folders form a cycle. Exit 1 and one line per broken edge.
 
 A new edge needs a commit that changes this table and says why."""
+import graphlib
 import os
 import re
 import sys
@@ -18,6 +19,7 @@ SQL = "processor processor/expr processor/functions processor/plan"
 HOST = f"base/schema {SERVICE} log {SQL} processor/aggregates processor/formats processor/sql processor/state processor/job processor/sinks/* processor/handover processor/host/*"
 MONITOR = f"{SERVICE} base/http processor/monitor/series"
 SERIES_HOST = f"{MONITOR} processor/monitor/alert processor/monitor/ingest processor/monitor/promql processor/monitor/host"
+COMMAND = "base/* tools/cli tools/admin/client tools/admin/manage tools/cluster tools/command"
 MAY_USE = {
     "base/util": "",
     "base/text": "",
@@ -128,12 +130,30 @@ MAY_USE = {
     "tools/admin/backup": f"{SERVICE} base/objects base/schema tools/admin/client tools/admin/copy tools/admin/manage",
     "tools/services/mirror": f"{SERVICE} base/http base/schema broker/services/mirror tools/admin/client tools/admin/copy tools/admin/manage",
     "tools/loadgen": f"{BASE} tools/admin/client tools/command",
-    # Commands check scripts and rules without a node.
-    "tools/cli": "base/* processor/* tools/admin/backup tools/admin/client tools/cluster tools/command tools/admin/copy tools/drill tools/admin/manage tools/services/mirror tools/cli/follow",
-    "tools/cli/follow": "base/* tools/cli tools/admin/client tools/admin/manage tools/cluster tools/command",
-    "tools/cli/demo": "base/* processor/monitor/alert tools/cli tools/admin/client tools/cluster tools/loadgen tools/admin/manage",
+    "tools/cli": f"{COMMAND} processor/*",
+    "tools/cli/access": COMMAND,
+    "tools/cli/cluster": f"{COMMAND} tools/drill",
+    "tools/cli/copy": f"{COMMAND} processor/* tools/admin/backup tools/admin/copy tools/services/mirror",
+    "tools/cli/demo": f"{COMMAND} processor/monitor/alert tools/cli/cluster tools/loadgen",
+    "tools/cli/follow": COMMAND,
+    "tools/cli/health": COMMAND,
+    "tools/cli/monitor": f"{COMMAND} processor/* tools/cli/follow tools/cli/sql",  # Commands check scripts and rules without a node.
+    "tools/cli/records": f"{COMMAND} processor/* tools/cli/follow",
+    "tools/cli/sql": f"{COMMAND} processor/* tools/cli/health",
+    "tools/cli/topics": f"{COMMAND} tools/cli/health",
 }
 EXEMPT = ("tools/weir/", "tests/", "bench/")  # tools/weir assembles the process
+# The cycles that are left. Each counts as one folder, so none can grow.
+CYCLES = (
+    "base/text base/util",
+    "log/partition log/recovery log/segment log/set log/upkeep",
+    "broker/api broker/coordinators/group broker/coordinators/share broker/coordinators/txn",
+    "processor/aggregates processor/expr processor/formats/* processor/functions processor/ops processor/plan processor/sql",
+    "processor/host/draft processor/host/handover processor/host/homes processor/host/jobs processor/host/run processor/host/select",
+    "processor/monitor/alert processor/monitor/notify",
+    "processor/sinks processor/sinks/files",
+    "web/http web/live",
+)
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"')
 SOURCES = (".h", ".cc", ".def")
@@ -149,13 +169,31 @@ def sources():
                     yield os.path.relpath(os.path.join(folder, f), ROOT)
 
 
+def is_among(folder, folders):
+    return any(folder == f or (f.endswith("/*") and (folder + "/").startswith(f[:-1])) for f in folders)
+
+
 def allowed(user, used):
-    folders = [user, "base/util", "base/text", *MAY_USE[user].split()]
-    return any(used == f or (f.endswith("/*") and (used + "/").startswith(f[:-1])) for f in folders)
+    return is_among(used, [user, "base/util", "base/text", *MAY_USE[user].split()])
+
+
+def new_cycle(edges):
+    """The folders of a cycle that CYCLES lacks, or an empty list."""
+    order = graphlib.TopologicalSorter()
+    for edge in edges:
+        user, used = (next((cycle for cycle in CYCLES if is_among(folder, cycle.split())), folder) for folder in edge)
+        if user != used:
+            order.add(used, user)
+    try:
+        order.prepare()
+    except graphlib.CycleError as found:
+        return found.args[1]
+    return []
 
 
 def main():
     broken = checked = 0
+    edges = set()
     for source in sorted(s for s in sources() if not s.startswith(EXEMPT)):
         user = os.path.dirname(source)
         if user not in MAY_USE:
@@ -168,9 +206,13 @@ def main():
                 if not m or "/" not in m.group(1) or m.group(1).startswith("generated/"):
                     continue
                 checked += 1
+                edges.add((user, os.path.dirname(m.group(1))))
                 if not allowed(user, os.path.dirname(m.group(1))):
                     print(f"{source}:{number}: {user} may not use {m.group(1)}")
                     broken += 1
+    if cycle := new_cycle(sorted(edges)):
+        print(f"these folders include each other: {' -> '.join(cycle)}; move what they share into the lowest one")
+        broken += 1
     print(f"{checked} includes checked, {broken} against the table")
     return 1 if broken else 0
 

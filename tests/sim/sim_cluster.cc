@@ -45,7 +45,7 @@ void SimCluster::bury(Member& m) {
   m.local.reset();
 }
 
-/// The configuration that `weir cluster up` writes (tools/cli/cluster.cc), with fewer offsets partitions.
+/// The configuration that `weir cluster up` writes (tools/cli/cluster/cluster.cc), with fewer offsets partitions.
 config::BrokerConfig SimCluster::config_of(int i) const {
   const std::string rf = std::to_string(std::min(options_.nodes, 3));
   const bool dynamic = options_.initial_controllers > 0;

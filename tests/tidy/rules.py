@@ -58,7 +58,8 @@ EXITS = (
 # Commands read no number or time by themselves. The exceptions read what a node or the environment says.
 OWN_PARSING = re.compile(r"\b(ato[ilf]+|sto(i|l|ll|ul|ull|d)|strto[a-z]+|from_chars|sscanf|parse_duration|parse_time)\(")
 COMMANDS = ("tools/cli/", "tools/command/", "tools/loadgen/loadgen.cc")
-PARSING_EXCEPTIONS = tuple(f"tools/cli/{name}.cc" for name in ("alert", "cluster", "demo/loopback_http", "demo/settings", "info", "topic_report"))
+PARSING_EXCEPTIONS = tuple(f"tools/cli/{name}.cc" for name in
+                           ("cluster/cluster", "demo/loopback_http", "demo/settings", "health/info", "monitor/alert", "topics/topic_report"))
 # The labels of metrics. `error` is the name of a code, `subject` that of a problem, and `waiting_for` is JobWait::summary().
 LABELS = {"api", "backend", "error", "group", "job", "kind", "mirror", "outcome", "partition", "phase", "quota", "receiver", "replica", "resource",
           "part", "severity", "state", "subject", "topic", "version", "voter", "waiting_for"}

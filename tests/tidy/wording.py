@@ -41,7 +41,7 @@ EXCEPTIONS = {
     ("processor/sinks/postgres_dialect.cc", "error"): FOREIGN,
     ("processor/sinks/posting_target.cc", "detail"): FOREIGN,
     ("base/http/http_transfer.cc", "why"): REWRITES,
-    ("tools/cli/schema.cc", "why"): REWRITES,
+    ("tools/cli/records/schema.cc", "why"): REWRITES,
     ("tools/admin/client/client.cc", "message"): REWRITES,
     ("base/views/sight.cc", "reason"): "a stored event has the effect as its first sentence, and all that follows is dropped",
     ("broker/api/screen.h", "message"): "Kafka's protocol has only the message for the name of a colliding topic",

@@ -1,4 +1,5 @@
 # tools: what they compute, in one binary; what they do to a cluster, in scripts against real nodes, which ../e2e registers.
-weir_test(weir_tools_tests DIRS admin/client cluster command services/console admin/manage admin/copy admin/backup services/mirror drill loadgen cli cli/demo cli/follow weir
+weir_test(weir_tools_tests DIRS admin/client cluster command services/console admin/manage admin/copy admin/backup services/mirror drill loadgen weir
+  cli cli/demo cli/follow cli/health cli/records cli/sql cli/topics
   SOURCES ${CMAKE_SOURCE_DIR}/tools/weir/operator_new.cc DEPS weir_main)
 add_subdirectory(model)

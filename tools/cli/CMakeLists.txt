@@ -4,7 +4,8 @@ add_custom_target(weir_find_commit COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOU
   BYPRODUCTS ${commit_source} COMMENT "Looking up the commit" VERBATIM)
 add_library(weir_commit STATIC ${commit_source})
 add_dependencies(weir_commit weir_find_commit)
-weir_library(weir_cli HOT bench consume follow input_decoder live_query produce* record_format result_table COLD . demo
+weir_library(weir_cli HOT follow records/bench records/consume records/input_decoder records/produce* records/record_format sql/live_query sql/result_table
+  COLD . access cluster copy demo health monitor records sql topics
   DEPS weir_manage weir_monitor weir_io_backends weir_command weir_commit weir_loadgen ${WEIR_SIMDJSON} ${WEIR_EDITLINE})
 # The files that `weir monitor init` and `weir demo` write.
 foreach(file tools/cli/monitor/requests.sql examples/monitoring.sql examples/alerts/rules.yml examples/alerts/notify.yml)

@@ -4,7 +4,7 @@
 
 #include "processor/host/jobs/job_scripts.h"
 #include "processor/monitor/alerting/alert_host.h"
-#include "tools/cli/job_metrics.h"
+#include "tools/cli/monitor/job_metrics.h"
 
 namespace weir::main {
 

@@ -13,10 +13,10 @@
 #include "broker/setup/log_dir.h"
 #include "log/log_set.h"
 #include "tools/admin/manage/settings.h"
+#include "tools/cli/health/voter_report.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "tools/cli/voter_report.h"
 #include "tools/weir/program.h"
 #include "tools/weir/serve.h"
 

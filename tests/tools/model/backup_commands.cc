@@ -4,7 +4,7 @@
 
 #include "tools/admin/backup/create.h"
 #include "tools/admin/backup/prune.h"
-#include "tools/cli/saved_states.h"
+#include "tools/cli/copy/saved_states.h"
 
 namespace weir::model {
 namespace {

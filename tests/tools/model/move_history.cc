@@ -14,7 +14,7 @@
 #include "tests/tools/model/running_consumer.h"
 #include "tools/admin/manage/acls.h"
 #include "tools/admin/manage/errors.h"
-#include "tools/cli/mirror_task.h"
+#include "tools/cli/copy/mirror_task.h"
 
 namespace weir::model {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/util/result.h"
-#include "tools/cli/cluster.h"
+#include "tools/cli/cluster/cluster.h"
 
 namespace weir::cli::demo {
 

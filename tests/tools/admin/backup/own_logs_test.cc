@@ -6,7 +6,7 @@
 #include "base/util/own_topics.h"
 #include "processor/host/jobs/job_table.h"
 #include "processor/state/checkpoint_parts.h"
-#include "tools/cli/saved_states.h"
+#include "tools/cli/copy/saved_states.h"
 
 namespace weir::backup {
 namespace {
