@@ -375,7 +375,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
 /// Keeps the level in meta.properties up to date. It blocks, but only once for each level.
 void NodeImpl::record_level() {
   const WeirVersion level = replication::finalized_level(*quorum_->image());
-  if (!options_.meta || level <= options_.meta->level) return;
+  if (!options_.meta || level < kOldestLevel || level <= options_.meta->level) return;
   MetaProperties raised = *options_.meta;
   raised.level = level;
   if (const Status written = write_meta_properties(runtime_.disk(), options_.log_dir, raised))

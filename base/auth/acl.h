@@ -61,7 +61,7 @@ struct Acl {
   bool covers(std::string_view resource) const;
   /// Whether it is about this address, or all of this range.
   bool covers_host(const std::string& other) const;
-  /// Whether its host is meant as a range (KIP-1276), which older nodes would store and ignore.
+  /// Whether its host is meant as a range (KIP-1276).
   bool has_range() const { return host.find('/') != std::string::npos; }
   /// False for a malformed range.
   bool has_valid_host() const;

@@ -13,7 +13,7 @@ namespace weir::service {
 /// How requests reach the node that leads a partition.
 struct LeaderWay {
   TopicPartition tp;
-  /// The query parameter that marks a request as passed on. It must be the one that older releases use for the route.
+  /// The query parameter that marks a request as passed on. The previous release must use the same for the route.
   std::string mark = "forwarded=true";
   Duration timeout = std::chrono::seconds(10);
 };

@@ -33,13 +33,11 @@ std::optional<NeededRight> first_missing(const Access& access, const auth::Right
   return std::nullopt;
 }
 
-std::string owner_mark(std::string_view comment) { return fmt::format("\n{} weir owner ", comment); }
-
 constexpr std::string_view kClusterOwner = "cluster";
 
 /// What follows the mark, if the last line is an owner's comment.
 std::optional<std::string_view> commented_owner(std::string_view text, std::string_view comment) {
-  const std::string mark = owner_mark(comment);
+  const std::string mark = fmt::format("\n{} weir owner ", comment);
   const size_t line = text.rfind('\n');
   if (line == std::string_view::npos || !text.substr(line).starts_with(mark)) return std::nullopt;
   const std::string_view field = text.substr(line + mark.size());
@@ -89,12 +87,6 @@ std::optional<Owner> owner_of_field(std::string_view field) {
     if (key == "groups") owner.access.groups.insert(value);
   }
   return owner;
-}
-
-std::string with_owner(std::string text, const std::optional<Owner>& owner, std::string_view comment) {
-  // The cluster is named only to keep a comment of the user's from being the last line.
-  if (owner || commented_owner(text, comment)) text += owner_mark(comment) + owner_field(owner);
-  return text;
 }
 
 std::optional<Owner> take_owner(std::string& text, std::string_view comment) {

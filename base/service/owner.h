@@ -38,17 +38,14 @@ inline auth::Rights rights_of(const Node& node, const std::optional<Owner>& owne
   return owner ? auth::Rights(node.authority, owner->who) : auth::Rights();
 }
 
-/// An owner as the field or header of a record, from kLevel0_3 on. The text beside such a field is never searched
+/// An owner as the field or header of a record. The text beside such a field is never searched
 /// for a comment.
 std::string owner_field(const std::optional<Owner>& owner);
 /// What cannot be read belongs to the anonymous user, never to the cluster.
 std::optional<Owner> owner_of_field(std::string_view field);
 
-/// Below that level, an owner is a comment in the last line of its script or file, because older nodes pass that text
-/// on unchanged. They would drop a field, and the job would then belong to the cluster.
-inline constexpr std::string_view kSqlComment = "--", kYamlComment = "#";
-std::string with_owner(std::string text, const std::optional<Owner>& owner, std::string_view comment);
-/// Removes what with_owner() has added.
+/// A script or file that was stored without that field has its owner in a comment in the last line. This removes the
+/// comment, which begins with `comment`.
 std::optional<Owner> take_owner(std::string& text, std::string_view comment);
 
 }  // namespace weir::service

@@ -84,8 +84,6 @@ class SavedState {
   virtual Status save_parts(const std::function<Status(SavedEntry)>& /*put*/) const { return {}; }
 
   virtual bool owns(std::string_view kind) const = 0;
-  /// The gate that a request for the same thing passes. Errors: unsupported_version.
-  virtual Status check_level(const SavedEntry& /*entry*/, WeirVersion /*level*/) const { return {}; }
   /// What the cluster has under the same name stays. A restore may be repeated after any of its writes.
   virtual Status restore(const SavedEntry& entry, StateRestore& cluster) = 0;
   /// Follows the entries of all services.

@@ -7,7 +7,7 @@
 #include "base/util/types.h"
 
 /// What a job's host measures while the job runs (processor/host/run/job_progress.h). These are facts without a
-/// verdict; broker/diagnosis/health/job_problems.cc judges them. Releases up to 0.3.0 report none of them.
+/// verdict; broker/diagnosis/health/job_problems.cc judges them.
 namespace weir::service {
 
 /// Something that keeps happening as records arrive. It does not grow by waiting, so a quiet input proves nothing.

@@ -57,11 +57,8 @@ WEIR_API(ApiVersions, api_versions) {
     response.supported_features.push_back({f.name, f.min, f.max});
   }
   response.finalized_features_epoch = request.image().offset;
-  for (const auto& [name, level] : request.image().features) {
-    if (level > 0 && name != kWeirVersionFeature) response.finalized_features.push_back({name, level, level});
-  }
-  const WeirVersion in_force = request.node.quorum.cluster_version().level();
-  response.finalized_features.push_back({kWeirVersionFeature, in_force, in_force});
+  for (const auto& [name, level] : request.image().features)
+    if (level > 0) response.finalized_features.push_back({name, level, level});
   if (const int16_t level = request.node.quorum.kraft_version(); level > 0)
     response.finalized_features.push_back({replication::kKRaftVersion, level, level});
   reply(std::move(response));

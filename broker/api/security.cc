@@ -126,12 +126,6 @@ void audit_change(Services& node, const auth::Identity& who, const Request& aske
 template <class Request, class Response>
 void change_security(const ApiRequest& request, Request sent, Reply<Response> reply) {
   Services& node = request.node;
-  if (const replication::ClusterVersion version = node.quorum.cluster_version(); version.level() < kLevel0_2) {
-    return reply(replication::refuse<Response>(
-        sent, ErrorCode::unsupported_version,
-        fmt::format("Node {} runs a release that would forget users, ACLs and quotas; upgrade it first",
-                    version.oldest_node())));
-  }
   if (request.from_peer) return node.quorum.handle(sent, {request.version()}, std::move(reply));
   const auto body = std::make_shared<const Request>(std::move(sent));
   const auto decided = [&node, body, reply, who = request.connection->session.identity](Result<Response> result) {
@@ -184,11 +178,7 @@ Status check_components(const std::vector<wire::DescribeClientQuotasRequest::Com
 
 }  // namespace
 
-WEIR_API(CreateAcls, create_acls) {
-  if (const Status known = replication::check_ranges_known(request.node.quorum.cluster_version(), body); !known)
-    return reply(replication::refuse<wire::CreateAclsResponse>(body, known.code(), known.error().detail));
-  change_acls(request, std::move(body), std::move(reply));
-}
+WEIR_API(CreateAcls, create_acls) { change_acls(request, std::move(body), std::move(reply)); }
 WEIR_API(DeleteAcls, delete_acls) { change_acls(request, std::move(body), std::move(reply)); }
 WEIR_API(AlterUserScramCredentials, alter_user_scram_credentials) {
   if (takes_over_super_user(request, body)) {

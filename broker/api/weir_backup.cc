@@ -9,8 +9,6 @@ namespace {
 
 /// Lists leave out what a user may not describe, so the command could not tell that its backup is incomplete.
 Status may_back_up(const ApiRequest& request) {
-  if (request.node.quorum.cluster_version().level() < kLevel0_3)
-    return Error(ErrorCode::unsupported_version, "backup", std::string("backups need weir.version 3: ") + kLevelAdvice);
   const auth::Rights rights = request.rights();
   if (withholds_logins(request) && !request.image().users->empty()) {
     return auth::Rights(request.node.authority, request.connection->session.identity)

@@ -383,8 +383,7 @@ void FetchOp::take(Partition& partition, log::ReadResult read, Found& found) {
   if (replica_ >= 0 && from < partition.high_watermark()) {
     found.data.producers = partition.log().idle_producers_of(read.batches);
     plan().add_bytes(found.data.producers.size());
-    found.data.is_awaited = partition.waits_for(replica_) &&
-                            handler_->replicas_.image()->level_of(kWeirVersionFeature) >= kLevel0_5;
+    found.data.is_awaited = partition.waits_for(replica_);
   }
   found.data.records = std::move(read.batches);
 }

@@ -35,7 +35,7 @@ size_t LocalNode::batch_bytes_max(const std::string& topic) const {
   return std::min<size_t>(limits.max_message_bytes, limits.segment_bytes);
 }
 
-WeirVersion LocalNode::weir_version() const { return node_.quorum.cluster_version().level(); }
+WeirVersion LocalNode::weir_version() const { return finalized_level(*node_.quorum.image()); }
 
 std::set<std::string> LocalNode::topic_names() const {
   std::set<std::string> out;

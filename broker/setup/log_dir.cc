@@ -20,9 +20,6 @@ std::optional<int64_t> to_number(std::string_view s) {
   return v;
 }
 
-/// Releases up to 0.3.0 compare this text with "1", so they refuse "01". Kafka's tools read a number, and accept it.
-const char* format_at(WeirVersion level) { return level >= kLevel0_4 ? "01" : "1"; }
-
 Error bad(std::string detail) { return {ErrorCode::invalid_argument, "config", std::move(detail)}; }
 
 }  // namespace
@@ -40,7 +37,7 @@ Result<MetaProperties> read_meta_properties(io::Disk& disk, const std::string& d
   const auto level = to_number(values.try_emplace(kWeirVersionFeature, "0").first->second);
   meta.level = static_cast<WeirVersion>(std::clamp<int64_t>(level.value_or(0), 0, INT16_MAX));
   TRY(replication::check_level(dir, meta.level));
-  const bool is_known_format = values["version"] == "1" || values["version"] == format_at(meta.level);
+  const bool is_known_format = values["version"] == "1" || values["version"] == "01";
   if (!is_known_format || !level || meta.cluster_id.empty() || !id) {
     return Error(ErrorCode::malformed, "log directory",
                  fmt::format("{} is not a meta.properties file of version 1", path));
@@ -51,7 +48,7 @@ Result<MetaProperties> read_meta_properties(io::Disk& disk, const std::string& d
 }
 
 Status write_meta_properties(io::Disk& disk, const std::string& dir, const MetaProperties& meta) {
-  std::string text = fmt::format("#\nversion={}\ncluster.id={}\nnode.id={}\ndirectory.id={}\n", format_at(meta.level),
+  std::string text = fmt::format("#\nversion={}\ncluster.id={}\nnode.id={}\ndirectory.id={}\n", meta.level > 0 ? "01" : "1",
                                  meta.cluster_id, meta.node_id, meta.directory_id.to_string());
   if (meta.level > 0)
     text += fmt::format(

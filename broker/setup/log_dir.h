@@ -16,8 +16,8 @@ inline const std::string& log_dir_of(const config::BrokerConfig& config) {
   return config.log_dirs.empty() ? config.log_dir : config.log_dirs[0];
 }
 
-/// `meta.properties` of a log directory, in Kafka's format (version=1). From kLevel0_4 on, it has version=01, which
-/// releases up to 0.3.0 refuse before they change anything. Later releases go by `level`.
+/// `meta.properties` of a log directory, in Kafka's format (version=1). With a level, it has version=01. Kafka's
+/// tools read the same number, but releases that do not know levels refuse it before they change anything.
 struct MetaProperties {
   std::string cluster_id;
   BrokerId node_id = kNoBroker;

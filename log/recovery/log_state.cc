@@ -15,7 +15,7 @@ constexpr uint32_t kMagic = 0x33545357, kEarlierMagic = 0x32545357;  // "WST3", 
 constexpr size_t kHead = 12;                                         // magic, length of all
 constexpr uint32_t kDigestFollows = 1u << 31;                        // added to the index of a log
 constexpr uint32_t kSummaryFollows = 1u << 30;                       // likewise
-// A cell, which release 0.1.1 can open. As it keeps cells that it does not know, this one names its state.
+// This cell names the state that it belongs to, and counts only in that one.
 constexpr const char* kTimesCell = "segment-times";
 
 std::vector<uint8_t> encode_times(const LogState& state) {

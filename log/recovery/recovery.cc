@@ -386,7 +386,7 @@ void Recovery::note_losses(std::set<TopicPartition> news) {
     if (tells_directory(*set_.logs_.at(tp))) news.insert(tp);
   }
   if (!news.empty() || accepted_loss_) {
-    // The new id is all that a controller of an older release notices. It then distrusts all logs of the node.
+    // The new id tells the controller that there are losses to look at.
     losses_.former_ids.push_back(set_.directory_id());
     if (accepted_loss_) losses_.former_ids.clear();  // any log may have lost records
     losses_.lost.merge(news);

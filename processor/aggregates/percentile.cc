@@ -122,7 +122,7 @@ void load_percentile(const AggregateContext& context, uint64_t* s, StateReader& 
   for (uint64_t n = in.count(9); n > 0 && in.ok(); --n) {
     const double stored = real_of(in.u64()), v = kApprox ? rounded(stored) : stored;
     bag_of(context, s).include(stored);
-    // Releases up to 0.5.0 keep a stored bound apart from the other values of its bucket.
+    // A stored bound may lie apart from the other values of its bucket.
     if (!kApprox || runs.empty() || runs.back().first != v) runs.emplace_back(v, 0);
     runs.back().second += in.count(0);
   }

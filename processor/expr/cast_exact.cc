@@ -19,7 +19,7 @@ void put(Vector& out, size_t i, std::optional<Int128> v, EvalContext& context) {
   if (v) out.strings[i] = store_decimal(*v, context.arena);
 }
 
-bool to_decimal(const Vector& in, size_t i, Vector& out, EvalContext& context, bool uncorrected) {
+bool to_decimal(const Vector& in, size_t i, Vector& out, EvalContext& context) {
   std::optional<Int128> v;
   if (in.type.is_decimal()) {
     v = rescale(load_decimal(in.strings[i]), in.type.scale, out.type);
@@ -27,10 +27,7 @@ bool to_decimal(const Vector& in, size_t i, Vector& out, EvalContext& context, b
     if (!parse_decimal(trim_blanks(in.strings[i]), out.type, v)) return false;
   } else if (in.type.is_float()) {
     std::string text;
-    if (in.type.kind == TypeKind::float_ && uncorrected)
-      append_float(text, static_cast<float>(in.reals[i]));
-    else
-      append_double(text, in.reals[i]);
+    append_double(text, in.reals[i]);
     if (!parse_decimal(text, out.type, v)) return false;  // NaN and the infinities
   } else {
     v = rescale(in.ints[i], 0, out.type);
@@ -85,16 +82,15 @@ bool convert_fine(const Vector& in, size_t i, Vector& out, EvalContext& context)
   return true;
 }
 
-bool convert(const Vector& in, size_t i, Vector& out, EvalContext& context, bool uncorrected) {
+bool convert(const Vector& in, size_t i, Vector& out, EvalContext& context) {
   TypeKind from = in.type.kind, to = out.type.kind;
-  if (to == TypeKind::decimal) return to_decimal(in, i, out, context, uncorrected);
+  if (to == TypeKind::decimal) return to_decimal(in, i, out, context);
   if (from == TypeKind::decimal) return from_decimal(in, i, out, context), true;
   if (in.type.is_fine_timestamp() || out.type.is_fine_timestamp()) return convert_fine(in, i, out, context);
   if (in.type.is_string() && out.type.is_string()) return out.strings[i] = in.strings[i], true;
   if (in.type.is_text()) {
     std::string_view text = trim_blanks(in.strings[i]);
-    auto v = to == TypeKind::date ? (uncorrected ? parse_date(text, true) : cast_to_date(text))
-                                  : (uncorrected ? parse_time(text, true) : cast_to_time(text));
+    auto v = to == TypeKind::date ? cast_to_date(text) : cast_to_time(text);
     if (v) out.ints[i] = to == TypeKind::time ? truncate_millis(*v, out.type.precision) : *v;
     return v.has_value();
   }
@@ -129,7 +125,7 @@ void eval_exact_cast(Evaluator::Node& n, const Vector& in, Selection rows, EvalC
   Vector& out = n.out;
   rows.each([&](size_t i) {
     out.null[i] = in.null[i];
-    if (in.null[i] || convert(in, i, out, context, n.expr->uncorrected)) return;
+    if (in.null[i] || convert(in, i, out, context)) return;
     out.null[i] = 1;
     if (n.expr->op == Op::try_cast) return;
     std::string text;

@@ -146,7 +146,7 @@ bool compare_at(Op op, const Vector& a, const Vector& b, size_t i) {
 /// Whether `a` takes the place of `b` as the result of GREATEST or LEAST.
 bool is_more_extreme(const Expr& e, const Vector& a, const Vector& b, size_t i) {
   const Vector &low = e.op == Op::least ? a : b, &high = e.op == Op::least ? b : a;
-  if (e.type.is_float() && !e.uncorrected) return sorts_before(real_at(low, i), real_at(high, i));
+  if (e.type.is_float()) return sorts_before(real_at(low, i), real_at(high, i));
   return compare_at(Op::lt, low, high, i);
 }
 
@@ -267,7 +267,7 @@ const Vector& Node::eval(const Columns& columns, Selection rows, EvalContext& co
   for (auto& a : args) in.push_back(&a->eval(columns, rows, context));
   stop_if_overdue();
   if (op == Op::call) {
-    FunctionCall call{out, in, rows, context, compiled, expr->uncorrected};
+    FunctionCall call{out, in, rows, context, compiled};
     expr->function->eval(call);
     return out;
   }

@@ -56,7 +56,6 @@ struct Expr {
   Type type;
   int column = -1;                     // of Op::column
   const Function* function = nullptr;  // of Op::call
-  bool uncorrected = false;            // it gives the results of release 0.2.0; see sql/corrections.h
   // of Op::literal
   bool null = false;
   int64_t integer = 0;

@@ -233,7 +233,7 @@ std::optional<TimePattern> TimePattern::compile(std::string_view p, std::string&
   return out;
 }
 
-std::optional<int64_t> TimePattern::parse(std::string_view text, int64_t least_hour) const {
+std::optional<int64_t> TimePattern::parse(std::string_view text) const {
   struct Retreat {
     Reader in;
     Fields fields;
@@ -270,7 +270,7 @@ std::optional<int64_t> TimePattern::parse(std::string_view text, int64_t least_h
       case 'H':
         return number(f.hour);
       case 'h':
-        return number(f.half_day_hour) && f.half_day_hour >= least_hour && f.half_day_hour <= 12;
+        return number(f.half_day_hour) && f.half_day_hour <= 12;
       case 'm':
         return number(f.minute);
       case 's':

@@ -33,8 +33,7 @@ class TimePattern {
   /// nullopt if the pattern has an unsupported part, which `why` then names.
   static std::optional<TimePattern> compile(std::string_view pattern, std::string& why);
   /// Fields that the pattern lacks default to 1970-01-01 00:00:00. An offset (X, x) is parsed but has no effect.
-  /// `least_hour` is that of a 12-hour clock.
-  std::optional<int64_t> parse(std::string_view text, int64_t least_hour = 0) const;
+  std::optional<int64_t> parse(std::string_view text) const;
 
  private:
   struct Part {

@@ -57,7 +57,7 @@ void make_collection(FunctionCall& c) {
     out += kMap ? '}' : ']';
     c.out.null[i] = 0;
     c.out.strings[i] = row.keep(out);
-    if (kMap && !c.uncorrected && has_keys) c.out.strings[i] = without_repeated_keys(row, c.out.strings[i]);
+    if (kMap && has_keys) c.out.strings[i] = without_repeated_keys(row, c.out.strings[i]);
   });
 }
 
@@ -260,7 +260,7 @@ Text map_from_arrays(Row& row, Text keys, Text values) {
 Text array_slice(Row& row, Text array, int64_t from, std::optional<int64_t> to) {
   const std::vector<Text> all = elements_of(array);
   const auto size = static_cast<int64_t>(all.size());
-  if (to == -size - 1 && !row.uncorrected()) to = 0;  // which Flink takes for 1, however it is written
+  if (to == -size - 1) to = 0;  // which Flink takes for 1, however it is written
   auto position = [&](int64_t p) { return p < 0 ? size + p + 1 : std::max<int64_t>(p, 1); };
   const int64_t first = std::max<int64_t>(position(from), 1), last = std::min(position(to.value_or(size)), size);
   if (first > last || first > size) return "[]";
@@ -295,7 +295,7 @@ class Values {
 
 Text array_sort(Row& row, Text array, std::optional<int64_t> ascending, std::optional<int64_t> nulls_first) {
   const Values values(array, row.type(0).element_type());
-  std::vector<size_t> order = values.sorted(!row.uncorrected());
+  std::vector<size_t> order = values.sorted(true);
   const bool up = ascending.value_or(1) != 0;
   if (!up) std::reverse(order.begin(), order.end());
   std::vector<Text> out;
@@ -354,7 +354,7 @@ Text map_keys(Row& row, Text map) {
 }
 
 Text split(Row& row, Text text, Text separator) {
-  if (text.empty() && !row.uncorrected()) return "[]";
+  if (text.empty()) return "[]";
   std::string& out = row.buffer();
   auto add = [&](Text part) {
     out += out.empty() ? '[' : ',';

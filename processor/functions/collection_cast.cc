@@ -10,9 +10,7 @@ namespace weir::processor {
 namespace {
 
 ExprPtr cast_of_element(const Expr& whole) {
-  Expr cast = *make_call(Op::cast, whole.type.element_type(), {make_column(0, whole.args[0]->type.element_type())});
-  cast.uncorrected = whole.uncorrected;
-  return std::make_shared<const Expr>(std::move(cast));
+  return make_call(Op::cast, whole.type.element_type(), {make_column(0, whole.args[0]->type.element_type())});
 }
 
 /// Converts one element at a time, as CAST does for a column.

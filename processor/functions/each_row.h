@@ -59,8 +59,6 @@ class Row {
     return static_cast<CompiledTexts<T>*>(call_.compiled[k].get())->of(text);
   }
   Type type(size_t k) const { return call_.in[k]->type; }
-  /// Whether to give the result of release 0.2.0. Only for the calls that sql/corrections.cc lists.
-  bool uncorrected() const { return call_.uncorrected; }
   /// The session's time zone; null for UTC.
   const TimeZone* zone() const { return call_.context.zone; }
   /// The time of argument `k` in milliseconds, which a DATE counts in days.

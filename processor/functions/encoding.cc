@@ -78,27 +78,6 @@ bool is_port(Text s) {
   return s.size() <= 9 && std::all_of(s.begin(), s.end(), [](char c) { return c >= '0' && c <= '9'; });
 }
 
-/// Removes "/./" and "/../" together with the folder before it.
-std::string resolve_dots(std::string path) {
-  for (size_t i = 0; (i = find_text(path, "/./", i)) != std::string::npos;) path.erase(i, 2);
-  for (size_t from = 0, i; (i = find_text(path, "/../", from)) != std::string::npos;) {
-    size_t folder = i == 0 ? std::string::npos : path.rfind('/', i - 1);
-    if (folder == std::string::npos || path.compare(folder, 4, "/../") == 0) {
-      from = i + 3;
-    } else {
-      path.erase(folder, i + 3 - folder);
-      from = 0;
-    }
-  }
-  while (path.ends_with("/..") && path.size() > 3) {
-    size_t folder = path.rfind('/', path.size() - 4);
-    if (folder == std::string::npos) break;
-    path.resize(folder + 1);
-  }
-  if (path.ends_with("/.")) path.pop_back();
-  return path;
-}
-
 std::unique_ptr<Url> Url::compile(Text s) {
   while (!s.empty() && static_cast<unsigned char>(s.front()) <= ' ') s.remove_prefix(1);
   while (!s.empty() && static_cast<unsigned char>(s.back()) <= ' ') s.remove_suffix(1);
@@ -161,7 +140,7 @@ std::optional<Text> parse_url(Row& row, Text text, Text part, std::optional<Text
   if (part == "AUTHORITY") return given(url->authority);
   if (part == "USERINFO") return given(url->user);
   if (part != "FILE" && part != "PATH") return std::nullopt;
-  out = row.uncorrected() ? resolve_dots(url->path) : url->path;
+  out = url->path;
   if (url->query && part == "FILE") out.append("?").append(*url->query);
   return row.keep(out);
 }

@@ -20,7 +20,6 @@ struct FunctionCall {
   Selection rows;
   EvalContext& context;
   std::vector<std::shared_ptr<void>>& compiled;  // what the call keeps from batch to batch: Row::compiled
-  bool uncorrected = false;                      // Expr::uncorrected
 };
 
 /// A call that is being bound.

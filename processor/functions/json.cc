@@ -24,9 +24,9 @@ Found find_at(Row& row, Text json, Text path_text, std::string& buffer) {
   auto document = first_json_value(json);
   std::optional<Text> value;
   bool null = document && json_kind(*document) == JsonKind::null;  // an error in both modes
-  if (path && document && !null) value = path->find(*document, buffer, row.uncorrected());
+  if (path && document && !null) value = path->find(*document, buffer);
   if (!value) return {!path || null || !path->lax(), std::nullopt};
-  if (json_kind(*value) == JsonKind::null) return {!path->lax() && !row.uncorrected(), std::nullopt};
+  if (json_kind(*value) == JsonKind::null) return {!path->lax(), std::nullopt};
   return {false, value};
 }
 
@@ -64,14 +64,14 @@ void json_value(FunctionCall& c) {
     if (!empty && !found.error) {
       text.clear();
       append_json_scalar(text, *found.value);
-      const bool exact = *arg(4) == "ERROR" && !c.uncorrected;
+      const bool exact = *arg(4) == "ERROR";
       if (!(exact && is_changed_by(c.out.type, text)) && set(text)) return;
     }
     size_t behaviour = empty ? 2 : 4;
     c.out.null[i] = 1;
     if (*arg(behaviour) == "ERROR")
       row.fail("JSON_VALUE found no " + type_name(c.out.type) + " at " + std::string(*arg(1)) +
-               (found.value && !c.uncorrected ? ": " + std::string(found.value->substr(0, 60)) : ""));
+               (found.value ? ": " + std::string(found.value->substr(0, 60)) : ""));
     auto other = arg(behaviour + 1);
     if (*arg(behaviour) != "DEFAULT" || !other || set(*other)) return;
     c.out.null[i] = 1;
@@ -136,7 +136,7 @@ bool is_json(Text text, Text kind) {
 void test_json(FunctionCall& c) {
   each_row<is_json>(c);
   c.rows.each([&](size_t i) {
-    if (c.in[0]->null[i] && !c.uncorrected) c.out.null[i] = 0, c.out.ints[i] = 0;
+    if (c.in[0]->null[i]) c.out.null[i] = 0, c.out.ints[i] = 0;
   });
 }
 

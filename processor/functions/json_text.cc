@@ -226,13 +226,13 @@ std::unique_ptr<JsonPath> JsonPath::compile(std::string_view s) {
 }
 
 /// Adds the matches below `value`; false if one of the steps before the first `*` leads nowhere.
-bool JsonPath::find(std::string_view value, size_t k, std::vector<std::string_view>& out, bool uncorrected) const {
+bool JsonPath::find(std::string_view value, size_t k, std::vector<std::string_view>& out) const {
   if (k == steps_.size()) return out.push_back(value), true;
   const Step& step = steps_[k];
   JsonKind kind = json_kind(value);
   if (step.kind == Step::Kind::all) {
-    if (kind != JsonKind::array && kind != JsonKind::object) return !uncorrected;
-    each_member(value, [&](Text, Text item) { find(item, k + 1, out, uncorrected); });
+    if (kind != JsonKind::array && kind != JsonKind::object) return true;
+    each_member(value, [&](Text, Text item) { find(item, k + 1, out); });
     return true;
   }
   if (kind != (step.kind == Step::Kind::name ? JsonKind::object : JsonKind::array)) return false;
@@ -257,12 +257,12 @@ bool JsonPath::find(std::string_view value, size_t k, std::vector<std::string_vi
     }
     if (plain == step.name) found = item;
   });
-  return found && find(*found, k + 1, out, uncorrected);
+  return found && find(*found, k + 1, out);
 }
 
-std::optional<std::string_view> JsonPath::find(std::string_view value, std::string& buffer, bool uncorrected) const {
+std::optional<std::string_view> JsonPath::find(std::string_view value, std::string& buffer) const {
   std::vector<Text> found;
-  if (!find(value, 0, found, uncorrected) && (definite_ || !lax_ || uncorrected)) return std::nullopt;
+  if (!find(value, 0, found) && (definite_ || !lax_)) return std::nullopt;
   if (definite_) return found[0];
   buffer = "[";
   for (Text item : found) {

@@ -35,8 +35,8 @@ class JsonPath {
   /// In lax mode, a missing value is NULL; in strict mode, the default, it is an error.
   bool lax() const { return lax_; }
   /// The value at the path; nullopt if there is none. A path with `*` makes an array of its matches, in `buffer`.
-  /// Unless `uncorrected`, that array is empty for `*` of a scalar, and in lax mode for any path that leads nowhere.
-  std::optional<std::string_view> find(std::string_view value, std::string& buffer, bool uncorrected) const;
+  /// That array is empty for `*` of a scalar, and in lax mode for any path that leads nowhere.
+  std::optional<std::string_view> find(std::string_view value, std::string& buffer) const;
 
  private:
   struct Step {
@@ -44,7 +44,7 @@ class JsonPath {
     std::string name;
     int64_t index = 0;  // negative: from the end
   };
-  bool find(std::string_view value, size_t step, std::vector<std::string_view>& out, bool uncorrected) const;
+  bool find(std::string_view value, size_t step, std::vector<std::string_view>& out) const;
   bool lax_ = false, definite_ = true;
   std::vector<Step> steps_;
 };

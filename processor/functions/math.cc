@@ -74,26 +74,7 @@ void log_numbers(FunctionCall& call) {
   });
 }
 
-/// The same as in release 0.2.0, where adding `half` (0.5 or 0) may itself round up.
-double keep_places(double v, int64_t digits, double half) {
-  if (!std::isfinite(v) || digits > 17) return v;
-  digits = std::max<int64_t>(digits, -400);  // beyond any double
-  std::string text;
-  char plain[400];
-  append_double(text, std::fabs(v));
-  // Scale by text: read the digits back with an exponent moved by `digits`, so that 1.005 stays exactly "1.005".
-  std::string scaled = text.find('E') == std::string::npos
-                           ? text + "e" + std::to_string(digits)
-                           : text.substr(0, text.find('E')) + "e" +
-                                 std::to_string(std::stoll(text.substr(text.find('E') + 1)) + digits);
-  double s = std::floor(std::strtod(scaled.c_str(), nullptr) + half);
-  if (s >= 9007199254740992.0) return v;
-  std::snprintf(plain, sizeof plain, "%.0fe%lld", s, static_cast<long long>(-digits));
-  double r = std::strtod(plain, nullptr);
-  return std::signbit(v) ? -r : r;
-}
-
-/// The same for an integer, where only negative `digits` have an effect: -2 keeps hundreds.
+/// Rounds or truncates an integer. Only negative `digits` have an effect: -2 keeps hundreds.
 int64_t keep_integer_places(int64_t v, int64_t digits, bool round) {
   if (digits >= 0) return v;
   if (digits < -18) return 0;
@@ -106,15 +87,9 @@ int64_t keep_integer_places(int64_t v, int64_t digits, bool round) {
   return static_cast<int64_t>(down);
 }
 
-double round_real(Row& row, double v, std::optional<int64_t> places) {
-  return row.uncorrected() ? keep_places(v, places.value_or(0), 0.5) : keep_real_places(v, places.value_or(0), true);
-}
+double round_real(double v, std::optional<int64_t> places) { return keep_real_places(v, places.value_or(0), true); }
 int64_t round_integer(int64_t v, std::optional<int64_t> p) { return keep_integer_places(v, p.value_or(0), true); }
-double truncate_real(Row& row, double v, std::optional<int64_t> places) {
-  if (!row.uncorrected()) return keep_real_places(v, places.value_or(0), false);
-  double r = keep_places(v, places.value_or(0), 0);
-  return r == 0 ? 0 : r;  // a DECIMAL has no negative zero
-}
+double truncate_real(double v, std::optional<int64_t> places) { return keep_real_places(v, places.value_or(0), false); }
 int64_t truncate_integer(int64_t v, std::optional<int64_t> p) { return keep_integer_places(v, p.value_or(0), false); }
 
 // The same for DECIMAL. A result that does not fit its type is NULL.

@@ -35,12 +35,12 @@ struct Regex {
 };
 
 /// The compiled argument `k`, to search `s` with. RE2 may run every instruction for every byte, and cannot be
-/// interrupted meanwhile. Jobs of older dialects have no limit, because most searches are much faster than that.
+/// interrupted meanwhile.
 template <class Pattern>
 const Pattern* pattern_for(Row& row, Text s, size_t k, Text text) {
   constexpr size_t kCostMax = 2'000'000'000;
   const auto* pattern = row.compiled<Pattern>(k, text);
-  if (pattern && s.size() * static_cast<size_t>(pattern->re.ProgramSize()) > kCostMax && !row.uncorrected())
+  if (pattern && s.size() * static_cast<size_t>(pattern->re.ProgramSize()) > kCostMax)
     throw CostlyRow("the regular expression could take too long on this text; simplify it, or shorten the text");
   return pattern;
 }
@@ -122,7 +122,7 @@ std::optional<Text> str_to_map(Row& row, Text s, std::optional<Text> between, st
   std::map<Text, std::optional<Text>> map;
   if (!s.empty()) {
     std::vector<Text> all = parts_between(*pairs, s);
-    if (all.back().empty() && !row.uncorrected()) all.clear();  // there are only separators
+    if (all.back().empty()) all.clear();  // there are only separators
     for (Text one : all) {
       const std::vector<Text> parts = parts_between(*pair, one, 2);
       map[parts[0]] = parts.size() > 1 ? std::optional(parts[1]) : std::nullopt;
@@ -209,7 +209,7 @@ Status check_regexp_at(const CallSite& site, size_t k) {
 
 Status check_regexp(const CallSite& site) { return check_regexp_at(site, 1); }
 
-/// For the functions that gave NULL for a wrong pattern in release 0.2.0.
+/// A stored script of an older dialect may have a wrong pattern here, which gives NULL.
 Status check_all_regexps(const CallSite& site) {
   for (size_t k = 1; k < site.args.size() && site.dialect >= Dialect::v0_3; ++k)
     if (site.args[k]->type.is_text()) TRY(check_regexp_at(site, k));

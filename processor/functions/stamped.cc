@@ -178,7 +178,7 @@ bool is_clock_keyword(std::string_view name) {
 
 Status require_journal(Dialect dialect, Position at, const std::string& what) {
   if (dialect >= Dialect::v0_3) return {};
-  return sql_error(at, what + " needs level 3 of the cluster: " + kLevelAdvice);
+  return sql_error(at, what + " needs the newest dialect; start the job without its older savepoint");
 }
 
 }  // namespace weir::processor

@@ -54,9 +54,9 @@ Text change_case(Row& row, Text s) {
       uint32_t character = take_character(s);
       if (kUpper && character == 0xDF)
         out += "SS";  // ß has no capital letter in Java
-      else if (!kUpper && character == U'İ' && !row.uncorrected())
+      else if (!kUpper && character == U'İ')
         out += "i\u0307";
-      else if (!kUpper && character == U'Σ' && !row.uncorrected() && ends_word(out, s))
+      else if (!kUpper && character == U'Σ' && ends_word(out, s))
         out += "ς";
       else
         append_utf8(out, kUpper ? upper_case(character) : lower_case(character));
@@ -106,7 +106,7 @@ Text trim(Text s, std::optional<Text> characters) {
 Text around_characters(Row& row, Text s, Text by);
 
 Text replace(Row& row, Text s, Text what, Text by) {
-  if (what.empty()) return row.uncorrected() ? s : around_characters(row, s, by);
+  if (what.empty()) return around_characters(row, s, by);
   std::string& out = row.buffer();
   for (size_t at = 0;;) {
     size_t hit = find_text(s, what, at);

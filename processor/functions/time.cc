@@ -318,7 +318,7 @@ std::optional<int64_t> to_timestamp(Row& row, Text s, std::optional<Text> format
   if (!format) return parse_timestamp(s, TimeLayout::cast);
   const ReadFormat* f = row.compiled<ReadFormat>(1, *format);
   if (!f) return std::nullopt;
-  auto v = f->pattern.parse(s, row.uncorrected() ? 1 : 0);
+  auto v = f->pattern.parse(s);
   return v ? v : parse_timestamp(trim_blanks(s), TimeLayout::cast);
 }
 
@@ -372,8 +372,7 @@ std::optional<int64_t> epoch_to_time(int64_t v, std::optional<int64_t> precision
   return valid_millis(ms);
 }
 
-std::optional<int64_t> real_epoch_to_time(Row& row, double v, std::optional<int64_t> precision) {
-  if (row.type(0).kind == TypeKind::float_ && row.uncorrected()) return epoch_to_time(saturating_int(v), precision);
+std::optional<int64_t> real_epoch_to_time(double v, std::optional<int64_t> precision) {
   return valid_millis(saturating_int(precision.value_or(3) == 0 ? v * 1000 : v));
 }
 
@@ -408,7 +407,7 @@ Text format_time(Row& row, FineTime time, Text format) {
   const auto* f = row.compiled<JavaTimeFormat>(1, format);
   if (!f) return row.fail("DATE_FORMAT does not support the format '" + std::string(format) + "'"), Text{};
   std::string& out = row.buffer();
-  f->format.append(out, row.local(0, time.millis), 0, time.nanos, !row.uncorrected());
+  f->format.append(out, row.local(0, time.millis), 0, time.nanos, true);
   return row.keep(out);
 }
 Text date_format(Row& row, int64_t time, Text format) { return format_time(row, {time, 0}, format); }
@@ -429,7 +428,7 @@ std::optional<Text> date_format_of_text(Row& row, Text time, Text format) {
 }
 
 std::optional<int64_t> to_date(Row& row, Text text, std::optional<Text> format) {
-  if (!format) return row.uncorrected() ? parse_date(text, true) : cast_to_date(text);
+  if (!format) return cast_to_date(text);
   const auto* f = row.compiled<SimpleFormat>(1, *format);
   auto time = f ? f->format.parse(text, nullptr) : std::nullopt;
   return time ? std::optional(day_of(*time)) : std::nullopt;

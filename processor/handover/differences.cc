@@ -156,7 +156,7 @@ std::vector<std::string> flink_differences(const CompiledJob& job, const Handove
       job.state_ttl_ms > 0 && plan.kind == HandoverKind::read_again,
       "Records whose state has expired here count again, because 'table.exec.state.ttl' begins when Flink reads them.");
   list.add(job.dialect < Dialect::v0_3,
-           "An older release started the job, whose types and casts differ from Flink's in more cases; "
+           "An older release started the job, whose types differ from Flink's in more cases; "
            "docs/operate/upgrade.md "
            "lists them.");
   for (size_t i = 0; i < job.inputs.size(); ++i)

@@ -8,9 +8,10 @@
 #include "processor/ops/session_clock.h"
 #include "processor/plan/journaled_steps.h"
 #include "processor/plan/values.h"
-#include "processor/sql/newer_sql.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/passwords.h"
+#include "processor/sql/lexer.h"
+#include "base/text/ascii.h"
 
 namespace weir::processor {
 namespace {
@@ -61,6 +62,22 @@ std::vector<PassedSteps> find_passed_steps(const CompiledJob& job) {
     steps.unrepeatable |= value_memory(node) && value_memory(node)->notes;
   }
   return out;
+}
+
+/// One of Weir's functions for logs, if the script calls it; otherwise empty.
+std::string log_function_in(std::string_view script) {
+  const auto tokens = tokenize(script);
+  if (!tokens) return "";
+  for (size_t i = 1; i + 1 < tokens->size(); ++i) {
+    const auto is_among = [&](size_t at, std::initializer_list<const char*> words) {
+      return std::ranges::any_of(words, [&](const char* word) { return (*tokens)[at].is(word); });
+    };
+    // A list in parentheses may also follow the name of a table.
+    if (is_among(i, {"LOG_DATE", "LOG_TIME", "LOG_NUMBER"}) && (*tokens)[i + 1].is("(") &&
+        !is_among(i - 1, {"TABLE", "VIEW", "INTO", "OVERWRITE", "EXISTS", "WITH", "."}))
+      return ascii_upper((*tokens)[i].text);
+  }
+  return "";
 }
 
 Status check_steps_for_flink(const CompiledJob& job) {

@@ -45,8 +45,7 @@ JobCore::JobCore(std::shared_ptr<const CompiledJob> job, JobCoreOptions options)
   if (auto set = job_->settings.find(kWorkersSetting); set != job_->settings.end())
     options_.workers = std::stoi(set->second);
   context_.zone = job_->zone.get();
-  const bool may_note = options_.journaled && (options_.level >= kLevel0_3 || job_->dialect >= Dialect::v0_3);
-  if (may_note && (has_journal(*job_) || std::ranges::count(undo_steps(*job_), true) > 0))
+  if (options_.journaled && (has_journal(*job_) || std::ranges::count(undo_steps(*job_), true) > 0))
     journal_ = std::make_unique<Journal>(job_->nodes.size());
   graph_ = std::make_unique<OperatorGraph>(*job_, options_.state_bytes_max, ready_, options_.disk.get(),
                                            options_.around, journal_.get());
@@ -457,7 +456,7 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
   graph_->checkpoint(out);
   if (has_own_times_) graph_->save_gaps(out);
   ttl_->save(out);
-  if (options_.journaled && job_->dialect >= Dialect::v0_3) {  // no older release reads it
+  if (options_.journaled && job_->dialect >= Dialect::v0_3) {
     if (!ttl_->is_used()) out.count(0);
     intake_->rows().trail.save(out, partitions_);
   }

@@ -91,7 +91,7 @@ struct JobCoreOptions {
   std::shared_ptr<DiskState> disk;  // takes state beyond the memory of operators that can use it; may be null
   Surroundings around{};
   bool journaled = false;            // the caller stores the entries of journal()
-  WeirVersion level = kNewestLevel;  // of the cluster: a node of an older release may continue the job
+  WeirVersion level = kNewestLevel;  // of the cluster: a node of the previous release may continue the job
   bool confirms_times = false;       // the caller looks at resting partitions, and calls confirm_times()
   bool only_final_rows = false;      // rows that change may wait for give_final_rows(); no checkpoint is taken
 };

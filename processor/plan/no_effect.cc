@@ -140,24 +140,24 @@ constexpr NoEffect kWithoutEffect[] = {
     {.place = OptionPlace::setting,
      .names = "table.exec.sink.rowtime-inserter",
      .reason = "records get their timestamps from METADATA columns, as with Flink's Kafka connector"},
-    {.place = OptionPlace::later_setting,
+    {.place = OptionPlace::setting,
      .names = "execution.max-idle-state-retention execution.min-idle-state-retention",
      .reason = "Flink 2 ignores it, too; state expires with 'table.exec.state.ttl'"},
-    {.place = OptionPlace::later_setting,
+    {.place = OptionPlace::setting,
      .names =
          "execution.current- execution.detached execution.max-table-result-rows execution.periodic-watermarks-interval "
          "execution.planner execution.time-characteristic table.exec.legacy-transformation-uids "
          "table.exec.shuffle-mode "
          "table.exec.topn.cache-size",
      .reason = "Flink 2 ignores it, too"},
-    {.place = OptionPlace::later_setting,
+    {.place = OptionPlace::setting,
      .names = "env.",
      .reason = "a job runs no Java; its time zone is 'table.local-time-zone', whatever user.timezone says"},
-    {.place = OptionPlace::later_setting,
+    {.place = OptionPlace::setting,
      .names = "akka. classloader. client. cluster. heartbeat. high-availability kubernetes. metrics. pekko. python."
               " rest. slot. slotmanager. web. yarn.",
      .reason = "it says where and how Flink runs a job"},
-    {.place = OptionPlace::later_setting, .names = "table.exec.hive.", .reason = "Weir has no connector for Hive"},
+    {.place = OptionPlace::setting, .names = "table.exec.hive.", .reason = "Weir has no connector for Hive"},
     {.place = OptionPlace::postgres_url,
      .names =
          "reWriteBatchedInserts* prepareThreshold preparedStatementCache* defaultRowFetchSize adaptiveFetch* autosave "
@@ -227,7 +227,7 @@ constexpr NoEffect kWithoutEffect[] = {
 
 bool covers_name(const NoEffect& entry, const std::string& name) {
   const int flags = entry.place == OptionPlace::mysql_url ? FNM_CASEFOLD : 0;
-  const bool are_prefixes = entry.place == OptionPlace::setting || entry.place == OptionPlace::later_setting;
+  const bool are_prefixes = entry.place == OptionPlace::setting;
   for (size_t from = 0; from < entry.names.size();) {
     const size_t end = std::min(entry.names.find(' ', from), entry.names.size());
     const std::string pattern = std::string(entry.names.substr(from, end - from)) + (are_prefixes ? "*" : "");

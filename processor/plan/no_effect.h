@@ -16,7 +16,6 @@ enum class OptionPlace : uint8_t {
   print_table,
   format,         // with or without `key.` or `value.`
   setting,        // SET; a name stands for all that begin with it
-  later_setting,  // the same, but release 0.2.0 refuses it
   postgres_url,
   mysql_url  // in any letter case
 };

@@ -37,7 +37,7 @@ struct OutsideOption {
   bool required = false;
   std::vector<const char*> values = {};  // empty: any
   enum class Form : uint8_t { text, number, count, duration, boolean } form = Form::text;
-  bool since_v0_3 = false;  // older dialects refuse it; its `values` are in upper case, and match in any case
+  bool any_case = false;  // its `values` are in upper case, and match in any case
 };
 
 /// All that the compiler and the jobs know about a connector. processor/sinks/README.md says how to add one.

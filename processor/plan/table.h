@@ -125,7 +125,6 @@ struct CsvFormat {
   bool header = false, no_header = false;  // 'csv.header' is true, or false; with neither, the names decide
   bool trim_spaces = false, empty_is_null = false;
   bool allow_trailing_delimiter = true, ignore_more_fields = false, needs_all_fields = false;
-  bool times_as_in_json = false;  // neither 2024-3-5 nor 10:11, as in release 0.2.0
   bool of_file = false;           // an empty field is NULL unless it is text, and a timestamp may have a `T`
   // For writing.
   bool short_decimals = false;   // 1E+5 instead of 100000.00

@@ -24,7 +24,7 @@ constexpr size_t kFileOutputsMax = 100;  // whose progress is kept
 constexpr int kFileLockTries = 5000;     // a millisecond apart
 
 /// The text of TABLE.jsonl.written. Each line has two words: "OUTPUT SIZE" begins the part of an output, "LANE
-/// SEQUENCE" is its last row of a lane, and "inode NUMBER" names the file. Release 0.1.1 reads up to that line.
+/// SEQUENCE" is its last row of a lane, and "inode NUMBER" names the file.
 struct FileProgress {
   std::vector<std::pair<std::string, LastRows>> outputs;  // the last writer is the first
   int64_t size = 0;                                       // of the file with all rows that are written for certain

@@ -46,7 +46,7 @@ Result<CompiledJob> ScriptBinder::run(std::string_view script) {
     purpose_at_ = as_in_flink.purpose_at_;
     return job;
   }
-  // Flink refuses the script, but 0.2.0 ran it.
+  // Flink refuses the script.
   job_.warnings.emplace_back(
       "'table.exec.mini-batch.enabled' has no effect, because the script needs first rows that never change. "
       "Deduplication by event time drops late records; let the WATERMARK wait longer to keep them.");

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "processor/expr/decimal.h"
-#include "processor/sql/corrections.h"
 #include "processor/sql/type_binder.h"
 
 namespace weir::processor {
@@ -97,7 +96,6 @@ bool make_comparable(ExprPtr& a, ExprPtr& b, Dialect dialect) {
   if (common->kind == TypeKind::null) common = kInt;
   // Integers of different widths are compared as they are.
   if (!(a->type.is_integer() && b->type.is_integer())) a = coerce(a, *common), b = coerce(b, *common);
-  if (converts(*common)) a = with_results_of(dialect, a), b = with_results_of(dialect, b);
   return true;
 }
 

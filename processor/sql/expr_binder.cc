@@ -11,10 +11,8 @@
 #include "processor/functions/stamped.h"
 #include "processor/functions/user_function.h"
 #include "processor/sql/coercion.h"
-#include "processor/sql/corrections.h"
 #include "processor/sql/join_conditions.h"
 #include "processor/sql/mixed_times.h"
-#include "processor/sql/newer_sql.h"
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/sink_constraints.h"
 #include "processor/sql/type_binder.h"
@@ -382,10 +380,7 @@ class Binder {
       values.push_back(args.size());
       args.push_back(then);
     }
-    if (!e.has_else && args.size() == 2 && args[1]->op == Op::row) {
-      FormWatch::note("a ROW as the result of a CASE", kLevel0_5);
-      return null_unless(args[0], args[1]);
-    }
+    if (!e.has_else && args.size() == 2 && args[1]->op == Op::row) return null_unless(args[0], args[1]);
     ExprPtr other = make_null(Type{});
     if (e.has_else) {
       TRY_ASSIGN(other, bind(*e.args.back()));
@@ -497,10 +492,7 @@ Status check_size(const Expr& e, Position at) {
   return {};
 }
 
-Result<ExprPtr> bind_expr(const ast::Expr& e, Scope& scope) {
-  TRY_ASSIGN(const ExprPtr bound, Binder(scope).bind(e));
-  return with_results_of(scope.dialect(), bound);
-}
+Result<ExprPtr> bind_expr(const ast::Expr& e, Scope& scope) { return Binder(scope).bind(e); }
 
 Result<ExprPtr> assign_to(ExprPtr e, Type to, const std::string& column, Position at) {
   Type from = e->type;

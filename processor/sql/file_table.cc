@@ -43,8 +43,6 @@ Result<Format> bind_file_format(const std::vector<ast::Option>& options, Dialect
   for (const ast::Option& o : options) {
     const bool is_url = o.key == "path" && (local_path(o.value) != o.value || !s3_url(o.value).empty());
     const bool names_host = !o.value.starts_with("file:///") && local_path(o.value).starts_with("//");
-    if (dialect < Dialect::v0_3 && (is_file_format_option(o.key) || (o.key == "format" && name != "json")))
-      return sql_error(o.key_at, "'" + o.key + "' = '" + o.value + "' needs the rules of release 0.3.0");
     if (dialect >= Dialect::v0_3 && o.key == "path" && (!is_url || names_host) &&
         o.value.find("://") != std::string::npos)
       return sql_error(
@@ -70,13 +68,12 @@ Result<Format> bind_file_format(const std::vector<ast::Option>& options, Dialect
   return *format;
 }
 
-Status bind_partition_columns(const std::vector<ast::Name>& names, Table& table, Dialect dialect) {
+Status bind_partition_columns(const std::vector<ast::Name>& names, Table& table) {
   if (names.empty()) return {};
   if (!table.has_files())
     return sql_error(names[0].at,
                      "PARTITIONED BY names the folders of 'connector' = 'filesystem'; a topic has its own partitions, "
                      "which 'key.fields' chooses");
-  if (dialect < Dialect::v0_3) return sql_error(names[0].at, "PARTITIONED BY needs the rules of release 0.3.0");
   std::vector<std::string> columns;
   std::ranges::transform(table.columns, std::back_inserter(columns), &TableColumn::name);
   for (const ast::Name& name : names) {

@@ -16,7 +16,7 @@ void rename_old_file_options(std::vector<ast::Option>& options);
 bool is_file_format_option(std::string_view key);
 Result<Format> bind_file_format(const std::vector<ast::Option>& options, Dialect dialect);
 /// Applies PARTITIONED BY to a table that has its options and columns.
-Status bind_partition_columns(const std::vector<ast::Name>& names, Table& table, Dialect dialect);
+Status bind_partition_columns(const std::vector<ast::Name>& names, Table& table);
 
 /// Why the table cannot be declared, or cannot be read; otherwise "".
 std::string file_columns_refusal(const Table& table);

@@ -51,13 +51,12 @@ bool is_one_of(std::string_view value, std::string_view values) {
   return false;
 }
 
-const NoEffect* idle_flink_setting(std::string_view key, Dialect dialect) {
+const NoEffect* idle_flink_setting(std::string_view key) {
   if (std::ranges::count(kReadByBinders, key) > 0) return nullptr;
-  const NoEffect* found = find_no_effect(OptionPlace::setting, key);
-  return found || dialect < Dialect::v0_3 ? found : find_no_effect(OptionPlace::later_setting, key);
+  return find_no_effect(OptionPlace::setting, key);
 }
 
-Status check_flink_setting(const ast::Option& setting, std::vector<std::string> implemented, Dialect dialect) {
+Status check_flink_setting(const ast::Option& setting, std::vector<std::string> implemented) {
   const std::string& key = setting.key;
   for (const FixedSetting& fixed : kFixedSettings) {
     implemented.emplace_back(fixed.key);
@@ -66,7 +65,7 @@ Status check_flink_setting(const ast::Option& setting, std::vector<std::string> 
     return sql_error(setting.value_at, "'" + key + "' = '" + setting.value +
                                            "' changes the rows in Flink and is not supported: " + fixed.instead);
   }
-  if (std::ranges::count(kReadByBinders, key) > 0 || idle_flink_setting(key, dialect)) return {};
+  if (std::ranges::count(kReadByBinders, key) > 0 || idle_flink_setting(key)) return {};
   const std::string hint = name_hint(key, implemented);
   return sql_error(setting.key_at, "unknown setting '" + key + "'" + (hint.empty() ? "; remove it" : hint));
 }

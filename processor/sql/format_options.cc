@@ -244,9 +244,7 @@ Result<Format> named_format(const ast::Option& o, bool of_key, Dialect dialect) 
     const bool is_for_values = Table{.format = format}.envelope() != Envelope::none ||
                                format_name(format) == kLogFormat;
     if (of_key && is_for_values) continue;
-    if (names.emplace_back(format_name(format)) != o.value) continue;
-    if (!older || (!registry_of(format) && o.value != "json-registry")) return format;
-    return sql_error(o.value_at, "'" + o.value + "' needs the SQL of release 0.3.0, and that release on all nodes");
+    if (names.emplace_back(format_name(format)) == o.value) return format;
   }
   Error unknown = bad_value(o, names);
   if (!of_key) unknown.detail += ". For another format, read 'raw', or run Flink on Weir's topics";
@@ -320,7 +318,7 @@ Result<std::optional<Format>> bind_format(const std::vector<ast::Option>& option
       return sql_error(o.key_at, "option '" + o.key + "' has no effect: the format is " +
                                      (name.empty() ? "not set" : "'" + name + "'"));
     if (key == "avro.codec" || as_json_option(key).starts_with("json.map-null-key.")) {
-      if (dialect >= Dialect::v0_3) continue;
+      if (dialect != Dialect::v0_1) continue;  // compile_stored() tells the first release by this refusal
       return sql_error(o.key_at, "option '" + o.key + "' has no effect");
     }
     if (auto* json = std::get_if<JsonFormat>(&*out))

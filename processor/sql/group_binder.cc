@@ -9,7 +9,6 @@
 #include "processor/sql/aggregate_binder.h"
 #include "processor/sql/coercion.h"
 #include "processor/sql/expr_binder.h"
-#include "processor/sql/newer_sql.h"
 #include "processor/sql/order_binder.h"
 #include "processor/sql/subquery_binder.h"
 #include "processor/sql/window_binder.h"
@@ -486,7 +485,6 @@ Result<Relation> grouped_source(const ast::Select& select, const GroupBy& group_
   const ast::WindowCall& w = *from.window;
   TRY_ASSIGN(Relation in, catalog.relation(w.table));
   if (assigns_windows(w) && reads_window_of_rows(select, group_by, in)) {
-    FormWatch::note("a window's bound in WHERE, in an aggregate or in an expression of GROUP BY", kLevel0_5);
     TRY_ASSIGN(in, assign_windows(w, std::move(in), catalog));
     for (Relation::Column& c : in.columns) c.table = from.alias;
     time_type = in.columns.back().expr->type;

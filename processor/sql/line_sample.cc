@@ -186,11 +186,11 @@ TopicSample LineSample::split(const LineFormat& format) const {
   return out;
 }
 
-TopicSample LineSample::as_json(bool repairs) const {
+TopicSample LineSample::as_json() const {
   TopicSample out;
   for (const Line& line : lines_) {
     if (line.begins_run) out.begin_run();
-    out.add_as_read(line.text, line.timestamp_ms, repairs);
+    out.add_as_read(line.text, line.timestamp_ms, true);
   }
   return out;
 }

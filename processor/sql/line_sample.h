@@ -33,8 +33,8 @@ class LineSample {
 
   /// The lines that fit as JSON objects, and the misfits as others. The format must be complete.
   TopicSample split(const LineFormat& format) const;
-  /// The records as a job reads JSON.
-  TopicSample as_json(bool repairs) const;
+  /// The records as a job reads JSON with 'json.repair'.
+  TopicSample as_json() const;
 
  private:
   std::vector<Line> lines_;

@@ -5,7 +5,6 @@
 #include "processor/plan/topic_set.h"
 #include "processor/plan/values.h"
 #include "processor/sql/change_plan.h"
-#include "processor/sql/corrections.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/format_options.h"
 #include "processor/sql/not_null.h"
@@ -165,7 +164,6 @@ Status ScriptBinder::write(const Destination& to, Relation query) {
     else if (from.role == Relation::Role::processing_time)
       TRY(require_journal(job_.dialect, from.at, "the processing time as a value"));
     TRY_ASSIGN(ExprPtr value, convert_to_column(query.value_of(from), t.columns[c], false, from.at));
-    value = with_results_of(job_.dialect, value);
     if (declared && enforced) {
       const SourceColumn source = source_column(*this, query.node, *value);
       value = cut_to_length(std::move(value), declared_type(source.table, source.column), *declared);
@@ -186,7 +184,7 @@ Status ScriptBinder::write(const Destination& to, Relation query) {
   sink.merges = query.updating && (t.upsert || sink.by_primary_key) && !is_identified(t, given, query);
   TRY(resolve_conflicts(to, query, row, out, sink));
   if (job_.dialect < Dialect::v0_3 && writes_part_files(t))
-    return sql_error(to.name.at, "a URL as 'path' needs the rules of release 0.3.0");
+    return sql_error(to.name.at, "a URL as 'path' needs the newest dialect");
   for (OutputPlan& other : job_.outputs)
     if (other.table.topic == t.topic) return add_to_output(other, to.name.at, query.node, std::move(row), out, sink);
   add_output(std::move(out), query.node, std::move(row), std::move(types), sink);

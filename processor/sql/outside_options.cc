@@ -21,7 +21,7 @@ namespace {
 Status check_outside_value(const OutsideOption& known, const ast::Option& o) {
   using Form = OutsideOption::Form;
   const std::vector<std::string> values(known.values.begin(), known.values.end());
-  if (!values.empty() && std::ranges::count(values, known.since_v0_3 ? ascii_upper(o.value) : o.value) == 0)
+  if (!values.empty() && std::ranges::count(values, known.any_case ? ascii_upper(o.value) : o.value) == 0)
     return bad_value(o, values);
   if (known.form == Form::boolean) TRY(boolean_option(o));
   if (known.form == Form::number && !parse_int(o.value)) return bad_value(o, {"a whole number"});
@@ -52,7 +52,7 @@ std::vector<std::string> parts_between(const std::string& text, char separator) 
 }
 
 Result<OutsideTable> bind_outside_options(const ast::Name& table, const OutsideConnector& connector,
-                                          const std::vector<ast::Option>& options, Dialect dialect) {
+                                          const std::vector<ast::Option>& options) {
   OutsideTable out{connector.name, {}};
   std::vector<std::string> names;
   for (const OutsideOption& o : connector.options) out.options[names.emplace_back(o.name)] = o.otherwise;
@@ -70,10 +70,6 @@ Result<OutsideTable> bind_outside_options(const ast::Name& table, const OutsideC
       return sql_error(o.key_at, fmt::format("unknown option '{}' of 'connector' = '{}'{}", o.key, connector.name,
                                              near.empty() ? "" : "; did you mean '" + near + "'?"));
     }
-    if (dialect < Dialect::v0_3 && known->since_v0_3)
-      return sql_error(o.key_at, "'" + o.key + "' needs the rules of release 0.3.0");
-    if (dialect == Dialect::v0_2 && o.key == "url" && is_mysql_url(o.value))
-      return sql_error(o.key_at, "MySQL needs the rules of release 0.3.0");
     TRY(check_outside_value(*known, o));
   }
   for (const OutsideOption& o : connector.options)

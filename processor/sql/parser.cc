@@ -76,9 +76,6 @@ Result<TableName> Parser::table_name(std::string_view what) {
 }
 
 Result<std::vector<Statement>> Parser::script() {
-  for (const Token& t : tokens_)
-    if (t.has_escapes && dialect_ < Dialect::v0_3)
-      return sql_error(t.at, "U&'…' is not supported by the rules of release 0.2.0");
   std::vector<Statement> out;
   while (true) {
     while (accept(";")) {
@@ -113,7 +110,7 @@ Status Parser::statement(std::vector<Statement>& out) {
   if (at("EXECUTE") || at("BEGIN")) return statement_set(out);
   if (at("EXPLAIN")) return explain(out);
   if (at_create_function()) return create_function();
-  if (at("CREATE") && peek(1).is("DATABASE") && dialect_ >= Dialect::v0_3) return ignored_statement();
+  if (at("CREATE") && peek(1).is("DATABASE")) return ignored_statement();
   if (at("CREATE")) {
     TRY_ASSIGN(Statement s, create());
     out.push_back(std::move(s));
@@ -296,7 +293,7 @@ Status Parser::create_function() {
   TRY(expect("AS", "before 'module.function'"));
   if (peek().kind != TokenKind::string) return unexpected("'module.function'");
   const std::string identifier = take().text;
-  if (dialect_ >= Dialect::v0_3 && (!at("LANGUAGE") || peek(1).is("JAVA") || peek(1).is("SCALA")))
+  if (!at("LANGUAGE") || peek(1).is("JAVA") || peek(1).is("SCALA"))
     return java_function(function);
   TRY(expect("LANGUAGE", "after the function"));
   TRY_ASSIGN(const Name language, name("PYTHON"));
@@ -418,7 +415,7 @@ Status Parser::table_element(CreateTable& table) {
     TRY_ASSIGN(column.computed, expression());
   } else {
     TRY_ASSIGN(column.type, type_name());
-    if (at("NOT") && peek(2).is("METADATA") && dialect_ >= Dialect::v0_3) TRY(nullability(column.type));
+    if (at("NOT") && peek(2).is("METADATA")) TRY(nullability(column.type));
     if (at("METADATA")) {
       column.metadata = Name{column.name.text, take().at};
       if (accept("FROM")) {
@@ -514,9 +511,6 @@ Result<std::vector<Option>> Parser::options(std::string_view behind) {
     if (peek().kind != TokenKind::string) return unexpected("an option's name in 'quotes'");
     o.key_at = peek().at;
     o.key = take().text;
-    if (dialect_ < Dialect::v0_3 &&
-        std::any_of(out.begin(), out.end(), [&](const Option& other) { return other.key == o.key; }))
-      return sql_error(o.key_at, "option '" + o.key + "' is set twice");
     TRY(expect("=", "after the option's name"));
     if (peek().kind != TokenKind::string) return unexpected("the option's value in 'quotes'");
     o.value_at = peek().at;

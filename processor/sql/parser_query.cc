@@ -3,7 +3,6 @@
 #include <functional>
 #include <iterator>
 
-#include "processor/sql/newer_sql.h"
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/parser_impl.h"
 #include "processor/sql/qualify.h"
@@ -407,7 +406,6 @@ Result<WindowCall> Parser::window_call() {
 Result<TableName> Parser::window_table(const std::string& function) {
   if (!at("(")) TRY(expect("TABLE", "and the table's name, or a (SELECT …), as the first argument of " + function));
   if (!at("(")) return table_name("the table's name");
-  FormWatch::note("a subquery as the table of a window", kLevel0_5);
   const Position start = take().at;
   const Name name{"(SELECT …) at " + std::to_string(start.line) + ":" + std::to_string(start.column), start};
   TRY_ASSIGN(auto query, select());

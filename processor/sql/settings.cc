@@ -128,7 +128,7 @@ Status apply_setting(const ast::Option& o, CompiledJob& job, int64_t& idle_timeo
   if (!setting) {
     std::vector<std::string> keys;
     for (const Setting& s : kSettings) keys.emplace_back(s.key);
-    TRY(check_flink_setting(o, std::move(keys), job.dialect));
+    TRY(check_flink_setting(o, std::move(keys)));
   } else if (!setting->apply(o.value, job, idle_timeout_ms)) {
     return sql_error(o.value_at, "'" + o.value + "' is not a value of '" + o.key + "'; it takes " + setting->takes);
   } else if (comes_too_late(o, *setting, job)) {
@@ -142,12 +142,12 @@ Status apply_setting(const ast::Option& o, CompiledJob& job, int64_t& idle_timeo
 
 bool leaves_rows_alone(const ast::Option& o) {
   const Setting* setting = find_setting(o.key);
-  if (!setting) return check_flink_setting(o, {}, kNewestDialect).ok();
+  if (!setting) return check_flink_setting(o, {}).ok();
   return setting->otherwise != nullptr && is_one_of(o.value, setting->otherwise);
 }
 
 const NoEffect* idle_setting(const std::string& key) {
-  return find_setting(key) ? nullptr : idle_flink_setting(key, kNewestDialect);
+  return find_setting(key) ? nullptr : idle_flink_setting(key);
 }
 
 Status check_settings(const CompiledJob& job) {

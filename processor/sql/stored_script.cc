@@ -192,7 +192,7 @@ Result<CompiledJob> compile_stored(std::string_view stored) { return compile_sto
 Result<CompiledJob> compile_stored(std::string_view stored, Dialect dialect) {
   const std::string_view script = script_as_written(stored);
   Result<CompiledJob> job = dialect == Dialect::v0_1 ? compile_released(script) : compile_marked(script, dialect);
-  if (job) job->sql = stored;  // checkpoints have its hash, also those of a host of an older release
+  if (job) job->sql = stored;  // checkpoints have its hash
   return job;
 }
 

@@ -8,7 +8,7 @@
 
 /// The scripts of existing jobs and savepoints. Releases 0.1.0 and 0.1.1 ignored settings, hints and options that
 /// compile() implements or refuses, and a job that they stored has to go on as it began. Later scripts are stored with
-/// a mark, a comment in their last line, which nodes and commands of any release pass on with the text.
+/// a mark, a comment in their last line.
 namespace weir::processor {
 
 /// The text under which a script that compile() has accepted is stored.

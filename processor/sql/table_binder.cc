@@ -2,7 +2,6 @@
 
 #include "processor/formats/json/change_events.h"
 #include "processor/plan/values.h"
-#include "processor/sql/corrections.h"
 #include "processor/sql/datagen_binder.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/file_table.h"
@@ -154,7 +153,6 @@ Result<int> ScriptBinder::table_with(int table, const ast::TableName& name) {
 }
 
 int ScriptBinder::add_table(Table table, Relation relation, std::vector<ast::Option> options) {
-  keep_results_of(job_.dialect, table);
   relation.table = static_cast<int>(tables_.size());
   relation.node = add({{}, ScanNode{relation.table}, table.value_types()});
   relation.updating = false;  // it may come from the table with other options
@@ -296,7 +294,7 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
     column->not_null = true;
   }
   TRY(take_key(table_name, from.primary_key, t));
-  TRY(bind_partition_columns(from.partitioned_by, t, job_.dialect));
+  TRY(bind_partition_columns(from.partitioned_by, t));
   if (t.generated) TRY(bind_datagen(table_name, from.columns, from.options, t));
   TRY(check_formats(table_name, t, job_.dialect));
   if (from.watermark_column) TRY(watermark(from, t, r));
@@ -344,7 +342,7 @@ Status ScriptBinder::create_table_as(const ast::CreateTable& from) {
   for (const ast::Name& key : from.primary_key)
     if (!has_column(t, key.text)) return unknown_column_error(key.at, key.text, name_hint(key.text, r.names()));
   TRY(take_key(from.name, from.primary_key, t));
-  TRY(bind_partition_columns(from.partitioned_by, t, job_.dialect));
+  TRY(bind_partition_columns(from.partitioned_by, t));
   TRY(check_formats(from.name, t, job_.dialect));
   const int table = add_table(std::move(t), std::move(r), options);
   return write({*from.as, from.name, tables_[static_cast<size_t>(table)], given}, std::move(query));

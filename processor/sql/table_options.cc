@@ -110,15 +110,12 @@ Status check_property(const ast::Option& o, std::string_view property, Dialect d
                                                : "remove it"));
 }
 
-Error too_new(const ast::Option& o) {
-  return sql_error(o.key_at, "'" + o.key + "' = '" + o.value + "' is not supported by the rules of release 0.2.0");
-}
-
 Status check_known(const ast::Option& o, Dialect dialect) {
   constexpr std::string_view kProperties = "properties.";
   if (o.key.starts_with(kProperties))
     return check_property(o, std::string_view(o.key).substr(kProperties.size()), dialect);
-  if (dialect < Dialect::v0_3 && (o.key == "topic-pattern" || o.key == "sink.semantic")) return too_new(o);
+  // compile_stored() tells the first release, which ignored this option, by the refusal.
+  if (dialect == Dialect::v0_1 && o.key == "sink.semantic") return sql_error(o.key_at, "'sink.semantic' has no effect");
   std::vector<std::string> names;
   const KnownOption* known = find_format_option(o.key, names);
   for (const KnownOption& k : kOptions) {
@@ -207,7 +204,6 @@ Status apply_topics(const ast::Option& o, Table& t, Dialect dialect) {
   if (o.value.find(';') == std::string::npos)
     return o.value.empty() || o.value.size() > 249 ? sql_error(o.value_at, "'" + o.value + "' is not a topic name")
                                                    : Status();
-  if (dialect < Dialect::v0_3) return too_new(o);
   const std::vector<std::string> listed = split_option(o.value);
   const std::set<std::string> names(listed.begin(), listed.end());
   if (names.empty() || names.size() > kListedMax)
@@ -241,8 +237,6 @@ Status apply(const ast::Option& o, Table& t, bool& connector, Dialect dialect) {
       t.source.startup = StartupMode::timestamp;
     else if (o.value != "group-offsets")
       return bad_value(o, {"earliest-offset", "latest-offset", "group-offsets", "timestamp", "specific-offsets"});
-    else if (dialect < Dialect::v0_3)
-      return too_new(o);
     t.source.needs_commit = o.value == "group-offsets";
   } else if (key == "scan.startup.specific-offsets") {
     TRY_ASSIGN(t.source.startup_offsets, offsets(o));
@@ -305,8 +299,8 @@ Status apply(const ast::Option& o, Table& t, bool& connector, Dialect dialect) {
       return bad_value(o, {"default", "round-robin", "fixed"});
   } else if (key == "sink.delivery-guarantee" || key == "sink.semantic") {
     // Every row is written exactly once, whichever is requested.
-    std::string value = o.value;
-    if (dialect >= Dialect::v0_3) value = ascii_lower(value), std::ranges::replace(value, '_', '-');
+    std::string value = ascii_lower(o.value);
+    std::ranges::replace(value, '_', '-');
     t.exactly_once = t.exactly_once || value == "exactly-once";
     if (value != "exactly-once" && value != "at-least-once" && value != "none")
       return bad_value(o, {"exactly-once", "at-least-once", "none"});
@@ -337,7 +331,7 @@ Status apply_offset_reset(const std::vector<ast::Option>& options, Table& t) {
 
 Status apply_outside_options(const ast::Name& name, const OutsideConnector& connector,
                              const std::vector<ast::Option>& options, Table& table, Dialect dialect) {
-  TRY_ASSIGN(OutsideTable outside, bind_outside_options(name, connector, options, dialect));
+  TRY_ASSIGN(OutsideTable outside, bind_outside_options(name, connector, options));
   const std::string& error_topic = outside.options[kErrorTopic];
   if (!error_topic.empty() && !is_topic_name(error_topic))
     return sql_error(name.at, "'" + error_topic + "' is not a topic name");

@@ -8,7 +8,7 @@
 namespace weir::processor {
 namespace {
 
-/// The forks are kept in the name of a file without parts, which earlier releases pass over.
+/// The forks are kept in the name of a file without parts.
 constexpr std::string_view kForksFile = "forks/";
 constexpr uint8_t kVersionWithoutParts = 3;
 

@@ -188,6 +188,10 @@ void Controller::enlist(const wire::BrokerRegistrationRequest& r, const Uuid& at
 
 void Controller::handle(const wire::BrokerHeartbeatRequest& r, RequestContext,
                         Reply<wire::BrokerHeartbeatResponse> reply) {
+  // It has registered before the level rose. Its next registration tells it why it is refused.
+  if (const BrokerImage* known = active() ? term_->state.image().broker(r.broker_id) : nullptr;
+      known && level_of_process(known->incarnation_id) < finalized_level(term_->state.image()))
+    return reply(refuse<wire::BrokerHeartbeatResponse>(r, ErrorCode::stale_broker_epoch));
   bool unfenced = false;
   run<wire::BrokerHeartbeatResponse>(r, std::move(reply), [&](const ControllerContext& c) {
     const BrokerImage* b = c.image.broker(r.broker_id);
@@ -252,18 +256,22 @@ void Controller::clear_elrs() {
 void Controller::raise_version() {
   if (!active() || finalized_level(term_->state.image()) >= options_.level_max) return;
   runtime_.arm_in(version_timer_, kVersionCheckInterval);
-  const auto level = ClusterVersion(term_->state.image(), hooks_.voters()).next();
+  const MetadataImage& image = term_->state.image();
+  if (awaits_oldest_level(image)) {
+    if (may_rise_to_oldest_level(hooks_.voters()))
+      change(oldest_level_records(image), fmt::format("weir.version rises to {}, the oldest level", kOldestLevel));
+    return;
+  }
+  const auto level = ClusterVersion(image, hooks_.voters()).next();
   if (!level || *level > options_.level_max) return;  // this node's registration may be older than its hold
-  MetadataRecords records{wire::FeatureLevelRecord{kWeirVersionFeature, *level}};
-  const bool reaches_0_3 = finalized_level(term_->state.image()) < kLevel0_3 && *level >= kLevel0_3;
-  if (reaches_0_3 && share_version(term_->state.image()) == 1)
-    records.emplace_back(wire::FeatureLevelRecord{kShareFeature, kDeadLetterVersion});
-  change(records, fmt::format("weir.version is {}, the highest level that all nodes understand", *level));
+  change({wire::FeatureLevelRecord{kWeirVersionFeature, *level}},
+         fmt::format("weir.version is {}, the highest level that all nodes understand", *level));
 }
 
 bool Controller::check_version(const wire::BrokerRegistrationRequest& r) {
   const MetadataImage& image = term_->state.image();
-  const WeirVersion level = finalized_level(image), highest = level_of_process(r.incarnation_id);
+  const WeirVersion level = std::max(finalized_level(image), kOldestLevel);
+  const WeirVersion highest = level_of_process(r.incarnation_id);
   if (highest >= level || r.cluster_id != image.cluster_id) return true;  // another cluster has an error of its own
   if (too_old_.size() == kTooOldMax) too_old_.clear();
   if (too_old_.insert(r.incarnation_id).second)

@@ -31,10 +31,7 @@ ProducerId wanted_floor(const CopyRequest& r) {
   return raises ? std::min(r.source_producer_id, kSourceProducerIdMax) + 1 : 0;
 }
 
-PartError check_copy_request(const ControllerContext& c, const CopyRequest& r) {
-  if (finalized_level(c.image) < kLevel0_3)
-    return {ErrorCode::unsupported_version,
-            std::string("Mirrors and restores need weir.version 3: ") + kLevelAdvice + "."};
+PartError check_copy_request(const CopyRequest& r) {
   const bool known = is_inbound_copy(r.mark) || r.mark.starts_with(kBackMark);
   if (!known || r.mark.size() > kMarkBytesMax ||
       std::ranges::any_of(r.mark, [](char ch) { return ch <= ' ' || ch > '~'; }))
@@ -132,7 +129,7 @@ PartError change_marks(const ControllerContext& c, const CopyRequest& r, Metadat
 
 Result<CopyDecision> decide(const ControllerContext& c, const CopyRequest& r) {
   CopyDecision d;
-  PartError e = check_copy_request(c, r);
+  PartError e = check_copy_request(r);
   if (e.code == ErrorCode::none && r.action == CopyRequest::kBegin) return begin_copies(c, r);
   if (e.code == ErrorCode::none) e = change_marks(c, r, d.records);
   if (e.code != ErrorCode::none) d.records.clear();

@@ -198,7 +198,7 @@ std::vector<FeatureRange> supported_features() {
           {kShareFeature, 0, kDeadLetterVersion},
           {"streams.version", 0, 1},
           {"transaction.version", 0, 2},
-          {kWeirVersionFeature, kLevel0_1, kNewestLevel}};
+          {kWeirVersionFeature, kOldestLevel, kNewestLevel}};
 }
 
 MetadataRecords bootstrap_records(WeirVersion level_max) {
@@ -212,10 +212,18 @@ MetadataRecords bootstrap_records(WeirVersion level_max) {
   add("metadata.version", kMetadataVersion);
   add(kElrFeature, 1);
   add("group.version", 1);
-  add(kShareFeature, level_max >= kLevel0_3 ? kDeadLetterVersion : 1);
+  add(kShareFeature, kDeadLetterVersion);
   add("streams.version", 1);
   add("transaction.version", 2);
   add(kWeirVersionFeature, level_max);
+  return out;
+}
+
+MetadataRecords oldest_level_records(const MetadataImage& image) {
+  constexpr WeirVersion kFirstWithDeadLetters = 3;  // From this level on, a lower share.version is the user's choice.
+  MetadataRecords out{wire::FeatureLevelRecord{kWeirVersionFeature, kOldestLevel}};
+  if (finalized_level(image) < kFirstWithDeadLetters && share_version(image) == 1)
+    out.emplace_back(wire::FeatureLevelRecord{kShareFeature, kDeadLetterVersion});
   return out;
 }
 
@@ -223,7 +231,7 @@ namespace {
 
 /// Why a feature cannot go from level `now` to the requested one; empty if it can. Kafka:
 /// FeatureControlManager.updateFeature.
-std::string refusal_of(const MetadataImage& image, const wire::UpdateFeaturesRequest::FeatureUpdateKey& update,
+std::string refusal_of(const wire::UpdateFeaturesRequest::FeatureUpdateKey& update,
                        int16_t now, int16_t version) {
   constexpr int8_t kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3;
   const int8_t type = version >= 1 ? update.upgrade_type : update.allow_downgrade ? kSafeDowngrade : kUpgrade;
@@ -238,8 +246,6 @@ std::string refusal_of(const MetadataImage& image, const wire::UpdateFeaturesReq
            "lowered.";
   if (level < known->min || level > known->max)
     return "Local controller only supports versions " + std::to_string(known->min) + "-" + std::to_string(known->max);
-  if (update.feature == kShareFeature && level >= kDeadLetterVersion && finalized_level(image) < kLevel0_3)
-    return std::string("It needs weir.version 3: ") + kLevelAdvice + ".";
   if (level < now && (type == kUpgrade || update.feature == "metadata.version"))
     return "Can't downgrade the version of this feature.";
   if (level > now && version >= 1 && type != kUpgrade) return "Can't downgrade to a newer version.";
@@ -255,7 +261,7 @@ Result<ControllerDecision<wire::UpdateFeaturesResponse>> decide(const Controller
   MetadataRecords records;
   for (const auto& u : r.feature_updates) {
     const int16_t now = c.image.level_of(u.feature);
-    if (std::string why = refusal_of(c.image, u, now, version); !why.empty()) {
+    if (std::string why = refusal_of(u, now, version); !why.empty()) {
       // All or nothing: after an error, the response has no results per feature in any version.
       d.response.error_code = number(ErrorCode::invalid_update_version);
       d.response.error_message =

@@ -33,5 +33,7 @@ struct FeatureRange {
 std::vector<FeatureRange> supported_features();
 /// The first records of a cluster: the finalized feature levels.
 MetadataRecords bootstrap_records(WeirVersion level_max = kNewestLevel);
+/// What brings a cluster that was stored below kOldestLevel to that level.
+MetadataRecords oldest_level_records(const MetadataImage& image);
 
 }  // namespace weir::replication

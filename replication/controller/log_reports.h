@@ -22,8 +22,7 @@ class LogReports {
   void on_registered();
   /// For LogComparison.
   std::vector<wire::BrokerHeartbeatRequest::LogExtent> extents(const MetadataImage& image);
-  /// Names the logs whose loss has emptied an ISR, and whose records are back. Each controller is told once, because
-  /// one of release 0.3.0 refuses the request and keeps the broker from joining ISRs for a moment.
+  /// Names the logs whose loss has emptied an ISR, and whose records are back. Each controller is told once.
   std::optional<wire::AssignReplicasToDirsRequest> returned_logs(const MetadataImage& image, BrokerEpoch epoch);
   /// That request has not reached the controller.
   void repeat_returned_logs() { told_in_ = kNoLeaderEpoch; }

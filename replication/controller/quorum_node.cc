@@ -83,7 +83,8 @@ class Node final : public QuorumNode, private QuorumListener {
         lifecycle_(runtime, lifecycle_options(), lifecycle_channel()),
         stop_timer_([this] { leave_quorum(); }),
         last_out_timer_([this] { last_out(); }),
-        ready_timer_([this] { check_ready(); }) {}
+        ready_timer_([this] { check_ready(); }),
+        level_timer_([this] { watch_older_voters(); }) {}
 
   ~Node() override { lifetime_.end(); }
 
@@ -108,6 +109,7 @@ class Node final : public QuorumNode, private QuorumListener {
     stopped_ = std::move(done);
     runtime_.arm_in(stop_timer_, timeout);
     runtime_.disarm(ready_timer_);
+    runtime_.disarm(level_timer_);
     if (!options_.is_broker) return leave_quorum();
     lifecycle_.shut_down([this] { last_out(); });
   }
@@ -432,7 +434,20 @@ class Node final : public QuorumNode, private QuorumListener {
       controller_.committed(offset);
     else
       try_activate();
-    if (options_.is_broker) lifecycle_.on_metadata(offset);
+    if (awaits_oldest_level(*image()))
+      watch_older_voters();
+    else if (options_.is_broker)
+      lifecycle_.on_metadata(offset);  // The controller unfences a broker only after this.
+  }
+
+  void watch_older_voters() {
+    if (!awaits_oldest_level(*image())) return;
+    if (const Status alone = check_no_voter_is_older(driver_.voter_processes()); !alone)
+      return driver_.end_node(alone.error());
+    if (!std::exchange(told_of_old_level_, true))
+      WEIR_INFO("node: the cluster was stored below weir.version {}; it serves once most controllers run this release",
+                kOldestLevel);
+    runtime_.arm_in(level_timer_, kReadyCheck);
   }
 
   void on_leader(BrokerId leader, LeaderEpoch epoch, Offset complete_at) override {
@@ -463,7 +478,7 @@ class Node final : public QuorumNode, private QuorumListener {
 
   /// For a node without the broker role.
   void check_ready() {
-    if (!is_current()) return runtime_.arm_in(ready_timer_, kReadyCheck);
+    if (!is_current() || awaits_oldest_level(*image())) return runtime_.arm_in(ready_timer_, kReadyCheck);
     if (on_ready_) on_ready_();
   }
 
@@ -567,6 +582,7 @@ class Node final : public QuorumNode, private QuorumListener {
   io::Timer stop_timer_;
   io::Timer last_out_timer_;
   io::Timer ready_timer_;
+  io::Timer level_timer_;
   std::function<void()> on_ready_;
   Offset applied_ = 0, log_end_at_start_ = 0;
   LeaderEpoch applied_epoch_ = kNoLeaderEpoch;
@@ -579,6 +595,7 @@ class Node final : public QuorumNode, private QuorumListener {
   bool isr_flush_scheduled_ = false;
   bool started_ = false;
   bool leaving_ = false;
+  bool told_of_old_level_ = false;
   std::function<void()> stopped_;
   Lifetime lifetime_;
 };

@@ -224,14 +224,6 @@ Status check_filter(const auth::AclFilter& filter) {
   return {};
 }
 
-Status check_ranges_known(const ClusterVersion& version, const wire::CreateAclsRequest& r) {
-  const auto has_range = [](const auto& creation) { return auth::Acl{.host = creation.host}.has_range(); };
-  if (version.level() >= kLevel0_3 || std::ranges::none_of(r.creations, has_range)) return {};
-  return Error(ErrorCode::unsupported_version, "request",
-               fmt::format("Node {} keeps the cluster below weir.version 3, which ranges of addresses in ACLs need: {}",
-                           version.oldest_node(), kLevelAdvice));
-}
-
 ControllerDecision<wire::CreateAclsResponse> decide(const ControllerContext& c, const wire::CreateAclsRequest& r) {
   if (r.creations.size() > kSecurityChangesMax) return too_many_changes<wire::CreateAclsResponse>(r);
   ControllerDecision<wire::CreateAclsResponse> out;

@@ -14,10 +14,6 @@ inline constexpr size_t kSecurityEntriesMax = 100'000;
 /// The most entries that one request may change, as in Kafka, and the longest name in one.
 inline constexpr size_t kSecurityChangesMax = 10'000, kSecurityNameBytesMax = 1024;
 
-/// Fails if the request has a range of addresses that some node would ignore. Each node that gets the request checks
-/// this, because the controller may be that node.
-Status check_ranges_known(const ClusterVersion& version, const wire::CreateAclsRequest& r);
-
 ControllerDecision<wire::CreateAclsResponse> decide(const ControllerContext& c, const wire::CreateAclsRequest& r);
 ControllerDecision<wire::DeleteAclsResponse> decide(const ControllerContext& c, const wire::DeleteAclsRequest& r);
 ControllerDecision<wire::AlterUserScramCredentialsResponse> decide(const ControllerContext& c,

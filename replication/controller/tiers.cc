@@ -61,15 +61,6 @@ std::optional<wire::StoreRecord> changed_store(const MetadataImage& image, const
   return store;
 }
 
-/// Release 0.5.0 would refuse every later change of a broker that has one of these.
-PartError check_level_of_defaults(const MetadataImage& image, const ConfigMap& after) {
-  if (finalized_level(image) >= kLevel0_6) return {};
-  for (const auto& [name, value] : after)
-    if (name.starts_with("log.local.retention.") || name.starts_with("remote.log.manager."))
-      return {ErrorCode::invalid_request, name + " needs weir.version 6: " + kLevelAdvice};
-  return {};
-}
-
 PartError check_default_policy(const MetadataImage& image, const ConfigMap& after) {
   if (!compacts(setting_in(after, "log.cleanup.policy"))) return {};
   for (const auto& [key, tier] : image.tiers) {
@@ -88,11 +79,10 @@ Result<ControllerDecision<wire::WeirTiersResponse>> decide(const ControllerConte
                                                            const wire::WeirTiersRequest& r) {
   ControllerDecision<wire::WeirTiersResponse> d;
   const BrokerImage* broker = c.image.broker(r.broker_id);
-  if (!broker || broker->epoch != r.broker_epoch)
+  if (!broker || broker->epoch != r.broker_epoch) {
     d.response.error_code = number(ErrorCode::stale_broker_epoch);
-  else if (finalized_level(c.image) < kLevel0_6)
-    d.response.error_code = number(ErrorCode::unsupported_version);
-  if (d.response.error_code != 0) return d;
+    return d;
+  }
   std::set<TierKey> seen;
   for (const auto& change : r.changes) {
     if (!seen.emplace(change.tier.topic_id, change.tier.partition).second) continue;
@@ -132,10 +122,7 @@ PartError check_local_retention(const ControllerContext& c, const ConfigMap& bef
 
 PartError settle_tiers(const ControllerContext& c, ConfigType type, const std::string& resource, const ConfigMap& after,
                        MetadataRecords& out) {
-  if (type == ConfigType::broker) {
-    const PartError too_early = check_level_of_defaults(c.image, after);
-    return too_early.code != ErrorCode::none ? too_early : check_default_policy(c.image, after);
-  }
+  if (type == ConfigType::broker) return check_default_policy(c.image, after);
   if (type != ConfigType::topic) return {};
   if (c.image.copy_mark(resource).empty()) {  // a copy has the settings of its source, whatever they are
     const PartError too_long = check_local_retention(c, c.image.config(type, resource), after);

@@ -17,7 +17,10 @@ BrokerId reporter_of(const PartitionImage& partition) {
 
 }  // namespace
 
-bool keeps_histories(const MetadataImage& image) { return finalized_level(image) >= kLevel0_5; }
+bool keeps_histories(const MetadataImage& image) {
+  constexpr WeirVersion kFirstWithHistories = 5;
+  return finalized_level(image) >= kFirstWithHistories;
+}
 
 wire::TopicHistory history_at_deletion(const TopicImage& topic) {
   wire::TopicHistory history{.name = topic.name, .id = topic.id, .deleted = true};

@@ -3,7 +3,7 @@
 
 #include "replication/metadata/image.h"
 
-/// What the metadata remembers of each partition's past, from level 5 on. Backups and restores decide by it.
+/// What the metadata remembers of each partition's past. Backups and restores decide by it.
 ///
 /// | break | is kept as |
 /// |---|---|
@@ -15,6 +15,8 @@
 /// reporter: it stores the end before it erases the log, and repeats it in its heartbeats until the metadata has it.
 namespace weir::replication {
 
+/// False while records from before level 5 are replayed. Snapshots of that time have no histories, and all nodes must
+/// agree.
 bool keeps_histories(const MetadataImage& image);
 /// The history of a topic that is being deleted. No end is known yet.
 wire::TopicHistory history_at_deletion(const TopicImage& topic);

@@ -33,9 +33,9 @@ struct PartitionImage {
   PartitionEpoch partition_epoch = 0;
   LeaderEpoch unclean_epoch = 0;  // of the last leader that may have lacked committed records when it was elected
   /// No replica that was known to have all committed records was left at `unclean_epoch`. In the records, this is
-  /// LeaderRecoveryState, which older releases ignore.
+  /// LeaderRecoveryState.
   bool lossy = false;
-  LeaderEpoch loss_epoch = 0;  // The last election that was lossy began this epoch. Kept from level 5 on.
+  LeaderEpoch loss_epoch = 0;  // The last election that was lossy began this epoch.
   bool in_sync(BrokerId id) const { return std::find(isr.begin(), isr.end(), id) != isr.end(); }
   bool in_elr(BrokerId id) const { return std::find(elr.begin(), elr.end(), id) != elr.end(); }
   /// Whether the replica has all committed records, unless it is in doubt.
@@ -53,7 +53,7 @@ struct TopicImage {
   std::string name;
   Uuid id;
   std::vector<PartitionImage> partitions;  // index = partition
-  std::string restored_from{};             // The mark of the restore that has filled it. Kept from level 5 on.
+  std::string restored_from{};             // The mark of the restore that has filled it.
   bool operator==(const TopicImage&) const = default;
 
   /// Returns null if the topic has no such partition.

@@ -7,7 +7,7 @@
 namespace weir::replication {
 
 inline constexpr const char* kShareFeature = "share.version";
-/// Dead letters (KIP-1191). It needs kLevel0_3: an older node would deliver a record that waits for its letter.
+/// Dead letters (KIP-1191).
 inline constexpr int16_t kDeadLetterVersion = 2;
 
 inline int16_t share_version(const MetadataImage& image) { return image.level_of(kShareFeature); }

@@ -11,7 +11,7 @@
 namespace weir::replication {
 namespace {
 
-/// Byte 6 of an id whose byte 7 is a level. It makes a UUID of version 8; the ids of earlier releases have version 4.
+/// Byte 6 of an id whose byte 7 is a level. It makes a UUID of version 8.
 constexpr uint8_t kStatesLevel = 0x80;
 /// The UUID's variant in byte 8 of an id whose level is held. All other ids have the variant 0b10.
 constexpr uint8_t kHeldVariant = 0xc0;
@@ -19,7 +19,7 @@ constexpr uint8_t kHeldVariant = 0xc0;
 }  // namespace
 
 Uuid with_level(Uuid incarnation, WeirVersion level) {
-  CHECK(level >= kLevel0_1 && level <= UINT8_MAX, "a level fits into a byte", level);
+  CHECK(level > 0 && level <= UINT8_MAX, "a level fits into a byte", level);
   store_be<uint32_t>(incarnation.bytes.data(), kIncarnationMark);
   incarnation.bytes[6] = kStatesLevel;
   incarnation.bytes[7] = static_cast<uint8_t>(level);
@@ -28,12 +28,12 @@ Uuid with_level(Uuid incarnation, WeirVersion level) {
 }
 
 WeirVersion level_of_process(const Uuid& incarnation) {
-  if (load_be<uint32_t>(incarnation.bytes.data()) != kIncarnationMark) return kLevel0_1;
-  return incarnation.bytes[6] == kStatesLevel ? WeirVersion{incarnation.bytes[7]} : kLevel0_2;
+  const bool is_marked = load_be<uint32_t>(incarnation.bytes.data()) == kIncarnationMark;
+  return is_marked && incarnation.bytes[6] == kStatesLevel ? WeirVersion{incarnation.bytes[7]} : WeirVersion{0};
 }
 
 bool holds_level(const Uuid& incarnation) {
-  return level_of_process(incarnation) >= kLevel0_2 && (incarnation.bytes[8] & kHeldVariant) == kHeldVariant;
+  return level_of_process(incarnation) > 0 && (incarnation.bytes[8] & kHeldVariant) == kHeldVariant;
 }
 
 Status check_level(std::string_view subject, WeirVersion level, WeirVersion level_max) {
@@ -51,9 +51,28 @@ WeirVersion finalized_level(const MetadataImage& image) { return image.level_of(
 
 bool is_too_old(const MetadataImage& image, const VoterProcesses& voters, BrokerId voter) {
   const auto found = voters.find(voter);
-  // A zero id proves nothing here: a node also withholds its id from a peer that it cannot authorize yet.
   if (found == voters.end() || !found->second || found->second->is_zero() || image.alive(voter)) return false;
   return level_of_process(*found->second) < finalized_level(image);
+}
+
+bool awaits_oldest_level(const MetadataImage& image) {
+  return !image.features.empty() && finalized_level(image) < kOldestLevel;
+}
+
+Status check_no_voter_is_older(const VoterProcesses& voters) {
+  for (const auto& [id, process] : voters) {
+    if (!process || process->is_zero() || level_of_process(*process) >= kOldestLevel) continue;
+    return Error::complete(ErrorCode::unsupported_version, "node",
+                           fmt::format("node {} does not accept weir.version {}, and this release works at no lower "
+                                       "level. Stop all nodes, and then start them with this release",
+                                       id, kOldestLevel));
+  }
+  return {};
+}
+
+bool may_rise_to_oldest_level(const VoterProcesses& voters) {
+  const auto accepts = [](const auto& voter) { return voter.second && level_of_process(*voter.second) >= kOldestLevel; };
+  return check_no_voter_is_older(voters) && 2 * std::ranges::count_if(voters, accepts) > std::ssize(voters);
 }
 
 ClusterVersion::ClusterVersion(const MetadataImage& image, const VoterProcesses& voters)
@@ -67,23 +86,10 @@ ClusterVersion::ClusterVersion(const MetadataImage& image, const VoterProcesses&
   }
 }
 
-WeirVersion ClusterVersion::level() const {
-  // Release 0.2.0 takes a silent voter for its equal. That holds until a controller has recorded an older node.
-  const WeirVersion of_unknown = finalized > 0 ? finalized : kLevel0_2;
-  WeirVersion lowest = kLevel0_2;
-  for (const auto& [id, highest] : nodes) lowest = std::min(lowest, highest.value_or(of_unknown));
-  return std::max(finalized, lowest);
-}
-
 std::optional<WeirVersion> ClusterVersion::next() const {
   WeirVersion lowest = kNewestLevel;
   for (const auto& [id, highest] : nodes) lowest = std::min(lowest, highest.value_or(finalized));
   return lowest > finalized ? std::optional(lowest) : std::nullopt;
-}
-
-BrokerId ClusterVersion::oldest_node() const {
-  const auto oldest = std::ranges::min_element(nodes, {}, [](const auto& node) { return node.second.value_or(0); });
-  return oldest == nodes.end() ? kNoBroker : oldest->first;
 }
 
 }  // namespace weir::replication

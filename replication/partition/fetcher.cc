@@ -16,9 +16,6 @@ constexpr Duration kPauseMin = 20ms;
 constexpr Duration kPauseMax = 500ms;
 constexpr Duration kThrottledMax = 1s;  // then the throttle is looked at again: it may have been lifted
 constexpr Duration kAnswerSlack = 1500ms;
-/// Up to release 0.4.0, a leader reads a full response before it sends a byte, and reads on after a timeout. On a slow
-/// disk, each new attempt would then wait longer than the last.
-constexpr Duration kOlderLeaderSlack = 30s;
 constexpr Duration kShowLifeEvery = 300ms;
 
 LeaderSaid said_in(const wire::FetchResponse::PartitionData& data, Offset asked_from) {
@@ -240,9 +237,7 @@ void Fetcher::send() {
   request.latency_us = static_cast<int32_t>(
       (link_.latency() + flow::kWritesInARow * options_.disk_counts().figures.latency) / 1us);
   request.min_bytes = 1;
-  // Up to release 0.4.0, a leader forgets what has no room in a response. A smaller request would make that likelier.
-  const int32_t max_bytes = leader_owes_ ? static_cast<int32_t>(credit.all) : options_.response_max_bytes;
-  request.max_bytes = credit.all > 0 ? max_bytes : kFetchNoRecords;
+  request.max_bytes = credit.all > 0 ? static_cast<int32_t>(credit.all) : kFetchNoRecords;
   request.backlog_max_bytes = static_cast<int32_t>(credit.backlog);
   const bool full = session_id_ == 0;
   // The first fetch only creates the session, so it does not wait for records.
@@ -278,9 +273,8 @@ void Fetcher::send() {
   ++in_flight_;
   credit_.asked(credit, allowed, runtime_.now());
   pace_.sent(runtime_.now());
-  const bool may_be_older = !env_.leaders_stream && (full || !leader_owes_);
   call<wire::FetchResponse>(transport_, options_.leader, Lane::fetch, std::move(request), kReplicaFetchVersion,
-                            options_.wait_max + (may_be_older ? kOlderLeaderSlack : kAnswerSlack),
+                            options_.wait_max + kAnswerSlack,
                             lifetime_.guard([this, generation = generation_, number = requests_,
                                              sent_at = runtime_.now(), credit](Result<wire::FetchResponse> response) {
                               credit_.answered(credit, response ? record_bytes(*response) : 0);
@@ -302,7 +296,6 @@ void Fetcher::answered(uint64_t number, MonoTime sent_at, Result<wire::FetchResp
   backing_ = Duration{0};
   if (session_id_ == 0) {
     stale_session_id_ = 0;
-    leader_owes_ = response->owes_the_rest;
     session_id_ = response->session_id;
     next_epoch_ = 1;
   }
@@ -368,7 +361,7 @@ bool Fetcher::take(Followed& f, const Key& key, uint64_t number, const wire::Fet
 /// A replica outside the ISR gets no stream: it has caught up when one fetch brings all that the leader had, and its
 /// throttle acts between fetches.
 void Fetcher::continue_after_records(const Key& key, Followed& f) {
-  const bool may_stream = env_.leaders_stream && f.replica->in_sync();
+  const bool may_stream = f.replica->in_sync();
   if (f.state == State::streaming) {
     if (!may_stream) rest(key, f, Duration{0});
     return;

@@ -128,7 +128,6 @@ class Fetcher {
   size_t in_flight_ = 0;
   uint64_t requests_ = 0;
   uint64_t generation_ = 0;  // of the session: responses of an earlier one are ignored
-  bool leader_owes_ = true;  // see FetchResponse::owes_the_rest
   bool scheduled_ = false;
   Duration backing_{0};
   MonoTime paused_until_{0};

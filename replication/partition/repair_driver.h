@@ -33,7 +33,7 @@ class RepairDriver {
   /// What the other replicas have said about records that none has provided. The weakest answer counts.
   enum class Verdict : uint8_t {
     open,        // one may still have them
-    unreadable,  // their disks fail, perhaps only for now; releases up to 0.3.0 also say that of damage
+    unreadable,  // their disks fail, perhaps only for now
     damaged,
   };
   /// Committed records that no replica can read.

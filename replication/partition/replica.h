@@ -41,7 +41,6 @@ struct ReplicaEnv {
   log::ChangeOrder<Replica> changes{};
   bool frozen = false;
   FetchBudget fetch_budget{};
-  bool leaders_stream = false;  // the cluster's level allows it
   LeadTier lead_tier{};
 };
 

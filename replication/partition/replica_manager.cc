@@ -187,7 +187,6 @@ bool ShardReplicas::takes_part() const {
 
 void ShardReplicas::on_metadata(const ImagePtr& image, const MetadataDelta& delta) {
   const ImagePtr before = std::exchange(image_, image);
-  env_.leaders_stream = finalized_level(*image) >= kLevel0_5;
   const bool has_controller = image->controller != kNoBroker;
   if (std::exchange(env_.has_controller, has_controller) != has_controller && !watch_.silent().empty())
     for (auto& [tp, r] : replicas_) r->controller_changed();

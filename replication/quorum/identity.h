@@ -13,15 +13,13 @@ namespace weir::replication {
 /// incarnation id, which each process draws at its start, tells two processes apart.
 using NodeIdentity = wire::ApiVersionsResponse::NodeIdentity;
 
-/// Asks the process at the address of `to`. A version that does not identify itself gives a default NodeIdentity.
-/// Errors: the transport's.
+/// Asks the process at the address of `to`. Errors: the transport's.
 void ask_identity(Transport& transport, BrokerId to, Lane lane, Duration timeout,
                   std::function<void(Result<NodeIdentity>)> done);
 
 /// A new incarnation id, which includes LogSet::starts() and the highest level that the node accepts.
 Uuid draw_incarnation(Random& random, uint32_t starts, WeirVersion level_max = kNewestLevel);
-/// Whether the process `later` has a log directory from before the process `earlier` started. Releases 0.1.0 and
-/// 0.1.1 do not count their starts.
+/// Whether the process `later` has a log directory from before the process `earlier` started.
 bool has_older_directory(const Uuid& later, const Uuid& earlier);
 
 /// Why a second process with the id of a running node ends, with the next step.

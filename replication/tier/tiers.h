@@ -47,7 +47,7 @@ struct TierStatus {
   int64_t delete_lag_bytes = 0;
   std::vector<Behind> behind;
   std::vector<Stranger> strangers;
-  /// Partitions that this node leads, whose topics ask for a tier, and that have none yet. A tier needs level 6, a
+  /// Partitions that this node leads, whose topics ask for a tier, and that have none yet. A tier needs a
   /// store that works, and no MetadataImage::brokers_without_store().
   std::vector<TopicPartition> unborn;
 };

@@ -13,7 +13,7 @@ using command::Command;
 
 /// The commit that was built; empty if unknown. cmake/commit.cmake writes its definition.
 extern const char* const kCommit;
-/// "weir 0.2.0 (commit 0123456789ab)".
+/// "weir 1.2.3 (commit 0123456789ab)".
 std::string version_text();
 
 void add_demo(Command& app);

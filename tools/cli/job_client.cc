@@ -24,9 +24,8 @@ std::string job_id_query(const JobDetails& job) { return "id=" + url_encoded(job
 }  // namespace
 
 std::string stored_text(const processor::host::ShownScript& script) {
-  const auto known = std::clamp<int64_t>(script.dialect, 2, static_cast<int64_t>(processor::kNewestDialect));
-  return script.older_rules ? script.text
-                            : processor::script_to_store(script.text, static_cast<processor::Dialect>(known));
+  const auto known = std::min(script.dialect, static_cast<int64_t>(processor::kNewestDialect));
+  return processor::script_to_store(script.text, static_cast<processor::Dialect>(known));
 }
 
 Result<std::string> JobClient::call(const client::RouteCall& call) {
@@ -64,7 +63,6 @@ Result<JobDetails> JobClient::poll(const JobDetails& job) {
 }
 
 Result<JobDetails> JobClient::submit(processor::host::NewJob job, processor::Dialect dialect) {
-  job.older_rules |= dialect == processor::Dialect::v0_1;  // release 0.2.0 ignores the parameter
   std::random_device device;
   const auto draw = [&] { return uint64_t{device()} << 32 | device(); };
   const uint64_t high = draw(), low = draw();

@@ -131,7 +131,6 @@ class GroupProblem {
   }
 
   ProblemView& add_backlog(const service::BacklogView& b) {
-    // The verdict of an older node has no count.
     const int64_t records = std::max(b.records, group_.lag.value_or(0));
     ProblemView& p = add("group_" + b.kind, {{{"group", group_.group_id},
                                               {"age_ms", b.age_ms},

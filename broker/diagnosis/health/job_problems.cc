@@ -120,7 +120,7 @@ class JobProblems {
     return p;
   }
 
-  /// Hosts of release 0.3.0 report these kinds as findings, so they have the values of a finding.
+  /// These kinds have the values of a finding.
   ProblemView& add_as_finding(std::string_view kind, const std::string& subject, std::optional<WallMillis> since,
                               const std::string& why) {
     ProblemView& p = out_.add(kind, subject, place(), {{{"name", subject}, {"why", why}, {"n", 1}}});

@@ -150,8 +150,6 @@ void add_node_problems(const Facts& f, ProblemList& out) {
       add_of_node(out, "node_too_old", node.id, "weir info");
     else if (node.holds_level)
       add_of_node(out, "level_held", node.id, "weir info", {{{"level", node.weir_version.value_or(0)}}});
-    else if (node.outdated)
-      add_of_node(out, "node_outdated", node.id, "weir info");
     else if (node.weir_version.value_or(kNewestLevel) < kNewestLevel)
       add_of_node(out, "node_not_upgraded", node.id, "weir info");
     add_disk_problems(f, node, out);

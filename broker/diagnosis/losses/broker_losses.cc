@@ -89,8 +89,7 @@ const char* remedy_of_loss(const std::string& topic) {
 
 BrokerLosses::BrokerLosses(Services& node)
     : node_(node),
-      started_ms_(node.runtime.wall_now()),
-      found_at_start_(log::Losses::decode(node.logs.read_cell(log::Losses::kCell), node.logs.directory_id()).lost) {}
+      started_ms_(node.runtime.wall_now()) {}
 
 bool BrokerLosses::serves_again(const replication::RecordLoss& loss) const {
   using Cause = replication::RecordLoss::Cause;
@@ -118,7 +117,6 @@ bool BrokerLosses::withdraw_returned(LossAccount& account) const {
 std::vector<service::Loss> BrokerLosses::take() {
   std::vector<service::Loss> out;
   std::vector<replication::RecordLoss> found = node_.replicas.take_losses();
-  std::ranges::move(std::exchange(earlier_, {}), std::back_inserter(found));
   const MonoTime now = node_.runtime.now();
   std::erase_if(recent_, [&](const auto& e) { return now - e.first > kRepeatLossesFor || serves_again(e.second); });
   const size_t news = found.size();
@@ -127,11 +125,6 @@ std::vector<service::Loss> BrokerLosses::take() {
       found.push_back(loss);
   for (size_t i = 0; i < found.size(); ++i) {
     const replication::RecordLoss& loss = found[i];
-    if (loss.cause == replication::RecordLoss::Cause::files && !found_at_start_.contains(loss.tp) &&
-        node_.quorum.cluster_version().level() < kLevel0_3) {
-      if (std::ranges::count(earlier_, loss.tp, &replication::RecordLoss::tp) == 0) earlier_.push_back(loss);
-      continue;
-    }
     if (i < news && !loss.offsets.empty()) recent_.emplace_back(now, loss);
     const replication::PartitionImage* placed = node_.image().partition(loss.tp);
     const bool sole = placed && placed->replicas.size() == 1 && loss.cause != replication::RecordLoss::Cause::store;

@@ -24,8 +24,6 @@ class BrokerLosses {
 
   Services& node_;
   const WallMillis started_ms_;
-  const std::set<TopicPartition> found_at_start_;
-  std::vector<replication::RecordLoss> earlier_;  // found by an earlier start; held back until they can be acknowledged
   /// A loss that was withdrawn hides the same one from a node that has not read that yet, so it is reported again.
   std::vector<std::pair<MonoTime, replication::RecordLoss>> recent_;
   int64_t given_up_ = 0;  // by all share groups

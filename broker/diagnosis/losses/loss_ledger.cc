@@ -111,12 +111,7 @@ std::vector<service::Finding> LossLedger::open_losses() const {
     const replication::TopicImage* topic = node_.authority.enforces() ? nullptr : node_.services().image().topic(id);
     return topic ? topic->name : "";
   };
-  auto out = store_.loaded() ? book_.findings(node_.runtime.wall_now(), topic_name) : open_at_start_;
-  // Nothing can be acknowledged during an upgrade, so only lost records hold it up.
-  if (!out.empty() && node_.weir_version() < kLevel0_3)
-    for (service::Finding& loss : out)
-      if (loss.kind != "records_lost") loss.severity = service::Severity::info;
-  return out;
+  return store_.loaded() ? book_.findings(node_.runtime.wall_now(), topic_name) : open_at_start_;
 }
 
 void LossLedger::add_findings(service::Findings& findings) {
@@ -200,7 +195,7 @@ void LossLedger::exchange(const LossBook::Key& key, const std::function<void()>&
   const replication::ClusterVersion version = node_.services().quorum.cluster_version();
   for (const auto& [id, level] : version.nodes) {
     const replication::BrokerImage* broker = node_.services().image().broker(id);
-    if (level.value_or(kLevel0_3) < kLevel0_3 || (broker && broker->fenced)) continue;
+    if (broker && broker->fenced) continue;
     node_.call(id, {"GET", kLossAccountPath, query}, kLossExchangeTimeout,
                [this, alive = lifetime_.watch(), part = all.part()](const Result<service::Reply>& reply) {
                  if (const auto account = LossStore::parse(reply ? reply->body : "");

@@ -86,10 +86,6 @@ void LossStore::write(const LossAccount& account, const Done& done) {
     done(status ? Status() : losses_unavailable());
   };
   if (!stored_) return written({});
-  // Older nodes would let users read and change the topic.
-  if (node_.weir_version() < kLevel0_3)
-    return done(Error(ErrorCode::leader_not_available, "losses",
-                      fmt::format("acknowledging and muting need weir.version 3: {}", kLevelAdvice)));
   log_->request(record_of_account(account), written);
 }
 

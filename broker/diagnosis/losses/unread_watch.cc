@@ -58,9 +58,8 @@ void UnreadWatch::look_at(const std::shared_ptr<const service::GroupsView>& view
     *suspects = follow(*readers, *view, *image, self);
   };
   work_.run(std::move(work), [this, suspects] {
-    auto levels = node_.services().quorum.cluster_version().nodes;
     for (const auto& [leader, topics] : *suspects)
-      if (levels[leader] >= kLevel0_3 && asking_[leader] == 0) ask(leader, topics);
+      if (asking_[leader] == 0) ask(leader, topics);
   });
 }
 

@@ -6,7 +6,7 @@
 #include "broker/diagnosis/losses/loss_book.h"
 
 /// A mute is stored as an account of losses without sources, whose text is the mute as JSON, or empty once it has
-/// ended. Of two copies of an account, the later text counts. Release 0.3.0 keeps such an account and shows nothing.
+/// ended. Of two copies of an account, the later text counts.
 namespace weir::broker {
 
 LossBook::Key key_of_mute(std::string_view kind, std::string_view subject);

@@ -57,36 +57,9 @@ void ChangeLog::add_changes(const wire::WeirNodeViewRequest& request, NodeState&
   out.seen = out.more ? next->first - 1 : last_;
 }
 
-void ChangeLog::add_all(NodeState& out) const {
-  for (const auto& [number, change] : changes_)
-    if (change.replica && !change.replica->removed) out.partitions.push_back(*change.replica);
-  std::ranges::sort(out.partitions, {}, [](const auto& p) { return std::tie(p.topic, p.partition); });
-  for (const auto& [id, part] : lists_.parts) {
-    std::ranges::copy(part->groups, std::back_inserter(out.groups));
-    std::ranges::copy(part->share_offsets, std::back_inserter(out.share_offsets));
-    std::ranges::copy(part->findings, std::back_inserter(out.findings));
-  }
-  for (NodeState::GroupState& g : out.groups) {
-    for (const auto& b : std::ranges::equal_range(out.backlogs, g.group_id, {}, &NodeState::Backlog::group_id)) {
-      g.backlog = b.kind;
-      g.backlog_since_ms = b.since_ms;
-      g.backlog_age_ms = b.age_ms;
-    }
-  }
-  out.backlogs.clear();
-}
-
 void ListMirror::take(NodeState& response) {
   if (std::exchange(log_id, response.log_id) != response.log_id || log_id == 0) lists = {};
   seen = response.seen;
-  if (log_id == 0) {
-    for (const NodeState::GroupState& g : response.groups)
-      if (!g.backlog.empty())
-        response.backlogs.push_back({g.group_id, g.backlog, g.backlog_since_ms, g.backlog_age_ms});
-    std::ranges::sort(response.backlogs, {}, &NodeState::Backlog::group_id);
-    response.parts.push_back(
-        {0, std::move(response.groups), std::move(response.share_offsets), std::move(response.findings)});
-  }
   for (NodeState::PartitionState& p : std::exchange(response.partitions, {}))
     lists.replicas.put(std::make_shared<const ReplicaFigures>(ReplicaFigures{std::move(p)}));
   for (NodeState::Part& part : std::exchange(response.parts, {}))

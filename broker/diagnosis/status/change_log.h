@@ -35,8 +35,6 @@ class ChangeLog {
   std::shared_ptr<const NodeLists> snapshot() { return lists_.snapshot(); }
 
   void add_changes(const wire::WeirNodeViewRequest& request, NodeState& out) const;
-  /// In the form of releases up to 0.2. `out` has its backlogs already.
-  void add_all(NodeState& out) const;
 
  private:
   struct Change {  // one of the two

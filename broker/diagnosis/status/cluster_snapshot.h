@@ -35,7 +35,7 @@ struct ClusterSnapshot {
   }
   /// None if the leader does not know it, or is of a release that does not tell.
   std::optional<Offset> last_stable(const ReplicaFigures& figures, BrokerId leader) const {
-    if (figures.high_watermark == kNoOffset || nodes.at(leader).state->diagnosed_ms < 0) return std::nullopt;
+    if (figures.high_watermark == kNoOffset) return std::nullopt;
     return figures.last_stable == kNoOffset ? figures.high_watermark : figures.last_stable;
   }
 };

@@ -153,7 +153,6 @@ service::ClusterView ClusterViews::outline(const ClusterSnapshot& cluster) const
     n.controller = cluster.image->controller == id;
     n.weir_version = version.nodes[id];
     n.holds_level = version.holders.contains(id);
-    n.outdated = n.alive && n.weir_version == kLevel0_1;
     v.nodes.push_back(std::move(n));
   }
   return v;
@@ -162,7 +161,7 @@ service::ClusterView ClusterViews::outline(const ClusterSnapshot& cluster) const
 service::QuorumView ClusterViews::quorum(const ClusterSnapshot& cluster) const {
   const replication::QuorumView q = node_.quorum.view();
   service::QuorumView out{.leader = if_known(q.leader), .epoch = q.epoch, .high_watermark = q.high_watermark};
-  out.weir_version = node_.quorum.cluster_version().level();
+  out.weir_version = node_.quorum.cluster_version().finalized;
   if (leaderless_since_) out.leaderless_ms = (node_.runtime.now() - *leaderless_since_).count() / 1'000'000;
   // Every node knows the voters, but only the quorum's leader knows how far they are.
   for (const auto& r : q.replicas) out.voters.push_back({.id = r.id, .observer = !r.voter});

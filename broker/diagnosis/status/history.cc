@@ -127,8 +127,7 @@ std::vector<service::EventView> History::pending() const {
 }
 
 void History::note(const std::string& cause, const service::EventView& e, bool shared) {
-  // Nodes of different releases must agree on the key, so it has no part of the text, and no state that
-  // releases up to 0.3 lack.
+  // Nodes of different releases must agree on the key, so it has no part of the text.
   const std::string state = e.kind == service::EventKind::leader_change ? "" : e.state;
   std::string key = fmt::format("{} {} {} {} {} {} {}", cause, service::event_kind_name(e.kind), state,
                                 e.node.value_or(kNoBroker), e.former_node.value_or(kNoBroker),

@@ -29,7 +29,7 @@ class LoadWatch {
   int64_t ticks_ = 0;
 };
 
-/// The reverse of LoadWatch::add_to(). None if the node has only just started, or is of an older release.
+/// The reverse of LoadWatch::add_to(). None if the node has only just started.
 std::optional<service::LoadView> load_in(const NodeState& state);
 
 }  // namespace weir::broker

@@ -22,7 +22,7 @@ void add_process(Exposition& out, broker::Node& node, MonoTime started) {
   broker::Services& s = node.services();
   const Duration uptime = s.runtime.now() - started;
   out.add(Metric::build_info, int64_t{1}, {kVersion, s.runtime.backend()});
-  out.add(Metric::version_level, int64_t{s.quorum.cluster_version().level()});
+  out.add(Metric::version_level, int64_t{finalized_level(s.image())});
   out.add(Metric::process_resident_memory, resident_bytes());
   out.add(Metric::process_cpu, cpu_seconds());
   out.add(Metric::process_start_time, s.runtime.wall_now() / 1000 - uptime.count() / 1'000'000'000);

@@ -149,13 +149,10 @@ void NodeStatus::respond_with(std::function<std::string()> json, const service::
 NodeState NodeStatus::answer(const wire::WeirNodeViewRequest& request) {
   using Request = wire::WeirNodeViewRequest;
   if (request.wanted != Request::kMoreChanges) lists_.update();
-  bool reading = lists_.step();
-  while (reading && request.wanted == Request::kAll) reading = lists_.step();
+  const bool reading = lists_.step();
   NodeState out = reading && request.wanted != Request::kDamage ? NodeState{.node_id = node_.services().node_id()}
                                                                 : local_state();
-  if (request.wanted == Request::kAll) {
-    lists_.changes.add_all(out);
-  } else if (request.wanted == Request::kDamage) {
+  if (request.wanted == Request::kDamage) {
     lists_.changes.lists().replicas.each_notable([&](const ReplicaFigures& r) {
       if (r.damaged) out.partitions.push_back(r);
     });
@@ -205,10 +202,11 @@ NodeState NodeStatus::local_state() {
     findings.found.push_back({"clock_stepped", std::to_string(node_.services().node_id()), *step});
   out.evaluates_rules = findings.evaluates_rules;
   out.default_replicas = node_.services().config.default_replication_factor;
+  std::vector<NodeState::Finding> sent;
   for (service::Finding& f : findings.found)
-    out.findings.push_back({f.kind, f.subject, f.detail, static_cast<int8_t>(f.severity), f.since_ms, f.count,
+    sent.push_back({f.kind, f.subject, f.detail, static_cast<int8_t>(f.severity), f.since_ms, f.count,
                             f.about.topic, f.about.group, f.about.job, f.next, f.of_outage, f.effect});
-  lists_.set_findings(std::exchange(out.findings, {}));
+  lists_.set_findings(std::move(sent));
   health_.add_memory(out);
   out.time_ms = runtime_.clock().own_ms();
   return out;

@@ -29,8 +29,6 @@ bool is_store_proven(const TierFacts& f) {
 }
 
 std::string why_tier_waits(const replication::MetadataImage& image) {
-  if (finalized_level(image) < kLevel0_6)
-    return fmt::format("Tiers need weir.version {}. Finish the upgrade of all nodes.", kLevel0_6);
   if (image.store.id.is_zero()) return "The cluster has not written its marker to the store yet.";
   const std::vector<BrokerId> nodes = image.brokers_without_store();
   if (nodes.empty()) return "Its leader cannot reach the store or the controller.";
@@ -132,7 +130,7 @@ void TierWatch::add_waiting(const TierFacts& f, std::vector<service::Finding>& o
     return {.kind = "topic_awaits_tier",
             .subject = topic,
             .detail = why_tier_waits(f.image),
-            .severity = finalized_level(f.image) < kLevel0_6 ? service::Severity::info : service::Severity::warning,
+            .severity = service::Severity::warning,
             .about = {.topic = topic},
             .of_outage = true};
   };

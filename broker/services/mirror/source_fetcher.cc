@@ -8,7 +8,7 @@ namespace weir::broker {
 namespace {
 
 constexpr int32_t kAllResponsesBytes = 16 << 20, kSourceResponseBytesMin = 256 << 10;
-constexpr Duration kSourceWaitMax = 500ms, kProbeWait = 100ms, kSourceFetchTimeout = 30s, kNameAllEvery = 5s;
+constexpr Duration kSourceWaitMax = 500ms, kProbeWait = 100ms, kSourceFetchTimeout = 30s;
 constexpr int16_t kLastFetchByName = 12;
 constexpr int64_t kListEnd = -1, kListStart = -2;
 
@@ -136,16 +136,13 @@ void SourceFetcher::take_bounds(const wire::ListOffsetsResponse& starts, const w
 void SourceFetcher::fetch_in_session() {
   wire::FetchRequest request{.session_id = session_id_, .session_epoch = session_epoch_};
   const bool full = session_epoch_ == 0;
-  // Weir 0.3 does not tell a session when retention moves the start of an idle partition, unless a request names it.
-  const bool all = full || env_.runtime.now() - all_named_at_ >= kNameAllEvery;
-  if (all) all_named_at_ = env_.runtime.now();
   std::vector<Seat*> named;
   bool hurried = false;
   std::erase_if(unsettled_, [&](const auto& entry) {
     const TopicPartition& tp = entry.first;
     Seat& seat = *entry.second;
     const bool here = seat.copy->leader() == node_, wanted = here && seat.copy->need() == Need::records;
-    if (wanted && !all) named.push_back(&seat);
+    if (wanted && !full) named.push_back(&seat);
     if (!wanted && seat.in_session && !full)
       request.forgotten_topics_data.push_back({tp.topic, seat.topic_id, {tp.partition}});
     hurried |= wanted ? !seat.in_session : here && seat.copy->need() != Need::nothing;
@@ -158,7 +155,7 @@ void SourceFetcher::fetch_in_session() {
     if (std::exchange(last_need_, Need::records) != Need::records) pump_soon();
     return;
   }
-  if (all)
+  if (full)
     for (auto& [tp, seat] : seats_)
       if (seat.in_session) named.push_back(&seat);
   // Nothing interrupts a long poll, so it is short while other partitions are about to need the line.

@@ -58,7 +58,7 @@ class SourceFetcher {
   bool by_id_ = true, pump_planned_ = false, waits_for_room_ = false;
   Need last_need_ = Need::records;  // the kinds of requests take turns
   uint64_t served_ = 0;
-  MonoTime heard_at_, stirred_at_, all_named_at_;
+  MonoTime heard_at_, stirred_at_;
   io::Timer timer_;
   SourceLine line_;
   Lifetime lifetime_;

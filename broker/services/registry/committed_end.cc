@@ -40,7 +40,6 @@ void CommittedEnd::ask(BrokerId other, const Done& done) {
 }
 
 void CommittedEnd::find(const Done& done) {
-  if (node_.weir_version() < kLevel0_3) return done(0);
   if (!node_.topic(kSchemasTopic)) return confirm_absence(done);
   const BrokerId leader = node_.leader({kSchemasTopic, 0});
   if (leader == kNoBroker) return done(ErrorCode::leader_not_available);

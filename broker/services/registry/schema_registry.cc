@@ -229,12 +229,6 @@ void SchemaRegistry::decide(const CallPtr& call) {
 void SchemaRegistry::carry_out(const CallPtr& call, PendingReply pending, Offset decided_at) {
   if (!call->end && pending.reply.status != 200) return retry(call);
   if (pending.records.empty()) return finish(call, std::move(pending.reply));
-  if (node_.weir_version() < kLevel0_3) {
-    // A new cluster reaches its level within moments.
-    if (node_.runtime.now() + kReadWait < call->until) return retry(call);
-    return finish(call, service::registry_refusal(
-                            501, fmt::format("The schema registry needs weir.version 3: {}", kLevelAdvice)));
-  }
   if (log_.leads() && decided_at == log_.log_end_offset()) return write(call, pending);
   if (forward(call)) return;
   if (!node_.topic(kSchemasTopic) && !std::exchange(creating_, true))

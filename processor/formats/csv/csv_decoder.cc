@@ -93,7 +93,6 @@ bool CsvDecoder::store(std::string_view field, Vector& out, size_t row) {
     return value && values_.store_boolean(*value, out, row);
   }
   if (values_.store_string(out.type.is_any_timestamp() ? trim_blanks(field) : field, out, row)) return true;
-  if (format_.times_as_in_json) return false;
   if (const size_t t = field.find('T'); format_.of_file && out.type.is_any_timestamp() && t == 10)
     return values_.store_string(std::string(field).replace(t, 1, " "), out, row);
   std::optional<int64_t> shorter;

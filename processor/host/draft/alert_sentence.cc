@@ -50,7 +50,7 @@ AlertSentence::AlertSentence(const MonitorRequest& request, const MonitorDraft& 
 std::string AlertSentence::of(const Threshold& threshold) const {
   const std::string& column = threshold.column;
   const std::string unit = unit_of_column(request_, column);
-  const std::string value = value_in_template(unit, table_.level);
+  const std::string value = value_in_template(unit);
   const std::string records = subject();
   std::string fact;
   if (column == "error_rate") {

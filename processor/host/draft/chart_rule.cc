@@ -84,7 +84,7 @@ std::string chart_summary(const ChartRuleRequest& request, const RuledValues& va
   const std::pair<std::string_view, std::string> parts[] = {
       {"{what}", text_in_template(request.title.empty() ? request.column + request.expr : request.title) +
                      (keys.empty() ? "" : fmt::format(" ({})", fmt::join(keys, " · ")))},
-      {"{value}", value_in_template(unit, values.table.level)},
+      {"{value}", value_in_template(unit)},
       {"{limit}", text_in_template(threshold.limit_text(unit))}};
   const std::string usual = fmt::format("{{what}} is {{value}}, {} {{limit}}", request.sign == ">" ? "above" : "below");
   std::string_view rest = request.summary.empty() ? usual : request.summary;
@@ -115,7 +115,7 @@ Status check_chart_rule(const ChartRuleRequest& request) {
 }
 
 Result<RuledValues> ruled_column(const ChartRuleRequest& request, const CompiledJob& plan, const service::JobView& job,
-                                 WallMillis now_ms, WeirVersion level) {
+                                 WallMillis now_ms) {
   for (const service::JobResultView& result : job.results) {
     const auto column = std::ranges::find(result.columns, request.column);
     if (column == result.columns.end() || (!request.table.empty() && result.table != request.table)) continue;
@@ -131,7 +131,6 @@ Result<RuledValues> ruled_column(const ChartRuleRequest& request, const Compiled
                            .keys = result.keys,
                            .window_ms = window.kind == WindowKind::cumulate ? window.slice_ms : window.size_ms,
                            .delay_ms = row_delay_ms(plan, job, now_ms),
-                           .level = level,
                            .has_one_length = has_one_length};
     return RuledValues{table, metric_selector(result.metrics[static_cast<size_t>(column - result.columns.begin())]),
                        std::ranges::any_of(count_columns(plan, index), is_asked)};

@@ -55,9 +55,9 @@ Status check_chart_rule(const ChartRuleRequest& request);
 
 /// The column that the request names. Errors: not_found.
 Result<RuledValues> ruled_column(const ChartRuleRequest& request, const CompiledJob& plan, const service::JobView& job,
-                                 WallMillis now_ms, WeirVersion level);
-inline RuledValues ruled_expression(const ChartRuleRequest& request, WeirVersion level = kNewestLevel) {
-  return {{.keys = request.labels, .level = level}, request.expr};
+                                 WallMillis now_ms);
+inline RuledValues ruled_expression(const ChartRuleRequest& request) {
+  return {{.keys = request.labels}, request.expr};
 }
 
 /// Errors: already_exists if a rule in `files` has the requested name.

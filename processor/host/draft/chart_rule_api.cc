@@ -16,7 +16,7 @@ namespace {
 /// On the event loop.
 Result<RuledValues> find_ruled_values(const ChartRuleRequest& request, const auth::Rights& rights, service::Node& node,
                                       JobHost& jobs) {
-  if (request.job.empty()) return ruled_expression(request, node.weir_version());
+  if (request.job.empty()) return ruled_expression(request);
   const Result<ScriptPtr>* script = jobs.script_of(request.job, rights);
   if (!script)
     return Error(ErrorCode::not_found, "rule",
@@ -24,7 +24,7 @@ Result<RuledValues> find_ruled_values(const ChartRuleRequest& request, const aut
   if (!*script) return script->error();
   const service::JobsView all = jobs.view();
   const auto job = std::ranges::find(all.jobs, request.job, &service::JobView::name);
-  TRY_ASSIGN(RuledValues values, ruled_column(request, *(**script)->job, *job, all.time_ms, node.weir_version()));
+  TRY_ASSIGN(RuledValues values, ruled_column(request, *(**script)->job, *job, all.time_ms));
   if (const auto monitor = monitor_of_job(request.job, jobs.table().jobs().at(request.job).shown_sql)) {
     values.unit = unit_of_column(monitor->choices, request.column);
     values.table.zone = monitor->choices.zone;

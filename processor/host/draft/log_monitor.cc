@@ -109,8 +109,6 @@ std::vector<MonitorDraft::Part> split_example(const LineSample& sample, const Li
 Result<MonitorDraft> draft_for_lines(const MonitorRequest& request, const LineSample& sample, int64_t now_ms,
                                      const MonitorSetting& setting) {
   if (request.in.empty() && request.pattern.empty()) TRY(check_is_text(request.topic, sample));
-  if (setting.level < kLevel0_6)
-    return bad_monitor(fmt::format("a monitor of lines of text needs weir.version {}: {}", kLevel0_6, kLevelAdvice));
   TRY_ASSIGN(const LineFormat format, requested_format(request, sample));
   const TopicSample split = sample.split(format);
   if (split.top().objects == 0) return no_line_fits(request, sample, format);
@@ -127,7 +125,7 @@ Result<MonitorDraft> draft_for_lines(const MonitorRequest& request, const LineSa
 
 Result<MonitorDraft> draft_for_records(const MonitorRequest& request, const LineSample& sample, int64_t now_ms,
                                        const MonitorSetting& setting) {
-  const TopicSample json = sample.as_json(repairs_json(setting.level));
+  const TopicSample json = sample.as_json();
   const auto draft_for_json = [&] { return draft_monitor(request, json, json, now_ms, setting); };
   const bool says_json = request.format == "json" && request.in.empty() && request.pattern.empty();
   if (says_json || sample.lines().empty()) return draft_for_json();
@@ -145,7 +143,7 @@ Result<MonitorDraft> draft_for_records(const MonitorRequest& request, const Line
 Result<MonitorDraft> draft_log_monitor(const MonitorRequest& request, const LineSample& sample, int64_t now_ms,
                                        const MonitorSetting& setting) {
   Result<MonitorDraft> draft = draft_for_records(request, sample, now_ms, setting);
-  const bool may_unwrap = request.in.empty() && request.pattern.empty() && setting.level >= kLevel0_6;
+  const bool may_unwrap = request.in.empty() && request.pattern.empty();
   const std::string wrapped = may_unwrap ? sample.wrapped_field() : "";
   if (wrapped.empty()) return draft;
   const std::string advice = fmt::format("The field `{0}` holds the lines of a log; --in {0} reads their fields.",

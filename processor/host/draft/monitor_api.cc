@@ -66,7 +66,7 @@ Status require_topic(const std::string& topic, const SelectHost::Found& found) {
 }
 
 Result<MonitorDraft> draft_for_sample(const MonitorRequest& request, const SelectHost::Found& found) {
-  const MonitorSetting setting{found.level, is_large(found.batches)};
+  const MonitorSetting setting{is_large(found.batches)};
   if (!found.sample.has_schema())
     return draft_log_monitor(request, sampled_lines(found.batches), wall_clock_ms(), setting);
   if (names_line_format(request))

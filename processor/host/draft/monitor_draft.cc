@@ -101,15 +101,14 @@ class MonitorWriter {
     add_figure("throughput", fmt::format("CAST(COUNT(*) AS DOUBLE) / {}", request_.window_ms / 1000));
     if (!request_.error.empty()) TRY(add_errors());
     if (!request_.value.empty()) TRY(add_value());
-    if (counts_late()) add_figure("late", "COUNT_LATE()");
+    add_figure("late", "COUNT_LATE()");
     draft_.possible_columns = possible_columns(draft_.columns);
     TRY(write_scripts());
     const RuledTable ruled{.job = draft_.name,
                            .table = draft_.name,
                            .keys = keys_,
                            .window_ms = request_.window_ms,
-                           .delay_ms = (clock_.lag_s + clock_.delay_s + clock_.wait_s) * 1000 + kRowDelayMs,
-                           .level = setting_.level};
+                           .delay_ms = (clock_.lag_s + clock_.delay_s + clock_.wait_s) * 1000 + kRowDelayMs};
     TRY_ASSIGN(draft_.rules, monitor_rules(request_, draft_, ruled));
     return std::move(draft_);
   }
@@ -141,18 +140,15 @@ class MonitorWriter {
     return {};
   }
 
-  bool counts_late() const { return setting_.level >= kLevel0_6; }
-
   void describe_lateness() {
     if (clock_.far_behind > 0)
       draft_.notes.push_back(fmt::format(
-          "{} {} whose time is over 10 minutes behind the others. If a sender's clock is behind, correct it.",
-          counts_late() ? "Their own windows count" : "Left out:", count_text(clock_.far_behind, "sampled record")));
+          "Their own windows count {} whose time is over 10 minutes behind the others. If a sender's clock is behind, correct it.",
+          count_text(clock_.far_behind, "sampled record")));
     draft_.notes.push_back(fmt::format(
-        "Records may be {} s out of order, and a window waits {} s for its last ones. {}", clock_.delay_s,
-        clock_.wait_s,
-        counts_late() ? "Later ones count in the oldest open window."
-                      : "Later ones are left out; run this again once the cluster has weir.version 6, to count them."));
+        "Records may be {} s out of order, and a window waits {} s for its last ones. Later ones count in the "
+ "oldest open window.", clock_.delay_s,
+        clock_.wait_s));
   }
 
   std::string example_of_others() const {
@@ -286,7 +282,7 @@ class MonitorWriter {
   }
 
   std::string format_options() const {
-    if (table_.has_schema() || table_.has_lines() || !repairs_json(setting_.level)) return table_.format_options();
+    if (table_.has_schema() || table_.has_lines()) return table_.format_options();
     return fmt::format("{}  'value.{}' = 'true',  -- a NaN or a byte that is not UTF-8 does not spoil its record\n",
                        table_.format_options(), kJsonRepair);
   }
@@ -333,7 +329,6 @@ class MonitorWriter {
 
   /// While the watermark is held, no row comes before the whole topic is read.
   std::string late_options(bool holds_backlog) const {
-    if (!counts_late()) return "";
     return fmt::format("  '{}' = '1 h',  -- a late record counts in the oldest open window\n", kLateMaxAge) +
            (holds_backlog ? fmt::format("  '{}' = 'true',  -- what the topic has at the start may lie in any order\n",
                                         kHoldBacklog)
@@ -359,7 +354,7 @@ class MonitorWriter {
         "-- Each number is a metric, such as {4}. The throughput is in records per second.\n"
         "CREATE TABLE `{2}` WITH ('connector' = 'kafka', 'topic' = '{2}', 'format' = 'json') AS\n{5};\n",
         kMonitorMark, request_.topic, draft_.name, source(late_options(true)), draft_.metrics[0], query(),
-        setting_.level >= kLevel0_6 ? choices_comment(request_) : "");
+        choices_comment(request_));
     draft_.preview = fmt::format(
         "{}{}\nLIMIT {};\n", source(late_options(!setting_.is_large) + "  'scan.bounded.mode' = 'latest-offset',\n"),
         query(), kPreviewRows);

@@ -7,12 +7,8 @@ namespace weir::processor::host {
 
 /// What a draft needs to know besides the sample.
 struct MonitorSetting {
-  WeirVersion level = kNewestLevel;  // the cluster's
   bool is_large = false;             // the topic has too many records for the preview to read them all
 };
-
-/// Whether a monitor reads its JSON with 'json.repair'.
-inline bool repairs_json(WeirVersion level) { return level >= kLevel0_6; }
 
 /// Writes the job and the rules that monitor a topic. Pure. `table` is the topic's sample; `values` has its records as
 /// the JSON objects that the job reads. Errors: invalid_argument, with the option to change.

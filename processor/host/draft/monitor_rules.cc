@@ -90,7 +90,7 @@ Result<std::string> monitor_rules(const MonitorRequest& request, MonitorDraft& d
   if (request.for_ms > 0 && request.alerts.empty()) draft.notes.emplace_back("--for has no effect without --alert.");
   if (!request.unit.empty() && request.value.empty()) draft.notes.emplace_back("--unit has no effect without --value.");
   if (watches_silence) rules.add_silence(draft.metrics[0], draft.metrics[0], request.for_ms);
-  if (table.is_judged_by_window()) rules.add_blindness(draft.left_out_topic);
+  rules.add_blindness(draft.left_out_topic);
   return rules.file(fmt::format("{}. After an edit, `weir alert apply` puts this file in force.", kMonitorMark),
                     draft.name);
 }

@@ -5,9 +5,9 @@
 
 namespace weir::processor::host {
 
-std::string outdated_monitor_note(std::string_view script, WeirVersion level) {
+std::string outdated_monitor_note(std::string_view script) {
   const bool is_monitor = script.substr(0, script.find('\n')).find(kMonitorMark) != std::string_view::npos;
-  if (level < kLevel0_6 || !is_monitor || script.find(kLateMaxAge) != std::string_view::npos) return "";
+  if (!is_monitor || script.find(kLateMaxAge) != std::string_view::npos) return "";
   return "This monitor drops late records, such as those of slow requests. Run the same `weir monitor add` again to "
          "renew it; it keeps its history.";
 }

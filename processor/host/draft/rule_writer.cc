@@ -15,8 +15,6 @@
 namespace weir::processor::host {
 namespace {
 
-/// How far back a query looks for the last sample of a series.
-constexpr int64_t kLookBackMs = 300'000;
 /// For how long at least a key counts as silent before it counts as gone.
 constexpr int64_t kRememberKeysMs = 3'600'000;
 /// A row that is overdue for this long means silence.
@@ -60,14 +58,10 @@ void RuleWriter::add_threshold(const Threshold& t, const std::string& name, cons
                                int64_t for_ms) {
   std::vector<std::string> fields;
   if (for_ms > 0) fields.push_back("for: " + duration_text(for_ms));
-  const auto newest = [this](const std::string& metric) {
-    const bool is_found = table_.is_judged_by_window() || table_.window_ms == 0 || row_gap_ms() < kLookBackMs;
-    return is_found ? metric : fmt::format("last_over_time({}[{}])", metric, duration_text(row_gap_ms()));
-  };
   if (t.count_min > 0)
     fields.push_back(
-        fmt::format("min_count: {{expr: {}, least: {}}}", quoted_for_yaml(newest(t.count_metric)), t.count_min));
-  if (!table_.is_judged_by_window()) return add(name, newest(t.metric) + " " + t.text(), fields, summary);
+        fmt::format("min_count: {{expr: {}, least: {}}}", quoted_for_yaml(t.count_metric), t.count_min));
+  if (!table_.is_judged_by_window()) return add(name, t.metric + " " + t.text(), fields, summary);
   // Longer gaps are found by the rule on silence, while they last.
   const std::string gaps = t.holds_in_silence() ? ", empty_up_to: " + duration_text(table_.delay_ms + kOverdueMs) : "";
   const std::string length = duration_text(table_.window_ms);
@@ -97,7 +91,7 @@ void RuleWriter::add_blindness(const std::string& left_out_topic) {
       fmt::format("max by (job) (weir_job_left_out_ratio{{job={}}}) > 0.01", json_text(table_.job)), {},
       fmt::format("{} of the records of {} are left out, so its monitor may miss "
                   "failures; `weir consume {}` shows them",
-                  value_in_template("%", table_.level), source_, left_out_topic));
+                  value_in_template("%"), source_, left_out_topic));
 }
 
 std::string RuleWriter::file(const std::string& comment, const std::string& group) const {
@@ -134,10 +128,8 @@ std::string series_name(std::string name) {
 
 std::string key_in_template(const std::string& key) { return "index $labels " + json_text(series_name(key)); }
 
-std::string value_in_template(std::string_view unit, WeirVersion level) {
-  if (level >= kLevel0_6) return "{{ $value | humanizeUnit " + json_text(unit) + " }}";
-  if (unit == "%") return "{{ $value | humanizePercentage }}";
-  return R"({{ printf "%f" $value | reReplaceAll "[.]?0+$" "" }})" + fmt::format("{}{}", unit.empty() ? "" : " ", unit);
+std::string value_in_template(std::string_view unit) {
+  return "{{ $value | humanizeUnit " + json_text(unit) + " }}";
 }
 
 std::string window_in_template(const RuledTable& table) {

@@ -4,8 +4,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/util/version_levels.h"
-
 /// Writes all rules that Weir makes for a user: those of a monitor, and those of a chart. Pure.
 namespace weir::processor::host {
 
@@ -18,11 +16,10 @@ struct RuledTable {
   std::vector<std::string> keys{};   // columns
   int64_t window_ms = 0;             // 0: the samples are not windows
   int64_t delay_ms = 0;              // how long after its end a window's row usually comes, at most
-  WeirVersion level = kNewestLevel;  // The cluster has this level.
   bool has_one_length = true;        // otherwise a window may begin more than `window_ms` before its end
   std::string zone{};                // Messages give times in it; empty: UTC.
 
-  bool is_judged_by_window() const { return level >= kLevel0_6 && window_ms > 0; }
+  bool is_judged_by_window() const { return window_ms > 0; }
 };
 
 struct Threshold {
@@ -75,7 +72,7 @@ std::string series_name(std::string name);
 /// A template's expression for the value of a key.
 std::string key_in_template(const std::string& key);
 /// A template for the alert's value in a unit of quantity_text().
-std::string value_in_template(std::string_view unit, WeirVersion level);
+std::string value_in_template(std::string_view unit);
 /// A template for the window that an alert is about: " at 14:03 UTC". Empty unless the rules judge windows.
 std::string window_in_template(const RuledTable& table);
 /// A template that gives this text.

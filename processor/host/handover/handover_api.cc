@@ -125,8 +125,6 @@ Result<HandoverApi::Call> HandoverApi::accept(const service::Request& request, c
                                               bool needs_attempt) const {
   TRY_ASSIGN(JobDefinition job, parts_.api.find(request.names[0], request));
   TRY_ASSIGN(auto asked, JsonFields::parse<HandoverRequest>(request.body, JsonFields::Check::types));
-  if (parts_.node.weir_version() < kLevel0_3)
-    return Error(ErrorCode::invalid_argument, "job", std::string("a handover needs weir.version 3: ") + kLevelAdvice);
   if (!needs_attempt && asked.attempt.empty()) {
     const uint64_t tag = parts_.node.runtime.random().next();
     asked.attempt = parts_.table.handover(job.id).next_attempt(

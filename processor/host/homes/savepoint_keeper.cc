@@ -54,7 +54,7 @@ void SavepointKeeper::on_checkpoint(const std::string& job_id, ConstBytes checkp
     } else if (pinning_.insert(savepoint.offset).second) {
       taken.request = savepoint.offset;
       const std::string pin = fmt::format("{:x}", node_.runtime.random().next());
-      log_.write({record_of(pin, taken, node_.weir_version())}, [](const Status&) {});
+      log_.write({record_of(pin, taken)}, [](const Status&) {});
     }
   }
 }
@@ -67,7 +67,7 @@ void SavepointKeeper::refuse(const std::string& name, JobSavepoint request, cons
 }
 
 void SavepointKeeper::publish(const std::string& name, const JobSavepoint& answer) {
-  service::StateRecord record = record_of(name, answer, node_.weir_version());
+  service::StateRecord record = record_of(name, answer);
   if (home_ == kMainHome) return log_.write({record}, [](const Status&) {});
   record.key = "taken/" + name;
   if (publishing_.insert(answer.request).second) main_log_.request(std::move(record), [](const Status&) {});

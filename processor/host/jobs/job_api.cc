@@ -149,8 +149,7 @@ void JobApi::submit(const Request& request, const Respond& respond) {
   if (node_.safe_mode) return respond(refusal_in_safe_mode(node_.node_id()));
   const auto wanted = wanted_dialect(request, *asked);
   if (!wanted) return respond(service::error_reply(wanted.error()));
-  // The job may move to any node with its state.
-  const Dialect dialect = std::min(wanted->value_or(kNewestDialect), dialect_at(node_.weir_version()));
+  const Dialect dialect = std::min(wanted->value_or(kNewestDialect), kNewestDialect);
   JobDefinition job{asked->id, asked->name, marked_script(asked->sql, dialect)};
   job.created_ms = node_.runtime.wall_now();
   if (job.id.empty()) job.id = random_id();
@@ -193,17 +192,12 @@ void JobApi::compile(const JobDefinition& submitted, std::optional<Dialect> want
       submitted.sql, [this, job = submitted, wanted, request, finish](const Result<ScriptPtr>& script) mutable {
         const auth::Rights& rights = request.rights;
         const Dialect dialect = marked_dialect(job.sql);
-        const bool held_back = dialect < std::min(wanted.value_or(kNewestDialect), kNewestDialect);
-        constexpr const char*
-            kHeldBack = " (an older node or weir.version.max holds the cluster to the rules of an older release)";
         if (!script) {
           const Error& why = script.error();
           const std::string text = processor::hide_url_passwords(why.detail.empty() ? why.message() : why.detail);
-          return finish(job_refusal(ErrorCode::invalid_argument, text + (held_back ? kHeldBack : "")));
+          return finish(job_refusal(ErrorCode::invalid_argument, text));
         }
         const CompiledJob& plan = *(*script)->job;
-        if (held_back && plan.released && !plan.warnings.empty())
-          return finish(job_refusal(ErrorCode::invalid_argument, plan.warnings[0] + kHeldBack));
         const bool replaces = query_value(request.query, "replace") == "true";
         const JobDefinition* old = replaces ? job_to_replace(job.name.empty() ? plan.name : job.name) : nullptr;
         // A job keeps its dialect for life.
@@ -211,7 +205,7 @@ void JobApi::compile(const JobDefinition& submitted, std::optional<Dialect> want
           job.sql = marked_script(std::string(script_as_written(job.sql)), own);
           return compile(job, own, request, finish);
         }
-        // Callers that were written for release 0.2.0 expect its savepoints to fit.
+        // A savepoint of dialect 2 has the types of that dialect.
         if (const auto from = table_.savepoints().find(savepoint_of(plan));
             !wanted && !old && dialect > Dialect::v0_2 && from != table_.savepoints().end() &&
             marked_dialect(from->second.sql) == Dialect::v0_2) {
@@ -259,10 +253,8 @@ Status JobApi::admit(JobDefinition& job, const CompiledScript& script, const aut
     return Error(ErrorCode::invalid_argument, "job",
                  fmt::format("a job's name may have up to {} bytes", kJobNameBytesMax));
   TRY(require_passwords(script_as_written(job.sql)));
-  if (const Status runs = script.newest_form.check(node_.weir_version()); !runs)
-    return Error(ErrorCode::invalid_argument, "job", runs.error().detail);
-  if (node_.weir_version() >= kLevel0_3) job.keep_passwords_apart();
-  job.spread = node_.weir_version() >= kLevel0_3 && !script.writes_files;  // jobs may share a file
+  job.keep_passwords_apart();
+  job.spread = !script.writes_files;  // jobs may share a file
   job.owner = service::owner_for(rights, script.access);
   TRY(script.access.require(rights, &node_));
   return require_open_topics(script.access);
@@ -303,7 +295,7 @@ void JobApi::store(const JobDefinition& job, const std::string& savepoint, const
     respond(reply);
   };
   keep_logins(old ? &old->definition : nullptr, failed, [=, this] {
-    write(record_of(job, node_.weir_version()), failed, [=, this] {
+    write(record_of(job), failed, [=, this] {
       storing_.erase(job.name);
       await_start(job, request, respond);
     });
@@ -347,7 +339,7 @@ void JobApi::await_start(const JobDefinition& job, const Request& request, const
 void JobApi::pause(const Request& request, const Respond& respond) {
   const auto job = find_free(request);
   if (!job) return respond(service::error_reply(job.error()));
-  change(request, record_of(paused(*job), node_.weir_version()), "Job " + job->name + " is pausing.", respond);
+  change(request, record_of(paused(*job)), "Job " + job->name + " is pausing.", respond);
 }
 
 void JobApi::resume(const Request& request, const Respond& respond) {
@@ -362,7 +354,7 @@ void JobApi::resume(const Request& request, const Respond& respond) {
   }();
   if (!again) return respond(service::error_reply(again.error()));
   if (node_.safe_mode) return respond(refusal_in_safe_mode(node_.node_id()));
-  change(request, record_of(*again, node_.weir_version()), "Job " + again->name + " runs again.", respond);
+  change(request, record_of(*again), "Job " + again->name + " runs again.", respond);
 }
 
 void JobApi::move(const Request& request, const Respond& respond) {
@@ -371,9 +363,6 @@ void JobApi::move(const Request& request, const Respond& respond) {
   if (!options) return respond(service::error_reply(options.error()));
   const auto job = find_free(request);
   if (!job) return respond(service::error_reply(job.error()));
-  if (node_.weir_version() < kLevel0_3)
-    return respond(
-        job_refusal(ErrorCode::invalid_argument, std::string("moving a job needs weir.version 3: ") + kLevelAdvice));
   if (!node_.topic(kJobStateTopic)) {
     if (node_.brokers().up < 2)
       return respond(job_refusal(ErrorCode::invalid_argument, "there is no other node to move the job to"));
@@ -450,7 +439,7 @@ void JobApi::publish_files(const JobDefinition& job, bool waits, const Respond& 
   };
   if (stands()) return conclude(true);
   const auto await = [=, this] { wait(stands, waits ? kVerdictTimeout : kDropLook, conclude); };
-  job.paused ? await() : write(record_of(paused(job), node_.weir_version()), respond, await);
+  job.paused ? await() : write(record_of(paused(job)), respond, await);
 }
 
 void JobApi::take_savepoint(const Request& request, const Respond& respond) {
@@ -474,13 +463,13 @@ void JobApi::take_savepoint(const Request& request, const Respond& respond) {
   if (old != table_.savepoints().end())
     if (const Status allowed = require_control(request.rights, old->second.owner, "savepoint " + name); !allowed)
       return respond(service::error_reply(allowed.error()));
-  if (old != table_.savepoints().end() && !old->second.checkpoint.empty() && node_.weir_version() >= kLevel0_2) {
+  if (old != table_.savepoints().end() && !old->second.checkpoint.empty()) {
     asked = old->second;
     asked.next_job = job->name;
     asked.next_job_id = job->id;
     asked.error.clear();
   }
-  write(record_of(name, asked, node_.weir_version()), respond, [=, this] { wait(decided, kVerdictTimeout, answer); });
+  write(record_of(name, asked), respond, [=, this] { wait(decided, kVerdictTimeout, answer); });
 }
 
 void JobApi::drop_savepoint(const Request& request, const Respond& respond) {

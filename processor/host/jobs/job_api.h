@@ -15,9 +15,8 @@
 
 namespace weir::processor::host {
 
-/// The routes for jobs and savepoints (docs/reference/http.md). Any node serves them, also while the leader of
-/// `__weir_jobs` runs an older release: it first replays what the leader has committed, and then appends the record
-/// that a command of that release would write. Lives on the event loop.
+/// The routes for jobs and savepoints (docs/reference/http.md). Any node serves them: it first replays what the
+/// leader of `__weir_jobs` has committed, and then appends its record. Lives on the event loop.
 class JobApi {
  public:
   JobApi(service::Node& node, service::StateLog& log, const JobTable& table, JobScripts& scripts,

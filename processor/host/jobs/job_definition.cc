@@ -21,10 +21,10 @@ void JobDefinition::keep_passwords_apart() {
   if (shown != sql) secret_sql = std::exchange(sql, std::move(shown));
 }
 
-std::string JobDefinition::to_json(WeirVersion level) const {
+std::string JobDefinition::to_json() const {
   JsonWriter w;
   w.begin_object().field("id", id).field("name", name);
-  write_script(w, sql, owner, level);
+  write_script(w, sql, owner);
   w.field("state", paused ? "paused" : "running").field("created_ms", created_ms);
   if (attempt > 0) w.field("attempt", attempt);
   if (revision > 0) w.field("revision", revision);
@@ -62,7 +62,6 @@ Result<JobDefinition> JobDefinition::parse(std::string_view json) {
   });
   d.paused = state == "paused";
   TRY(script.read(d.sql, d.owner));
-  d.had_fields = script.dialect > 0;
   if (d.id.empty() || d.name.empty() || d.sql.empty() || !decode_base64(secret, d.secret_sql) ||
       !decode_base64(replaced_secret, d.replaced_secret_sql))
     return Error(ErrorCode::malformed, "job definition", "id, name and sql are needed");

@@ -33,7 +33,6 @@ struct JobDefinition {
   bool skip_lost_drafts = false;          // likewise for the drafts of part files
   int64_t state_bytes_max = 0;            // replaces the script's 'weir.job.state.bytes.max'; 0: it does not
   std::optional<service::Owner> owner{};  // none: the cluster
-  bool had_fields = false;                // it was parsed from a record with fields for dialect and owner
   bool spread = false;  // it waits for a home (job_placement.h); otherwise it has kMainHome until it is moved
   /// The script with its passwords, if `sql` has `***` for them. It is only ever compiled: savepoints, checkpoints and
   /// all that people see have `sql`.
@@ -43,11 +42,10 @@ struct JobDefinition {
   std::string replaced_sql{}, replaced_secret_sql{};
 
   const std::string& whole_sql() const { return secret_sql.empty() ? sql : secret_sql; }
-  /// Moves the passwords out of `sql`. Nodes below kLevel0_3 would lose them.
+  /// Moves the passwords out of `sql`.
   void keep_passwords_apart();
 
-  /// In the form that a cluster at this level stores (script_fields.h).
-  std::string to_json(WeirVersion level = kLevel0_1) const;
+  std::string to_json() const;
   /// Errors: malformed.
   static Result<JobDefinition> parse(std::string_view json);
   /// Whether this is an older state of the same job than `other`.

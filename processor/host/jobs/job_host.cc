@@ -146,7 +146,7 @@ void JobHost::act() {
     if (!table_.find(job.name)) log_->write({{"status/" + job.name, std::nullopt}}, [](const Status&) {});
   }
   if (log_->leads() && std::exchange(to_correct_, false))
-    for (const service::StateRecord& record : table_.corrections(node_.weir_version()))
+    for (const service::StateRecord& record : table_.corrections())
       log_->write({record}, [](const Status&) {});
   placer_.look();
   if (std::exchange(to_sweep_, false)) sweep();
@@ -202,7 +202,7 @@ void JobHost::write_state(std::function<void(Status)> done) {
   for (const SealedLogins& logins : table_.logins().all()) records.push_back(logins.record());
   for (const auto& [id, handover] : table_.handovers()) records.push_back(record_of(id, handovers_.latest(id)));
   for (const auto& [name, job] : table_.jobs()) {
-    records.push_back(record_of(job.definition, node_.weir_version()));
+    records.push_back(record_of(job.definition));
     if (table_.status(name).id == job.definition.id) records.push_back(record_of(table_.status(name)));
   }
   store_.write_state(std::move(records), done);

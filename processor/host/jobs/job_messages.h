@@ -58,7 +58,7 @@ struct HomeDetails {
 struct ShownScript {
   std::string text;  // with *** for its passwords
   bool has_passwords = false, older_rules = false;
-  int64_t dialect = 0;  // 0: from a node of release 0.2.0
+  int64_t dialect = 0;
   template <class V>
   void fields(V& v) const {
     v.field("text", text)

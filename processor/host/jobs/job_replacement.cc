@@ -78,7 +78,7 @@ void JobApi::replace(const JobDefinition& wanted, const ScriptPtr& script, const
 /// The table keeps the first of two replacements that come at once.
 void JobApi::store_replacement(const JobDefinition& job, const Request& request, const Respond& respond) {
   WEIR_INFO("job {} gets another script ({})", job.name, request.principal);
-  write(record_of(job, node_.weir_version()), respond, [=, this] {
+  write(record_of(job), respond, [=, this] {
     const JobTable::Job* now = table_.find(job.name);
     if (now && now->definition.id == job.id && now->definition.whole_sql() == job.whole_sql())
       return await_start(job, request, respond);

@@ -7,12 +7,12 @@
 
 namespace weir::processor::host {
 
-std::string JobSavepoint::to_json(WeirVersion level) const {
+std::string JobSavepoint::to_json() const {
   std::string encoded;
   append_base64(encoded, checkpoint);
   JsonWriter w;
   w.begin_object().field("job", job).field("id", job_id);
-  if (!sql.empty() || owner) write_script(w, sql, owner, level);
+  if (!sql.empty() || owner) write_script(w, sql, owner);
   if (taken_ms > 0) w.field("taken_ms", taken_ms);
   if (!error.empty()) w.field("error", error);
   if (!next_job_id.empty()) w.field("next_job", next_job).field("next_id", next_job_id);

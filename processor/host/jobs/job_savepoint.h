@@ -29,8 +29,7 @@ struct JobSavepoint {
     if (!next_job_id.empty()) return JobSavepoint{.job = next_job, .job_id = next_job_id};
     return checkpoint.empty() && error.empty() ? std::optional(*this) : std::nullopt;
   }
-  /// In the form that a cluster at this level stores (script_fields.h).
-  std::string to_json(WeirVersion level = kLevel0_1) const;
+  std::string to_json() const;
   /// Errors: malformed.
   static Result<JobSavepoint> parse(std::string_view json);
 };

@@ -146,8 +146,8 @@ struct JobStatus {
     v.field("files", files).field("held", held).field("progress", progress);
     note_fields(v);
   }
-  /// The wait and the warnings are written twice: with their kinds, and as the plain texts that releases up to 0.3.0
-  /// read and write. A text that comes without its kind gets the kind `unknown`.
+  /// The wait and the warnings have two fields each: one with their kinds, and one with plain texts. A text that was
+  /// stored without its kind gets the kind `unknown`.
   void note_fields(JsonWriter& out) const;
   void note_fields(JsonFields& in) const;
 };

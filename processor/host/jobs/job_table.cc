@@ -7,31 +7,17 @@
 #include "processor/sql/stored_script.h"
 
 namespace weir::processor::host {
-namespace {
 
-/// Commands of releases 0.1.0 and 0.1.1 pause and resume a job by copying the fields that they know. Returns whether
-/// `copy` had lost its dialect, owner or passwords that way.
-bool restore_fields(JobDefinition& copy, const JobDefinition& known) {
-  if (copy.had_fields || copy.id != known.id || !known.sql.starts_with(copy.sql)) return false;
-  if (copy.sql == known.sql && copy.owner == known.owner && copy.secret_sql == known.secret_sql) return false;
-  copy.sql = known.sql;
-  copy.owner = known.owner;
-  copy.secret_sql = known.secret_sql;
-  return true;
-}
-
-}  // namespace
-
-service::StateRecord record_of(const JobDefinition& job, WeirVersion level) {
-  return {"job/" + job.name, Buffer::copy_of(as_bytes(job.to_json(level)))};
+service::StateRecord record_of(const JobDefinition& job) {
+  return {"job/" + job.name, Buffer::copy_of(as_bytes(job.to_json()))};
 }
 
 service::StateRecord record_of(const JobStatus& status) {
   return {"status/" + status.name, Buffer::copy_of(as_bytes(status.to_json()))};
 }
 
-service::StateRecord record_of(const std::string& name, const JobSavepoint& savepoint, WeirVersion level) {
-  return {"savepoint/" + name, Buffer::copy_of(as_bytes(savepoint.to_json(level)))};
+service::StateRecord record_of(const std::string& name, const JobSavepoint& savepoint) {
+  return {"savepoint/" + name, Buffer::copy_of(as_bytes(savepoint.to_json()))};
 }
 
 service::StateRecord record_of(const std::string& job_id, const std::optional<JobPlacement>& placement) {
@@ -68,7 +54,7 @@ Status JobTable::apply_definition(const std::string& name, const wire::RecordVie
   const Job* now = find(name);
   std::optional<JobDefinition> definition;
   std::string id;
-  bool counts = false, restored = false;
+  bool counts = false;
   Status readable;
   if (!record.value) {
     id = dropped_job(record);
@@ -79,13 +65,11 @@ Status JobTable::apply_definition(const std::string& name, const wire::RecordVie
     definition->name = name;
     id = definition->id;
     counts = !ended_ids_.contains(id) && !(now && definition->older_than(now->definition));
-    restored = now && restore_fields(*definition, now->definition);
-    definition->spread |= now && now->definition.id == id && now->definition.spread;
   } else {
     readable = parsed.error();
   }
   if (counts) define(name, std::move(definition));
-  if (counts && !restored)
+  if (counts)
     outdated_.erase(name);
   else
     outdated_[name] = id;
@@ -122,7 +106,7 @@ Status JobTable::apply_status(const std::string& name, const std::optional<Const
   const Job* job = find(name);
   if (next.id == known.id ? late : job && job->definition.id == known.id) return {};
   next.name = name;
-  if (next.error) next.error = processor::hide_url_passwords(*next.error);  // released nodes did not
+  if (next.error) next.error = processor::hide_url_passwords(*next.error);  // a stored error may have one
   set_status(next);
   return {};
 }
@@ -210,11 +194,11 @@ void JobTable::clear() {
   scripts_ = scripts;
 }
 
-std::vector<service::StateRecord> JobTable::corrections(WeirVersion level) const {
+std::vector<service::StateRecord> JobTable::corrections() const {
   std::vector<service::StateRecord> records;
   for (const auto& [name, id] : outdated_) {
     const Job* job = find(name);
-    records.push_back(job ? record_of(job->definition, level) : drop_record(name, id));
+    records.push_back(job ? record_of(job->definition) : drop_record(name, id));
   }
   return records;
 }

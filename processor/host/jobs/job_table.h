@@ -14,9 +14,9 @@
 namespace weir::processor::host {
 
 /// The records that make a definition, a status or a savepoint the current one.
-service::StateRecord record_of(const JobDefinition& job, WeirVersion level);
+service::StateRecord record_of(const JobDefinition& job);
 service::StateRecord record_of(const JobStatus& status);
-service::StateRecord record_of(const std::string& name, const JobSavepoint& savepoint, WeirVersion level);
+service::StateRecord record_of(const std::string& name, const JobSavepoint& savepoint);
 service::StateRecord record_of(const std::string& job_id, const std::optional<JobPlacement>& placement);
 service::StateRecord record_of(const std::string& job_id, const JobMove& move);
 service::StateRecord record_of(const std::string& job_id, const JobHandover& handover);
@@ -58,7 +58,7 @@ class JobTable {
   std::vector<JobDefinition> take_ended() { return std::exchange(ended_, {}); }
   /// The current state of the names whose last record does not count. The leader writes it once more, because
   /// compaction keeps the last record of a key.
-  std::vector<service::StateRecord> corrections(WeirVersion level) const;
+  std::vector<service::StateRecord> corrections() const;
 
   const std::map<std::string, Job>& jobs() const { return jobs_; }
   const Job* find(const std::string& name) const;

@@ -25,8 +25,8 @@ paths:
       description: >-
         Starts a job. The body has `sql`, and optionally `name` and an `id` that makes the request safe to repeat. 201: it runs or has finished.
         202: it is stored, and `status.waiting_for` says what it waits for, or it has not started within 20 s. 400: the script is refused. 409: the
-        name is taken. 422: it has failed. With `wait=false`, the response comes once it is stored. The job gets the newest SQL dialect that
-        all nodes have, or dialect 2 if its savepoint has that. `dialect=N` sets the limit instead; `"older_rules":true` means 1.
+        name is taken. 422: it has failed. With `wait=false`, the response comes once it is stored. The job gets the newest SQL dialect,
+        or dialect 2 if its savepoint has that. `dialect=N` sets the limit instead; `"older_rules":true` means 1.
         With `replace=true`, a running job of that name [goes on with the script](../use/jobs.md#changing-a-job), unless its `revision` is
         another than the given one. With `preview=true`, nothing is done: the response is 200, and lists what `stays` and what `changes`.
       parameters:
@@ -283,7 +283,7 @@ components:
           type: [object, 'null']
           required: [kind, subject, text]
           description: |
-            What the job waits for. A node of 0.3.0 or earlier writes the kind `unknown`. The other kinds are:
+            What the job waits for. A status that was stored without a kind has `unknown`. The other kinds are:
             - `topic`, `topics`, `topic_pattern`: an input topic to exist. The subject is the topic, list or pattern.
             - `first_record`: the first record of a partition, which is the subject. Only a node of 0.6.0 or earlier writes it.
             - `file_check`, `table_copy`, `input_table`: the check of input files, the copy of a database's table, or access to either.
@@ -298,7 +298,7 @@ components:
         warning_details:
           type: array
           items: {type: object, required: [kind, subject, text]}
-          description: The kind is `job`, `sink` with its table as the subject, or `unknown` from a node of 0.3.0 or earlier.
+          description: The kind is `job`, `sink` with its table as the subject, or `unknown` in a status that was stored without a kind.
         way_forward: {type: string}
         remedy: {type: string, enum: [none, retry, skip, skip_lost, more_memory, drop]}
         inputs:

@@ -22,7 +22,6 @@
 #include "base/util/topic_lineage.h"
 #include "processor/host/homes/job_checkpoints.h"
 #include "processor/host/jobs/job_table.h"
-#include "processor/sql/newer_sql.h"
 #include "processor/sql/stored_script.h"
 #include "processor/state/forks.h"
 
@@ -149,7 +148,7 @@ class SavedJobs final : public service::SavedState {
       JobSavepoint savepoint = stored;
       savepoint.home = kMainHome;
       savepoint.next_job = savepoint.next_job_id = "";
-      entries.push_back({"savepoint", name, savepoint.to_json(kLevel0_3)});
+      entries.push_back({"savepoint", name, savepoint.to_json()});
     }
     return {};
   }
@@ -168,13 +167,6 @@ class SavedJobs final : public service::SavedState {
   }
 
   bool owns(std::string_view kind) const override { return kind == "job" || kind == "savepoint" || kind == "part"; }
-
-  /// A savepoint runs nothing. The job that continues from it passes the gate.
-  Status check_level(const service::SavedEntry& entry, WeirVersion level) const override {
-    if (entry.kind != "job") return {};
-    TRY_ASSIGN(const auto job, JobDefinition::parse(entry.value));
-    return check_level_of_script(job.whole_sql(), level, marked_dialect(job.sql));
-  }
 
   Status restore(const service::SavedEntry& entry, service::StateRestore& cluster) override {
     if (entry.kind == "job") return restore_job(entry, cluster);
@@ -284,7 +276,7 @@ class SavedJobs final : public service::SavedState {
   }
 
   service::SavedEntry save_job(const std::string& name, const JobDefinition& job, const OffsetsById& unstable) {
-    service::SavedEntry entry{"job", name, job.to_json(kLevel0_3)};
+    service::SavedEntry entry{"job", name, job.to_json()};
     if (job.has_ended(jobs_.status(name))) entry.fields["status"] = jobs_.status(name).to_json();
     if (JobHandover handover = jobs_.handover(job.id); !handover.attempt.empty()) {
       if (handover.is_held()) handover.state = JobHandover::kAborted;
@@ -318,7 +310,7 @@ class SavedJobs final : public service::SavedState {
     if (leave_out_if_altered(entry, checkpoint, cluster)) return {};
     waiting_[entry.key] = job.id;
     with_parts_.insert(job.id);
-    std::vector records{record_of(job.id, kBeingRestored), text_record("job/" + entry.key, job.to_json(kLevel0_3))};
+    std::vector records{record_of(job.id, kBeingRestored), text_record("job/" + entry.key, job.to_json())};
     if (entry.fields.contains("handover") && jobs_.handover(job.id).attempt.empty())
       records.push_back(text_record("handover/" + job.id, entry.field("handover")));
     if (entry.fields.contains("status")) {

@@ -10,15 +10,12 @@
 /// mark of its dialect (sql/stored_script.h), because checkpoints have the hash of that text.
 namespace weir::processor::host {
 
-/// The newest dialect that every node of a cluster at this level compiles.
-Dialect dialect_at(WeirVersion level);
-/// A user's script with the mark of its dialect. No comment at its end can pass for a mark or an owner.
+/// A user's script with the mark of its dialect. No comment at its end can pass for a mark.
 std::string marked_script(std::string script, Dialect dialect);
 
-void write_script(JsonWriter& w, const std::string& marked, const std::optional<service::Owner>& owner,
-                  WeirVersion level);
+void write_script(JsonWriter& w, const std::string& marked, const std::optional<service::Owner>& owner);
 
-/// What write_script() has written at any level.
+/// What write_script() has written.
 struct ScriptFields {
   std::string sql, owner;
   int64_t dialect = 0;  // 0: dialect and owner are comments in `sql`

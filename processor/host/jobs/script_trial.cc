@@ -60,10 +60,8 @@ std::vector<service::JobStepView> steps_of(const processor::CompiledJob& job) {
 
 Result<ScriptPtr> compile_and_explain(const std::string& stored) {
   return contain("job", [&]() -> Result<ScriptPtr> {
-    const processor::FormWatch forms(stored);
     TRY_ASSIGN(processor::CompiledJob job, processor::compile_stored(stored));
     CompiledScript script{nullptr, steps_of(job), processor::declares_functions(stored)};
-    script.newest_form = forms.newest();
     script.access = access_of(touches_of(job));
     if (script.calls_functions) script.access.uses.merge(access_of_functions().uses);
     for (const OutputPlan& output : job.outputs) script.writes_files |= output.table.has_files();

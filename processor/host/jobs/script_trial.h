@@ -9,7 +9,6 @@
 #include "base/util/result.h"
 #include "base/views/views.h"
 #include "processor/plan/scan_plan.h"
-#include "processor/sql/newer_sql.h"
 
 namespace weir::processor::host {
 
@@ -22,7 +21,6 @@ struct CompiledScript {
   std::vector<std::optional<processor::ScanPlan>> scans;  // by input
   service::Access access{};
   bool writes_files = false;
-  processor::NewestForm newest_form{};
 };
 using ScriptPtr = std::shared_ptr<const CompiledScript>;
 

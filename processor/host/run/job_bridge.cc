@@ -463,8 +463,6 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
           target, log::make_producer_fence(writer_.producer_id, writer_.epoch), kFenceTimeout,
           [self = shared_from_this(), outputs, i, p, target, answered](Result<Offset> end) {
             if (self->closed_) return;
-            // A leader that runs release 0.1.0 knows no fences. The job waits until that node is upgraded.
-            if (end.code() == ErrorCode::invalid_record) return answered(ErrorCode::leader_not_available);
             if (!end) return answered(end.error());
             const processor::Sink::Output& output = (*outputs)[i];
             std::make_shared<Scan>(self->ends_, target, output.job_header, output.from[p], *end, answered)->step();

@@ -235,7 +235,7 @@ void JobScheduler::on_info(const std::string& name, processor::JobInfo info) {
   if (info.wait) info.wait->text = processor::hide_url_passwords(std::move(info.wait->text));
   for (service::Loss& loss : slot.losses.look(info, loop_.wall_now())) losses_.count(std::move(loss), loop_.wall_now());
   const JobDefinition& job = parts_.table.find(name)->definition;
-  if (std::string note = outdated_monitor_note(job.sql, parts_.node.weir_version()); !note.empty())
+  if (std::string note = outdated_monitor_note(job.sql); !note.empty())
     info.warnings.push_back({.kind = service::WarningKind::job, .text = std::move(note)});
   JobStatus status = status_of(job, info, parts_.node.node_id());
   status.replacements = slot.replacements;

@@ -25,7 +25,6 @@ struct SelectHost::Query {
   std::string user;
   bool over = false;  // see BridgeEnds
   JobHost::Scripts scripts;
-  bool has_registry = false;  // the cluster
   std::shared_ptr<service::FaultScope> subject;
   std::vector<RecordPlace> also_sampled;
   Found found;  // belongs to whichever thread the work is on
@@ -136,9 +135,7 @@ void SelectHost::begin(const auth::Rights& rights, bool counts, SelectRun::Done 
   const QueryPtr query = open_.emplace_back(std::make_shared<Query>(Query{counts, std::move(done), user}));
   query->scripts = jobs_.scripts(rights);
   query->found.rights = rights;
-  query->found.level = node_.weir_version();
   query->found.registries = Registries::of(node_, rights, jobs_.file_access());
-  query->has_registry = node_.weir_version() >= kLevel0_3;
   query->found.topics = node_.topic_names();
   query->found.trial = jobs_.script_trial();
   const std::weak_ptr weak = query;
@@ -242,7 +239,7 @@ void SelectHost::sample(const QueryPtr& query, size_t next, const std::function<
                   schema::RegistryClient registry(found.registries.own);
                   Result<TopicSample> inferred = declare_from_sample(found.batches, ColumnUses::of(found.tables.sql),
                                                                      found.tables.tables[next],
-                                                                     query->has_registry ? &registry : nullptr);
+                                                                     &registry);
                   const Status declared = inferred ? Status() : inferred.error();
                   if (inferred) found.sample = std::move(*inferred);
                   loop.post([this, alive, query, next, then, declared] {

@@ -47,7 +47,6 @@ class SelectHost final : public service::Service {
     ScriptTrial trial;
     auth::Rights rights;
     Registries registries;
-    WeirVersion level = kNewestLevel;  // of the cluster
     // These two belong to the last assumed table.
     std::vector<SampledBatches> batches;
     TopicSample sample;

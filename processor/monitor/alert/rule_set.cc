@@ -32,7 +32,7 @@ void add_firing(const RuleAlerts& alerts, std::vector<RuleAlert>& out) {
     if (alert.phase == RuleAlert::Phase::firing) out.push_back(alert);
 }
 
-/// The value of `missing/RULE`. A leader of release 0.4.0 may change the rule and leave this record as it is.
+/// The value of `missing/RULE`. It counts only while the rule has this expression.
 struct MissingRecord {
   std::string expr, why;
   bool no_such_metric = false;

@@ -91,7 +91,7 @@ struct ActiveGroup {
 ///   rules/FILE               the text of a rule file, with its owner (base/service/owner.h)
 ///   state/RULE/FINGERPRINT   an alert of a rule
 ///   health/RULE              why the rule cannot be evaluated; empty: it can
-///   missing/RULE             why the rule finds no data; releases up to 0.4.0 ignore it
+///   missing/RULE             why the rule finds no data
 ///   sources/RULE             see ActiveRule; only with an authorizer
 ///   evaluated/RULE           a recent time at which the rule was evaluated, while it has pending alerts
 ///   judged/RULE              the WindowMark of a rule with `windows`; it begins again when the file is applied

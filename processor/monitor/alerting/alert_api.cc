@@ -179,8 +179,6 @@ ApiReply write_file(const ApiCall& call, const AlertDesk& desk, AlertRequest req
   return write(std::move(request), std::move(json));
 }
 
-ApiReply refuse_for_level(const Error& why) { return fail(409, "unsupported_version", why.detail); }
-
 ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check) {
   const Result<std::string> text = clean_yaml(call.body);
   if (!text) return fail(text.error());
@@ -189,8 +187,6 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
     if (!whole) return fail(whole.error());
     const auto parsed = NotifyConfig::parse(*whole);
     if (!parsed) return fail(parsed.error());
-    if (const Status fits = monitor::check_level_of_record("notifications", *whole, call.level); !fits)
-      return refuse_for_level(fits.error());
     if ((*parsed)->has_incidents && !call.rights.unlimited())
       return fail(
           Error(ErrorCode::cluster_authorization_failed, "notifications",
@@ -208,8 +204,6 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
     return fail(400, "invalid_argument", "name the file with ?file=NAME: letters, digits, `-`, `_` and `.`");
   auto groups = parse_rules(*text, check);
   if (!groups) return fail(groups.error());
-  if (const Status fits = monitor::check_level_of_record("rules/" + call.name, *text, call.level); !fits)
-    return refuse_for_level(fits.error());
   service::Access access;
   for (const RuleGroup& group : *groups)
     if (std::ranges::any_of(group.rules, &Rule::records)) access.writes = {desk.rules().options().recorded_topic};
@@ -231,9 +225,6 @@ ApiReply set_monitor_urls(const ApiCall& call, const AlertDesk& desk) {
   if (!channels) return fail(channels.error());
   for (const Channel& channel : *channels)
     if (const Status allowed = access_of(channel).require(call.rights); !allowed) return fail(allowed.error());
-  const std::string key = std::string(MonitorReceiver::kPrefix) + name;
-  if (const Status fits = monitor::check_level_of_record(key, "", call.level); !fits)
-    return refuse_for_level(fits.error());
   return write_file(call, desk, {.monitor = name, .urls = *urls}, R"({"receivers":[]})");
 }
 

@@ -15,7 +15,6 @@ struct ApiCall {
   std::string query{};  // as it was sent
   auth::Rights rights{};
   AlertViewer viewer{};              // for the same rights; set on the monitor thread
-  WeirVersion level = kNewestLevel;  // of the cluster
 };
 
 struct ApiReply {

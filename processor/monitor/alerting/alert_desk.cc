@@ -82,12 +82,9 @@ bool is_garbled(const AlertRecord& record) {
 
 }  // namespace
 
-std::string AlertRequest::to_record(WeirVersion level) const {
+std::string AlertRequest::to_record() const {
   AlertRequest stored = *this;
-  stored.stored_owner = level >= kLevel0_3 ? service::owner_field(owner) : "";
-  for (std::string* file : {&stored.notifications, &stored.text})
-    if (level < kLevel0_3 && !file->empty())
-      *file = service::with_owner(std::move(*file), owner, service::kYamlComment);
+  stored.stored_owner = service::owner_field(owner);
   return to_json(stored);
 }
 
@@ -96,7 +93,7 @@ std::optional<AlertRequest> AlertRequest::of_record(std::string_view json) {
   if (!from_json(json, r)) return std::nullopt;
   r.owner = !r.stored_owner.empty()
                 ? service::owner_of_field(r.stored_owner)
-                : service::take_owner(r.notifications.empty() ? r.text : r.notifications, service::kYamlComment);
+                : service::take_owner(r.notifications.empty() ? r.text : r.notifications, "#");
   return r;
 }
 

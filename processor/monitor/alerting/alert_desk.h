@@ -27,7 +27,7 @@ struct AlertRequest {
   std::optional<service::Owner> owner{};  // of the file or configuration, with which it is stored
   std::string stored_owner{};             // `owner` in the record; empty: it is a comment
 
-  std::string to_record(WeirVersion level) const;
+  std::string to_record() const;
   /// None if it is not a JSON object.
   static std::optional<AlertRequest> of_record(std::string_view json);
 

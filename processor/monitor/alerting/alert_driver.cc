@@ -54,13 +54,6 @@ ApiReply crash_reply(const std::string& why) {
   return {500, error_json("internal", "the request has failed: " + why + "; do not send it again, and report the bug")};
 }
 
-/// Whether the desk has the file that a request has brought, if any.
-bool is_stored(const AlertRequest& request, const AlertDesk& desk) {
-  if (!request.notifications.empty()) return desk.config_text() == request.notifications;
-  const auto file = desk.files().find(request.apply);
-  return request.text.empty() || (file != desk.files().end() && file->second == request.text);
-}
-
 std::set<std::string> rule_names(const AlertDesk& desk, const std::string& file) {
   std::set<std::string> names;
   for (const ActiveGroup& group : desk.groups())
@@ -329,7 +322,7 @@ void AlertDriver::submit(ApiReply reply, const Done& done) {
   waiting_[key] = {std::move(reply), done, runtime_.now() + kPatience, std::move(former)};
   if (!patience_.armed()) runtime_.arm_in(patience_, kPatience);
   on_loop([key, request = std::move(request)](AlertHost& host) {
-    const service::StateRecord record{key, Buffer::copy_of(as_bytes(request.to_record(host.node_.weir_version())))};
+    const service::StateRecord record{key, Buffer::copy_of(as_bytes(request.to_record()))};
     host.log_->request(record, host.lifetime_.guard([&host, key = record.key](const Status& written) {
       if (!written) host.run([key](AlertDriver& d) { d.give_up(key); });
     }));
@@ -393,11 +386,6 @@ void AlertDriver::respond(const std::string& key) {
   auto waiting = waiting_.extract(key);
   if (!waiting) return;
   ApiReply& reply = waiting.mapped().reply;
-  // A leader of release 0.1.1 deletes a request that it refuses, and writes no `refused/` record.
-  if (term_ == 0 && reply.request && !is_stored(*reply.request, desk_))
-    reply = {409, error_json("unsupported_version",
-                             "the node that evaluates the rules runs an older release, and has refused the file; "
-                             "apply it again when all nodes are upgraded")};
   if (reply.request && !reply.request->text.empty() && desk_.files().contains(reply.request->apply)) {
     desk_.read_files();
     std::vector<std::string> warnings = desk_.rules().warnings(reply.request->apply);

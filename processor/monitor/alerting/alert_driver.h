@@ -33,7 +33,6 @@ class AlertDriver {
   /// Replaces the metrics of a job; one that is gone has none.
   void set_job_metrics(const std::string& job, JobMetrics metrics);
   /// Until the next reset().
-  void set_level(WeirVersion level) { desk_.notifier().use_released_incident_keys(level < kLevel0_3); }
   /// Forgets everything that was replayed.
   void reset();
   /// Before the host is destroyed.

@@ -60,7 +60,6 @@ void add_rules_without_data(const AlertDesk& desk, bool with_texts, std::vector<
         .severity = service::Severity::info,
         .next = "weir alert ls"};
     if (!with_texts || !rule->missing->no_such_metric) return found;
-    // This case has been released under another kind.
     found.kind = "not_advancing";
     found.subject = "Rule " + name;
     found.detail = found.subject + " finds no data, because " + found.detail;

@@ -154,8 +154,7 @@ void AlertHost::on_elected() {
 void AlertHost::on_lead() {
   term_ = ++terms_;
   monitor_.start();  // nodes without a dashboard have no series until now
-  run([term = term_, level = node_.weir_version()](AlertDriver& d) {
-    d.set_level(level);
+  run([term = term_](AlertDriver& d) {
     d.lead(term);
   });
 }
@@ -181,8 +180,7 @@ bool AlertHost::uses_metric(std::string_view name) const {
 
 void AlertHost::on_replayed() {
   replayed_most_ = std::max(replayed_most_, log_->replayed_offset());
-  run([records = std::exchange(replayed_, {}), level = node_.weir_version()](AlertDriver& d) mutable {
-    d.set_level(level);
+  run([records = std::exchange(replayed_, {})](AlertDriver& d) mutable {
     d.take(std::move(records));
   });
 }
@@ -204,7 +202,7 @@ void AlertHost::commit(uint64_t term, Notifier::Decision decision) {
   if (alert_faults().notified_before_record) send(term, std::exchange(decision.notifications, {}));
   std::vector<service::StateRecord> records;
   std::ranges::transform(decision.records, std::back_inserter(records),
-                         [level = node_.weir_version()](const AlertRecord& r) { return state_record(r, level); });
+                         state_record);
   write(std::move(records),
         lifetime_.guard([this, term, all = std::move(decision.notifications)](Status written) mutable {
           if (term != term_) return;
@@ -246,7 +244,7 @@ void AlertHost::send(uint64_t term, std::vector<Notification> notifications) {
 
 void AlertHost::mark(Records records, const std::function<void()>& done) {
   if (records.empty() || lifetime_.ended()) return done();
-  const service::StateRecord first = state_record(records.front(), node_.weir_version());
+  const service::StateRecord first = state_record(records.front());
   log_->request(first, lifetime_.guard(
                            [this, records = std::move(records), done](const Status& written) {
                              if (written) return mark({records.begin() + 1, records.end()}, done);
@@ -259,8 +257,7 @@ void AlertHost::mark(Records records, const std::function<void()>& done) {
 void AlertHost::write_state(std::function<void(Status)> done) {
   std::vector<service::StateRecord> all;
   all.reserve(current_.size());
-  const WeirVersion level = node_.weir_version();
-  for (const auto& [key, record] : current_) all.push_back(state_record(record, level));
+  for (const auto& [key, record] : current_) all.push_back(state_record(record));
   write(std::move(all), std::move(done));
 }
 
@@ -292,7 +289,6 @@ Status AlertHost::take_request(const service::Request& r, const service::Respond
       return respond(
           ask_again(ErrorCode::coordinator_load_in_progress,
                     fmt::format("this node has not read the topic {} yet; try again in a moment", kAlertsTopic)));
-    call.level = node_.weir_version();
     const bool waits = brings_rules(call);
     auto hand_over = [this, call = std::move(call), once] {
       run([call, once](AlertDriver& d) { d.call(call, once); });

@@ -272,7 +272,7 @@ void Notifier::join_groups(Alert& alert, int64_t now, Decision& out) {
   std::set<std::string> keys;
   for (const Route* route : routes_of(alert)) {
     Group group{route->key, route->receiver, route->group_labels(alert.labels), INT64_MAX};
-    group.hashed_key = !released_incident_keys_;
+    group.hashed_key = true;
     const std::string key = group.key();
     const auto known = groups_.find(key);
     if (known != groups_.end()) group = known->second;

@@ -80,8 +80,6 @@ class Notifier {
 
   /// When to call tick(); INT64_MAX if nothing is due.
   int64_t next_ms() const;
-  /// While a node of 0.2.0 or before may take over, new incidents get the keys by which it would resolve them.
-  void use_released_incident_keys(bool use) { released_incident_keys_ = use; }
 
   /// An alert, and what became of it.
   struct Status {
@@ -260,7 +258,6 @@ class Notifier {
   size_t alerts_dropped_ = 0;
   AlertShares shares_;
   std::map<std::string, Drop> drops_;
-  bool released_incident_keys_ = false;
   int64_t clean_at_ms_ = 0;
   ClockDoubt doubt_;
   LatestTime latest_;

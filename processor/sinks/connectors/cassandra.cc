@@ -84,7 +84,7 @@ OutsideConnector cassandra_connector() {
       .may_refuse_rows = true,
       .prepares = true,
       .keeps_name = true};
-  for (OutsideOption& option : out.options) option.since_v0_3 = true;
+  for (OutsideOption& option : out.options) option.any_case = true;
   return out;
 }
 

@@ -29,7 +29,7 @@ const std::vector<OutsideOption>& refusal_options() {
 const std::vector<OutsideOption>& request_options() {
   static const std::vector<OutsideOption> kOptions = {
       {.name = "token-file", .text = "a [secret file](#secrets) with a bearer token, or InfluxDB's token"},
-      added_option("token", "the token itself, which is [never shown](#secrets)"),
+      plain_option("token", "the token itself, which is [never shown](#secrets)"),
       {.name = "username", .text = "the user, for basic authentication"},
       {.name = "password-file", .text = "a secret file with the password"},
       password_option(),

@@ -13,14 +13,14 @@ namespace weir::processor {
 
 inline bool for_all_options(const OutsideTable& /*table*/) { return true; }
 
-/// An option that release 0.3.0 has added.
-inline OutsideOption added_option(const char* name, const char* text, OutsideOption::Form form = {},
+/// An option without a default, whose values match in any letter case.
+inline OutsideOption plain_option(const char* name, const char* text, OutsideOption::Form form = {},
                                   std::vector<const char*> values = {}) {
-  return {.name = name, .text = text, .values = std::move(values), .form = form, .since_v0_3 = true};
+  return {.name = name, .text = text, .values = std::move(values), .form = form, .any_case = true};
 }
 
 inline OutsideOption password_option() {
-  return added_option("password", "the password itself, which is [never shown](#secrets)");
+  return plain_option("password", "the password itself, which is [never shown](#secrets)");
 }
 
 /// Why the options for a login and a client's certificate do not fit together; otherwise "".

@@ -22,9 +22,9 @@ OutsideConnector filesystem_connector() {
                        .in_flink = true};
   // docs/use/files.md and docs/use/file-reads.md describe Flink's further options.
   for (const OutsideOption& o : file_sink_options())
-    out.options.push_back(added_option(o.name, o.text, o.form, o.values));
+    out.options.push_back(plain_option(o.name, o.text, o.form, o.values));
   for (const char* name : {"source.monitor-interval", "source.path.regex-pattern", "source.report-statistics"})
-    out.options.push_back(added_option(name, ""));
+    out.options.push_back(plain_option(name, ""));
   return out;
 }
 

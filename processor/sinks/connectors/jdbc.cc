@@ -24,10 +24,10 @@ std::vector<OutsideOption> flink_jdbc_options() {
         "lookup.partial-cache.expire-after-access", "sink.buffer-flush.interval"}},
       {Form::boolean,
        {"scan.auto-commit", "lookup.cache.caching-missing-key", "lookup.partial-cache.cache-missing-key"}}};
-  std::vector<OutsideOption> out = {added_option("lookup.cache", "", {}, {"NONE", "PARTIAL", "FULL"}),
-                                    added_option("filter.handling.policy", "", {}, {"ALWAYS", "NEVER"})};
+  std::vector<OutsideOption> out = {plain_option("lookup.cache", "", {}, {"NONE", "PARTIAL", "FULL"}),
+                                    plain_option("filter.handling.policy", "", {}, {"ALWAYS", "NEVER"})};
   for (const auto& [form, of_form] : names)
-    for (const char* name : of_form) out.push_back(added_option(name, "", form));
+    for (const char* name : of_form) out.push_back(plain_option(name, "", form));
   return out;
 }
 

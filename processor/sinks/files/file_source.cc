@@ -24,8 +24,7 @@ std::string listing_of(const FileRows& rows, const EarliestTimes& earliest) {
     out.count(file.hashes.size());
     for (const uint64_t hash : file.hashes) out.u64(hash);
   }
-  // Release 0.3.0 refuses a negative number. It would lose or double rows where it counts records differently.
-  out.i64(rows.differs_from_v0_3() ? -earliest.run_records : earliest.run_records);
+  out.i64(earliest.run_records);
   out.count(earliest.of_runs.size());
   for (const int64_t time : earliest.of_runs) out.i64(time);
   out.u8(static_cast<uint8_t>(CountingRules::current));

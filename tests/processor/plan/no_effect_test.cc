@@ -44,7 +44,7 @@ std::string script_with_idle_name(OptionPlace place, const std::string& name, bo
       {OptionPlace::postgres_url, "'jdbc', 'table-name' = 't', 'url' = 'jdbc:postgresql://h/d" + parameter + "'"},
       {OptionPlace::file_table, "'filesystem', 'path' = '/p', 'format' = 'parquet'"},
       {OptionPlace::print_table, "'print'"}};
-  const bool is_setting = place == OptionPlace::setting || place == OptionPlace::later_setting;
+  const bool is_setting = place == OptionPlace::setting;
   const bool is_option = !is_setting && place != OptionPlace::mysql_url && place != OptionPlace::postgres_url;
   return (given && is_setting ? "SET " + pair + ";" : "") +
          "CREATE TABLE i (n INT) WITH ('connector' = 'kafka', 'topic' = 'i', 'format' = 'json');"

@@ -1,4 +1,3 @@
-#include "processor/sql/corrections.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

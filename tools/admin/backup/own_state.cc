@@ -220,7 +220,6 @@ Status begin_own_restore(client::Client& client, const OwnPieces& pieces, copy::
 Status restore_own_state(client::Client& client, service::MakeSavedStates services, const OwnPieces& pieces,
                          const OwnRestoreFacts& facts, copy::Notes& notes) {
   TRY_ASSIGN(service::SavedEntries entries, entries_of(pieces, 0));
-  std::erase_if(entries, [&](const auto& entry) { return facts.beyond_level.contains({entry.kind, entry.key}); });
   TRY_ASSIGN(const auto credentials, credentials_to_add(client, entries, facts.is_origin, notes));
   for (const Credential& credential : credentials) TRY(add_credential(client, credential));
   return OwnLogsRestore(client, services(), pieces, facts, notes).run(entries);

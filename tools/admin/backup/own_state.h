@@ -30,7 +30,6 @@ struct OwnRestoreFacts {
   const service::AlteredTopics& altered;
   bool is_origin = false;    // it has made the backup, so a user whom it lacks was removed
   const Manifest& manifest;  // with the partitions that are restored
-  const std::set<std::pair<std::string, std::string>>& beyond_level;  // the kinds and keys of entries to pass over
 };
 
 /// Changes nothing. Checks the first piece and the user's rights, and notes the settings and users that are left out.

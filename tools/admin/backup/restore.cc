@@ -15,17 +15,6 @@ namespace {
 Result<RestorePlan> gather_and_plan(client::Client& client, Repository& repository, service::MakeSavedStates services,
                                     const RestoreOptions& options, RestoreFacts& facts) {
   TRY_ASSIGN(facts, gather_restore(client, repository, services, options));
-  const WeirVersion level = facts.level;
-  if (level < kLevel0_4)
-    facts.warnings.push_back(
-        fmt::format("The cluster is at weir.version {}. Under a node older than 0.4.0, a new schema may get an id that "
-                    "producers have cached, and jobs may repeat or drop records. Upgrade all nodes first.",
-                    level));
-  if (level < kLevel0_5 && std::ranges::any_of(facts.groups, [](const auto& group) { return group.second.active; }))
-    facts.warnings.push_back(fmt::format(
-        "The cluster is at weir.version {}, so it does not know where a deleted topic ended. Restart the consumers "
-        "that have read beyond the backup.",
-        level));
   RestorePlan first = plan_restore(facts, options);
   if (!first.review.allows() && !options.dry_run) return first;
   TRY_ASSIGN(facts.contents, gather_contents(repository, first, options));

@@ -44,7 +44,7 @@ class RestoreAct {
     if (options_.is_whole()) {
       TRY(repository_.advance("Restoring users, jobs and rules", 0, 0, 0));
       const Manifest shared = history_shared_with_original();
-      const OwnRestoreFacts facts{altered_, plan_.is_origin, shared, plan_.beyond_level};
+      const OwnRestoreFacts facts{altered_, plan_.is_origin, shared};
       TRY(report(restore_own_state(client_, services, pieces, facts, notes_)));
     }
     return missing_;

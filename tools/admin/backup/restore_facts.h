@@ -60,8 +60,6 @@ struct RestoreFacts {
   copy::Groups groups{};
   std::vector<service::JobFacts> jobs{};
   bool hides_jobs = false;  // from this user
-  WeirVersion level = kNewestLevel;
-  copy::Notes beyond_level{};  // The backup's jobs, rules and receivers that need a higher one.
 
   /// Unset for a first plan, which says what is to be read.
   std::optional<BackupContents> contents{};

@@ -11,7 +11,6 @@
 #include "tools/admin/backup/restore_choice.h"
 #include "tools/admin/client/registry_transport.h"
 #include "tools/admin/client/route_call.h"
-#include "tools/admin/client/versions.h"
 
 namespace weir::backup {
 namespace {
@@ -193,13 +192,10 @@ Result<RestoreFacts> gather_restore(client::Client& client, Repository& reposito
   TRY_ASSIGN(const service::SavedEntries entries,
              options.is_whole() ? first_own_entries(repository, facts.manifest) : service::SavedEntries());
   OwnLogs logs(services());
-  TRY_ASSIGN(facts.level, client::cluster_level(client));
   for (const service::SavedEntry& entry : entries) {
     for (const auto& state : logs.states()) {
       if (!state->owns(entry.kind)) continue;
       TRY(state->add_saved_job(entry, facts.saved_jobs));
-      if (const Status fits = state->check_level(entry, facts.level); !fits)
-        facts.beyond_level.push_back({copy::Note::Level::missing, entry.kind, entry.key, fits.error().detail});
     }
   }
 

@@ -92,20 +92,6 @@ void plan_saved_jobs(const RestoreFacts& facts, const RestoreOptions& options, R
                                    some_names(skipped));
 }
 
-void plan_for_level(const RestoreFacts& facts, RestorePlan& plan) {
-  std::map<std::string, std::vector<std::string>> by_reason;
-  for (const copy::Note& note : facts.beyond_level) {
-    // The key of a record in a state log says what it is.
-    by_reason[note.text].push_back(printable(is_own_topic(note.kind) ? note.name : note.kind + " " + note.name));
-    plan.beyond_level.emplace(note.kind, note.name);
-  }
-  for (const auto& [why, names] : by_reason)
-    plan.review.object(
-        fmt::format("These are left out, because the cluster is at weir.version {}: {}. The reason is that {}.",
-                    facts.level, some_names(names), why),
-        copy::accept_option(kMissingJobs));
-}
-
 }  // namespace
 
 void plan_restored_jobs(const RestoreFacts& facts, const RestoreOptions& options, RestorePlan& plan) {
@@ -115,7 +101,6 @@ void plan_restored_jobs(const RestoreFacts& facts, const RestoreOptions& options
   for (const service::JobFacts& job : facts.jobs)
     if (!plan.finishing && job.has_checkpoint) plan_present_job(job, options, plan);
   plan_saved_jobs(facts, options, plan);
-  plan_for_level(facts, plan);
 }
 
 }  // namespace weir::backup

@@ -40,7 +40,6 @@ struct RestorePlan {
   PartitionOffsets given_ends{};
   /// The kinds and names of the jobs and savepoints that the review says are left out.
   std::set<std::pair<std::string, std::string>> left_out{};
-  std::set<std::pair<std::string, std::string>> beyond_level{};  // the kinds and keys of entries that are not restored
   /// Whether only the records can tell if retention would delete some.
   bool may_expire = false;
 

@@ -16,17 +16,7 @@ Result<Connection*> node_with_routes(Client& client, const std::string& state_to
     if (const auto leader = client.leader({state_topic, 0}))
       if (auto connection = client.node(*leader); serves(connection)) return connection;
   if (auto connection = client.any(); !connection || serves(connection)) return connection;
-  TRY_ASSIGN(const wire::MetadataResponse cluster, client.metadata(std::vector<std::string>()));
-  Error why = relayed(
-      ErrorCode::unsupported_version,
-      "no node of this cluster takes this command: the nodes run an older release of Weir, or are not Weir. "
-      "Upgrade at least one of them, or use the `weir` of their release");
-  for (const auto& broker : cluster.brokers) {
-    auto connection = client.node(broker.node_id);
-    if (serves(connection)) return connection;
-    if (!connection) why = connection.error();
-  }
-  return why;
+  return relayed(ErrorCode::unsupported_version, "no node of this cluster takes this command: they are not Weir");
 }
 
 }  // namespace

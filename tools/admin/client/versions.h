@@ -4,14 +4,7 @@
 
 namespace weir::client {
 
-/// What a node says about `weir.version`.
-struct NodeLevels {
-  WeirVersion highest = kLevel0_1;       // that the node understands; Kafka counts as the first
-  std::optional<WeirVersion> cluster{};  // releases up to 0.2.0 may not know it
-};
-Result<NodeLevels> levels_of(Connection& node);
-
-/// The level at which the cluster works. If no node knows it, that is the lowest among the brokers that respond.
-Result<WeirVersion> cluster_level(Client& client);
+/// The level of `weir.version` at which the cluster works; none for Kafka.
+Result<std::optional<WeirVersion>> cluster_level(Client& client);
 
 }  // namespace weir::client

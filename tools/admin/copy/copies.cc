@@ -17,7 +17,7 @@ constexpr int64_t kPartitionsPerBegin = 10'000;
 Status require_copies(const client::Connection& node) {
   if (node.has_api(CopyTopics::kApiKey)) return {};
   return Error::complete(ErrorCode::unsupported_version, "copy",
-                         node.peer().to_string() + " cannot hold copies: all nodes must run Weir 0.3.0 or later");
+                         node.peer().to_string() + " cannot hold copies: it is not a node of Weir");
 }
 
 /// Lets each node catch up with the change. One that cannot will not lead for long.
@@ -200,7 +200,7 @@ Status release_copies(client::Client& client, const std::string& mark, const std
 Result<std::optional<std::vector<wire::TopicHistory>>> read_histories(client::Client& client) {
   auto response = request_copy_change(client, {.only_wait = true, .wants_histories = true});
   if (!response && !auth::is_denial(response.code())) return response.error();
-  return response && response->has_histories ? std::optional(std::move(response->histories)) : std::nullopt;
+  return response ? std::optional(std::move(response->histories)) : std::nullopt;
 }
 
 Result<std::vector<CopyState>> copy_states(client::Client& client, const std::vector<TopicPartition>& partitions) {

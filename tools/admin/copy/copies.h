@@ -9,8 +9,8 @@
 #include "tools/admin/client/client.h"
 
 /// Makes copies in a Weir cluster: topics with a mark, which take records at their own offsets and refuse other writes.
-/// All calls need Alter on the cluster, and retry as the client does. Errors of all: unsupported_version below cluster
-/// level 3; policy_violation if a topic lacks the mark.
+/// All calls need Alter on the cluster, and retry as the client does. Errors of all: unsupported_version for Kafka;
+/// policy_violation if a topic lacks the mark.
 namespace weir::copy {
 
 struct NewCopy {
@@ -43,7 +43,7 @@ Status release_copies(client::Client& client, const std::string& mark, const std
                       SourceNumbers source = {});
 
 /// What the metadata remembers of deleted, restored and damaged topics (replication/metadata/history.h). Unset if the
-/// node that answers is older than release 0.5.0, or if the user lacks the right.
+/// user lacks the right.
 Result<std::optional<std::vector<wire::TopicHistory>>> read_histories(client::Client& client);
 
 /// The fields are those of replication::CopyStep (replication/partition/copy.h).

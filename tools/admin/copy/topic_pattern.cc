@@ -8,7 +8,6 @@
 
 #include "base/text/shortened.h"
 #include "base/util/own_topics.h"
-#include "tools/admin/client/versions.h"
 #include "tools/admin/manage/errors.h"
 
 namespace weir::copy {
@@ -100,13 +99,6 @@ std::vector<std::string> TopicPattern::unmatched(const std::set<std::string>& to
     if (std::ranges::none_of(topics, [&](const std::string& topic) { return part->matches(topic) && matches(topic); }))
       out.push_back(part->text);
   return out;
-}
-
-Status check_pattern_known(client::Client& cluster, const TopicPattern& pattern) {
-  if (!pattern.leaves_out()) return {};
-  TRY_ASSIGN(const WeirVersion level, client::cluster_level(cluster));
-  if (level >= kLevel0_4) return {};
-  return manage::failed(fmt::format("'!' in --topics needs weir.version 4: {}", kLevelAdvice), ErrorCode::unsupported);
 }
 
 }  // namespace weir::copy

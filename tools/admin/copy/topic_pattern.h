@@ -28,7 +28,6 @@ class TopicPattern {
   /// Never true for a cluster's internal topics.
   bool matches(const std::string& topic) const;
   bool is_all() const { return parts_.empty() && left_out_.empty(); }
-  bool leaves_out() const { return !left_out_.empty(); }
   /// Whether one of its parts is this very name.
   bool names(const std::string& topic) const;
   /// The parts that match none of these topics. A command reports them: they are likely to be typing errors.
@@ -38,9 +37,5 @@ class TopicPattern {
   struct Part;
   std::vector<std::shared_ptr<const Part>> parts_, left_out_;
 };
-
-/// Refuses `!NAME` while a node of release 0.3.0 may lead the mirrors. It would take that for a name, and so copy or
-/// cut over the topic that was left out.
-Status check_pattern_known(client::Client& cluster, const TopicPattern& pattern);
 
 }  // namespace weir::copy

@@ -34,8 +34,7 @@ Result<std::set<auth::Acl>> acls_at(client::Connection& node) {
   return out;
 }
 
-/// Older releases of Weir and of Kafka take a range for an address from which no client comes. A newer node refuses it
-/// until its cluster is ready.
+/// Kafka before 4.4 takes a range for an address from which no client comes.
 Status check_takes_ranges(client::Connection& node) {
   constexpr int16_t kMetadataVersionWithRanges = 32;  // Kafka's 4.4-IV1
   TRY_ASSIGN(const auto offered,
@@ -43,7 +42,7 @@ Status check_takes_ranges(client::Connection& node) {
   for (const auto& feature : offered.supported_features)
     if (feature.name == "metadata.version" && feature.max_version >= kMetadataVersionWithRanges) return {};
   return failed(
-      "this cluster would ignore a range of addresses in an ACL; upgrade it to Weir 0.3.0 or Kafka 4.4, or name each "
+      "this cluster would ignore a range of addresses in an ACL; upgrade it to Kafka 4.4, or name each "
       "address",
       ErrorCode::unsupported_version);
 }

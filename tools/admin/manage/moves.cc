@@ -182,19 +182,10 @@ void read_disks(client::Client& client, Layout& layout) {
                    });
 }
 
-/// Other nodes would ignore the throttle, and never finish the moves. One that is down may still be drained.
-Status check_nodes_can_move(client::Client& client, const Layout& layout) {
-  for (const Node& node : layout.nodes) {
-    if (!node.up) continue;
-    TRY_ASSIGN(client::Connection* const connection, client.node(node.id));
-    TRY_ASSIGN(const client::NodeLevels levels, client::levels_of(*connection));
-    if (levels.highest < kLevel0_2)
-      return failed(fmt::format("node {} runs an older version of Weir, or none; upgrade it, or use "
-                                "kafka-reassign-partitions",
-                                node.id),
-                    ErrorCode::unsupported);
-  }
-  return {};
+/// Kafka would ignore the throttle, and never finish the moves.
+Status check_nodes_can_move(client::Client& client) {
+  TRY_ASSIGN(const auto level, client::cluster_level(client));
+  return level ? Status() : failed("this cluster is not Weir; use kafka-reassign-partitions", ErrorCode::unsupported);
 }
 
 Result<int64_t> number_setting(client::Client& client, Resource type, const std::string& name, std::string_view key) {
@@ -267,7 +258,7 @@ Result<Layout> read_layout(client::Client& client, const Goal& goal) {
 Result<Plan> start(client::Client& client, const Goal& goal, std::optional<int64_t> throttle) {
   TRY_ASSIGN(Layout layout, read_layout(client, goal));
   TRY_ASSIGN(Plan plan, plan_moves(layout, goal));
-  TRY(check_nodes_can_move(client, layout));
+  TRY(check_nodes_can_move(client));
   if (goal.drain && !layout.node(*goal.drain)->drained) {
     TRY(mark_drained(client, *goal.drain, true));
     // Until then, new topics may have been placed on it.

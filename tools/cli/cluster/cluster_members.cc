@@ -16,7 +16,7 @@
 namespace weir::cli {
 namespace {
 
-/// Whether a move is adding this replica. Older releases cannot be asked, and have no moves.
+/// Whether a move is adding this replica.
 bool is_being_added(const Result<wire::ListPartitionReassignmentsResponse>& moving, const TopicPartition& id,
                     BrokerId node) {
   if (!moving) return false;

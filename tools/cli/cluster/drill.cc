@@ -47,7 +47,7 @@ class Jobs : public drill::JobRunner {
   }
   Status start(client::Client& client, const std::string& name, const std::string& sql) override {
     JobClient jobs(client);
-    Result<JobDetails> submitted = jobs.submit({.sql = sql, .name = name, .older_rules = true});
+    Result<JobDetails> submitted = jobs.submit({.sql = sql, .name = name});
     // Under --mutate, a node may acknowledge the job before it is committed, and then take it for replaced.
     for (client::Patience patience(5000);
          !submitted && submitted.code() == ErrorCode::already_exists && patience.pause();)

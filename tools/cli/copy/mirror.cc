@@ -118,13 +118,8 @@ Status act_on_mirror(const MirrorArgs& args, Command& command) {
   ClusterOptions cluster = args.cluster;
   cluster.timeout_s = std::max(cluster.timeout_s, 10);  // a shorter one is meant for the task, and not for each poll
   TRY_ASSIGN(client::Client client, connect(cluster));
-  TRY(copy::check_pattern_known(client, copy::TopicPattern::parse(order.options.topics).value()));
-  TRY_ASSIGN(mirror::TaskSummary summary, run_mirror_task(client, args.name, command.name(), order));
-  // A node of release 0.3.0 would refuse the field, and has no such objection.
-  if (args.yes && std::ranges::count(summary.objections, "--yes", &copy::Objection::option) > 0) {
-    order.options.yes = true;
-    TRY_ASSIGN(summary, run_mirror_task(client, args.name, command.name(), order));
-  }
+  order.options.yes = args.yes;
+  TRY_ASSIGN(const mirror::TaskSummary summary, run_mirror_task(client, args.name, command.name(), order));
   if (args.cluster.json) {
     JsonWriter json;
     summary.fields(json.begin_object().field("mirror", args.name).field("ok", summary.problems.empty()));

@@ -100,7 +100,7 @@ Status list_clients(const ClusterOptions& options, const std::string& id) {
   if (view.left_out > 0)
     fmt::print(stderr, "weir: the list leaves out {}\n", count_text(view.left_out, "quieter client"));
   for (const BrokerId node : view.missing_nodes)
-    fmt::print(stderr, "weir: node {} is down or runs an older release, so its clients are missing\n", node);
+    fmt::print(stderr, "weir: node {} is down, so its clients are missing\n", node);
   return {};
 }
 

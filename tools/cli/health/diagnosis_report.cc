@@ -29,10 +29,10 @@ constexpr int kDiagnosisMs = 4000;  // a node may wait so long for others
 Result<Diagnosis> ask_one_node(const io::Endpoint& at, const client::ConnectionOptions& options,
                                std::optional<Diagnosis>& starting) {
   TRY_ASSIGN(const auto node, client::Connection::open(at, options));
-  const Error outdated = failed(
-      "no node gives a diagnosis: they run an older release of Weir, or are not Weir; `weir info` shows what is known",
+  const Error not_weir = failed(
+      "no node gives a diagnosis: they are not Weir; `weir info` shows what is known",
       ErrorCode::unsupported_version);
-  if (!node->has_api(wire::WeirCallRequest::kApiKey)) return outdated;
+  if (!node->has_api(wire::WeirCallRequest::kApiKey)) return not_weir;
   TRY_ASSIGN(const auto view,
              (node->call<wire::WeirNodeViewRequest, wire::WeirNodeViewResponse>({wire::WeirNodeViewRequest::kDamage})));
   if (view.starting) {
@@ -46,7 +46,7 @@ Result<Diagnosis> ask_one_node(const io::Endpoint& at, const client::ConnectionO
   sent.deadline_ms += kDiagnosisMs;
   TRY_ASSIGN(const auto response, node->receive<wire::WeirCallResponse>(sent));
   if (response.status == 403) return client::refusal_in(response.status, {response.body.begin(), response.body.end()});
-  if (response.status != 200) return outdated;
+  if (response.status != 200) return not_weir;
   return parse_diagnosis({response.body.begin(), response.body.end()});
 }
 

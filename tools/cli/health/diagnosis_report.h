@@ -46,7 +46,7 @@ struct Diagnosis {
   };
   std::string status;
   std::vector<Problem> problems;
-  std::vector<Incident> incidents;  // none from older nodes
+  std::vector<Incident> incidents;
   std::vector<service::MuteView> mutes;
   std::string json;  // the whole document, on one line
 

@@ -76,9 +76,7 @@ Status run_info(const ClusterOptions& options) {
   }
   std::sort(metadata.brokers.begin(), metadata.brokers.end(),
             [](const auto& a, const auto& b) { return a.node_id < b.node_id; });
-  std::optional<int32_t> level;
-  if (const auto node = client.any())
-    if (const auto levels = client::levels_of(**node)) level = levels->cluster;
+  const std::optional<int32_t> level = client::cluster_level(client).value_or(std::nullopt);
   const NodeStorage storage = ask_for_storage(client.options());
   const Result<Diagnosis> diagnosis = ask_for_diagnosis(client);
   std::vector<Diagnosis::Problem> down;

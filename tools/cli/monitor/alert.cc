@@ -233,7 +233,7 @@ Status apply(const AlertArgs& args) {
 }
 
 Status add_silence(AlertArgs args) {
-  // Scripts read the id from the JSON, which 0.1 prints without being asked.
+  // Scripts read the id from the JSON.
   if (!::isatty(STDOUT_FILENO)) args.cluster.json = true;
   TRY_ASSIGN(const int64_t duration, parse_duration_ms(args.duration));
   Silence s;
@@ -335,16 +335,6 @@ Status read_default_interval(client::Client& client, RuleOptions& options) {
   if (const auto json = client::call_route(client, processor::monitor::kAlertsTopic, {"GET", "/v1/alerts/rules"}))
     TRY(JsonFields::parse(*json, JsonFields::Check::none,
                           [&](JsonFields& in) { in.field("interval_ms", options.defaults.interval_ms); }));
-  if (options.defaults.interval_ms > 0) return {};  // nodes up to 0.2.0 have only the setting
-  TRY_ASSIGN(const wire::MetadataResponse cluster, client.metadata(std::vector<std::string>()));
-  if (cluster.brokers.empty()) return {};
-  const Result<BrokerId> leader = client.leader({processor::monitor::kAlertsTopic, 0});
-  const std::string node = std::to_string(leader ? *leader : cluster.brokers[0].node_id);
-  const auto settings = describe_settings(client, Resource::broker, node);
-  if (!settings) return unless_denied(settings.error(), "the node's weir.alert.interval.ms");
-  for (const Setting& s : *settings)
-    if (const int64_t ms = std::atoll(s.value.value_or("").c_str()); s.name == "weir.alert.interval.ms" && ms > 0)
-      options.interval_ms = ms;
   return {};
 }
 

@@ -15,9 +15,7 @@
 #include "base/util/own_topics.h"
 #include "processor/host/draft/monitor_messages.h"
 #include "processor/sql/binder.h"
-#include "processor/sql/newer_sql.h"
 #include "processor/sql/script_limits.h"
-#include "tools/admin/client/versions.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/monitor/alert_files.h"
 #include "tools/cli/monitor/monitor_auto.h"
@@ -41,26 +39,9 @@ struct MonitorAddArgs {
   follow::FollowOptions follow;
 };
 
-/// Writes only the fields of a request that are set, because a node of 0.5.0 refuses those that it does not know.
-struct SetFieldWriter {
-  template <class T>
-  SetFieldWriter& field(std::string_view name, const T& value) {
-    if (value != T{} || name == "window_ms") out.field(name, value);
-    return *this;
-  }
-  JsonWriter out;
-};
-
-std::string request_json(const processor::host::MonitorRequest& request) {
-  SetFieldWriter writer;
-  writer.out.begin_object();
-  request.fields(writer);
-  return writer.out.end_object().take();
-}
-
 Result<MonitorDraft> ask_for_draft(client::Client& client, const processor::host::MonitorRequest& request) {
   const Result<std::string> reply = client::call_route(client, processor::host::kJobsTopic,
-                                                       {"POST", "/v1/monitors/draft", "", request_json(request)});
+                                                       {"POST", "/v1/monitors/draft", "", JsonWriter().value(request).take()});
   if (reply.code() == ErrorCode::invalid_argument) return usage(reply.error().detail);
   if (!reply) return reply.error();
   return JsonFields::parse<MonitorDraft>(*reply);
@@ -203,8 +184,6 @@ Status monitor_topic(MonitorAddArgs args) {
                                        std::bind_front(ask_for_draft, std::ref(client))));
   }
   TRY_ASSIGN(const MonitorDraft draft, ask_for_draft(client, args.request));
-  TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
-  TRY(processor::check_level_of_script(draft.script, level));
   RunningMonitor running(client, draft, !args.request.alerts.empty(), args.notify.has_urls());
   TRY(running.look(args.request.topic));
   TRY(args.notify.check(client, draft.name));

@@ -12,7 +12,6 @@
 #include "processor/host/jobs/script_fields.h"
 #include "processor/monitor/results/result_views.h"
 #include "processor/plan/topic_set.h"
-#include "processor/sql/newer_sql.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
 #include "tools/admin/client/versions.h"
@@ -22,23 +21,6 @@
 
 namespace weir::cli {
 namespace {
-
-/// A job may move to any node with its state, so it has the types and rules of the oldest release among them.
-Result<processor::Dialect> dialect_for(client::Client& client, const std::string& script,
-                                       const processor::CompiledJob& plan) {
-  TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
-  TRY(processor::check_level_of_script(script, level));
-  const processor::Dialect dialect = processor::host::dialect_at(level);
-  if (plan.dialect <= dialect) return plan.dialect;
-  const auto older = processor::compile_stored(script, dialect);
-  if (!older || (older->released && !older->warnings.empty()))
-    return failed(std::string("at the cluster's level, this script cannot run as it is written: ") + kLevelAdvice,
-                  ErrorCode::unsupported_version);
-  fmt::print(stderr,
-             "weir: an older node or weir.version.max holds the cluster's level, so the job keeps the types and rules "
-             "of an older release\n");
-  return dialect;
-}
 
 /// Shows the job's progress on a terminal.
 void show_job_progress(const JobDetails& job, bool bounded) {
@@ -87,12 +69,6 @@ Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetai
   for (;;) {
     const std::optional<JobStatus>& status = job.status;
     show_job_progress(job, bounded);
-    if (status && status->state == "finished" && status->refused.value_or(0) > 0) {  // on a node of an older release
-      return failed(
-          fmt::format("job {} has left out {} records, because its state was full; run it again with a larger "
-                      "'weir.job.state.bytes.max'",
-                      job.name, grouped(*status->refused)));
-    }
     if (status) {
       const bool runs = status->state == "running" && !bounded && status->replacements == job.replacements;
       const bool is_untried = status->awaits_first_records && !status->wait;
@@ -142,7 +118,7 @@ processor::host::NewJob new_job(const SubmitOptions& options, const std::string&
 /// Prints what stays and what changes. Returns the job's revision; none if there is no job to replace.
 Result<std::optional<int64_t>> preview_replacement(client::Client& client, const processor::host::NewJob& job,
                                                    FILE* out) {
-  TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
+  TRY_ASSIGN(const auto level, client::cluster_level(client));
   if (level < kLevel0_7)
     return failed(std::string("--replace needs weir.version 7: ") + kLevelAdvice, ErrorCode::unsupported_version);
   TRY_ASSIGN(const auto preview, JobClient(client).preview_replacement(job));
@@ -160,8 +136,7 @@ Result<JobDetails> store_job(client::Client& client, const SubmitOptions& option
     TRY_ASSIGN(const auto revision, preview_replacement(client, job, options.cluster.json ? stderr : stdout));
     if (revision) return JobClient(client).replace(job, *revision);
   }
-  TRY_ASSIGN(const processor::Dialect dialect, dialect_for(client, script, plan));
-  return JobClient(client).submit(job, dialect);
+  return JobClient(client).submit(job, plan.dialect);
 }
 
 }  // namespace
@@ -175,8 +150,7 @@ Status show_replacement(const SubmitOptions& options, const std::string& script,
 Status start_job(client::Client& client, const ClusterOptions& cluster, const std::string& script,
                  const processor::CompiledJob& plan) {
   JobClient jobs(client);
-  TRY_ASSIGN(const processor::Dialect dialect, dialect_for(client, script, plan));
-  TRY_ASSIGN(const JobDetails job, jobs.submit({.sql = script, .name = plan.name}, dialect));
+  TRY_ASSIGN(const JobDetails job, jobs.submit({.sql = script, .name = plan.name}, plan.dialect));
   TRY(await({cluster}, jobs, job, false));
   show_progress("");
   return {};

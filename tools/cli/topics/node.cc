@@ -24,7 +24,7 @@ struct NodeLoad {
   }
 };
 
-/// Empty for Kafka and for older releases.
+/// Empty for Kafka.
 std::map<BrokerId, std::optional<service::LoadView>> ask_for_loads(client::Client& client) {
   std::vector<NodeLoad> nodes;
   if (const auto json = client::call_route(client, "", {"GET", "/v1/load"}))

@@ -14,7 +14,6 @@
 #include "base/wire/messages/describe_producers.h"
 #include "base/wire/messages/fetch.h"
 #include "tools/admin/client/registry_transport.h"
-#include "tools/admin/client/versions.h"
 #include "tools/admin/copy/bulk_requests.h"
 #include "tools/admin/manage/quantities.h"
 #include "tools/admin/manage/transactions.h"
@@ -105,11 +104,6 @@ class MoveCheck {
       local_ = nullptr;
       return {};
     }
-    TRY_ASSIGN(const WeirVersion level, client::cluster_level(*local_));
-    if (level < kLevel0_3)
-      note(blocks, "cluster", "", std::string("mirrors need weir.version 3 here: ") + kLevelAdvice);
-    else if (const Status known = copy::check_pattern_known(*local_, pattern_); !known)
-      note(blocks, "cluster", "", known.error().message());
     return {};
   }
 

@@ -158,8 +158,6 @@ Error MirrorService::leave_to_leader(const service::Request& request, bool creat
       CHECK(!request.names.empty(), "a route without a mirror's name responds by itself while there is no log");
       return no_such_mirror(request.names[0]);
     }
-    if (node_.weir_version() < kLevel0_3)
-      return Error(ErrorCode::unsupported, "mirror", std::string("mirrors need weir.version 3: ") + kLevelAdvice);
     node_.ensure_topic(kMirrorsTopic, [](ErrorCode) {});
   }
   return mirrors_unavailable();

@@ -155,7 +155,6 @@ Result<TaskSummary> start_mirror(Work& work, const Order& order, const std::stri
   }
   definition.owner = owner;
   TRY_ASSIGN(const auto pattern, copy::TopicPattern::parse(definition.topics));
-  TRY(copy::check_pattern_known(work.local(), pattern));
   TaskSummary out;
   work.progress("reading the source", 0, 0);
   TRY(try_source(work, definition));

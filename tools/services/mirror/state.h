@@ -69,7 +69,7 @@ struct TopicState {
   Uuid source_id{};                // zero: the source has no topic ids
   std::vector<ForkPoint> forks{};  // by partition, from Phase::cutting on
   WallMillis cut_ms = 0;
-  WallMillis since_ms = 0;       // when the mirror took the topic; nodes of release 0.3.0 need it
+  WallMillis since_ms = 0;       // when the mirror took the topic
   std::vector<Offset> starts{};  // the source's log starts at that time, by partition
   bool held = false;  // the source has begun to protect it and this cluster cannot, so no more records are copied
   bool gone = false;  // the source has deleted it, and the copy stays as it is

@@ -85,12 +85,7 @@ struct TaskOptions {
   void fields(V& v) const {
     v.field("topics", topics).field("timeout_ms", timeout_ms).field("force", force);
     v.field("quiet_ms", quiet_ms).field("split", split).field("cancel", cancel);
-    // Nodes of release 0.3.0 refuse a field that they do not know.
-    constexpr bool is_read = !requires { v.begin_object(); };
-    if (is_read || allow_public) v.field("allow_public", allow_public);
-    if (is_read || yes) v.field("yes", yes);
-    if (is_read || dry_run) v.field("dry_run", dry_run);
-    if (is_read || !accept.empty()) v.field("accept", accept);
+    v.field("allow_public", allow_public).field("yes", yes).field("dry_run", dry_run).field("accept", accept);
   }
 };
 

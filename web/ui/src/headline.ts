@@ -75,7 +75,7 @@ const worthTelling = new Set(['electing', 'partitions_moving', 'job_quiet', 'job
 const explains = ({ kind, muted, values }: ProblemView, job?: string) =>
   worthTelling.has(kind) && !muted && (job === undefined || (values.job ?? job) === job);
 
-/** Each incident, then the problems that belong to none: notes, and all those of a node of an older release. */
+/** Each incident, then the problems that belong to none, such as notes. */
 export function byCause({ problems, incidents = [] }: DiagnosisView): Problem[] {
   const at = (indexes: number[]) => indexes.map((i) => problems[i]);
   const entry = (found: ProblemView, incident?: Incident) => ({

@@ -22,7 +22,6 @@ export interface Subject {
   result?: { job: string; table: string; column: string };
 }
 
-/** A node of an older release does not list the metrics of a job. */
 export function metricOf({ table }: SeriesTable, column: string, job?: JobView): string {
   const result = job?.results?.find((r) => r.table === table);
   return result?.metrics[result.columns.indexOf(column)] ?? `${table}_${column}`;

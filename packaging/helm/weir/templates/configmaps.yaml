@@ -4,20 +4,9 @@
 {{- $template := dig "spec" "template" dict $live | toJson -}}
 {{- $updating := ne (dig "status" "currentRevision" "" $live) (dig "status" "updateRevision" "" $live) -}}
 
-{{- /* The pods of chart 0.3.0 read their settings and their start script from this ConfigMap. */ -}}
-{{- $former := lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" dict -}}
-{{- if and (hasKey $former "start.sh") (or $updating (contains "/etc/weir/chart/start.sh" $template)) }}
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  {{- include "weir.metadata" (list . "") | nindent 2 }}
-data: {{ toJson $former }}
----
-{{- end }}
-
 {{- $files := merge (dict) (.Values.files | default dict) }}
 {{- range $file, $text := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-files") | dig "data" dict }}
-  {{- if and (not (hasKey $files $file)) (or $updating (contains (print "/etc/weir/files/" $file) (print $template $former))) }}
+  {{- if and (not (hasKey $files $file)) (or $updating (contains (print "/etc/weir/files/" $file) $template)) }}
     {{- $_ := set $files $file $text }}
   {{- end }}
 {{- end }}

@@ -12,7 +12,6 @@
 #include "processor/job/continued_lines.h"
 #include "processor/job/job_core.h"
 #include "processor/sql/binder.h"
-#include "processor/sql/newer_sql.h"
 
 namespace weir::processor::host {
 namespace {

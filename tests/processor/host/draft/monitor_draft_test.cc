@@ -11,7 +11,6 @@
 #include "processor/job/job_core.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/flink_script.h"
-#include "processor/sql/newer_sql.h"
 
 namespace weir::processor::host {
 namespace {

@@ -111,7 +111,6 @@ export const problemsZh: Record<string, string> = {
   level_held:
     '节点 {node} 将 weir.version 保持在 {level}，更高级别的功能暂不可用。要完成升级，请删除该节点的 weir.version.max 并重启。',
   node_not_upgraded: '节点 {node} 仍是旧版本。在升级或移除该节点之前，集群沿用旧版本的规则。',
-  node_outdated: '节点 {node} 运行的是旧版本，不会报告未结束的事务、落后的消费组和告警。',
   electing: '元数据仲裁正在选举领导者。',
   partitions_moving: '{n} 个分区正在迁移，已复制 {percent} %：{names} 从节点 {from} 迁往 {to}。',
   records_set_aside:
