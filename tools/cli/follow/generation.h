@@ -2,7 +2,7 @@
 #include <memory>
 #include <string_view>
 
-#include "tools/cli/follow/line_cutter.h"
+#include "base/text/line_cutter.h"
 #include "tools/cli/follow/log_file.h"
 #include "tools/cli/follow/position.h"
 

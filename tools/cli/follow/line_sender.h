@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "tools/cli/follow/follow.h"
-#include "tools/cli/follow/line_cutter.h"
+#include "base/text/line_cutter.h"
 
 namespace weir::follow {
 

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
-#include "tools/cli/follow/line_cutter.h"
+#include "base/text/line_cutter.h"
 
 namespace weir::follow {
 namespace {

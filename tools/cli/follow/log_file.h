@@ -5,7 +5,7 @@
 
 #include "base/text/private_files.h"
 #include "base/util/open_file.h"
-#include "tools/cli/follow/unzipped.h"
+#include "base/text/unzipped.h"
 
 namespace weir::follow {
 

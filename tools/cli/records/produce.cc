@@ -17,7 +17,7 @@
 #include "tools/admin/manage/settings.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/follow/follow.h"
-#include "tools/cli/follow/unzipped.h"
+#include "base/text/unzipped.h"
 #include "tools/cli/records/console_properties.h"
 #include "tools/cli/records/input_decoder.h"
 #include "tools/cli/records/produce_input.h"

@@ -11,7 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/util/rng.h"
-#include "tests/tools/cli/follow/gzipped.h"
+#include "tests/base/text/gzipped.h"
 #include "tools/cli/follow/state_file.h"
 
 namespace weir::follow {

@@ -1,4 +1,4 @@
-#include "tools/cli/follow/line_cutter.h"
+#include "base/text/line_cutter.h"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
-#include "tools/cli/follow/unzipped.h"
+#include "base/text/unzipped.h"
 
 #include <gtest/gtest.h>
 
 #include "base/util/rng.h"
-#include "tests/tools/cli/follow/gzipped.h"
+#include "tests/base/text/gzipped.h"
 
 namespace weir::follow {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/cli/follow/unzipped.h"
+#include "base/text/unzipped.h"
 
 #include <zlib.h>
 
