@@ -70,6 +70,7 @@ weir_need(ssl openssl/ssl.h LIBRARY ssl)
 weir_need(xxhash xxhash.h LIBRARY xxhash AT_LEAST 0.8 "XXH_VERSION_NUMBER >= 800")
 weir_need(yaml yaml-cpp/yaml.h LIBRARY yaml-cpp)
 weir_need(zlib zlib.h LIBRARY z)
+weir_need(expat expat.h LIBRARY expat)
 weir_need(zstd zstd.h LIBRARY zstd)
 
 find_package(Boost 1.74 CONFIG QUIET)

@@ -6,6 +6,7 @@
 
 #include "base/auth/scram.h"
 #include "base/util/check.h"
+#include "base/text/hex.h"
 
 namespace weir::auth {
 
@@ -36,9 +37,7 @@ std::optional<std::string> user_of_sasl_name(std::string_view name) {
 
 /// In hexadecimal, because some clients split an attribute at every '='.
 std::string new_nonce() {
-  std::string out;
-  for (const char byte : secret_bytes(16)) out += fmt::format("{:02x}", static_cast<uint8_t>(byte));
-  return out;
+  return hex_text(secret_bytes(16));
 }
 
 std::string exclusive_or(std::string a, std::string_view b) {

@@ -17,6 +17,7 @@
 #include "base/text/printable.h"
 #include "base/text/secret_file.h"
 #include "base/text/url_text.h"
+#include "base/text/split.h"
 
 namespace weir::auth {
 namespace {
@@ -153,7 +154,7 @@ Result<IssuedToken> unsigned_token(const config::Values& options) {
     if (!key.starts_with(kList) || value.empty()) continue;
     std::string items = value.substr(1);  // the first character is the separator
     std::ranges::replace(items, value[0], ',');
-    claims.field(key.substr(kList.size()), config::split_list(items));
+    claims.field(key.substr(kList.size()), split_list(items));
   }
   return IssuedToken{base64url_of(R"({"alg":"none"})") + '.' + base64url_of(claims.end_object().text()) + '.'};
 }
@@ -169,10 +170,10 @@ Result<TokenSource> token_source(config::Values& settings, config::Values& optio
     return TokenSource([path = *path]() -> Result<IssuedToken> {
       const auto text = read_secret_file(path);
       if (!text) return no_token(path + " " + text.error().detail);
-      return IssuedToken{std::string(config::trim(*text))};
+      return IssuedToken{std::string(trim_blanks(*text))};
     });
   }
-  const auto parsed = HttpUrl::parse(url);
+  const auto parsed = Url::parse(url);
   if (!parsed) return no_token("the URL must begin with https://, http:// or file:/", ErrorCode::invalid_config);
   const auto first_of = [](std::initializer_list<std::string> values) {
     const auto* found = std::ranges::find_if_not(values, &std::string::empty);

@@ -31,7 +31,7 @@ const char* const kAcceptedKeys[] = {
 };
 
 std::optional<int64_t> to_integer(std::string_view s) {
-  s = trim(s);
+  s = trim_blanks(s);
   if (s.starts_with('+') && !s.starts_with("+-")) s.remove_prefix(1);
   int64_t v = 0;
   auto [end, error] = std::from_chars(s.data(), s.data() + s.size(), v);
@@ -40,7 +40,7 @@ std::optional<int64_t> to_integer(std::string_view s) {
 }
 
 std::optional<double> to_double(std::string_view s) {
-  std::string text(trim(s));
+  std::string text(trim_blanks(s));
   char* end = nullptr;
   double v = std::strtod(text.c_str(), &end);
   if (text.empty() || *end != '\0' || text.find_first_of("xX") != std::string::npos) return std::nullopt;
@@ -74,11 +74,11 @@ Error bad_value(const KeyInfo& key, std::string_view value, std::string_view why
 }
 
 // Convert text that validate() accepted to the typed member.
-void assign(bool& out, const std::string& text) { out = trim(text) == "true"; }
+void assign(bool& out, const std::string& text) { out = trim_blanks(text) == "true"; }
 void assign(int32_t& out, const std::string& text) { out = static_cast<int32_t>(to_integer(text).value_or(-1)); }
 void assign(int64_t& out, const std::string& text) { out = to_integer(text).value_or(-1); }
 void assign(double& out, const std::string& text) { out = to_double(text).value_or(0); }
-void assign(std::string& out, const std::string& text) { out = std::string(trim(text)); }
+void assign(std::string& out, const std::string& text) { out = std::string(trim_blanks(text)); }
 void assign(std::vector<std::string>& out, const std::string& text) { out = split_list(text); }
 
 const std::string* lookup(const Values* values, const std::string& name) {
@@ -116,8 +116,8 @@ Result<std::string> value_as_meant(const KeyInfo& key, const Values& values, War
   std::string_view written = values.at(key.name);
   const bool free_text = key.is_text() && key.check.kind == Check::Kind::any;
   if (const size_t hash = written.find('#');
-      !free_text && hash != std::string_view::npos && !trim(written.substr(0, hash)).empty()) {
-    written = trim(written.substr(0, hash));
+      !free_text && hash != std::string_view::npos && !trim_blanks(written.substr(0, hash)).empty()) {
+    written = trim_blanks(written.substr(0, hash));
     warnings.push_back(
         fmt::format("{} is read as {}; Kafka would refuse the comment behind it, so move that to a line "
                     "of its own",
@@ -295,7 +295,7 @@ const KeyInfo* find_topic_key(std::string_view name) {
 }
 
 std::string canonical(const KeyInfo& key, std::string_view value) {
-  value = trim(value);
+  value = trim_blanks(value);
   const std::string lower = ascii_lower(value);
   switch (key.type) {
     case ValueType::Bool:
@@ -471,6 +471,7 @@ GroupConfig make_group_config(const Layers& layers) {
   const KeyInfo* key = group_keys().data();
 #define GROUP(identifier, ...) assign(config.identifier, effective_topic_value(*key++, layers).value);
 #include "base/config/keys.def"
+#include "base/text/split.h"
   return config;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/text/saved_text.h"
 #include "base/text/utf8.h"
+#include "base/text/split.h"
 
 namespace weir::config {
 namespace {
@@ -63,7 +64,7 @@ class PropertiesReader {
       const std::string_view key = std::string_view(line).substr(0, key_size(line));
       std::string_view value = trim_front(std::string_view(line).substr(key.size()));
       if (value.starts_with('=') || value.starts_with(':')) value.remove_prefix(1);
-      values[unescape(key, number)] = trim(unescape(value, number));
+      values[unescape(key, number)] = trim_blanks(unescape(value, number));
     }
     return values;
   }
@@ -140,17 +141,5 @@ Result<Values> parse_properties(std::string_view bytes, Warnings* warnings) {
 Result<Values> parse_undecoded_properties(std::string_view bytes) {
   return PropertiesReader(clean_text(bytes), false, nullptr).read();
 }
-
-std::vector<std::string> split_list(std::string_view text) {
-  std::vector<std::string> out;
-  while (!text.empty()) {
-    const size_t comma = std::min(text.find(','), text.size());
-    if (const std::string_view item = trim(text.substr(0, comma)); !item.empty()) out.emplace_back(item);
-    text.remove_prefix(std::min(comma + 1, text.size()));
-  }
-  return out;
-}
-
-std::string_view trim(std::string_view text) { return trim_front(text.substr(0, text.find_last_not_of(kBlanks) + 1)); }
 
 }  // namespace weir::config

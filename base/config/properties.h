@@ -24,9 +24,4 @@ Result<Values> parse_properties(std::string_view bytes, Warnings* warnings = nul
 /// The same without decoding \uXXXX and Latin-1. Releases 0.1.0 and 0.1.1 named their log directories that way.
 Result<Values> parse_undecoded_properties(std::string_view bytes);
 
-/// The items of a List value, trimmed, without empty ones.
-std::vector<std::string> split_list(std::string_view text);
-/// Without white space at either end.
-std::string_view trim(std::string_view text);
-
 }  // namespace weir::config

@@ -8,6 +8,7 @@
 #include <re2/re2.h>
 
 #include "base/text/saved_text.h"
+#include "base/text/split.h"
 
 namespace weir::config {
 namespace {
@@ -43,7 +44,7 @@ class Provider {
 
   std::string setting(const std::string& name) const {
     const auto found = settings_.find(name);
-    return found == settings_.end() ? "" : std::string(trim(found->second));
+    return found == settings_.end() ? "" : std::string(trim_blanks(found->second));
   }
 
   Result<std::string> from_environment(const std::string& path, const std::string& variable) const {
@@ -121,11 +122,11 @@ Result<std::string> resolve_placeholders(std::string_view value, const Values& s
 
 std::string file_of_placeholder(std::string_view value, const Values& settings) {
   std::string provider, directory, name;
-  if (!trim(value).starts_with("${") ||
-      !RE2::FullMatch(std::string(trim(value)), R"(\$\{([^:}]+):([^:}]+):([^}]+)\})", &provider, &directory, &name))
+  if (!trim_blanks(value).starts_with("${") ||
+      !RE2::FullMatch(std::string(trim_blanks(value)), R"(\$\{([^:}]+):([^:}]+):([^}]+)\})", &provider, &directory, &name))
     return {};
   const auto type = settings.find("config.providers." + provider + ".class");
-  return type != settings.end() && trim(type->second).ends_with(".DirectoryConfigProvider") ? directory + "/" + name
+  return type != settings.end() && trim_blanks(type->second).ends_with(".DirectoryConfigProvider") ? directory + "/" + name
                                                                                             : "";
 }
 

@@ -9,21 +9,9 @@
 
 #include "base/util/buffer.h"
 #include "base/util/result.h"
+#include "base/http/url.h"
 
 namespace weir {
-
-struct HttpUrl {
-  bool tls = false;
-  std::string host;       // an IPv6 address without brackets
-  std::string port;       // "443"
-  std::string target;     // "/path?query"
-  std::string user_info;  // "USER:PASSWORD" for basic authentication, as written; a secret
-
-  /// Errors: invalid_argument, unless `text` has the form http://[USER:PASSWORD@]HOST[:PORT][/…] or https://….
-  static Result<HttpUrl> parse(const std::string& text);
-  /// For the header Host.
-  std::string authority() const;
-};
 
 /// How a server is reached. The names are those of Prometheus' `http_config`.
 struct HttpConfig {
@@ -40,7 +28,7 @@ struct HttpConfig {
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
 
 struct HttpRequest {
-  HttpUrl url;
+  Url url;
   HttpHeaders headers{};
   std::optional<std::string> body{};  // with one it is a POST, without one a GET
   std::chrono::milliseconds timeout = std::chrono::seconds(15);

@@ -78,7 +78,7 @@ Status HttpTransfer::prepare(HttpRequest request) {
   reply_ = {};
   ended_here_ = head_complete_ = false;
   header_bytes_ = next_buffer_ = next_byte_ = 0;
-  HttpUrl& url = request_.url;
+  Url& url = request_.url;
   HttpConfig& config = request_.config;
   if (!url.user_info.empty()) {
     const size_t colon = std::min(url.user_info.find(':'), url.user_info.size());
@@ -86,14 +86,14 @@ Status HttpTransfer::prepare(HttpRequest request) {
     config.password = path_decode(url.user_info.substr(std::min(colon + 1, url.user_info.size())));
   }
   configure(config);
-  HttpUrl named = url;
-  if (url.tls && !config.server_name.empty()) {
+  Url named = url;
+  if (url.has_tls() && !config.server_name.empty()) {
     named.host = config.server_name;
     const std::string address = url.host.find(':') == std::string::npos ? url.host : "[" + url.host + "]";
     handle_.set_list(CURLOPT_CONNECT_TO, {named.host + ":" + url.port + ":" + address + ":" + url.port});
     lines.push_back("Host: " + url.authority());
   }
-  handle_.set(CURLOPT_URL, ((url.tls ? "https://" : "http://") + named.authority() + url.target).c_str());
+  handle_.set(CURLOPT_URL, named.text().c_str());
   handle_.set_list(CURLOPT_HTTPHEADER, lines);
   handle_.set(CURLOPT_TIMEOUT_MS, static_cast<long>(request_.timeout.count()));
   handle_.set(CURLOPT_LOW_SPEED_LIMIT, request_.silence_max.count() > 0 ? 1L : 0L);

@@ -22,6 +22,11 @@ namespace weir {
   X(easy_strerror)                \
   X(slist_append)                 \
   X(slist_free_all)               \
+  X(url)                          \
+  X(url_cleanup)                  \
+  X(url_set)                      \
+  X(url_get)                      \
+  X(free)                         \
   X(multi_init)                   \
   X(multi_cleanup)                \
   X(multi_add_handle)             \

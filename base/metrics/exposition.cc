@@ -30,21 +30,12 @@ std::string full_name(std::string_view id, Kind kind, Unit unit) {
   return kind == Kind::counter ? out + "_total" : out;
 }
 
-std::vector<std::string_view> split(std::string_view labels) {
-  std::vector<std::string_view> out;
-  while (!labels.empty()) {
-    const size_t end = std::min(labels.find(','), labels.size());
-    out.push_back(labels.substr(0, end));
-    labels.remove_prefix(std::min(end + 1, labels.size()));
-  }
-  return out;
-}
-
 const std::vector<Row>& rows() {
   static const std::vector<Row> all = {
 #define WEIR_METRIC(id, kind, unit, labels, help) \
-  {full_name(#id, Kind::kind, Unit::unit), Kind::kind, split(labels), help},
+  {full_name(#id, Kind::kind, Unit::unit), Kind::kind, split_at(labels, ','), help},
 #include "base/metrics/metrics.def"
+#include "base/text/split.h"
 #undef WEIR_METRIC
   };
   return all;

@@ -5,6 +5,7 @@
 #include "base/schema/avro_json.h"
 #include "base/text/ascii.h"
 #include "base/text/time_text.h"
+#include "base/text/hex.h"
 
 namespace weir::schema {
 namespace {
@@ -82,8 +83,6 @@ std::optional<AvroInput::Scalar> avro_time_of(const AvroType& type, std::string_
   return AvroInput::Scalar{value};
 }
 
-bool dash_precedes(size_t uuid_byte) { return uuid_byte >= 4 && uuid_byte <= 10 && uuid_byte % 2 == 0; }
-
 }  // namespace
 
 std::optional<__int128> parse_time_nanos(std::string_view text) {
@@ -102,25 +101,16 @@ std::optional<std::string> avro_logical_text(const AvroType& type, const AvroInp
   if (type.is_decimal()) return decimal_text(value.bytes, value.whole);
   if (type.is_integer()) return avro_time_text(type, value.whole);
   if (type.logical != AvroType::Logical::uuid) return std::string(value.bytes);
-  std::string text;
-  for (size_t i = 0; i < value.bytes.size(); ++i) {
-    if (dash_precedes(i)) text += '-';
-    for (const int shift : {4, 0}) text += "0123456789abcdef"[value.bytes[i] >> shift & 15];
-  }
-  return text;
+  return uuid_as_text(value.bytes).value_or(hex_text(value.bytes));
 }
 
 std::optional<AvroInput::Scalar> parse_avro_logical(const AvroType& type, std::string_view text, std::string& bytes) {
   if (type.is_decimal()) return decimal_of(type, text, bytes);
   if (type.is_integer()) return avro_time_of(type, text);
   if (type.logical != AvroType::Logical::uuid) return AvroInput::Scalar{.bytes = text};
-  if (text.size() != 36) return std::nullopt;
-  bytes.clear();
-  for (size_t i = 0; i < text.size(); i += 2) {
-    if (dash_precedes(bytes.size()) && text[i++] != '-') return std::nullopt;
-    if (hex_digit(text[i]) < 0 || hex_digit(text[i + 1]) < 0) return std::nullopt;
-    bytes += static_cast<char>(hex_digit(text[i]) << 4 | hex_digit(text[i + 1]));
-  }
+  const auto uuid = uuid_as_bytes(text);
+  if (!uuid) return std::nullopt;
+  bytes = *uuid;
   return AvroInput::Scalar{.bytes = bytes};
 }
 

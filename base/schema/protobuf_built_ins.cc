@@ -4,6 +4,7 @@
 
 #include "base/schema/protobuf_source.h"
 #include "base/schema/protobuf_wire.h"
+#include "base/text/split.h"
 
 namespace weir::schema::protobuf {
 
@@ -11,9 +12,8 @@ namespace {
 
 /// "a, b" as "a = 1; b = 2;".
 std::string numbered(const char* list, int first) {
-  std::istringstream in(list);
   std::string out;
-  for (std::string item; std::getline(in, item, ',');) out += fmt::format("{} = {};", item, first++);
+  for (const std::string_view item : split_at(list, ',')) out += fmt::format("{} = {};", item, first++);
   return out;
 }
 

@@ -18,7 +18,7 @@ constexpr size_t kRegistryErrorBytesMax = 1 << 20;
 constexpr auto kOwnRegistryTimeout = 15s;
 constexpr auto kOwnRegistryPoll = 50ms;
 
-Result<RegistryReply> send_to_registry(const OutsideRegistry& registry, HttpUrl url, const RegistryRequest& request) {
+Result<RegistryReply> send_to_registry(const OutsideRegistry& registry, Url url, const RegistryRequest& request) {
   url.target.erase(url.target.find_last_not_of('/') + 1);
   url.target += request.path + (request.query.empty() ? "" : "?" + request.query);
   HttpRequest sent{.url = std::move(url),
@@ -64,10 +64,10 @@ Result<Transport> http_transport(OutsideRegistry registry) {
   }
   const Error bad = Error::complete(ErrorCode::invalid_argument, "schema registry",
                                     "a schema registry's URL has the form http://HOST:PORT or https://HOST:PORT");
-  std::vector<HttpUrl> urls;
+  std::vector<Url> urls;
   std::istringstream words(registry.urls);
   for (std::string word; words >> word;) {
-    auto url = HttpUrl::parse(word);
+    auto url = Url::parse(word);
     if (!url || url->target.find('?') != std::string::npos) return bad;
     // The start of such a password would be taken for a host and a port, which are shown.
     if (url->target.find('@') != std::string::npos)

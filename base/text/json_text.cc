@@ -1,11 +1,11 @@
 #include "base/text/json_text.h"
 
 #include "base/text/utf8.h"
+#include "base/text/hex.h"
 
 namespace weir {
 
 void append_json_escaped(std::string& out, std::string_view text) {
-  static constexpr char kHex[] = "0123456789abcdef";
   size_t i = 0;
   while (i < text.size() && text[i] >= ' ' && text[i] <= '~' && text[i] != '"' && text[i] != '\\') ++i;
   out.append(text.substr(0, i));
@@ -17,9 +17,7 @@ void append_json_escaped(std::string& out, std::string_view text) {
     } else if (c == '\n') {
       out += "\\n";
     } else if (c < 0x20 || c == 0x7F) {
-      out += "\\u00";
-      out += kHex[c >> 4];
-      out += kHex[c & 15];
+      append_hex(out += "\\u00", c);
     } else if (size_t length = utf8_length(text.substr(i))) {
       out.append(text.substr(i, length));
       i += length;

@@ -3,37 +3,19 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/text/saved_text.h"
-#include "base/text/utf8.h"
-
-namespace weir::follow {
+namespace weir {
 namespace {
 
-constexpr std::string_view kLittleEndianMark = "\xFF\xFE", kBigEndianMark = "\xFE\xFF", kUtf8Mark = "\xEF\xBB\xBF";
-
-/// Without a mark, UTF-16 shows by the zero byte in its first character.
-std::string_view utf16_mark_of(std::string_view head) {
-  if (head.size() < 2) return {};
-  if (head.starts_with(kLittleEndianMark) || (head[0] != 0 && head[1] == 0)) return kLittleEndianMark;
-  if (head.starts_with(kBigEndianMark) || (head[0] == 0 && head[1] != 0)) return kBigEndianMark;
-  return {};
+/// UTF-32 stays as it is, so that its zeros show that it is no text.
+Encoding encoding_of_lines(std::string_view head) {
+  const Encoding marked = marked_encoding(head);
+  return is_utf16(marked) ? marked : Encoding::utf8;
 }
 
 }  // namespace
 
-bool looks_binary(std::string_view head) {
-  const std::string text = clean_text(head);
-  const auto controls = std::ranges::count_if(
-      text, [](unsigned char c) { return c < 0x20 && (c < 7 || c > 13) && c != 0x1B; });
-  // The last character may be cut in two.
-  const bool is_utf8 = std::min(find_invalid_utf8(text), text.size()) + 3 >= text.size();
-  // A text may have a stray zero.
-  const auto zeros = std::ranges::count(text, '\0');
-  return (zeros > 1 && zeros * 100 > std::ssize(text)) || (!is_utf8 && controls > 0);
-}
-
 LineCutter::LineCutter(std::string_view head, int64_t offset, std::string tail)
-    : utf16_mark_(utf16_mark_of(head)),
+    : encoding_(encoding_of_lines(head)),
       knows_encoding_(offset > 0),
       buffer_(tail),
       begin_(tail.size()),
@@ -43,13 +25,10 @@ LineCutter::LineCutter(std::string_view head, int64_t offset, std::string tail)
 
 void LineCutter::feed(std::string_view bytes, Lines& out) {
   buffer_ += bytes;
-  if (!knows_encoding_ && buffer_.size() < 2) return;
-  if (!std::exchange(knows_encoding_, true)) utf16_mark_ = utf16_mark_of(buffer_);
-  cut(out);
+  if (knows_encoding_ || buffer_.size() >= kMarkBytes || buffer_.find_first_of("\r\n") != std::string::npos) cut(out);
 }
 
 void LineCutter::finish(Lines& out) {
-  knows_encoding_ = true;
   cut(out);
   if (!has_half_line()) return;
   take_line(buffer_.size(), out);
@@ -58,6 +37,7 @@ void LineCutter::finish(Lines& out) {
 }
 
 void LineCutter::cut(Lines& out) {
+  if (!std::exchange(knows_encoding_, true)) encoding_ = encoding_of_lines(buffer_);
   size_t next_lf = buffer_.find('\n', searched_);
   for (size_t end = 0; (end = find_line_end(next_lf)) != std::string::npos; pass(end + width())) {
     const bool completes_crlf = end == begin_ && dropped_ == 0 && end >= width() && has_at(end - width(), '\r') &&
@@ -80,22 +60,18 @@ size_t LineCutter::find_line_end(size_t& next_lf) const {
 
 bool LineCutter::has_at(size_t at, char ascii) const {
   if (width() == 1) return buffer_[at] == ascii;
-  const size_t low = utf16_mark_ == kLittleEndianMark ? 0 : 1;
+  const size_t low = encoding_ == Encoding::utf16_le ? 0 : 1;
   return buffer_[at + low] == ascii && buffer_[at + 1 - low] == 0;
 }
 
 void LineCutter::take_line(size_t end, Lines& out) {
-  std::string_view line = std::string_view(buffer_).substr(begin_, end - begin_);
-  if (dropped_ > 0 || line.size() > kLineBytesMax) {
+  has_cut_at_cr_ |= dropped_ == 0 && begin_ >= width() && has_at(begin_ - width(), '\r');
+  const std::string_view line = std::string_view(buffer_).substr(begin_, end - begin_);
+  if (dropped_ > 0 || line.size() > line_bytes_max_) {
     out.too_long.push_back({offset_, dropped_ + static_cast<int64_t>(line.size())});
     return;
   }
-  if (width() == 2) {
-    out.text += clean_text(std::string(utf16_mark_).append(line));
-  } else {
-    if (line.starts_with(kUtf8Mark)) line.remove_prefix(kUtf8Mark.size());
-    out.text += line;
-  }
+  append_as_utf8(out.text, line, encoding_);
   out.text += '\n';
 }
 
@@ -107,7 +83,7 @@ void LineCutter::pass(size_t next) {
 
 void LineCutter::trim() {
   if (dropped_ == 0) tail_.assign(buffer_, begin_ - std::min(begin_, kTailBytes), std::min(begin_, kTailBytes));
-  if (dropped_ > 0 || searched_ - begin_ > kLineBytesMax) {
+  if (dropped_ > 0 || searched_ - begin_ > line_bytes_max_) {
     dropped_ += static_cast<int64_t>(searched_ - begin_);
     begin_ = searched_;
   }
@@ -118,4 +94,4 @@ void LineCutter::trim() {
   begin_ = kTailBytes;
 }
 
-}  // namespace weir::follow
+}  // namespace weir

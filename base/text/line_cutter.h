@@ -4,7 +4,9 @@
 #include <string_view>
 #include <vector>
 
-namespace weir::follow {
+#include "base/text/encoding.h"
+
+namespace weir {
 
 constexpr size_t kLineBytesMax = 1 << 20;
 /// So many bytes before a position show whether a file still has what was read.
@@ -20,14 +22,12 @@ struct Lines {
   std::vector<TooLong> too_long;
 };
 
-/// Whether the first bytes of an input are neither UTF-16 nor text of single bytes.
-bool looks_binary(std::string_view head);
-
-/// Cuts bytes into lines, and knows the offset at which the last whole line has ended. LF, CRLF and CR end a line.
-/// UTF-16 becomes UTF-8, byte order marks are dropped, and all other bytes stay as they are.
+/// The one reader that turns bytes into lines. It knows the offset at which the last whole line has ended. LF, CRLF and
+/// CR end a line. UTF-16 with a byte order mark becomes UTF-8, marks are dropped, and all other bytes stay as they are.
 class LineCutter {
  public:
   LineCutter() = default;
+  explicit LineCutter(size_t line_bytes_max) : line_bytes_max_(line_bytes_max) {}
   /// Resumes at what offset() and tail() have given, in an input that begins with `head`.
   LineCutter(std::string_view head, int64_t offset, std::string tail);
 
@@ -39,6 +39,8 @@ class LineCutter {
   /// The last kTailBytes before offset().
   const std::string& tail() const { return tail_; }
   bool has_half_line() const { return dropped_ > 0 || begin_ < buffer_.size(); }
+  /// Whether a line has followed a CR without an LF.
+  bool has_cut_at_cr() const { return has_cut_at_cr_; }
 
  private:
   void cut(Lines& out);
@@ -50,10 +52,11 @@ class LineCutter {
   /// Moves the offset to `next` in `buffer_`.
   void pass(size_t next);
   void trim();
-  size_t width() const { return utf16_mark_.empty() ? 1 : 2; }
+  size_t width() const { return is_utf16(encoding_) ? 2 : 1; }
 
-  std::string_view utf16_mark_;  // empty unless the input is UTF-16
-  bool knows_encoding_ = false;
+  size_t line_bytes_max_ = kLineBytesMax;
+  Encoding encoding_ = Encoding::utf8;
+  bool knows_encoding_ = false, has_cut_at_cr_ = false;
   std::string buffer_;  // the tail, and then what is not yet part of a whole line
   size_t begin_ = 0, searched_ = 0;
   int64_t dropped_ = 0;  // the bytes of the current line that are gone because it is too long
@@ -61,4 +64,4 @@ class LineCutter {
   std::string tail_;
 };
 
-}  // namespace weir::follow
+}  // namespace weir

@@ -14,11 +14,10 @@
 
 #include "base/text/private_files.h"
 #include "base/text/utf8.h"
+#include "base/text/line_cutter.h"
 
 namespace weir {
 namespace {
-
-constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
 std::string_view name_of_file(const std::string& path) {
   return path == "-" ? std::string_view("standard input") : std::string_view(path);
@@ -26,80 +25,25 @@ std::string_view name_of_file(const std::string& path) {
 
 }  // namespace
 
-void TextDecoder::feed(std::string_view bytes, std::string& out) {
-  bytes_ += bytes;
-  decode(false, out);
-}
-
-void TextDecoder::finish(std::string& out) { decode(true, out); }
-
-void TextDecoder::decode(bool at_end, std::string& out) {
-  if (encoding_ == Encoding::unknown) {
-    if (bytes_.size() < (bytes_.starts_with("\xFF\xFE") ? 4U : 2U) && !at_end) return;
-    // Without a mark, UTF-16 shows by the zero byte in its first character.
-    const bool zero_first = bytes_.size() > 1 && bytes_[0] == 0, zero_second = bytes_.size() > 1 && bytes_[1] == 0;
-    const bool utf32 = bytes_.starts_with(std::string_view("\xFF\xFE\0\0", 4));
-    encoding_ = Encoding::utf8;
-    if ((bytes_.starts_with("\xFF\xFE") && !utf32) || (zero_second && !zero_first)) encoding_ = Encoding::utf16_le;
-    if (bytes_.starts_with("\xFE\xFF") || (zero_first && !zero_second)) encoding_ = Encoding::utf16_be;
-  }
-  if (encoding_ == Encoding::utf8) {
-    utf8_ += bytes_;
-    bytes_.clear();
-  } else {
-    decode_utf16(at_end);
-  }
-  std::string_view rest = utf8_;
-  while (!rest.empty()) {
-    if (std::exchange(after_cr_, false) && rest[0] == '\n') {
-      rest.remove_prefix(1);
-    } else if (at_line_start_ && rest.starts_with(kByteOrderMark)) {
-      rest.remove_prefix(kByteOrderMark.size());
-    } else if (at_line_start_ && !at_end && kByteOrderMark.starts_with(rest)) {
-      break;
-    } else {
-      const auto* end = std::find_if(rest.begin(), rest.end(), [](char c) { return c == '\n' || c == '\r'; });
-      out.append(rest.begin(), end);
-      at_line_start_ = end != rest.end();
-      if (at_line_start_) {
-        out += '\n';
-        after_cr_ = *end++ == '\r';
-      }
-      rest = {end, rest.end()};
-    }
-  }
-  utf8_.erase(0, utf8_.size() - rest.size());
-}
-
-void TextDecoder::decode_utf16(bool at_end) {
-  const size_t high = encoding_ == Encoding::utf16_le ? 1 : 0;
-  const auto unit = [&](size_t at) {
-    return static_cast<uint32_t>(static_cast<uint8_t>(bytes_[at + high]) << 8 |
-                                 static_cast<uint8_t>(bytes_[at + 1 - high]));
-  };
-  size_t at = 0;
-  for (; at + 2 <= bytes_.size(); at += 2) {
-    uint32_t code = unit(at);
-    if ((code & 0xFC00) == 0xD800) {
-      const bool has_next = at + 4 <= bytes_.size();
-      if (!has_next && !at_end) break;
-      if (has_next && (unit(at + 2) & 0xFC00) == 0xDC00) {
-        at += 2;
-        code = 0x10000 + ((code & 0x3FF) << 10 | (unit(at) & 0x3FF));
-      }
-    }
-    append_utf8(utf8_, code);  // half a pair gives bytes that are no UTF-8
-  }
-  bytes_.erase(0, at);
-  if (at_end && !bytes_.empty()) utf8_ += '\xFF';  // as does half a unit
-}
-
 std::string clean_text(std::string_view bytes) {
-  std::string text;
-  TextDecoder decoder;
-  decoder.feed(bytes, text);
-  decoder.finish(text);
-  return text;
+  LineCutter cutter(SIZE_MAX);
+  Lines lines;
+  cutter.feed(bytes, lines);
+  const bool lacks_line_end = cutter.has_half_line();
+  cutter.finish(lines);
+  if (lacks_line_end) lines.text.pop_back();
+  return std::move(lines.text);
+}
+
+bool looks_binary(std::string_view head) {
+  const std::string text = clean_text(head);
+  const auto controls = std::ranges::count_if(
+      text, [](unsigned char c) { return c < 0x20 && (c < 7 || c > 13) && c != 0x1B; });
+  // The last character may be cut in two.
+  const bool is_utf8 = std::min(find_invalid_utf8(text), text.size()) + 3 >= text.size();
+  // A text may have a stray zero.
+  const auto zeros = std::ranges::count(text, '\0');
+  return (zeros > 1 && zeros * 100 > std::ssize(text)) || (!is_utf8 && controls > 0);
 }
 
 Status check_utf8(std::string_view text, int64_t first_line) {

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace weir::follow {
+namespace weir {
 namespace {
 
 constexpr std::string_view kGzipMagic = "\x1F\x8B\x08";  // RFC 1952 §2.3.1
@@ -43,7 +43,8 @@ Status Unzipped::read(std::string& out) {
 
 Status Unzipped::finish(std::string& out) {
   out = gzip_ ? "" : std::exchange(input_, {});
-  return in_member_ ? bad_gzip("cut off") : Status();
+  is_spoiled_ = in_member_;
+  return is_spoiled_ ? bad_gzip("cut off") : Status();
 }
 
 Status Unzipped::recognize() {
@@ -73,7 +74,8 @@ Status Unzipped::decompress(std::string& out) {
   out.resize(out.size() - gzip_->avail_out);
   in_member_ = code != Z_STREAM_END;
   if (code == Z_STREAM_END) ::inflateReset(gzip_.get());
-  return code == Z_OK || code == Z_STREAM_END || code == Z_BUF_ERROR ? Status() : bad_gzip("damaged");
+  is_spoiled_ = code != Z_OK && code != Z_STREAM_END && code != Z_BUF_ERROR;
+  return is_spoiled_ ? bad_gzip("damaged") : Status();
 }
 
-}  // namespace weir::follow
+}  // namespace weir

@@ -7,7 +7,7 @@
 
 struct z_stream_s;
 
-namespace weir::follow {
+namespace weir {
 
 /// A stream of bytes, decompressed if it begins as gzip does. It may have several members, and may still be growing.
 class Unzipped {
@@ -27,6 +27,8 @@ class Unzipped {
   Status finish(std::string& out);
   bool is_gzip() const { return gzip_ != nullptr; }
   bool is_inside_member() const { return in_member_; }
+  /// Whether an error came from the gzip data, and not from the source.
+  bool is_spoiled() const { return is_spoiled_; }
 
  private:
   Status recognize();
@@ -37,7 +39,7 @@ class Unzipped {
   std::unique_ptr<z_stream_s> gzip_;
   std::string input_;
   size_t used_ = 0;  // the bytes of `input_` that are decompressed
-  bool recognized_ = false, in_member_ = false;
+  bool recognized_ = false, in_member_ = false, is_spoiled_ = false;
 };
 
-}  // namespace weir::follow
+}  // namespace weir

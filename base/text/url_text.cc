@@ -1,32 +1,36 @@
 #include "base/text/url_text.h"
 
 #include <algorithm>
+#include "base/text/hex.h"
 
 namespace weir {
 
+SchemeAndRest split_scheme(std::string_view text) {
+  constexpr std::string_view kMark = "://";
+  const size_t at = text.find(kMark);
+  if (at == std::string_view::npos) return {"", text};
+  return {text.substr(0, at), text.substr(at + kMark.size())};
+}
+
 std::string url_encoded(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF", kUnreserved = "-._~";
+  constexpr std::string_view kUnreserved = "-._~";
   std::string out;
   for (const char c : text) {
     const bool alphanumeric = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
     if (alphanumeric || kUnreserved.find(c) != std::string_view::npos) {
       out += c;
     } else {
-      const auto byte = static_cast<unsigned char>(c);
-      out.append({'%', kDigits[byte >> 4], kDigits[byte & 15]});
+      append_hex(out += '%', c, kUpperHex);
     }
   }
   return out;
 }
 
 std::string path_decode(std::string_view text) {
-  auto digit = [](char c) {
-    return c >= '0' && c <= '9' ? c - '0' : (c | 32) >= 'a' && (c | 32) <= 'f' ? (c | 32) - 'a' + 10 : -1;
-  };
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '%' && i + 2 < text.size() && digit(text[i + 1]) >= 0 && digit(text[i + 2]) >= 0) {
-      out += static_cast<char>(digit(text[i + 1]) * 16 + digit(text[i + 2]));
+    if (const auto byte = text[i] == '%' ? hex_byte(text.substr(i + 1)) : std::nullopt) {
+      out += *byte;
       i += 2;
     } else {
       out += text[i];

@@ -6,6 +6,12 @@
 
 namespace weir {
 
+/// "NAME://REST", such as a listener. Without "://", all of the text is the rest.
+struct SchemeAndRest {
+  std::string_view name, rest;
+};
+SchemeAndRest split_scheme(std::string_view text);
+
 /// The text as part of a URL's path or query (RFC 3986, section 2.1).
 std::string url_encoded(std::string_view text);
 /// Decode escapes such as "%20"; malformed ones are left as they are. A "+" is a plain character in a path (RFC 3986

@@ -12,6 +12,7 @@
 
 #include "base/text/saved_text.h"
 #include "base/text/shell_word.h"
+#include "base/text/hex.h"
 
 namespace weir::tls {
 namespace {
@@ -188,7 +189,7 @@ std::string attribute_text(const X509_NAME_ENTRY& entry) {
   } else {
     out += '#';
     for (int i = 0, encoded = i2d_ASN1_PRINTABLE(value, &bytes); i < encoded; ++i)
-      out += fmt::format("{:02x}", bytes[i]);
+      append_hex(out, bytes[i]);
   }
   OPENSSL_free(bytes);
   return out;

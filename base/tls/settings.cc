@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "base/text/split.h"
 
 namespace weir::tls {
 namespace {
@@ -17,7 +18,7 @@ Error bad_setting(std::string detail) { return {ErrorCode::invalid_config, "tls"
 /// Empty means unset, as compose files use it.
 std::string setting_in(const config::Values& values, const std::string& key) {
   const auto found = values.find(key);
-  return found == values.end() ? "" : std::string(config::trim(found->second));
+  return found == values.end() ? "" : std::string(trim_blanks(found->second));
 }
 
 std::vector<Settings::Source> sources_among(const config::Values& values, std::initializer_list<const char*> keys) {
@@ -93,7 +94,7 @@ Status choose_checks(const config::Values& values, Settings& out) {
 Status choose_versions(const config::Values& values, Settings& out) {
   const std::string enabled = setting_in(values, "ssl.enabled.protocols");
   bool v1_2 = enabled.empty(), v1_3 = enabled.empty();
-  for (const std::string& name : config::split_list(enabled)) {
+  for (const std::string& name : split_list(enabled)) {
     const std::string version = ascii_upper(name);
     v1_2 |= version == "TLSV1.2";
     v1_3 |= version == "TLSV1.3";
@@ -116,7 +117,7 @@ Status choose_versions(const config::Values& values, Settings& out) {
 }
 
 Status choose_ciphers(const config::Values& values, Settings& out) {
-  const std::vector<std::string> names = config::split_list(setting_in(values, "ssl.cipher.suites"));
+  const std::vector<std::string> names = split_list(setting_in(values, "ssl.cipher.suites"));
   // A client may have librdkafka's form: a list in OpenSSL's spelling, for TLS 1.2.
   const bool librdkafka = out.side == Context::Side::client && names.size() == 1 && !names[0].starts_with("TLS_");
   if (names.empty() || librdkafka) {

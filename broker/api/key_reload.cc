@@ -8,6 +8,7 @@
 #include "base/config/listener_settings.h"
 #include "base/text/ascii.h"
 #include "broker/security/listener_security.h"
+#include "base/text/split.h"
 
 namespace weir::broker {
 namespace {
@@ -29,7 +30,7 @@ Status check_same_tls_value(const Services& node, const Alteration& change) {
   // The content of a store tells its type.
   const bool same = key->key->name.ends_with("store.type") ||
                     auth::same_secret(config::listener_settings(node.config, listener)[key->key->name],
-                                      config::trim(change.value.value_or("")));
+                                      trim_blanks(change.value.value_or("")));
   if (change.config_operation == 0 && same) return {};
   return refusal(
       "only the value that the node was started with is taken. Replace the file, which the node then reads "

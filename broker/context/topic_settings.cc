@@ -14,6 +14,7 @@
 #include "base/util/own_topics.h"
 #include "broker/context/name_pattern.h"
 #include "broker/context/offset_reset.h"
+#include "base/text/split.h"
 
 namespace weir::broker {
 
@@ -154,7 +155,7 @@ Status check_topic_value(const std::string& name, const std::string& value) {
   const config::KeyInfo* key = config::find_topic_key(name);
   if (!key) return unknown_key("Unknown topic config name: ", name, config::nearest_topic_key(name));
   TRY(config::validate(*key, value));
-  if (name.ends_with(".throttled.replicas")) TRY(replication::ThrottledReplicas::parse(config::split_list(value), 0));
+  if (name.ends_with(".throttled.replicas")) TRY(replication::ThrottledReplicas::parse(split_list(value), 0));
   return {};
 }
 
@@ -208,7 +209,7 @@ Status check_client_metrics_value(const std::string& name, const std::string& va
     return Error(ErrorCode::invalid_request, "config", s.error().detail);
   if (name != "match") return {};
   std::set<std::string_view> seen;
-  for (const std::string& item : config::split_list(value)) {
+  for (const std::string& item : split_list(value)) {
     const size_t equals = item.find('=');
     const auto known = std::ranges::find(kMatched, std::string_view(item).substr(0, equals));
     if (equals == std::string::npos || known == std::end(kMatched) || !seen.insert(*known).second ||

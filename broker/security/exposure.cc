@@ -7,13 +7,14 @@
 
 #include "base/text/ascii.h"
 #include "broker/security/auth/authorizer.h"
+#include "base/text/url_text.h"
 
 namespace weir::broker {
 namespace {
 
 /// "HOST:PORT", perhaps as a URL.
 bool names_loopback(std::string_view address) {
-  if (const size_t scheme = address.find("://"); scheme != std::string_view::npos) address.remove_prefix(scheme + 3);
+  address = split_scheme(address).rest;
   const auto endpoint = io::Endpoint::parse(address.substr(0, address.find('/')));
   return endpoint && is_loopback_host(endpoint->host);
 }

@@ -8,6 +8,7 @@
 
 #include "base/config/listener_settings.h"
 #include "base/text/ascii.h"
+#include "base/text/split.h"
 
 namespace weir::broker {
 namespace {
@@ -108,7 +109,7 @@ std::string own_mechanism(const config::BrokerConfig& config, const ListenPlan& 
   const auto set = config.set.find(plan.is_controller(listener) ? "sasl.mechanism.controller.protocol"
                                                                 : "sasl.mechanism.inter.broker.protocol");
   if (set != config.set.end() && !set->second.empty()) return ascii_upper(set->second);
-  const config::List enabled = config::split_list(
+  const config::List enabled = split_list(
       ascii_upper(config::listener_settings(config, listener)["sasl.enabled.mechanisms"]));
   const auto found = std::ranges::find_if(enabled, [&](const std::string& mechanism) {
     return config::listener_settings(config, listener, mechanism)["sasl.jaas.config"].find("password") !=
@@ -315,7 +316,7 @@ Result<ListenPlan> plan_listeners(const config::BrokerConfig& config) {
              read_listeners("advertised.listeners", config.advertised_listeners, protocols, plan.warnings));
   for (ListenerSpec& told : plan.advertised) told.name = spelled_as_in(plan.open, told.name);
   for (const std::string& text : config.controller_quorum_bootstrap_servers) {
-    const auto server = parse_host_port(text);
+    const auto server = io::Endpoint::parse(text);
     if (!server)
       return Error(ErrorCode::invalid_config, "config",
                    "controller.quorum.bootstrap.servers: " + server.error().detail);

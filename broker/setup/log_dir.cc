@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 
 #include "replication/metadata/weir_version.h"
+#include "base/text/url_text.h"
+#include "base/text/split.h"
 
 namespace weir::broker {
 namespace {
@@ -80,15 +82,8 @@ Result<InitialVoters> read_voters(io::Disk& disk, const std::string& dir) {
   TRY_ASSIGN(bool there, disk.exists(path_of(dir, "weir.voters")));
   if (!there) return InitialVoters();
   TRY_ASSIGN(auto bytes, disk.read_file(path_of(dir, "weir.voters")));
-  std::string_view text = as_string(bytes);
-  while (!text.empty()) {
-    size_t end = text.find('\n');
-    std::string_view line = text.substr(0, end);
-    if (!line.empty()) {
-      TRY_ASSIGN(auto voter, parse_voter(line));
-      voters.push_back(voter);
-    }
-    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
+  for (const std::string& line : split_list(as_string(bytes), '\n')) {
+    TRY_ASSIGN(voters.emplace_back(), parse_voter(line));
   }
   return InitialVoters(std::move(voters));
 }
@@ -104,16 +99,6 @@ bool is_local_cluster(io::Disk& disk, const config::BrokerConfig& config) {
          is_beside(fmt::format("node-{}.properties", config.node_id));
 }
 
-Result<io::Endpoint> parse_host_port(std::string_view text) {
-  size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos) return bad(fmt::format("'{}' is not HOST:PORT", text));
-  auto port = to_number(text.substr(colon + 1));
-  if (!port || *port < 0 || *port > 65535) return bad(fmt::format("'{}' has no port between 0 and 65535", text));
-  std::string_view host = text.substr(0, colon);
-  if (host.size() >= 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
-  return io::Endpoint{std::string(host), static_cast<uint16_t>(*port)};
-}
-
 Result<replication::Voter> parse_voter(std::string_view text) {
   replication::Voter voter;
   size_t at = text.find('@');
@@ -126,15 +111,15 @@ Result<replication::Voter> parse_voter(std::string_view text) {
     TRY_ASSIGN(voter.directory_id, Uuid::parse(rest.substr(colon + 1)));
     rest = rest.substr(0, colon);
   }
-  TRY_ASSIGN(voter.endpoint, parse_host_port(rest));
+  TRY_ASSIGN(voter.endpoint, io::Endpoint::parse(rest));
   return voter;
 }
 
 Result<ListenerSpec> parse_listener(std::string_view text) {
-  size_t sep = text.find("://");
-  if (sep == std::string_view::npos || sep == 0) return bad(fmt::format("listener '{}' is not NAME://HOST:PORT", text));
-  TRY_ASSIGN(auto endpoint, parse_host_port(text.substr(sep + 3)));
-  return ListenerSpec{std::string(text.substr(0, sep)), endpoint};
+  const auto [name, address] = split_scheme(text);
+  if (name.empty()) return bad(fmt::format("listener '{}' is not NAME://HOST:PORT", text));
+  TRY_ASSIGN(auto endpoint, io::Endpoint::parse(address));
+  return ListenerSpec{std::string(name), endpoint};
 }
 
 }  // namespace weir::broker

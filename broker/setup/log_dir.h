@@ -47,8 +47,6 @@ bool is_local_cluster(io::Disk& disk, const config::BrokerConfig& config);
 
 /// "1@localhost:9093" or "1@localhost:9093:DIRECTORY-ID". Errors: invalid_argument.
 Result<replication::Voter> parse_voter(std::string_view text);
-/// "HOST:PORT", "[::1]:PORT". Errors: invalid_argument.
-Result<io::Endpoint> parse_host_port(std::string_view text);
 
 /// "PLAINTEXT://0.0.0.0:9092".
 struct ListenerSpec {

@@ -10,6 +10,7 @@
 #include "processor/expr/fine_time.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
+#include "base/text/hex.h"
 
 namespace weir::processor {
 
@@ -47,7 +48,7 @@ std::string unquoted(std::string_view token) {
     if (token[i] != '\\') {
       out += token[i];
     } else if (char c = token[++i]; c == 'u') {  // a control character: \u00XX
-      out += static_cast<char>(hex_digit(token[i + 3]) << 4 | hex_digit(token[i + 4]));
+      out += hex_byte(token.substr(i + 3)).value_or('?');
       i += 4;
     } else {
       out += kMeanings[kNames.find(c)];

@@ -7,6 +7,7 @@
 
 #include "base/text/characters.h"
 #include "processor/expr/calendar.h"
+#include "base/text/hex.h"
 
 namespace weir::processor {
 
@@ -160,12 +161,6 @@ bool sorts_before(double a, double b) {
   return a == b ? std::signbit(a) && !std::signbit(b) : a < b;
 }
 
-std::string_view trim_blanks(std::string_view s) {
-  while (!s.empty() && static_cast<unsigned char>(s.front()) <= ' ') s.remove_prefix(1);
-  while (!s.empty() && static_cast<unsigned char>(s.back()) <= ' ') s.remove_suffix(1);
-  return s;
-}
-
 void append_json_string(std::string& out, std::string_view s) {
   const size_t begin = out.size();
   out += '"';
@@ -207,9 +202,7 @@ void append_json_string(std::string& out, std::string_view s) {
         out += 'r';
         break;
       default:
-        out += "u00";
-        out += "0123456789ABCDEF"[c >> 4];
-        out += "0123456789ABCDEF"[c & 15];
+        append_hex(out += "u00", c, kUpperHex);
     }
   }
   out.append(s, from);

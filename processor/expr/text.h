@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "processor/expr/type.h"
+#include "base/text/split.h"
 
 /// Numbers and times as text, in the forms of Java and Flink.
 namespace weir::processor {
@@ -32,7 +33,6 @@ std::optional<double> parse_double(std::string_view text);
 int64_t saturating_int(double v, int64_t low = INT64_MIN, int64_t high = INT64_MAX);
 /// The order of Double.compare: -0.0 comes before 0.0, and NaN last.
 bool sorts_before(double a, double b);
-std::string_view trim_blanks(std::string_view s);
 
 /// A JSON string with its quotes, escaped as Jackson does: quotes, backslashes and control characters only.
 void append_json_string(std::string& out, std::string_view s);

@@ -10,6 +10,7 @@
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_values.h"
 #include "processor/plan/file_options.h"
+#include "base/text/hex.h"
 
 namespace weir::processor {
 namespace {
@@ -108,7 +109,6 @@ std::unique_ptr<RowEncoder> make_part_row_writer(const Table& table, std::unique
 }
 
 void escape_partition_name(std::string& out, std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
   size_t copied = 0;
   for (size_t at = 0; at < text.size();) {
     const auto byte = static_cast<uint8_t>(text[at]);
@@ -116,7 +116,7 @@ void escape_partition_name(std::string& out, std::string_view text) {
       at += plain;
       continue;
     }
-    out.append(text.substr(copied, at - copied)).append({'%', kDigits[byte >> 4], kDigits[byte & 15]});
+    append_hex(out.append(text.substr(copied, at - copied)) += '%', byte, kUpperHex);
     copied = ++at;
   }
   out += text.substr(copied);

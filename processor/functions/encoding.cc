@@ -6,6 +6,7 @@
 #include "base/text/characters.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
+#include "base/text/hex.h"
 
 namespace weir::processor {
 
@@ -41,9 +42,7 @@ Text url_encode(Row& row, Text s) {
     } else if (c == ' ') {
       out += '+';
     } else {
-      out += '%';
-      out += "0123456789ABCDEF"[static_cast<unsigned char>(c) >> 4];
-      out += "0123456789ABCDEF"[c & 15];
+      append_hex(out += '%', c, kUpperHex);
     }
   }
   return row.keep(out);
@@ -56,8 +55,9 @@ std::optional<Text> url_decode(Row& row, Text s) {
       bytes += s[i] == '+' ? ' ' : s[i];
       continue;
     }
-    if (i + 2 >= s.size() || hex_digit(s[i + 1]) < 0 || hex_digit(s[i + 2]) < 0) return std::nullopt;
-    bytes += static_cast<char>(hex_digit(s[i + 1]) * 16 + hex_digit(s[i + 2]));
+    const std::optional<char> byte = hex_byte(s.substr(i + 1));
+    if (!byte) return std::nullopt;
+    bytes += *byte;
     i += 2;
   }
   std::string& out = row.buffer();
@@ -66,11 +66,11 @@ std::optional<Text> url_decode(Row& row, Text s) {
 }
 
 /// The parts of a URL as java.net.URL finds them.
-struct Url {
+struct JavaUrl {
   std::string protocol, path;
   std::optional<std::string> host, authority, user, query, reference;
 
-  static std::unique_ptr<Url> compile(Text text);
+  static std::unique_ptr<JavaUrl> compile(Text text);
 };
 
 /// Whether the text after the host is a port, as Java reads it.
@@ -78,10 +78,10 @@ bool is_port(Text s) {
   return s.size() <= 9 && std::all_of(s.begin(), s.end(), [](char c) { return c >= '0' && c <= '9'; });
 }
 
-std::unique_ptr<Url> Url::compile(Text s) {
+std::unique_ptr<JavaUrl> JavaUrl::compile(Text s) {
   while (!s.empty() && static_cast<unsigned char>(s.front()) <= ' ') s.remove_prefix(1);
   while (!s.empty() && static_cast<unsigned char>(s.back()) <= ' ') s.remove_suffix(1);
-  auto url = std::make_unique<Url>();
+  auto url = std::make_unique<JavaUrl>();
   size_t colon = s.find(':');
   if (colon == Text::npos) return nullptr;
   for (char c : s.substr(0, colon)) url->protocol += static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
@@ -118,7 +118,7 @@ std::unique_ptr<Url> Url::compile(Text s) {
 }
 
 std::optional<Text> parse_url(Row& row, Text text, Text part, std::optional<Text> key) {
-  const Url* url = row.compiled<Url>(0, text);
+  const JavaUrl* url = row.compiled<JavaUrl>(0, text);
   if (!url) return std::nullopt;
   std::string& out = row.buffer();
   auto given = [&](const std::optional<std::string>& v) { return v ? std::optional(row.keep(*v)) : std::nullopt; };
@@ -147,10 +147,7 @@ std::optional<Text> parse_url(Row& row, Text text, Text part, std::optional<Text
 
 Text hex_of_text(Row& row, Text s) {
   std::string& out = row.buffer();
-  for (char c : s) {
-    out += "0123456789ABCDEF"[static_cast<unsigned char>(c) >> 4];
-    out += "0123456789ABCDEF"[c & 15];
-  }
+  for (char c : s) append_hex(out, c, kUpperHex);
   return row.keep(out);
 }
 
@@ -177,7 +174,7 @@ Text digits_of(Row& row, int64_t v) {
   auto u = static_cast<uint64_t>(v);
   int shift = 64 - (64 % kBits ? 64 % kBits : kBits);
   while (shift > 0 && u >> shift == 0) shift -= kBits;
-  for (; shift >= 0; shift -= kBits) out += "0123456789ABCDEF"[u >> shift & ((1u << kBits) - 1)];
+  for (; shift >= 0; shift -= kBits) out += kUpperHex[u >> shift & ((1u << kBits) - 1)];
   return row.keep(out);
 }
 

@@ -2,6 +2,7 @@
 
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
+#include "base/text/hex.h"
 
 namespace weir::processor {
 
@@ -15,10 +16,7 @@ Text digest(Row& row, Text s, const EVP_MD* algorithm) {
   if (EVP_Digest(s.data(), s.size(), bytes, &size, algorithm, nullptr) != 1)
     return row.fail("this system's OpenSSL refuses the hash function"), Text{};
   std::string& out = row.buffer();
-  for (unsigned i = 0; i < size; ++i) {
-    out += "0123456789abcdef"[bytes[i] >> 4];
-    out += "0123456789abcdef"[bytes[i] & 15];
-  }
+  for (unsigned i = 0; i < size; ++i) append_hex(out, bytes[i]);
   return row.keep(out);
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <string>
+#include "base/text/split.h"
 
 namespace weir::processor {
 namespace {
@@ -228,11 +229,9 @@ constexpr NoEffect kWithoutEffect[] = {
 bool covers_name(const NoEffect& entry, const std::string& name) {
   const int flags = entry.place == OptionPlace::mysql_url ? FNM_CASEFOLD : 0;
   const bool are_prefixes = entry.place == OptionPlace::setting;
-  for (size_t from = 0; from < entry.names.size();) {
-    const size_t end = std::min(entry.names.find(' ', from), entry.names.size());
-    const std::string pattern = std::string(entry.names.substr(from, end - from)) + (are_prefixes ? "*" : "");
+  for (const std::string_view listed : split_at(entry.names, ' ')) {
+    const std::string pattern = std::string(listed) + (are_prefixes ? "*" : "");
     if (::fnmatch(pattern.c_str(), name.c_str(), flags) == 0) return true;
-    from = end + 1;
   }
   return false;
 }

@@ -11,18 +11,8 @@
 
 namespace weir::processor {
 
-std::vector<std::string> split_option(std::string_view list) {
-  std::vector<std::string> out;
-  for (size_t from = 0; from < list.size();) {
-    const size_t end = std::min(list.find(';', from), list.size());
-    if (const std::string_view part = trim_blanks(list.substr(from, end - from)); !part.empty()) out.emplace_back(part);
-    from = end + 1;
-  }
-  return out;
-}
-
 std::vector<std::string> named_topics(const Table& table) {
-  if (table.source.topics == TopicChoice::list) return split_option(table.topic);
+  if (table.source.topics == TopicChoice::list) return split_list(table.topic, ';');
   if (table.source.topics == TopicChoice::pattern || table.outside || table.generated || table.topic == kValuesTopic)
     return {};
   return {table.topic};
@@ -37,7 +27,7 @@ std::vector<std::string> topics_among(const Table& table, std::vector<std::strin
              !RE2::FullMatch(name, pattern);
     });
   } else {
-    const auto own = table.source.topics == TopicChoice::list ? split_option(table.topic) : std::vector{table.topic};
+    const auto own = table.source.topics == TopicChoice::list ? split_list(table.topic, ';') : std::vector{table.topic};
     std::erase_if(names, [&](const std::string& name) { return !std::ranges::binary_search(own, name); });
   }
   return names;

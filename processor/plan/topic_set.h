@@ -11,8 +11,6 @@ namespace weir::processor {
 /// The most partitions that such a table may have over the life of a job.
 inline constexpr size_t kTablePartitionsMax = 10'000;
 
-/// The parts of "a;b", without the blanks around them.
-std::vector<std::string> split_option(std::string_view list);
 /// Empty for a pattern, and for a table that is not a topic.
 std::vector<std::string> named_topics(const Table& table);
 /// Those of `names` that belong to the table. A pattern matches whole names, and none that begins with `__`.

@@ -8,6 +8,7 @@
 #include "base/text/ascii.h"
 #include "processor/expr/text.h"
 #include "processor/sql/jdbc_url.h"
+#include "base/text/hex.h"
 
 namespace weir::processor {
 
@@ -68,12 +69,6 @@ std::string JdbcDialect::time_text(const Vector& value, Clock clock) const {
   if (clock && *clock) time.millis = (*clock)->to_local(time.millis);
   std::string out;
   append_fine_time(out, time, ' ');
-  return out;
-}
-
-std::string JdbcDialect::hex_text(std::string_view bytes) {
-  std::string out;
-  for (const unsigned char c : bytes) out += {"0123456789abcdef"[c >> 4], "0123456789abcdef"[c & 15]};
   return out;
 }
 

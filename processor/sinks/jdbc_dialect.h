@@ -39,7 +39,6 @@ class JdbcDialect {
 
   virtual std::string quoted(std::string_view name) const = 0;
   virtual std::string text_literal(std::string_view text) const = 0;
-  static std::string hex_text(std::string_view bytes);
   /// The condition that a row has this key.
   std::string has_key(const TypedRow& key, bool writes) const;
 

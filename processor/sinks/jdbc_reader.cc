@@ -12,6 +12,7 @@
 #include "base/text/printable.h"
 #include "processor/expr/text.h"
 #include "processor/sinks/jdbc_dialect.h"
+#include "base/text/hex.h"
 
 namespace weir::processor {
 namespace {
@@ -203,8 +204,7 @@ class JdbcReader final : public DatabaseReader {
       append_decoded(converted, text);
       append_json_string(out, converted);
     } else if (type.kind == TypeKind::bytes) {
-      for (size_t i = 2; field.is_hex && i + 1 < text.size(); i += 2)
-        converted += static_cast<char>(hex_digit(text[i]) * 16 + hex_digit(text[i + 1]));
+      if (field.is_hex && text.size() > 2) converted = bytes_of_hex(text.substr(2)).value_or("");
       append_base64(out += '"', field.is_hex ? std::string_view(converted) : text);
       out += '"';
     } else if (type.is_boolean()) {

@@ -9,6 +9,7 @@
 #include "processor/expr/collection.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
+#include "base/text/hex.h"
 
 namespace weir::processor {
 namespace {
@@ -68,7 +69,7 @@ std::string PostgresValues::warning_about(const TypedValue& value, const Column&
 /// Appends a value whose JSON the server would take for something else. False for all others.
 bool PostgresValues::append_converted(std::string& out, const Vector& v, std::string_view to) const {
   if (v.type.kind == TypeKind::bytes && to == "bytea") {
-    out += R"("\\x)" + JdbcDialect::hex_text(v.strings[0]) + '"';
+    out += R"("\\x)" + hex_text(v.strings[0]) + '"';
   } else if (v.type.is_float() && v.reals[0] == 0 && std::signbit(v.reals[0]) &&
              (to == "double precision" || to == "real")) {
     out += R"("-0")";  // a number of jsonb has no negative zero

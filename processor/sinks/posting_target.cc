@@ -35,7 +35,7 @@ std::string without_numbers(std::string reply) {
 
 Result<HttpRequest> request_for(const TargetSetup& setup, const std::string& scheme) {
   HttpRequest out{.url = {}, .timeout = setup.timeout};
-  TRY_ASSIGN(out.url, HttpUrl::parse(setup.option("url")));
+  TRY_ASSIGN(out.url, Url::parse(setup.option("url")));
   HttpConfig& config = out.config;
   config.proxy_url = setup.option("proxy-url");
   config.server_name = setup.option("server-name");

@@ -5,6 +5,7 @@
 #include "base/config/properties.h"
 #include "base/text/url_text.h"
 #include "processor/plan/touches.h"
+#include "base/text/split.h"
 
 namespace weir::processor {
 
@@ -22,7 +23,7 @@ Status check_secret_destinations(const OutsideTable& table, const SecretPolicy& 
       return Error(ErrorCode::invalid_config, "job", "the table has a secret, and " + policy.refusal(what));
     };
     if (!is_plain) return refuse("the host in '" + option + "'");
-    for (const std::string& server : config::split_list(servers)) {
+    for (const std::string& server : split_list(servers)) {
       std::string ip, name, port;
       if (!RE2::FullMatch(server, kServer, &ip, &name, &port)) return refuse("the host in '" + option + "'");
       if (!policy.allows(ip + name, port)) return refuse(server);

@@ -204,7 +204,7 @@ Status apply_topics(const ast::Option& o, Table& t, Dialect dialect) {
   if (o.value.find(';') == std::string::npos)
     return o.value.empty() || o.value.size() > 249 ? sql_error(o.value_at, "'" + o.value + "' is not a topic name")
                                                    : Status();
-  const std::vector<std::string> listed = split_option(o.value);
+  const std::vector<std::string> listed = split_list(o.value, ';');
   const std::set<std::string> names(listed.begin(), listed.end());
   if (names.empty() || names.size() > kListedMax)
     return sql_error(o.value_at, "'topic' takes 1 to 1,000 names, with `;` between them");

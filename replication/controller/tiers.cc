@@ -9,6 +9,7 @@
 #include "replication/call.h"
 #include "replication/faults.h"
 #include "replication/metadata/weir_version.h"
+#include "base/text/split.h"
 
 namespace weir::replication {
 namespace {
@@ -19,7 +20,7 @@ std::string setting_in(const ConfigMap& settings, const std::string& key, const 
 }
 
 bool is_turned_on(const ConfigMap& settings) { return setting_in(settings, "remote.storage.enable") == "true"; }
-bool compacts(const std::string& policy) { return std::ranges::count(config::split_list(policy), "compact") > 0; }
+bool compacts(const std::string& policy) { return std::ranges::count(split_list(policy), "compact") > 0; }
 
 bool would_compact(const ControllerContext& c, const ConfigMap& settings) {
   const auto& defaults = c.options.configs.topic_default;

@@ -16,6 +16,7 @@
 #include "replication/controller/topics.h"
 #include "replication/metadata/share_version.h"
 #include "replication/metadata/weir_version.h"
+#include "base/text/split.h"
 
 namespace weir::replication {
 
@@ -72,8 +73,8 @@ PartError change(const ControllerContext& c, ConfigType type,
   else if ((type == ConfigType::topic || op.name == "log.cleanup.policy") && c.options.configs.topic_default)
     base = c.options.configs.topic_default(c.image, type == ConfigType::topic ? op.name : "cleanup.policy")
                .value_or("");
-  std::vector<std::string> items = config::split_list(base);
-  const std::vector<std::string> operands = config::split_list(*op.value);
+  std::vector<std::string> items = split_list(base);
+  const std::vector<std::string> operands = split_list(*op.value);
   if (op.config_operation == kAppend) {
     std::set<std::string> present(items.begin(), items.end());
     for (const std::string& item : operands)

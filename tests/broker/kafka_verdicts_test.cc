@@ -10,6 +10,7 @@
 #include "broker/context/topic_settings.h"
 #include "broker/setup/listen_plan.h"
 #include "tests/source_path.h"
+#include "base/text/split.h"
 
 namespace weir::broker {
 namespace {

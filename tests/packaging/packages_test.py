@@ -155,7 +155,7 @@ class DebianPackage(unittest.TestCase):
         depends = run(["dpkg-deb", "--field", package("*.deb"), "Depends"]).stdout
         names = {item.split()[0].removesuffix("t64") for item in depends.split(",")}
         in_debian_12_and_13 = {
-            "adduser", "ca-certificates", "libbz2-1.0", "libc6", "libcjose0", "libcurl4", "libedit2", "libgcc-s1", "libgflags2.2",
+            "adduser", "ca-certificates", "libbz2-1.0", "libc6", "libcjose0", "libcurl4", "libedit2", "libexpat1", "libgcc-s1", "libgflags2.2",
             "libisal2", "liblz4-1", "libmariadb3", "libpq5", "libsnappy1v5", "libssl3", "libstdc++6", "liburing2", "libxxhash0",
             "libzstd1", "tzdata", "zlib1g"}
         self.assertIn("libc6", names)

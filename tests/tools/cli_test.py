@@ -122,7 +122,7 @@ def test_files_as_saved():
         ways = [("utf-8", "\r\n"), ("utf-8", "\r"), ("utf-8-sig", "\n"), ("utf-16", "\r\n"), ("utf-16-be", "\n")]
         for n, (encoding, end) in enumerate(ways):
             def saved(text, encoding=encoding, end=end):
-                return text.replace("\n", end).encode(encoding)
+                return (("\ufeff" if encoding == "utf-16-be" else "") + text).replace("\n", end).encode(encoding)
             run("produce", "t", saved=saved(f"City;N;\nKöln;{n};\nBonn;9;\n"))
             check(run("sql", "-f", "FILE", "--json", saved=saved(script)).split(), [f'{{"n":{i}}}' for i in range(n + 1)])
             run("alert", "apply", "FILE", "--as", f"r{n}", saved=saved(rules))

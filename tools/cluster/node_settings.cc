@@ -13,6 +13,8 @@
 #include "base/text/ascii.h"
 #include "base/text/saved_text.h"
 #include "tools/cluster/local_cluster.h"
+#include "base/text/url_text.h"
+#include "base/text/split.h"
 
 namespace weir::cluster {
 namespace {
@@ -50,10 +52,10 @@ Settings listeners_of(const Ports& ports, int node, int voters) {
 }
 
 bool is_plaintext(config::Values properties) {
-  const std::string listeners = ascii_upper(config::trim(properties["listeners"]));
-  const std::string name = listeners.substr(0, listeners.find("://"));
+  const std::string listeners = ascii_upper(trim_blanks(properties["listeners"]));
+  const std::string name(split_scheme(listeners).name);
   std::string protocol = name;
-  for (const std::string& item : config::split_list(ascii_upper(properties["listener.security.protocol.map"])))
+  for (const std::string& item : split_list(ascii_upper(properties["listener.security.protocol.map"])))
     if (item.starts_with(name + ":")) protocol = item.substr(name.size() + 1);
   return protocol != "SSL" && !protocol.starts_with("SASL_");
 }
@@ -63,9 +65,7 @@ std::string dashboard_url(const std::string& listeners) {
 }
 
 std::string client_address(const std::string& listeners) {
-  const std::string first = listeners.substr(0, listeners.find(','));
-  const size_t scheme = first.find("://");
-  return scheme == std::string::npos ? first : first.substr(scheme + 3);
+  return std::string(split_scheme(listeners.substr(0, listeners.find(','))).rest);
 }
 
 std::string properties_text(const std::filesystem::path& file) {

@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include <fmt/format.h>
+#include "base/text/split.h"
 
 namespace weir::command {
 namespace {
@@ -109,7 +110,7 @@ Option* Option::reports_to(bool* given) {
   return this;
 }
 
-std::vector<std::string> Option::names() const { return parts_of(declared_.names, ','); }
+std::vector<std::string> Option::names() const { return split_list(declared_.names, ','); }
 
 bool Option::is_list() const {
   const Variable& variable = declared_.variable;
@@ -190,17 +191,6 @@ const Command* Command::subcommand(std::string_view word) const {
 std::string path_text(const Path& path) {
   std::string out;
   for (const Command* command : path) out += (out.empty() ? "" : " ") + command->name();
-  return out;
-}
-
-std::vector<std::string> parts_of(std::string_view text, char separator) {
-  std::vector<std::string> out(1);
-  for (const char c : text) {
-    if (c == separator)
-      out.emplace_back();
-    else
-      out.back() += c;
-  }
   return out;
 }
 

@@ -167,8 +167,6 @@ class Command {
 using Path = std::vector<const Command*>;
 /// "weir topic create".
 std::string path_text(const Path& path);
-/// The parts of `text` between separators.
-std::vector<std::string> parts_of(std::string_view text, char separator);
 
 /// Lets an option whose number counts `unit_ms` also take "90s", "5m" or "1h". A whole number is rounded up.
 Option* takes_time(Option* option, int64_t unit_ms = 1000);

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "tools/command/vocabulary.h"
+#include "base/text/split.h"
 
 namespace weir::command {
 namespace {
@@ -17,7 +18,7 @@ constexpr size_t kHelpWidth = 110, kCommandColumn = 18, kOptionColumn = 32;
 std::string help_row(const std::string& label, const std::string& text, size_t column) {
   std::string out, line = "  " + label;
   if (line.size() + 2 > column) out = std::exchange(line, {}) + "\n";
-  for (const std::string& word : parts_of(text, ' ')) {
+  for (const std::string& word : split_list(text, ' ')) {
     if (line.size() > column && line.size() + 1 + word.size() > kHelpWidth) out += std::exchange(line, {}) + "\n";
     line.resize(std::max(line.size() + 1, column), ' ');
     line += word;

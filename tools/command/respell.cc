@@ -12,6 +12,7 @@
 #include <fmt/ranges.h>
 
 #include "tools/command/vocabulary.h"
+#include "base/text/split.h"
 
 namespace weir::command {
 namespace {
@@ -253,7 +254,7 @@ class Respeller {
       out_.warnings.push_back(fmt::format("{} has no effect: {}", shown, spelling.text));
       return;
     }
-    Words words = parts_of(spelling.text, ' ');
+    Words words = split_list(spelling.text, ' ');
     note_given(*command().find_option(words.front()), shown);
     if (const size_t at = words.back().find("{}"); at != std::string::npos)
       words.back().replace(at, 2, value.substr(has_key ? spelling.value.size() : 0));

@@ -6,6 +6,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/name_hint.h"
+#include "base/text/split.h"
 
 namespace weir::command {
 namespace {
@@ -27,7 +28,7 @@ constexpr std::array<Verbs, 5> kVerbs = {{
 
 /// Whether `word` is one of those that commas separate in `list`.
 bool is_among(std::string_view word, std::string_view list) {
-  return list.find(word) != std::string_view::npos && std::ranges::count(parts_of(list, ','), word) > 0;
+  return list.find(word) != std::string_view::npos && std::ranges::count(split_list(list, ','), word) > 0;
 }
 
 Path extended(Path path, const Command* command) {
@@ -73,7 +74,7 @@ Meaning command_meant(const Path& path, std::string_view word) {
     return noun && !noun->subcommands().empty() ? Meaning{extended(path, noun)} : Meaning();
   }
   for (const std::string_view list : {verbs->words, verbs->stand_ins}) {
-    for (const std::string& other : parts_of(list, ','))
+    for (const std::string& other : split_list(list, ','))
       if (const Command* named = in.subcommand(other)) return {extended(path, named)};
   }
   return verbs->is_view && in.action() ? Meaning{path} : Meaning();
@@ -106,7 +107,7 @@ std::vector<std::string> option_names(const Path& path) {
   if (const Option* first = first_argument(*path.back())) add(argument_names(path, *first));
   for (const Command* on_way : path) {
     for (const Spelling& spelling : on_way->spellings())
-      if (holds_for(*path.back(), spelling)) add(parts_of(spelling.names, ','));
+      if (holds_for(*path.back(), spelling)) add(split_list(spelling.names, ','));
   }
   return out;
 }
@@ -144,7 +145,7 @@ Path likely_command(const Path& path, std::string_view word, std::string_view ne
     if (const Command* verb = sub.subcommand(word)) without_noun.push_back(extended(extended(path, &sub), verb));
   }
   if (without_noun.size() == 1) return without_noun.front();
-  for (const Verbs& verbs : kVerbs) std::ranges::move(parts_of(verbs.words, ','), std::back_inserter(known));
+  for (const Verbs& verbs : kVerbs) std::ranges::move(split_list(verbs.words, ','), std::back_inserter(known));
   for (const Signpost& sign : path.back()->signposts()) known.push_back(sign.word);
   std::erase_if(known, [&](const std::string& candidate) { return command_meant(path, candidate).path.empty(); });
   const std::string near = likely_meant(word, known);

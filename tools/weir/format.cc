@@ -16,6 +16,7 @@
 #include "tools/weir/serve.h"
 #include "tools/weir/startup_error.h"
 #include "tools/weir/zookeeper_files.h"
+#include "base/text/split.h"
 
 namespace weir::cli {
 namespace {
@@ -68,16 +69,13 @@ Status format_with(const FormatArgs& args, const config::BrokerConfig& config) {
                                         .value_or(broker::advertise(plan, last, last.endpoint.port, "127.0.0.1"));
     voters.push_back({config.node_id, meta.directory_id, self.endpoint});
   }
-  std::string_view rest = args.controllers;
-  while (!rest.empty()) {
-    size_t comma = rest.find(',');
-    TRY_ASSIGN(auto voter, broker::parse_voter(rest.substr(0, comma)));
+  for (const std::string& named : split_list(args.controllers)) {
+    TRY_ASSIGN(auto voter, broker::parse_voter(named));
     if (std::ranges::count(voters, voter.id, &replication::Voter::id) > 0)
       return Error(ErrorCode::invalid_argument, "format",
                    fmt::format("--initial-controllers names node {} twice", voter.id));
     if (voter.id == config.node_id && !voter.directory_id.is_zero()) meta.directory_id = voter.directory_id;
     voters.push_back(voter);
-    rest.remove_prefix(comma == std::string_view::npos ? rest.size() : comma + 1);
   }
   const std::string& dir = broker::log_dir_of(config);
   main::close_log_dir(dir);

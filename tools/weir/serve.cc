@@ -196,7 +196,7 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
 }
 
 bool is_own_listener(const config::BrokerConfig& config, const std::string& address) {
-  const auto at = broker::parse_host_port(address);
+  const auto at = io::Endpoint::parse(address);
   const auto is_there = [&](const std::string& text) {
     const auto own = broker::parse_listener(text);
     return own && own->endpoint.port == at->port &&

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/text/ip_address.h"
+#include "base/text/url_text.h"
+#include "base/text/ascii.h"
 
 namespace weir::web {
 namespace {
@@ -17,13 +19,8 @@ std::string refuse_name(std::string_view authority, const AccessRules& rules) {
 
 /// Whether the Origin is "http(s)://" and exactly the request's Host. "null" (sandboxed frames, files) is another site.
 bool same_origin(std::string_view origin, std::string_view host) {
-  for (std::string_view scheme : {"http://", "https://"}) {
-    if (!origin.starts_with(scheme)) continue;
-    origin.remove_prefix(scheme.size());
-    return std::equal(origin.begin(), origin.end(), host.begin(), host.end(),
-                      [](char a, char b) { return (a | 32) == (b | 32); });
-  }
-  return false;
+  const auto [scheme, authority] = split_scheme(origin);
+  return (scheme == "http" || scheme == "https") && equals_ignore_case(authority, host);
 }
 
 /// Compares in constant time, wherever the first difference is.
@@ -147,7 +144,7 @@ std::string refuse_write(const AccessRequest& request, const AccessRules& rules)
   if (!rules.trusts_network && !request.peer_loopback)
     return "without weir.http.token writes are taken from this machine only";
   // A proxy that replaces the Host would hide DNS rebinding from refuse_read().
-  return refuse_name(request.origin ? request.origin->substr(request.origin->find("://") + 3) : request.host, rules);
+  return refuse_name(request.origin ? split_scheme(*request.origin).rest : request.host, rules);
 }
 
 }  // namespace weir::web

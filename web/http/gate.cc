@@ -11,6 +11,7 @@
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
 #include "base/util/clock.h"
+#include "base/text/hex.h"
 
 namespace weir::web {
 namespace {
@@ -177,8 +178,7 @@ void Gate::refuse(const auth::Identity& claimed, const std::string& why, Done do
 
 std::string Gate::open_session(const Caller& caller, const SessionCookie& cookie) {
   close_session(cookie, [] {});
-  std::string value = fmt::format("{}.", node_);
-  for (const char byte : auth::secret_bytes(32)) value += fmt::format("{:02x}", static_cast<uint8_t>(byte));
+  std::string value = fmt::format("{}.{}", node_, hex_text(auth::secret_bytes(32)));
   sessions_.add(SessionId::of(value).digest, caller.login, loop_->now_ms());
   return cookie.header(value, kSessionLimits.age_ms);
 }

@@ -59,12 +59,12 @@ std::string url_of(const Endpoint& endpoint) {
 }
 
 std::string authority_of(std::string_view url) {
-  url.remove_prefix(url.find("://") + 3);
+  url = split_scheme(url).rest;
   return std::string(url.substr(0, url.find('/')));
 }
 
 std::string prefix_of(std::string_view url) {
-  return std::string(url.substr(std::min(url.size(), url.find('/', url.find("://") + 3))));
+  return std::string(split_scheme(url).rest.substr(authority_of(url).size()));
 }
 
 std::string origin_of(std::string_view url) {

@@ -42,6 +42,13 @@ std::optional<Object> listed_object(const XmlElement& entry, const std::string& 
   return object;
 }
 
+/// XML cannot hold every character of a key, so a listing asks for them as in a URL's query.
+void decode_keys(XmlElement& page) {
+  for (XmlElement& entry : page.children)
+    for (XmlElement& field : entry.children)
+      if (field.name == "Key") field.text = query_decode(field.text);
+}
+
 Send new_connection() {
   return [http = std::make_shared<HttpClient>()](HttpRequest request) { return http->send(std::move(request)); };
 }
@@ -152,7 +159,7 @@ Result<std::vector<Object>> Bucket::list(const std::string& start, ListLimits li
   for (std::string token; count <= limits.count_max; listing.entries = found.size()) {
     TRY_ASSIGN(const XmlElement page,
                next_page(listing, (token.empty() ? "" : "continuation-token=" + url_encoded(token) + "&") +
-                                      "list-type=2&prefix=" + url_encoded(place_.prefix + start)));
+                                      "encoding-type=url&list-type=2&prefix=" + url_encoded(place_.prefix + start)));
     for (const XmlElement& entry : page.children) {
       if (entry.name != "Contents") continue;
       const auto object = listed_object(entry, place_.prefix + start);
@@ -180,7 +187,7 @@ Result<std::vector<std::string>> Bucket::names_after(const std::string& folder, 
   Listing listing{folder, "ListBucketResult", SIZE_MAX};
   for (std::string token; names.size() < count_max; listing.entries = names.size()) {
     std::string query = token.empty() ? "" : "continuation-token=" + url_encoded(token) + "&";
-    query += fmt::format("delimiter=%2F&list-type=2&max-keys={}&prefix={}", std::min(count_max, kPageEntriesMax),
+    query += fmt::format("delimiter=%2F&encoding-type=url&list-type=2&max-keys={}&prefix={}", std::min(count_max, kPageEntriesMax),
                          url_encoded(prefix));
     if (token.empty() && !after.empty()) query += "&start-after=" + url_encoded(prefix + after);
     TRY_ASSIGN(const XmlElement page, next_page(listing, query));
@@ -362,6 +369,7 @@ Result<XmlElement> Bucket::next_page(Listing& listing, const std::string& query)
   auto page = parse_xml(reply.body);
   if (!page) return bad_reply(listing.start, "listed", page.error().detail);
   if (page->name != listing.root) return bad_reply(listing.start, "listed");
+  if (page->text_of("EncodingType") == "url") decode_keys(*page);
   return page;
 }
 

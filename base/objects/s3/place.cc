@@ -12,11 +12,10 @@
 #include "base/text/ip_address.h"
 #include "base/text/time_text.h"
 #include "base/util/bytes.h"
+#include "base/text/hex.h"
 
 namespace weir::s3 {
 namespace {
-
-std::string digest_text(std::string_view digest) { return fmt::format("{:02x}", fmt::join(as_bytes(digest), "")); }
 
 Error bad_place(const std::string& why) { return Error::complete(ErrorCode::invalid_argument, "S3", why); }
 
@@ -53,8 +52,8 @@ std::string amazon_host(const std::string& service, const std::string& region) {
   return service + "." + region + ".amazonaws.com" + (region.starts_with("cn-") ? ".cn" : "");
 }
 
-Result<HttpUrl> endpoint_url(const std::string& text, const char* variable) {
-  auto url = HttpUrl::parse(text);
+Result<Url> endpoint_url(const std::string& text, const char* variable) {
+  auto url = Url::parse(text);
   if (url && url->user_info.empty() && url->target.find('?') == std::string::npos) return url;
   return bad_place(fmt::format("write AWS_ENDPOINT_URL and {} as https://HOST:PORT or http://HOST:PORT", variable));
 }
@@ -70,7 +69,7 @@ Result<KeyOrigin> key_origin_of(const AwsVariables& aws, const std::string& regi
   if (const std::string token_file = aws.path("AWS_WEB_IDENTITY_TOKEN_FILE"); !token_file.empty()) {
     const std::string role = aws.value("AWS_ROLE_ARN"), endpoint = aws.endpoint("AWS_ENDPOINT_URL_STS");
     if (role.empty()) return bad_place("set AWS_ROLE_ARN to the role that AWS_WEB_IDENTITY_TOKEN_FILE is for");
-    TRY_ASSIGN(const HttpUrl sts, endpoint_url(endpoint.empty() ? "https://" + amazon_host("sts", region) : endpoint,
+    TRY_ASSIGN(const Url sts, endpoint_url(endpoint.empty() ? "https://" + amazon_host("sts", region) : endpoint,
                                                "AWS_ENDPOINT_URL_STS"));
     return KeyOrigin(WebIdentity{token_file, role, aws.value("AWS_ROLE_SESSION_NAME", "weir"), sts});
   }
@@ -80,9 +79,9 @@ Result<KeyOrigin> key_origin_of(const AwsVariables& aws, const std::string& regi
 }
 
 /// Without TLS, Amazon's tools send a container's token only to this machine and to the agents of ECS and EKS.
-bool may_get_container_token(const HttpUrl& url) {
+bool may_get_container_token(const Url& url) {
   const std::string ip = canonical_ip(url.host);
-  return url.tls || url.host == "localhost" || ip.starts_with("127.") || ip == "::1" || ip == "169.254.170.2" ||
+  return url.has_tls() || url.host == "localhost" || ip.starts_with("127.") || ip == "::1" || ip == "169.254.170.2" ||
          ip == "169.254.170.23" || ip == "fd00:ec2::23";
 }
 
@@ -90,7 +89,7 @@ Result<KeyOrigin> container_role_of(const AwsVariables& aws) {
   const std::string path = aws.value("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
   if (!path.empty() && !path.starts_with('/'))
     return bad_place("write AWS_CONTAINER_CREDENTIALS_RELATIVE_URI as a path that begins with /");
-  const auto url = HttpUrl::parse(path.empty() ? aws.value("AWS_CONTAINER_CREDENTIALS_FULL_URI")
+  const auto url = Url::parse(path.empty() ? aws.value("AWS_CONTAINER_CREDENTIALS_FULL_URI")
                                                : "http://169.254.170.2" + path);
   if (!url || !url->user_info.empty() || !may_get_container_token(*url))
     return bad_place(
@@ -104,7 +103,7 @@ Result<KeyOrigin> instance_role_of(const AwsVariables& aws) {
   if (RE2::FullMatch(aws.value("AWS_EC2_METADATA_DISABLED"), "(?i)true"))
     return bad_place("AWS_EC2_METADATA_DISABLED forbids the instance's role. Unset it, or give keys in another way");
   const bool is_ipv6 = RE2::FullMatch(aws.value("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"), "(?i)ipv6");
-  auto url = HttpUrl::parse(
+  auto url = Url::parse(
       aws.value("AWS_EC2_METADATA_SERVICE_ENDPOINT", is_ipv6 ? "http://[fd00:ec2::254]" : "http://169.254.169.254"));
   if (!url || !url->user_info.empty() || url->target.find('?') != std::string::npos)
     return bad_place("write AWS_EC2_METADATA_SERVICE_ENDPOINT as http://HOST:PORT");
@@ -166,14 +165,14 @@ std::string body_digest(const HttpRequest& request, const char* algorithm) {
 }
 
 void sign(HttpRequest& request, const Keys& keys, const std::string& region, WallMillis now) {
-  const auto hash = [](std::string_view bytes) { return digest_text(auth::scram_hash(auth::Scram::sha256, bytes)); };
+  const auto hash = [](std::string_view bytes) { return hex_text(auth::scram_hash(auth::Scram::sha256, bytes)); };
   std::string time = rfc3339(now / 1000 * 1000);
   std::erase_if(time, [](char c) { return c == '-' || c == ':'; });
   const std::string day = time.substr(0, 8), scope = day + "/" + region + "/s3/aws4_request";
   HttpHeaders& headers = request.headers;
   const bool has_crc = std::ranges::count(headers, kCrcHeader, &HttpHeaders::value_type::first) > 0;
-  const std::string payload = request.url.tls && has_crc ? "UNSIGNED-PAYLOAD"
-                                                         : digest_text(body_digest(request, "SHA256"));
+  const std::string payload = request.url.has_tls() && has_crc ? "UNSIGNED-PAYLOAD"
+                                                         : hex_text(body_digest(request, "SHA256"));
   headers.insert(headers.end(),
                  {{"host", request.url.authority()}, {"x-amz-content-sha256", payload}, {"x-amz-date", time}});
   if (!keys.token.empty()) headers.emplace_back("x-amz-security-token", keys.token);
@@ -193,7 +192,7 @@ void sign(HttpRequest& request, const Keys& keys, const std::string& region, Wal
   for (const auto step : std::initializer_list<std::string_view>{day, region, "s3", "aws4_request", statement})
     signature = auth::scram_hmac(auth::Scram::sha256, signature, step);
   headers.emplace_back("authorization", fmt::format("AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, Signature={}",
-                                                    keys.id, scope, names, digest_text(signature)));
+                                                    keys.id, scope, names, hex_text(signature)));
 }
 
 }  // namespace weir::s3

@@ -12,16 +12,12 @@
 #include "base/text/saved_text.h"
 #include "base/text/time_text.h"
 #include "base/text/url_text.h"
+#include "base/text/split.h"
 
 namespace weir::s3 {
 namespace {
 
 constexpr size_t kTokenFileBytesMax = 64 << 10, kStsReplyBytesMax = 64 << 10;
-
-std::string without_outer_space(const std::string& text) {
-  const size_t first = text.find_first_not_of(" \t\r\n");
-  return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(" \t\r\n") + 1 - first);
-}
 
 std::optional<Keys> keys_in_reply(const HttpReply& reply) {
   const auto root = parse_xml(reply.body);
@@ -32,7 +28,7 @@ std::optional<Keys> keys_in_reply(const HttpReply& reply) {
     if (child == at->children.end()) return std::nullopt;
     at = &*child;
   }
-  const auto text = [at](const char* name) { return without_outer_space(at->text_of(name)); };
+  const auto text = [at](const char* name) { return std::string(trim_blanks(at->text_of(name))); };
   const auto expires_ms = parse_time(text("Expiration"));
   Keys keys{text("AccessKeyId"), text("SecretAccessKey"), text("SessionToken"), expires_ms.value_or(0)};
   if (!expires_ms || !fits_a_header(keys.id) || !fits_a_header(keys.secret) || !fits_a_header(keys.token))
@@ -44,7 +40,7 @@ std::optional<Keys> keys_in_reply(const HttpReply& reply) {
 
 Result<std::string> read_token(const std::string& file, std::string_view variable) {
   const auto text = read_saved_text(file, kTokenFileBytesMax);
-  std::string token = text ? without_outer_space(*text) : "";
+  std::string token = text ? std::string(trim_blanks(*text)) : "";
   if (!token.empty()) return token;
   return Error::complete(
       ErrorCode::invalid_argument, "S3",

@@ -13,7 +13,7 @@ using Send = std::function<Result<HttpReply>(HttpRequest)>;
 /// A role whose keys STS gives in exchange for a token, which another program keeps current in a file.
 struct WebIdentity {
   std::string token_file, role, session;
-  HttpUrl sts;
+  Url sts;
 };
 
 /// `variable` is the one that names the file. Blocks. Errors: invalid_argument.

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/util/own_topics.h"
+#include "base/text/split.h"
 
 namespace weir::broker {
 namespace {
@@ -92,10 +93,7 @@ Result<Authorizer> Authorizer::from(const config::BrokerConfig& config, const Lo
   Authorizer out;
   out.enforces_ = !chosen.empty();
   out.allow_without_acl_ = config.allow_everyone_if_no_acl_found;
-  std::istringstream all(config.super_users);
-  for (std::string item; std::getline(all, item, ';');) {
-    const std::string_view principal = config::trim(item);
-    if (principal.empty()) continue;
+  for (const std::string& principal : split_list(config.super_users, ';')) {
     if (out.enforces_ && (!principal.starts_with("User:") || principal.find(",User:") != std::string_view::npos)) {
       return Error(ErrorCode::invalid_config, "config",
                    fmt::format("super.users: '{}' is not a principal; write User:NAME, with ';' between two of them",

@@ -9,6 +9,7 @@
 #include "base/auth/scram.h"
 #include "base/config/properties.h"
 #include "base/text/base64.h"
+#include "base/text/split.h"
 
 namespace weir::broker {
 namespace {
@@ -24,7 +25,7 @@ Result<config::Values> scram_options(std::string_view text) {
   while (!text.empty()) {
     const size_t equals = text.find('=');
     if (equals == std::string_view::npos) return bad_first_user("a part has no '='; put a value with commas in \"…\"");
-    const std::string key(config::trim(text.substr(0, equals)));
+    const std::string key(trim_blanks(text.substr(0, equals)));
     text.remove_prefix(equals + 1);
     size_t end = std::min(text.find(','), text.size());
     if (text.starts_with('"')) end = std::min(text.find("\",", 1), text.size() - 1) + 1;
@@ -39,7 +40,7 @@ Result<config::Values> scram_options(std::string_view text) {
 }  // namespace
 
 Result<FirstUser> parse_first_user(std::string_view text, bool* weak) {
-  text = config::trim(text);
+  text = trim_blanks(text);
   const size_t open = text.find("=[");
   if (open == std::string_view::npos || !text.ends_with(']')) return bad_first_user("the brackets are missing");
   const auto mechanism = auth::scram_named(text.substr(0, open));

@@ -80,7 +80,7 @@ void IssuerKeys::fetch() {
     return files_.run([keys, path = *path] { *keys = keys_in_file(path); }, [this, keys] { fetched(*keys); });
   }
   // A redirect is not followed, because it could lead from https to http.
-  http_.send({.url = *HttpUrl::parse(location_.url),
+  http_.send({.url = *Url::parse(location_.url),
               .headers = {{"Accept", "application/json"}},
               .timeout = 5s,
               .reply_bytes_max = kKeySetBytesMax,

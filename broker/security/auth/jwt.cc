@@ -13,6 +13,7 @@
 #include "base/http/reply_limits.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
+#include "base/text/split.h"
 
 namespace weir::broker {
 namespace {
@@ -182,7 +183,7 @@ Result<Bearer> check_claims(std::string_view json, const ClaimRules& rules, Wall
     if (std::ranges::count(scopes, needed) == 0 && (' ' + scope + ' ').find(' ' + needed + ' ') == std::string::npos)
       return bad_token("it lacks a required scope");
   }
-  if (config::trim(user).empty() || user.size() > kUserBytesMax)
+  if (trim_blanks(user).empty() || user.size() > kUserBytesMax)
     return bad_token(fmt::format("its claim {} is not a user's name", rules.user_claim));
   return Bearer{std::move(user), in_ms(*expires)};
 }

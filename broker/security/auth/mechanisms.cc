@@ -9,6 +9,7 @@
 #include "base/config/properties.h"
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
+#include "base/text/split.h"
 
 namespace weir::broker {
 namespace {
@@ -61,7 +62,7 @@ Result<BearerMessage> parse_bearer(std::string_view message) {
     std::string_view value = take_until(message, '\1');
     if (take_until(value, '=') != "auth") continue;
     if (!out.token.empty() || ascii_lower(take_until(value, ' ')) != "bearer") return bad_message();
-    out.token = config::trim(value);
+    out.token = trim_blanks(value);
   }
   if (out.token.empty()) return bad_message("the message has no token");
   return out;

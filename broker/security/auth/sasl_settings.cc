@@ -10,6 +10,7 @@
 #include "base/config/listener_settings.h"
 #include "base/http/http_client.h"
 #include "base/text/ascii.h"
+#include "base/text/split.h"
 
 namespace weir::broker {
 namespace {
@@ -56,7 +57,7 @@ ClaimRules rules_for_unsigned_tokens(config::Values& options) {
   return {.any_audience = true,
           .user_claim = options["unsecuredValidatorPrincipalClaimName"],
           .scope_claim = options["unsecuredValidatorScopeClaimName"],
-          .scopes = config::split_list(scopes),
+          .scopes = split_list(scopes),
           .skew_ms = SaslValues::bounded(options["unsecuredValidatorAllowableClockSkewMs"])};
 }
 
@@ -75,12 +76,12 @@ Status add_token_rules(const SaslValues& values, config::Values& options, Realm&
     return bad_sasl(
         fmt::format("OAUTHBEARER needs {}, the URL of the issuer's keys; see docs/operate/logins.md", kUrlKey));
   }
-  if (!auth::path_of_file_url(url) && !HttpUrl::parse(url))
+  if (!auth::path_of_file_url(url) && !Url::parse(url))
     return bad_sasl(fmt::format("{} must begin with https://, http:// or file:/", kUrlKey));
   realm.keys = {url, options["ssl.truststore.location"],
                 std::chrono::milliseconds(values.number("sasl.oauthbearer.jwks.endpoint.refresh.ms"))};
   realm.claims = {.issuer = values.text("sasl.oauthbearer.expected.issuer"),
-                  .audiences = config::split_list(values.text("sasl.oauthbearer.expected.audience")),
+                  .audiences = split_list(values.text("sasl.oauthbearer.expected.audience")),
                   .user_claim = values.text("sasl.oauthbearer.sub.claim.name"),
                   .skew_ms = 1000 * values.number("sasl.oauthbearer.clock.skew.seconds")};
   if (realm.claims.issuer.empty())
@@ -148,7 +149,7 @@ Result<SaslSettings> sasl_settings(const config::BrokerConfig& config, const Sas
   const SaslValues common(config::listener_settings(config, listener.name));
   SaslSettings settings{{}, static_cast<size_t>(common.number("sasl.server.max.receive.size"))};
   config::Warnings own;
-  const auto mechanisms = config::split_list(ascii_upper(common.text("sasl.enabled.mechanisms")));
+  const auto mechanisms = split_list(ascii_upper(common.text("sasl.enabled.mechanisms")));
   for (const std::string& mechanism : mechanisms) {
     if (mechanism == "OAUTHBEARER" && mechanisms.size() > 1 && tokens_are_for_another_listener(config, listener)) {
       own.push_back(fmt::format("OAUTHBEARER is not offered, because {} is not set for this listener", kUrlKey));

@@ -9,6 +9,7 @@
 #include "base/util/long_step.h"
 #include "processor/expr/text.h"
 #include "processor/formats/same_digits.h"
+#include "base/text/encoding.h"
 
 namespace weir::processor {
 
@@ -257,42 +258,13 @@ bool JsonReader::walk_object(std::string& out, int depth) {
 }
 
 bool to_utf8(std::string_view text, std::string& out) {
-  auto at = [&](size_t i) { return i < text.size() ? static_cast<uint8_t>(text[i]) : uint8_t{1}; };
-  auto starts = [&](std::string_view mark) { return text.substr(0, mark.size()) == mark; };
-  size_t unit = 1, mark = 0;
-  bool big = false;
-  using namespace std::string_view_literals;
-  if (starts("\xEF\xBB\xBF"sv))
-    mark = 3;
-  else if (starts("\0\0\xFE\xFF"sv))
-    unit = 4, mark = 4, big = true;
-  else if (starts("\xFF\xFE\0\0"sv))
-    unit = 4, mark = 4;
-  else if (starts("\xFE\xFF"sv))
-    unit = 2, mark = 2, big = true;
-  else if (starts("\xFF\xFE"sv))
-    unit = 2, mark = 2;
-  else if (at(0) == 0)
-    unit = at(1) == 0 ? 4 : 2, big = true;
-  else if (at(1) == 0)
-    unit = at(2) == 0 ? 4 : 2;
-  if (unit == 1 && mark == 0) return false;
-  text.remove_prefix(mark);
+  const auto is_zero = [&](size_t i) { return i < text.size() && text[i] == 0; };
+  Encoding encoding = marked_encoding(text);
+  if (encoding == Encoding::utf8 && is_zero(0)) encoding = is_zero(1) ? Encoding::utf32_be : Encoding::utf16_be;
+  if (encoding == Encoding::utf8 && is_zero(1)) encoding = is_zero(2) ? Encoding::utf32_le : Encoding::utf16_le;
+  if (encoding == Encoding::utf8 && !text.starts_with(kUtf8Mark)) return false;
   out.clear();
-  if (unit == 1) return out = text, true;
-  auto unit_at = [&](size_t i) {
-    uint32_t v = 0;
-    for (size_t k = 0; k < unit; ++k) v = v << 8 | static_cast<uint8_t>(text[i + (big ? k : unit - 1 - k)]);
-    return v;
-  };
-  for (size_t i = 0; i + unit <= text.size(); i += unit) {
-    uint32_t c = unit_at(i);
-    if (high_surrogate(c) && i + 2 * unit <= text.size() && low_surrogate(unit_at(i + unit))) {
-      c = 0x10000 + ((c - 0xD800) << 10) + (unit_at(i + unit) - 0xDC00);
-      i += unit;
-    }
-    append_utf8(out, high_surrogate(c) || low_surrogate(c) || c > 0x10FFFF ? '?' : c);
-  }
+  append_as_utf8(out, text, encoding, '?');
   return true;
 }
 

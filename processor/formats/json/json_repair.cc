@@ -6,6 +6,7 @@
 #include "base/text/characters.h"
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_reader.h"
+#include "base/text/hex.h"
 
 namespace weir::processor {
 namespace {
@@ -61,15 +62,14 @@ class JsonRepair {
       string_ += c;
       return;
     }
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    string_.append("\\u00").append({kDigits[byte >> 4], kDigits[byte & 15]});
+    append_hex(string_ += "\\u00", byte);
   }
 
   /// Returns the size of the escape with which the rest begins.
   size_t add_escape() {
     const char kind = rest_.size() > 1 ? rest_[1] : '\0';
     if (kind == 'x' && begins_with_hex(rest_.substr(2), 2)) {
-      add_byte(static_cast<char>(hex_digit(rest_[2]) << 4 | hex_digit(rest_[3])));
+      add_byte(*hex_byte(rest_.substr(2)));
       return 4;
     }
     const bool is_known = kind == 'u' ? begins_with_hex(rest_.substr(2), 4)

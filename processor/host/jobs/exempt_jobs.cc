@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/json_text.h"
+#include "base/text/hex.h"
 
 namespace weir::processor::host {
 namespace {
@@ -19,7 +20,7 @@ std::string job_digest(const JobDefinition& job) { return script_digest(json_tex
 std::string script_digest(std::string_view text) {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
   SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
-  return fmt::format("{:02x}", fmt::join(digest, ""));
+  return hex_text(digest);
 }
 
 void ExemptJobs::replay(std::string_view value) {

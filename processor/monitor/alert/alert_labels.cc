@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "base/text/split.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -15,12 +16,6 @@ namespace {
 constexpr size_t kMatchersMax = 100;
 
 Error bad_matcher(std::string why) { return {ErrorCode::invalid_argument, "matcher", std::move(why)}; }
-
-std::string_view trimmed(std::string_view s) {
-  while (!s.empty() && std::isspace(static_cast<unsigned char>(s.front()))) s.remove_prefix(1);
-  while (!s.empty() && std::isspace(static_cast<unsigned char>(s.back()))) s.remove_suffix(1);
-  return s;
-}
 
 /// The first of `signs` that is neither in quotes nor escaped.
 size_t find_unquoted(std::string_view text, std::string_view signs) {
@@ -40,7 +35,7 @@ size_t find_unquoted(std::string_view text, std::string_view signs) {
 std::string_view next_part(std::string_view& rest) {
   const std::string_view part = rest.substr(0, find_unquoted(rest, ","));
   rest.remove_prefix(std::min(rest.size(), part.size() + 1));
-  return trimmed(part);
+  return trim_blanks(part);
 }
 
 /// Resolves `\\`, `\"` and `\n`. Any other backslash stays, so that regular expressions need not double theirs.
@@ -67,7 +62,7 @@ Result<LabelMatcher> parse_one(std::string_view part) {
   if (at == std::string_view::npos)
     return bad_matcher(fmt::format("`{}` has no `=`, `!=`, `=~` or `!~`: write NAME=\"VALUE\"", part));
   LabelMatcher m;
-  TRY_ASSIGN(m.name, matcher_name(trimmed(part.substr(0, at))));
+  TRY_ASSIGN(m.name, matcher_name(trim_blanks(part.substr(0, at))));
   std::string_view value = part.substr(at);
   if (value.starts_with("=~"))
     m.kind = LabelMatcher::Kind::matches;
@@ -77,7 +72,7 @@ Result<LabelMatcher> parse_one(std::string_view part) {
     m.kind = LabelMatcher::Kind::not_equal;
   else if (!value.starts_with("="))
     return bad_matcher(fmt::format("`{}` needs `!=` or `!~` after the name", part));
-  value = trimmed(value.substr(value.starts_with("=") && !value.starts_with("=~") ? 1 : 2));
+  value = trim_blanks(value.substr(value.starts_with("=") && !value.starts_with("=~") ? 1 : 2));
   const bool quoted = value.starts_with('"');
   if (quoted && (value.size() < 2 || !value.ends_with('"')))
     return bad_matcher(fmt::format("`{}` lacks the closing quote", part));
@@ -137,13 +132,13 @@ Result<Matchers> Matchers::compile(std::vector<LabelMatcher> list) {
 }
 
 Result<std::vector<LabelMatcher>> Matchers::parse(std::string_view text) {
-  text = trimmed(text);
+  text = trim_blanks(text);
   if (text.starts_with('{')) {
     if (!text.ends_with('}')) return bad_matcher(fmt::format("`{}` lacks the closing brace", text));
     text = text.substr(1, text.size() - 2);
   }
   std::vector<LabelMatcher> out;
-  while (!trimmed(text).empty()) {
+  while (!trim_blanks(text).empty()) {
     TRY_ASSIGN(LabelMatcher one, parse_one(next_part(text)));
     out.push_back(std::move(one));
   }

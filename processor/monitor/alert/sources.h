@@ -14,8 +14,6 @@ inline constexpr const char* kAlertsSource = ":alerts";    // Describe on weir:r
 inline constexpr const char* kClusterSource = ":cluster";  // Describe on the cluster
 inline constexpr const char* kLabelledSource = ":labels";  // Describe on the topic, group or job that the labels name
 
-/// Views into `sources`.
-std::vector<std::string_view> split_sources(std::string_view sources);
 /// Sorted, and each name once.
 std::string united_sources(std::string_view a, std::string_view b);
 

@@ -6,6 +6,7 @@
 #include "processor/monitor/alert/sources.h"
 #include "processor/monitor/ingest/telemetry.h"
 #include "processor/monitor/series/labels.h"
+#include "base/text/split.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -64,7 +65,7 @@ bool SeriesRights::sees(std::string_view sources, const Labels& labels) {
 std::string SeriesRights::lacking(std::string_view sources) {
   if (const auto known = lacking_.find(sources); known != lacking_.end()) return known->second;
   std::string& right = lacking_[std::string(sources)];
-  for (const std::string_view source : alert::split_sources(sources))
+  for (const std::string_view source : split_at(sources, ','))
     if (right.empty()) right = right_missing_for(source, rights());
   return right;
 }

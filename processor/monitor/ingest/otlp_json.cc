@@ -15,6 +15,7 @@
 #include "processor/monitor/ingest/json_cursor.h"
 #include "processor/monitor/ingest/otlp_logs.h"
 #include "processor/monitor/ingest/pushed_metrics.h"
+#include "base/text/hex.h"
 
 // This follows protobuf's JSON mapping: numbers may be strings, null stands for a missing field, and unknown fields are
 // skipped.
@@ -185,15 +186,9 @@ bool read_number(element value, Number& out) {
 /// OTLP writes the ids of traces and spans in hexadecimal, unlike other bytes.
 bool add_hex(uint32_t field, element value, protozero::pbf_writer& out) {
   std::string_view text;
-  if (value.get(text) || text.size() % 2 != 0) return false;
-  std::string bytes;
-  for (size_t i = 0; i < text.size(); i += 2) {
-    const int high = hex_digit(text[i]), low = hex_digit(text[i + 1]);
-    if (high < 0 || low < 0) return false;
-    bytes += static_cast<char>(high * 16 + low);
-  }
-  out.add_bytes(field, bytes);
-  return true;
+  const auto bytes = value.get(text) ? std::nullopt : bytes_of_hex(text);
+  if (bytes) out.add_bytes(field, *bytes);
+  return bytes.has_value();
 }
 
 /// Protobuf's mapping takes both alphabets of Base64, with or without padding.

@@ -13,6 +13,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/time_text.h"
 #include "processor/monitor/ingest/protobuf_fields.h"
+#include "base/text/hex.h"
 
 // Field numbers: opentelemetry-proto, logs/v1/logs.proto and common/v1/common.proto.
 namespace weir::processor {
@@ -177,11 +178,7 @@ Record read_record(proto::Reader in) {
 
 /// An id of zeros means that there is none.
 std::string id_text(std::string_view id) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string out;
-  if (id.find_first_not_of('\0') == std::string_view::npos) return out;
-  for (const uint8_t byte : as_bytes(id)) out.append({kDigits[byte >> 4], kDigits[byte & 15]});
-  return out;
+  return id.find_first_not_of('\0') == std::string_view::npos ? "" : hex_text(id);
 }
 
 /// A JSON object whose fields come from several places. One whose name is taken gets that of its place in front.

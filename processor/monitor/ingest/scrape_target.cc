@@ -35,8 +35,6 @@ std::string request_target(const ScrapeJob& job, const Labels& labels) {
   return out;
 }
 
-std::string whole_url(const HttpUrl& url) { return (url.tls ? "https://" : "http://") + url.authority() + url.target; }
-
 /// Each label is judged as the part of a URL that it becomes.
 Labels without_passwords(Labels labels) {
   for (Label& l : labels) {
@@ -65,7 +63,7 @@ Result<ScrapeTarget> ScrapeTarget::parse(std::string_view text, int64_t interval
   // In OpenMetrics, some clients name their series differently.
   job->protocols = {"PrometheusText1.0.0", "PrometheusText0.0.4"};
   ScrapeTarget out{job, {}};
-  TRY_ASSIGN(out.url, HttpUrl::parse(std::string(named ? text.substr(equals + 1) : text)));
+  TRY_ASSIGN(out.url, Url::parse(std::string(named ? text.substr(equals + 1) : text)));
   if (out.url.target == "/") out.url.target = job->path;
   const std::string& host = out.url.host;
   const std::string address = (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + out.url.port;
@@ -99,7 +97,7 @@ Result<ScrapeTarget> ScrapeTarget::of(const std::shared_ptr<const ScrapeJob>& jo
                              json_text(label_value(out.discovered, "__address__")), job->name, what));
   };
   const std::string host(label_value(labels, "__address__"));
-  const auto url = HttpUrl::parse(fmt::format("{}://{}", label_value(labels, "__scheme__"), host));
+  const auto url = Url::parse(fmt::format("{}://{}", label_value(labels, "__scheme__"), host));
   if (!url || host.find_first_of("/?@") != std::string::npos)
     return wrong("its __address__ has to be HOST:PORT, and its __scheme__ http or https");
   out.url = *url;
@@ -115,10 +113,10 @@ Result<ScrapeTarget> ScrapeTarget::of(const std::shared_ptr<const ScrapeJob>& jo
   return out;
 }
 
-std::string ScrapeTarget::url_text() const { return hide_url_passwords(whole_url(url)); }
+std::string ScrapeTarget::url_text() const { return hide_url_passwords(url.text()); }
 
 std::string ScrapeTarget::id() const {
-  return json_text(job->name) + json_text(url_identity(whole_url(url))) + labels_json(labels);
+  return json_text(job->name) + json_text(url_identity(url.text())) + labels_json(labels);
 }
 
 Result<HttpRequest> ScrapeTarget::request() const {

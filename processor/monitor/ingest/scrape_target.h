@@ -13,7 +13,7 @@ struct ScrapeTarget {
   std::shared_ptr<const ScrapeJob> job;
   Labels discovered;  // before relabeling
   Labels labels{};    // that its series get
-  HttpUrl url{};
+  Url url{};
   int64_t interval_ms = 0, timeout_ms = 0;
   bool dropped = false;   // by relabeling; then it has nothing but `job` and `discovered`
   std::string problem{};  // why each of its scrapes fails

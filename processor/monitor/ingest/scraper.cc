@@ -26,7 +26,7 @@ constexpr int64_t kTargetDownMs = 20'000;
 constexpr int64_t kTargetsNamed = 50;
 
 /// Decides which node scrapes a target, and when. Nodes of all releases must agree on it.
-std::string placement_key(const HttpUrl& url) {
+std::string placement_key(const Url& url) {
   return (url.host.find(':') == std::string::npos ? url.host : "[" + url.host + "]") + ":" + url.port + url.target;
 }
 

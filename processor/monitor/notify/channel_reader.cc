@@ -9,6 +9,7 @@
 #include "base/text/ascii.h"
 #include "processor/monitor/alert/http_fields.h"
 #include "processor/monitor/notify/secrets.h"
+#include "base/text/url_text.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -187,7 +188,8 @@ void ChannelReader::read_http(YamlFields& parent, Channel& channel) {
   if (!http.config.password.empty()) fields.mistake("basic_auth", secret_in_the_open("password"));
   if (!http.credentials.empty())
     fields.mistake("authorization", secret_in_the_open(fields.has("bearer_token") ? "bearer_token" : "credentials"));
-  if (!http.config.proxy_url.empty()) check_url(fields, "proxy_url", as_http_url(http.config.proxy_url));
+  if (const auto [scheme, address] = split_scheme(http.config.proxy_url); !address.empty())
+    check_url(fields, "proxy_url", scheme.starts_with("socks5") ? "http://" + std::string(address) : http.config.proxy_url);
   check_tls_files(fields, "tls_config", http.config);
   channel.http = http.config;
   channel.authorization_scheme = http.scheme;
@@ -215,7 +217,7 @@ void ChannelReader::check_tls_files(YamlFields& parent, const char* name, const 
 
 void ChannelReader::check_url(YamlFields& fields, const char* name, const std::string& url) {
   if (std::string problem = url_problem(name, url); !problem.empty()) return fields.mistake(name, std::move(problem));
-  if (HttpUrl::parse(url)->user_info.empty()) return;
+  if (Url::parse(url)->user_info.empty()) return;
   fields.mistake(name, fmt::format("`{}` has a password in it, which is a secret: use {}", name,
                                    name == std::string_view("proxy_url")
                                        ? "`proxy_from_environment`"

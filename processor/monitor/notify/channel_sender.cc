@@ -191,7 +191,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
           then(weak.lock(), [a = std::move(a)](Delivery& d) { d.conclude(a); });
         });
       }
-      core_.http.send({.url = *HttpUrl::parse(request.url),
+      core_.http.send({.url = *Url::parse(request.url),
                        .headers = std::move(request.headers),
                        .body = std::move(request.body),
                        .timeout = std::chrono::milliseconds(notification_.settings.timeout_ms),

@@ -13,6 +13,7 @@
 #include "processor/monitor/notify/chat_channels.h"
 #include "processor/monitor/notify/mail.h"
 #include "processor/monitor/notify/message_template.h"
+#include "base/text/hex.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -59,10 +60,7 @@ ChannelRequest command(Wording& words) {
 ChannelRequest webhook(Wording& words) {
   ChannelRequest r = command(words);
   r.url = words.value("url");
-  if (const std::string secret = words.value("secret"); !secret.empty()) {
-    std::string& signature = r.headers.emplace_back("X-Weir-Signature", "sha256=").second;
-    for (const unsigned char c : hmac_sha256(secret, r.body)) signature += fmt::format("{:02x}", c);
-  }
+  if (const std::string secret = words.value("secret"); !secret.empty()) r.headers.emplace_back("X-Weir-Signature", "sha256=" + hex_text(hmac_sha256(secret, r.body)));
   return r;
 }
 
@@ -315,7 +313,7 @@ const ChannelKind& channel_kind(std::string_view name) {
 
 std::string url_problem(const std::string& name, const std::string& url) {
   static const RE2 kHost(R"([^\x00-\x20"$%&'()*+,;<=>\\^`{|}!]+)");
-  const auto parsed = HttpUrl::parse(url);
+  const auto parsed = Url::parse(url);
   if (!parsed || !RE2::FullMatch(parsed->host, kHost))
     return fmt::format("`{}` has to have the form http://HOST/… or https://HOST/…, without spaces and #", name);
   const int port = std::stoi(parsed->port);

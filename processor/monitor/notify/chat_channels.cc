@@ -16,6 +16,8 @@
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
 #include "processor/monitor/notify/message_template.h"
+#include "base/text/hex.h"
+#include "base/text/split.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -123,9 +125,7 @@ void write_pagerduty_list(JsonWriter& w, Wording& words, const char* name, const
 std::string incident_key(const Notification& n) {
   unsigned char digest[SHA256_DIGEST_LENGTH];
   SHA256(reinterpret_cast<const unsigned char*>(n.alertmanager_key.data()), n.alertmanager_key.size(), digest);
-  std::string out;
-  for (const unsigned char c : digest) out += fmt::format("{:02x}", c);
-  return out;
+  return hex_text(digest);
 }
 
 /// A setting that is a template, or else a line for each alert.
@@ -139,21 +139,13 @@ std::string api_address(Wording& words, const char* otherwise) {
   return url.empty() ? otherwise : url;
 }
 
-std::vector<std::string> comma_separated(const std::string& text) {
-  std::vector<std::string> out;
-  std::istringstream in(text);
-  for (std::string part; std::getline(in >> std::ws, part, ',');)
-    if (!part.empty()) out.push_back(part.substr(0, part.find_last_not_of(" \n") + 1));
-  return out;
-}
-
 /// The type `teams` stands for a list of names. A responder whose templates name nobody is left out.
 void write_opsgenie_responders(JsonWriter& w, Wording& words) {
   w.key("responders").begin_array();
   for (Channel::Fields responder : words.list("responders")) {
     for (auto& [name, text] : responder) text = words.expand(text);
     if (responder["type"] == "teams") {
-      for (const std::string& team : comma_separated(responder["name"]))
+      for (const std::string& team : split_list(responder["name"]))
         w.begin_object().field("name", team).field("type", "team").end_object();
     } else if (!(responder["id"] + responder["name"] + responder["username"]).empty()) {
       w.begin_object();
@@ -392,7 +384,7 @@ ChannelRequest opsgenie_request(Wording& words) {
         .field("message", kMessage.cut(on_one_line(words.text("message", Dialect::plain, words.title()))));
     w.field("description", text_or_lines(words, "description", Dialect::plain, kDescription));
     for (const char* name : {"entity", "note", "priority"}) field_unless_empty(w, name, words.text(name));
-    for (const char* name : {"tags", "actions"}) w.field(name, comma_separated(words.text(name)));
+    for (const char* name : {"tags", "actions"}) w.field(name, split_list(words.text(name)));
     Labels details = common(words.shown().alerts, &Alert::labels);
     for (const Channel::Fields& given : words.list("details"))
       for (const auto& [name, source] : given) set_label(details, name, words.expand(source));

@@ -62,10 +62,10 @@ Attempt send_mail(const processor::alert::ChannelRequest& mail, const std::atomi
 
   const HttpConfig& tls = mail.config;
   std::string url = mail.url;
-  if (const auto server = HttpUrl::parse(processor::alert::as_http_url(url)); server && !tls.server_name.empty()) {
-    const size_t host = url.find("://") + 3, port = url.rfind(':');
-    handle.set_list(CURLOPT_CONNECT_TO, {"::" + url.substr(host, port - host) + ":" + server->port});
-    url.replace(host, port - host, tls.server_name);
+  if (auto server = processor::alert::server_url(url); server && !tls.server_name.empty()) {
+    handle.set_list(CURLOPT_CONNECT_TO, {"::" + server->authority()});
+    server->host = tls.server_name;
+    url = server->text();
   }
   handle.set(CURLOPT_URL, url.c_str());
   if (!tls.ca_file.empty()) {

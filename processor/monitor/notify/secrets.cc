@@ -50,7 +50,7 @@ std::string why_missing(const std::string& field, const std::string& name) {
   return fmt::format("`{}`: {} cannot be read on this node; {}", field, name, where_to_save(name));
 }
 
-bool is_trusted(const HttpUrl& url) { return SecretPolicy::of_process().allows(url.host, url.port); }
+bool is_trusted(const Url& url) { return SecretPolicy::of_process().allows(url.host, url.port); }
 
 /// An address from a file or variable is the operator's choice, and so is a service's own. One that the configuration
 /// names, for the server or a proxy, may belong to whoever wrote it.
@@ -68,14 +68,14 @@ Status check_destination(const Channel& channel, ChannelRequest& request) {
           "with WEIR_SECRETS_HOSTS, `{}` cannot come from a file or variable, since it would show a secret", name));
   }
   if (request.transport != Transport::http && request.transport != Transport::smtp) return {};
-  const auto server = HttpUrl::parse(as_http_url(request.url));
+  const auto server = server_url(request.url);
   if (restricted && named && !(server && is_trusted(*server)))
     return refuse("it has a secret, and " + SecretPolicy::of_process().refusal("its host"));
   HttpConfig& config = request.config;
   if (restricted) config.follow_redirects = false;
-  const bool sealed = server && server->tls && !config.insecure_skip_verify && config.server_name.empty();
+  const bool sealed = server && server->scheme == "https" && !config.insecure_skip_verify && config.server_name.empty();
   if (config.proxy_url.empty() || sealed || (named && !restricted)) return {};
-  if (const auto proxy = HttpUrl::parse(as_http_url(config.proxy_url)); proxy && is_trusted(*proxy)) return {};
+  if (const auto proxy = server_url(config.proxy_url); proxy && is_trusted(*proxy)) return {};
   return refuse(
       "its proxy could read its secret: use https with a verified certificate, or add the proxy to the nodes' "
       "WEIR_SECRETS_HOSTS");
@@ -151,10 +151,8 @@ Status add_access(const Channel& channel, const SettingValue& setting, ChannelRe
   return has_secret ? check_destination(channel, request) : Status();
 }
 
-std::string as_http_url(std::string url) {
-  static const RE2 kOtherScheme("^(?:socks5h?|smtps?)://");
-  RE2::Replace(&url, kOtherScheme, "http://");
-  return url;
+Result<Url> server_url(std::string_view url) {
+  return Url::parse(url, {"http", "https", "smtp", "smtps", "socks5", "socks5h"});
 }
 
 }  // namespace weir::processor::alert

@@ -25,7 +25,7 @@ Result<std::string> setting_value(const Channel& channel, const std::string& nam
 /// secret would reach a host that it is not meant for.
 Status add_access(const Channel& channel, const SettingValue& setting, ChannelRequest& request);
 
-/// The URL of a proxy or a mail server with a scheme that HttpUrl reads.
-std::string as_http_url(std::string url);
+/// Reads the URL of a receiver, a proxy or a mail server.
+Result<Url> server_url(std::string_view url);
 
 }  // namespace weir::processor::alert

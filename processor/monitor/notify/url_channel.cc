@@ -45,7 +45,7 @@ Result<Channel> telegram_channel(const std::string& url) {
   return channel;
 }
 
-Result<Channel> recognized_channel(const std::string& url, const HttpUrl& parts) {
+Result<Channel> recognized_channel(const std::string& url, const Url& parts) {
   static const ChatPath kChatPaths[] = {
       {"slack", "api_url", R"(/services/T\w*/B\w*/[\w-]+/?$)"},
       {"slack", "api_url", R"(/api/(v\d+/)?webhooks/\d+/[\w-]+/slack$)"},  // Discord takes Slack's format there.
@@ -77,7 +77,7 @@ Result<Channel> channel_of_url(const std::string& url) {
   if (std::string problem = url_problem("URL", url); !problem.empty()) return bad_channel_url(std::move(problem));
   if (!RE2::FullMatch(url, kVisible))
     return bad_channel_url("the URL has a character that is not visible ASCII; copy it again, or write it with %");
-  TRY_ASSIGN(Channel channel, recognized_channel(url, *HttpUrl::parse(url)));
+  TRY_ASSIGN(Channel channel, recognized_channel(url, *Url::parse(url)));
   // With another URL it is another channel, which has not been told anything yet.
   channel.id = fmt::format("{}[{}]", channel.kind, fingerprint_text(fingerprint({{url, ""}})).substr(8));
   return channel;

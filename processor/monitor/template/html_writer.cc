@@ -7,6 +7,7 @@
 
 #include "base/text/ascii.h"
 #include "processor/monitor/template/value.h"
+#include "base/text/hex.h"
 
 namespace weir::processor::tmpl {
 namespace {
@@ -17,7 +18,6 @@ constexpr std::string_view kHtmlSpace = " \t\n\f\r";
 
 bool one_of(char c, std::string_view set) { return set.find(c) != std::string_view::npos; }
 bool is_ascii_alnum(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; }
-bool is_ascii_hex(char c) { return std::isxdigit(static_cast<unsigned char>(c)) != 0; }
 bool begins_with(std::string_view text, std::string_view word) {
   return equals_ignore_case(text.substr(0, word.size()), word);
 }
@@ -61,7 +61,7 @@ std::string percent_encoded(std::string_view text, bool whole) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
-    const bool escape = c == '%' && i + 2 < text.size() && is_ascii_hex(text[i + 1]) && is_ascii_hex(text[i + 2]);
+    const bool escape = c == '%' && hex_byte(text.substr(i + 1));
     if (is_ascii_alnum(c) || one_of(c, "-._~") || (whole && (escape || one_of(c, "!#$&*+,/:;=?@[]"))))
       out += c;
     else
@@ -79,7 +79,7 @@ std::string style_string(std::string_view text) {
     } else if (c == '\\') {
       out += "\\\\";
     } else {
-      const bool ambiguous = i + 1 == text.size() || is_ascii_hex(text[i + 1]) || one_of(text[i + 1], kHtmlSpace);
+      const bool ambiguous = i + 1 == text.size() || hex_digit(text[i + 1]) >= 0 || one_of(text[i + 1], kHtmlSpace);
       out += fmt::format("\\{:x}{}", static_cast<int>(c), ambiguous ? " " : "");
     }
   }

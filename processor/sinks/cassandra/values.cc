@@ -12,6 +12,7 @@
 #include "processor/expr/fine_time.h"
 #include "processor/expr/text.h"
 #include "processor/formats/unscaled_bytes.h"
+#include "base/text/hex.h"
 
 namespace weir::processor::cassandra {
 namespace {
@@ -107,14 +108,7 @@ Status put_instant(std::string& out, const Vector& v, const TimeZone* zone) {
 
 Status put_uuid(std::string& out, const Vector& v, bool of_time) {
   const std::string_view given = v.strings[0];
-  std::string bytes(v.type.is_text() ? "" : given);
-  for (size_t i = 0; v.type.is_text() && given.size() == 36 && i < 36; i += 2) {
-    if (i == 8 || i == 13 || i == 18 || i == 23) {
-      if (given[i++] != '-') break;
-    }
-    const int high = hex_digit(given[i]), low = hex_digit(given[i + 1]);
-    if (high >= 0 && low >= 0) bytes += static_cast<char>(high * 16 + low);
-  }
+  const std::string bytes = v.type.is_text() ? uuid_as_bytes(given).value_or("") : std::string(given);
   if (bytes.size() != 16) return unfit("a value is not a UUID");
   if (of_time && (bytes[6] & 0xF0) != 0x10) return unfit("a UUID does not have version 1");
   out += bytes;

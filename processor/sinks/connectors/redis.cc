@@ -1,9 +1,10 @@
 #include "processor/sinks/connectors/redis.h"
 
-#include <re2/re2.h>
 
 #include "processor/expr/text.h"
 #include "processor/sinks/connectors/connectors.h"
+#include "base/http/url.h"
+#include "base/text/ascii.h"
 
 namespace weir::processor {
 namespace {
@@ -63,13 +64,12 @@ OutsideConnector redis_connector() {
 }
 
 Result<RedisAddress> redis_address(const std::string& url) {
-  static const RE2 kForm(R"(redis://(?:\[([0-9a-fA-F:.]+)\]|([^:/?#@]+))(?::([0-9]{1,5}))?(?:/([0-9]*))?)");
-  RedisAddress out;
-  std::string address, port;
-  if (RE2::FullMatch(url, kForm, &address, &out.host, &port, &out.database)) {
-    out.host += address;
-    out.port = static_cast<int>(parse_int(port).value_or(out.port));
-    if (out.port <= UINT16_MAX) return out;
+  if (const auto parts = Url::parse(url, {"redis"}); parts && parts->user_info.empty()) {
+    RedisAddress out;
+    out.host = parts->host;
+    out.port = static_cast<int>(parse_int(parts->port).value_or(out.port));
+    out.database = parts->target.substr(1);
+    if (std::ranges::all_of(out.database, is_digit)) return out;
   }
   const char* hint = url.starts_with("rediss:") ? "; Weir has no TLS for Redis, so name a local tunnel such as stunnel"
                      : url.find('@') != std::string::npos ? "; a login goes into 'username' and 'password-file'"

@@ -109,8 +109,7 @@ Result<bool> FileRows::is_header(std::string_view record, const CsvFormat& csv) 
   if (!csv_lines_) csv_lines_.emplace(csv, table_.value_fields(), table_.columns.size(), std::vector<int>());
   csv_lines_->clear();
   const CsvLine line = csv_lines_->kind_of(record, headers_.at_top);
-  const bool was_skipped = is_declared || (is_first && line.kind == Kind::header && !has_only_text(table_));
-  if (rules == CountingRules::v0_3) return was_skipped;
+  if (rules == CountingRules::v0_3) return is_declared || (line.kind == Kind::header && !has_only_text(table_));
   if (line.kind == Kind::misfit || (line.kind == Kind::doubtful && !csv.header))
     return at_line(line.problem + ", or set 'csv.header' = 'false' if this is a row");
   const bool has_names = line.kind == Kind::header || line.kind == Kind::doubtful;
@@ -121,9 +120,7 @@ Result<bool> FileRows::is_header(std::string_view record, const CsvFormat& csv) 
   headers_.has_title = headers_.at_top && !is_declared;
   if (is_declared && fields_ > 1) headers_.first_line = record;
   // Files that were concatenated repeat their header.
-  const bool is_skipped = has_names || is_declared || (!record.empty() && record == headers_.first_line);
-  if (is_skipped != was_skipped) differs_from_v0_3_ = true;
-  return is_skipped;
+  return has_names || is_declared || (!record.empty() && record == headers_.first_line);
 }
 
 Result<std::optional<std::string_view>> FileRows::next() {
@@ -139,7 +136,6 @@ Result<std::optional<std::string_view>> FileRows::next() {
     if (!*record) {
       if (records_->is_in_array() && !std::get<JsonFormat>(table_.format).ignore_parse_errors)
         return at_line("the array has no `]`; check whether the file is cut short");
-      if (records_->differs_from_v0_3()) differs_from_v0_3_ = true;
       files[file_++].end = position_;
       records_.reset();
       continue;

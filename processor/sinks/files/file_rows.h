@@ -23,8 +23,6 @@ class FileRows {
   Result<std::optional<std::string_view>> next();
   /// How many records lie before the next one.
   Offset position() const { return position_; }
-  /// After the last record: whether CountingRules::v0_3 may give other records.
-  bool differs_from_v0_3() const { return differs_from_v0_3_; }
   /// Only in files that have been read before.
   Status seek(Offset position);
   /// Decodes the last record, or a copy of it. False: it gives no row. Errors name the file and the line.
@@ -56,7 +54,6 @@ class FileRows {
   std::string keyed_;  // the key's line, and the last record
   size_t key_bytes_ = 0;
   Offset position_ = 0;
-  bool differs_from_v0_3_ = false;
 };
 
 }  // namespace weir::processor

@@ -1,7 +1,6 @@
 #pragma once
-#include <zlib.h>
-
-#include "base/text/saved_text.h"
+#include "base/text/line_cutter.h"
+#include "base/text/unzipped.h"
 #include "processor/sinks/files/file_list.h"
 
 namespace weir::processor {
@@ -11,26 +10,20 @@ namespace weir::processor {
 class FileText {
  public:
   /// The arguments must outlive it.
-  FileText(TableFiles& files, ListedFile& file) : files_(files), file_(file) {}
-  FileText(const FileText&) = delete;
-  FileText& operator=(const FileText&) = delete;
-  ~FileText();
+  FileText(TableFiles& files, ListedFile& file);
 
   /// Appends some text. False: the file has ended.
   Result<bool> read(std::string& out);
 
  private:
-  Result<std::string> next_block();
-  Result<std::string> inflated();
+  Status read_block(std::string& block);
   Status recognize(std::string_view start);
 
   TableFiles& files_;
   ListedFile& file_;
   uint64_t position_ = 0;
-  std::optional<z_stream> gzip_;
-  std::string compressed_;
-  bool in_member_ = false;  // A gzip file may have several members.
-  std::optional<TextDecoder> utf16_;
+  Unzipped content_;
+  std::optional<LineCutter> utf16_;
 };
 
 }  // namespace weir::processor

@@ -136,7 +136,6 @@ Result<std::optional<std::string_view>> TextRecords::next() {
     if (rest.empty() && ended_) return std::optional<std::string_view>();
     const bool is_long = rest.size() > kBytesMax, is_all = ended_ && !is_long;
     RecordEnd end = csv_ ? csv_end(text, is_all) : json_end(text);
-    if (csv_ && end.searched > end.length) differs_from_v0_3_ = true;
     if (end.length == kNoRecordEnd && (ended_ || is_long)) end = {first_line_length(text), text.size()};
     if (end.length == kNoRecordEnd && is_long) return ErrorCode::message_too_large;
     const size_t length = std::min(end.length, rest.size());

@@ -34,8 +34,6 @@ class TextRecords {
   /// Where the last record begins.
   int64_t line() const;
   bool is_in_array() const { return in_array_; }
-  /// Whether a record so far may have ended elsewhere under CountingRules::v0_3.
-  bool differs_from_v0_3() const { return differs_from_v0_3_; }
 
  private:
   struct RecordEnd {
@@ -59,7 +57,7 @@ class TextRecords {
   size_t record_at_ = 0, at_ = 0;
   int64_t lines_before_ = 0;  // text_
   uint64_t record_bytes_ = 0, vain_bytes_ = 0;
-  bool ended_ = false, in_array_ = false, differs_from_v0_3_ = false;
+  bool ended_ = false, in_array_ = false;
 };
 
 }  // namespace weir::processor

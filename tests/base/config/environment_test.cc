@@ -9,6 +9,7 @@
 
 #include "base/config/config.h"
 #include "base/config/listener_settings.h"
+#include "base/text/split.h"
 
 namespace weir::config {
 namespace {

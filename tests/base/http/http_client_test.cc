@@ -20,7 +20,7 @@ using ::testing::StartsWith;
 TEST(HttpClient, SendsTheRequestAsGivenAndReconnects) {
   OneShotServer server;
   HttpClient client;
-  HttpUrl url = server.url();
+  Url url = server.url();
   url.target = "/a/../b?c=%20";
   for (const std::string& body : {std::string("END"), std::string(2 << 20, 'x') + "END"}) {
     auto seen = server.answer(response_with("429 Slow down\r\nRetry-After: 30", "later"));
@@ -86,7 +86,7 @@ TEST(HttpClient, FollowsOnlyRedirectsThatKeepTheBody) {
 TEST(HttpClient, LogsInWithTheUserOfTheUrl) {
   OneShotServer server;
   auto seen = server.answer(response_with("200 OK", ""));
-  ASSERT_TRUE(HttpClient().send({*HttpUrl::parse("http://a:b%40@" + server.url().authority()), {}, "END"}).ok());
+  ASSERT_TRUE(HttpClient().send({*Url::parse("http://a:b%40@" + server.url().authority()), {}, "END"}).ok());
   EXPECT_THAT(seen.get(), HasSubstr("Authorization: Basic YTpiQA=="));
 }
 

@@ -23,7 +23,7 @@ class OneShotServer {
   }
   ~OneShotServer() { ::close(socket_); }
 
-  const HttpUrl& url() const { return url_; }
+  const Url& url() const { return url_; }
 
   /// Reads a request that ends in `end`, sends `response` and hangs up. The future has the request.
   std::future<std::string> answer(std::string response, std::string end = "END") const {
@@ -40,7 +40,7 @@ class OneShotServer {
 
  private:
   const int socket_;
-  HttpUrl url_;
+  Url url_;
 };
 
 inline std::string response_with(const std::string& status, const std::string& body) {

@@ -131,7 +131,7 @@ class S3 : public ::testing::Test {
 };
 
 TEST_F(S3, SignsLikeTheExampleInAmazonsManual) {
-  HttpRequest request{.url = *HttpUrl::parse("https://examplebucket.s3.amazonaws.com/?max-keys=2&prefix=J"),
+  HttpRequest request{.url = *Url::parse("https://examplebucket.s3.amazonaws.com/?max-keys=2&prefix=J"),
                       .method = "GET"};
   variables["AWS_SECRET_ACCESS_KEY"] = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY\r";
   s3::sign(request, std::get<s3::Keys>(place("s3://examplebucket")->keys), "us-east-1", *parse_time("2013-05-24"));

@@ -3,7 +3,7 @@
 
 #include <string>
 
-namespace weir::follow {
+namespace weir {
 
 inline std::string gzipped(std::string text) {
   z_stream stream{};
@@ -19,4 +19,4 @@ inline std::string gzipped(std::string text) {
   return out;
 }
 
-}  // namespace weir::follow
+}  // namespace weir

@@ -3,8 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "base/util/rng.h"
+#include "base/text/saved_text.h"
 
-namespace weir::follow {
+namespace weir {
 namespace {
 
 std::string utf16_bytes(std::u16string_view text, bool is_little_endian) {
@@ -25,7 +26,7 @@ TEST(LineCutter, GivesTheCleanLinesInAnyPiecesAndAfterAnyRestart) {
     SplitMix64 random(seed);
     const bool has_mark = random.chance(1, 2);
     std::string clean = "x", narrow = has_mark ? "\uFEFFx" : "x";
-    std::u16string wide = has_mark ? u"\uFEFFx" : u"x";
+    std::u16string wide = u"\uFEFFx";
     const auto& end = ends[random.below(3)];
     for (uint64_t n = random.below(40); n > 0; --n) {
       const bool ends_line = random.chance(1, 3);
@@ -74,11 +75,31 @@ TEST(LineCutter, SkipsOnlyTheLinesAboveTheLimit) {
   }
 }
 
+TEST(LineCutter, LinesThatEndWithCrDoNotWait) {
+  LineCutter cutter;
+  Lines lines;
+  cutter.feed("a\r\nb\r", lines);
+  EXPECT_EQ(lines.text, "a\nb\n");
+  EXPECT_FALSE(cutter.has_cut_at_cr());
+  cutter.feed("c\rd", lines);
+  EXPECT_EQ(lines.text, "a\nb\nc\n");
+  EXPECT_TRUE(cutter.has_cut_at_cr());
+}
+
+TEST(LineCutter, ALongLineIsNotSearchedAgainForEachPiece) {
+  LineCutter cutter(SIZE_MAX);
+  Lines lines;
+  for (int piece = 0; piece < 1 << 18; ++piece) cutter.feed("12345678", lines);
+  cutter.finish(lines);
+  EXPECT_EQ(lines.text.size(), (2U << 20) + 1);
+}
+
 TEST(LineCutter, TellsTextFromOtherBytes) {
+  EXPECT_TRUE(looks_binary(utf16_bytes(u"one\r\n", true))) << "it has no mark";
   EXPECT_FALSE(looks_binary("\x1B[31mK\xF6ln\x1B[0m\tok\r\n"));
   EXPECT_FALSE(looks_binary("a\x01z\n"));
   EXPECT_FALSE(looks_binary({"one\0\n", 5}));
-  EXPECT_FALSE(looks_binary(utf16_bytes(u"one\r\n", true)));
+  EXPECT_FALSE(looks_binary(utf16_bytes(u"\uFEFFone\r\n", true)));
   EXPECT_TRUE(
       looks_binary({"\x7F"
                     "ELF\x02\x01\x01\0\0",
@@ -87,4 +108,4 @@ TEST(LineCutter, TellsTextFromOtherBytes) {
 }
 
 }  // namespace
-}  // namespace weir::follow
+}  // namespace weir

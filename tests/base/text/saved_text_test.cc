@@ -30,22 +30,18 @@ std::string as_utf16(std::u32string_view text, bool little) {
   return out;
 }
 
-TEST(SavedText, EveryEncodingAndLineEndInAnyPiecesGivesTheCleanText) {
+TEST(SavedText, EveryEncodingAndLineEndGivesTheCleanText) {
   constexpr std::u32string_view kLetters = U"a ö\u0D0A\uFEFE😀\n\n";
   constexpr std::array<std::u32string_view, 3> kEnds = {U"\n", U"\r\n", U"\r"};
   for (uint32_t seed = 0; seed < 2000; ++seed) {
     std::mt19937 random(seed);
-    std::u32string clean = U"x", saved = seed % 2 == 0 ? U"\uFEFFx" : U"x";
+    std::u32string clean = U"x", saved = seed % 2 == 0 || seed / 6 % 3 != 0 ? U"\uFEFFx" : U"x";
     for (auto n = random() % 12; n > 0; --n) {
       clean += kLetters[random() % kLetters.size()];
       saved += clean.back() == U'\n' ? kEnds.at(seed / 2 % 3) : std::u32string_view(&clean.back(), 1);
     }
     const std::string bytes = seed / 6 % 3 == 0 ? as_utf8(saved) : as_utf16(saved, seed / 6 % 3 == 1);
-    TextDecoder decoder;
-    std::string text;
-    for (size_t at = 0, n = 0; at < bytes.size(); at += n) decoder.feed(bytes.substr(at, n = 1 + random() % 4), text);
-    decoder.finish(text);
-    ASSERT_EQ(text, as_utf8(clean)) << "seed " << seed;
+    ASSERT_EQ(clean_text(bytes), as_utf8(clean)) << "seed " << seed;
   }
 }
 
@@ -54,9 +50,10 @@ TEST(SavedText, FilesJoinedByCatLoseEachMark) { EXPECT_EQ(clean_text("\xEF\xBB\x
 TEST(SavedText, WhatIsNoUtf8IsNamedWithItsLine) {
   const auto problem = [](std::string_view bytes) { return check_utf8(clean_text(bytes)).error().detail; };
   EXPECT_THAT(problem("a\rb\r\nK\xF6ln"), testing::StartsWith("line 3 is not UTF-8 text (byte 0xF6)"));
-  EXPECT_THAT(problem(as_utf16(U"a\nb", true) + "\x01\xD8"), testing::StartsWith("line 2 is not UTF-8"));
-  EXPECT_THAT(problem(as_utf16(U"a", true) + "b"), testing::StartsWith("line 1 is not UTF-8"));
+  EXPECT_THAT(problem(as_utf16(U"\uFEFFa\nb", true) + "\x01\xD8"), testing::StartsWith("line 2 is not UTF-8"));
+  EXPECT_THAT(problem(as_utf16(U"\uFEFFa", true) + "b"), testing::StartsWith("line 1 is not UTF-8"));
   EXPECT_THAT(problem({"\xFF\xFE\0\0a\0\0\0", 8}), testing::StartsWith("line 1 is not UTF-8"));  // UTF-32
+  EXPECT_THAT(problem(as_utf16(U"ab", true)), testing::StartsWith("line 1 is not UTF-8")) << "it has no mark";
 }
 
 TEST(SavedText, AFileIsReadUpToItsLimit) {

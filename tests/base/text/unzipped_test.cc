@@ -5,7 +5,7 @@
 #include "base/util/rng.h"
 #include "tests/base/text/gzipped.h"
 
-namespace weir::follow {
+namespace weir {
 namespace {
 
 /// Reads in pieces of random sizes, from a source that often has nothing.
@@ -54,4 +54,4 @@ TEST(Unzipped, RefusesWhatIsCutOffOrDamaged) {
 }
 
 }  // namespace
-}  // namespace weir::follow
+}  // namespace weir

@@ -14,6 +14,7 @@
 #include "tools/command/help.h"
 #include "tools/command/respell.h"
 #include "tools/weir/program.h"
+#include "base/text/split.h"
 
 namespace weir::cli {
 namespace {
@@ -31,7 +32,7 @@ class AllCommands : public testing::Test {
   }
   static std::string typed(const command::Path& path) { return command::path_text({path.begin() + 1, path.end()}); }
   static command::CommandLine line_of(const std::string& text) {
-    return command::respell(program(), command::parts_of(text, ' '));
+    return command::respell(program(), split_list(text, ' '));
   }
   /// What the parser gets, or the error.
   static std::string meaning(const std::string& text) {
@@ -145,7 +146,7 @@ TEST_F(AllCommands, EverySpellingLeadsToAnOption) {
   for (const command::Path& path : command::paths_from({&program()})) {
     for (const command::Spelling& spelling : path.back()->spellings()) {
       if (spelling.kind != command::Spelling::Kind::means) continue;
-      const std::string target = command::parts_of(spelling.text, ' ').front();
+      const std::string target = split_list(spelling.text, ' ').front();
       EXPECT_TRUE(std::ranges::any_of(command::paths_from(path), [&](const command::Path& below) {
         return below.back()->find_option(target) != nullptr;
       })) << spelling.names;
@@ -194,7 +195,7 @@ TEST_F(AllCommands, GuessesOfNewUsers) {
 }
 
 TEST_F(AllCommands, NoLineInventsConsent) {
-  const std::vector<std::string> words = command::parts_of(
+  const std::vector<std::string> words = split_list(
       "topic group consume delete --delete rm ls help -o json -b -e -et --topic --topic= -t -X = - -- -3  --x=", ' ');
   SplitMix64 random(1);
   for (int round = 0; round < 100; ++round) {

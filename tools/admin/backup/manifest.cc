@@ -9,6 +9,7 @@
 
 #include "base/util/codec.h"
 #include "base/wire/record_batch.h"
+#include "base/text/hex.h"
 
 namespace weir::backup {
 namespace {
@@ -81,7 +82,7 @@ Blob Blob::of(std::string_view content) {
   return {std::string(as_string(digest)), content.size()};
 }
 
-std::string Blob::name() const { return fmt::format("data/{:02x}.weir", fmt::join(as_bytes(sha256), "")); }
+std::string Blob::name() const { return "data/" + hex_text(sha256) + ".weir"; }
 
 std::string encode_manifest(const Manifest& manifest) {
   StateWriter out = begin_document(kManifestMagic);

@@ -7,6 +7,7 @@
 #include "base/util/clock.h"
 #include "base/wire/messages/find_coordinator.h"
 #include "base/wire/messages/list_offsets.h"
+#include "base/text/split.h"
 
 namespace weir::client {
 namespace {
@@ -25,19 +26,13 @@ Result<std::vector<io::Endpoint>> parse_bootstrap(std::string_view text) {
     return Error(ErrorCode::invalid_argument, "client",
                  "a broker's address is HOST:PORT, without USER:PASSWORD@; put the login into the client properties");
   std::vector<io::Endpoint> out;
-  while (!text.empty()) {
-    size_t comma = text.find(',');
-    std::string one(text.substr(0, comma));
-    text.remove_prefix(comma == std::string_view::npos ? text.size() : comma + 1);
-    one.erase(0, one.find_first_not_of(' '));
-    one.erase(one.find_last_not_of(' ') + 1);
+  for (std::string one : split_list(text)) {
     if (one.starts_with("PLAINTEXT://")) one.erase(0, one.find("://") + 3);
     // Kafka's tools ignore any prefix, but SSL:// must not end in a connection without TLS.
     if (one.find("://") != std::string::npos)
       return Error(ErrorCode::invalid_argument, "client",
                    "a broker's address is HOST:PORT, without NAME://; security.protocol in the client properties sets "
                    "the protocol");
-    if (one.empty()) continue;
     bool has_port = one.find(':') != std::string::npos && one.back() != ']';
     TRY_ASSIGN(io::Endpoint endpoint, io::Endpoint::parse(has_port ? one : one + ":9092"));
     out.push_back(std::move(endpoint));

@@ -10,6 +10,7 @@
 #include "base/config/providers.h"
 #include "base/text/ascii.h"
 #include "base/text/saved_text.h"
+#include "base/text/split.h"
 
 namespace weir::client {
 namespace {
@@ -48,7 +49,7 @@ Error bad_client_setting(std::string why) { return {ErrorCode::invalid_config, "
 
 std::string value_in(const config::Values& settings, const std::string& key) {
   const auto found = settings.find(key);
-  return found == settings.end() ? "" : std::string(config::trim(found->second));
+  return found == settings.end() ? "" : std::string(trim_blanks(found->second));
 }
 
 bool has_security_prefix(std::string_view key) {
@@ -120,7 +121,7 @@ Result<CommandConfig> command_config_in(std::string_view bytes, const std::strin
     }
     const auto resolved = config::resolve_placeholders(value, all);
     if (!resolved) return bad_client_setting(fmt::format("{}: {}", key, resolved.error().detail));
-    used[key] = config::trim(*resolved);
+    used[key] = trim_blanks(*resolved);
   }
   TRY(take_second_spelling(used, "sasl.mechanism", "sasl.mechanisms"));
   TRY(take_second_spelling(used, "bootstrap.servers", "metadata.broker.list"));

@@ -9,6 +9,7 @@
 #include "base/text/shortened.h"
 #include "base/util/own_topics.h"
 #include "tools/admin/manage/errors.h"
+#include "base/text/split.h"
 
 namespace weir::copy {
 namespace {
@@ -26,10 +27,7 @@ std::vector<std::string> pattern_parts(const std::string& text) {
     else
       parts.back() += c;
   }
-  for (std::string& part : parts) {
-    part.erase(0, part.find_first_not_of(" \t\r\n"));
-    part.erase(part.find_last_not_of(" \t\r\n") + 1);
-  }
+  for (std::string& part : parts) part = std::string(trim_blanks(part));
   std::erase(parts, "");
   return parts;
 }

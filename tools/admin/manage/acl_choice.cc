@@ -10,6 +10,7 @@
 #include "base/text/ip_address.h"
 #include "base/text/printable.h"
 #include "tools/admin/manage/errors.h"
+#include "base/text/split.h"
 
 namespace weir::manage {
 namespace {
@@ -124,7 +125,7 @@ Result<std::vector<AclResource>> own_resources(const AclChoice& choice) {
 }
 
 Status check_acl_text(const std::string& text) {
-  if (!text.empty() && printable(text) == text && config::trim(text) == text) return {};
+  if (!text.empty() && printable(text) == text && trim_blanks(text) == text) return {};
   return usage(fmt::format("`{}` is empty, or has a control character or a space at one end", text));
 }
 

@@ -19,6 +19,7 @@
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"
 #include "tools/admin/manage/settings.h"
+#include "base/text/split.h"
 
 namespace weir::manage::moves {
 namespace {
@@ -37,7 +38,7 @@ Result<MoveSettings> read_move_settings(client::Client& client) {
   TRY_ASSIGN(const auto all, client.retry([&] { return describe_settings(client, Resource::broker, ""); }));
   MoveSettings out;
   for (const Setting& setting : all) {
-    for (const std::string& item : config::split_list(setting.value.value_or(""))) {
+    for (const std::string& item : split_list(setting.value.value_or(""))) {
       int64_t number = 0;
       std::from_chars(item.data(), item.data() + item.size(), number);
       if (setting.name == kThrottleSetting) out.throttle = number;
@@ -211,7 +212,7 @@ Result<int64_t> parse_throttle(const std::string& text) {
   double count = 0;
   const char* end = lower.data() + lower.size() - (lower.ends_with("/s") ? 2 : 0);
   const auto parsed = std::from_chars(lower.data(), end, count, std::chars_format::fixed);
-  const auto unit = units.find(config::trim(std::string_view(parsed.ptr, end)));
+  const auto unit = units.find(trim_blanks(std::string_view(parsed.ptr, end)));
   const double rate = unit == units.end() ? 0 : count * unit->second;
   if (rate >= 1000 && rate <= 1e15) return static_cast<int64_t>(rate);
   return usage(fmt::format("`{}` is not a throttle; expected bytes per second from 1KB on, such as 50MiB, or `off`",

@@ -10,12 +10,12 @@
 
 #include "base/text/ascii.h"
 #include "base/text/utf8.h"
+#include "base/text/hex.h"
 
 namespace weir::manage {
 namespace {
 
 static_assert(std::endian::native == std::endian::little);
-constexpr std::string_view kUuidShape = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
 
 template <class T>
 T big_endian_number(std::string_view bytes) {
@@ -32,27 +32,6 @@ std::optional<std::string> with_number_of(Form form, const F& use) {
   if (form == Form::int64) return use(int64_t{});
   if (form == Form::float32) return use(float{});
   return form == Form::float64 ? use(double{}) : std::nullopt;
-}
-
-std::optional<std::string> uuid_as_text(std::string_view bytes) {
-  if (bytes.size() != 16) return std::nullopt;
-  std::string out;
-  for (const char byte : bytes) {
-    if (kUuidShape[out.size()] == '-') out += '-';
-    for (const int shift : {4, 0}) out += "0123456789abcdef"[static_cast<uint8_t>(byte) >> shift & 15];
-  }
-  return out;
-}
-
-std::optional<std::string> uuid_as_bytes(std::string_view text) {
-  const auto fits = [](char c, char shape) { return shape == '-' ? c == '-' : hex_digit(c) >= 0; };
-  if (!std::ranges::equal(text, kUuidShape, fits)) return std::nullopt;
-  std::string out;
-  for (size_t i = 0; i < text.size(); i += 2) {
-    if (text[i] == '-') ++i;
-    out += static_cast<char>(hex_digit(text[i]) * 16 + hex_digit(text[i + 1]));
-  }
-  return out;
 }
 
 /// As a long it would be above 4e18. A hash of that size has 16 or 17 digits as a double.

@@ -9,6 +9,7 @@
 #include "base/wire/messages/describe_user_scram_credentials.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/survey.h"
+#include "base/text/split.h"
 
 namespace weir::manage {
 namespace {
@@ -60,7 +61,7 @@ void await_credentials(client::Client& client, const std::string& name, size_t c
 }  // namespace
 
 Status check_user_name(const std::string& name) {
-  if (name.empty() || name.size() > kUserTextBytesMax || printable(name) != name || config::trim(name) != name)
+  if (name.empty() || name.size() > kUserTextBytesMax || printable(name) != name || trim_blanks(name) != name)
     return usage("a user's name has 1 to 1024 bytes of UTF-8, no control characters, and no space at either end");
   if (name.starts_with("User:")) return usage(fmt::format("{} is a principal; leave `User:` out", name));
   if (name == "*" || name == "ANONYMOUS")

@@ -10,6 +10,7 @@
 #include "tools/cli/next_command.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
+#include "base/text/split.h"
 
 /// `weir acl`: who may do what.
 namespace weir::cli {
@@ -90,13 +91,9 @@ void warn_of_super_users(client::Client& client, const AclSet& denials) {
   const auto settings = describe_settings(client, Resource::broker, std::to_string(nodes->front()));
   if (!settings) return;
   const std::string listed = setting_value(*settings, "super.users");
-  std::string_view rest = listed;
-  while (!rest.empty()) {
-    const size_t end = std::min(rest.find(';'), rest.size());
-    if (const std::string principal(config::trim(rest.substr(0, end)));
-        std::ranges::count(denials, principal, &auth::Acl::principal) > 0)
+  for (const std::string& principal : split_list(listed, ';')) {
+    if (std::ranges::count(denials, principal, &auth::Acl::principal) > 0)
       fmt::print(stderr, "weir: no denial applies to {} while it is in super.users\n", printable(principal));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
   }
 }
 

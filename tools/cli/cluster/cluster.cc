@@ -22,6 +22,8 @@
 #include "tools/cluster/local_store.h"
 #include "tools/cluster/node_settings.h"
 #include "tools/cluster/server_processes.h"
+#include "base/text/url_text.h"
+#include "base/text/split.h"
 
 /// `weir cluster`: runs nodes as processes on this machine. tools/cluster/README.md describes the files in DIR.
 namespace weir::cli {
@@ -148,17 +150,13 @@ Status check_ports_are_free(int node, const std::string& properties) {
                     "there, or choose other ports with {}",
                     port, what, node, option));
   };
-  const std::string listeners = (*values)["listeners"];
-  for (size_t from = 0; from < listeners.size();) {
-    const size_t comma = std::min(listeners.find(',', from), listeners.size());
-    const std::string listener = listeners.substr(from, comma - from);
+  for (const std::string& listener : split_list((*values)["listeners"])) {
     if (listener.starts_with("CONTROLLER"))
       TRY(check(listener, "controller", "--controller-port"));
     else if (listener.starts_with("PEER"))
       TRY(check(listener, "peer", "--controller-port"));
     else
       TRY(check(listener, "Kafka", "--kafka-port"));
-    from = comma + 1;
   }
   return check((*values)["weir.http.listeners"], "dashboard", "--http-port");
 }
@@ -225,7 +223,7 @@ int port_for_added_node(const LocalCluster& cluster, std::optional<int> given, i
   for (const int id : cluster.nodes()) {
     config::Values values = cluster.properties(id);
     for (const char* key : {"listeners", "weir.http.listeners"})
-      for (const std::string& address : config::split_list(values[key])) taken.insert(port_of(address));
+      for (const std::string& address : split_list(values[key])) taken.insert(port_of(address));
   }
   while (first < 65'535 && (taken.contains(first) || !cluster::is_free(first))) ++first;
   return first;
@@ -237,9 +235,9 @@ std::string listeners_of_added_node(const LocalCluster& cluster, int first, int 
   if (cluster::is_plaintext(model)) return fmt::format("PLAINTEXT://127.0.0.1:{}", kafka);
   std::vector<std::string> out;
   int port = kafka;
-  for (const std::string& listener : config::split_list(model["listeners"])) {
-    const std::string name = listener.substr(0, listener.find("://"));
-    if (std::ranges::count(config::split_list(model["controller.listener.names"]), name) > 0) continue;
+  for (const std::string& listener : split_list(model["listeners"])) {
+    const std::string name = std::string(split_scheme(listener).name);
+    if (std::ranges::count(split_list(model["controller.listener.names"]), name) > 0) continue;
     if (!out.empty()) port = port_for_added_node(cluster, std::nullopt, std::max(port + 1, port_of(listener)));
     out.push_back(fmt::format("{}://127.0.0.1:{}", name, port));
   }

@@ -33,7 +33,7 @@ Result<HttpRequest> kubernetes_request(const std::string& target) {
   const std::string account = "/var/run/secrets/kubernetes.io/serviceaccount/";
   const auto token = read_secret_file(account + "token");
   if (!token) return manage::failed("there is no token in " + account + "; mount the pod's service account");
-  HttpRequest request{.url = {.tls = true, .host = host, .port = port, .target = target, .user_info = ""}};
+  HttpRequest request{.url = {"https", host, port, target}};
   request.headers.emplace_back("Authorization", "Bearer " + *token);
   request.reply_bytes_max = size_t{8} << 20;
   request.config.ca_file = account + "ca.crt";

@@ -7,6 +7,7 @@
 #include "base/text/saved_text.h"
 #include "tools/admin/copy/topic_pattern.h"
 #include "tools/services/mirror/source.h"
+#include "base/text/split.h"
 
 namespace weir::cli {
 
@@ -44,7 +45,7 @@ Result<config::Values> MirrorSourceArgs::secrets() const {
   if (!registry.url.empty()) {
     file.try_emplace("basic.auth.user.info", file["schema.registry.basic.auth.user.info"]);
     TRY_ASSIGN(const std::string user_info,
-               config::resolve_placeholders(config::trim(file["basic.auth.user.info"]), file));
+               config::resolve_placeholders(trim_blanks(file["basic.auth.user.info"]), file));
     const char* token = std::getenv("WEIR_REGISTRY_TOKEN");
     const schema::OutsideRegistry outside{registry.url, user_info, token ? token : "", {.ca_file = registry.ca_file}};
     auto more = mirror::portable_settings(outside);

@@ -27,6 +27,7 @@
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
 #include "tools/loadgen/feed.h"
+#include "base/text/split.h"
 
 namespace weir::cli::demo {
 namespace {
@@ -75,8 +76,7 @@ Status pause_for(milliseconds time) {
 
 bool is_installed(const char* program) {
   const char* path = std::getenv("PATH");
-  std::istringstream dirs(path != nullptr ? path : "");
-  for (std::string dir; std::getline(dirs, dir, ':');) {
+  for (const std::string_view dir : split_at(path != nullptr ? path : "", ':')) {
     if (::access((fs::path(dir) / program).c_str(), X_OK) == 0) return true;
   }
   return false;

@@ -62,7 +62,7 @@ std::optional<HttpMessage> read_message(int fd) {
 }  // namespace
 
 std::optional<std::string> http_get(int port, const std::string& path) {
-  auto reply = HttpClient().send({.url = {false, "127.0.0.1", std::to_string(port), path},
+  auto reply = HttpClient().send({.url = {"http", "127.0.0.1", std::to_string(port), path},
                                   .timeout = kMessageTimeMax,
                                   .reply_bytes_max = kMessageBytesMax});
   return reply && reply->status == 200 && !reply->cut ? std::optional(std::move(reply->body)) : std::nullopt;

@@ -11,6 +11,7 @@
 #include "tools/cli/follow/line_source.h"
 #include "tools/cli/follow/rotated_names.h"
 #include "tools/cli/follow/state_file.h"
+#include "base/text/saved_text.h"
 
 namespace weir::follow {
 namespace {

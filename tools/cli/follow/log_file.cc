@@ -75,8 +75,7 @@ void LogFile::read_head() {
   for (std::string piece; head.size() < kHeadBytes;) {
     const bool is_sound = content.read(piece).ok();
     head += piece;
-    // A single zero is the start of UTF-16.
-    if (zeros > 0 || head.starts_with(std::string_view("\0\0", 2))) {
+    if (zeros > 0 || head.starts_with('\0')) {
       const size_t count = std::min(head.find_first_not_of('\0'), head.size());
       zeros += static_cast<int64_t>(count);
       head.erase(0, count);

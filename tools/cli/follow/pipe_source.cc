@@ -9,6 +9,7 @@
 
 #include "tools/cli/follow/line_source.h"
 #include "tools/cli/follow/log_file.h"
+#include "base/text/saved_text.h"
 
 namespace weir::follow {
 namespace {

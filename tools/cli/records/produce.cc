@@ -19,7 +19,8 @@
 #include "tools/cli/follow/follow.h"
 #include "base/text/unzipped.h"
 #include "tools/cli/records/console_properties.h"
-#include "tools/cli/records/input_decoder.h"
+#include "base/text/line_cutter.h"
+#include "base/text/saved_text.h"
 #include "tools/cli/records/produce_input.h"
 #include "tools/cli/registry_options.h"
 #include "tools/cli/session.h"
@@ -107,9 +108,11 @@ Status read_input_piece(std::string& out) {
 /// Gives each line of standard input to `input`, and calls `pause` before it waits for more.
 Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::function<Status()>& pause,
                   const std::function<void(const std::string&)>& warn) {
-  InputDecoder decoder;
+  LineCutter cutter(SIZE_MAX);
+  Lines lines;
   bool all_text = true;
-  std::string pending, bytes;
+  std::string bytes;
+  std::string& pending = lines.text;
   bool has_ended = false;
   const auto read_piece = [&](std::string& out) -> Status {
     out.clear();
@@ -119,7 +122,7 @@ Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::funct
     has_ended = out.empty();
     return {};
   };
-  follow::Unzipped unzipped(read_piece, kInputPieceBytes);
+  Unzipped unzipped(read_piece, kInputPieceBytes);
   int64_t number = 0;
   for (bool more = true; more;) {
     TRY(args.binary ? read_piece(bytes) : unzipped.read(bytes));
@@ -129,22 +132,25 @@ Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::funct
     if (args.binary)
       pending += bytes;
     else
-      decoder.feed(bytes, pending);
+      more ? cutter.feed(bytes, lines) : cutter.finish(lines);
     if (!more && !pending.empty() && pending.back() != '\n') pending += '\n';
     for (; (end = pending.find('\n', end)) != std::string::npos; from = ++end) {
       const std::string_view text = std::string_view(pending).substr(from, end - from);
       if (++number <= args.skip_lines) continue;
-      if (!args.binary && all_text && find_invalid_utf8(text) != std::string_view::npos) {
+      if (!args.binary && all_text && !check_utf8(text)) {
         all_text = false;
         warn(fmt::format(
-            "line {} is not UTF-8; such lines are written as they are. Save text as UTF-8, or pass --binary for bytes",
+            "line {} is not UTF-8; it is written as it is, without its LF or CRLF. Save text as UTF-8, or pass --binary "
+ "for bytes",
             number));
       }
+      if (!all_text && cutter.has_cut_at_cr())
+        return usage("the input is not UTF-8, so a CR may be part of a record; save it as UTF-8, or pass --binary");
       TRY(input.line(text, number));
     }
     pending.erase(0, from);
   }
-  if (decoder.split_at_cr()) warn("a CR was taken for the end of a line; --binary keeps it in its record");
+  if (cutter.has_cut_at_cr()) warn("a CR was taken for the end of a line; --binary keeps it in its record");
   return input.finish();
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/printable.h"
+#include "base/text/hex.h"
 
 namespace weir::cli {
 namespace {
@@ -28,8 +29,8 @@ Result<RecordFormat> RecordFormat::parse(std::string_view text) {
         plain += '\r';
       else if (next == '\\')
         plain += '\\';
-      else if (next == 'x' && i + 2 < text.size() && hex_digit(text[i + 1]) >= 0 && hex_digit(text[i + 2]) >= 0) {
-        plain += static_cast<char>(hex_digit(text[i + 1]) * 16 + hex_digit(text[i + 2]));
+      else if (next == 'x' && hex_byte(text.substr(i + 1))) {
+        plain += *hex_byte(text.substr(i + 1));
         i += 2;
       } else {
         return bad(fmt::format("-f: `\\{}` is not known; expected \\n, \\t, \\r, \\\\ or \\xHH", next));

@@ -49,9 +49,9 @@ struct FlinkGateway::Document {
   }
 };
 
-Result<HttpUrl> flink_gateway_url(const std::string& text) {
+Result<Url> flink_gateway_url(const std::string& text) {
   static const RE2 kTail(R"((/v\d)?/*$)");
-  auto url = HttpUrl::parse(text.find("://") == std::string::npos ? "http://" + text : text);
+  auto url = Url::parse(text.find("://") == std::string::npos ? "http://" + text : text);
   if (!url || url->target.find('?') != std::string::npos)
     return manage::usage("--flink takes the URL of Flink's SQL Gateway, such as http://localhost:8083");
   RE2::Replace(&url->target, kTail, "");
@@ -84,9 +84,7 @@ FlinkGateway::FlinkGateway(HttpRequest pattern, std::function<Status()> while_wa
   pattern_.config.follow_redirects = false;  // statements may hold passwords
 }
 
-std::string FlinkGateway::url() const {
-  return (pattern_.url.tls ? "https://" : "http://") + pattern_.url.authority() + pattern_.url.target;
-}
+std::string FlinkGateway::url() const { return pattern_.url.text(); }
 
 Result<HttpReply> FlinkGateway::send(const char* method, const std::string& path, const std::string& body) {
   TRY(while_waiting_());
@@ -102,7 +100,7 @@ Result<HttpReply> FlinkGateway::send(const char* method, const std::string& path
   while (outcome.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready) TRY(while_waiting_());
   auto reply = outcome.get();
   if (reply) return reply;
-  const bool may_be_trust = pattern_.url.tls && reply.code() == ErrorCode::invalid_config;
+  const bool may_be_trust = pattern_.url.has_tls() && reply.code() == ErrorCode::invalid_config;
   return manage::failed(fmt::format("no response from the gateway: {}{}", reply.error().detail,
                                     may_be_trust ? "; see --flink-ca and --flink-cert" : ""),
                         ErrorCode::connection_failed);

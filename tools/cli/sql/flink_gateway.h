@@ -11,7 +11,7 @@
 namespace weir::cli {
 
 /// The URL without a trailing slash or version; "HOST:PORT" means HTTP. Errors: invalid_argument.
-Result<HttpUrl> flink_gateway_url(const std::string& text);
+Result<Url> flink_gateway_url(const std::string& text);
 
 /// The message of the innermost exception in a Java stack trace, on one line.
 std::string java_root_cause(std::string_view trace);

@@ -70,7 +70,7 @@ Result<HttpRequest> HandoverOptions::gateway() const {
   request.timeout = std::chrono::seconds(cluster.timeout_s);
   request.config.ca_file = ca_file;
   request.config.cert_file = cert_file;
-  if (!request.url.tls && !(ca_file + cert_file).empty())
+  if (!request.url.has_tls() && !(ca_file + cert_file).empty())
     return usage("--flink-ca and --flink-cert need a URL with https://");
   if (const char* token = std::getenv("WEIR_FLINK_TOKEN"); token && *token != '\0' && request.url.user_info.empty())
     request.headers.emplace_back("Authorization", std::string("Bearer ") + token);
@@ -88,7 +88,7 @@ Result<processor::host::HandoverRequest> HandoverOptions::target() const {
   if (const auto servers = request.properties.extract("bootstrap.servers"); servers && bootstrap.empty())
     request.bootstrap = servers.mapped();
   if (!request.bootstrap.empty()) TRY(client::parse_bootstrap(request.bootstrap));
-  if (!registry_url.empty()) TRY(HttpUrl::parse(registry_url));
+  if (!registry_url.empty()) TRY(Url::parse(registry_url));
   for (const std::string& setting : settings) {
     std::string key, value;
     if (!RE2::FullMatch(setting, kSetting, &key, &value))

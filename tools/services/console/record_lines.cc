@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "base/text/counts.h"
-#include "base/text/saved_text.h"
+#include "base/text/line_cutter.h"
+#include "base/text/split.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/record_text.h"
 
@@ -40,29 +41,18 @@ Result<service::PlainBody> plain_lines(const service::Request& request) {
 Status each_line(std::string_view text, const TakeLine& take) {
   const Result<std::string_view> too_long = manage::failed(
       "it has more than " + grouped(kBodyLineBytesMax) + " bytes; shorten it", ErrorCode::message_too_large);
-  TextDecoder decoder;
-  std::string pending;  // from the beginning of a line on
+  static_assert(kLinePieceBytes < kBodyLineBytesMax, "a line that is too long is the first that ends in its piece");
+  LineCutter cutter(kBodyLineBytesMax);
   size_t number = 0;
-  bool is_cut = false;
-  for (bool is_last = false; !is_last;) {
-    size_t from = 0, end = pending.size();
-    is_last = text.size() <= kLinePieceBytes;
-    decoder.feed(text.substr(0, kLinePieceBytes), pending);
-    text.remove_prefix(std::min(text.size(), kLinePieceBytes));
-    if (is_last) {
-      decoder.finish(pending);
-      pending += '\n';
-    }
-    for (; (end = pending.find('\n', end)) != std::string::npos; from = ++end) {
-      const std::string_view line(pending.data() + from, end - from);
+  for (bool is_last = false; !is_last; text.remove_prefix(std::min(text.size(), kLinePieceBytes))) {
+    Lines lines;
+    is_last = text.empty();
+    is_last ? cutter.finish(lines) : cutter.feed(text.substr(0, kLinePieceBytes), lines);
+    if (!lines.too_long.empty()) TRY(take(++number, too_long));
+    for (const std::string_view line : split_at(lines.text, '\n')) {
       ++number;
-      if (std::exchange(is_cut, false) || line.size() > kBodyLineBytesMax)
-        TRY(take(number, too_long));
-      else if (line.find_first_not_of(" \t") != std::string_view::npos)
-        TRY(take(number, line));
+      if (line.find_first_not_of(" \t") != std::string_view::npos) TRY(take(number, line));
     }
-    is_cut = is_cut || pending.size() - from > kBodyLineBytesMax;
-    pending.erase(0, is_cut ? pending.size() : from);
   }
   return {};
 }

@@ -100,8 +100,8 @@ std::string shown_registry(const Properties& secrets) {
   const auto urls = secrets.all.find("registry.url");
   if (urls == secrets.all.end() || urls->second.empty()) return "";
   const std::string& text = urls->second;
-  const auto url = HttpUrl::parse(text.substr(0, std::min({text.find(",http"), text.find(", "), text.find(' ')})));
-  return url ? (url->tls ? "https://" : "http://") + url->authority() : "(hidden)";
+  const auto url = Url::parse(text.substr(0, std::min({text.find(",http"), text.find(", "), text.find(' ')})));
+  return url ? url->origin() : "(hidden)";
 }
 
 Result<std::vector<io::Endpoint>> bootstrap_of(const Definition& definition) {

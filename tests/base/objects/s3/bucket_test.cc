@@ -154,7 +154,7 @@ TEST(Bucket, AChainHasTheCheapestChecksumThatTheServerTakes) {
   for (const bool tls : {false, true}) {
     unsigned status_for_crc = 200;
     std::vector<std::map<std::string, std::string>> sent;
-    Bucket bucket({.url = {.tls = tls}}, [&](const HttpRequest& request) -> Result<HttpReply> {
+    Bucket bucket({.url = {.scheme = tls ? "https" : "http"}}, [&](const HttpRequest& request) -> Result<HttpReply> {
       return HttpReply{sent.emplace_back(request.headers.begin(), request.headers.end()).contains(kCrcHeader)
                            ? status_for_crc
                            : 200};

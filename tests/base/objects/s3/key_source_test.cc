@@ -50,12 +50,12 @@ struct S3Keys : testing::Test {
     return keys ? keys->id : keys.error().detail;
   }
   Bucket bucket_with(const KeyOrigin& origin) const {
-    return {{.url = *HttpUrl::parse("http://127.0.0.1:2"), .keys = origin}, send};
+    return {{.url = *Url::parse("http://127.0.0.1:2"), .keys = origin}, send};
   }
 
   const std::string file = testing::TempDir() + "s3-keys-" + std::to_string(::getpid());
   const Profile profile{file, "lake"};
-  const WebIdentity identity{file, "arn:aws:iam::1:role/r", "weir", *HttpUrl::parse("http://127.0.0.1:1")};
+  const WebIdentity identity{file, "arn:aws:iam::1:role/r", "weir", *Url::parse("http://127.0.0.1:1")};
   WallMillis now = wall_clock_ms();
   std::optional<HttpReply> from_sts;  // none: a grant
   HttpReply from_s3{200};

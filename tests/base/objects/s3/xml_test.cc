@@ -22,19 +22,20 @@ std::string reprinted_xml(const std::string& text) {
 }
 
 const std::string kRichXml =
-    "\xEF\xBB\xBF<?xml version=\"1.0\"?>\n<!-- <x> --><a xmlns=\"/>\" b='\"'><b> &#34;&#xE9;&amp;lt;&x; & </b >"
+    "\xEF\xBB\xBF<?xml version=\"1.0\"?>\n<!-- <x> --><a xmlns=\"/>\" b='\"'><b> &#34;&#xE9;&amp;lt; </b >"
     "<c/><d><![CDATA[<&amp;]]></d></a>\n";
 
 TEST(Xml, ReadsWhatServersSend) {
   const XmlElement root = parse_xml(kRichXml).value();
-  EXPECT_EQ(root.text_of("b"), " \"é&lt;&x; & ");
+  EXPECT_EQ(root.text_of("b"), " \"é&lt; ");
   EXPECT_EQ(root.text_of("c", "none"), "");
   EXPECT_EQ(root.text_of("d"), "<&amp;");
   EXPECT_EQ(root.text_of("e", "none"), "none");
+  EXPECT_EQ(reprinted_xml(" \n <?xml version=\"1.0\"?><a/>"), "<a></a>");
 }
 
 TEST(Xml, RefusesWhatIsBrokenDeepOrWide) {
-  for (const char* text : {"", "a", "<a>", "<a></b>", "</a>", "<>", "<a b='>", "<!DOCTYPE a [<!ENTITY b 'c'>]><a/>"})
+  for (const char* text : {"", "a", "<a>", "<a></b>", "</a>", "<>", "<a b='>", "<a>&x;</a>", "<!DOCTYPE a [<!ENTITY b 'c'>]><a/>"})
     EXPECT_EQ(reprinted_xml(text), "it is not XML") << text;
   const auto nested = [](size_t depth) { return copies_of("<a>", depth) + copies_of("</a>", depth); };
   EXPECT_EQ(reprinted_xml(nested(kXmlDepthMax)), nested(kXmlDepthMax));
@@ -51,12 +52,9 @@ TEST(Xml, DamagedTextIsRefusedOrStable) {
     if (!root) continue;
     ++read;
     const std::string plain = printed_xml(*root);
-    // A name with a quote in it is read only together with the rest of its tag.
-    const auto has_quote = [](const XmlElement& e) { return e.name.find_first_of("\"'") != std::string::npos; };
-    if (has_quote(*root) || std::ranges::any_of(root->children, has_quote)) continue;
     ASSERT_EQ(reprinted_xml(plain), plain) << round;
   }
-  EXPECT_GT(read, 100);
+  EXPECT_GT(read, 30);
 }
 
 }  // namespace
