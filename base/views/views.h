@@ -9,6 +9,7 @@
 #include "base/views/job_notes.h"
 #include "base/views/job_progress.h"
 #include "base/views/load.h"
+#include "base/views/states.h"
 
 /// What the dashboard shows, as plain structs. `fields()` names what goes over the wire: JsonWriter writes it, and the
 /// page's types.ts is generated from it (tests/web/types_test.cc).
@@ -437,10 +438,10 @@ struct BacklogView {
     PartitionId partition = 0;
     Offset offset = 0;
   };
-  std::string kind;  // "behind", "catching_up", "stopped", "idle", "ahead"
+  BacklogKind kind = BacklogKind::behind;
   WallMillis since_ms = 0;
   int64_t age_ms = 0;   // of the oldest record
-  std::string cause{};  // says more about "behind" and "stopped"; may be empty
+  BacklogCause cause = BacklogCause::none;
   // Only for the diagnosis.
   int64_t times = 0;                    // that members were replaced, or that a stuck reader went back
   int64_t records = 0, partitions = 0;  // that are overdue
@@ -619,7 +620,7 @@ struct JobResultView {
 
 struct JobView {
   std::string name;
-  std::string state;                 // "running", "paused", "failed", "starting", "finished", "backfilling"
+  JobState state = JobState::none;
   std::optional<std::string> error;  // why it failed
   std::string sql;
   std::string output_topic;
@@ -658,7 +659,7 @@ struct JobView {
   std::vector<std::string> input_topics{}, output_topics{};
   std::vector<std::string> left_out_topics{};  // the outputs that get its unreadable and late records
   std::vector<JobResultView> results{};
-  std::optional<JobHandoverView> handover{};  // then its state is "handed_over"
+  std::optional<JobHandoverView> handover{};
   std::optional<JobFilesView> files{};
   bool held = false;  // it is paused for a handover; only for the diagnosis
   JobRemedy remedy = JobRemedy::none;

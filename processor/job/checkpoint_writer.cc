@@ -134,7 +134,7 @@ void CheckpointWriter::savepoint(std::function<void(Status)> done) {
   if (run_.state() == JobState::finished) return done({});
   const bool paused = run_.state() == JobState::paused && !run_.ended();
   if (!paused && !run_.running())
-    return done(Error(ErrorCode::invalid_argument, "job", "it is " + std::string(job_state_name(run_.state()))));
+    return done(Error(ErrorCode::invalid_argument, "job", "it is " + std::string(name_of(run_.state()))));
   if (paused && outputs_.awaits_unordered_rows(inputs_.has_read_again()))
     return done(Error(ErrorCode::invalid_argument, "job",
                       "it was paused while it read again what it had read before a failure; resume it for a moment"));

@@ -7,11 +7,11 @@
 #include "base/util/types.h"
 #include "base/views/job_notes.h"
 #include "processor/job/job_core.h"
+#include "base/views/states.h"
 
 namespace weir::processor {
 
-enum class JobState : uint8_t { created, starting, running, paused, failed, finished, dropped };
-std::string_view job_state_name(JobState s);
+using service::JobState;
 
 struct JobInputInfo {
   std::string table, topic;

@@ -246,7 +246,7 @@ class DemoBackend final : public Backend {
     quorum_end_ += uniform() < 0.3;
     if (!calm_) faults();
     int64_t window = (wall_ms() - 300) / kWindowMs * kWindowMs - kWindowMs;
-    if (sink_ && window > last_window_ && job_state_ == "running") push_window(window);
+    if (sink_ && window > last_window_ && job_state_ == service::JobState::running) push_window(window);
   }
 
   void kill(BrokerId id) {
@@ -271,7 +271,7 @@ class DemoBackend final : public Backend {
   }
   void set_job(std::string state) {
     std::lock_guard lock(mutex_);
-    job_state_ = std::move(state);
+    parse_name(state, job_state_);
   }
   void set_alert(bool fires) {
     std::lock_guard lock(mutex_);
@@ -497,12 +497,12 @@ class DemoBackend final : public Backend {
     JobsView view{.time_ms = wall_ms()};
     if (empty_) return view;
     JobView j{.name = "web_metrics", .state = job_state_, .sql = kJobSql, .output_topic = "service_metrics"};
-    if (job_state_ == "failed") {
+    if (job_state_ == service::JobState::failed) {
       j.error = "requests-3, offset 181204: the value is no JSON object (byte 17)";
       j.way_forward = "`weir job resume web_metrics --skip 1` leaves the record out.";
       j.remedy = JobRemedy::skip;
     }
-    if (job_state_ == "starting") j.wait = JobWait::of(WaitKind::topic, "requests");
+    if (job_state_ == service::JobState::starting) j.wait = JobWait::of(WaitKind::topic, "requests");
     int64_t total = 0;
     for (const auto& p : partitions_) {
       if (p.topic != "requests") continue;
@@ -514,7 +514,7 @@ class DemoBackend final : public Backend {
     j.created_ms = j.started_ms = started_ms_;
     j.rows_in = total;
     j.rows_out = 5 * (view.time_ms - started_ms_ + 900'000) / kWindowMs;
-    bool runs = job_state_ == "running";
+    bool runs = job_state_ == service::JobState::running;
     j.rows_in_rate = runs ? 2380 + 60 * uniform() : 0;
     j.rows_out_rate = runs ? 2.5 : 0;
     j.late_rows = 3;
@@ -541,7 +541,7 @@ class DemoBackend final : public Backend {
     // A second job, whose name comes first and whose table has one column: it must not take over the wall.
     JobView second{
         .name = "a_count" + long_name_,
-        .state = "running",
+        .state = service::JobState::running,
         .sql = "INSERT INTO counts" + long_name_ + "\nSELECT window_start, window_end, COUNT(*) AS n\nFROM …",
         .output_topic = "counts" + long_name_};
     second.created_ms = second.started_ms = started_ms_ + 1000;
@@ -558,7 +558,8 @@ class DemoBackend final : public Backend {
   std::vector<TopicView> topics_;
   std::vector<PartitionView> partitions_;
   broker::EventLog events_;
-  std::string long_name_, job_state_ = "running";
+  std::string long_name_;
+  service::JobState job_state_ = service::JobState::running;
   int64_t hung_since_ms_[3] = {}, leaderless_since_ms_ = 0;
   std::string disk_ = "free";
   bool node_up_[3] = {true, true, true};

@@ -40,7 +40,7 @@ class FakeBackend final : public Backend {
   std::vector<ViewCallback<ClusterView>> held;
   std::shared_ptr<const ClusterView> cluster = std::make_shared<const ClusterView>(sample(100));
   GroupsView groups{7, {{.group_id = "payments", .type = "classic", .state = "Stable"}}};
-  JobsView jobs{7, {{.name = "web_metrics", .state = "running", .sql = "INSERT INTO \"x\""}}};
+  JobsView jobs{7, {{.name = "web_metrics", .state = service::JobState::running, .sql = "INSERT INTO \"x\""}}};
   std::shared_ptr<SeriesSink> sink;
 
   /// Two nodes; topic "orders" with two partitions, the second under-replicated, log ends at `log_end`.

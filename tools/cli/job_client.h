@@ -15,6 +15,7 @@ using processor::host::HandoverRequest;
 using processor::host::JobDetails;
 using processor::host::JobListing;
 using processor::host::JobStatus;
+using service::JobState;
 
 /// The script as nodes compile it, but for its passwords.
 std::string stored_text(const processor::host::ShownScript& script);

@@ -9,6 +9,8 @@
 namespace weir::broker::health {
 namespace {
 
+using service::BacklogCause;
+using service::BacklogKind;
 using service::BacklogView;
 using service::GroupOffsetView;
 using service::GroupView;
@@ -53,9 +55,9 @@ void add_place(BacklogView& to, const GroupOffsetView& o, const ReadProgress& p)
   ++to.partitions;
 }
 
-BacklogView with_verdict(BacklogView figures, const char* kind, std::string cause = "") {
+BacklogView with_verdict(BacklogView figures, BacklogKind kind, BacklogCause cause = BacklogCause::none) {
   figures.kind = kind;
-  figures.cause = std::move(cause);
+  figures.cause = cause;
   return figures;
 }
 
@@ -87,7 +89,7 @@ void GroupJudge::follow_members(const GroupView& group, WallMillis now) {
     }
   } else if (group.members.size() > members_) {
     joined_ms_ = now;
-    if (members_ == 0 && failure_ == "timed_out" && commits_ == 1) commits_ = 0;  // the next run of a script
+    if (members_ == 0 && failure_ == BacklogCause::timed_out && commits_ == 1) commits_ = 0;  // the next run of a script
   }
   members_ = group.members.size();
   if (has_members && now - members_ms_ > ReadProgress::kOverdueMs && members_ms_ < looked_ms_)
@@ -104,12 +106,12 @@ void GroupJudge::follow_members(const GroupView& group, WallMillis now) {
              entry.second.stood_ms() >= gone.poll_interval_ms - 2 * kCommitTakesMs;
     };
     const bool was_closed = gone.time_ms - group.committed_ms.value_or(0) < 1000;
-    const bool was_stuck = backlog_ && (backlog_->cause == "stuck" || fruitless_rounds_ >= kFruitlessRounds);
+    const bool was_stuck = backlog_ && (backlog_->cause == BacklogCause::stuck || fruitless_rounds_ >= kFruitlessRounds);
     const bool has_hung = gone.poll_interval_ms > 0 && std::ranges::any_of(partitions_, hung);
-    failure_ = gone.timed_out ? "timed_out" : was_closed ? "" : has_hung ? "hung" : was_stuck ? "failed" : "";
+    failure_ = gone.timed_out ? BacklogCause::timed_out : was_closed ? BacklogCause::none : has_hung ? BacklogCause::hung : was_stuck ? BacklogCause::failed : BacklogCause::none;
     // A member that has joined since the last commit in a topic is a successor, which may read other topics.
     for (const GroupOffsetView& o : group.offsets)
-      if (!failure_.empty() && gone.others_stayed && o.committed_ms >= joined_ms_ &&
+      if (failure_ != BacklogCause::none && gone.others_stayed && o.committed_ms >= joined_ms_ &&
           partitions_.contains({o.topic, o.partition}))
         deserted_.insert(o.topic);
   }
@@ -123,7 +125,7 @@ void GroupJudge::follow_members(const GroupView& group, WallMillis now) {
 
 GroupJudge::Tally GroupJudge::follow_partitions(const GroupView& group, WallMillis now) {
   const std::set<std::string_view> in_use = topics_in_use(group);
-  const bool is_ill = backlog_ && (backlog_->kind == "behind" || backlog_->kind == "stopped");
+  const bool is_ill = backlog_ && (backlog_->kind == BacklogKind::behind || backlog_->kind == BacklogKind::stopped);
   const bool is_assigned = std::ranges::any_of(group.offsets, [](const auto& o) { return !o.member_id.empty(); });
   auto before = std::exchange(partitions_, {});
   const auto last_before = std::exchange(last_partitions_, {});
@@ -175,7 +177,7 @@ GroupJudge::Tally GroupJudge::follow_partitions(const GroupView& group, WallMill
   if (has_committed) {
     ++commits_;
     fruitless_rounds_ = 0;
-    if (!group.departure && looked_ms_ > 0) failure_.clear();
+    if (!group.departure && looked_ms_ > 0) failure_ = BacklogCause::none;
   }
   return out;
 }
@@ -186,24 +188,24 @@ std::optional<BacklogView> GroupJudge::unrest(const Tally& tally, WallMillis now
     const int64_t pace_ms = (series->last_ms - series->since_ms) / (series->times - 1);
     const bool disturbs_others = shared_rounds_ >= kStormRounds &&
                                  series->last_ms - series->since_ms <= series->times * kStormPaceMs;
-    const bool crashes = failure_ == "timed_out" && (shared_rounds_ > 0 || pace_ms < kScheduledPaceMsMin);
+    const bool crashes = failure_ == BacklogCause::timed_out && (shared_rounds_ > 0 || pace_ms < kScheduledPaceMsMin);
     const bool falls_behind = tally.overdue.records > 0 && tally.gain <= 0 && now - members_ms_ <= kRegularMs;
-    if (fruitless_rounds_ >= kFruitlessRounds || falls_behind || crashes || failure_ == "hung" || disturbs_others)
-      return BacklogView{"behind", series->since_ms, now - series->since_ms, "rejoining", series->times};
+    if (fruitless_rounds_ >= kFruitlessRounds || falls_behind || crashes || failure_ == BacklogCause::hung || disturbs_others)
+      return BacklogView{BacklogKind::behind, series->since_ms, now - series->since_ms, BacklogCause::rejoining, series->times};
   }
   if (now - settled_ms_ < kRebalanceMsMax) return std::nullopt;
-  return BacklogView{"behind", settled_ms_, now - settled_ms_, "rebalancing"};
+  return BacklogView{BacklogKind::behind, settled_ms_, now - settled_ms_, BacklogCause::rebalancing};
 }
 
-std::string GroupJudge::cause_of_stop(const GroupView& group, const Tally& tally) const {
+BacklogCause GroupJudge::cause_of_stop(const GroupView& group, const Tally& tally) const {
   // A script that commits once and exits without closing its consumer times out, too.
-  if (!failure_.empty() && (failure_ != "timed_out" || !group.departure || commits_ > 1 || ran_before_))
+  if (failure_ != BacklogCause::none && (failure_ != BacklogCause::timed_out || !group.departure || commits_ > 1 || ran_before_))
     return failure_;
   // Consumers that assign their partitions themselves never say that they leave.
   const bool has_left = group.departure || (departure_ms_ > 0 && departure_ms_ >= group.committed_ms);
   const bool may_leave_silently = !has_left && (group.has_committers || group.generation.value_or(0) == 0);
-  if (may_leave_silently && tally.has_grown && (reads_regularly() || !may_have_ended_)) return "silent";
-  return tally.expires_soon && reads_regularly() ? "retention" : "";
+  if (may_leave_silently && tally.has_grown && (reads_regularly() || !may_have_ended_)) return BacklogCause::silent;
+  return tally.expires_soon && reads_regularly() ? BacklogCause::retention : BacklogCause::none;
 }
 
 std::optional<BacklogView> GroupJudge::verdict(const GroupView& group, const Tally& tally) const {
@@ -211,36 +213,36 @@ std::optional<BacklogView> GroupJudge::verdict(const GroupView& group, const Tal
   if (figures.records == 0) return std::nullopt;
   const bool has_reader = !group.members.empty() || (!group.departure && (tally.moves || tally.fetches));
   if (!has_reader) {
-    std::string cause = cause_of_stop(group, tally);
-    const char* kind = cause.empty() ? "idle" : "stopped";
-    return with_verdict(figures, kind, std::move(cause));
+    const BacklogCause cause = cause_of_stop(group, tally);
+    const BacklogKind kind = cause == BacklogCause::none ? BacklogKind::idle : BacklogKind::stopped;
+    return with_verdict(figures, kind, cause);
   }
   if (tally.unread.partitions > 0) {
     figures.places = tally.unread.places;
     figures.partitions = tally.unread.partitions;
-    return with_verdict(figures, "behind", "unread");
+    return with_verdict(figures, BacklogKind::behind, BacklogCause::unread);
   }
-  if (!tally.works_off) return with_verdict(figures, "behind", "stuck");
+  if (!tally.works_off) return with_verdict(figures, BacklogKind::behind, BacklogCause::stuck);
   // A group that is behind has to do twice as well, so that the verdict does not flap.
-  const double gain = tally.gain / (backlog_ && backlog_->kind == "behind" ? 2 : 1);
+  const double gain = tally.gain / (backlog_ && backlog_->kind == BacklogKind::behind ? 2 : 1);
   const bool catches_up = gain > tally.inflow * kRateNoise &&
                           gain * kCatchUpSeconds >= static_cast<double>(figures.records);
-  return with_verdict(figures, catches_up ? "catching_up" : "behind");
+  return with_verdict(figures, catches_up ? BacklogKind::catching_up : BacklogKind::behind);
 }
 
 void GroupJudge::judge(GroupView& group, WallMillis now) {
   follow_members(group, now);
   Tally tally = follow_partitions(group, now);
-  std::optional<BacklogView> found = tally.is_ahead ? BacklogView{"ahead"} : unrest(tally, now);
+  std::optional<BacklogView> found = tally.is_ahead ? BacklogView{BacklogKind::ahead} : unrest(tally, now);
   if (!found) found = verdict(group, tally);
-  if (found && found->cause == "rejoining" && failure_ == "hung") found->cause = "overrunning";
+  if (found && found->cause == BacklogCause::rejoining && failure_ == BacklogCause::hung) found->cause = BacklogCause::overrunning;
   if (found && found->since_ms == 0)
     found->since_ms = backlog_ && backlog_->kind == found->kind ? backlog_->since_ms : now;
   backlog_ = std::move(found);
 
   tally.has_grown = true;  // it has, if records are lost
   tally.expires_soon = true;
-  group.has_ended = group.members.empty() && cause_of_stop(group, tally).empty();
+  group.has_ended = group.members.empty() && cause_of_stop(group, tally) == BacklogCause::none;
   if (std::exchange(looked_ms_, now) == 0) return;
   group.read_rate = tally.read_rate;
   group.write_rate = tally.write_rate;

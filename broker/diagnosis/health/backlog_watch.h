@@ -36,7 +36,7 @@ class GroupJudge {
   std::optional<service::BacklogView> unrest(const Tally& tally, WallMillis now) const;
   std::optional<service::BacklogView> verdict(const service::GroupView& group, const Tally& tally) const;
   /// Why a group without readers needs attention; empty if its run has ended.
-  std::string cause_of_stop(const service::GroupView& group, const Tally& tally) const;
+  service::BacklogCause cause_of_stop(const service::GroupView& group, const Tally& tally) const;
   bool reads_regularly() const;
 
   std::map<TopicPartition, ReadProgress> partitions_;
@@ -53,7 +53,7 @@ class GroupJudge {
   bool may_have_ended_ = false;  // it was seen to fetch, or its last commit was old at the first look
   bool had_work_ = true;         // as far as is known, its last members had records to read
   WallMillis departure_ms_ = 0;
-  std::string failure_;  // how its last reader failed, if it did
+  service::BacklogCause failure_ = service::BacklogCause::none;  // how its last reader failed, if it did
   // Rounds in which members were replaced: all, those since the last commit, and those that disturbed other members.
   int32_t rounds_ = 0, fruitless_rounds_ = 0, shared_rounds_ = 0;
   Recurrence turnover_;

@@ -13,6 +13,8 @@
 namespace weir::broker::health {
 namespace {
 
+using service::BacklogCause;
+using service::BacklogKind;
 constexpr int64_t kFirstCommitMs = 7000;  // clients commit every five seconds by default
 
 /// Finds the problem of one group.
@@ -30,14 +32,14 @@ class GroupProblem {
   void find() {
     if (!group_.backlog) return add_missing_commits();
     const service::BacklogView& b = *group_.backlog;
-    if (b.kind == "ahead") return add_impossible_position();
+    if (b.kind == BacklogKind::ahead) return add_impossible_position();
     const auto has_it = [this](const auto& job) { return job.handover && job.handover->group == group_.group_id; };
     const bool of_flink = service::is_of_handover(group_.group_id);
     const bool of_job = of_flink && std::ranges::any_of(facts_.jobs.jobs, has_it);
-    if (of_job && (b.kind == "stopped" || b.kind == "idle")) return;  // job_silent_in_flink says so
-    const bool is_restless = b.cause == "rejoining" || b.cause == "overrunning" || b.cause == "rebalancing";
+    if (of_job && (b.kind == BacklogKind::stopped || b.kind == BacklogKind::idle)) return;  // job_silent_in_flink says so
+    const bool is_restless = b.cause == BacklogCause::rejoining || b.cause == BacklogCause::overrunning || b.cause == BacklogCause::rebalancing;
     ProblemView& p = is_restless                               ? add_unrest(b)
-                     : b.cause == "stuck" && !b.places.empty() ? add_standstill(b)
+                     : b.cause == BacklogCause::stuck && !b.places.empty() ? add_standstill(b)
                                                                : add_backlog(b);
     p.since_ms = b.since_ms;
     p.of_outage = is_lost(facts_.cluster.quorum);
@@ -87,8 +89,8 @@ class GroupProblem {
   }
 
   ProblemView& add_unrest(const service::BacklogView& b) {
-    const bool overruns = b.cause == "overrunning";
-    const std::string why = b.cause == "rebalancing"
+    const bool overruns = b.cause == BacklogCause::overrunning;
+    const std::string why = b.cause == BacklogCause::rebalancing
                                 ? fmt::format(
                                       "a rebalance has lasted {}. It waits for a member: see the consumers' logs.",
                                       duration_text(b.age_ms / 1000 * 1000))
@@ -132,16 +134,16 @@ class GroupProblem {
 
   ProblemView& add_backlog(const service::BacklogView& b) {
     const int64_t records = std::max(b.records, group_.lag.value_or(0));
-    ProblemView& p = add("group_" + b.kind, {{{"group", group_.group_id},
+    ProblemView& p = add("group_" + std::string(name_of(b.kind)), {{{"group", group_.group_id},
                                               {"age_ms", b.age_ms},
                                               {"records", records > 0 ? records : uncommitted_records_},
                                               {"uncommitted", uncommitted_records_}}});
-    if (b.cause == "unread" && !b.places.empty())
+    if (b.cause == BacklogCause::unread && !b.places.empty())
       p.message += fmt::format(" Nobody reads {}: assign all partitions, or restart the consumers.",
                                partitions_of(b, false));
-    if (b.cause == "timed_out" || b.cause == "hung") p.message += departure(b.cause == "hung");
-    if (b.cause == "retention") p.message += " Retention is about to delete the oldest.";
-    if (b.kind == "stopped")
+    if (b.cause == BacklogCause::timed_out || b.cause == BacklogCause::hung) p.message += departure(b.cause == BacklogCause::hung);
+    if (b.cause == BacklogCause::retention) p.message += " Retention is about to delete the oldest.";
+    if (b.kind == BacklogKind::stopped)
       p.message +=
           " Start its consumers. Only if nobody needs these records, delete the group, which loses its offsets.";
     if (std::ranges::any_of(group_.offsets, [](const service::GroupOffsetView& o) { return !o.log_end; }))

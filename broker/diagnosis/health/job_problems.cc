@@ -39,7 +39,7 @@ constexpr int64_t kJobBacklogMs = 5000, kBusyPercent = 80;
 constexpr double kCommonShare = 0.4, kMissedRows = 10;
 
 bool has_stopped_committing(const service::GroupView& g) {
-  return g.backlog && (g.backlog->kind == "stopped" || g.backlog->kind == "idle");
+  return g.backlog && (g.backlog->kind == service::BacklogKind::stopped || g.backlog->kind == service::BacklogKind::idle);
 }
 
 bool stretch_lasts(const service::JobStretch& stretch) {
@@ -87,11 +87,11 @@ class JobProblems {
     if (!job_.warnings.empty())
       add(job_.warnings[0].kind == service::WarningKind::sink ? "sink_warning" : "job_warning", job_.created_ms,
           {{{"why", job_.warnings[0].text}}});
-    if (job_.state == "failed" || is_at_work(job_)) add_restarts();
-    if (job_.state == "failed") return add_failure();
-    if (job_.state == "paused") return add_pause();
+    if (job_.state == service::JobState::failed || is_at_work(job_)) add_restarts();
+    if (job_.state == service::JobState::failed) return add_failure();
+    if (job_.state == service::JobState::paused) return add_pause();
     const auto node = std::ranges::find(facts_.cluster.nodes, job_.node, &service::NodeView::id);
-    if (job_.state == "stopped" && job_.wait)
+    if (job_.state == service::JobState::stopped && job_.wait)
       add_stop(*job_.wait, node != facts_.cluster.nodes.end() && node->safe_mode);
     if (!is_at_work(job_)) return;
     if (node != facts_.cluster.nodes.end() && (!node->alive || service::is_silent(*node))) {
@@ -102,7 +102,7 @@ class JobProblems {
     add_stalled_checkpoint();
     add_failing_sink();
     if (job_.wait && job_.wait->kind != WaitKind::sink) add_wait(*job_.wait);
-    if (job_.state == "starting") return add_slow_start();
+    if (job_.state == service::JobState::starting) return add_slow_start();
     add_backlog();
     if (!job_.wait) add_missing_results();
   }
@@ -324,7 +324,7 @@ class JobProblems {
   /// Whether the job is only doing what takes its time.
   bool is_harmless(WaitKind kind, int64_t for_ms) const {
     // A job without any input must not hold up an upgrade because its node does not name the kind.
-    if (kind == WaitKind::unknown) return job_.state == "running" && job_.rows_in == 0 && job_.lag == 0;
+    if (kind == WaitKind::unknown) return job_.state == service::JobState::running && job_.rows_in == 0 && job_.lag == 0;
     if (kind == WaitKind::long_step || kind == WaitKind::lookup_retry) return for_ms < kJobPatienceMs;
     return kind == WaitKind::first_record || kind == WaitKind::file_check || kind == WaitKind::table_copy ||
            kind == WaitKind::move;
@@ -359,7 +359,7 @@ class JobProblems {
       p.of_outage = true;
       return;
     }
-    const bool lags = load ? is_much_work(*load, load->lag, load->read) : job_.state == "running";
+    const bool lags = load ? is_much_work(*load, load->lag, load->read) : job_.state == service::JobState::running;
     const bool saturated = load && lags && 100 * load->busy_ms >= kBusyPercent * load->span_ms;
     const std::string handover = "weir job handover " + shell_word(job_.name) + " --flink URL";
     if (saturated) {
@@ -388,7 +388,7 @@ class JobProblems {
     const bool is_quiet = age(job_.trends.input_ms) > kJobPatienceMs;
     if (is_quiet && job_.watermark_ms && job_.lag == 0)
       add("job_quiet", job_.trends.input_ms, {{{"age_ms", age(job_.trends.input_ms)}}});
-    if (progress.hold && job_.state == "running") add_hold(*progress.hold, is_quiet);
+    if (progress.hold && job_.state == service::JobState::running) add_hold(*progress.hold, is_quiet);
     if (stretch_lasts(progress.emptied)) return add_emptied_column();
     if (!stretch_lasts(progress.silent)) return;
     if (!job_.due_ms) return add_silent_filter();

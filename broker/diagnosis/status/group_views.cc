@@ -77,8 +77,11 @@ void add_group_offsets(const ClusterSnapshot& cluster, const NodeState::GroupSta
   }
 }
 
-service::BacklogView backlog_view(const NodeState::Backlog& b) {
-  service::BacklogView out{b.kind, b.since_ms, b.age_ms, b.cause, b.times, b.records, b.partitions};
+/// None for a kind that only a later release knows.
+std::optional<service::BacklogView> backlog_view(const NodeState::Backlog& b) {
+  service::BacklogView out{{}, b.since_ms, b.age_ms, {}, b.times, b.records, b.partitions};
+  if (!parse_name(b.kind, out.kind)) return std::nullopt;
+  parse_name(b.cause, out.cause);
   for (const auto& at : b.places) out.places.push_back({at.topic, at.partition, at.offset});
   return out;
 }
@@ -100,10 +103,8 @@ service::GroupView group_view(const ClusterSnapshot& cluster, const NodeState& c
   if (!g.rebalance_reason.empty()) out.rebalance_ms = g.rebalance_ms;
   if (g.committed_ms > 0) out.committed_ms = g.committed_ms;
   if (g.type == "share") out.dead_letter_topic = replication::dead_letter_topic(*cluster.image, g.group_id);
-  // A later release may know more kinds.
   for (const auto& b : std::ranges::equal_range(coordinator.backlogs, g.group_id, {}, &NodeState::Backlog::group_id))
-    for (const char* kind : {"behind", "catching_up", "stopped", "idle", "ahead"})
-      if (b.kind == kind) out.backlog = backlog_view(b);
+    out.backlog = backlog_view(b);
   std::map<std::string, std::map<PartitionId, GroupPosition>> topics;
   for (const auto& o : g.offsets) topics[o.topic][o.partition] = {o.committed, o.committed_ms};
   for (const NodeState::ShareOffset* share : shares) {

@@ -148,11 +148,12 @@ void History::tick() {
 }
 
 void History::note_jobs() {
+  using service::JobState;
   service::JobsView view{.time_ms = node_.runtime.wall_now()};
   for (service::Service* service : services_) service->add_jobs(view);
-  const auto add = [this](const std::string& name, const SeenJob& job, const std::string& state, WallMillis since_ms,
+  const auto add = [this](const std::string& name, const SeenJob& job, JobState state, WallMillis since_ms,
                           WallMillis time_ms, const std::optional<std::string>& error = {}) {
-    service::EventView event{.time_ms = time_ms, .kind = service::EventKind::job_state, .state = state, .job = name};
+    service::EventView event{.time_ms = time_ms, .kind = service::EventKind::job_state, .state = std::string(name_of(state)), .job = name};
     event.scope = job.scope;
     if (error) event.reason = error->substr(0, kReasonBytesMax);
     note(fmt::format("{}@{}@{}", name, job.created_ms, since_ms), event, true);
@@ -163,11 +164,11 @@ void History::note_jobs() {
     const auto [at, first_sight] = jobs_.try_emplace(job.name, is);
     const SeenJob was = std::exchange(at->second, is);
     const bool replaced = was.created_ms != is.created_ms;
-    if (replaced) add(job.name, was, "dropped", 0, is.created_ms);
-    if ((first_sight || replaced) && is.created_ms > 0) add(job.name, is, "created", 0, is.created_ms);
-    const bool changed = first_sight ? is.state == "failed" || view.time_ms - is.created_ms < kNewJobMs
+    if (replaced) add(job.name, was, JobState::dropped, 0, is.created_ms);
+    if ((first_sight || replaced) && is.created_ms > 0) add(job.name, is, JobState::created, 0, is.created_ms);
+    const bool changed = first_sight ? is.state == JobState::failed || view.time_ms - is.created_ms < kNewJobMs
                                      : replaced || was.state != is.state;
-    if (!changed || is.state == "starting") continue;
+    if (!changed || is.state == JobState::starting) continue;
     // A job that has caught up keeps the time of its start.
     const bool timed = is.since_ms > 0 && (first_sight || is.since_ms != was.since_ms);
     add(job.name, is, is.state, is.since_ms, timed ? is.since_ms : view.time_ms,
@@ -175,7 +176,7 @@ void History::note_jobs() {
   }
   std::erase_if(jobs_, [&](const auto& named) {
     if (named.second.missed_ticks < kTicksToBeSure) return false;
-    add(named.first, named.second, "dropped", 0, view.time_ms - (kTicksToBeSure - 1) * 1000);
+    add(named.first, named.second, JobState::dropped, 0, view.time_ms - (kTicksToBeSure - 1) * 1000);
     return true;
   });
 }

@@ -31,7 +31,7 @@ class History final : public service::Service, private Chronicle::Reader {
  private:
   struct SeenJob {
     WallMillis created_ms = 0, since_ms = 0;
-    std::string state;
+    service::JobState state;
     service::JobScope scope;
     int missed_ticks = 0;
   };

@@ -101,14 +101,14 @@ void add_quorum(Exposition& out, broker::Services& s) {
 std::optional<BrokerId> reporter_of(const service::JobView& job, const replication::MetadataImage& image) {
   const replication::BrokerImage* own = job.node ? image.broker(*job.node) : nullptr;
   const replication::PartitionImage* jobs = image.partition({kJobsTopic, 0});
-  const bool stands = job.state == "failed" || job.state == "paused" || job.handover;
+  const bool stands = job.state == service::JobState::failed || job.state == service::JobState::paused || job.handover;
   return stands && jobs && (!own || own->fenced) ? jobs->leader : job.node;
 }
 
 void add_jobs(Exposition& out, const service::JobsView& jobs, Services& node) {
   for (const service::JobView& job : jobs.jobs) {
     if (reporter_of(job, node.image()) != node.node_id()) continue;
-    out.add(Metric::job_state, int64_t{1}, {job.name, job.state});
+    out.add(Metric::job_state, int64_t{1}, {job.name, name_of(job.state)});
     if (job.wait) out.add(Metric::job_waiting, int64_t{1}, {job.name, job.wait->summary()});
     auto add = [&](Metric metric, const std::optional<int64_t>& value) {
       if (value) out.add(metric, *value, {job.name});

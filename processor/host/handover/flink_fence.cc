@@ -20,7 +20,7 @@ bool FlinkFence::may_write(std::string_view client_id) {
   const std::string job_id(table_.tagged(tag));
   if (job_id.empty()) return is_foreign(std::string(tag));
   const JobHandover& latest = table_.handover(job_id);
-  if (latest.attempt == attempt && latest.state != JobHandover::kAborted) return latest.is_committed();
+  if (latest.attempt == attempt && latest.state != HandoverState::aborted) return latest.is_committed();
   const WallMillis now = loop_.wall_now();
   std::erase_if(refusals_,
                 [now](const auto& of_job) { return std::abs(now - of_job.second.last_ms) > kLeftOverForMs; });

@@ -96,7 +96,7 @@ struct HandoverDraft {
 
 }  // namespace
 
-void HandoverApi::Call::reply(const char* state, HandoverReply document) const {
+void HandoverApi::Call::reply(HandoverState state, HandoverReply document) const {
   document.state = state;
   document.attempt = asked.attempt;
   document.client_id = flink_client_id(asked.attempt);
@@ -137,9 +137,9 @@ Result<HandoverApi::Call> HandoverApi::accept(const service::Request& request, c
   return Call{request, respond, std::move(asked), std::move(job)};
 }
 
-std::string HandoverApi::state_of(const Call& call) const {
+HandoverState HandoverApi::state_of(const Call& call) const {
   const JobHandover& latest = parts_.table.handover(call.job.id);
-  return latest.attempt == call.asked.attempt ? latest.state : "";
+  return latest.attempt == call.asked.attempt ? latest.state : HandoverState::none;
 }
 
 Status HandoverApi::require_ready(const JobDefinition& job) const {
@@ -148,53 +148,53 @@ Status HandoverApi::require_ready(const JobDefinition& job) const {
   const JobStatus& status = parts_.table.status(job.name);
   const auto placement = parts_.table.placement(job);
   if (!job.owns(status) || !placement || placement->from) return handover_not_yet(job);
-  if (status.state == "running" || (status.state == "paused" && job.paused && status.held.empty())) return {};
-  if (!status.is_final() && (status.state == "paused" || !status.wait)) return handover_not_yet(job);
+  if (status.state == JobState::running || (status.state == JobState::paused && job.paused && status.held.empty())) return {};
+  if (!status.is_final() && (status.state == JobState::paused || !status.wait)) return handover_not_yet(job);
   return Error(ErrorCode::invalid_argument, "job",
                fmt::format("job {} {} {}, and only a running or paused job can be handed over; see `weir job show {}`",
-                           job.name, status.is_final() ? "has" : "is", status.state, shell_word(job.name)));
+                           job.name, status.is_final() ? "has" : "is", name_of(status.state), shell_word(job.name)));
 }
 
 /// Other nodes also ask the host for the statements of a job that is held.
 void HandoverApi::plan(const Call& call) {
-  if (state_of(call) != JobHandover::kHeld)
+  if (state_of(call) != HandoverState::held)
     if (const Status ready = require_ready(call.job); !ready) return call.refuse(ready.error());
-  statements(call, [call](HandoverReply document) { call.reply("planned", std::move(document)); });
+  statements(call, [call](HandoverReply document) { call.reply(HandoverState::planned, std::move(document)); });
 }
 
 void HandoverApi::hold(const Call& call) {
-  if (!state_of(call).empty()) return renew(call);
+  if (state_of(call) != HandoverState::none) return renew(call);
   if (const Status ready = require_ready(call.job); !ready) return call.refuse(ready.error());
-  ask_leader(call, JobHandover::kHeld, [this, call] { report(call); });
+  ask_leader(call, HandoverState::held, [this, call] { report(call); });
 }
 
 void HandoverApi::renew(const Call& call) {
-  if (state_of(call) != JobHandover::kHeld) return report(call);
-  ask_leader(call, JobHandover::kHeld, [this, call] { report(call); });
+  if (state_of(call) != HandoverState::held) return report(call);
+  ask_leader(call, HandoverState::held, [this, call] { report(call); });
 }
 
 void HandoverApi::commit(const Call& call) {
   Call checked = call;
   if (const Status valid = check_destination(checked.asked); !valid) return call.refuse(valid.error());
-  if (state_of(call) != JobHandover::kHeld) return report(call);
+  if (state_of(call) != HandoverState::held) return report(call);
   if (parts_.table.status(call.job.name).held != call.asked.attempt) return call.refuse(handover_not_yet(call.job));
-  ask_leader(checked, JobHandover::kCommitted, [this, call] { report(call); });
+  ask_leader(checked, HandoverState::committed, [this, call] { report(call); });
 }
 
 void HandoverApi::abort(const Call& call) {
   const auto continues = [this, call] {
     const JobStatus& status = parts_.table.status(call.job.name);
-    return state_of(call) != JobHandover::kAborted || status.is_final() ||
-           (status.held.empty() && status.state == (call.job.paused ? "paused" : "running"));
+    return state_of(call) != HandoverState::aborted || status.is_final() ||
+           (status.held.empty() && status.state == (call.job.paused ? JobState::paused : JobState::running));
   };
-  ask_leader(call, JobHandover::kAborted, [this, call, continues] {
-    if (state_of(call) == JobHandover::kCommitted) return call.reply(JobHandover::kCommitted);
-    parts_.api.wait(continues, kHandoverStepTimeout, [call](bool) { call.reply(JobHandover::kAborted); });
+  ask_leader(call, HandoverState::aborted, [this, call, continues] {
+    if (state_of(call) == HandoverState::committed) return call.reply(HandoverState::committed);
+    parts_.api.wait(continues, kHandoverStepTimeout, [call](bool) { call.reply(HandoverState::aborted); });
   });
 }
 
 /// Calls `then` when the attempt has that state, or cannot get it.
-void HandoverApi::ask_leader(const Call& call, const char* state, const Then& then) {
+void HandoverApi::ask_leader(const Call& call, HandoverState state, const Then& then) {
   JobHandover wanted{call.asked.attempt, state, call.job.name};
   if (wanted.is_committed()) {
     wanted.flink_url = call.asked.flink_url;
@@ -210,11 +210,11 @@ void HandoverApi::ask_leader(const Call& call, const char* state, const Then& th
 }
 
 void HandoverApi::report(const Call& call) {
-  const std::string state = state_of(call);
+  const HandoverState state = state_of(call);
   const JobStatus& status = parts_.table.status(call.job.name);
-  if (state == JobHandover::kCommitted) return call.reply(JobHandover::kCommitted);
-  if (state != JobHandover::kHeld || call.job.has_ended(status)) return call.refuse(handover_is_over(call.job));
-  if (status.held != call.asked.attempt) return call.reply("holding");
+  if (state == HandoverState::committed) return call.reply(HandoverState::committed);
+  if (state != HandoverState::held || call.job.has_ended(status)) return call.refuse(handover_is_over(call.job));
+  if (status.held != call.asked.attempt) return call.reply(HandoverState::holding);
   const Planned answer = [this, call, status](const HandoverReply& planned) {
     const std::string id = flink_client_id(call.asked.attempt);
     const auto judge = [this, call, status, planned, id](const Result<service::Reply>& listed) {
@@ -227,7 +227,7 @@ void HandoverApi::report(const Call& call) {
         return call.refuse(allowed.error());
       HandoverReply document = planned;
       document.flink_reads = flink_reads_all(*clients, status);
-      call.reply(JobHandover::kHeld, std::move(document));
+      call.reply(HandoverState::held, std::move(document));
     };
     parts_.node.call(parts_.node.node_id(), {"GET", "/v1/clients", "prefix=" + id}, kHandoverStepTimeout,
                      lifetime_.guard(judge));
@@ -237,7 +237,7 @@ void HandoverApi::report(const Call& call) {
 
 /// Only the job's host knows its position.
 void HandoverApi::statements(const Call& call, const Planned& then) {
-  const bool held = state_of(call) == JobHandover::kHeld || query_value(call.request.query, "held") == "true";
+  const bool held = state_of(call) == HandoverState::held || query_value(call.request.query, "held") == "true";
   const TopicPartition home = partition_of_home(parts_.table.holder(call.job).value_or(kMainHome));
   if (parts_.node.leader(home) != parts_.node.node_id()) {
     const service::LeaderWay way{home, fmt::format("held={}", held), 2 * kHandoverStepTimeout};

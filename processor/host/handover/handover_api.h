@@ -34,7 +34,7 @@ class HandoverApi {
     JobDefinition job;
 
     void refuse(const Error& why) const { respond(service::error_reply(why)); }
-    void reply(const char* state, HandoverReply document = {}) const;
+    void reply(HandoverState state, HandoverReply document = {}) const;
   };
   /// None of them is called after an error, which goes to the Call.
   using Then = std::function<void()>;
@@ -49,8 +49,8 @@ class HandoverApi {
 
   Status require_ready(const JobDefinition& job) const;
   /// The state of the call's attempt; empty if it is not the job's latest one.
-  std::string state_of(const Call& call) const;
-  void ask_leader(const Call& call, const char* state, const Then& then);
+  HandoverState state_of(const Call& call) const;
+  void ask_leader(const Call& call, HandoverState state, const Then& then);
   void report(const Call& call);
   void statements(const Call& call, const Planned& then);
   void statements_at(const Call& call, const std::optional<JobPosition>& position, const Planned& then);

@@ -28,7 +28,7 @@ Status HandoverKeeper::on_request(const std::string& job_id, ConstBytes value) {
 
 void HandoverKeeper::decide(const std::string& job_id, JobHandover next) {
   if (!log_.leads()) return;
-  WEIR_INFO("job {}: its handover to Flink is {}", next.job, next.is_held() ? "under way" : next.state);
+  WEIR_INFO("job {}: its handover to Flink is {}", next.job, next.is_held() ? "under way" : name_of(next.state));
   next.time_ms = loop_.wall_now();
   renewed_.erase(job_id);
   pending_[job_id] = next;
@@ -49,7 +49,7 @@ void HandoverKeeper::tick() {
     if (handover.is_held()) {
       const MonoTime renewed = renewed_.try_emplace(id, loop_.now()).first->second;
       if (!exists || loop_.now() >= renewed + kLease)
-        ended[id] = {handover.attempt, JobHandover::kAborted, handover.job};
+        ended[id] = {handover.attempt, HandoverState::aborted, handover.job};
     } else if (!exists) {
       dropped.emplace(handover.time_ms, &id);
     }

@@ -2,7 +2,9 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
+#include "base/text/enum_names.h"
 
 /// The documents of the routes /v1/jobs/NAME/handover/…, for the node and for the command.
 namespace weir::processor::host {
@@ -31,9 +33,15 @@ struct HandoverRequest {
   }
 };
 
+/// An attempt is stored only as held, committed or aborted. Replies also have the states before those.
+enum class HandoverState : uint8_t { none, planned, holding, held, committed, aborted };
+inline constexpr std::string_view kHandoverStateNames[] = {"", "planned", "holding", "held", "committed", "aborted"};
+inline std::string_view name_of(HandoverState state) { return kHandoverStateNames[std::to_underlying(state)]; }
+inline bool parse_name(std::string_view name, HandoverState& out) { return parse_enum(kHandoverStateNames, name, out); }
+
 struct HandoverReply {
   std::string attempt{};
-  std::string state{};  // "planned", "holding", "held", "committed", "aborted"
+  HandoverState state = HandoverState::none;
   int64_t lease_ms = 0;
   std::string client_id{};  // the group of Flink's consumers, and the beginning of the ids of its clients
   /// These come with "planned" and "held". Only the statements of "held" may be run.

@@ -30,7 +30,7 @@ std::string flink_client_id(std::string_view attempt) {
 
 Result<JobHandover> JobHandover::parse(std::string_view json) {
   auto read = JsonFields::parse<JobHandover>(json);
-  if (read && is_attempt(read->attempt) && (read->is_held() || read->is_committed() || read->state == kAborted))
+  if (read && is_attempt(read->attempt) && read->state >= HandoverState::held)
     return read;
   return Error(ErrorCode::malformed, "handover", "attempt and state are needed");
 }
@@ -69,7 +69,7 @@ Status JobHandover::require_free() const {
 }
 
 JobStatus handed_over_status(const JobDefinition& job, const JobStatus& last, const JobHandover& handover) {
-  JobStatus s{.id = job.id, .state = "handed_over"};
+  JobStatus s{.id = job.id, .state = JobState::handed_over};
   s.name = job.name;
   s.attempt = job.attempt;
   s.since_ms = handover.time_ms;

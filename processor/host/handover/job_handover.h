@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "processor/host/jobs/job_definition.h"
+#include "processor/host/handover/handover_messages.h"
 
 namespace weir::processor::host {
 
@@ -14,9 +15,8 @@ inline constexpr size_t kAttemptBytes = 32, kAttemptTagBytes = 16;
 /// The latest attempt of a job: the value of the key "handover/ID", which the leader of `__weir_jobs` writes. Under the
 /// key "hold/ID", any node asks the leader for such a state.
 struct JobHandover {
-  static constexpr const char *kHeld = "held", *kCommitted = "committed", *kAborted = "aborted";
-
-  std::string attempt{}, state{};
+  std::string attempt{};
+  HandoverState state = HandoverState::none;
   std::string job{};  // its name, because the record outlives it
   std::string flink_url{}, flink_job{};
   WallMillis time_ms = 0;
@@ -24,8 +24,8 @@ struct JobHandover {
   /// Errors: malformed.
   static Result<JobHandover> parse(std::string_view json);
   std::string to_json() const;
-  bool is_held() const { return state == kHeld; }
-  bool is_committed() const { return state == kCommitted; }
+  bool is_held() const { return state == HandoverState::held; }
+  bool is_committed() const { return state == HandoverState::committed; }
   std::string_view tag() const { return std::string_view(attempt).substr(0, kAttemptTagBytes); }
   /// Empty unless it is committed.
   std::optional<service::JobHandoverView> view() const;

@@ -132,7 +132,7 @@ bool JobPlacer::may_move(const JobDefinition& job) const {
   const auto placed = table_.placements().find(job.id);
   if (placed == table_.placements().end() || placed->second.pinned || placed->second.from) return false;
   const JobStatus& status = table_.status(job.name);
-  if (!job.owns(status) || status.state != "running" || status.catching_up ||
+  if (!job.owns(status) || status.state != JobState::running || status.catching_up ||
       status.state_bytes > kBalancedStateBytesMax)
     return false;
   const Result<ScriptPtr>* script = scripts_.find(job.name);

@@ -287,7 +287,7 @@ void JobApi::store(const JobDefinition& job, const std::string& savepoint, const
         ErrorCode::already_exists,
         fmt::format("a job named {} {}; --replace gives it this script, `weir job drop {}` ends it, --name or SET "
                     "'pipeline.name' = '…' gives this one another name",
-                    job.name, known ? "is " + status.state : "exists already", shell_word(job.name))));
+                    job.name, known ? "is " + std::string(name_of(status.state)) : "exists already", shell_word(job.name))));
   }
   WEIR_INFO("job {} is submitted", job.name);
   const Respond failed = [this, name = job.name, respond](const service::Reply& reply) {
@@ -317,7 +317,7 @@ void JobApi::await_start(const JobDefinition& job, const Request& request, const
   };
   const auto decided = [this, current, waits, name = job.name] {
     const JobStatus& s = table_.status(name);
-    const bool starts = s.state == "created" || s.state == "starting" || s.awaits_first_records;
+    const bool starts = s.state == JobState::created || s.state == JobState::starting || s.awaits_first_records;
     if (!waits || !current()) return true;
     const JobDefinition& d = current()->definition;
     return d.has_ended(s) || (d.owns(s) && s.replacements == d.replacements && (!starts || s.wait));
@@ -327,12 +327,12 @@ void JobApi::await_start(const JobDefinition& job, const Request& request, const
       return respond(job_refusal(ErrorCode::already_exists, "job " + name + " was dropped or replaced meanwhile"));
     service::Sight sight(rights);
     const JobDetails now = details(*current(), false, sight);
-    const std::string state = now.status ? now.status->state : "";
-    if (state == "failed" && waits)
+    const JobState state = now.status ? now.status->state : JobState::none;
+    if (state == JobState::failed && waits)
       return respond(
           service::error_reply(422, "job_failed", "job " + name + " failed: " + now.status->error.value_or("")));
-    const bool runs = state == "running" && now.status->replacements == now.replacements;
-    respond(job_document(now, runs || state == "finished" ? 201 : 202));
+    const bool runs = state == JobState::running && now.status->replacements == now.replacements;
+    respond(job_document(now, runs || state == JobState::finished ? 201 : 202));
   });
 }
 
@@ -423,8 +423,8 @@ void JobApi::publish_files(const JobDefinition& job, bool waits, const Respond& 
   const auto stands = [this, job] {
     const JobStatus& s = table_.status(job.name);
     return !table_.has(job.name, job.id) ||
-           (job.owns(s) && (s.is_final() || s.state == "paused" || s.state == "stopped" ||
-                            (s.state == "starting" && s.wait && s.rows_out.value_or(0) == 0)));
+           (job.owns(s) && (s.is_final() || s.state == JobState::paused || s.state == JobState::stopped ||
+                            (s.state == JobState::starting && s.wait && s.rows_out.value_or(0) == 0)));
   };
   const auto conclude = [this, job, waits, respond, then](bool in_time) {
     if (!serving_) return respond(jobs_unavailable());

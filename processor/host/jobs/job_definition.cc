@@ -109,13 +109,13 @@ Result<JobDefinition> resumed(JobDefinition job, const JobStatus& status, const 
   job.paused = false;
   ++job.revision;
   // It may be waiting for unpublished files that are gone for good.
-  const bool gives_up = options.skip_lost && job.owns(status) && status.state == "starting" && status.wait &&
+  const bool gives_up = options.skip_lost && job.owns(status) && status.state == JobState::starting && status.wait &&
                         status.files && status.files->pending_rows > 0;
   if (!job.has_ended(status) && !gives_up) {
     if (options.any()) return refuse("has not failed: there is nothing to get past");
     return job;
   }
-  if (status.state == "finished") return refuse("has finished");
+  if (status.state == JobState::finished) return refuse("has finished");
   if (options.skip > 0 || options.continue_at) {
     if (!status.broken || status.broken->gone)
       return refuse("did not fail at a record that could be left out; `weir job show " + shell_word(job.name) +

@@ -283,7 +283,7 @@ service::JobsView JobHost::view() {
     v.sql = job.shown_sql;
     const JobHandover& handover = table_.handover(d.id);
     v.handover = handover.view();
-    v.held = !handover.attempt.empty() && !d.paused && v.state == "paused";
+    v.held = !handover.attempt.empty() && !d.paused && v.state == JobState::paused;
     if (v.handover) v.guarantee.reset();
     service::JobScope scope = scripts_.scope(d);
     v.owner = std::move(scope.owner);

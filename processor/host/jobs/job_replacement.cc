@@ -26,7 +26,7 @@ Status require_steady(const JobDefinition& job, const JobStatus& status) {
     return refuse(fmt::format("it has failed. Take `weir job savepoint {}`, and start the script from that savepoint",
                               shell_word(job.name)));
   if (job.paused) return refuse(fmt::format("it is paused; run `weir job resume {}` first", shell_word(job.name)));
-  if (!job.owns(status) || status.replacements != job.replacements || status.state != "running")
+  if (!job.owns(status) || status.replacements != job.replacements || status.state != JobState::running)
     return refuse("it is not running yet; try again when it is");
   return status.wait ? refuse("it waits for " + status.wait->summary() + "; try again after that") : Status();
 }
@@ -36,7 +36,7 @@ Status require_steady(const JobDefinition& job, const JobStatus& status) {
 const JobDefinition* JobApi::job_to_replace(const std::string& name) const {
   const JobTable::Job* old = table_.find(name);
   const JobStatus& status = table_.status(name);
-  const bool has_finished = old && old->definition.has_ended(status) && status.state == "finished";
+  const bool has_finished = old && old->definition.has_ended(status) && status.state == JobState::finished;
   return old && !has_finished ? &old->definition : nullptr;
 }
 

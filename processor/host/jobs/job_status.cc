@@ -49,7 +49,7 @@ void JobStatus::note_fields(JsonFields& in) const {
 
 Result<JobStatus> JobStatus::parse(std::string_view json) {
   auto status = JsonFields::parse<JobStatus>(json);
-  if (status && !status->id.empty() && !status->state.empty()) return status;
+  if (status && !status->id.empty() && status->state != JobState::none) return status;
   return Error(ErrorCode::malformed, "job status", "id and state are needed");
 }
 
@@ -57,7 +57,7 @@ std::string JobStatus::to_json() const { return JsonWriter().value(*this).take()
 
 service::JobRemedy JobStatus::remedy() const {
   using service::JobRemedy;
-  if (state != "failed") return JobRemedy::none;
+  if (state != JobState::failed) return JobRemedy::none;
   if (state_lost) return JobRemedy::drop;
   if (state_full) return JobRemedy::more_memory;
   if (broken) return broken->gone ? JobRemedy::skip_lost : JobRemedy::skip;
@@ -71,11 +71,11 @@ JobStatus::Number JobStatus::Input::lag_ms(WallMillis now) const {
 }
 
 void JobStatus::count_waiting(const service::PartitionEnds& ends) {
-  if (state == "finished") return;
+  if (state == JobState::finished) return;
   for (Input& input : inputs) {
     const auto end = ends.end_of({input.topic, input.partition});
     if (!end || !input.position) continue;
-    if (state == "running" && (!end->held_at || *input.position > *end->held_at)) continue;
+    if (state == JobState::running && (!end->held_at || *input.position > *end->held_at)) continue;
     input.lag = std::max<int64_t>(
         0, std::min(end->high_watermark, input.end_offset.value_or(INT64_MAX)) - *input.position);
   }

@@ -9,6 +9,7 @@
 #include "base/util/result.h"
 #include "base/util/types.h"
 #include "base/views/views.h"
+#include "base/views/states.h"
 
 namespace weir {
 class JsonFields;
@@ -16,6 +17,8 @@ class JsonWriter;
 }  // namespace weir
 
 namespace weir::processor::host {
+
+using service::JobState;
 
 /// Records [from, end) of an input partition that a job skips.
 struct SkippedRecords {
@@ -83,7 +86,7 @@ struct JobStatus {
   };
 
   std::string id;     // empty: there is no status
-  std::string state;  // a JobState, "handed_over", or "stopped" by safe mode
+  JobState state = JobState::none;
   std::optional<std::string> error;
   std::optional<service::JobWait> wait;
   int64_t attempt = 0;
@@ -114,7 +117,7 @@ struct JobStatus {
   static Result<JobStatus> parse(std::string_view json);
   std::string to_json() const;
 
-  bool is_final() const { return state == "finished" || state == "failed" || state == "handed_over"; }
+  bool is_final() const { return state == JobState::finished || state == JobState::failed || state == JobState::handed_over; }
   bool waits_for(service::WaitKind kind) const { return wait && wait->kind == kind; }
   service::JobRemedy remedy() const;
   /// Corrects the lag where the runner cannot know it: the job does not run, or an open transaction hides records.

@@ -197,10 +197,10 @@ class SavedJobs final : public service::SavedState {
     for (const auto& [name, job] : jobs_.jobs()) {
       const JobDefinition& definition = job.definition;
       service::JobFacts& facts = jobs.emplace_back(service::JobFacts{"job", name, definition.id});
-      if (const JobStatus& last = jobs_.status(name); last.state == "running" && !last.wait)
+      if (const JobStatus& last = jobs_.status(name); last.state == JobState::running && !last.wait)
         for (const auto& input : last.inputs) facts.reading.insert(input.topic);
       const JobStatus status = jobs_.shown_status(definition);
-      const bool may_read = !definition.has_ended(status) || status.state == "failed";
+      const bool may_read = !definition.has_ended(status) || status.state == JobState::failed;
       const std::optional<Buffer> checkpoint = home_of(definition).checkpoints.last(definition.id);
       add_topic_uses(facts, definition.sql, may_read && checkpoint ? std::string(as_string(*checkpoint)) : "");
       if (!may_read || status.id != definition.id) continue;
@@ -279,7 +279,7 @@ class SavedJobs final : public service::SavedState {
     service::SavedEntry entry{"job", name, job.to_json()};
     if (job.has_ended(jobs_.status(name))) entry.fields["status"] = jobs_.status(name).to_json();
     if (JobHandover handover = jobs_.handover(job.id); !handover.attempt.empty()) {
-      if (handover.is_held()) handover.state = JobHandover::kAborted;
+      if (handover.is_held()) handover.state = HandoverState::aborted;
       entry.fields["handover"] = handover.to_json();
     }
     const Home& home = home_of(job);

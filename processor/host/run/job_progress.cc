@@ -70,7 +70,7 @@ JobProgress::JobProgress(const JobStatus& last, const std::optional<std::string>
   view_.restart_reason = last.progress.restart_reason;
   view_.sink_outages_ms = last.progress.sink_outages_ms;
   view_.failed_sink = last.progress.failed_sink;
-  if (const std::optional<std::string>& reason = last.state == "failed" ? last.error : restart_reason) {
+  if (const std::optional<std::string>& reason = last.state == JobState::failed ? last.error : restart_reason) {
     add_occurrence(view_.restarts_ms, now);
     view_.restart_reason = *reason;
   }

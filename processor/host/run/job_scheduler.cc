@@ -117,7 +117,7 @@ void JobScheduler::leave(const JobDefinition& job, Slot& slot, HomeId to) {
   slot.leaves_at = std::min(*slot.leaves_at, loop_.now());
   if (std::exchange(slot.running, nullptr)) parts_.on_left();
   if (loop_.now() < *slot.leaves_at + kMoveShownAfter) return;
-  JobStatus status = without_runner(job, "starting");
+  JobStatus status = without_runner(job, JobState::starting);
   status.wait = service::JobWait::of(service::WaitKind::move, partition_of_home(to).to_string());
   status.trends = job_trends(parts_.table.status(job.name), status, loop_.wall_now());
   report(slot, std::move(status));
@@ -140,7 +140,7 @@ void JobScheduler::hold(const JobDefinition& job, Slot& slot, const std::string&
       });
   }
   if (!slot.running) {
-    JobStatus status = without_runner(job, "paused");
+    JobStatus status = without_runner(job, JobState::paused);
     status.wait = service::JobWait::of(service::WaitKind::handover);
     if (slot.hold->position || parts_.table.status(job.name).held == attempt) status.held = attempt;
     report(slot, status);
@@ -149,7 +149,7 @@ void JobScheduler::hold(const JobDefinition& job, Slot& slot, const std::string&
   }
   if (loop_.now() < slot.hold->gives_up_at) return;
   slot.hold->gives_up_at = loop_.now() + kRestartDelay;
-  parts_.log.request(request_for(job.id, {attempt, JobHandover::kAborted, job.name}), [](const Status&) {});
+  parts_.log.request(request_for(job.id, {attempt, HandoverState::aborted, job.name}), [](const Status&) {});
 }
 
 const processor::JobPosition* JobScheduler::held_position(const std::string& name, const std::string& attempt) const {
@@ -279,7 +279,7 @@ void JobScheduler::report(Slot& slot, JobStatus status) {
 }
 
 /// The job's last figures, in a state that no runner reports.
-JobStatus JobScheduler::without_runner(const JobDefinition& job, const char* state) const {
+JobStatus JobScheduler::without_runner(const JobDefinition& job, JobState state) const {
   const JobStatus& last = parts_.table.status(job.name);
   JobStatus s = last.id == job.id ? last : JobStatus();
   if (!job.owns(s) || s.state != state) s.since_ms = loop_.wall_now();
@@ -298,13 +298,13 @@ JobStatus JobScheduler::without_runner(const JobDefinition& job, const char* sta
 }
 
 JobStatus JobScheduler::failure(const JobDefinition& job, const std::string& why) const {
-  JobStatus status = without_runner(job, "failed");
+  JobStatus status = without_runner(job, JobState::failed);
   status.error = processor::hide_url_passwords(why);  // it may quote the script
   return status;
 }
 
 JobStatus JobScheduler::stopped_status(const JobDefinition& job) const {
-  JobStatus status = without_runner(job, job.paused ? "paused" : "stopped");
+  JobStatus status = without_runner(job, job.paused ? JobState::paused : JobState::stopped);
   if (!job.paused)
     status.wait = service::JobWait::of(service::WaitKind::safe_mode, std::to_string(parts_.node.node_id()));
   return status;
@@ -323,7 +323,7 @@ void JobScheduler::blame(const JobDefinition& job, const std::string& why, const
   const JobTable::Job* now = parts_.table.find(job.name);
   const JobStatus& last = parts_.table.status(job.name);
   if (!now || now->definition.id != job.id || now->definition.attempt != job.attempt ||
-      (job.owns(last) && (last.culprit || last.state == "finished")))
+      (job.owns(last) && (last.culprit || last.state == JobState::finished)))
     return done();
   JobStatus status = failure(job, why);
   WEIR_WARN("job {} failed: {}", job.name, *status.error);

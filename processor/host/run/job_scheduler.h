@@ -100,7 +100,7 @@ class JobScheduler {
   void on_info(const std::string& name, processor::JobInfo info);
   void on_restart(const std::string& name, const processor::JobRunner::Restart& why);
   void blame(const JobDefinition& job, const std::string& why, const std::function<void()>& done);
-  JobStatus without_runner(const JobDefinition& job, const char* state) const;
+  JobStatus without_runner(const JobDefinition& job, JobState state) const;
   JobStatus failure(const JobDefinition& job, const std::string& why) const;
   void report(Slot& slot, JobStatus status);
 

@@ -16,8 +16,8 @@ service::JobTrendsView job_trends(const JobStatus& before, const JobStatus& stat
   };
   if (before.rows_in == 0 && status.rows_in > 0) t.waiting_since_ms.reset();  // until now, its input was merely quiet
   while_true(status.wait.has_value(), t.waiting_since_ms);
-  while_true(status.state == "running" && status.lag() > 0, t.lagging_since_ms);
-  const bool ran = same_job && before.state == "running" && status.state == "running";
+  while_true(status.state == JobState::running && status.lag() > 0, t.lagging_since_ms);
+  const bool ran = same_job && before.state == JobState::running && status.state == JobState::running;
   const bool moved = !std::ranges::equal(before.inputs, status.inputs, {}, &JobStatus::Input::position,
                                          &JobStatus::Input::position);
   if (!t.input_ms || moved || before.state != status.state) t.input_ms = now;

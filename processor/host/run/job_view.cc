@@ -8,7 +8,7 @@ namespace weir::processor::host {
 
 JobStatus status_of(const JobDefinition& job, const processor::JobInfo& info, BrokerId node) {
   const auto unless = [](int64_t value, bool unknown) { return unknown ? JobStatus::Number() : value; };
-  JobStatus s{.id = job.id, .state = std::string(processor::job_state_name(info.state))};
+  JobStatus s{.id = job.id, .state = info.state};
   s.name = job.name;
   s.attempt = job.attempt;
   s.node = node;
@@ -85,11 +85,11 @@ JobStatus status_of(const JobDefinition& job, const processor::JobInfo& info, Br
 }
 
 service::JobView job_view(const JobDefinition& job, const JobStatus& s, WallMillis now) {
-  service::JobView v{.name = job.name, .state = "starting"};
+  service::JobView v{.name = job.name, .state = JobState::starting};
   v.guarantee = "exactly_once";
   if (job.created_ms > 0) v.created_ms = job.created_ms;
   if (!job.owns(s)) return v;
-  v.state = s.state == "running" && s.catching_up ? "backfilling" : s.state;
+  v.state = s.state == JobState::running && s.catching_up ? JobState::backfilling : s.state;
   v.error = s.error;
   v.way_forward = way_forward(job.name, s);
   v.wait = s.wait;
@@ -134,7 +134,7 @@ service::JobView job_view(const JobDefinition& job, const JobStatus& s, WallMill
     i.idle = in.idle;
     i.latest_first = in.latest_first;
     i.latest_last = in.latest_last;
-    if (s.state != "failed") i.broken_at = in.left_out_at;
+    if (s.state != JobState::failed) i.broken_at = in.left_out_at;
     if (s.broken && s.broken->range.topic == in.topic && s.broken->range.partition == in.partition)
       i.broken_at = s.broken->range.from;
   }
@@ -147,7 +147,7 @@ service::JobView job_view(const JobDefinition& job, const JobStatus& s, WallMill
 
 void RowRates::look(service::JobView& view, WallMillis now) {
   if (!view.rows_in || !view.rows_out) return looks_.clear();
-  if (view.state != "running" && view.state != "backfilling") {
+  if (view.state != JobState::running && view.state != JobState::backfilling) {
     view.rows_in_rate = view.rows_out_rate = 0;
     return looks_.clear();
   }

@@ -97,7 +97,7 @@ TEST_F(JobHandoverTest, CommittedJobNeverRunsHereAgain) {
   cluster_.start_all();
   world_.run_for(30s);
   expect_boundary(held);
-  ASSERT_EQ(job()->state, "handed_over");
+  ASSERT_EQ(job()->state, service::JobState::handed_over);
   EXPECT_EQ(job()->handover->flink_url, "http://flink:8083");
   EXPECT_THAT(call({"DELETE", "/v1/jobs/j"}).body, ::testing::HasSubstr("keeps running"));
   EXPECT_EQ(nodes_that_admit(attempt), 3);
@@ -157,7 +157,7 @@ TEST_F(JobHandoverTest, KillAroundTheHoldGivesAnExactBoundaryOrNone) {
     feed();  // rows after the checkpoint
     if (round >= 2) {
       const auto asked = request_for(cluster_.jobs(third_)->table().find("j")->definition.id,
-                                     {attempt, JobHandover::kHeld, "j"});
+                                     {attempt, HandoverState::held, "j"});
       put(kJobsTopic, asked.key, std::string(as_string(*asked.value)));
       world_.run_for((round - 2) * 2ms);
     }

@@ -23,7 +23,7 @@ class JobHomesTest : public JobClusterTest {
   std::vector<int> running() {
     std::vector<int> by_node(3);
     for (const auto& [name, found] : table().jobs())
-      by_node[static_cast<size_t>(host(name))] += status(name).state == "running";
+      by_node[static_cast<size_t>(host(name))] += status(name).state == service::JobState::running;
     return by_node;
   }
   int move(const std::string& name, int to, const char* query = "") {
@@ -60,7 +60,7 @@ TEST_F(JobHomesTest, KillPausesOnlyTheJobsOfThatNode) {
   cluster_.kill(victim);
   world_.run_for(3s);
   for (const auto& [name, was] : before) {
-    EXPECT_EQ(status(name).state, "running");
+    EXPECT_EQ(status(name).state, service::JobState::running);
     EXPECT_NE(host(name), victim);
     EXPECT_EQ(status(name).started_ms == was.started_ms, was.node != victim + 1) << name;
   }
@@ -95,7 +95,7 @@ TEST_F(JobHomesTest, MoveSurvivesAKillAtEachStep) {
       const JobTable& first = cluster_.jobs(placer)->table();
       ASSERT_TRUE(world_.run_until([&] { return stage == JobMove::kWanted || first.move("id-2", stage); }, 10s));
       restart(role == 0 ? from : role == 1 ? to : placer);
-      ASSERT_EQ(status("j").state, "running") << stage << role << status("j").to_json();
+      ASSERT_EQ(status("j").state, service::JobState::running) << stage << role << status("j").to_json();
       ASSERT_EQ(host("j"), to);
     }
   }
@@ -214,7 +214,7 @@ TEST_F(JobHomesTest, CulpritStaysFailedOnOtherNodes) {
   world_.run_for(5s);
   ASSERT_EQ(move("j", live()), 200);
   world_.run_for(3s);
-  EXPECT_EQ(status("j").state, "failed");
+  EXPECT_EQ(status("j").state, service::JobState::failed);
   ASSERT_TRUE(command("resume", "", live()));
   EXPECT_TRUE(reaches("running", live()));
 }
@@ -224,7 +224,7 @@ TEST_F(JobHomesTest, NodeInSafeModeGetsNoJobsAndGivesItsOwnAway) {
   cluster_.kill(2);
   ASSERT_TRUE(cluster_.start(2, /*safe_mode=*/true));
   world_.run_for(40s);
-  EXPECT_EQ(status("j").state, "stopped");
+  EXPECT_EQ(status("j").state, service::JobState::stopped);
   ASSERT_EQ(call({"POST", "/v1/jobs/j/move"}).status, 200);
   add_jobs(3);
   world_.run_for(JobPlacer::kCalm + 5s);

@@ -132,7 +132,7 @@ class JobHostTest : public ::testing::Test {
     return v.jobs.empty() ? std::nullopt : std::optional(v.jobs[0]);
   }
   bool reaches(const std::string& state, int node = 0) {
-    return world_.run_until([&] { return job(node) && job(node)->state == state; }, 20s);
+    return world_.run_until([&] { return job(node) && name_of(job(node)->state) == state; }, 20s);
   }
   service::Reply call(service::Request request, int node = 0) {
     std::optional<service::Reply> reply;

@@ -222,7 +222,7 @@ TEST_F(JobHostTest, LateCommandChangesNoNewerJob) {
   put(kJobsTopic, "job/j", late.to_json());
   world_.run_for(3s);
   ASSERT_TRUE(job());
-  EXPECT_EQ(job()->state, "running");
+  EXPECT_EQ(job()->state, service::JobState::running);
   EXPECT_EQ(newest("job/j"), current.to_json(kLevel0_3));
 
   current.id = "id-2";
@@ -231,7 +231,7 @@ TEST_F(JobHostTest, LateCommandChangesNoNewerJob) {
   put(kJobsTopic, "job/j", late.to_json());
   world_.run_for(3s);
   ASSERT_TRUE(job());
-  EXPECT_EQ(job()->state, "running");
+  EXPECT_EQ(job()->state, service::JobState::running);
   EXPECT_EQ(newest("job/j"), current.to_json(kLevel0_3));
 
   ASSERT_TRUE(command("drop"));
@@ -253,7 +253,7 @@ TEST_F(JobHostTest, LateDropLeavesANewerJobAlone) {
   drop("id-1");
   world_.run_for(3s);
   ASSERT_TRUE(job());
-  EXPECT_EQ(job()->state, "running");
+  EXPECT_EQ(job()->state, service::JobState::running);
   EXPECT_EQ(newest("job/j"), newer.to_json(kLevel0_3));
   drop("id-2");
   EXPECT_TRUE(world_.run_until([&] { return !job(); }, 5s));
@@ -276,7 +276,7 @@ TEST_F(JobHostTest, LatePauseDoesNotUndoAResume) {
   put(kJobsTopic, "job/j", "no definition");
   world_.run_for(3s);
   ASSERT_TRUE(job());
-  EXPECT_EQ(job()->state, "running");
+  EXPECT_EQ(job()->state, service::JobState::running);
   EXPECT_EQ(newest("job/j"), resumed);
 }
 
@@ -454,7 +454,7 @@ TEST_F(LargeStateTest, FailsTheJobIfItIsIncomplete) {
   ASSERT_TRUE(led(kJobsTopic).log().advance_log_start(end).ok());
   world_.run_for(1s);  // it reaches the disk
   restart();
-  ASSERT_TRUE(reaches("failed")) << job()->state;
+  ASSERT_TRUE(reaches("failed")) << name_of(job()->state);
   EXPECT_EQ(job()->error->find("the job's last checkpoint is incomplete: there is no record `part/id-2/"), 0u)
       << *job()->error;
   EXPECT_EQ(job()->way_forward.find("`weir job drop j`"), 0u) << job()->way_forward;
@@ -496,7 +496,7 @@ TEST_F(JobHostTest, StopLeavesACheckpointOfEverythingRead) {
   ASSERT_TRUE(cluster_.start(0));
   ASSERT_TRUE(reaches("running"));
   world_.run_for(2s);
-  EXPECT_EQ(job()->state, "running") << job()->error.value_or("");
+  EXPECT_EQ(job()->state, service::JobState::running) << job()->error.value_or("");
   EXPECT_EQ(job()->inputs[0].position, 1);
 }
 
@@ -619,7 +619,7 @@ TEST_F(JobClusterTest, JobThatFailsInAScanStaysFailedOnTheNextHost) {
   EXPECT_EQ(job(host)->node, leader(topic) + 1);
   const int next = fail_over();
   world_.run_for(5s);
-  EXPECT_EQ(job(next)->state, "failed");
+  EXPECT_EQ(job(next)->state, service::JobState::failed);
   ASSERT_TRUE(command("resume", "", next));
   EXPECT_TRUE(world_.run_until([&] { return job(next)->rows_in == 20; }, 20s));
 }
@@ -635,7 +635,7 @@ TEST_F(JobClusterTest, JobDecodesItsFirstRecordsByItself) {
   world_.run_for(3s);  // the leader compiles the script
   ASSERT_TRUE(command("resume"));
   EXPECT_TRUE(world_.run_until([&] { return job(host)->rows_in == 1; }, 10s));
-  EXPECT_EQ(job(host)->state, "running");
+  EXPECT_EQ(job(host)->state, service::JobState::running);
 }
 
 TEST_F(JobClusterTest, JobSaysThatItsOutputTakesNoRows) {

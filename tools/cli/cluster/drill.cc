@@ -56,7 +56,7 @@ class Jobs : public drill::JobRunner {
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     for (;;) {
       const JobStatus status = job.status.value_or(JobStatus());
-      if (status.state == "running") return {};
+      if (status.state == JobState::running) return {};
       if (status.error) return failed(fmt::format("the drill's job failed: {}", *status.error));
       if (std::chrono::steady_clock::now() > until || g_interrupted)
         return failed("the drill's job does not run", ErrorCode::request_timed_out);

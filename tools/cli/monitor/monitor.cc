@@ -64,7 +64,7 @@ Result<bool> make_way(client::Client& client, const std::string& name, const std
   TRY_ASSIGN(const JobListing found, jobs.list(true, name));
   if (found.jobs.empty()) return false;
   const JobDetails& job = found.jobs[0];
-  if (job.status && job.status->state == "failed") return false;
+  if (job.status && job.status->state == JobState::failed) return false;
   if (job.script && job.script->text == script) return true;
   if (job.handover)
     return failed(

@@ -116,7 +116,7 @@ class RunningMonitor {
 
   Status replace(const ClusterOptions& cluster) {
     TRY_ASSIGN(const processor::CompiledJob plan, processor::compile(draft_.script));
-    const bool is_live = job_ && !job_->paused && !(job_->status && job_->status->state == "failed");
+    const bool is_live = job_ && !job_->paused && !(job_->status && job_->status->state == JobState::failed);
     const bool runs = is_live && job_->script->text == draft_.script;
     if (job_ && !runs) {
       TRY(JobClient(client_).drop(*job_));

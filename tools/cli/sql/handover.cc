@@ -181,7 +181,7 @@ class FlinkHandover {
     begin_step("stopping the job at a checkpoint");
     sent_ = Sent::hold;
     TRY(ask_node("hold"));
-    for (client::Patience patience(step_ms(), 200); plan_.state != "held";) {
+    for (client::Patience patience(step_ms(), 200); plan_.state != processor::host::HandoverState::held;) {
       if (!patience.pause()) {
         return failed(fmt::format("it has not stopped after {} s; `weir job show {}` says what it waits for",
                                   options_.cluster.timeout_s, shell_word(job_.name)));
@@ -231,7 +231,7 @@ class FlinkHandover {
       return failed(text + fmt::format("Job {} stays here; nothing was changed.", job_.name), code);
     begin_step("undoing the handover");
     const auto ended = jobs_.handover(job_, "abort", {.attempt = target_.attempt});
-    if (ended && ended->state == "committed") return {};
+    if (ended && ended->state == processor::host::HandoverState::committed) return {};
     const bool dropped = ended.code() == ErrorCode::not_found;
     if (!ended && !dropped && sent_ == Sent::commit) {
       return failed(fmt::format("it is unknown whether job {} was handed over: {}\nOnly one side can write its rows, "

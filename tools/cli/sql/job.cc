@@ -52,8 +52,8 @@ std::string shown_age(const std::optional<int64_t>& ms) {
 /// "pending" if no node has reported on this job yet.
 std::string state_of(const JobDetails& job) {
   if (!job.status) return "pending";
-  const std::string& state = job.status->state;
-  return job.paused && (state == "running" || state == "starting") ? "pausing" : state;
+  const JobState state = job.status->state;
+  return job.paused && (state == JobState::running || state == JobState::starting) ? "pausing" : std::string(name_of(state));
 }
 
 /// The same for display, with a note while the job waits or is catching up.
@@ -304,7 +304,7 @@ Status change_state(JobArgs args, bool pause) {
   const JobStatus before = job.status.value_or(JobStatus());
   if (pause && before.is_final() && !job.handover)
     return failed(
-        fmt::format("job {} has {} already{}", job.name, before.state, before.error ? ": " + *before.error : ""));
+        fmt::format("job {} has {} already{}", job.name, name_of(before.state), before.error ? ": " + *before.error : ""));
   std::string reads_again;
   // Running is not yet past the failure: the job may end at the same record a moment later.
   if (before.is_final() && before.broken && !args.resume.any()) {
@@ -314,12 +314,12 @@ Status change_state(JobArgs args, bool pause) {
                     at.partition, at.from, shell_word(job.name)));
   }
   TRY_ASSIGN(job, jobs.change(job, pause ? std::nullopt : std::optional(args.resume)));
-  const std::string wanted = pause ? "paused" : "running";
+  const JobState wanted = pause ? JobState::paused : JobState::running;
   auto until = std::chrono::steady_clock::now() + std::chrono::seconds(args.cluster.timeout_s);
   while (!args.no_wait) {
     const JobStatus status = job.status.value_or(JobStatus());
-    if (status.state == wanted || status.state == "finished") break;
-    if (status.state == "failed") {
+    if (status.state == wanted || status.state == JobState::finished) break;
+    if (status.state == JobState::failed) {
       return failed(fmt::format("job {} failed: {}\n{}", job.name, status.error.value_or(""),
                                 processor::host::way_forward(job.name, status)));
     }
@@ -332,11 +332,11 @@ Status change_state(JobArgs args, bool pause) {
     TRY_ASSIGN(job, jobs.poll(job));
   }
   show_progress("");
-  const std::string state = args.no_wait ? wanted : job.status->state;
+  const JobState state = args.no_wait ? wanted : job.status->state;
   if (args.cluster.json)
-    fmt::print("{{\"state\":\"{}\"}}\n", state);
+    fmt::print("{{\"state\":\"{}\"}}\n", name_of(state));
   else
-    fmt::print("Job {} is {}{}.\n", printable(job.name), state, state == "running" ? reads_again : "");
+    fmt::print("Job {} is {}{}.\n", printable(job.name), name_of(state), state == JobState::running ? reads_again : "");
   return {};
 }
 

@@ -30,7 +30,7 @@ void show_job_progress(const JobDetails& job, bool bounded) {
   std::string rows = fmt::format("{} rows read, {} written", grouped(status->rows_in.value_or(0)),
                                  grouped(status->rows_out.value_or(0)));
   std::string lag = bounded && status->lag() ? fmt::format(", {} to go", grouped(*status->lag())) : "";
-  show_progress(fmt::format("{}: {}, {}{}", job.name, status->state, rows, lag));
+  show_progress(fmt::format("{}: {}, {}{}", job.name, name_of(status->state), rows, lag));
 }
 
 std::string outputs_text(const JobStatus& status) {
@@ -52,11 +52,11 @@ std::string where_to_look(const JobDetails& job) {
 void print_result(const SubmitOptions& options, const JobDetails& job, const JobStatus& status) {
   if (options.cluster.json) {
     fmt::print("{}\n", status.to_json());
-  } else if (status.state == "finished") {
+  } else if (status.state == JobState::finished) {
     fmt::print("Job {} has finished: {} rows read, {} late.\n{}", printable(job.name),
                grouped(status.rows_in.value_or(0)), grouped(status.late.value_or(0)), outputs_text(status));
   } else {
-    fmt::print("Job {} is {}{}. {}\n", printable(job.name), status.state,
+    fmt::print("Job {} is {}{}. {}\n", printable(job.name), name_of(status.state),
                status.node ? fmt::format(" on node {}", *status.node) : "", where_to_look(job));
   }
 }
@@ -70,20 +70,20 @@ Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetai
     const std::optional<JobStatus>& status = job.status;
     show_job_progress(job, bounded);
     if (status) {
-      const bool runs = status->state == "running" && !bounded && status->replacements == job.replacements;
+      const bool runs = status->state == JobState::running && !bounded && status->replacements == job.replacements;
       const bool is_untried = status->awaits_first_records && !status->wait;
-      if (status->state == "finished" || status->state == "paused" || (runs && !is_untried)) return job;
+      if (status->state == JobState::finished || status->state == JobState::paused || (runs && !is_untried)) return job;
       if (runs && mono_clock() > until) {
         fmt::print(stderr, "weir: the job has not got to read its first records yet; a transaction may be open\n");
         return job;
       }
-      if (status->state == "failed" && options.replace && status->checkpoints == 1) {
+      if (status->state == JobState::failed && options.replace && status->checkpoints == 1) {
         return failed(
             fmt::format("job {} fails with this script: {}\nIt keeps its state. Run this command again with a "
                         "corrected script, or with the earlier one.",
                         job.name, status->error.value_or("no reason was given")));
       }
-      if (status->state == "failed") {
+      if (status->state == JobState::failed) {
         return failed(fmt::format("job {} failed{}: {}; `weir job drop {}` removes it\n{}", job.name,
                                   status->node ? fmt::format(" on node {}", *status->node) : "",
                                   status->error.value_or("no reason was given"), shell_word(job.name),
@@ -93,7 +93,7 @@ Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetai
     // That takes as long as reading them.
     if (status && status->waits_for(service::WaitKind::file_check) && !options.cluster.timeout_given)
       until = mono_clock() + limit;
-    bool started = status && status->state == "running";
+    bool started = status && status->state == JobState::running;
     if (mono_clock() > until && !(started && bounded && !options.cluster.timeout_given)) {
       const std::string why = status && status->wait ? ": it waits for " + status->wait->text : "";
       return failed(

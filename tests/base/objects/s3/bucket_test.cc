@@ -130,6 +130,14 @@ TEST(Bucket, ARangeIsShortOnlyIfTheServerSaysSo) {
   EXPECT_EQ(got(404, "<Error><Code>NoSuchBucket</Code></Error>", 0).code(), ErrorCode::io_error);
 }
 
+TEST(Bucket, KeysAreDecodedOnlyIfThePageSaysSo) {
+  const auto names = [](const std::string& more) {
+    return bucket_replying([&](int) { return object_page(more + object_entry("a%01+b")); }).names_after("", "", 9);
+  };
+  EXPECT_THAT(names("<EncodingType>url</EncodingType>").value(), testing::ElementsAre("a\1 b"));
+  EXPECT_THAT(names("").value(), testing::ElementsAre("a%01+b"));
+}
+
 TEST(Bucket, NamesAreFollowedOverPagesUntilThereAreEnough) {
   std::vector<std::string> targets;
   const std::vector<std::string> pages{object_page(object_entry("t/") + object_entry("t/b"), 1), object_page("", 2),
@@ -139,8 +147,8 @@ TEST(Bucket, NamesAreFollowedOverPagesUntilThereAreEnough) {
     return HttpReply{200, pages.at(targets.size() - 1)};
   });
   EXPECT_THAT(bucket.names_after("t/", "a", 2).value(), testing::ElementsAre("b", "c"));
-  EXPECT_EQ(targets[0], "?delimiter=%2F&list-type=2&max-keys=2&prefix=p%2Ft%2F&start-after=p%2Ft%2Fa");
-  EXPECT_EQ(targets[2], "?continuation-token=2&delimiter=%2F&list-type=2&max-keys=2&prefix=p%2Ft%2F");
+  EXPECT_EQ(targets[0], "?delimiter=%2F&encoding-type=url&list-type=2&max-keys=2&prefix=p%2Ft%2F&start-after=p%2Ft%2Fa");
+  EXPECT_EQ(targets[2], "?continuation-token=2&delimiter=%2F&encoding-type=url&list-type=2&max-keys=2&prefix=p%2Ft%2F");
 
   Bucket unsorted = bucket_replying([](int) { return object_page(object_entry("b") + object_entry("a")); });
   EXPECT_THAT(unsorted.names_after("", "", 9).error().detail, HasSubstr("not sorted"));

@@ -82,7 +82,7 @@ struct Reader {
       if (second % 2 != 0) continue;
       look();
       const auto& b = judged.backlog;
-      const std::string verdict = !b ? "fine" : b->cause.empty() ? b->kind : b->cause;
+      const std::string verdict(!b ? "fine" : b->cause == service::BacklogCause::none ? name_of(b->kind) : name_of(b->cause));
       if (out.empty() || out.back() != verdict) out.push_back(verdict);
     }
     return out;
@@ -174,7 +174,7 @@ TEST(GroupJudge, AReaderThatGoesRoundInCirclesIsStuckUntilItGetsOn) {
       EXPECT_NEAR(static_cast<double>(r.judged.backlog->places.at(0).offset), static_cast<double>(*r.fails_at), 1);
       r.fails_at.reset();
       r.consumed = 10;
-      EXPECT_EQ(r.run(20).back(), r.judged.backlog->kind) << "it is behind, but no longer stuck";
+      EXPECT_EQ(r.run(20).back(), name_of(r.judged.backlog->kind)) << "it is behind, but no longer stuck";
       EXPECT_EQ(r.run(300).back(), "fine");
     }
   }
@@ -276,7 +276,7 @@ TEST(GroupJudge, ATopicWhoseReaderHasFailedCountsUnlessASuccessorHasJoined) {
       }
       judge.judge(group, second * 1000);
     }
-    return judge.backlog() ? judge.backlog()->cause : "fine";
+    return judge.backlog() ? std::string(name_of(judge.backlog()->cause)) : "fine";
   };
   EXPECT_EQ(verdict(true, 3), "unread");
   EXPECT_EQ(verdict(false, 3), "fine");
@@ -431,7 +431,7 @@ TEST(GroupJudge, ACommitThatStaysBeyondTheEndIsAhead) {
           .offsets = {{.topic = "t", .committed = 10 * second + beyond, .log_end = 10 * second, .lag = 0}}};
       judge.judge(group, second * 1000);
     }
-    return judge.backlog() && judge.backlog()->kind == "ahead";
+    return judge.backlog() && judge.backlog()->kind == service::BacklogKind::ahead;
   };
   EXPECT_TRUE(is_ahead(5000));
   EXPECT_FALSE(is_ahead(5)) << "the end was read a moment before the commit";

@@ -27,7 +27,7 @@ Facts fine() {
   f.cluster.quorum.leader = 1;
   f.cluster.topics = {{.name = "t", .min_insync_replicas = 2}};
   f.groups.groups = {{.group_id = "g", .lag = 0, .members = {{"m"}}, .committed_ms = kNow}};
-  f.jobs.jobs = {{.name = "j", .state = "running", .watermark_ms = kNow - 1000, .rows_in = 300, .node = 1, .lag = 0}};
+  f.jobs.jobs = {{.name = "j", .state = service::JobState::running, .watermark_ms = kNow - 1000, .rows_in = 300, .node = 1, .lag = 0}};
   f.jobs.jobs[0].trends.input_ms = kNow;
   f.jobs.jobs[0].due_ms = kNow - 60'000;
   for (const BrokerId id : {1, 2, 3}) {
@@ -105,7 +105,7 @@ void wait_for(Facts& f, WaitKind kind, int64_t for_ms) {
 }
 void stop_for(Facts& f, WaitKind kind, bool in_safe_mode) {
   wait_for(f, kind, 0);
-  job(f).state = "stopped";
+  job(f).state = service::JobState::stopped;
   for (service::NodeView& node : f.cluster.nodes) node.safe_mode = in_safe_mode && node.id == job(f).node;
 }
 
@@ -248,11 +248,11 @@ TEST(Diagnosis, OfPartitions) {
 
 TEST(Diagnosis, OfJobs) {
   expect_all({
-      {"failed", [](Facts& f) { job(f).state = "failed"; }, {"critical job_failed j"}},
-      {"paused", [](Facts& f) { job(f).state = "paused"; }, {"info job_paused j"}},
+      {"failed", [](Facts& f) { job(f).state = service::JobState::failed; }, {"critical job_failed j"}},
+      {"paused", [](Facts& f) { job(f).state = service::JobState::paused; }, {"info job_paused j"}},
       {"paused until retention nears",
        [](Facts& f) {
-         job(f).state = "paused";
+         job(f).state = service::JobState::paused;
          job(f).since_ms = kNow - 50'000;
          job(f).inputs[0].lag = 5;
          f.cluster.topics[0].retention_ms = 60'000;
@@ -260,14 +260,14 @@ TEST(Diagnosis, OfJobs) {
        {"warning job_paused j"}},
       {"finished",
        [](Facts& f) {
-         job(f).state = "finished";
+         job(f).state = service::JobState::finished;
          job(f).trends.input_ms = 1;
        },
        {}},
       {"quiet", [](Facts& f) { job(f).trends.input_ms = kNow - 60'000; }, {"info job_quiet j"}},
       {"is held",
        [](Facts& f) {
-         job(f).state = "paused";
+         job(f).state = service::JobState::paused;
          job(f).held = true;
          job(f).since_ms = kNow - 9000;
        },
@@ -287,25 +287,25 @@ TEST(Diagnosis, OfJobs) {
       {"catches up",
        [](Facts& f) {
          lag(f, 90'000);
-         job(f).state = "backfilling";
+         job(f).state = service::JobState::backfilling;
        },
        {}},
       {"is stuck on the way",
        [](Facts& f) {
          lag(f, 90'000);
-         job(f).state = "backfilling";
+         job(f).state = service::JobState::backfilling;
          job(f).trends.input_ms = kNow - 60'000;
        },
        {"warning job_behind j"}},
       {"has just started",
        [](Facts& f) {
-         job(f).state = "starting";
+         job(f).state = service::JobState::starting;
          job(f).since_ms = kNow - 2000;
        },
        {}},
       {"does not get ready",
        [](Facts& f) {
-         job(f).state = "starting";
+         job(f).state = service::JobState::starting;
          job(f).since_ms = kNow - 40'000;
        },
        {"warning job_starting j"}},
@@ -419,22 +419,22 @@ TEST(Diagnosis, OfGroupsAndFindings) {
   expect_all({
       {"behind",
        [](Facts& f) {
-         f.groups.groups[0].backlog = {"behind", kNow, 40'000};
+         f.groups.groups[0].backlog = {service::BacklogKind::behind, kNow, 40'000};
        },
        {"warning group_behind g"}},
       {"stopped",
        [](Facts& f) {
-         f.groups.groups[0].backlog = {"stopped", kNow, 40'000};
+         f.groups.groups[0].backlog = {service::BacklogKind::stopped, kNow, 40'000};
        },
        {"warning group_stopped g"}},
       {"catching up",
        [](Facts& f) {
-         f.groups.groups[0].backlog = {"catching_up", kNow, 40'000};
+         f.groups.groups[0].backlog = {service::BacklogKind::catching_up, kNow, 40'000};
        },
        {"info group_catching_up g"}},
       {"idle",
        [](Facts& f) {
-         f.groups.groups[0].backlog = {"idle", kNow, 40'000};
+         f.groups.groups[0].backlog = {service::BacklogKind::idle, kNow, 40'000};
        },
        {"info group_idle g"}},
       {"a commit is missing",
@@ -561,7 +561,7 @@ TEST(Diagnosis, OfATransactionSaysWhomItBlocksAndHowToEndIt) {
 TEST(Diagnosis, OfAFailedJobOffersItsWayForward) {
   Facts f = fine();
   job(f).name = "-a b";
-  job(f).state = "failed";
+  job(f).state = service::JobState::failed;
   job(f).error = std::string(5000, 'x');
   job(f).remedy = service::JobRemedy::skip;
   job(f).inputs[1].broken_at = 7;
@@ -589,7 +589,7 @@ TEST(Diagnosis, WithoutAQuorumBlocksTheJobs) {
 
 TEST(Diagnosis, HasALimitForEachKind) {
   Facts f = fine();
-  for (int i = 0; i < 70; ++i) f.jobs.jobs.push_back({.name = "failed" + std::to_string(i), .state = "failed"});
+  for (int i = 0; i < 70; ++i) f.jobs.jobs.push_back({.name = "failed" + std::to_string(i), .state = service::JobState::failed});
   const auto problems = diagnose(f).problems;
   ASSERT_EQ(problems.size(), ProblemList::kPerKindMax + 1);
   EXPECT_EQ(problems.back().message, "There are 20 more problems of the kind job_failed.");
@@ -629,7 +629,7 @@ TEST(Diagnosis, OfClocksPositionsAndSkew) {
       {"this node", [](Facts& f) { set_clocks(f, 600'000, 600'000); }, {"warning clock_skew 1"}},
       {"beyond the end",
        [](Facts& f) {
-         f.groups.groups[0].backlog = {"ahead"};
+         f.groups.groups[0].backlog = {service::BacklogKind::ahead};
          f.groups.groups[0].offsets[1].committed = 900;
        },
        {"warning group_ahead g"}},
@@ -683,7 +683,7 @@ TEST(Incidents, TwoDeadNodesAreOneWhateverTheMinimumOfReplicas) {
     f.cluster.quorum.voters[1].problem = f.cluster.quorum.voters[2].problem = "down";
     lose_leader(f, 9000);
     lag(f, 60'000);
-    f.groups.groups[0].backlog = {"behind"};
+    f.groups.groups[0].backlog = {service::BacklogKind::behind};
     f.findings.found = {{.kind = "writes_refused", .of_outage = true}};
     EXPECT_EQ(incidents(f), Texts{"no_writes: node_silent node_silent +8"});
   }
@@ -693,8 +693,8 @@ TEST(Incidents, AnOutageHidesNothingThatItDoesNotExplain) {
   Facts f = fine();
   node(f, 3).alive = false;
   first(f).isr = {1, 2};
-  job(f).state = "failed";
-  f.groups.groups[0].backlog = {"behind"};
+  job(f).state = service::JobState::failed;
+  f.groups.groups[0].backlog = {service::BacklogKind::behind};
   f.findings.found = {{"writes_refused", "t"}};
   EXPECT_EQ(incidents(f), (Texts{"job_stands: job_failed +0", "less_safe: node_down +1",
                                  "readers_wait: group_behind +0", "writes_fail: writes_refused +0"}));
@@ -703,7 +703,7 @@ TEST(Incidents, AnOutageHidesNothingThatItDoesNotExplain) {
 TEST(Incidents, AGroupOfFlinkMattersOnceItHasTheJob) {
   Facts f = fine();
   f.groups.groups[0].group_id = "weir-flink-1";
-  f.groups.groups[0].backlog = {"stopped", kNow};
+  f.groups.groups[0].backlog = {service::BacklogKind::stopped, kNow};
   EXPECT_EQ(incidents(f).size(), 1U) << "an ordinary group";
   f.groups.groups[0].group_id = "weir-flink-0123456789abcdef-000001-01234567";
   EXPECT_TRUE(incidents(f).empty());
@@ -715,7 +715,7 @@ TEST(Incidents, AGroupOfFlinkMattersOnceItHasTheJob) {
 
 TEST(Incidents, AnOldLossHidesNothingNew) {
   Facts f = fine();
-  f.groups.groups[0].backlog = {"stopped", kNow};
+  f.groups.groups[0].backlog = {service::BacklogKind::stopped, kNow};
   f.findings.found = {{.kind = "records_unread", .since_ms = kNow, .about = {.group = "g"}},
                       {.kind = "records_lost", .subject = "a", .since_ms = kNow},
                       {.kind = "records_lost", .subject = "b", .since_ms = kNow}};
@@ -729,7 +729,7 @@ TEST(Incidents, AQuotaIsTheCauseOnceItsGroupFallsBehind) {
   f.groups.groups[0].members[0].client_id = "biller";
   f.findings.found = {{"client_throttled", "client biller", "", Severity::info}};
   EXPECT_EQ(incidents(f), Texts());
-  f.groups.groups[0].backlog = {"behind"};
+  f.groups.groups[0].backlog = {service::BacklogKind::behind};
   EXPECT_EQ(incidents(f), Texts{"readers_wait: client_throttled +1"});
 }
 
@@ -737,7 +737,7 @@ TEST(Incidents, ATransactionOrAWrongTimeIsOne) {
   Facts f = fine();
   hold(f, 30'000, "tx");
   lag(f, 60'000);
-  f.groups.groups[0].backlog = {"behind"};
+  f.groups.groups[0].backlog = {service::BacklogKind::behind};
   EXPECT_EQ(incidents(f), Texts{"readers_wait: transaction_open +2"});
   f = fine();
   drop_late(f, 70, 0);
@@ -749,7 +749,7 @@ TEST(Incidents, ATransactionOrAWrongTimeIsOne) {
 
 TEST(GroupBacklog, AStandstillIsOneProblemThatNamesItsPartitions) {
   Facts f = fine();
-  f.groups.groups[0].backlog = {"behind", kNow, 40'000, "stuck", 0, 1200, 3, {{"t", 0, 7}, {"t", 2, 9}, {"u", 0, 1}}};
+  f.groups.groups[0].backlog = {service::BacklogKind::behind, kNow, 40'000, service::BacklogCause::stuck, 0, 1200, 3, {{"t", 0, 7}, {"t", 2, 9}, {"u", 0, 1}}};
   const std::vector<ProblemView> problems = diagnose(f).problems;
   ASSERT_EQ(problems.size(), 1U);
   EXPECT_TRUE(problems[0].message.starts_with(
@@ -760,7 +760,7 @@ TEST(GroupBacklog, AStandstillIsOneProblemThatNamesItsPartitions) {
 
 TEST(GroupBacklog, RejoiningNamesWhatTheCoordinatorKnows) {
   Facts f = fine();
-  f.groups.groups[0].backlog = {"behind", kNow, 40'000, "overrunning", 4};
+  f.groups.groups[0].backlog = {service::BacklogKind::behind, kNow, 40'000, service::BacklogCause::overrunning, 4};
   f.groups.groups[0].departure = {.time_ms = kNow, .reason = "member m left", .poll_interval_ms = 7000};
   const ProblemView p = diagnose(f).problems.at(0);
   EXPECT_EQ(p.kind, "group_rebalancing");
@@ -769,7 +769,7 @@ TEST(GroupBacklog, RejoiningNamesWhatTheCoordinatorKnows) {
 
 TEST(GroupBacklog, SaysThatItLeavesOutPartitionsWithoutALeader) {
   Facts f = fine();
-  f.groups.groups[0].backlog = {"idle"};
+  f.groups.groups[0].backlog = {service::BacklogKind::idle};
   f.groups.groups[0].offsets[1].log_end.reset();
   EXPECT_TRUE(diagnose(f).problems.at(0).message.ends_with("whose leader is missing."));
 }

@@ -25,8 +25,8 @@ class SeenProblems : public testing::Test {
       facts.cluster.partitions.push_back({.topic = topic, .replicas = {2}, .transactions = {{7, 0, 1, "secret-id"}}});
     }
     facts.groups.groups = {{.group_id = "secret-group", .offsets = {{.topic = "open", .member_id = "m"}}}};
-    facts.jobs.jobs = {{.name = "paused", .state = "paused", .input_topics = {"open"}},
-                       {.name = "secret-job", .state = "failed", .input_topics = {"secret"}}};
+    facts.jobs.jobs = {{.name = "paused", .state = service::JobState::paused, .input_topics = {"open"}},
+                       {.name = "secret-job", .state = service::JobState::failed, .input_topics = {"secret"}}};
     facts.findings.found = {{"alert_firing", "Slow"}, {"receiver_failing", "pager", "refused"}};
   }
   std::string seen(std::initializer_list<const char*> more) {
@@ -86,7 +86,7 @@ TEST_F(SeenProblems, AStuckGroupIsToldByTheTopicsThatTheUserSees) {
   service::GroupView& group = facts.groups.groups[0];
   group.group_id = "g";
   group.offsets = {{"secret", 0, 0, 900, 900}, {"open", 0, 4, 9, 5}};
-  group.backlog = {"behind", 1, 60'000, "stuck", 0, 905, 2, {{"secret", 0, 0}, {"open", 0, 4}}};
+  group.backlog = {service::BacklogKind::behind, 1, 60'000, service::BacklogCause::stuck, 0, 905, 2, {{"secret", 0, 0}, {"open", 0, 4}}};
   EXPECT_THAT(seen({"Describe open", "Describe g"}),
               AllOf(HasSubstr("stands at offset 4 of open-0, with 5 records waiting"), Not(HasSubstr("secret"))));
   group.backlog.reset();
@@ -98,12 +98,12 @@ TEST_F(SeenProblems, AGroupsVerdictNamesNoHiddenTopicAndNoClientsText) {
   service::GroupView& group = facts.groups.groups[0];
   group = {.group_id = "g", .offsets = {{.topic = "open", .lag = 5}, {.topic = "secret", .lag = 5}}};
   group.departure = {.time_ms = 1, .reason = "member m left: secret"};
-  group.backlog = {"behind", 1, 1, "unread", 0, 10, 2, {{"secret"}, {"open"}}};
+  group.backlog = {service::BacklogKind::behind, 1, 1, service::BacklogCause::unread, 0, 10, 2, {{"secret"}, {"open"}}};
   EXPECT_THAT(seen({"Describe open", "Describe g"}),
               AllOf(HasSubstr("Nobody reads open-0:"), Not(HasSubstr("secret"))));
-  for (const char* cause : {"stuck", "rejoining"}) {
+  for (const auto cause : {service::BacklogCause::stuck, service::BacklogCause::rejoining}) {
     group.backlog->cause = cause;
-    EXPECT_THAT(seen({}), Not(HasSubstr("secret"))) << cause;
+    EXPECT_THAT(seen({}), Not(HasSubstr("secret"))) << name_of(cause);
   }
 }
 

@@ -59,23 +59,5 @@ TEST(ChangeLog, AReaderStartsOverWhenRemovalsAreForgotten) {
   EXPECT_EQ(mirror.lists.replicas.size(), 1U);
 }
 
-TEST(ChangeLog, OlderNodesSendAndGetWholeLists) {
-  ChangeLog log(7);
-  ListMirror mirror;
-  log.put(replica_at(0, 1));
-  log.put(replica_at(1, 1));
-  log.put(NodeState::Part{3, {{"g"}}, {}, {{"kind"}}});
-  for (const size_t replicas : {2U, 1U}) {
-    NodeState whole{.backlogs = {{"g", "behind"}}};
-    log.add_all(whole);
-    EXPECT_EQ(whole.groups.at(0).backlog, "behind");
-    mirror.take(whole);
-    EXPECT_EQ(mirror.lists.replicas.size(), replicas);
-    EXPECT_EQ(mirror.lists.part_entries, 2U);
-    EXPECT_EQ(whole.backlogs.size(), 1U);
-    log.put(replica_at(1, 0, true));
-  }
-}
-
 }  // namespace
 }  // namespace weir::broker

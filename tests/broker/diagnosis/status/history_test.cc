@@ -86,13 +86,14 @@ TEST(History, WhatHappensWithoutAQuorumIsShownAndWrittenLater) {
 
 TEST(History, EachChangeOfAJobIsOneEventHoweverManyNodesSeeIt) {
   HistoryWorld w;
-  const auto become = [&](const char* state) {
+  const auto become = [&](service::JobState state) {
     w.jobs.all.at(0).state = state;
     w.jobs.all.at(0).since_ms = w.cluster.machine(0).wall();
     w.world.run_for(2s);
   };
   w.jobs.all.push_back({.name = "copy", .error = "no memory", .created_ms = w.cluster.machine(0).wall()});
-  for (const char* state : {"running", "paused", "running", "failed"}) become(state);
+  using enum service::JobState;
+  for (const service::JobState state : {running, paused, running, failed}) become(state);
   w.cluster.kill(1);
   ASSERT_TRUE(w.cluster.start(1));
   w.world.run_for(10s);

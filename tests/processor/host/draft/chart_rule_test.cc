@@ -57,7 +57,7 @@ TEST(ChartRule, OnlyACountFiresInSilence) {
 }
 
 TEST(ChartRule, WaitsForSendersThatAreAlwaysLate) {
-  service::JobView job{.state = "running", .watermark_ms = kChartNowMs - 480'000, .rows_in_rate = 3};
+  service::JobView job{.state = service::JobState::running, .watermark_ms = kChartNowMs - 480'000, .rows_in_rate = 3};
   EXPECT_THAT(rule_on_column({.column = "n"}, kTumbling, kNewestLevel, job).rules, HasSubstr("delay: 8m10s"));
   job.rows_in_rate = 0;
   EXPECT_THAT(rule_on_column({.column = "n"}, kTumbling, kNewestLevel, job).rules, HasSubstr("delay: 30s"));

@@ -9,7 +9,7 @@ JobDefinition job() { return {.id = "id-1", .name = "a \"job\"", .sql = "SELECT\
 
 JobStatus failed_at(Offset offset, bool gone = false) {
   return {.id = "id-1",
-          .state = "failed",
+          .state = JobState::failed,
           .error = "in/0/7: why",
           .broken = JobStatus::Broken{{"in", 0, offset, offset + 1}, gone}};
 }
@@ -34,7 +34,7 @@ TEST(JobDefinition, JsonKeepsEverything) {
 TEST(JobDefinition, PausedJobResumesWithoutOptions) {
   JobDefinition d = job();
   d.paused = true;
-  JobStatus paused{.id = "id-1", .state = "paused"};
+  JobStatus paused{.id = "id-1", .state = JobState::paused};
   auto again = resumed(d, paused, {});
   ASSERT_TRUE(again.ok());
   EXPECT_FALSE(again->paused);
@@ -45,7 +45,7 @@ TEST(JobDefinition, PausedJobResumesWithoutOptions) {
 TEST(JobDefinition, EveryChangeIsNewerThanTheOneBefore) {
   const JobDefinition first = job(), pause = paused(first);
   EXPECT_TRUE(pause.paused);
-  const JobDefinition again = *resumed(pause, {.id = "id-1", .state = "paused"}, {});
+  const JobDefinition again = *resumed(pause, {.id = "id-1", .state = JobState::paused}, {});
   const JobDefinition retried = *resumed(again, failed_at(7), {});
   const std::vector<JobDefinition> states{first, pause, again, retried};
   for (size_t a = 0; a < states.size(); ++a)
@@ -91,7 +91,7 @@ TEST(JobDefinition, SkippedRangesGrowAndStayApart) {
 
 TEST(JobDefinition, LostRecordsAndLostDraftsAreGivenUpSeparately) {
   EXPECT_FALSE(resumed(job(), failed_at(7, true), {.skip_lost = true})->skip_lost_drafts);
-  JobStatus waiting{.id = "id-1", .state = "starting"};
+  JobStatus waiting{.id = "id-1", .state = JobState::starting};
   waiting.wait = service::JobWait::of(service::WaitKind::outputs);
   EXPECT_FALSE(resumed(job(), waiting, {.skip_lost = true}).ok());
   waiting.files.emplace().pending_rows = 1;
@@ -103,13 +103,13 @@ TEST(JobDefinition, LostRecordsAndLostDraftsAreGivenUpSeparately) {
 TEST(JobDefinition, LostRecordsCannotBeSkippedOneByOne) {
   EXPECT_FALSE(resumed(job(), failed_at(7, true), {.skip = 1}).ok());
   EXPECT_TRUE(resumed(job(), failed_at(7, true), {.skip_lost = true})->skip_lost);
-  EXPECT_FALSE(resumed(job(), {.id = "id-1", .state = "finished"}, {}).ok());
+  EXPECT_FALSE(resumed(job(), {.id = "id-1", .state = JobState::finished}, {}).ok());
 }
 
 TEST(JobDefinition, FailureNamesTheCommandsThatGetPastIt) {
   EXPECT_NE(way_forward(job().name, failed_at(7)).find("`weir job resume 'a \"job\"' --skip 1`"), std::string::npos);
   EXPECT_NE(way_forward(job().name, failed_at(7, true)).find("--skip-lost"), std::string::npos);
-  EXPECT_EQ(way_forward(job().name, {.id = "id-1", .state = "running"}), "");
+  EXPECT_EQ(way_forward(job().name, {.id = "id-1", .state = JobState::running}), "");
 }
 
 TEST(JobStatus, StatusOfAnEarlierAttemptEndsNothing) {

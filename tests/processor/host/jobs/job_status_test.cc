@@ -50,21 +50,21 @@ TEST(JobStatus, OfACulpritCountsUntilTheNextAttempt) {
     EXPECT_TRUE(table.apply_status("j", as_bytes(status.to_json()), leads).ok());
     return table.status("j").state;
   };
-  EXPECT_EQ(state_after({.id = "id-1", .state = "running", .attempt = 1}, true), "");
-  EXPECT_EQ(state_after({.id = "id-1", .state = "failed", .attempt = 1, .culprit = true}, true), "failed");
+  EXPECT_EQ(state_after({.id = "id-1", .state = JobState::running, .attempt = 1}, true), JobState::none);
+  EXPECT_EQ(state_after({.id = "id-1", .state = JobState::failed, .attempt = 1, .culprit = true}, true), JobState::failed);
   const std::string definition = job().to_json();
   wire::RecordView record;
   record.value = as_bytes(definition);
   ASSERT_TRUE(table.apply_definition("j", record).ok());
-  EXPECT_EQ(state_after({.id = "id-1", .state = "running", .attempt = 1}), "failed");
-  EXPECT_EQ(state_after({.id = "id-0", .state = "running", .attempt = 5}), "failed");
-  EXPECT_EQ(state_after({.id = "id-1", .state = "running", .attempt = 2}), "running");
-  EXPECT_EQ(state_after({.id = "id-1", .state = "failed", .attempt = 1, .culprit = true}), "running");
+  EXPECT_EQ(state_after({.id = "id-1", .state = JobState::running, .attempt = 1}), JobState::failed);
+  EXPECT_EQ(state_after({.id = "id-0", .state = JobState::running, .attempt = 5}), JobState::failed);
+  EXPECT_EQ(state_after({.id = "id-1", .state = JobState::running, .attempt = 2}), JobState::running);
+  EXPECT_EQ(state_after({.id = "id-1", .state = JobState::failed, .attempt = 1, .culprit = true}), JobState::running);
 }
 
 TEST(JobStatus, LagInRecordsAndInTime) {
   service::JobView v = job_view(job(), reported(info()), 9000);
-  EXPECT_EQ(v.state, "running");
+  EXPECT_EQ(v.state, JobState::running);
   EXPECT_EQ(v.since_ms, 1000);
   EXPECT_EQ(v.lag, 10);
   EXPECT_EQ(v.lag_ms, 5000);  // grows while nothing is read
@@ -80,7 +80,7 @@ TEST(JobStatus, CarriesWarnings) {
 }
 
 TEST(JobStatus, KeepsThePlainTextsThatOlderReleasesRead) {
-  JobStatus s{.id = "i", .state = "running"};
+  JobStatus s{.id = "i", .state = JobState::running};
   EXPECT_NE(s.to_json().find(R"("waiting_for":null)"), std::string::npos);
   s.wait = {service::WaitKind::lookup, "d", "table `d`: down"};
   s.warnings = {{service::WarningKind::sink, "t", "table `t`: odd"}};
@@ -148,7 +148,7 @@ TEST(JobStatus, CatchingUpWaitingAndFailing) {
   i.catching_up = true;
   i.wait = service::JobWait::of(service::WaitKind::topic, "in");
   service::JobView v = job_view(job(), reported(i), 9000);
-  EXPECT_EQ(v.state, "backfilling");
+  EXPECT_EQ(v.state, JobState::backfilling);
   EXPECT_EQ(v.wait, i.wait);
   i = info();
   i.state = processor::JobState::failed;
@@ -165,7 +165,7 @@ TEST(JobStatus, CatchingUpWaitingAndFailing) {
   EXPECT_NE(v.way_forward.find("weir job drop"), std::string::npos) << v.way_forward;
   JobDefinition again = job();
   again.attempt = 2;
-  EXPECT_EQ(job_view(again, failed, 9000).state, "starting");
+  EXPECT_EQ(job_view(again, failed, 9000).state, JobState::starting);
 }
 
 TEST(JobStatus, JobThatDoesNotRunHasNoRate) {

@@ -14,7 +14,7 @@ struct JobFlowTest : testing::Test {
   JobFlow flow() const { return flow_of(job, problems, now).value_or(JobFlow()); }
 
   WallMillis now = 1'700'000'000'000;
-  service::JobView job{.name = "j", .state = "running", .rows_in = 20, .rows_out = 1, .lag = 0};
+  service::JobView job{.name = "j", .state = JobState::running, .rows_in = 20, .rows_out = 1, .lag = 0};
   std::vector<service::ProblemView> problems;
 };
 
@@ -22,7 +22,7 @@ TEST_F(JobFlowTest, FlowsUntilItsInputEnds) {
   EXPECT_EQ(flow().kind, "flowing");
   now += 12'000;
   EXPECT_EQ(flow().message, "No new records have come from `in` for 12s.");
-  job.state = "paused";
+  job.state = JobState::paused;
   EXPECT_EQ(flow().kind, "");
 }
 

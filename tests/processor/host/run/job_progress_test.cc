@@ -176,7 +176,7 @@ TEST_F(JobProgressTest, FailuresAndRestartsThatRecurAreOneLastingProblem) {
   progress = JobProgress(status, "its output is gone", now);
   EXPECT_EQ(flowing(20), "");
   const auto fail_and_resume = [&] {
-    status.state = "failed";
+    status.state = JobState::failed;
     status.error = "bad record";
     ++job.attempt;
     progress = JobProgress(status, std::nullopt, now);

@@ -8,7 +8,7 @@ namespace {
 /// A running job that reports once a second.
 struct ReportingJob {
   JobStatus status{.id = "id",
-                   .state = "running",
+                   .state = JobState::running,
                    .rows_in = 0,
                    .rows_out = 0,
                    .late = 0,
@@ -40,7 +40,7 @@ TEST(JobStatus, CountsWhatWaitsBehindATransactionOrForAJobThatStands) {
     std::optional<End> end_of(const TopicPartition&) const override { return End{100, held_at}; }
     std::optional<Offset> held_at;
   };
-  const auto lag_of = [](const char* state, std::optional<Offset> held_at, JobStatus::Number end_offset = {}) {
+  const auto lag_of = [](JobState state, std::optional<Offset> held_at, JobStatus::Number end_offset = {}) {
     Ends ends;
     ends.held_at = held_at;
     JobStatus status = ReportingJob().status;
@@ -49,12 +49,12 @@ TEST(JobStatus, CountsWhatWaitsBehindATransactionOrForAJobThatStands) {
     status.count_waiting(ends);
     return status.lag();
   };
-  EXPECT_EQ(lag_of("running", std::nullopt), 0);
-  EXPECT_EQ(lag_of("running", 40), 60);
-  EXPECT_EQ(lag_of("running", 30), 0) << "it reads uncommitted records";
-  EXPECT_EQ(lag_of("failed", std::nullopt), 60);
-  EXPECT_EQ(lag_of("paused", std::nullopt, 50), 10);
-  EXPECT_EQ(lag_of("finished", std::nullopt), 0);
+  EXPECT_EQ(lag_of(JobState::running, std::nullopt), 0);
+  EXPECT_EQ(lag_of(JobState::running, 40), 60);
+  EXPECT_EQ(lag_of(JobState::running, 30), 0) << "it reads uncommitted records";
+  EXPECT_EQ(lag_of(JobState::failed, std::nullopt), 60);
+  EXPECT_EQ(lag_of(JobState::paused, std::nullopt, 50), 10);
+  EXPECT_EQ(lag_of(JobState::finished, std::nullopt), 0);
 }
 
 }  // namespace
