@@ -7,6 +7,7 @@
 #include "broker/context/internal_topics.h"
 #include "broker/context/services.h"
 #include "broker/net/connection.h"
+#include "broker/context/wire_error.h"
 
 namespace weir::broker {
 
@@ -31,10 +32,6 @@ struct ApiRequest {
 #define WEIR_API(Name, snake) \
   void handle_##snake(const ApiRequest& request, wire::Name##Request body, Reply<wire::Name##Response> reply)
 // NOLINTEND(performance-unnecessary-value-param)
-
-/// The error code that clients get: Weir's own codes are mapped to Kafka's.
-ErrorCode wire_error(ErrorCode code);
-inline int16_t wire_code(ErrorCode code) { return static_cast<int16_t>(wire_error(code)); }
 
 /// Runs `serve` once this node's metadata has the coordinators' topic, or after a short wait. The node that created the
 /// topic may name this one as coordinator a moment earlier, and a client that gets NOT_COORDINATOR waits for seconds

@@ -355,27 +355,6 @@ bool is_stranger(const ApiRequest& request) {
   return !claims_trust || !is_listener_for_nodes(request) || !has_other_nodes(request.node);
 }
 
-ErrorCode wire_error(ErrorCode code) {
-  if (static_cast<int16_t>(code) >= -1) return code;
-  switch (code) {
-    case ErrorCode::io_error:
-    case ErrorCode::no_space:
-      return ErrorCode::kafka_storage_error;
-    case ErrorCode::truncated:
-    case ErrorCode::malformed:
-    case ErrorCode::invalid_argument:
-      return ErrorCode::invalid_request;
-    case ErrorCode::cancelled:
-    case ErrorCode::closed:
-    case ErrorCode::connection_failed:
-      return ErrorCode::request_timed_out;
-    case ErrorCode::not_found:
-      return ErrorCode::unknown_topic_or_partition;
-    default:
-      return ErrorCode::unknown_server_error;
-  }
-}
-
 void with_topic(const ApiRequest& request, const char* topic, std::function<void()> serve) {
   constexpr Duration kImageLag = std::chrono::milliseconds(500);
   request.node.metadata_waiter.wait(

@@ -61,6 +61,7 @@ struct Type {
   }
   bool is_boolean() const { return kind == TypeKind::boolean; }
   bool is_collection() const { return kind == TypeKind::array || kind == TypeKind::map; }
+  bool is_nested() const { return kind == TypeKind::row || is_collection(); }
   /// The type of an ARRAY's elements and a MAP's values. If that is a collection or a ROW, Expr::element says more.
   Type element_type() const { return {element, precision, scale}; }
   /// An ARRAY of such elements, or a MAP with such values.

@@ -9,7 +9,7 @@
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
 #include "processor/sql/coercion.h"
-#include "processor/sql/type_binder.h"
+#include "processor/sql/exact_types.h"
 
 namespace weir::processor {
 

@@ -8,7 +8,7 @@
 #include "base/util/version_levels.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
-#include "processor/sql/type_binder.h"
+#include "processor/sql/exact_types.h"
 
 namespace weir::processor {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "processor/expr/decimal.h"
-#include "processor/sql/type_binder.h"
+#include "processor/sql/exact_types.h"
 
 namespace weir::processor {
 
@@ -127,6 +127,14 @@ Result<Type> unify(std::vector<ExprPtr>& args, const std::vector<size_t>& which,
 
 Error type_mismatch(Position at, const std::string& what, Type a, Type b) {
   return sql_error(at, "cannot " + what + " " + type_name(a) + " and " + type_name(b) + "; use CAST(… AS …)");
+}
+
+Result<ExprPtr> assign_to(ExprPtr e, Type to, const std::string& column, Position at) {
+  Type from = e->type;
+  if (!is_assignable(from, to))
+    return sql_error(at, "column `" + column + "` is " + type_name(to) + ", the query gives " + type_name(from) +
+                             "; use CAST(… AS " + type_name(to) + ")");
+  return coerce(std::move(e), to);
 }
 
 }  // namespace weir::processor

@@ -28,5 +28,8 @@ void read_text_as_number(ExprPtr& a, ExprPtr& b);
 Result<Type> unify(std::vector<ExprPtr>& args, const std::vector<size_t>& which, Position at, Dialect dialect);
 /// "cannot WHAT INT and STRING; use CAST(… AS …)"
 Error type_mismatch(Position at, const std::string& what, Type a, Type b);
+/// Converts `e` for a column of type `to` with the implicit casts that Flink applies when inserting. Otherwise returns
+/// an error that names the CAST to write.
+Result<ExprPtr> assign_to(ExprPtr e, Type to, const std::string& column, Position at);
 
 }  // namespace weir::processor

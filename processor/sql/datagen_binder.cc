@@ -11,6 +11,7 @@
 #include "processor/expr/text.h"
 #include "processor/sql/table_options.h"
 #include "processor/sql/type_binder.h"
+#include "processor/sql/exact_types.h"
 
 namespace weir::processor {
 

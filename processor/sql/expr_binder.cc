@@ -16,6 +16,8 @@
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/sink_constraints.h"
 #include "processor/sql/type_binder.h"
+#include "processor/sql/exact_types.h"
+#include "processor/sql/column_conversion.h"
 
 namespace weir::processor {
 
@@ -493,13 +495,5 @@ Status check_size(const Expr& e, Position at) {
 }
 
 Result<ExprPtr> bind_expr(const ast::Expr& e, Scope& scope) { return Binder(scope).bind(e); }
-
-Result<ExprPtr> assign_to(ExprPtr e, Type to, const std::string& column, Position at) {
-  Type from = e->type;
-  if (!is_assignable(from, to))
-    return sql_error(at, "column `" + column + "` is " + type_name(to) + ", the query gives " + type_name(from) +
-                             "; use CAST(… AS " + type_name(to) + ")");
-  return coerce(std::move(e), to);
-}
 
 }  // namespace weir::processor

@@ -21,9 +21,6 @@ class Scope {
 /// Resolves the names and types of an expression. Errors carry the node's position.
 Result<ExprPtr> bind_expr(const ast::Expr& e, Scope& scope);
 Result<Type> bind_type(const ast::TypeName& name);
-/// Converts `e` for a column of type `to` with the implicit casts that Flink applies when inserting. Otherwise returns
-/// an error that names the CAST to write.
-Result<ExprPtr> assign_to(ExprPtr e, Type to, const std::string& column, Position at);
 /// An error if `e` exceeds kExprHeightMax or kExprPartsMax.
 Status check_size(const Expr& e, Position at);
 /// COUNT, SUM, AVG, MIN, MAX, PERCENTILE.

@@ -9,6 +9,7 @@
 #include "processor/sql/join_conditions.h"
 #include "processor/sql/table_options.h"
 #include "processor/sql/type_binder.h"
+#include "processor/sql/exact_types.h"
 
 namespace weir::processor {
 

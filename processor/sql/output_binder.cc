@@ -13,6 +13,8 @@
 #include "processor/sql/table_options.h"
 #include "processor/sql/type_binder.h"
 #include "processor/sql/window_binder.h"
+#include "processor/sql/exact_types.h"
+#include "processor/sql/column_conversion.h"
 
 namespace weir::processor {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "processor/functions/registry.h"
 #include "processor/sql/coercion.h"
-#include "processor/sql/type_binder.h"
+#include "processor/sql/column_conversion.h"
 
 namespace weir::processor {
 

@@ -6,9 +6,8 @@
 #include "processor/plan/plan.h"
 #include "processor/sql/dialect.h"
 
-/// The scripts of existing jobs and savepoints. Releases 0.1.0 and 0.1.1 ignored settings, hints and options that
-/// compile() implements or refuses, and a job that they stored has to go on as it began. Later scripts are stored with
-/// a mark, a comment in their last line.
+/// The scripts of existing jobs and savepoints. A job has to go on as it began, so from the second dialect on, its
+/// script has a mark: a comment in the last line.
 namespace weir::processor {
 
 /// The text under which a script that compile() has accepted is stored.

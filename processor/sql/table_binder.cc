@@ -12,6 +12,7 @@
 #include "processor/sql/table_options.h"
 #include "processor/sql/tuning_options.h"
 #include "processor/sql/type_binder.h"
+#include "processor/sql/exact_types.h"
 
 namespace weir::processor {
 namespace {

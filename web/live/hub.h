@@ -8,7 +8,7 @@
 #include <tuple>
 #include <vector>
 
-#include "web/http/server.h"
+#include "web/options.h"
 #include "web/live/channel.h"
 #include "web/live/loop.h"
 #include "web/live/requests.h"

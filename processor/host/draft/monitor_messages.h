@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/util/result.h"
+#include "processor/host/draft/outdated_monitor.h"
 
 /// The documents of POST /v1/monitors/draft, which `weir monitor add` and the page of a topic use
 /// (docs/monitor/logs.md).
@@ -99,12 +100,6 @@ struct MonitorDraft {
         .field("split", split);
   }
 };
-
-/// The first line of a draft's script and of its rules has these words behind the sign of a comment.
-inline constexpr const char* kMonitorMark = "Written by `weir monitor add`";
-inline bool is_monitor_file(const std::string& text) {
-  return text.substr(0, text.find('\n')).find(kMonitorMark) != std::string::npos;
-}
 
 inline Error bad_monitor(std::string why) { return {ErrorCode::invalid_argument, "monitor", std::move(why)}; }
 

@@ -19,7 +19,7 @@ namespace weir::processor::alert {
 namespace {
 
 /// Alertmanager ends an alert that is not sent again within this time. The factor is that of Prometheus.
-constexpr int64_t kAlertmanagerHoldMs = 4 * Notifier::kResendMs;
+constexpr int64_t kAlertmanagerHoldMs = 4 * kResendMs;
 /// With its key, such a record stays below the megabyte that topics take by default.
 constexpr size_t kNotificationRecordBytesMax = 900'000;
 

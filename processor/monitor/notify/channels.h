@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/http/http_client.h"
-#include "processor/monitor/notify/notifier.h"
+#include "processor/monitor/notify/notification.h"
 
 /// What each kind of receiver is told in its configuration, and what it gets.
 namespace weir::processor::alert {

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "processor/monitor/notify/notify_config.h"
 #include "processor/monitor/alert/alert.h"
 
 namespace weir::processor::alert {

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "processor/monitor/alert/alert.h"
+#include "processor/monitor/notify/notification.h"
 
 namespace weir::processor::alert {
 

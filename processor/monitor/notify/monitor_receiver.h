@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "processor/monitor/notify/notify_config.h"
 #include "processor/monitor/alert/alert.h"
 
 namespace weir::processor::alert {

@@ -2,7 +2,7 @@
 #include <functional>
 #include <string>
 
-#include "processor/monitor/alert/alert.h"
+#include "processor/monitor/notify/notification.h"
 
 namespace weir::processor::monitor {
 

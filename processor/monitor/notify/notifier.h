@@ -9,12 +9,13 @@
 #include <vector>
 
 #include "base/util/time_marks.h"
-#include "processor/monitor/alert/alert.h"
+#include "processor/monitor/notify/notification.h"
 #include "processor/monitor/alert/clock_doubt.h"
 #include "processor/monitor/notify/alert_shares.h"
 #include "processor/monitor/notify/inhibition.h"
 #include "processor/monitor/notify/monitor_receiver.h"
 #include "processor/monitor/notify/silences.h"
+#include <fmt/format.h>
 
 namespace weir::processor::alert {
 
@@ -38,8 +39,6 @@ class Notifier {
     std::optional<Error> dropped{};      // if receive() has not taken all reports
     std::map<std::string, Lost> lost{};  // by the name of the alerts, or of their receiver
   };
-  /// An Alertmanager keeps alerts only in memory, so it gets them again within this time, as from Prometheus.
-  static constexpr int64_t kResendMs = 60'000;
   /// A channel that has failed is tried again this soon, and from then on after twice this time. Nobody tells Weir when
   /// a receiver has been repaired.
   static constexpr int64_t kRetryMs = 30'000;
@@ -124,6 +123,13 @@ class Notifier {
   bool muted(const Route& route, int64_t now) const;
 
  private:
+  /// Time for a few attempts, however short the interval of the group.
+  static constexpr int64_t kSendMsMin = 10'000;
+  static std::string channel_key(const std::string& group, const Channel& channel) { return group + "|" + channel.id; }
+  static std::string channel_name(const std::string& receiver, const Channel& channel) {
+    return fmt::format("`{}` ({})", receiver, channel.kind);
+  }
+
   /// Alerts that are announced together. Record `group/KEY`. Twin routes share it, as they share Alertmanager's log of
   /// notifications, so it may have several routes: see routes_to().
   struct Group {

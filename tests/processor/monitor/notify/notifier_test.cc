@@ -560,7 +560,7 @@ TEST_F(NotifierTest, OnlyAnAlertmanagerGetsAlertsAgainEveryMinute) {
   fail_over(10'000);
   for (int64_t sent_ms = 10'000; sent_ms < 900'000;) {
     const int64_t now = notifier_.next_ms();
-    ASSERT_LE(now - sent_ms, Notifier::kResendMs);
+    ASSERT_LE(now - sent_ms, kResendMs);
     apply(notifier_.tick(now));
     for (const Notification& n : on_the_way_) EXPECT_EQ(n.settings.kind, "alertmanager");
     if (!deliver(now).empty()) sent_ms = now;
