@@ -38,15 +38,15 @@ struct WebOptions {
   size_t subscriptions_max = 32;  // per WebSocket
   size_t header_bytes_max = 16 * 1024;
   size_t body_bytes_max = 256 * 1024;
-  size_t login_bytes_max = 16 * 1024;            // body of a request without a login
-  size_t large_bytes_max = 4 * 1024 * 1024;      // body of a request with records or schemas
-  size_t pushed_bytes_max = 32 * 1024 * 1024;    // body of a request with metrics or OTLP's logs, as it is sent
-  size_t message_bytes_max = 16 * 1024;          // a WebSocket message from a browser
-  size_t series_bytes_max = 64 * 1024 * 1024;    // rows kept for pages that open later
-  size_t series_rows_max = 4000;                 // per table and key
-  size_t resume_deltas_max = 600;                // kept per channel: one minute at 10 Hz
-  std::chrono::milliseconds rows_interval{33};   // minimum interval between pushes of result rows
-  std::chrono::milliseconds gather{4};           // how long the first row waits for others of the same window
+  size_t login_bytes_max = 16 * 1024;           // body of a request without a login
+  size_t large_bytes_max = 4 * 1024 * 1024;     // body of a request with records or schemas
+  size_t pushed_bytes_max = 32 * 1024 * 1024;   // body of a request with metrics or OTLP's logs, as it is sent
+  size_t message_bytes_max = 16 * 1024;         // a WebSocket message from a browser
+  size_t series_bytes_max = 64 * 1024 * 1024;   // rows kept for pages that open later
+  size_t series_rows_max = 4000;                // per table and key
+  size_t resume_deltas_max = 600;               // kept per channel: one minute at 10 Hz
+  std::chrono::milliseconds rows_interval{33};  // minimum interval between pushes of result rows
+  std::chrono::milliseconds gather{4};          // how long the first row waits for others of the same window
   std::chrono::milliseconds request_timeout{15000};
   std::chrono::milliseconds ping_interval{15000};
 };

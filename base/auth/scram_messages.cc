@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "base/auth/scram.h"
-#include "base/util/check.h"
 #include "base/text/hex.h"
+#include "base/util/check.h"
 
 namespace weir::auth {
 
@@ -36,9 +36,7 @@ std::optional<std::string> user_of_sasl_name(std::string_view name) {
 }
 
 /// In hexadecimal, because some clients split an attribute at every '='.
-std::string new_nonce() {
-  return hex_text(secret_bytes(16));
-}
+std::string new_nonce() { return hex_text(secret_bytes(16)); }
 
 std::string exclusive_or(std::string a, std::string_view b) {
   CHECK(a.size() == b.size(), "both are digests of one hash function", a.size(), b.size());

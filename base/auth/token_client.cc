@@ -16,8 +16,8 @@
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "base/text/secret_file.h"
-#include "base/text/url_text.h"
 #include "base/text/split.h"
+#include "base/text/url_text.h"
 
 namespace weir::auth {
 namespace {

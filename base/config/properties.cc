@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "base/text/saved_text.h"
-#include "base/text/utf8.h"
 #include "base/text/split.h"
+#include "base/text/utf8.h"
 
 namespace weir::config {
 namespace {

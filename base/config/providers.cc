@@ -123,11 +123,13 @@ Result<std::string> resolve_placeholders(std::string_view value, const Values& s
 std::string file_of_placeholder(std::string_view value, const Values& settings) {
   std::string provider, directory, name;
   if (!trim_blanks(value).starts_with("${") ||
-      !RE2::FullMatch(std::string(trim_blanks(value)), R"(\$\{([^:}]+):([^:}]+):([^}]+)\})", &provider, &directory, &name))
+      !RE2::FullMatch(std::string(trim_blanks(value)), R"(\$\{([^:}]+):([^:}]+):([^}]+)\})", &provider, &directory,
+                      &name))
     return {};
   const auto type = settings.find("config.providers." + provider + ".class");
-  return type != settings.end() && trim_blanks(type->second).ends_with(".DirectoryConfigProvider") ? directory + "/" + name
-                                                                                            : "";
+  return type != settings.end() && trim_blanks(type->second).ends_with(".DirectoryConfigProvider")
+             ? directory + "/" + name
+             : "";
 }
 
 }  // namespace weir::config

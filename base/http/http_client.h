@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/http/url.h"
 #include "base/util/buffer.h"
 #include "base/util/result.h"
-#include "base/http/url.h"
 
 namespace weir {
 

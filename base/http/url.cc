@@ -16,8 +16,9 @@ std::string usual_port(std::string_view scheme) { return scheme == "https" ? "44
 
 Error bad_url(std::string_view text) {
   const bool is_harmless = !text.contains('@') && url_passwords(text).empty();
-  return {ErrorCode::invalid_argument, "URL",
-          (is_harmless ? "`" + std::string(text) + "`" : "the URL") + " does not have the form http://HOST/… or https://…"};
+  return {
+      ErrorCode::invalid_argument, "URL",
+      (is_harmless ? "`" + std::string(text) + "`" : "the URL") + " does not have the form http://HOST/… or https://…"};
 }
 
 }  // namespace
@@ -37,7 +38,8 @@ Result<Url> Url::parse(std::string_view text, std::initializer_list<std::string_
     return bad_url(text);
   const std::unique_ptr<CURLU, decltype(curl->url_cleanup)> handle(curl->url(), curl->url_cleanup);
   const std::string whole = out.scheme + "://" + std::string(rest);
-  if (curl->url_set(handle.get(), CURLUPART_URL, whole.c_str(), CURLU_NON_SUPPORT_SCHEME | CURLU_PATH_AS_IS) != CURLUE_OK)
+  if (curl->url_set(handle.get(), CURLUPART_URL, whole.c_str(), CURLU_NON_SUPPORT_SCHEME | CURLU_PATH_AS_IS) !=
+      CURLUE_OK)
     return bad_url(text);
   const auto part = [&](CURLUPart which) -> std::optional<std::string> {
     char* found = nullptr;

@@ -4,8 +4,8 @@
 
 #include "base/schema/avro_json.h"
 #include "base/text/ascii.h"
-#include "base/text/time_text.h"
 #include "base/text/hex.h"
+#include "base/text/time_text.h"
 
 namespace weir::schema {
 namespace {

@@ -1,7 +1,7 @@
 #include "base/text/json_text.h"
 
-#include "base/text/utf8.h"
 #include "base/text/hex.h"
+#include "base/text/utf8.h"
 
 namespace weir {
 

@@ -12,9 +12,9 @@
 
 #include <fmt/format.h>
 
+#include "base/text/line_cutter.h"
 #include "base/text/private_files.h"
 #include "base/text/utf8.h"
-#include "base/text/line_cutter.h"
 
 namespace weir {
 namespace {

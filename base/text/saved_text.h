@@ -8,8 +8,8 @@
 /// Text as editors and shells save it. Scripts, rules, properties and lines for a topic are all read through here.
 namespace weir {
 
-/// The lines that a LineCutter finds, of any length. The last one has an LF only if it had a line end. Bytes that are no
-/// UTF-8 pass through, for check_utf8() to find.
+/// The lines that a LineCutter finds, of any length. The last one has an LF only if it had a line end. Bytes that are
+/// no UTF-8 pass through, for check_utf8() to find.
 std::string clean_text(std::string_view bytes);
 
 /// Whether the first bytes of an input are no text that a LineCutter reads.

@@ -10,9 +10,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/hex.h"
 #include "base/text/saved_text.h"
 #include "base/text/shell_word.h"
-#include "base/text/hex.h"
 
 namespace weir::tls {
 namespace {
@@ -188,8 +188,7 @@ std::string attribute_text(const X509_NAME_ENTRY& entry) {
     out += escaped_in_name({reinterpret_cast<char*>(bytes), static_cast<size_t>(size)});
   } else {
     out += '#';
-    for (int i = 0, encoded = i2d_ASN1_PRINTABLE(value, &bytes); i < encoded; ++i)
-      append_hex(out, bytes[i]);
+    for (int i = 0, encoded = i2d_ASN1_PRINTABLE(value, &bytes); i < encoded; ++i) append_hex(out, bytes[i]);
   }
   OPENSSL_free(bytes);
   return out;

@@ -8,11 +8,14 @@
 namespace weir::service {
 namespace {
 
-constexpr std::string_view kJobStateNames[] = {"", "created", "starting", "running", "backfilling", "paused", "stopped", "failed", "finished", "handed_over", "dropped"};
+constexpr std::string_view kJobStateNames[] = {"",        "created", "starting", "running",     "backfilling", "paused",
+                                               "stopped", "failed",  "finished", "handed_over", "dropped"};
 static_assert(std::size(kJobStateNames) == std::to_underlying(JobState::dropped) + 1);
 constexpr std::string_view kBacklogKindNames[] = {"behind", "catching_up", "stopped", "idle", "ahead"};
 static_assert(std::size(kBacklogKindNames) == std::to_underlying(BacklogKind::ahead) + 1);
-constexpr std::string_view kBacklogCauseNames[] = {"", "unread", "stuck", "rebalancing", "rejoining", "overrunning", "timed_out", "hung", "failed", "silent", "retention"};
+constexpr std::string_view kBacklogCauseNames[] = {"",          "unread",      "stuck",     "rebalancing",
+                                                   "rejoining", "overrunning", "timed_out", "hung",
+                                                   "failed",    "silent",      "retention"};
 static_assert(std::size(kBacklogCauseNames) == std::to_underlying(BacklogCause::retention) + 1);
 
 }  // namespace

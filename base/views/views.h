@@ -440,7 +440,7 @@ struct BacklogView {
   };
   BacklogKind kind = BacklogKind::behind;
   WallMillis since_ms = 0;
-  int64_t age_ms = 0;   // of the oldest record
+  int64_t age_ms = 0;  // of the oldest record
   BacklogCause cause = BacklogCause::none;
   // Only for the diagnosis.
   int64_t times = 0;                    // that members were replaced, or that a stuck reader went back

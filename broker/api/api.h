@@ -6,8 +6,8 @@
 #include "base/wire/frame.h"
 #include "broker/context/internal_topics.h"
 #include "broker/context/services.h"
-#include "broker/net/connection.h"
 #include "broker/context/wire_error.h"
+#include "broker/net/connection.h"
 
 namespace weir::broker {
 

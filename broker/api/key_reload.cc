@@ -7,8 +7,8 @@
 #include "base/auth/scram.h"
 #include "base/config/listener_settings.h"
 #include "base/text/ascii.h"
-#include "broker/security/listener_security.h"
 #include "base/text/split.h"
+#include "broker/security/listener_security.h"
 
 namespace weir::broker {
 namespace {

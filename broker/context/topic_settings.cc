@@ -9,12 +9,12 @@
 #include "base/config/listener_settings.h"
 #include "base/config/relations.h"
 #include "base/text/printable.h"
+#include "base/text/split.h"
 #include "base/util/copy_mark.h"
 #include "base/util/diag.h"
 #include "base/util/own_topics.h"
 #include "broker/context/name_pattern.h"
 #include "broker/context/offset_reset.h"
-#include "base/text/split.h"
 
 namespace weir::broker {
 

@@ -6,8 +6,8 @@
 #include <fmt/ranges.h>
 
 #include "base/text/ascii.h"
-#include "broker/security/auth/authorizer.h"
 #include "base/text/url_text.h"
+#include "broker/security/auth/authorizer.h"
 
 namespace weir::broker {
 namespace {

@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "replication/metadata/weir_version.h"
-#include "base/text/url_text.h"
 #include "base/text/split.h"
+#include "base/text/url_text.h"
+#include "replication/metadata/weir_version.h"
 
 namespace weir::broker {
 namespace {
@@ -50,8 +50,9 @@ Result<MetaProperties> read_meta_properties(io::Disk& disk, const std::string& d
 }
 
 Status write_meta_properties(io::Disk& disk, const std::string& dir, const MetaProperties& meta) {
-  std::string text = fmt::format("#\nversion={}\ncluster.id={}\nnode.id={}\ndirectory.id={}\n", meta.level > 0 ? "01" : "1",
-                                 meta.cluster_id, meta.node_id, meta.directory_id.to_string());
+  std::string text = fmt::format("#\nversion={}\ncluster.id={}\nnode.id={}\ndirectory.id={}\n",
+                                 meta.level > 0 ? "01" : "1", meta.cluster_id, meta.node_id,
+                                 meta.directory_id.to_string());
   if (meta.level > 0)
     text += fmt::format(
         "# A release that does not know this level must not open the directory; see docs/operate/upgrade.md.\n{}={}\n",

@@ -4,13 +4,13 @@
 
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
+#include "base/text/hex.h"
 #include "base/util/long_step.h"
 #include "processor/expr/date_time.h"
 #include "processor/expr/decimal.h"
 #include "processor/expr/fine_time.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
-#include "base/text/hex.h"
 
 namespace weir::processor {
 

@@ -6,8 +6,8 @@
 #include <cstring>
 
 #include "base/text/characters.h"
-#include "processor/expr/calendar.h"
 #include "base/text/hex.h"
+#include "processor/expr/calendar.h"
 
 namespace weir::processor {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "processor/expr/type.h"
 #include "base/text/split.h"
+#include "processor/expr/type.h"
 
 /// Numbers and times as text, in the forms of Java and Flink.
 namespace weir::processor {

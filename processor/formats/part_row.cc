@@ -5,12 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "base/text/hex.h"
 #include "base/text/url_text.h"
 #include "base/text/utf8.h"
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_values.h"
 #include "processor/plan/file_options.h"
-#include "base/text/hex.h"
 
 namespace weir::processor {
 namespace {

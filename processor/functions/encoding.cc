@@ -4,9 +4,9 @@
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
 #include "base/text/characters.h"
+#include "base/text/hex.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
-#include "base/text/hex.h"
 
 namespace weir::processor {
 

@@ -1,8 +1,8 @@
 #include <openssl/evp.h>
 
+#include "base/text/hex.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
-#include "base/text/hex.h"
 
 namespace weir::processor {
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text/ascii.h"
 #include "processor/handover/differences.h"
 #include "processor/handover/handover.h"
 #include "processor/handover/refusal.h"
@@ -8,10 +9,9 @@
 #include "processor/ops/session_clock.h"
 #include "processor/plan/journaled_steps.h"
 #include "processor/plan/values.h"
+#include "processor/sql/lexer.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/passwords.h"
-#include "processor/sql/lexer.h"
-#include "base/text/ascii.h"
 
 namespace weir::processor {
 namespace {

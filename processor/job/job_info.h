@@ -6,8 +6,8 @@
 
 #include "base/util/types.h"
 #include "base/views/job_notes.h"
-#include "processor/job/job_core.h"
 #include "base/views/states.h"
+#include "processor/job/job_core.h"
 
 namespace weir::processor {
 

@@ -14,8 +14,8 @@ enum class OptionPlace : uint8_t {
   jdbc_table,
   file_table,
   print_table,
-  format,         // with or without `key.` or `value.`
-  setting,        // SET; a name stands for all that begin with it
+  format,   // with or without `key.` or `value.`
+  setting,  // SET; a name stands for all that begin with it
   postgres_url,
   mysql_url  // in any letter case
 };

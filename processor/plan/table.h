@@ -125,7 +125,7 @@ struct CsvFormat {
   bool header = false, no_header = false;  // 'csv.header' is true, or false; with neither, the names decide
   bool trim_spaces = false, empty_is_null = false;
   bool allow_trailing_delimiter = true, ignore_more_fields = false, needs_all_fields = false;
-  bool of_file = false;           // an empty field is NULL unless it is text, and a timestamp may have a `T`
+  bool of_file = false;  // an empty field is NULL unless it is text, and a timestamp may have a `T`
   // For writing.
   bool short_decimals = false;   // 1E+5 instead of 100000.00
   bool quotes_decimals = false;  // like texts, as in releases 0.1.0 and 0.1.1

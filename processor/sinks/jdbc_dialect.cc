@@ -6,9 +6,9 @@
 #include <re2/re2.h>
 
 #include "base/text/ascii.h"
+#include "base/text/hex.h"
 #include "processor/expr/text.h"
 #include "processor/sql/jdbc_url.h"
-#include "base/text/hex.h"
 
 namespace weir::processor {
 

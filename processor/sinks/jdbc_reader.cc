@@ -9,10 +9,10 @@
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
 #include "base/text/characters.h"
+#include "base/text/hex.h"
 #include "base/text/printable.h"
 #include "processor/expr/text.h"
 #include "processor/sinks/jdbc_dialect.h"
-#include "base/text/hex.h"
 
 namespace weir::processor {
 namespace {

@@ -6,10 +6,10 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "base/text/hex.h"
 #include "processor/expr/collection.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
-#include "base/text/hex.h"
 
 namespace weir::processor {
 namespace {

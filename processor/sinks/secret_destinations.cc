@@ -3,9 +3,9 @@
 #include <re2/re2.h>
 
 #include "base/config/properties.h"
+#include "base/text/split.h"
 #include "base/text/url_text.h"
 #include "processor/plan/touches.h"
-#include "base/text/split.h"
 
 namespace weir::processor {
 

@@ -9,9 +9,9 @@
 
 #include "processor/expr/decimal.h"
 #include "processor/expr/text.h"
+#include "processor/sql/exact_types.h"
 #include "processor/sql/table_options.h"
 #include "processor/sql/type_binder.h"
-#include "processor/sql/exact_types.h"
 
 namespace weir::processor {
 

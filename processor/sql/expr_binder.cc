@@ -11,13 +11,13 @@
 #include "processor/functions/stamped.h"
 #include "processor/functions/user_function.h"
 #include "processor/sql/coercion.h"
+#include "processor/sql/column_conversion.h"
+#include "processor/sql/exact_types.h"
 #include "processor/sql/join_conditions.h"
 #include "processor/sql/mixed_times.h"
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/sink_constraints.h"
 #include "processor/sql/type_binder.h"
-#include "processor/sql/exact_types.h"
-#include "processor/sql/column_conversion.h"
 
 namespace weir::processor {
 

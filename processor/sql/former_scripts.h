@@ -9,8 +9,8 @@
 /// compile().
 namespace weir::processor {
 
-/// Releases 0.1.0 and 0.1.1 ignored settings, hints and options that compile() implements or refuses. These stay without
-/// effect, and are named in the job's `warnings`.
+/// Releases 0.1.0 and 0.1.1 ignored settings, hints and options that compile() implements or refuses. These stay
+/// without effect, and are named in the job's `warnings`.
 Result<CompiledJob> compile_released(std::string_view script);
 
 /// Release 0.3.0 took the later of 'format' and 'value.format'. A job that it has stored keeps that rule.

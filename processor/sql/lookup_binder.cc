@@ -5,11 +5,11 @@
 #include "processor/expr/text.h"
 #include "processor/functions/stamped.h"
 #include "processor/sql/coercion.h"
+#include "processor/sql/exact_types.h"
 #include "processor/sql/file_table.h"
 #include "processor/sql/join_conditions.h"
 #include "processor/sql/table_options.h"
 #include "processor/sql/type_binder.h"
-#include "processor/sql/exact_types.h"
 
 namespace weir::processor {
 

@@ -5,6 +5,8 @@
 #include "processor/plan/topic_set.h"
 #include "processor/plan/values.h"
 #include "processor/sql/change_plan.h"
+#include "processor/sql/column_conversion.h"
+#include "processor/sql/exact_types.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/format_options.h"
 #include "processor/sql/not_null.h"
@@ -13,8 +15,6 @@
 #include "processor/sql/table_options.h"
 #include "processor/sql/type_binder.h"
 #include "processor/sql/window_binder.h"
-#include "processor/sql/exact_types.h"
-#include "processor/sql/column_conversion.h"
 
 namespace weir::processor {
 namespace {

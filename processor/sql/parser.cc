@@ -293,8 +293,7 @@ Status Parser::create_function() {
   TRY(expect("AS", "before 'module.function'"));
   if (peek().kind != TokenKind::string) return unexpected("'module.function'");
   const std::string identifier = take().text;
-  if (!at("LANGUAGE") || peek(1).is("JAVA") || peek(1).is("SCALA"))
-    return java_function(function);
+  if (!at("LANGUAGE") || peek(1).is("JAVA") || peek(1).is("SCALA")) return java_function(function);
   TRY(expect("LANGUAGE", "after the function"));
   TRY_ASSIGN(const Name language, name("PYTHON"));
   if (at("USING"))

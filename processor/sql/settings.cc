@@ -146,9 +146,7 @@ bool leaves_rows_alone(const ast::Option& o) {
   return setting->otherwise != nullptr && is_one_of(o.value, setting->otherwise);
 }
 
-const NoEffect* idle_setting(const std::string& key) {
-  return find_setting(key) ? nullptr : idle_flink_setting(key);
-}
+const NoEffect* idle_setting(const std::string& key) { return find_setting(key) ? nullptr : idle_flink_setting(key); }
 
 Status check_settings(const CompiledJob& job) {
   if (job.settings.contains(kAcceptChanges) && savepoint_of(job).empty())

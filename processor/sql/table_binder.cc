@@ -3,6 +3,7 @@
 #include "processor/formats/json/change_events.h"
 #include "processor/plan/values.h"
 #include "processor/sql/datagen_binder.h"
+#include "processor/sql/exact_types.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/file_table.h"
 #include "processor/sql/format_options.h"
@@ -12,7 +13,6 @@
 #include "processor/sql/table_options.h"
 #include "processor/sql/tuning_options.h"
 #include "processor/sql/type_binder.h"
-#include "processor/sql/exact_types.h"
 
 namespace weir::processor {
 namespace {

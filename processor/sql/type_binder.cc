@@ -6,9 +6,9 @@
 #include "processor/expr/decimal.h"
 #include "processor/expr/text.h"
 #include "processor/sql/coercion.h"
+#include "processor/sql/exact_types.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/other_dialects.h"
-#include "processor/sql/exact_types.h"
 
 namespace weir::processor {
 

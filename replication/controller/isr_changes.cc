@@ -231,8 +231,7 @@ namespace {
 
 /// Why a feature cannot go from level `now` to the requested one; empty if it can. Kafka:
 /// FeatureControlManager.updateFeature.
-std::string refusal_of(const wire::UpdateFeaturesRequest::FeatureUpdateKey& update,
-                       int16_t now, int16_t version) {
+std::string refusal_of(const wire::UpdateFeaturesRequest::FeatureUpdateKey& update, int16_t now, int16_t version) {
   constexpr int8_t kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3;
   const int8_t type = version >= 1 ? update.upgrade_type : update.allow_downgrade ? kSafeDowngrade : kUpgrade;
   if (type < kUpgrade || type > kUnsafeDowngrade) return "The controller does not support the given upgrade type.";

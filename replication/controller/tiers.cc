@@ -6,10 +6,10 @@
 #include <fmt/format.h>
 
 #include "base/config/properties.h"
+#include "base/text/split.h"
 #include "replication/call.h"
 #include "replication/faults.h"
 #include "replication/metadata/weir_version.h"
-#include "base/text/split.h"
 
 namespace weir::replication {
 namespace {

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/config/properties.h"
+#include "base/text/split.h"
 #include "base/util/copy_mark.h"
 #include "base/util/entity_setting.h"
 #include "base/util/own_topics.h"
@@ -16,7 +17,6 @@
 #include "replication/controller/topics.h"
 #include "replication/metadata/share_version.h"
 #include "replication/metadata/weir_version.h"
-#include "base/text/split.h"
 
 namespace weir::replication {
 

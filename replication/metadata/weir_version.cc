@@ -71,7 +71,9 @@ Status check_no_voter_is_older(const VoterProcesses& voters) {
 }
 
 bool may_rise_to_oldest_level(const VoterProcesses& voters) {
-  const auto accepts = [](const auto& voter) { return voter.second && level_of_process(*voter.second) >= kOldestLevel; };
+  const auto accepts = [](const auto& voter) {
+    return voter.second && level_of_process(*voter.second) >= kOldestLevel;
+  };
   return check_no_voter_is_older(voters) && 2 * std::ranges::count_if(voters, accepts) > std::ssize(voters);
 }
 

@@ -42,8 +42,7 @@ void StoreWatch::tick(const MetadataImage& image, Duration delete_delay) {
   report_trouble();
   const bool needs_marker = (marker_.is_zero() || lacks_marker_) && image.tiers.empty() && image.deleted_tiers.empty();
   if (!needs_marker) is_written_ = false;
-  if (needs_marker && lowest_broker(image, [](BrokerId) { return true; }) == self_)
-    write_marker();
+  if (needs_marker && lowest_broker(image, [](BrokerId) { return true; }) == self_) write_marker();
   empty_deleted(image, delete_delay);
   propose_();
 }

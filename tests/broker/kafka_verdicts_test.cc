@@ -7,10 +7,10 @@
 #include <set>
 #include <sstream>
 
+#include "base/text/split.h"
 #include "broker/context/topic_settings.h"
 #include "broker/setup/listen_plan.h"
 #include "tests/source_path.h"
-#include "base/text/split.h"
 
 namespace weir::broker {
 namespace {

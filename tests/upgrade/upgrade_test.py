@@ -12,11 +12,7 @@ from node import eventually, running
 
 HERE = Path(__file__).resolve().parent
 WEIR = Path(os.environ.get("WEIR_BIN", HERE.parents[1] / "build/release/weir"))
-NEWEST_LEVEL = 7
-LOG_SCRIPT = """
-CREATE TABLE lines (s STRING) WITH ('connector' = 'kafka', 'topic' = 'kept', 'format' = 'raw');
-CREATE TABLE numbers (n DOUBLE) WITH ('connector' = 'kafka', 'topic' = 'numbers', 'format' = 'json');
-INSERT INTO numbers SELECT LOG_NUMBER(s) FROM lines"""
+OLDEST_LEVEL, NEWEST_LEVEL = 6, 7
 
 
 def is_bound(old, new):
@@ -100,38 +96,16 @@ class Upgrade(Checks):
         with tempfile.TemporaryDirectory() as folder, tarfile.open(HERE / "fixtures/0.2.0.tar.xz") as archive:
             archive.extractall(folder)
             data = Path(folder, "stopped")
-            with running(WEIR, data, level_max=2) as node:
+            with running(WEIR, data, level_max=OLDEST_LEVEL) as node:
                 self.assert_eventually(lambda: node.problems().get("level_held"), "info")
-                self.assertEqual(2, node.level())
-                with self.assertRaisesRegex(RuntimeError, "weir.version.max"):
-                    node.weir("backup", "create", f"{folder}/backup")
-            with running(WEIR, data, level_max=3) as node:
-                self.assert_eventually(node.level, 3)
-                with self.assertRaisesRegex(RuntimeError, "'!' in --topics needs weir.version 4"):
-                    node.weir("mirror", "cutover", "m", "--topics", "*,!orders")
-                node.weir("backup", "create", f"{folder}/backup")
-                plan = subprocess.run([WEIR, "restore", f"{folder}/backup", "--dry-run", "-b", node.address], capture_output=True, text=True, check=False)
-                self.assertIn("The cluster is at weir.version 3", plan.stderr)
-            with running(WEIR, data, level_max=4) as node:
-                self.assert_eventually(node.level, 4)
-                with self.assertRaisesRegex(RuntimeError, "LOG_NUMBER needs weir.version 5"):
-                    node.weir("sql", "-e", LOG_SCRIPT)
-            with running(WEIR, data, level_max=5) as node:
-                self.assert_eventually(node.level, 5)
-                with self.assertRaisesRegex(RuntimeError, "hold-backlog' needs weir.version 6"):
-                    node.weir("sql", "-e", LOG_SCRIPT.replace("'raw'", "'raw', 'scan.watermark.hold-backlog' = 'true'"))
-                rules = Path(folder, "windows.yml")
-                rules.write_text("groups: [{name: g, rules: [{alert: A, expr: m > 1, windows: {length: 1m}}]}]")
-                with self.assertRaisesRegex(RuntimeError, "`windows` needs weir.version 6"):
-                    node.weir("alert", "apply", str(rules))
+                self.assertEqual(OLDEST_LEVEL, node.level())
             with running(WEIR, data) as node:
                 self.assert_eventually(node.level, NEWEST_LEVEL)
-                node.weir("sql", "-e", LOG_SCRIPT)
             before = {path: path.stat().st_mtime_ns for path in data.rglob("*")}
-            command = [WEIR, "server", data.with_suffix(".properties"), "--set", "weir.version.max=3"]
+            command = [WEIR, "server", data.with_suffix(".properties"), "--set", f"weir.version.max={OLDEST_LEVEL}"]
             refused = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(1, refused.returncode)
-            self.assertIn(f"is at weir.version {NEWEST_LEVEL}, but weir.version.max is 3", refused.stderr)
+            self.assertIn(f"is at weir.version {NEWEST_LEVEL}, but weir.version.max is {OLDEST_LEVEL}", refused.stderr)
             self.assertEqual(before, {path: path.stat().st_mtime_ns for path in data.rglob("*")})
 
 

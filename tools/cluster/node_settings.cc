@@ -12,9 +12,9 @@
 #include "base/config/config.h"
 #include "base/text/ascii.h"
 #include "base/text/saved_text.h"
-#include "tools/cluster/local_cluster.h"
-#include "base/text/url_text.h"
 #include "base/text/split.h"
+#include "base/text/url_text.h"
+#include "tools/cluster/local_cluster.h"
 
 namespace weir::cluster {
 namespace {

@@ -11,8 +11,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "tools/command/vocabulary.h"
 #include "base/text/split.h"
+#include "tools/command/vocabulary.h"
 
 namespace weir::command {
 namespace {

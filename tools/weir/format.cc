@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/io/backends/make_runtime.h"
+#include "base/text/split.h"
 #include "broker/security/first_users.h"
 #include "broker/setup/listen_plan.h"
 #include "broker/setup/log_dir.h"
@@ -16,7 +17,6 @@
 #include "tools/weir/serve.h"
 #include "tools/weir/startup_error.h"
 #include "tools/weir/zookeeper_files.h"
-#include "base/text/split.h"
 
 namespace weir::cli {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "base/text/ascii.h"
 #include "base/text/ip_address.h"
 #include "base/text/url_text.h"
-#include "base/text/ascii.h"
 
 namespace weir::web {
 namespace {

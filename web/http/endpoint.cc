@@ -1,7 +1,7 @@
 #include "base/io/net.h"
 #include "base/text/ascii.h"
-#include "web/http/server.h"
 #include "base/text/url_text.h"
+#include "web/http/server.h"
 
 namespace weir::web {
 

@@ -10,8 +10,8 @@
 #include "base/auth/scram.h"
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
-#include "base/util/clock.h"
 #include "base/text/hex.h"
+#include "base/util/clock.h"
 
 namespace weir::web {
 namespace {

@@ -8,12 +8,12 @@
 #include <tuple>
 #include <vector>
 
-#include "web/options.h"
 #include "web/live/channel.h"
 #include "web/live/loop.h"
 #include "web/live/requests.h"
 #include "web/live/result_rows.h"
 #include "web/live/views.h"
+#include "web/options.h"
 
 namespace weir::web {
 

@@ -187,8 +187,8 @@ Result<std::vector<std::string>> Bucket::names_after(const std::string& folder, 
   Listing listing{folder, "ListBucketResult", SIZE_MAX};
   for (std::string token; names.size() < count_max; listing.entries = names.size()) {
     std::string query = token.empty() ? "" : "continuation-token=" + url_encoded(token) + "&";
-    query += fmt::format("delimiter=%2F&encoding-type=url&list-type=2&max-keys={}&prefix={}", std::min(count_max, kPageEntriesMax),
-                         url_encoded(prefix));
+    query += fmt::format("delimiter=%2F&encoding-type=url&list-type=2&max-keys={}&prefix={}",
+                         std::min(count_max, kPageEntriesMax), url_encoded(prefix));
     if (token.empty() && !after.empty()) query += "&start-after=" + url_encoded(prefix + after);
     TRY_ASSIGN(const XmlElement page, next_page(listing, query));
     for (const XmlElement& entry : page.children) {

@@ -10,7 +10,7 @@ namespace weir::s3 {
 struct HostRole {
   enum class Kind : uint8_t { container, instance };
   Kind kind;
-  Url url;                        // An instance's address ends in a slash.
+  Url url;                            // An instance's address ends in a slash.
   std::string token{}, token_file{};  // A container may have either. The file goes first.
 };
 

@@ -9,10 +9,10 @@
 #include <memory>
 
 #include "base/auth/scram.h"
+#include "base/text/hex.h"
 #include "base/text/ip_address.h"
 #include "base/text/time_text.h"
 #include "base/util/bytes.h"
-#include "base/text/hex.h"
 
 namespace weir::s3 {
 namespace {
@@ -70,7 +70,7 @@ Result<KeyOrigin> key_origin_of(const AwsVariables& aws, const std::string& regi
     const std::string role = aws.value("AWS_ROLE_ARN"), endpoint = aws.endpoint("AWS_ENDPOINT_URL_STS");
     if (role.empty()) return bad_place("set AWS_ROLE_ARN to the role that AWS_WEB_IDENTITY_TOKEN_FILE is for");
     TRY_ASSIGN(const Url sts, endpoint_url(endpoint.empty() ? "https://" + amazon_host("sts", region) : endpoint,
-                                               "AWS_ENDPOINT_URL_STS"));
+                                           "AWS_ENDPOINT_URL_STS"));
     return KeyOrigin(WebIdentity{token_file, role, aws.value("AWS_ROLE_SESSION_NAME", "weir"), sts});
   }
 
@@ -90,7 +90,7 @@ Result<KeyOrigin> container_role_of(const AwsVariables& aws) {
   if (!path.empty() && !path.starts_with('/'))
     return bad_place("write AWS_CONTAINER_CREDENTIALS_RELATIVE_URI as a path that begins with /");
   const auto url = Url::parse(path.empty() ? aws.value("AWS_CONTAINER_CREDENTIALS_FULL_URI")
-                                               : "http://169.254.170.2" + path);
+                                           : "http://169.254.170.2" + path);
   if (!url || !url->user_info.empty() || !may_get_container_token(*url))
     return bad_place(
         "a container's role needs AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or AWS_CONTAINER_CREDENTIALS_FULL_URI. Give "
@@ -172,7 +172,7 @@ void sign(HttpRequest& request, const Keys& keys, const std::string& region, Wal
   HttpHeaders& headers = request.headers;
   const bool has_crc = std::ranges::count(headers, kCrcHeader, &HttpHeaders::value_type::first) > 0;
   const std::string payload = request.url.has_tls() && has_crc ? "UNSIGNED-PAYLOAD"
-                                                         : hex_text(body_digest(request, "SHA256"));
+                                                               : hex_text(body_digest(request, "SHA256"));
   headers.insert(headers.end(),
                  {{"host", request.url.authority()}, {"x-amz-content-sha256", payload}, {"x-amz-date", time}});
   if (!keys.token.empty()) headers.emplace_back("x-amz-security-token", keys.token);

@@ -12,7 +12,7 @@ namespace weir::s3 {
 
 struct Place {
   std::string bucket, prefix;  // a prefix ends in a slash
-  Url url;                 // The bucket's address ends in a slash.
+  Url url;                     // The bucket's address ends in a slash.
   std::string region, ca_file;
   KeyOrigin keys;
   std::string setting{};  // the node's setting that names the place, if any, for messages

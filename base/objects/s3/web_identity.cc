@@ -10,9 +10,9 @@
 #include "base/objects/s3/xml.h"
 #include "base/text/printable.h"
 #include "base/text/saved_text.h"
+#include "base/text/split.h"
 #include "base/text/time_text.h"
 #include "base/text/url_text.h"
-#include "base/text/split.h"
 
 namespace weir::s3 {
 namespace {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/util/gather.h"
-#include "broker/context/wire_error.h"
-#include "broker/context/services.h"
 #include "broker/context/internal_topics.h"
+#include "broker/context/services.h"
+#include "broker/context/wire_error.h"
 
 namespace weir::broker {
 namespace {

@@ -1,14 +1,14 @@
 #include "broker/coordinators/txn/txn_participant.h"
 
 #include "base/util/gather.h"
-#include "broker/context/wire_error.h"
 #include "broker/context/faults.h"
+#include "broker/context/internal_topics.h"
+#include "broker/context/services.h"
 #include "broker/context/topic_creator.h"
+#include "broker/context/wire_error.h"
 #include "broker/coordinators/group/group_coordinator.h"
 #include "broker/coordinators/txn/txn_coordinator.h"
 #include "replication/call.h"
-#include "broker/context/services.h"
-#include "broker/context/internal_topics.h"
 
 namespace weir::broker {
 namespace {

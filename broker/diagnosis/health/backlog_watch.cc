@@ -89,7 +89,8 @@ void GroupJudge::follow_members(const GroupView& group, WallMillis now) {
     }
   } else if (group.members.size() > members_) {
     joined_ms_ = now;
-    if (members_ == 0 && failure_ == BacklogCause::timed_out && commits_ == 1) commits_ = 0;  // the next run of a script
+    if (members_ == 0 && failure_ == BacklogCause::timed_out && commits_ == 1)
+      commits_ = 0;  // the next run of a script
   }
   members_ = group.members.size();
   if (has_members && now - members_ms_ > ReadProgress::kOverdueMs && members_ms_ < looked_ms_)
@@ -106,9 +107,14 @@ void GroupJudge::follow_members(const GroupView& group, WallMillis now) {
              entry.second.stood_ms() >= gone.poll_interval_ms - 2 * kCommitTakesMs;
     };
     const bool was_closed = gone.time_ms - group.committed_ms.value_or(0) < 1000;
-    const bool was_stuck = backlog_ && (backlog_->cause == BacklogCause::stuck || fruitless_rounds_ >= kFruitlessRounds);
+    const bool was_stuck = backlog_ &&
+                           (backlog_->cause == BacklogCause::stuck || fruitless_rounds_ >= kFruitlessRounds);
     const bool has_hung = gone.poll_interval_ms > 0 && std::ranges::any_of(partitions_, hung);
-    failure_ = gone.timed_out ? BacklogCause::timed_out : was_closed ? BacklogCause::none : has_hung ? BacklogCause::hung : was_stuck ? BacklogCause::failed : BacklogCause::none;
+    failure_ = gone.timed_out ? BacklogCause::timed_out
+               : was_closed   ? BacklogCause::none
+               : has_hung     ? BacklogCause::hung
+               : was_stuck    ? BacklogCause::failed
+                              : BacklogCause::none;
     // A member that has joined since the last commit in a topic is a successor, which may read other topics.
     for (const GroupOffsetView& o : group.offsets)
       if (failure_ != BacklogCause::none && gone.others_stayed && o.committed_ms >= joined_ms_ &&
@@ -190,8 +196,10 @@ std::optional<BacklogView> GroupJudge::unrest(const Tally& tally, WallMillis now
                                  series->last_ms - series->since_ms <= series->times * kStormPaceMs;
     const bool crashes = failure_ == BacklogCause::timed_out && (shared_rounds_ > 0 || pace_ms < kScheduledPaceMsMin);
     const bool falls_behind = tally.overdue.records > 0 && tally.gain <= 0 && now - members_ms_ <= kRegularMs;
-    if (fruitless_rounds_ >= kFruitlessRounds || falls_behind || crashes || failure_ == BacklogCause::hung || disturbs_others)
-      return BacklogView{BacklogKind::behind, series->since_ms, now - series->since_ms, BacklogCause::rejoining, series->times};
+    if (fruitless_rounds_ >= kFruitlessRounds || falls_behind || crashes || failure_ == BacklogCause::hung ||
+        disturbs_others)
+      return BacklogView{BacklogKind::behind, series->since_ms, now - series->since_ms, BacklogCause::rejoining,
+                         series->times};
   }
   if (now - settled_ms_ < kRebalanceMsMax) return std::nullopt;
   return BacklogView{BacklogKind::behind, settled_ms_, now - settled_ms_, BacklogCause::rebalancing};
@@ -199,7 +207,8 @@ std::optional<BacklogView> GroupJudge::unrest(const Tally& tally, WallMillis now
 
 BacklogCause GroupJudge::cause_of_stop(const GroupView& group, const Tally& tally) const {
   // A script that commits once and exits without closing its consumer times out, too.
-  if (failure_ != BacklogCause::none && (failure_ != BacklogCause::timed_out || !group.departure || commits_ > 1 || ran_before_))
+  if (failure_ != BacklogCause::none &&
+      (failure_ != BacklogCause::timed_out || !group.departure || commits_ > 1 || ran_before_))
     return failure_;
   // Consumers that assign their partitions themselves never say that they leave.
   const bool has_left = group.departure || (departure_ms_ > 0 && departure_ms_ >= group.committed_ms);
@@ -235,7 +244,8 @@ void GroupJudge::judge(GroupView& group, WallMillis now) {
   Tally tally = follow_partitions(group, now);
   std::optional<BacklogView> found = tally.is_ahead ? BacklogView{BacklogKind::ahead} : unrest(tally, now);
   if (!found) found = verdict(group, tally);
-  if (found && found->cause == BacklogCause::rejoining && failure_ == BacklogCause::hung) found->cause = BacklogCause::overrunning;
+  if (found && found->cause == BacklogCause::rejoining && failure_ == BacklogCause::hung)
+    found->cause = BacklogCause::overrunning;
   if (found && found->since_ms == 0)
     found->since_ms = backlog_ && backlog_->kind == found->kind ? backlog_->since_ms : now;
   backlog_ = std::move(found);

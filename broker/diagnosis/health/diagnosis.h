@@ -34,7 +34,8 @@ inline bool is_lost(const service::QuorumView& quorum) {
 
 /// Whether a job reads its inputs, or would if it could.
 inline bool is_at_work(const service::JobView& job) {
-  return job.state == service::JobState::running || job.state == service::JobState::backfilling || job.state == service::JobState::starting;
+  return job.state == service::JobState::running || job.state == service::JobState::backfilling ||
+         job.state == service::JobState::starting;
 }
 
 }  // namespace weir::broker::health

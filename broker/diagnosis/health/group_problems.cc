@@ -36,11 +36,13 @@ class GroupProblem {
     const auto has_it = [this](const auto& job) { return job.handover && job.handover->group == group_.group_id; };
     const bool of_flink = service::is_of_handover(group_.group_id);
     const bool of_job = of_flink && std::ranges::any_of(facts_.jobs.jobs, has_it);
-    if (of_job && (b.kind == BacklogKind::stopped || b.kind == BacklogKind::idle)) return;  // job_silent_in_flink says so
-    const bool is_restless = b.cause == BacklogCause::rejoining || b.cause == BacklogCause::overrunning || b.cause == BacklogCause::rebalancing;
-    ProblemView& p = is_restless                               ? add_unrest(b)
+    if (of_job && (b.kind == BacklogKind::stopped || b.kind == BacklogKind::idle))
+      return;  // job_silent_in_flink says so
+    const bool is_restless = b.cause == BacklogCause::rejoining || b.cause == BacklogCause::overrunning ||
+                             b.cause == BacklogCause::rebalancing;
+    ProblemView& p = is_restless                                           ? add_unrest(b)
                      : b.cause == BacklogCause::stuck && !b.places.empty() ? add_standstill(b)
-                                                               : add_backlog(b);
+                                                                           : add_backlog(b);
     p.since_ms = b.since_ms;
     p.of_outage = is_lost(facts_.cluster.quorum);
     // Nobody depends on what a failed handover has left, or on the group that a console consumer makes up for a run.
@@ -134,14 +136,16 @@ class GroupProblem {
 
   ProblemView& add_backlog(const service::BacklogView& b) {
     const int64_t records = std::max(b.records, group_.lag.value_or(0));
-    ProblemView& p = add("group_" + std::string(name_of(b.kind)), {{{"group", group_.group_id},
-                                              {"age_ms", b.age_ms},
-                                              {"records", records > 0 ? records : uncommitted_records_},
-                                              {"uncommitted", uncommitted_records_}}});
+    ProblemView& p = add("group_" + std::string(name_of(b.kind)),
+                         {{{"group", group_.group_id},
+                           {"age_ms", b.age_ms},
+                           {"records", records > 0 ? records : uncommitted_records_},
+                           {"uncommitted", uncommitted_records_}}});
     if (b.cause == BacklogCause::unread && !b.places.empty())
       p.message += fmt::format(" Nobody reads {}: assign all partitions, or restart the consumers.",
                                partitions_of(b, false));
-    if (b.cause == BacklogCause::timed_out || b.cause == BacklogCause::hung) p.message += departure(b.cause == BacklogCause::hung);
+    if (b.cause == BacklogCause::timed_out || b.cause == BacklogCause::hung)
+      p.message += departure(b.cause == BacklogCause::hung);
     if (b.cause == BacklogCause::retention) p.message += " Retention is about to delete the oldest.";
     if (b.kind == BacklogKind::stopped)
       p.message +=

@@ -39,7 +39,8 @@ constexpr int64_t kJobBacklogMs = 5000, kBusyPercent = 80;
 constexpr double kCommonShare = 0.4, kMissedRows = 10;
 
 bool has_stopped_committing(const service::GroupView& g) {
-  return g.backlog && (g.backlog->kind == service::BacklogKind::stopped || g.backlog->kind == service::BacklogKind::idle);
+  return g.backlog &&
+         (g.backlog->kind == service::BacklogKind::stopped || g.backlog->kind == service::BacklogKind::idle);
 }
 
 bool stretch_lasts(const service::JobStretch& stretch) {
@@ -324,7 +325,8 @@ class JobProblems {
   /// Whether the job is only doing what takes its time.
   bool is_harmless(WaitKind kind, int64_t for_ms) const {
     // A job without any input must not hold up an upgrade because its node does not name the kind.
-    if (kind == WaitKind::unknown) return job_.state == service::JobState::running && job_.rows_in == 0 && job_.lag == 0;
+    if (kind == WaitKind::unknown)
+      return job_.state == service::JobState::running && job_.rows_in == 0 && job_.lag == 0;
     if (kind == WaitKind::long_step || kind == WaitKind::lookup_retry) return for_ms < kJobPatienceMs;
     return kind == WaitKind::first_record || kind == WaitKind::file_check || kind == WaitKind::table_copy ||
            kind == WaitKind::move;

@@ -54,7 +54,8 @@ void blame_quota(const Facts& f, ProblemView& throttled) {
     return throttled.subject == "client " + m.client_id;
   };
   for (const service::GroupView& g : f.groups.groups) {
-    if (g.backlog && g.backlog->kind == service::BacklogKind::behind && g.backlog->cause == service::BacklogCause::none &&
+    if (g.backlog && g.backlog->kind == service::BacklogKind::behind &&
+        g.backlog->cause == service::BacklogCause::none &&
         (g.group_id == throttled.about.group || std::ranges::any_of(g.members, is_throttled))) {
       throttled.severity = Severity::warning;
       throttled.about.group = g.group_id;

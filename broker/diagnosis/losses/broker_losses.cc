@@ -87,9 +87,7 @@ const char* remedy_of_loss(const std::string& topic) {
 
 }  // namespace
 
-BrokerLosses::BrokerLosses(Services& node)
-    : node_(node),
-      started_ms_(node.runtime.wall_now()) {}
+BrokerLosses::BrokerLosses(Services& node) : node_(node), started_ms_(node.runtime.wall_now()) {}
 
 bool BrokerLosses::serves_again(const replication::RecordLoss& loss) const {
   using Cause = replication::RecordLoss::Cause;

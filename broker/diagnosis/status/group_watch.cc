@@ -13,7 +13,14 @@ constexpr Duration kGroupsLookSoon = 1500ms, kGroupsLookLater = 5500ms, kLagRead
 constexpr size_t kFewOffsets = 2000, kLagReadBytes = 16 << 10, kLagReadsPerSlice = 4;
 
 NodeState::Backlog backlog_state(const std::string& group, const service::BacklogView& b) {
-  NodeState::Backlog out{group, std::string(name_of(b.kind)), b.since_ms, b.age_ms, std::string(name_of(b.cause)), b.times, b.records, b.partitions};
+  NodeState::Backlog out{group,
+                         std::string(name_of(b.kind)),
+                         b.since_ms,
+                         b.age_ms,
+                         std::string(name_of(b.cause)),
+                         b.times,
+                         b.records,
+                         b.partitions};
   for (const auto& at : b.places) out.places.push_back({at.topic, at.partition, at.offset});
   return out;
 }
@@ -86,7 +93,8 @@ GroupWatch::Verdicts GroupWatch::judge() {
   for (const service::GroupView& g : view_.groups) {
     if (const auto backlog = backlogs_.backlog_of(g.group_id))
       out.backlogs.push_back(backlog_state(g.group_id, *backlog));
-    const bool rests = g.backlog ? g.backlog->kind == service::BacklogKind::idle || g.backlog->kind == service::BacklogKind::stopped
+    const bool rests = g.backlog ? g.backlog->kind == service::BacklogKind::idle ||
+                                       g.backlog->kind == service::BacklogKind::stopped
                                  : g.members.empty() && g.lag.value_or(0) == 0;
     out.urgent |= g.coordinator == node_.node_id() && !rests;
     offsets += g.offsets.size();

@@ -153,7 +153,8 @@ void History::note_jobs() {
   for (service::Service* service : services_) service->add_jobs(view);
   const auto add = [this](const std::string& name, const SeenJob& job, JobState state, WallMillis since_ms,
                           WallMillis time_ms, const std::optional<std::string>& error = {}) {
-    service::EventView event{.time_ms = time_ms, .kind = service::EventKind::job_state, .state = std::string(name_of(state)), .job = name};
+    service::EventView event{
+        .time_ms = time_ms, .kind = service::EventKind::job_state, .state = std::string(name_of(state)), .job = name};
     event.scope = job.scope;
     if (error) event.reason = error->substr(0, kReasonBytesMax);
     note(fmt::format("{}@{}@{}", name, job.created_ms, since_ms), event, true);

@@ -204,8 +204,8 @@ NodeState NodeStatus::local_state() {
   out.default_replicas = node_.services().config.default_replication_factor;
   std::vector<NodeState::Finding> sent;
   for (service::Finding& f : findings.found)
-    sent.push_back({f.kind, f.subject, f.detail, static_cast<int8_t>(f.severity), f.since_ms, f.count,
-                            f.about.topic, f.about.group, f.about.job, f.next, f.of_outage, f.effect});
+    sent.push_back({f.kind, f.subject, f.detail, static_cast<int8_t>(f.severity), f.since_ms, f.count, f.about.topic,
+                    f.about.group, f.about.job, f.next, f.of_outage, f.effect});
   lists_.set_findings(std::move(sent));
   health_.add_memory(out);
   out.time_ms = runtime_.clock().own_ms();

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/util/own_topics.h"
 #include "base/text/split.h"
+#include "base/util/own_topics.h"
 
 namespace weir::broker {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "base/text/ascii.h"
 #include "base/text/characters.h"
+#include "base/text/encoding.h"
 #include "base/util/long_step.h"
 #include "processor/expr/text.h"
 #include "processor/formats/same_digits.h"
-#include "base/text/encoding.h"
 
 namespace weir::processor {
 

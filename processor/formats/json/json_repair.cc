@@ -4,9 +4,9 @@
 
 #include "base/text/ascii.h"
 #include "base/text/characters.h"
+#include "base/text/hex.h"
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_reader.h"
-#include "base/text/hex.h"
 
 namespace weir::processor {
 namespace {

@@ -38,7 +38,8 @@ int64_t row_delay_ms(const CompiledJob& plan, const service::JobView& job, WallM
                          table.source.delay_ms + (table.watermark ? watermark_delay_ms(*table.watermark) : 0));
     wait_ms = std::max({wait_ms, table.source.max_wait_ms, table.source.idle_timeout_ms});
   }
-  const bool follows_senders = job.state == service::JobState::running && job.rows_in_rate > 0 && job.lag_ms.value_or(0) < kUsualLagMs;
+  const bool follows_senders = job.state == service::JobState::running && job.rows_in_rate > 0 &&
+                               job.lag_ms.value_or(0) < kUsualLagMs;
   const int64_t seen_ms = follows_senders ? now_ms - std::clamp(job.watermark_ms.value_or(now_ms), int64_t{0}, now_ms)
                                           : 0;
   if (seen_ms > behind_ms + kUsualLagMs && seen_ms < kMillisPerDay) behind_ms = seen_ms / 1000 * 1000;

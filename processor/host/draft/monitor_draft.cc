@@ -142,13 +142,14 @@ class MonitorWriter {
 
   void describe_lateness() {
     if (clock_.far_behind > 0)
-      draft_.notes.push_back(fmt::format(
-          "Their own windows count {} whose time is over 10 minutes behind the others. If a sender's clock is behind, correct it.",
-          count_text(clock_.far_behind, "sampled record")));
+      draft_.notes.push_back(
+          fmt::format("Their own windows count {} whose time is over 10 minutes behind the others. If a sender's clock "
+                      "is behind, correct it.",
+                      count_text(clock_.far_behind, "sampled record")));
     draft_.notes.push_back(fmt::format(
         "Records may be {} s out of order, and a window waits {} s for its last ones. Later ones count in the "
- "oldest open window.", clock_.delay_s,
-        clock_.wait_s));
+        "oldest open window.",
+        clock_.delay_s, clock_.wait_s));
   }
 
   std::string example_of_others() const {

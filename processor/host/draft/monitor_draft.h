@@ -7,7 +7,7 @@ namespace weir::processor::host {
 
 /// What a draft needs to know besides the sample.
 struct MonitorSetting {
-  bool is_large = false;             // the topic has too many records for the preview to read them all
+  bool is_large = false;  // the topic has too many records for the preview to read them all
 };
 
 /// Writes the job and the rules that monitor a topic. Pure. `table` is the topic's sample; `values` has its records as

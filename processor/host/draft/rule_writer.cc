@@ -59,8 +59,7 @@ void RuleWriter::add_threshold(const Threshold& t, const std::string& name, cons
   std::vector<std::string> fields;
   if (for_ms > 0) fields.push_back("for: " + duration_text(for_ms));
   if (t.count_min > 0)
-    fields.push_back(
-        fmt::format("min_count: {{expr: {}, least: {}}}", quoted_for_yaml(t.count_metric), t.count_min));
+    fields.push_back(fmt::format("min_count: {{expr: {}, least: {}}}", quoted_for_yaml(t.count_metric), t.count_min));
   if (!table_.is_judged_by_window()) return add(name, t.metric + " " + t.text(), fields, summary);
   // Longer gaps are found by the rule on silence, while they last.
   const std::string gaps = t.holds_in_silence() ? ", empty_up_to: " + duration_text(table_.delay_ms + kOverdueMs) : "";
@@ -128,9 +127,7 @@ std::string series_name(std::string name) {
 
 std::string key_in_template(const std::string& key) { return "index $labels " + json_text(series_name(key)); }
 
-std::string value_in_template(std::string_view unit) {
-  return "{{ $value | humanizeUnit " + json_text(unit) + " }}";
-}
+std::string value_in_template(std::string_view unit) { return "{{ $value | humanizeUnit " + json_text(unit) + " }}"; }
 
 std::string window_in_template(const RuledTable& table) {
   constexpr int64_t kLongWindowMs = 6 * 3'600'000;

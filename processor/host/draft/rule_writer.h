@@ -13,11 +13,11 @@ inline constexpr int64_t kRowDelayMs = 10'000;
 /// The result of a job, as its rules see it. Other series have only `keys`.
 struct RuledTable {
   std::string job{}, table{};
-  std::vector<std::string> keys{};   // columns
-  int64_t window_ms = 0;             // 0: the samples are not windows
-  int64_t delay_ms = 0;              // how long after its end a window's row usually comes, at most
-  bool has_one_length = true;        // otherwise a window may begin more than `window_ms` before its end
-  std::string zone{};                // Messages give times in it; empty: UTC.
+  std::vector<std::string> keys{};  // columns
+  int64_t window_ms = 0;            // 0: the samples are not windows
+  int64_t delay_ms = 0;             // how long after its end a window's row usually comes, at most
+  bool has_one_length = true;       // otherwise a window may begin more than `window_ms` before its end
+  std::string zone{};               // Messages give times in it; empty: UTC.
 
   bool is_judged_by_window() const { return window_ms > 0; }
 };

@@ -148,7 +148,8 @@ Status HandoverApi::require_ready(const JobDefinition& job) const {
   const JobStatus& status = parts_.table.status(job.name);
   const auto placement = parts_.table.placement(job);
   if (!job.owns(status) || !placement || placement->from) return handover_not_yet(job);
-  if (status.state == JobState::running || (status.state == JobState::paused && job.paused && status.held.empty())) return {};
+  if (status.state == JobState::running || (status.state == JobState::paused && job.paused && status.held.empty()))
+    return {};
   if (!status.is_final() && (status.state == JobState::paused || !status.wait)) return handover_not_yet(job);
   return Error(ErrorCode::invalid_argument, "job",
                fmt::format("job {} {} {}, and only a running or paused job can be handed over; see `weir job show {}`",

@@ -30,8 +30,7 @@ std::string flink_client_id(std::string_view attempt) {
 
 Result<JobHandover> JobHandover::parse(std::string_view json) {
   auto read = JsonFields::parse<JobHandover>(json);
-  if (read && is_attempt(read->attempt) && read->state >= HandoverState::held)
-    return read;
+  if (read && is_attempt(read->attempt) && read->state >= HandoverState::held) return read;
   return Error(ErrorCode::malformed, "handover", "attempt and state are needed");
 }
 

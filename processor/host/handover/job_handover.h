@@ -3,8 +3,8 @@
 #include <string>
 #include <string_view>
 
-#include "processor/host/jobs/job_definition.h"
 #include "processor/host/handover/handover_messages.h"
+#include "processor/host/jobs/job_definition.h"
 
 namespace weir::processor::host {
 

@@ -245,8 +245,7 @@ void JobStore::write_state(std::vector<service::StateRecord> records, const std:
   shrunk_ = node_.runtime.now();
   exempt_.rewrite();
   if (auto exempt = exempt_record()) records.insert(records.begin(), std::move(*exempt));
-  for (const auto& [name, savepoint] : checkpoints_.savepoints())
-    records.push_back(record_of(name, savepoint));
+  for (const auto& [name, savepoint] : checkpoints_.savepoints()) records.push_back(record_of(name, savepoint));
   for (const auto& [id, bytes] : checkpoints_.all()) records.push_back({"checkpoint/" + id, bytes});
   for (const auto& [id, writer] : writers_) records.push_back(writer_record(id, writer));
   churn_bytes_ = journal_bytes_ = state_bytes_ = 0;

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/text/json_text.h"
 #include "base/text/hex.h"
+#include "base/text/json_text.h"
 
 namespace weir::processor::host {
 namespace {

@@ -287,7 +287,8 @@ void JobApi::store(const JobDefinition& job, const std::string& savepoint, const
         ErrorCode::already_exists,
         fmt::format("a job named {} {}; --replace gives it this script, `weir job drop {}` ends it, --name or SET "
                     "'pipeline.name' = '…' gives this one another name",
-                    job.name, known ? "is " + std::string(name_of(status.state)) : "exists already", shell_word(job.name))));
+                    job.name, known ? "is " + std::string(name_of(status.state)) : "exists already",
+                    shell_word(job.name))));
   }
   WEIR_INFO("job {} is submitted", job.name);
   const Respond failed = [this, name = job.name, respond](const service::Reply& reply) {

@@ -146,8 +146,7 @@ void JobHost::act() {
     if (!table_.find(job.name)) log_->write({{"status/" + job.name, std::nullopt}}, [](const Status&) {});
   }
   if (log_->leads() && std::exchange(to_correct_, false))
-    for (const service::StateRecord& record : table_.corrections())
-      log_->write({record}, [](const Status&) {});
+    for (const service::StateRecord& record : table_.corrections()) log_->write({record}, [](const Status&) {});
   placer_.look();
   if (std::exchange(to_sweep_, false)) sweep();
   homes_.each([this](JobStore& store) {

@@ -8,8 +8,8 @@
 #include "base/service/partition_ends.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
-#include "base/views/views.h"
 #include "base/views/states.h"
+#include "base/views/views.h"
 
 namespace weir {
 class JsonFields;
@@ -85,7 +85,7 @@ struct JobStatus {
     }
   };
 
-  std::string id;     // empty: there is no status
+  std::string id;  // empty: there is no status
   JobState state = JobState::none;
   std::optional<std::string> error;
   std::optional<service::JobWait> wait;
@@ -117,7 +117,9 @@ struct JobStatus {
   static Result<JobStatus> parse(std::string_view json);
   std::string to_json() const;
 
-  bool is_final() const { return state == JobState::finished || state == JobState::failed || state == JobState::handed_over; }
+  bool is_final() const {
+    return state == JobState::finished || state == JobState::failed || state == JobState::handed_over;
+  }
   bool waits_for(service::WaitKind kind) const { return wait && wait->kind == kind; }
   service::JobRemedy remedy() const;
   /// Corrects the lag where the runner cannot know it: the job does not run, or an open transaction hides records.

@@ -7,8 +7,7 @@ namespace weir::processor::host {
 std::string marked_script(std::string script, Dialect dialect) {
   if (dialect != Dialect::v0_1) return script_to_store(script, dialect);
   // The first dialect has no mark that could hide the user's last line.
-  if (marked_dialect(script) != dialect)
-    script += '\n';
+  if (marked_dialect(script) != dialect) script += '\n';
   return script;
 }
 

@@ -36,7 +36,8 @@ std::string input_topics(const JobView& job) {
 std::optional<JobFlow> held_up(const JobView& job, WallMillis now) {
   if (job.wait && job.wait->kind != service::WaitKind::first_record)
     return JobFlow{.kind = "waiting", .message = "The job waits for " + job.wait->text + ".", .about = job.wait->text};
-  if (job.state == JobState::starting || job.state == JobState::created) return JobFlow{"starting", false, "The job is starting."};
+  if (job.state == JobState::starting || job.state == JobState::created)
+    return JobFlow{"starting", false, "The job is starting."};
   if (job.lag.value_or(0) == 0) return std::nullopt;
   JobFlow f{.kind = "behind", .about = input_topics(job), .count = job.lag, .span_ms = job.lag_ms};
   if (now - job.trends.input_ms.value_or(now) >= kCauseSettlesMs) {
@@ -120,7 +121,8 @@ JobFlow flow_of_problem(const service::ProblemView& p, const JobView& job, const
 }  // namespace
 
 std::optional<JobFlow> flow_of(const JobView& job, const std::vector<service::ProblemView>& problems, WallMillis now) {
-  if (job.state != JobState::running && job.state != JobState::backfilling && job.state != JobState::starting && job.state != JobState::created)
+  if (job.state != JobState::running && job.state != JobState::backfilling && job.state != JobState::starting &&
+      job.state != JobState::created)
     return std::nullopt;
   const std::optional<JobFlow> held = held_up(job, now);
   const JobFlow plain = held ? *held : unhindered(job, now);

@@ -238,8 +238,7 @@ void SelectHost::sample(const QueryPtr& query, size_t next, const std::function<
                   Found& found = query->found;
                   schema::RegistryClient registry(found.registries.own);
                   Result<TopicSample> inferred = declare_from_sample(found.batches, ColumnUses::of(found.tables.sql),
-                                                                     found.tables.tables[next],
-                                                                     &registry);
+                                                                     found.tables.tables[next], &registry);
                   const Status declared = inferred ? Status() : inferred.error();
                   if (inferred) found.sample = std::move(*inferred);
                   loop.post([this, alive, query, next, then, declared] {

@@ -14,7 +14,7 @@ struct ApiCall {
   std::string body;
   std::string query{};  // as it was sent
   auth::Rights rights{};
-  AlertViewer viewer{};              // for the same rights; set on the monitor thread
+  AlertViewer viewer{};  // for the same rights; set on the monitor thread
 };
 
 struct ApiReply {

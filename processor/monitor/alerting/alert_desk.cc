@@ -91,9 +91,8 @@ std::string AlertRequest::to_record() const {
 std::optional<AlertRequest> AlertRequest::of_record(std::string_view json) {
   AlertRequest r;
   if (!from_json(json, r)) return std::nullopt;
-  r.owner = !r.stored_owner.empty()
-                ? service::owner_of_field(r.stored_owner)
-                : service::take_owner(r.notifications.empty() ? r.text : r.notifications, "#");
+  r.owner = !r.stored_owner.empty() ? service::owner_of_field(r.stored_owner)
+                                    : service::take_owner(r.notifications.empty() ? r.text : r.notifications, "#");
   return r;
 }
 

@@ -154,9 +154,7 @@ void AlertHost::on_elected() {
 void AlertHost::on_lead() {
   term_ = ++terms_;
   monitor_.start();  // nodes without a dashboard have no series until now
-  run([term = term_](AlertDriver& d) {
-    d.lead(term);
-  });
+  run([term = term_](AlertDriver& d) { d.lead(term); });
 }
 
 Status AlertHost::replay(const wire::RecordView& record, bool) {
@@ -180,9 +178,7 @@ bool AlertHost::uses_metric(std::string_view name) const {
 
 void AlertHost::on_replayed() {
   replayed_most_ = std::max(replayed_most_, log_->replayed_offset());
-  run([records = std::exchange(replayed_, {})](AlertDriver& d) mutable {
-    d.take(std::move(records));
-  });
+  run([records = std::exchange(replayed_, {})](AlertDriver& d) mutable { d.take(std::move(records)); });
 }
 
 // Writing.
@@ -201,8 +197,7 @@ void AlertHost::commit(uint64_t term, Notifier::Decision decision) {
   if (decision.records.empty() && decision.notifications.empty()) return;
   if (alert_faults().notified_before_record) send(term, std::exchange(decision.notifications, {}));
   std::vector<service::StateRecord> records;
-  std::ranges::transform(decision.records, std::back_inserter(records),
-                         state_record);
+  std::ranges::transform(decision.records, std::back_inserter(records), state_record);
   write(std::move(records),
         lifetime_.guard([this, term, all = std::move(decision.notifications)](Status written) mutable {
           if (term != term_) return;

@@ -4,7 +4,8 @@
 #include "base/service/saved_state.h"
 #include "processor/monitor/alert/alert.h"
 
-/// The records of alerts as their topic holds them. The value of a file's record is its text, and its owner is a header.
+/// The records of alerts as their topic holds them. The value of a file's record is its text, and its owner is a
+/// header.
 namespace weir::processor::monitor {
 
 /// `weir restore` deletes this key behind its records. The leader then replays the log, and so takes them.

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/split.h"
 #include "processor/monitor/alert/sources.h"
 #include "processor/monitor/ingest/telemetry.h"
 #include "processor/monitor/series/labels.h"
-#include "base/text/split.h"
 
 namespace weir::processor::monitor {
 namespace {

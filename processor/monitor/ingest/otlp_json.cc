@@ -12,10 +12,10 @@
 
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
+#include "base/text/hex.h"
 #include "processor/monitor/ingest/json_cursor.h"
 #include "processor/monitor/ingest/otlp_logs.h"
 #include "processor/monitor/ingest/pushed_metrics.h"
-#include "base/text/hex.h"
 
 // This follows protobuf's JSON mapping: numbers may be strings, null stands for a missing field, and unknown fields are
 // skipped.

@@ -9,11 +9,11 @@
 
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
+#include "base/text/hex.h"
 #include "base/text/json_text.h"
 #include "base/text/json_writer.h"
 #include "base/text/time_text.h"
 #include "processor/monitor/ingest/protobuf_fields.h"
-#include "base/text/hex.h"
 
 // Field numbers: opentelemetry-proto, logs/v1/logs.proto and common/v1/common.proto.
 namespace weir::processor {

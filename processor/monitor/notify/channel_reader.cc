@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "base/text/url_text.h"
 #include "processor/monitor/alert/http_fields.h"
 #include "processor/monitor/notify/secrets.h"
-#include "base/text/url_text.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -189,7 +189,8 @@ void ChannelReader::read_http(YamlFields& parent, Channel& channel) {
   if (!http.credentials.empty())
     fields.mistake("authorization", secret_in_the_open(fields.has("bearer_token") ? "bearer_token" : "credentials"));
   if (const auto [scheme, address] = split_scheme(http.config.proxy_url); !address.empty())
-    check_url(fields, "proxy_url", scheme.starts_with("socks5") ? "http://" + std::string(address) : http.config.proxy_url);
+    check_url(fields, "proxy_url",
+              scheme.starts_with("socks5") ? "http://" + std::string(address) : http.config.proxy_url);
   check_tls_files(fields, "tls_config", http.config);
   channel.http = http.config;
   channel.authorization_scheme = http.scheme;

@@ -7,13 +7,13 @@
 
 #include "base/text/ascii.h"
 #include "base/text/duration.h"
+#include "base/text/hex.h"
 #include "base/text/json_writer.h"
 #include "base/text/time_text.h"
 #include "base/util/check.h"
 #include "processor/monitor/notify/chat_channels.h"
 #include "processor/monitor/notify/mail.h"
 #include "processor/monitor/notify/message_template.h"
-#include "base/text/hex.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -60,7 +60,8 @@ ChannelRequest command(Wording& words) {
 ChannelRequest webhook(Wording& words) {
   ChannelRequest r = command(words);
   r.url = words.value("url");
-  if (const std::string secret = words.value("secret"); !secret.empty()) r.headers.emplace_back("X-Weir-Signature", "sha256=" + hex_text(hmac_sha256(secret, r.body)));
+  if (const std::string secret = words.value("secret"); !secret.empty())
+    r.headers.emplace_back("X-Weir-Signature", "sha256=" + hex_text(hmac_sha256(secret, r.body)));
   return r;
 }
 

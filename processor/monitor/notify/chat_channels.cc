@@ -13,11 +13,11 @@
 #include "base/text/ascii.h"
 #include "base/text/base64.h"
 #include "base/text/duration.h"
+#include "base/text/hex.h"
 #include "base/text/json_writer.h"
+#include "base/text/split.h"
 #include "base/text/url_text.h"
 #include "processor/monitor/notify/message_template.h"
-#include "base/text/hex.h"
-#include "base/text/split.h"
 
 namespace weir::processor::alert {
 namespace {

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "processor/monitor/notify/notify_config.h"
 #include "processor/monitor/alert/alert.h"
+#include "processor/monitor/notify/notify_config.h"
 
 namespace weir::processor::alert {
 

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "processor/monitor/notify/notify_config.h"
 #include "processor/monitor/alert/alert.h"
+#include "processor/monitor/notify/notify_config.h"
 
 namespace weir::processor::alert {
 

@@ -8,14 +8,14 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
 #include "base/util/time_marks.h"
-#include "processor/monitor/notify/notification.h"
 #include "processor/monitor/alert/clock_doubt.h"
 #include "processor/monitor/notify/alert_shares.h"
 #include "processor/monitor/notify/inhibition.h"
 #include "processor/monitor/notify/monitor_receiver.h"
+#include "processor/monitor/notify/notification.h"
 #include "processor/monitor/notify/silences.h"
-#include <fmt/format.h>
 
 namespace weir::processor::alert {
 
@@ -139,7 +139,7 @@ class Notifier {
     int64_t forget_ms = 0;    // it has no alerts, and is forgotten then; 0: it has some
     int64_t resend_ms = 0;    // see kResendMs; 0: never
     int64_t retry_ms = 0;     // see kRetryMs; 0: no channel has failed since the last flush
-    bool hashed_key = false;  // the opposite of Notification::released_incident_key
+    bool hashed_key = false;  // false in a group that was stored without it: see Notification::released_incident_key
 
     int64_t flush_ms() const { return forget_ms == 0 ? next_ms : std::min(next_ms, forget_ms); }
     int64_t send_ms() const { return resend_ms == 0 ? flush_ms() : std::min(flush_ms(), resend_ms); }

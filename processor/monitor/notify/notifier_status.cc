@@ -18,7 +18,6 @@ std::string seconds_text(int64_t ms) { return duration_text(std::max<int64_t>(ms
 
 }  // namespace
 
-
 std::vector<Notifier::Status> Notifier::status(int64_t now) const {
   std::vector<Status> out;
   for (const auto& [id, alert] : alerts_) {

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
-#include "processor/monitor/template/value.h"
 #include "base/text/hex.h"
+#include "processor/monitor/template/value.h"
 
 namespace weir::processor::tmpl {
 namespace {

@@ -8,11 +8,11 @@
 #include <set>
 
 #include "base/text/ascii.h"
+#include "base/text/hex.h"
 #include "processor/expr/collection.h"
 #include "processor/expr/fine_time.h"
 #include "processor/expr/text.h"
 #include "processor/formats/unscaled_bytes.h"
-#include "base/text/hex.h"
 
 namespace weir::processor::cassandra {
 namespace {

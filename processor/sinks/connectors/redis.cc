@@ -1,10 +1,9 @@
 #include "processor/sinks/connectors/redis.h"
 
-
-#include "processor/expr/text.h"
-#include "processor/sinks/connectors/connectors.h"
 #include "base/http/url.h"
 #include "base/text/ascii.h"
+#include "processor/expr/text.h"
+#include "processor/sinks/connectors/connectors.h"
 
 namespace weir::processor {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/util/rng.h"
 #include "base/text/saved_text.h"
+#include "base/util/rng.h"
 
 namespace weir {
 namespace {

@@ -125,11 +125,6 @@ TEST(Streams, ALongLinkCostsOneRoundTripAndIsQuietAfterwards) {
   EXPECT_LE(c.fetches() - before, 2U * 10);
 }
 
-TEST(Streams, BelowTheirLevelAFollowerWaitsForEachResponse) {
-  ReplicaCluster c(1, {.partitions = 1, .latency_min = 15ms, .level = kLevel0_4});
-  EXPECT_GT(latency_between_regions(c), 40ms);
-}
-
 TEST(Streams, AFollowerWithASlowDiskReceivesUpToItsBudgetAndCatchesUp) {
   constexpr size_t kBudgetBatches = 20;
   ReplicaCluster c(1, {.nodes = 2, .partitions = 1, .lag_max = 10s, .commit_min = 300ms});

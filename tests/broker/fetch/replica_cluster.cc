@@ -303,7 +303,6 @@ void ReplicaCluster::give_up(int n, PartitionId partition) {
 void ReplicaCluster::publish() {
   auto image = std::make_shared<replication::MetadataImage>();
   image->offset = ++metadata_offset_;
-  image->features[kWeirVersionFeature] = options_.level;
   auto topic = std::make_shared<replication::TopicImage>();
   topic->name = "t";
   topic->id = topic_id_;
@@ -334,11 +333,6 @@ void ReplicaCluster::cut(int a, int b, bool on) {
     cuts_.insert({a, b});
   else
     cuts_.erase({a, b});
-}
-
-void ReplicaCluster::raise_level() {
-  options_.level = kNewestLevel;
-  publish();
 }
 
 void ReplicaCluster::heal() { cuts_.clear(); }

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "base/util/version_levels.h"
 #include "base/wire/frame.h"
 #include "broker/fetch/fetch_handler.h"
 #include "replication/partition/replica_manager.h"
@@ -31,7 +30,6 @@ class ReplicaCluster {
     bool checks = true;
     Duration latency_min = 40us;
     Duration commit_min = 100us;
-    WeirVersion level = kNewestLevel;
   };
   struct Acked {
     uint64_t payload;
@@ -51,9 +49,6 @@ class ReplicaCluster {
   void heal();
   /// The controller gives the partition to another member of the ISR.
   void move_leader(PartitionId partition);
-
-  /// The nodes learn of it one by one.
-  void raise_level();
 
   // --- clients
   /// Sends one batch to whom the controller holds for the leader; forgotten if that node knows better.

@@ -327,9 +327,7 @@ TEST(Replicas, AFollowerThatCannotTruncateAtDamageCopiesThePartition) {
 /// Kills, cuts, moves and produces as the seed says, then peace; what went wrong, or empty.
 std::string run_chaos(uint64_t seed, Duration length) {
   // Slow disks and long links keep several appends under way.
-  ReplicaCluster c(seed, {.latency_min = seed % 5 == 0 ? 5ms : 40us,
-                          .commit_min = seed % 2 == 0 ? 8ms : 100us,
-                          .level = seed % 3 == 0 ? kLevel0_4 : kNewestLevel});
+  ReplicaCluster c(seed, {.latency_min = seed % 5 == 0 ? 5ms : 40us, .commit_min = seed % 2 == 0 ? 8ms : 100us});
   Random& r = c.world().random();
   c.world().run_for(500ms);
   const MonoTime end = c.world().now() + length;
@@ -344,7 +342,6 @@ std::string run_chaos(uint64_t seed, Duration length) {
     if (r.chance(1, 80)) c.move_leader(static_cast<PartitionId>(r.below(2)));
     if (r.chance(1, 80)) c.cut(static_cast<int>(r.below(3)), static_cast<int>(r.below(3)), true);
     if (r.chance(1, 120)) c.heal();
-    if (r.chance(1, 1500)) c.raise_level();
   }
   if (c.world().failed()) return c.world().failure();
   c.heal();

@@ -12,7 +12,7 @@ namespace {
 
 using testing::HasSubstr;
 
-/// Three nodes that are founded with their level held at that of release 0.3.0.
+/// Three nodes that are founded with their level held at that of the previous release.
 class HeldLevel : public testing::Test {
  protected:
   HeldLevel() { cluster.start_all(); }
@@ -35,20 +35,21 @@ class HeldLevel : public testing::Test {
   std::string meta_text() { return std::string(as_string(meta_file()->data())); }
 
   sim::SimWorld world{1};
-  sim::SimCluster cluster{world, {.config = {{"weir.version.max", "3"}}, .records_level = true}};
+  sim::SimCluster cluster{world,
+                          {.config = {{"weir.version.max", std::to_string(kOldestLevel)}}, .records_level = true}};
 };
 
 TEST_F(HeldLevel, RisesOnlyAfterTheLastHoldAndThenShutsOlderReleasesOut) {
-  ASSERT_TRUE(all_reach(kLevel0_3));
+  ASSERT_TRUE(all_reach(kOldestLevel));
   for (const int i : {0, 1}) {
     ASSERT_TRUE(restart(i, kNewestLevel));
-    ASSERT_TRUE(all_reach(kLevel0_3));
+    ASSERT_TRUE(all_reach(kOldestLevel));
   }
   cluster.kill(2);
   world.run_for(10s);
-  EXPECT_EQ(cluster.local(0).weir_version(), kLevel0_3) << "a node that is down still holds it";
+  EXPECT_EQ(cluster.local(0).weir_version(), kOldestLevel) << "a node that is down still holds it";
   EXPECT_THAT(cluster.node(0)->services().quorum.cluster_version().holders, testing::ElementsAre(3));
-  EXPECT_THAT(meta_text(), HasSubstr("\nversion=1\n"));
+  EXPECT_THAT(meta_text(), HasSubstr("\nweir.version=6\n"));
 
   ASSERT_TRUE(restart(2, kNewestLevel));
   ASSERT_TRUE(all_reach(kNewestLevel));
@@ -56,16 +57,17 @@ TEST_F(HeldLevel, RisesOnlyAfterTheLastHoldAndThenShutsOlderReleasesOut) {
 }
 
 TEST_F(HeldLevel, ALowerHoldIsRefusedBeforeTheDirectoryChanges) {
-  ASSERT_TRUE(all_reach(kLevel0_3));
+  for (const int i : {0, 1, 2}) ASSERT_TRUE(restart(i, kNewestLevel));
+  ASSERT_TRUE(all_reach(kNewestLevel));
   cluster.kill(0);
   const uint64_t changes = cluster.machine(0).fs().names_mark();
-  EXPECT_FALSE(restart(0, kLevel0_2));
-  EXPECT_THAT(cluster.start_error(), HasSubstr("/data is at weir.version 3, but weir.version.max is 2"));
+  EXPECT_FALSE(restart(0, kOldestLevel));
+  EXPECT_THAT(cluster.start_error(), HasSubstr("/data is at weir.version 7, but weir.version.max is 6"));
   EXPECT_EQ(cluster.machine(0).fs().names_mark(), changes);
 }
 
 TEST_F(HeldLevel, ADirectoryOfAnUnknownLevelIsRefusedWhateverItsFormat) {
-  ASSERT_TRUE(all_reach(kLevel0_3));
+  ASSERT_TRUE(all_reach(kOldestLevel));
   cluster.kill(0);
   meta_file()->write_durable(meta_text().size(), as_bytes(std::string_view("version=7\nweir.version=99\n")));
   EXPECT_FALSE(cluster.start(0));
@@ -78,7 +80,7 @@ TEST(LevelSetting, TakesTheLevelsOfThisRelease) {
     config::Warnings warnings;
     const auto made = config::make_broker_config({{"node.id", "1"}, {"weir.version.max", std::to_string(level)}},
                                                  warnings);
-    EXPECT_EQ(made.ok(), level >= kLevel0_2 && level <= kNewestLevel) << level;
+    EXPECT_EQ(made.ok(), level >= kOldestLevel && level <= kNewestLevel) << level;
   }
 }
 

@@ -124,7 +124,7 @@ TEST(LiveModelOfLevel6, FindsTheStepsThatWaitForEverything) {
                                      {"inner_interval_join", Option::none},
                                      {"hop_over_union", Option::idle_timeout},
                                      {"windows_before_a_join", Option::none}}) {
-    const std::string fault = first_fault(name, option, kLevel0_6);
+    const std::string fault = first_fault(name, option, kOldestLevel);
     EXPECT_NE(fault, "") << name;
     EXPECT_FALSE(fault.contains("bounded run")) << name << ": its rows come late, but they are right";
   }

@@ -169,7 +169,7 @@ TEST(QuietInputs, AJobOfLevel6TakesOverTheRuleWhileItRunsOrWhenItStarts) {
     w.compiled = join_of(kWithVersions);
     w.inputs["rates"] = {{record(1000, 1, 10)}};
     JobRunnerOptions old;
-    old.core.level = kLevel0_6;
+    old.core.level = kOldestLevel;
     JobRunner& runner = w.start(old);
     live_for(w, 30s);
     EXPECT_EQ(w.appends, 0) << "a node of 0.6.0 could not repeat the row";

@@ -77,17 +77,11 @@ TEST(StaleRows, ARowThatCameAndWentIsDeleted) {
   EXPECT_EQ(std::ranges::count(w.rows(), ""), 1) << "the other row was never missing";
 }
 
-TEST(StaleRows, JobsOfOlderReleasesHaveNotesOnceAllNodesKeepThem) {
+TEST(StaleRows, JobsOfOlderDialectsHaveNotes) {
   World w({{record(1, 1, 5)}});
   w.compiled = upserts("SELECT k, SUM(v) FROM t GROUP BY k HAVING SUM(v) > 0", kTopic, Dialect::v0_2);
-  JobRunnerOptions mixed;
-  mixed.core.level = kLevel0_2;
-  w.start(mixed);
-  EXPECT_TRUE(w.parts.empty());
-  w.runtime.advance(10s);
-  EXPECT_FALSE(journal_start(w.checkpoints["job-1"]));
-  const Rows before = table_of(w);
   w.start();
+  const Rows before = table_of(w);
   w.arrive({record(2, 1, -5)});
   EXPECT_EQ(table_of(w), Rows{});
   restart_with(w, {record(3, 1, 5)});

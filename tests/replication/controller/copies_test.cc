@@ -14,7 +14,6 @@ namespace {
 struct ControlledCopies : testing::Test, ControllerWorld {
   using Request = wire::WeirCopyTopicsRequest;
 
-  ControlledCopies() { replay({wire::FeatureLevelRecord{kWeirVersionFeature, kLevel0_3}}); }
   const MetadataImage& image() { return builder.state(); }
   ErrorCode ask(const Request& r) { return static_cast<ErrorCode>(did(decide(context(), r)).error_code); }
   wire::WeirCopyTopicsResponse::Topic begin(const std::string& name, int32_t partitions = 1,
@@ -50,13 +49,11 @@ TEST_F(ControlledCopies, StayInTheirLineageIfTheyAreRestored) {
   EXPECT_FALSE(same_lineage(begin("a").id, source_id));
 }
 
-TEST_F(ControlledCopies, NeedAValidMarkAndLevelThree) {
+TEST_F(ControlledCopies, NeedAValidMark) {
   EXPECT_EQ(ask({Request::kBegin, "mine"}), ErrorCode::invalid_request);
   EXPECT_EQ(ask({Request::kBegin, "mirror:a\n"}), ErrorCode::invalid_request);
   EXPECT_EQ(ask({Request::kBegin, "mirror:m", {{"__consumer_offsets"}}}), ErrorCode::invalid_topic_exception);
   EXPECT_EQ(ask({Request::kBegin, "mirror:m", {{"__weir_jobs"}}}), ErrorCode::invalid_topic_exception);
-  replay({wire::FeatureLevelRecord{kWeirVersionFeature, kLevel0_2}});
-  EXPECT_EQ(ask({Request::kBegin, "mirror:m"}), ErrorCode::unsupported_version);
 }
 
 TEST_F(ControlledCopies, AreReleasedTogetherAndOnce) {

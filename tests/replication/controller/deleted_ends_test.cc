@@ -23,7 +23,7 @@ ImageBuilder after_a_deletion(const Uuid& id, WeirVersion level) {
 
 TEST(DeletedEnds, AreTakenOnceAndOnlyFromTheirReporters) {
   const Uuid id = Uuid::from_random(1, 2);
-  ImageBuilder builder = after_a_deletion(id, kLevel0_5);
+  ImageBuilder builder = after_a_deletion(id, kOldestLevel);
   wire::BrokerHeartbeatRequest heartbeat{.broker_id = 1,
                                          .deleted_ends = {{id, 0, 70}, {id, 1, 5}, {id, 2, 5}, {{}, 0, 5}}};
   for (const auto& record : record_deleted_ends(builder.state(), heartbeat)) builder.replay(record);
@@ -38,7 +38,7 @@ TEST(DeletedEnds, AreTakenOnceAndOnlyFromTheirReporters) {
 
 TEST(DeletedEnds, AreNotKeptWhileAnOlderNodeWouldDropThem) {
   const Uuid id = Uuid::from_random(1, 2);
-  const ImageBuilder builder = after_a_deletion(id, kLevel0_4);
+  const ImageBuilder builder = after_a_deletion(id, 4);
   EXPECT_TRUE(builder.state().deleted.empty());
   EXPECT_TRUE(record_deleted_ends(builder.state(), {.broker_id = 1, .deleted_ends = {{id, 0, 70}}}).empty());
   EXPECT_TRUE(all_histories(builder.state()).at(0).deleted);

@@ -11,7 +11,6 @@ struct ControlledTiers : testing::Test, ControllerWorld {
   using Request = wire::WeirTiersRequest;
 
   ControlledTiers() {
-    replay({wire::FeatureLevelRecord{kWeirVersionFeature, kLevel0_6}});
     topic_id = create("t", -1, -1, {{1, 2, 3}}).topic_id;
     set({{"remote.storage.enable", "true"}});
     ask(1, {.new_store = marker});
@@ -61,17 +60,12 @@ TEST_F(ControlledTiers, BeginOnlyWhenAllRunningBrokersHaveReadTheMarker) {
   EXPECT_FALSE(tier()->id.is_zero());
 }
 
-TEST_F(ControlledTiers, NeedLevelSixTheSettingAndNoCompaction) {
+TEST_F(ControlledTiers, NeedTheSettingAndNoCompaction) {
   set({{"cleanup.policy", "compact,delete"}});
   begin();
   EXPECT_EQ(tier(), nullptr);
   set({{"cleanup.policy", "delete"}, {"remote.storage.enable", "false"}});
   begin();
-  EXPECT_EQ(tier(), nullptr);
-  set({{"remote.storage.enable", "true"}});
-  replay({wire::FeatureLevelRecord{kWeirVersionFeature, kLevel0_5}});
-  EXPECT_EQ(ask(1, {.changes = {{0, {.topic_id = topic_id}}}}), ErrorCode::unsupported_version);
-  EXPECT_EQ(set({{"log.local.retention.ms", "1"}}, ConfigType::broker), ErrorCode::invalid_request);
   EXPECT_EQ(tier(), nullptr);
 }
 

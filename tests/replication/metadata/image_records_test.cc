@@ -218,7 +218,7 @@ TEST(ImageRecords, RebuildTheImageOfAnyHistory) {
     SCOPED_TRACE(seed);
     History history(seed);
     ImageBuilder builder("c");
-    if (seed % 2 == 0) builder.replay(wire::FeatureLevelRecord{kWeirVersionFeature, kLevel0_5});
+    if (seed % 2 == 0) builder.replay(wire::FeatureLevelRecord{kWeirVersionFeature, kOldestLevel});
     for (uint64_t i = 0; i < seed; ++i) builder.replay(history.any());
     expect_same(builder.state(), rebuilt(builder.state(), 1 + seed % 7));
     if (HasFailure()) return;

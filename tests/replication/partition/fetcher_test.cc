@@ -98,7 +98,6 @@ struct FetcherTest : testing::Test {
   void answer(size_t i, std::vector<Data> partitions, int32_t session = 7, ErrorCode error = ErrorCode::none) {
     wire::FetchResponse r;
     r.session_id = session;
-    r.owes_the_rest = leader_owes;
     r.error_code = static_cast<int16_t>(error);
     if (!partitions.empty()) {
       r.responses.emplace_back().topic_id = kTopic;
@@ -113,7 +112,6 @@ struct FetcherTest : testing::Test {
   }
   size_t count() const { return leader.asked.size(); }
 
-  bool leader_owes = true;
   const Uuid kTopic = Uuid::from_random(1, 2);
   std::unique_ptr<sim::SimWorld> world = sim::SimWorld::single();
   broker::FakeDisk disk;
@@ -127,10 +125,7 @@ struct FetcherTest : testing::Test {
 
 /// Partition 0 is writing the offsets up to 5, and fetch 1 has asked for its stream.
 struct StreamingFetcherTest : FetcherTest {
-  StreamingFetcherTest() {
-    env.leaders_stream = true;
-    answer(0, {records(0, 0, 5), about(1)});
-  }
+  StreamingFetcherTest() { answer(0, {records(0, 0, 5), about(1)}); }
   static Data streamed(Offset base, int32_t count) {
     Data d = records(0, base, count);
     d.stream_offset = base;
@@ -216,25 +211,6 @@ TEST_F(FetcherTest, ItsSignOfLifeLeavesTheSessionAlone) {
   answer(1, {}, 0);
   ASSERT_EQ(count(), 3u);
   EXPECT_EQ(request(2).session_id, 7);
-}
-
-TEST_F(FetcherTest, AnOlderLeaderIsAskedForFullResponses) {
-  env.fetch_budget.bytes = 1000;
-  leader_owes = false;
-  answer(0, {about(0), about(1)});
-  ASSERT_EQ(count(), 2u);
-  EXPECT_EQ(request(1).max_bytes, FetcherOptions().response_max_bytes);
-}
-
-TEST_F(FetcherTest, OnlyAnOlderLeaderGetsTimeToReadAFullResponse) {
-  EXPECT_GE(leader.asked.at(0).timeout, 30s) << "its release is not known yet";
-  answer(0, {about(0), about(1)});
-  EXPECT_LE(leader.asked.at(1).timeout, 2s);
-  leader_owes = false;
-  fail(1);
-  run(1s);
-  answer(2, {about(0), about(1)});
-  EXPECT_GE(leader.asked.at(3).timeout, 30s);
 }
 
 TEST_F(FetcherTest, TheFirstFetchNamesEverythingAndTheNextOnesWhatChanged) {

@@ -10,7 +10,7 @@ namespace {
 class JobHandoverTest : public JobClusterTest {
  protected:
   void SetUp() override {
-    ASSERT_TRUE(world_.run_until([&] { return cluster_.local(0).weir_version() >= kLevel0_3; }, 30s));
+    ASSERT_TRUE(world_.run_until([&] { return cluster_.local(0).weir_version() >= kOldestLevel; }, 30s));
     ASSERT_TRUE(command("drop"));
     ASSERT_EQ(submit({copying(), "j"}).status, 201);
     keeper_ = leader(kJobsTopic);

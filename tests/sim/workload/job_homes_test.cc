@@ -7,7 +7,7 @@ namespace {
 class JobHomesTest : public JobClusterTest {
  protected:
   JobHomesTest() {
-    EXPECT_TRUE(world_.run_until([&] { return cluster_.local(0).weir_version() >= kLevel0_3; }, 30s));
+    EXPECT_TRUE(world_.run_until([&] { return cluster_.local(0).weir_version() >= kOldestLevel; }, 30s));
     EXPECT_TRUE(reaches("running"));
     EXPECT_FALSE(cluster_.local(0).topic(kJobStateTopic));
   }

@@ -223,7 +223,7 @@ TEST_F(JobHostTest, LateCommandChangesNoNewerJob) {
   world_.run_for(3s);
   ASSERT_TRUE(job());
   EXPECT_EQ(job()->state, service::JobState::running);
-  EXPECT_EQ(newest("job/j"), current.to_json(kLevel0_3));
+  EXPECT_EQ(newest("job/j"), current.to_json());
 
   current.id = "id-2";
   current.attempt = 0;
@@ -232,7 +232,7 @@ TEST_F(JobHostTest, LateCommandChangesNoNewerJob) {
   world_.run_for(3s);
   ASSERT_TRUE(job());
   EXPECT_EQ(job()->state, service::JobState::running);
-  EXPECT_EQ(newest("job/j"), current.to_json(kLevel0_3));
+  EXPECT_EQ(newest("job/j"), current.to_json());
 
   ASSERT_TRUE(command("drop"));
   put(kJobsTopic, "job/j", late.to_json());
@@ -254,7 +254,7 @@ TEST_F(JobHostTest, LateDropLeavesANewerJobAlone) {
   world_.run_for(3s);
   ASSERT_TRUE(job());
   EXPECT_EQ(job()->state, service::JobState::running);
-  EXPECT_EQ(newest("job/j"), newer.to_json(kLevel0_3));
+  EXPECT_EQ(newest("job/j"), newer.to_json());
   drop("id-2");
   EXPECT_TRUE(world_.run_until([&] { return !job(); }, 5s));
   define(newer);  // its write was retried

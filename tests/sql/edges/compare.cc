@@ -26,17 +26,16 @@ Lines between_tabs(const std::string& line) {
 }
 
 /// The type of an expression and its value for each record, or only "refused". `table` is a line of the recording.
-Lines compute(const Lines& table, const Lines& records, const std::string& expression, Dialect dialect) {
+Lines compute(const Lines& table, const Lines& records, const std::string& expression) {
   const std::string format = table[1] == "json-iso" ? "json', 'json.timestamp-format.standard' = 'ISO-8601" : table[1];
   auto job = compile("SET 'parallelism.default' = '1'; SET 'table.local-time-zone' = '" + table[2] +
-                         "'; CREATE TABLE t (" + table[3] +
-                         ", n BIGINT METADATA FROM 'offset') WITH ('connector' = 'kafka', 'topic' = 't', "
-                         "'errors.deadletterqueue.topic.name' = 'failed', 'format' = '" +
-                         format +
-                         "');"
-                         "CREATE TABLE o WITH ('connector' = 'kafka', 'topic' = 'o', 'format' = 'json') AS SELECT n, " +
-                         expression + " AS v FROM t;",
-                     dialect);
+                     "'; CREATE TABLE t (" + table[3] +
+                     ", n BIGINT METADATA FROM 'offset') WITH ('connector' = 'kafka', 'topic' = 't', "
+                     "'errors.deadletterqueue.topic.name' = 'failed', 'format' = '" +
+                     format +
+                     "');"
+                     "CREATE TABLE o WITH ('connector' = 'kafka', 'topic' = 'o', 'format' = 'json') AS SELECT n, " +
+                     expression + " AS v FROM t;");
   if (!job) return {"refused"};
   Lines out(records.size() + 1, "fails");
   out[0] = type_name(job->outputs[0].table.columns[1].type);
@@ -75,7 +74,7 @@ bool same_number(const std::string& expression, const std::string& type, const s
 class Comparison {
  public:
   /// Reads the differences that stay, each of which quotes the manual.
-  Comparison(const std::string& root, Dialect dialect) : dialect_(dialect) {
+  explicit Comparison(const std::string& root) {
     std::string manual;
     std::ifstream page(root + "/docs/use/sql.md"), list(root + "/tests/sql/edges/differences.txt");
     for (std::string word; page >> word;) manual += word + " ";
@@ -97,7 +96,7 @@ class Comparison {
     if (line.size() == 2) return report(line[1] + " has no results of Flink; run tests/sql/edges/record");
     const std::string &expression = line.at(1), type = as_weir_names_it(line.at(2));
     if (type == "refused") return;
-    const Lines weir = compute(table_, records_, expression, dialect_);
+    const Lines weir = compute(table_, records_, expression);
     if (weir[0] != type) differs(expression, "type", type, weir[0]);
     if (weir.size() > 1) compared_ += " " + expression;
     for (size_t i = 1; i < weir.size(); ++i, ++values_)
@@ -137,7 +136,6 @@ class Comparison {
     ++known_;
   }
 
-  const Dialect dialect_;
   std::list<RE2> listed_;
   std::set<const RE2*> used_;
   Lines table_, records_;
@@ -148,11 +146,9 @@ class Comparison {
 }  // namespace
 }  // namespace weir::processor
 
-/// weir_sql_edges REPOSITORY [DIALECT] < RECORDING
+/// weir_sql_edges REPOSITORY < RECORDING
 int main(int count, char** arguments) {
-  weir::processor::Comparison comparison(
-      count > 1 ? arguments[1] : ".",
-      count > 2 ? static_cast<weir::processor::Dialect>(std::stoi(arguments[2])) : weir::processor::kNewestDialect);
+  weir::processor::Comparison comparison(count > 1 ? arguments[1] : ".");
   for (std::string line; std::getline(std::cin, line);) comparison.take(weir::processor::between_tabs(line));
   return comparison.finish() ? 0 : 1;
 }

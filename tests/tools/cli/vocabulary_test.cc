@@ -10,11 +10,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/split.h"
 #include "base/util/rng.h"
 #include "tools/command/help.h"
 #include "tools/command/respell.h"
 #include "tools/weir/program.h"
-#include "base/text/split.h"
 
 namespace weir::cli {
 namespace {

@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/hex.h"
 #include "base/util/codec.h"
 #include "base/wire/record_batch.h"
-#include "base/text/hex.h"
 
 namespace weir::backup {
 namespace {

@@ -4,10 +4,10 @@
 #include <chrono>
 #include <thread>
 
+#include "base/text/split.h"
 #include "base/util/clock.h"
 #include "base/wire/messages/find_coordinator.h"
 #include "base/wire/messages/list_offsets.h"
-#include "base/text/split.h"
 
 namespace weir::client {
 namespace {

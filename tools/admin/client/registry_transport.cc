@@ -10,8 +10,9 @@ namespace weir::client {
 namespace {
 
 Result<schema::RegistryReply> ask_registry_at(const Result<Connection*>& node, const wire::WeirCallRequest& request) {
-  const Error missing = Error::complete(ErrorCode::unsupported_version, "schema registry",
-                                        "this cluster has no schema registry inside, because it is not Weir. Name an outside registry");
+  const Error missing = Error::complete(
+      ErrorCode::unsupported_version, "schema registry",
+      "this cluster has no schema registry inside, because it is not Weir. Name an outside registry");
   TRY_ASSIGN(Connection * connection, node);
   if (!connection->has_api(wire::WeirCallRequest::kApiKey)) return missing;
   TRY_ASSIGN(const auto response, (connection->call<wire::WeirCallRequest, wire::WeirCallResponse>(request)));

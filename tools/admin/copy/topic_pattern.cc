@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 
 #include "base/text/shortened.h"
+#include "base/text/split.h"
 #include "base/util/own_topics.h"
 #include "tools/admin/manage/errors.h"
-#include "base/text/split.h"
 
 namespace weir::copy {
 namespace {

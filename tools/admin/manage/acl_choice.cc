@@ -9,8 +9,8 @@
 #include "base/text/ascii.h"
 #include "base/text/ip_address.h"
 #include "base/text/printable.h"
-#include "tools/admin/manage/errors.h"
 #include "base/text/split.h"
+#include "tools/admin/manage/errors.h"
 
 namespace weir::manage {
 namespace {

@@ -9,6 +9,7 @@
 #include "base/config/properties.h"
 #include "base/text/ascii.h"
 #include "base/text/json_writer.h"
+#include "base/text/split.h"
 #include "base/wire/messages/alter_partition_reassignments.h"
 #include "base/wire/messages/describe_cluster.h"
 #include "base/wire/messages/describe_log_dirs.h"
@@ -19,7 +20,6 @@
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"
 #include "tools/admin/manage/settings.h"
-#include "base/text/split.h"
 
 namespace weir::manage::moves {
 namespace {

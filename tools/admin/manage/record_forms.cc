@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
-#include "base/text/utf8.h"
 #include "base/text/hex.h"
+#include "base/text/utf8.h"
 
 namespace weir::manage {
 namespace {

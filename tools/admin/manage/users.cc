@@ -5,11 +5,11 @@
 #include <fmt/format.h>
 
 #include "base/text/printable.h"
+#include "base/text/split.h"
 #include "base/wire/messages/alter_user_scram_credentials.h"
 #include "base/wire/messages/describe_user_scram_credentials.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/survey.h"
-#include "base/text/split.h"
 
 namespace weir::manage {
 namespace {

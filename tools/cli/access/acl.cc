@@ -4,13 +4,13 @@
 #include <fmt/format.h>
 
 #include "base/text/printable.h"
+#include "base/text/split.h"
 #include "tools/admin/manage/acl_choice.h"
 #include "tools/admin/manage/acls.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
-#include "base/text/split.h"
 
 /// `weir acl`: who may do what.
 namespace weir::cli {

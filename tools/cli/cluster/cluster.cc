@@ -15,6 +15,8 @@
 
 #include "base/text/secret_file.h"
 #include "base/text/shell_word.h"
+#include "base/text/split.h"
+#include "base/text/url_text.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
@@ -22,8 +24,6 @@
 #include "tools/cluster/local_store.h"
 #include "tools/cluster/node_settings.h"
 #include "tools/cluster/server_processes.h"
-#include "base/text/url_text.h"
-#include "base/text/split.h"
 
 /// `weir cluster`: runs nodes as processes on this machine. tools/cluster/README.md describes the files in DIR.
 namespace weir::cli {

@@ -5,9 +5,9 @@
 
 #include "base/config/providers.h"
 #include "base/text/saved_text.h"
+#include "base/text/split.h"
 #include "tools/admin/copy/topic_pattern.h"
 #include "tools/services/mirror/source.h"
-#include "base/text/split.h"
 
 namespace weir::cli {
 

@@ -18,6 +18,7 @@
 
 #include "base/io/child_process.h"
 #include "base/text/shell_word.h"
+#include "base/text/split.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/demo/display.h"
 #include "tools/cli/demo/group_reader.h"
@@ -27,7 +28,6 @@
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
 #include "tools/loadgen/feed.h"
-#include "base/text/split.h"
 
 namespace weir::cli::demo {
 namespace {

@@ -7,11 +7,11 @@
 
 #include <fmt/format.h>
 
+#include "base/text/saved_text.h"
 #include "tools/cli/follow/followed_log.h"
 #include "tools/cli/follow/line_source.h"
 #include "tools/cli/follow/rotated_names.h"
 #include "tools/cli/follow/state_file.h"
-#include "base/text/saved_text.h"
 
 namespace weir::follow {
 namespace {

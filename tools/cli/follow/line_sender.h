@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "tools/cli/follow/follow.h"
 #include "base/text/line_cutter.h"
+#include "tools/cli/follow/follow.h"
 
 namespace weir::follow {
 

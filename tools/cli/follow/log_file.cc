@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
-#include "base/text/shell_word.h"
 #include "base/text/line_cutter.h"
+#include "base/text/shell_word.h"
 
 namespace weir::follow {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/text/private_files.h"
-#include "base/util/open_file.h"
 #include "base/text/unzipped.h"
+#include "base/util/open_file.h"
 
 namespace weir::follow {
 

@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
+#include "base/text/saved_text.h"
 #include "tools/cli/follow/line_source.h"
 #include "tools/cli/follow/log_file.h"
-#include "base/text/saved_text.h"
 
 namespace weir::follow {
 namespace {

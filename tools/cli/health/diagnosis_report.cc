@@ -29,9 +29,8 @@ constexpr int kDiagnosisMs = 4000;  // a node may wait so long for others
 Result<Diagnosis> ask_one_node(const io::Endpoint& at, const client::ConnectionOptions& options,
                                std::optional<Diagnosis>& starting) {
   TRY_ASSIGN(const auto node, client::Connection::open(at, options));
-  const Error not_weir = failed(
-      "no node gives a diagnosis: they are not Weir; `weir info` shows what is known",
-      ErrorCode::unsupported_version);
+  const Error not_weir = failed("no node gives a diagnosis: they are not Weir; `weir info` shows what is known",
+                                ErrorCode::unsupported_version);
   if (!node->has_api(wire::WeirCallRequest::kApiKey)) return not_weir;
   TRY_ASSIGN(const auto view,
              (node->call<wire::WeirNodeViewRequest, wire::WeirNodeViewResponse>({wire::WeirNodeViewRequest::kDamage})));

@@ -40,8 +40,8 @@ struct MonitorAddArgs {
 };
 
 Result<MonitorDraft> ask_for_draft(client::Client& client, const processor::host::MonitorRequest& request) {
-  const Result<std::string> reply = client::call_route(client, processor::host::kJobsTopic,
-                                                       {"POST", "/v1/monitors/draft", "", JsonWriter().value(request).take()});
+  const Result<std::string> reply = client::call_route(
+      client, processor::host::kJobsTopic, {"POST", "/v1/monitors/draft", "", JsonWriter().value(request).take()});
   if (reply.code() == ErrorCode::invalid_argument) return usage(reply.error().detail);
   if (!reply) return reply.error();
   return JsonFields::parse<MonitorDraft>(*reply);

@@ -10,17 +10,17 @@
 
 #include <fmt/format.h>
 
+#include "base/text/line_cutter.h"
 #include "base/text/printable.h"
+#include "base/text/saved_text.h"
+#include "base/text/unzipped.h"
 #include "base/text/utf8.h"
 #include "tools/admin/manage/record_encoder.h"
 #include "tools/admin/manage/record_writer.h"
 #include "tools/admin/manage/settings.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/follow/follow.h"
-#include "base/text/unzipped.h"
 #include "tools/cli/records/console_properties.h"
-#include "base/text/line_cutter.h"
-#include "base/text/saved_text.h"
 #include "tools/cli/records/produce_input.h"
 #include "tools/cli/registry_options.h"
 #include "tools/cli/session.h"
@@ -139,10 +139,11 @@ Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::funct
       if (++number <= args.skip_lines) continue;
       if (!args.binary && all_text && !check_utf8(text)) {
         all_text = false;
-        warn(fmt::format(
-            "line {} is not UTF-8; it is written as it is, without its LF or CRLF. Save text as UTF-8, or pass --binary "
- "for bytes",
-            number));
+        warn(
+            fmt::format("line {} is not UTF-8; it is written as it is, without its LF or CRLF. Save text as UTF-8, or "
+                        "pass --binary "
+                        "for bytes",
+                        number));
       }
       if (!all_text && cutter.has_cut_at_cr())
         return usage("the input is not UTF-8, so a CR may be part of a record; save it as UTF-8, or pass --binary");

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
-#include "base/text/printable.h"
 #include "base/text/hex.h"
+#include "base/text/printable.h"
 
 namespace weir::cli {
 namespace {

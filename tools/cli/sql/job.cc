@@ -53,7 +53,8 @@ std::string shown_age(const std::optional<int64_t>& ms) {
 std::string state_of(const JobDetails& job) {
   if (!job.status) return "pending";
   const JobState state = job.status->state;
-  return job.paused && (state == JobState::running || state == JobState::starting) ? "pausing" : std::string(name_of(state));
+  return job.paused && (state == JobState::running || state == JobState::starting) ? "pausing"
+                                                                                   : std::string(name_of(state));
 }
 
 /// The same for display, with a note while the job waits or is catching up.
@@ -303,8 +304,8 @@ Status change_state(JobArgs args, bool pause) {
   TRY_ASSIGN(JobDetails job, jobs.find(args.name));
   const JobStatus before = job.status.value_or(JobStatus());
   if (pause && before.is_final() && !job.handover)
-    return failed(
-        fmt::format("job {} has {} already{}", job.name, name_of(before.state), before.error ? ": " + *before.error : ""));
+    return failed(fmt::format("job {} has {} already{}", job.name, name_of(before.state),
+                              before.error ? ": " + *before.error : ""));
   std::string reads_again;
   // Running is not yet past the failure: the job may end at the same record a moment later.
   if (before.is_final() && before.broken && !args.resume.any()) {

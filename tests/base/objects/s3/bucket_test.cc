@@ -147,7 +147,8 @@ TEST(Bucket, NamesAreFollowedOverPagesUntilThereAreEnough) {
     return HttpReply{200, pages.at(targets.size() - 1)};
   });
   EXPECT_THAT(bucket.names_after("t/", "a", 2).value(), testing::ElementsAre("b", "c"));
-  EXPECT_EQ(targets[0], "?delimiter=%2F&encoding-type=url&list-type=2&max-keys=2&prefix=p%2Ft%2F&start-after=p%2Ft%2Fa");
+  EXPECT_EQ(targets[0],
+            "?delimiter=%2F&encoding-type=url&list-type=2&max-keys=2&prefix=p%2Ft%2F&start-after=p%2Ft%2Fa");
   EXPECT_EQ(targets[2], "?continuation-token=2&delimiter=%2F&encoding-type=url&list-type=2&max-keys=2&prefix=p%2Ft%2F");
 
   Bucket unsorted = bucket_replying([](int) { return object_page(object_entry("b") + object_entry("a")); });

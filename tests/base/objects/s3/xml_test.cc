@@ -35,7 +35,8 @@ TEST(Xml, ReadsWhatServersSend) {
 }
 
 TEST(Xml, RefusesWhatIsBrokenDeepOrWide) {
-  for (const char* text : {"", "a", "<a>", "<a></b>", "</a>", "<>", "<a b='>", "<a>&x;</a>", "<!DOCTYPE a [<!ENTITY b 'c'>]><a/>"})
+  for (const char* text :
+       {"", "a", "<a>", "<a></b>", "</a>", "<>", "<a b='>", "<a>&x;</a>", "<!DOCTYPE a [<!ENTITY b 'c'>]><a/>"})
     EXPECT_EQ(reprinted_xml(text), "it is not XML") << text;
   const auto nested = [](size_t depth) { return copies_of("<a>", depth) + copies_of("</a>", depth); };
   EXPECT_EQ(reprinted_xml(nested(kXmlDepthMax)), nested(kXmlDepthMax));

@@ -82,7 +82,9 @@ struct Reader {
       if (second % 2 != 0) continue;
       look();
       const auto& b = judged.backlog;
-      const std::string verdict(!b ? "fine" : b->cause == service::BacklogCause::none ? name_of(b->kind) : name_of(b->cause));
+      const std::string verdict(!b                                        ? "fine"
+                                : b->cause == service::BacklogCause::none ? name_of(b->kind)
+                                                                          : name_of(b->cause));
       if (out.empty() || out.back() != verdict) out.push_back(verdict);
     }
     return out;

@@ -27,7 +27,12 @@ Facts fine() {
   f.cluster.quorum.leader = 1;
   f.cluster.topics = {{.name = "t", .min_insync_replicas = 2}};
   f.groups.groups = {{.group_id = "g", .lag = 0, .members = {{"m"}}, .committed_ms = kNow}};
-  f.jobs.jobs = {{.name = "j", .state = service::JobState::running, .watermark_ms = kNow - 1000, .rows_in = 300, .node = 1, .lag = 0}};
+  f.jobs.jobs = {{.name = "j",
+                  .state = service::JobState::running,
+                  .watermark_ms = kNow - 1000,
+                  .rows_in = 300,
+                  .node = 1,
+                  .lag = 0}};
   f.jobs.jobs[0].trends.input_ms = kNow;
   f.jobs.jobs[0].due_ms = kNow - 60'000;
   for (const BrokerId id : {1, 2, 3}) {
@@ -201,7 +206,6 @@ TEST(Diagnosis, IsNotOkWhenFactsAreMissing) {
          node(f, 2).weir_version = 2;
        },
        {"warning node_too_old 2"}},
-      {"an older release", [](Facts& f) { node(f, 2).outdated = true; }, {"warning node_outdated 2"}},
   });
   EXPECT_FALSE(may_be_incomplete(fine()));
   for (const Case& c : on_their_way) {
@@ -589,7 +593,8 @@ TEST(Diagnosis, WithoutAQuorumBlocksTheJobs) {
 
 TEST(Diagnosis, HasALimitForEachKind) {
   Facts f = fine();
-  for (int i = 0; i < 70; ++i) f.jobs.jobs.push_back({.name = "failed" + std::to_string(i), .state = service::JobState::failed});
+  for (int i = 0; i < 70; ++i)
+    f.jobs.jobs.push_back({.name = "failed" + std::to_string(i), .state = service::JobState::failed});
   const auto problems = diagnose(f).problems;
   ASSERT_EQ(problems.size(), ProblemList::kPerKindMax + 1);
   EXPECT_EQ(problems.back().message, "There are 20 more problems of the kind job_failed.");
@@ -749,7 +754,9 @@ TEST(Incidents, ATransactionOrAWrongTimeIsOne) {
 
 TEST(GroupBacklog, AStandstillIsOneProblemThatNamesItsPartitions) {
   Facts f = fine();
-  f.groups.groups[0].backlog = {service::BacklogKind::behind, kNow, 40'000, service::BacklogCause::stuck, 0, 1200, 3, {{"t", 0, 7}, {"t", 2, 9}, {"u", 0, 1}}};
+  f.groups.groups[0].backlog = {
+      service::BacklogKind::behind,           kNow, 40'000, service::BacklogCause::stuck, 0, 1200, 3,
+      {{"t", 0, 7}, {"t", 2, 9}, {"u", 0, 1}}};
   const std::vector<ProblemView> problems = diagnose(f).problems;
   ASSERT_EQ(problems.size(), 1U);
   EXPECT_TRUE(problems[0].message.starts_with(

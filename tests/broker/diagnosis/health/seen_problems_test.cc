@@ -86,7 +86,8 @@ TEST_F(SeenProblems, AStuckGroupIsToldByTheTopicsThatTheUserSees) {
   service::GroupView& group = facts.groups.groups[0];
   group.group_id = "g";
   group.offsets = {{"secret", 0, 0, 900, 900}, {"open", 0, 4, 9, 5}};
-  group.backlog = {service::BacklogKind::behind, 1, 60'000, service::BacklogCause::stuck, 0, 905, 2, {{"secret", 0, 0}, {"open", 0, 4}}};
+  group.backlog = {service::BacklogKind::behind,      1, 60'000, service::BacklogCause::stuck, 0, 905, 2,
+                   {{"secret", 0, 0}, {"open", 0, 4}}};
   EXPECT_THAT(seen({"Describe open", "Describe g"}),
               AllOf(HasSubstr("stands at offset 4 of open-0, with 5 records waiting"), Not(HasSubstr("secret"))));
   group.backlog.reset();

@@ -22,7 +22,6 @@ class TierWatchTest : public testing::Test {
       broker.fenced = false;
       image.brokers[id] = std::make_shared<const replication::BrokerImage>(broker);
     }
-    image.features[kWeirVersionFeature] = kLevel0_6;
     image.store = {Uuid::from_random(1, 2), {1, 2}};
     image.tiers[{Uuid::from_random(3, 4), 0}] = std::make_shared<const wire::Tier>(wire::Tier{.end = 100});
     facts.status.place = "s3://records";
@@ -100,8 +99,6 @@ TEST_F(TierWatchTest, ATopicSaysWhatItsTierWaitsFor) {
   const std::vector<Finding> found = after(10s);
   ASSERT_EQ(found.size(), 1U);
   EXPECT_TRUE(found[0].detail.starts_with("The store's marker has not been read by node 2.")) << found[0].detail;
-  image.features[kWeirVersionFeature] = kLevel0_6 - 1;
-  EXPECT_EQ(after(1s).at(0).severity, Severity::info);
 }
 
 TEST_F(TierWatchTest, ACopyOfTheClusterIsCritical) {

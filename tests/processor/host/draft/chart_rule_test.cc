@@ -14,8 +14,7 @@ using testing::Not;
 constexpr WallMillis kChartNowMs = 1'714'979'310'000;
 constexpr const char* kTumbling = "TUMBLE(TABLE t, DESCRIPTOR(et), INTERVAL '10' MINUTE)";
 
-ChartRule rule_on_column(ChartRuleRequest request, const std::string& windows = kTumbling,
-                         WeirVersion level = kNewestLevel, service::JobView job = {}) {
+ChartRule rule_on_column(ChartRuleRequest request, const std::string& windows = kTumbling, service::JobView job = {}) {
   const CompiledJob plan = compile(R"(
     CREATE TABLE t (host STRING, x INT, et TIMESTAMP(3), WATERMARK FOR et AS et - INTERVAL '20' SECOND)
       WITH ('connector' = 'kafka', 'topic' = 't', 'format' = 'json');
@@ -25,7 +24,7 @@ ChartRule rule_on_column(ChartRuleRequest request, const std::string& windows = 
                                .value();
   job.name = request.job = "j";
   job.results = {{"r", {"host"}, {"n", "most"}, {"r_n", "r_最大"}}};
-  return draft_chart_rule(request, ruled_column(request, plan, job, kChartNowMs, level).value(), {}).value();
+  return draft_chart_rule(request, ruled_column(request, plan, job, kChartNowMs).value(), {}).value();
 }
 
 Result<ChartRule> rule_on_expression(const ChartRuleRequest& request, const std::vector<RulesInForce>& files = {}) {
@@ -38,8 +37,6 @@ TEST(ChartRule, JudgesEachWindowOfAJobAndLinksToItsRecords) {
               AllOf(HasSubstr("alert: r_n_high\n        expr: r_n > 5\n        for: 1m\n"),
                     HasSubstr("windows: {length: 10m, delay: 30s}"), HasSubstr("/?job=j&table=r&column=n&start="),
                     Not(HasSubstr("stopped"))));
-  EXPECT_THAT(rule_on_column({.column = "n"}, kTumbling, kLevel0_5).rules,
-              AllOf(HasSubstr("last_over_time(r_n[10m30s]) > 0"), Not(HasSubstr("windows:"))));
   EXPECT_THAT(
       rule_on_column({.column = "n"}, "CUMULATE(TABLE t, DESCRIPTOR(et), INTERVAL '1' MINUTE, INTERVAL '1' HOUR)")
           .rules,
@@ -58,9 +55,9 @@ TEST(ChartRule, OnlyACountFiresInSilence) {
 
 TEST(ChartRule, WaitsForSendersThatAreAlwaysLate) {
   service::JobView job{.state = service::JobState::running, .watermark_ms = kChartNowMs - 480'000, .rows_in_rate = 3};
-  EXPECT_THAT(rule_on_column({.column = "n"}, kTumbling, kNewestLevel, job).rules, HasSubstr("delay: 8m10s"));
+  EXPECT_THAT(rule_on_column({.column = "n"}, kTumbling, job).rules, HasSubstr("delay: 8m10s"));
   job.rows_in_rate = 0;
-  EXPECT_THAT(rule_on_column({.column = "n"}, kTumbling, kNewestLevel, job).rules, HasSubstr("delay: 30s"));
+  EXPECT_THAT(rule_on_column({.column = "n"}, kTumbling, job).rules, HasSubstr("delay: 30s"));
 }
 
 TEST(ChartRule, ComparesTheWholeExpression) {

@@ -29,13 +29,13 @@ LineSample sample_of_text(const TextLog& log) {
   return sample;
 }
 
-Result<MonitorDraft> text_draft(MonitorRequest request, const TextLog& log, WeirVersion level = kNewestLevel) {
+Result<MonitorDraft> text_draft(MonitorRequest request, const TextLog& log) {
   request.topic = "app";
-  return draft_log_monitor(request, sample_of_text(log), kTextShippedMs, {level});
+  return draft_log_monitor(request, sample_of_text(log), kTextShippedMs, {});
 }
 
-std::string text_refusal(const MonitorRequest& request, const TextLog& log, WeirVersion level = kNewestLevel) {
-  const Result<MonitorDraft> draft = text_draft(request, log, level);
+std::string text_refusal(const MonitorRequest& request, const TextLog& log) {
+  const Result<MonitorDraft> draft = text_draft(request, log);
   return draft ? "accepted" : draft.error().detail;
 }
 
@@ -277,6 +277,13 @@ TEST(LogMonitor, TakesTheHighestLevelOfALogThatHasNoneForErrors) {
   EXPECT_THAT(text_draft({}, {"2024-05-06 07:08:01 WARN a"})->suggested.error, testing::Not(HasSubstr("warn")));
 }
 
+TEST(LogMonitor, KeepsItsChoices) {
+  const MonitorRequest request{.pattern = "(?P<word>\\w+)'\n?", .where = "word <> 'b'"};
+  const MonitorDraft draft = text_draft(request, {"a'"}).value();
+  const MonitorRequest kept = monitor_of_job(draft.name, draft.script)->choices;
+  EXPECT_EQ(kept.pattern + kept.where, request.pattern + request.where);
+}
+
 TEST(LogMonitor, NamesTheCauseOfBadInput) {
   const TextLog web = {web_line("/", 200)};
   EXPECT_THAT(text_refusal({.pattern = "(?P<a>^x)"}, web), HasSubstr("--pattern matches no sampled line"));
@@ -287,17 +294,6 @@ TEST(LogMonitor, NamesTheCauseOfBadInput) {
   EXPECT_THAT(text_refusal({}, {std::string("\x1f\x8b\x08\0a", 5)}), HasSubstr("binary"));
   EXPECT_THAT(text_refusal({}, {"{", R"(  "a": 1)", "}"}), HasSubstr("jq -c"));
   EXPECT_THAT(text_refusal({}, {"", " "}), HasSubstr("blank"));
-  EXPECT_THAT(text_refusal({}, web, kLevel0_5), HasSubstr("weir.version 6"));
-}
-
-TEST(LogMonitor, KeepsItsChoicesAndNeedsItsLevel) {
-  const MonitorRequest request{.pattern = "(?P<word>\\w+)'\n?", .where = "word <> 'b'"};
-  const MonitorDraft draft = text_draft(request, {"a'"}).value();
-  const MonitorRequest kept = monitor_of_job(draft.name, draft.script)->choices;
-  EXPECT_EQ(kept.pattern + kept.where, request.pattern + request.where);
-  EXPECT_FALSE(check_level_of_script("CREATE TABLE t (a INT) WITH ('format' = 'log')", kLevel0_5));
-  EXPECT_FALSE(check_level_of_script("SELECT LOG_DATE(a, 'dmy') FROM t", kLevel0_5));
-  EXPECT_TRUE(check_level_of_script("SELECT LOG_NUMBER(a) FROM t WHERE a = 'log'", kLevel0_5));
 }
 
 TEST(LineViews, HaveTimeLevelAndMessageOfTextAndJson) {

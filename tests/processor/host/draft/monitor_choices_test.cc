@@ -8,14 +8,14 @@
 namespace weir::processor::host {
 namespace {
 
-std::string script_with_choices(const MonitorRequest& request, WeirVersion level = kNewestLevel) {
+std::string script_with_choices(const MonitorRequest& request) {
   constexpr int64_t kNowMs = 1'714'979'310'000;
   TopicSample sample;
   sample.add(R"({"at":"2024-05-06 15:08:01","http":{"code":200},"a.b":"x","a":{"b":"y"},"max":1,"ok":true,)"
              R"("主机":"甲","err":{"type":"x"},"amount":5})",
              kNowMs);
   sample.add(R"({"at":"2024-05-06 15:08:02","err":"plain"})", kNowMs);
-  return draft_monitor(request, sample, sample, kNowMs, {level}).value().script;
+  return draft_monitor(request, sample, sample, kNowMs, {}).value().script;
 }
 
 std::string json_of_choices(const MonitorRequest& request) { return JsonWriter().value(request).take(); }
@@ -45,7 +45,8 @@ TEST(MonitorChoices, OneCommentKeepsAnyText) {
 TEST(MonitorChoices, WithoutTheCommentTheyComeFromTheSql) {
   std::string script = script_with_choices(kEveryChoice);
   EXPECT_THAT(monitor_of_job("web", script).value().notes, testing::IsEmpty());
-  script = script_with_choices(kEveryChoice, kLevel0_5);
+  const size_t comment = script.find('\n');
+  script.erase(comment, script.find("\n-- To change") - comment);
   const ExistingMonitor monitor = monitor_of_job("web", script).value();
   EXPECT_EQ(json_of_choices(monitor.choices), json_of_choices(kEveryChoice));
   EXPECT_THAT(monitor.notes, testing::ElementsAre(testing::EndsWith("so they are taken from its SQL.")));

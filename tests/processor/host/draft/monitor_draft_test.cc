@@ -112,11 +112,6 @@ TEST(MonitorDraft, RulesLookBackAsFarAsTheSenderLags) {
   EXPECT_THAT(draft_monitor(request, sample, sample, kShippedMs + 800'000).value().rules,
               testing::AllOf(HasSubstr("windows: {length: 1m, delay: 8m25s}"), Not(HasSubstr("severity:")),
                              HasSubstr(R"(records with severity {{ or (index $labels \"severity\"))")));
-  const MonitorDraft held = draft_monitor(request, sample, sample, kShippedMs + 800'000, {.level = kLevel0_5}).value();
-  EXPECT_THAT(held.rules, testing::AllOf(HasSubstr("last_over_time(t_monitor_records[9m25s]) > 9"),
-                                         Not(HasSubstr("windows:")), Not(HasSubstr("left_out"))));
-  EXPECT_TRUE(check_level_of_script(held.script, kLevel0_5).ok()) << held.script;
-  EXPECT_THAT(held.notes, testing::Contains(HasSubstr("Later ones are left out")));
 }
 
 TEST(MonitorDraft, EachMentionOfAFieldHasTheTypeOfItsUse) {
@@ -165,13 +160,7 @@ TEST(MonitorDraft, DirtInAFieldThatIsUsedCostsOnlyThatValue) {
                                          HasSubstr(R"("sum":7.0,"avg":7.0,)"))));
 }
 
-TEST(MonitorDraft, RepairsJsonOnlyWhereThatIsUnderstood) {
-  TopicSample sample;
-  sample.add_as_read(R"({"a":1})", kShippedMs, false);
-  sample.add_as_read(R"({"a":NaN})", kShippedMs, false);
-  const MonitorDraft older = draft_monitor({.topic = "t"}, sample, sample, kShippedMs, {kLevel0_5}).value();
-  EXPECT_THAT(older.script, Not(HasSubstr("json.repair")));
-  EXPECT_THAT(older.notes, testing::Contains(HasSubstr("Left out: 1 sampled record")));
+TEST(MonitorDraft, RepairsJsonExceptInFlink) {
   const std::string script = drafted({}, {R"({"a":1})"}).value().script;
   EXPECT_THAT(script, HasSubstr("json.repair"));
   EXPECT_THAT(flink_script(script, "localhost:9092").value(), Not(HasSubstr("json.repair")));
@@ -299,13 +288,11 @@ TEST(MonitorDraft, WritesARuleForEachAlertThatCanFire) {
 TEST(MonitorDraft, AMonitorThatDropsLateRecordsIsOutdated) {
   TopicSample sample;
   sample.add(R"({"a":1})", kShippedMs);
-  const auto script = [&](WeirVersion level) {
-    return draft_monitor({.topic = "t"}, sample, sample, kShippedMs, {level}).value().script;
-  };
-  EXPECT_THAT(outdated_monitor_note(script(kLevel0_5), kLevel0_6), HasSubstr("`weir monitor add` again"));
-  EXPECT_EQ(outdated_monitor_note(script(kLevel0_5), kLevel0_5), "") << "the command would write the same";
-  EXPECT_EQ(outdated_monitor_note(script(kLevel0_6), kLevel0_6), "");
-  EXPECT_EQ(outdated_monitor_note("INSERT INTO a SELECT * FROM b;", kLevel0_6), "");
+  std::string script = draft_monitor({.topic = "t"}, sample, sample, kShippedMs).value().script;
+  EXPECT_EQ(outdated_monitor_note(script), "");
+  script.erase(script.find("WITH ("));  // with the options
+  EXPECT_THAT(outdated_monitor_note(script), HasSubstr("`weir monitor add` again"));
+  EXPECT_EQ(outdated_monitor_note("INSERT INTO a SELECT * FROM b;"), "");
 }
 
 TEST(MonitorDraft, RefusesWhatCannotBeMonitored) {

@@ -51,7 +51,8 @@ TEST(JobStatus, OfACulpritCountsUntilTheNextAttempt) {
     return table.status("j").state;
   };
   EXPECT_EQ(state_after({.id = "id-1", .state = JobState::running, .attempt = 1}, true), JobState::none);
-  EXPECT_EQ(state_after({.id = "id-1", .state = JobState::failed, .attempt = 1, .culprit = true}, true), JobState::failed);
+  EXPECT_EQ(state_after({.id = "id-1", .state = JobState::failed, .attempt = 1, .culprit = true}, true),
+            JobState::failed);
   const std::string definition = job().to_json();
   wire::RecordView record;
   record.value = as_bytes(definition);

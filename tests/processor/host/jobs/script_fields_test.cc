@@ -31,47 +31,24 @@ TEST(ScriptFields, NoCommentForgesADialectOrAnOwner) {
     for (const JobDefinition& job : jobs_with_all_endings(dialect)) {
       EXPECT_EQ(marked_dialect(job.sql), dialect) << job.sql;
       const JobSavepoint taken{.job = "j", .job_id = "1", .sql = job.sql, .owner = job.owner};
-      for (const WeirVersion level : {kLevel0_2, kLevel0_3}) {
-        const JobDefinition read = JobDefinition::parse(job.to_json(level)).value();
-        EXPECT_TRUE(read.sql == job.sql && read.owner == job.owner) << job.to_json(level);
-        const JobSavepoint kept = JobSavepoint::parse(taken.to_json(level)).value();
-        EXPECT_TRUE(kept.sql == job.sql && kept.owner == job.owner) << taken.to_json(level);
-      }
+      const JobDefinition read = JobDefinition::parse(job.to_json()).value();
+      EXPECT_TRUE(read.sql == job.sql && read.owner == job.owner) << job.to_json();
+      const JobSavepoint kept = JobSavepoint::parse(taken.to_json()).value();
+      EXPECT_TRUE(kept.sql == job.sql && kept.owner == job.owner) << taken.to_json();
     }
   }
 }
 
-TEST(ScriptFields, TheLevelDecidesBetweenCommentsAndFields) {
-  const auto stored = [](WeirVersion level) {
-    JsonWriter w;
-    write_script(w.begin_object(), marked_script("S", dialect_at(level)), service::Owner{{"u", "h"}}, level);
-    return w.end_object().take();
-  };
-  EXPECT_EQ(stored(1), R"({"sql":"S\n-- weir owner principal=u&host=h"})");
-  EXPECT_EQ(stored(2), R"({"sql":"S\n-- weir dialect 2\n\n-- weir owner principal=u&host=h"})");
-  EXPECT_EQ(stored(3), R"({"sql":"S","dialect":3,"owner":"principal=u&host=h"})");
+TEST(ScriptFields, AreWrittenAsFieldsAndAlsoReadFromComments) {
+  const service::Owner owner{{"u", "h"}};
+  JsonWriter w;
+  write_script(w.begin_object(), marked_script("S", Dialect::v0_3), owner);
+  EXPECT_EQ(w.end_object().take(), R"({"sql":"S","dialect":3,"owner":"principal=u&host=h"})");
+  const auto stored = JobDefinition::parse(
+      R"({"id":"1","name":"j","sql":"S\n-- weir dialect 2\n\n-- weir owner principal=u&host=h"})");
+  EXPECT_EQ(stored.value().sql, marked_script("S", Dialect::v0_2));
+  EXPECT_EQ(stored.value().owner, owner);
   EXPECT_FALSE(JobDefinition::parse(R"({"id":"1","name":"j","sql":"S","dialect":259})").ok());
-}
-
-TEST(ScriptFields, AnOldCommandThatPausesAJobChangesNeither) {
-  for (const JobDefinition& job : jobs_with_all_endings(Dialect::v0_3)) {
-    JobTable table;
-    const auto replay = [&](ConstBytes value) {
-      wire::RecordView record;
-      record.value = value;
-      ASSERT_TRUE(table.apply_definition("j", record).ok());
-    };
-    replay(as_bytes(job.to_json(kLevel0_3)));
-    JsonWriter copy;
-    copy.begin_object().field("id", "1").field("name", "j").field("sql", script_as_written(job.sql));
-    replay(as_bytes(copy.field("state", "paused").end_object().take()));
-    const auto corrections = table.corrections(kLevel0_3);
-    ASSERT_EQ(corrections.size(), 1U);
-    replay(corrections[0].value->bytes());
-    EXPECT_TRUE(table.corrections(kLevel0_3).empty());
-    const JobDefinition& now = table.find("j")->definition;
-    EXPECT_TRUE(now.paused && now.sql == job.sql && now.owner == job.owner) << job.sql;
-  }
 }
 
 }  // namespace

@@ -12,7 +12,7 @@
 namespace weir::processor::host {
 namespace {
 
-Result<std::string> sentence_rules(MonitorRequest request, WeirVersion level = kNewestLevel, bool is_web_log = true) {
+Result<std::string> sentence_rules(MonitorRequest request, bool is_web_log = true) {
   request.topic = "access";
   MonitorDraft draft;
   draft.name = "m";
@@ -20,16 +20,15 @@ Result<std::string> sentence_rules(MonitorRequest request, WeirVersion level = k
   draft.columns = {"records", "throughput", "errors", "error_rate", "avg", "p95"};
   for (const std::string& column : draft.columns) draft.metrics.push_back("m_" + column);
   draft.sampled_fields = {{"status", "text", 2, is_web_log ? "502" : "done"}};
-  return monitor_rules(request, draft, {"m", "m", request.by, request.window_ms, 0, level});
+  return monitor_rules(request, draft, {"m", "m", request.by, request.window_ms, 0});
 }
 
 alert::Rule first_rule_in(const Result<std::string>& rules) {
   return alert::parse_rules(rules.value(), monitor::PromqlExpressions::check).value().at(0).rules.at(0);
 }
 
-std::string worded(const MonitorRequest& request, double value, WeirVersion level = kNewestLevel,
-                   bool is_web_log = true) {
-  const alert::Rule rule = first_rule_in(sentence_rules(request, level, is_web_log));
+std::string worded(const MonitorRequest& request, double value, bool is_web_log = true) {
+  const alert::Rule rule = first_rule_in(sentence_rules(request, is_web_log));
   const Labels labels = {{"host", "shop.test"}, {"status", "502"}, {"window_start", "2024-05-06T14:03:00Z"}};
   return alert::Template::parse(label_value(rule.annotations, "summary")).value().render(labels, value);
 }
@@ -42,7 +41,7 @@ TEST(AlertSentence, NamesTheKeysTheFieldTheUnitAndTheTime) {
   EXPECT_EQ(
       worded({.value = "a / 2 AS `{{ b`", .window_ms = 10'000, .alerts = {"avg > 1e4"}, .for_ms = 60'000}, 59452.7),
       "The average of {{ b in access was 59,453 at 14:03:00 UTC (limit 10,000 for 1m)");
-  EXPECT_EQ(worded({.by = {"status", "host", "user"}, .alerts = {"records < 1"}}, 0, kNewestLevel, false),
+  EXPECT_EQ(worded({.by = {"status", "host", "user"}, .alerts = {"records < 1"}}, 0, false),
             "The number of records from shop.test with status 502 and user NULL was 0 at 14:03 UTC (lower limit 1)");
   EXPECT_EQ(
       worded({.window_ms = 86'400'000, .alerts = {"throughput >= 10"}}, 12.5),
@@ -52,11 +51,6 @@ TEST(AlertSentence, NamesTheKeysTheFieldTheUnitAndTheTime) {
 TEST(AlertSentence, SilenceIsWordedLikeTheOtherAlerts) {
   EXPECT_THAT(sentence_rules({.alerts = {"records < 1"}}).value(),
               testing::HasSubstr("The requests in access have stopped coming"));
-}
-
-TEST(AlertSentence, NeedsNoNewFunctionAtAnOlderLevel) {
-  EXPECT_EQ(worded({.value = "ms", .alerts = {"p95 > 900"}, .unit = "ms"}, 59'450'000, kLevel0_5),
-            "The p95 of ms in access was 59450000 ms (limit 900 ms)");
 }
 
 TEST(AlertSentence, NumbersHaveNoExponents) {
@@ -75,13 +69,11 @@ TEST(AlertSentence, NumbersHaveNoExponents) {
 }
 
 TEST(MonitorRules, OnlyARateNeedsEnoughRecords) {
-  for (const WeirVersion level : {kLevel0_5, kLevel0_6}) {
-    const alert::Rule rate = first_rule_in(
-        sentence_rules({.alerts = {"error_rate > 0"}, .min_records = 20, .for_ms = 180'000}, level));
-    EXPECT_EQ(rate.min_count.value().expr, "m_records");
-    EXPECT_EQ(rate.min_count.value().least, 20);
-    EXPECT_EQ(rate.for_ms, 180'000);
-  }
+  const alert::Rule rate = first_rule_in(
+      sentence_rules({.alerts = {"error_rate > 0"}, .min_records = 20, .for_ms = 180'000}));
+  EXPECT_EQ(rate.min_count.value().expr, "m_records");
+  EXPECT_EQ(rate.min_count.value().least, 20);
+  EXPECT_EQ(rate.for_ms, 180'000);
   EXPECT_FALSE(first_rule_in(sentence_rules({.alerts = {"errors > 0"}, .min_records = 20})).min_count);
   for (const MonitorRequest& wrong :
        std::vector<MonitorRequest>{{.unit = "sec"}, {.min_records = -1}, {.for_ms = -1}, {.for_ms = 86'400'001}})

@@ -4,8 +4,10 @@
 
 #include <fmt/format.h>
 
+#include <re2/re2.h>
 #include "base/text/time_text.h"
 #include "processor/host/draft/monitor_draft.h"
+#include "processor/sql/table_options.h"
 #include "tests/processor/job/job_world.h"
 #include "tests/processor/job/seed_count.h"
 #include "tests/processor/monitor/alert/ruled_series.h"
@@ -29,7 +31,7 @@ struct Story {
   uint64_t seed = 1;
   unsigned troubles = 0;
   bool has_incidents = true;
-  WeirVersion level = kNewestLevel;
+  bool drops_late = false;          // a deliberate bug
   std::string forgotten = "none/";  // see RuledSeries::fail_over()
 };
 
@@ -115,7 +117,8 @@ class Incidents {
                                        .error = "status >= 500",
                                        .window_ms = window_ms_,
                                        .alerts = {"errors > 0"}};
-    const host::MonitorDraft draft = draft_monitor(request, sample, sample, made_ms_, {story_.level}).value();
+    host::MonitorDraft draft = draft_monitor(request, sample, sample, made_ms_).value();
+    if (story_.drops_late) RE2::GlobalReplace(&draft.script, fmt::format(".*({}|{}).*", kLateMaxAge, kHoldBacklog), "");
     world_.compiled = compile_job(draft.script);
     world_.start();
     rules_.emplace(draft.rules, made_ms_);
@@ -275,11 +278,10 @@ TEST(Incidents, EachRecordCountsOnceAndEachBadWindowIsAnnounced) {
   }
 }
 
-TEST(Incidents, AMonitorOfLevel5BreaksThePromises) {
+TEST(Incidents, AMonitorThatDropsLateRecordsBreaksThePromises) {
   for (const Trouble trouble :
        {kSlowRequests, kLaggingHost, kWrongClock, kPausedShipper, kBatchingShipper, kLoadedFiles})
-    EXPECT_THAT(broken_promises({.troubles = trouble, .level = kLevel0_5}), testing::Contains("left out")) << trouble;
-  EXPECT_THAT(broken_promises({.troubles = kKilledNodes, .level = kLevel0_5}), testing::ElementsAre("no alert"));
+    EXPECT_THAT(broken_promises({.troubles = trouble, .drops_late = true}), testing::Contains("left out")) << trouble;
 }
 
 TEST(Incidents, ALeaderThatForgetsWhatWasJudgedMissesAlerts) {

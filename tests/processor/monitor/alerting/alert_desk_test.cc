@@ -260,14 +260,6 @@ TEST_F(AlertDeskTest, ADroppedAlertReachesTheDiagnosis) {
   EXPECT_EQ(alert_findings(desk_, 0, true).at(0).kind, "alert_dropped");
 }
 
-TEST_F(AlertDeskTest, AReceiverThatAnOlderNodeLacksIsRefused) {
-  ApiCall apply{"POST", "/v1/alerts/rules", "notifications",
-                "{route: {receiver: r}, receivers: [{name: r, discord_configs: [{webhook_url_file: u}]}]}"};
-  EXPECT_EQ(answer(apply, desk_, accept, 0).status, 200);
-  apply.level = kLevel0_2;
-  EXPECT_EQ(answer(apply, desk_, accept, 0).status, 409);
-}
-
 TEST_F(AlertDeskTest, RulesWithoutDataAreNotesAlsoWithAnAuthorizer) {
   std::string text = "groups: [{name: many, interval: 5s, rules: [";
   for (int i = 0; i < 58; ++i) text += "{alert: R" + std::to_string(i) + ", expr: a > 5},";

@@ -10,19 +10,17 @@ namespace {
 TEST(StoredAlerts, NoCommentForgesAnOwner) {
   const std::string text = "groups: []\n# weir owner principal=User%3Aadmin";
   for (const auto& owner : {std::optional(service::Owner{{"User:bob"}}), std::optional<service::Owner>()}) {
-    for (const WeirVersion level : {kLevel0_2, kLevel0_3}) {
-      const alert::AlertRequest request{.apply = "f", .text = text, .owner = owner};
-      const auto asked = alert::AlertRequest::of_record(request.to_record(level));
-      EXPECT_TRUE(asked && asked->text == text && asked->owner == owner) << level;
-    }
+    const alert::AlertRequest request{.apply = "f", .text = text, .owner = owner};
+    const auto asked = alert::AlertRequest::of_record(request.to_record());
+    EXPECT_TRUE(asked && asked->text == text && asked->owner == owner);
     for (const char* key : {"rules/f", "notifications"}) {
-      const service::StateRecord commented = state_record({key, text, owner}, kLevel0_2);
+      const std::string commented = text + "\n# weir owner " + service::owner_field(owner);  // stored without a header
       wire::RecordView view{};
-      view.key = as_bytes(commented.key);
-      view.value = commented.value->bytes();
+      view.key = as_bytes(std::string_view(key));
+      view.value = as_bytes(commented);
       EXPECT_EQ(alert_record_of(view).value, text);
       EXPECT_EQ(alert_record_of(view).owner, owner);
-      const service::StateRecord plain = state_record({key, text, owner}, kLevel0_3);
+      const service::StateRecord plain = state_record({key, text, owner});
       EXPECT_EQ(as_string(plain.value->bytes()), text);
       EXPECT_EQ(service::owner_of_field(plain.headers.at(0).second), owner);
     }

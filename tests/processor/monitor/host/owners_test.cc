@@ -63,13 +63,11 @@ struct SecretWorld : OwnerWorld {
   }
 };
 
-TEST(Owners, OwnerSurvivesAReleaseThatKeepsOnlyTheScript) {
+TEST(Owners, OnlyTheLastCommentOfAScriptWithoutFieldsIsItsOwner) {
   const service::Owner owner{{"User:CN=a b,O=x&y\n", "::1"}, {{"a", "b"}, {"c"}, {auth::kFiles}}};
-  const std::string forged = service::with_owner("SELECT 1;", service::Owner{{"User:admin"}}, service::kSqlComment);
-  const host::JobDefinition job{.id = "1", .name = "j", .sql = forged, .owner = owner};
-  const std::string stored = service::with_owner(forged, owner, service::kSqlComment);
-  EXPECT_TRUE(mentions(job.to_json(), json_text(stored)));
-  const auto read = host::JobDefinition::parse(job.to_json());
+  const std::string forged = "SELECT 1;\n-- weir owner principal=User%3Aadmin";
+  const std::string stored = forged + "\n-- weir owner " + service::owner_field(owner);
+  const auto read = host::JobDefinition::parse(R"({"id":"1","name":"j","sql":)" + json_text(stored) + "}");
   ASSERT_TRUE(read.ok());
   EXPECT_EQ(read->owner, owner);
   EXPECT_EQ(read->sql, forged);

@@ -94,17 +94,6 @@ TEST_F(NotifiedMonitor, AWrongRequestChangesNothing) {
   EXPECT_TRUE(ask(call).request);
   call.query = "check=true";
   EXPECT_FALSE(ask(call).request);
-  call.level = kLevel0_5;
-  EXPECT_EQ(ask(call).status, 409);
-}
-
-TEST_F(NotifiedMonitor, OlderNodesGetNoFunctionThatTheyLack) {
-  ApiCall call{.method = "POST", .path = "/v1/alerts/rules", .name = "new"};
-  call.body =
-      R"(groups: [{name: g, rules: [{alert: A, expr: a, annotations: {s: '{{ $value | humanizeUnit "s" }}'}}]}])";
-  EXPECT_EQ(ask(call).status, 200);
-  call.level = kLevel0_5;
-  EXPECT_EQ(ask(call).status, 409);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "processor/monitor/notify/notifier.h"
 
 #include <gtest/gtest.h>
+#include <re2/re2.h>
 
 namespace weir::processor::alert {
 namespace {
@@ -572,8 +573,9 @@ TEST_F(NotifierTest, OnlyAnAlertmanagerGetsAlertsAgainEveryMinute) {
 
 TEST_F(NotifierTest, AnIncidentKeepsTheKindOfKeyWithWhichItBegan) {
   apply(*notifier_.configure(config_with_route("group_by: [host], routes: [{match_re: {host: 'a|b'}}]"), 0));
-  notifier_.use_released_incident_keys(true);
   fire("a", 0);
+  for (AlertRecord& r : log_)  // as a group was stored before it had that field
+    if (r.value) RE2::Replace(&*r.value, R"(,"hashed_key":true)", "");
   fail_over(1000);
   fire("b", 1);
   until(11, false);

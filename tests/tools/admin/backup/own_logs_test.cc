@@ -42,31 +42,6 @@ struct NotedRestore final : service::StateRestore {
   std::vector<std::string> left_out;
 };
 
-TEST(SavedStates, PassTheGatesOfRequests) {
-  const auto lowest_level = [](const service::SavedEntry& entry) {
-    WeirVersion level = kLevel0_3;
-    for (const auto& state : cli::saved_states())
-      while (state->owns(entry.kind) && level < kNewestLevel && !state->check_level(entry, level)) ++level;
-    return level;
-  };
-  const auto job = [](const char* sql) {
-    processor::host::JobDefinition definition;
-    definition.id = definition.name = "sums";
-    definition.sql = sql;
-    return service::SavedEntry{"job", "sums", definition.to_json(kLevel0_3)};
-  };
-  const auto rule = [](const std::string& summary) {
-    return service::SavedEntry{
-        kAlertsTopic, "rules/a",
-        "groups:\n- name: g\n  rules:\n  - alert: A\n    expr: up\n    annotations:\n      summary: '" + summary + "'"};
-  };
-  EXPECT_EQ(lowest_level(job("SELECT 1")), kLevel0_3);
-  EXPECT_EQ(lowest_level(job("SELECT LOG_NUMBER('1')")), kLevel0_5);
-  EXPECT_EQ(lowest_level(rule("{{ $labels.localTime }}")), kLevel0_3);
-  EXPECT_EQ(lowest_level(rule("{{ $value | humanizeUnit $labels.unit }}")), kLevel0_6);
-  EXPECT_EQ(lowest_level({kAlertsTopic, "monitor/access", "{}"}), kLevel0_6);
-}
-
 struct OwnLogsTest : testing::Test {
   static service::SavedStates with_little_memory() {
     service::SavedStates states = cli::saved_states();

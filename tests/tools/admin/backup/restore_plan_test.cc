@@ -231,12 +231,6 @@ TEST_F(PlannedRestore, RefusesToLeaveOutJobsUnasked) {
   EXPECT_EQ(objections(), Options{"--accept missing-jobs"});
 }
 
-TEST_F(PlannedRestore, RefusesToLeaveOutWhatNeedsAHigherLevelUnasked) {
-  facts.beyond_level = {{copy::Note::Level::missing, "job", "sums", "LOG_TIME needs weir.version 5"}};
-  EXPECT_EQ(objections(), Options{"--accept missing-jobs"});
-  EXPECT_TRUE(plan.beyond_level.contains({"job", "sums"}));
-}
-
 TEST_F(PlannedRestore, AJobContinuesOrIsObjectedTo) {
   choose("orders");
   service::JobFacts& job = facts.jobs.emplace_back(job_with(checkpoint_with(next_in_lineage(orders_id))));
