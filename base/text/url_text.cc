@@ -1,6 +1,7 @@
 #include "base/text/url_text.h"
 
 #include <algorithm>
+
 #include "base/text/hex.h"
 
 namespace weir {

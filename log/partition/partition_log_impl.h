@@ -179,9 +179,6 @@ class PartitionLogImpl final : public PartitionLog,
   bool needs_repair(const SegmentPtr& segment) const;
   /// The first such segment that holds none of the offsets `skip`; null if there is none.
   SegmentPtr first_damaged(std::span<const Offset> skip = {}) const;
-  /// Whether the list of aborted transactions may be wrong, because damage kept a start from checking it. A later start
-  /// tries again.
-  bool aborted_list_suspect() const { return aborted_list_suspect_; }
   /// Whether damage kept a truncation from rebuilding the producer state. Only a copy of the whole log mends that.
   bool producers_suspect() const { return producers_suspect_; }
   /// While the producer state is in doubt, no snapshot is taken, so that it can be rebuilt from an earlier one.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <string>
+
 #include "base/text/split.h"
 
 namespace weir::processor {

@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include <fmt/format.h>
+
 #include "base/text/split.h"
 
 namespace weir::command {

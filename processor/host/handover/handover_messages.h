@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 #include <vector>
+
 #include "base/text/enum_names.h"
 
 /// The documents of the routes /v1/jobs/NAME/handover/…, for the node and for the command.

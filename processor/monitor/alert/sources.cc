@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
 #include "base/text/split.h"
 
 namespace weir::processor::alert {

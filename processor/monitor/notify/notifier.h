@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+
 #include "base/util/time_marks.h"
 #include "processor/monitor/alert/clock_doubt.h"
 #include "processor/monitor/notify/alert_shares.h"

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <re2/re2.h>
+
 #include "base/text/time_text.h"
 #include "processor/host/draft/monitor_draft.h"
 #include "processor/sql/table_options.h"
