@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "base/util/resource_model.h"
-#include "base/util/service_class.h"
+#include "base/cluster/resource_model.h"
+#include "base/cluster/service_class.h"
 
 namespace weir::log {
 

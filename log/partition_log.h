@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/service_class.h"
 #include "base/io/stored_batches.h"
 #include "base/util/buffer.h"
 #include "base/util/lifetime.h"
 #include "base/util/result.h"
-#include "base/util/service_class.h"
 #include "base/util/topic_partition.h"
 #include "base/util/types.h"
 #include "base/util/uuid.h"

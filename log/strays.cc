@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 
 namespace weir::log {
 namespace {

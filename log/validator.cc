@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <atomic>
 
+#include "base/cluster/node_clock.h"
 #include "base/util/flatten.h"
-#include "base/util/node_clock.h"
 #include "base/wire/record_batch.h"
 #include "base/wire/record_summary.h"
 

@@ -1,8 +1,8 @@
 #pragma once
 #include <cstdint>
 
-#include "base/util/resource_model.h"
-#include "base/util/service_class.h"
+#include "base/cluster/resource_model.h"
+#include "base/cluster/service_class.h"
 #include "base/util/types.h"
 
 namespace weir::log {

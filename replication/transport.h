@@ -3,9 +3,9 @@
 #include <functional>
 #include <map>
 
+#include "base/cluster/resource_model.h"
 #include "base/io/net.h"
 #include "base/util/buffer.h"
-#include "base/util/resource_model.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
 

@@ -8,13 +8,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/copy_mark.h"
 #include "base/config/dead_letter_keys.h"
 #include "base/config/listener_settings.h"
 #include "base/config/providers.h"
 #include "base/config/relations.h"
 #include "base/config/units.h"
 #include "base/text/ascii.h"
-#include "base/util/copy_mark.h"
 
 namespace weir::config {
 namespace {

@@ -9,8 +9,8 @@
 #include <fmt/ranges.h>
 
 #include "base/config/config.h"
+#include "base/text/diag.h"
 #include "base/text/secret_file.h"
-#include "base/util/diag.h"
 
 namespace weir::config {
 namespace {

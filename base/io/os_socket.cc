@@ -22,7 +22,7 @@
 #include "base/io/refused_accepts.h"
 #include "base/io/runtime.h"
 #include "base/io/socket_buffers.h"
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 
 namespace weir::io {
 

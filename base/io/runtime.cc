@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/util/node_clock.h"
+#include "base/cluster/node_clock.h"
 
 namespace weir::io {
 

@@ -71,7 +71,7 @@ class Runtime {
   /// A time that has surely come: wall_now(), or an earlier time while the clock is in doubt. Whatever is deleted or
   /// expires by the time of day goes by this one. Never store it.
   WallMillis sure_now() const;
-  /// Where all three come from (base/util/node_clock.h).
+  /// Where all three come from (base/cluster/node_clock.h).
   virtual NodeClock& clock() const;
 
   /// Runs `task` at the end of this turn.

@@ -2,10 +2,10 @@
 
 #include <ctime>
 
+#include "base/text/diag.h"
 #include "base/util/block_cache.h"
 #include "base/util/check.h"
 #include "base/util/clock.h"
-#include "base/util/diag.h"
 
 namespace weir::io {
 

@@ -6,9 +6,9 @@
 
 #include "base/objects/spool.h"
 #include "base/objects/store.h"
+#include "base/text/diag.h"
 #include "base/util/check.h"
 #include "base/util/clock.h"
-#include "base/util/diag.h"
 #include "base/util/jitter.h"
 
 namespace weir::objects {

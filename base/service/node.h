@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "base/cluster/version_levels.h"
 #include "base/config/config.h"
 #include "base/io/runtime_link.h"
 #include "base/service/partition_ends.h"
@@ -12,7 +13,6 @@
 #include "base/service/routes.h"
 #include "base/service/scan_service.h"
 #include "base/service/state_log.h"
-#include "base/util/version_levels.h"
 
 namespace weir::service {
 

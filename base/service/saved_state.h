@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/cluster/version_levels.h"
 #include "base/service/state_log.h"
 #include "base/util/topic_partition.h"
 #include "base/util/uuid.h"
-#include "base/util/version_levels.h"
 
 /// How a service's state gets into a backup and out of it. All of it runs in the command, outside the cluster.
 namespace weir::service {

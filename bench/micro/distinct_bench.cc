@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/util/rng.h"
-#include "processor/ops/distinct_set.h"
+#include "processor/keys/distinct_set.h"
 
 namespace {
 

@@ -20,8 +20,8 @@
 #include <vector>
 
 #include "base/wire/record_batch.h"
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
+#include "processor/job/core/job_core.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor {
 namespace {

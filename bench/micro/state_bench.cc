@@ -10,8 +10,8 @@
 
 #include "base/util/rng.h"
 #include "base/wire/record_batch.h"
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
+#include "processor/job/core/job_core.h"
+#include "processor/sql/binders/binder.h"
 #include "processor/state/checkpoint_parts.h"
 
 namespace weir::processor {

@@ -14,9 +14,9 @@
 #include "base/io/worker_pool.h"
 #include "base/util/rng.h"
 #include "base/wire/record_batch.h"
-#include "processor/formats/table_reader.h"
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
+#include "processor/formats/tables/table_reader.h"
+#include "processor/job/core/job_core.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor {
 namespace {

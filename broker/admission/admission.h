@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/util/resource_model.h"
+#include "base/cluster/resource_model.h"
 
 namespace weir::broker {
 

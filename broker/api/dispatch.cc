@@ -8,9 +8,9 @@
 #include <fmt/format.h>
 
 #include "base/auth/quota.h"
+#include "base/cluster/own_topics.h"
+#include "base/text/diag.h"
 #include "base/text/printable.h"
-#include "base/util/diag.h"
-#include "base/util/own_topics.h"
 #include "base/wire/apis.h"
 #include "base/wire/repeated_bytes.h"
 #include "broker/api/guard.h"
@@ -20,8 +20,8 @@
 #include "broker/diagnosis/refusals/client_table.h"
 #include "broker/fetch/fetch_op.h"
 #include "broker/net/peer_route.h"
-#include "broker/security/auth/node_authority.h"
 #include "broker/security/authenticator.h"
+#include "broker/security/rights/node_authority.h"
 #include "broker/setup/listen_plan.h"
 #include "replication/call.h"
 

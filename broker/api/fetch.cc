@@ -1,7 +1,7 @@
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "broker/api/screen.h"
 #include "broker/fetch/fetch_handler.h"
-#include "broker/security/auth/node_authority.h"
+#include "broker/security/rights/node_authority.h"
 #include "broker/setup/listen_plan.h"
 
 namespace weir::broker {

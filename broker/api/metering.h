@@ -5,7 +5,7 @@
 #include <type_traits>
 
 #include "broker/api/handlers.h"
-#include "broker/security/throttles.h"
+#include "broker/security/throttles/throttles.h"
 
 namespace weir::broker {
 

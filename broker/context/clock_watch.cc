@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/node_clock.h"
+#include "base/text/diag.h"
 #include "base/text/duration.h"
-#include "base/util/diag.h"
-#include "base/util/node_clock.h"
 #include "base/wire/messages/weir_node_view.h"
 #include "replication/call.h"
 

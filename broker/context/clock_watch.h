@@ -6,7 +6,7 @@
 
 namespace weir::broker {
 
-/// Asks the other nodes for the time, and keeps the node's clock (base/util/node_clock.h) up to date.
+/// Asks the other nodes for the time, and keeps the node's clock (base/cluster/node_clock.h) up to date.
 class ClockWatch {
  public:
   explicit ClockWatch(Services& node) : node_(node) {}

@@ -1,7 +1,7 @@
 #pragma once
 #include <string>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "replication/metadata/image.h"
 
 namespace weir::broker {

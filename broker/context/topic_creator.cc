@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
+#include "base/text/diag.h"
 #include "broker/context/internal_topics.h"
 
 namespace weir::broker {

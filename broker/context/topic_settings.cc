@@ -6,13 +6,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/copy_mark.h"
+#include "base/cluster/own_topics.h"
 #include "base/config/listener_settings.h"
 #include "base/config/relations.h"
+#include "base/text/diag.h"
 #include "base/text/printable.h"
 #include "base/text/split.h"
-#include "base/util/copy_mark.h"
-#include "base/util/diag.h"
-#include "base/util/own_topics.h"
 #include "broker/context/name_pattern.h"
 #include "broker/context/offset_reset.h"
 

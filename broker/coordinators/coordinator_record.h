@@ -2,7 +2,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/wire/codec.h"
 #include "log/txn_marker.h"
 

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "base/cluster/copy_mark.h"
+#include "base/cluster/version_levels.h"
 #include "base/util/check.h"
-#include "base/util/copy_mark.h"
-#include "base/util/version_levels.h"
 #include "replication/faults.h"
 #include "replication/partition/leader.h"
 

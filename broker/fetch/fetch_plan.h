@@ -5,7 +5,7 @@
 
 #include <boost/intrusive/set.hpp>
 
-#include "base/util/flow_limits.h"
+#include "base/cluster/flow_limits.h"
 #include "base/util/types.h"
 
 namespace weir::broker {

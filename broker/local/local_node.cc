@@ -6,7 +6,7 @@
 #include "broker/context/topic_settings.h"
 #include "broker/local/local_state_log.h"
 #include "broker/local/partition_client.h"
-#include "broker/security/auth/node_authority.h"
+#include "broker/security/rights/node_authority.h"
 #include "replication/call.h"
 
 namespace weir::broker {

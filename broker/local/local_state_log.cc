@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/diag.h"
 #include "base/text/json_text.h"
 #include "base/util/contain.h"
-#include "base/util/diag.h"
 #include "base/util/gather.h"
 #include "broker/coordinators/coordinator_runtime.h"
 

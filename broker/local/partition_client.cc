@@ -4,9 +4,9 @@
 #include <list>
 #include <set>
 
+#include "base/cluster/own_topics.h"
 #include "base/util/check.h"
 #include "base/util/gather.h"
-#include "base/util/own_topics.h"
 #include "base/wire/aborted_filter.h"
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/list_offsets.h"

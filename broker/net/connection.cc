@@ -4,8 +4,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 
 namespace weir::broker {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "broker/net/connection.h"
 
 namespace weir::broker {

@@ -4,9 +4,9 @@
 #include <cerrno>
 #include <list>
 
+#include "base/text/diag.h"
 #include "base/text/ip_address.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "base/wire/frame.h"
 #include "base/wire/messages/api_versions.h"
 #include "base/wire/messages/broker_registration.h"

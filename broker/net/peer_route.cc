@@ -2,8 +2,8 @@
 
 #include "base/auth/rights.h"
 #include "base/text/ascii.h"
+#include "base/text/diag.h"
 #include "base/text/printable.h"
-#include "base/util/diag.h"
 
 namespace weir::broker {
 namespace {

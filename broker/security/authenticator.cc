@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "base/text/diag.h"
 #include "base/text/printable.h"
-#include "base/util/diag.h"
 #include "base/wire/frame.h"
 #include "base/wire/messages/api_versions.h"
 #include "base/wire/messages/sasl_authenticate.h"
@@ -20,8 +20,8 @@
 #include "broker/diagnosis/refusals/client_table.h"
 #include "broker/net/connection.h"
 #include "broker/security/auth/http_logins.h"
-#include "broker/security/auth/node_authority.h"
 #include "broker/security/auth/sasl_server.h"
+#include "broker/security/rights/node_authority.h"
 #include "broker/setup/listen_plan.h"
 
 namespace weir::broker {

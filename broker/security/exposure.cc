@@ -7,7 +7,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/url_text.h"
-#include "broker/security/auth/authorizer.h"
+#include "broker/security/rights/authorizer.h"
 
 namespace weir::broker {
 namespace {

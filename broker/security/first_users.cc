@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/diag.h"
 #include "base/text/printable.h"
-#include "base/util/diag.h"
 #include "base/wire/codec.h"
 
 namespace weir::broker {

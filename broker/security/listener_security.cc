@@ -7,9 +7,9 @@
 #include <fmt/ranges.h>
 
 #include "base/text/ascii.h"
+#include "base/text/diag.h"
 #include "base/text/printable.h"
 #include "base/text/time_text.h"
-#include "base/util/diag.h"
 #include "broker/security/auth/sasl_settings.h"
 #include "broker/security/exposure.h"
 #include "broker/security/peer_security.h"

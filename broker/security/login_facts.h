@@ -1,5 +1,5 @@
 #pragma once
-#include "broker/security/auth/authorizer.h"
+#include "broker/security/rights/authorizer.h"
 #include "broker/setup/listen_plan.h"
 
 namespace weir::broker {

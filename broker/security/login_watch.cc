@@ -5,13 +5,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/diag.h"
 #include "base/text/printable.h"
-#include "base/util/diag.h"
 #include "broker/context/services.h"
 #include "broker/net/peer_route.h"
 #include "broker/security/auth/login_trial.h"
-#include "broker/security/auth/node_authority.h"
 #include "broker/security/authenticator.h"
+#include "broker/security/rights/node_authority.h"
 #include "broker/setup/listen_plan.h"
 
 namespace weir::broker {

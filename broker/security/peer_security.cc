@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text/ascii.h"
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 
 namespace weir::broker {
 namespace {

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "base/text/diag.h"
 #include "base/text/printable.h"
-#include "base/util/diag.h"
 #include "broker/context/services.h"
-#include "broker/security/auth/node_authority.h"
+#include "broker/security/rights/node_authority.h"
 
 namespace weir::broker {
 

@@ -3,10 +3,10 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/version_levels.h"
 #include "base/config/config.h"
 #include "base/io/disk.h"
 #include "base/util/uuid.h"
-#include "base/util/version_levels.h"
 #include "replication/quorum/voter_set.h"
 
 namespace weir::broker {

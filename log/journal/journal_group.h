@@ -4,9 +4,9 @@
 #include <optional>
 #include <span>
 
+#include "base/cluster/service_class.h"
 #include "base/util/buffer.h"
 #include "base/util/result.h"
-#include "base/util/service_class.h"
 #include "base/util/types.h"
 #include "base/util/uuid.h"
 #include "log/batch.h"

@@ -2,7 +2,7 @@
 #include <array>
 #include <utility>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "log/le_fields.h"
 #include "log/partition/partition_log_impl.h"
 #include "log/segment/damage_scan.h"

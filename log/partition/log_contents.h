@@ -3,13 +3,13 @@
 #include <span>
 #include <vector>
 
-#include "log/partition/epoch_cache.h"
-#include "log/partition/producer_state.h"
-#include "log/partition/tail_cache.h"
+#include "log/cache/tail_cache.h"
+#include "log/partition/compaction_history.h"
 #include "log/partition_log.h"
+#include "log/producers/producer_state.h"
+#include "log/segment/epoch_cache.h"
 #include "log/segment/recovery_point.h"
 #include "log/segment/segment.h"
-#include "log/upkeep/compaction_history.h"
 
 namespace weir::log {
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <set>
 
-#include "base/util/node_clock.h"
+#include "base/cluster/node_clock.h"
 #include "log/le_fields.h"
 #include "log/partition/partition_log_impl.h"
 

@@ -1,12 +1,12 @@
 #include <algorithm>
 
-#include "base/util/node_clock.h"
+#include "base/cluster/node_clock.h"
 #include "base/wire/record_batch.h"
 #include "log/batch.h"
 #include "log/faults.h"
 #include "log/partition/partition_log_impl.h"
 #include "log/producer_fence.h"
-#include "log/upkeep/retention.h"
+#include "log/segment/retention.h"
 #include "log/validator.h"
 
 namespace weir::log {

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "log/partition/segment_store.h"
 #include "log/partition_log.h"
-#include "log/recovery/log_state.h"
-#include "log/segment/segment_store.h"
+#include "log/state/log_state.h"
 
 namespace weir::log {
 

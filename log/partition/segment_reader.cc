@@ -6,7 +6,7 @@
 #include "log/faults.h"
 #include "log/partition/partition_log_impl.h"
 #include "log/segment/record_search.h"
-#include "log/upkeep/segment_check.h"
+#include "log/segment/segment_check.h"
 
 namespace weir::log {
 namespace {

@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "log/batch.h"
 #include "log/faults.h"
 #include "log/partition/partition_log_impl.h"

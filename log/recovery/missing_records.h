@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "log/recovery/log_state.h"
 #include "log/recovery/partition_recovery.h"
+#include "log/state/log_state.h"
 
 namespace weir::log {
 

@@ -4,12 +4,12 @@
 #include <charconv>
 #include <set>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "log/batch.h"
 #include "log/faults.h"
+#include "log/segment/segment_check.h"
 #include "log/segment/txn_index.h"
 #include "log/strays.h"
-#include "log/upkeep/segment_check.h"
 
 namespace weir::log {
 namespace {

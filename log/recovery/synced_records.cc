@@ -1,7 +1,7 @@
 // What a start does about records that were written through (format.md §13).
 #include <algorithm>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "log/recovery/partition_recovery.h"
 
 namespace weir::log {

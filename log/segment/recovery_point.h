@@ -3,7 +3,7 @@
 #include <optional>
 #include <vector>
 
-#include "log/partition/epoch_cache.h"
+#include "log/segment/epoch_cache.h"
 
 namespace weir::log {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/io/disk.h"
-#include "log/partition/producer_snapshot.h"
+#include "log/producers/producer_snapshot.h"
 #include "log/segment/offset_index.h"
 #include "log/segment/time_index.h"
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "log/batch.h"
-#include "log/partition/log_host.h"
+#include "log/segment/log_host.h"
 #include "log/segment/segment.h"
 
 namespace weir::log {

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <bit>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "log/set/log_set_impl.h"
 
 namespace weir::log {

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/diag.h"
 #include "base/util/bytes.h"
-#include "base/util/diag.h"
 #include "base/util/rng.h"
 
 namespace weir::log {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "log/log_set.h"
-#include "log/partition/log_host.h"
+#include "log/segment/log_host.h"
 
 namespace weir::log {
 

@@ -1,7 +1,7 @@
 // The directories of a set's logs: making and deleting them, and setting aside what is no log.
 #include <algorithm>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "log/faults.h"
 #include "log/returned.h"
 #include "log/set/log_set_impl.h"

@@ -2,7 +2,7 @@
 // ones take turns, and the work is spread over turns of the event loop.
 #include <algorithm>
 
-#include "base/util/node_clock.h"
+#include "base/cluster/node_clock.h"
 #include "log/set/log_set_impl.h"
 #include "log/upkeep/blocked_retention.h"
 #include "log/upkeep/early_expiry.h"

@@ -3,15 +3,15 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "base/util/diag.h"
+#include "base/cluster/node_clock.h"
+#include "base/text/diag.h"
 #include "base/util/huge_pages.h"
-#include "base/util/node_clock.h"
 #include "base/util/process_memory.h"
 #include "log/faults.h"
 #include "log/le_fields.h"
-#include "log/recovery/recovery.h"
 #include "log/returned.h"
 #include "log/set/log_set_impl.h"
+#include "log/set/recovery.h"
 #include "log/strays.h"
 #include "log/validator.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "log/faults.h"
-#include "log/recovery/checkpoint_text.h"
+#include "log/state/checkpoint_text.h"
 
 namespace weir::log {
 

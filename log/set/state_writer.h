@@ -11,8 +11,8 @@
 #include "base/io/background_work.h"
 #include "base/util/lifetime.h"
 #include "log/partition/partition_log_impl.h"
-#include "log/recovery/log_state.h"
 #include "log/set/cells.h"
+#include "log/state/log_state.h"
 
 namespace weir::log {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "base/util/node_clock.h"
+#include "base/cluster/node_clock.h"
 
 namespace weir::log {
 

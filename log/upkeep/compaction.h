@@ -7,7 +7,7 @@
 #include "base/util/buffer.h"
 #include "base/util/result.h"
 #include "base/wire/record_batch.h"
-#include "log/partition/producer_state.h"
+#include "log/producers/producer_state.h"
 #include "log/upkeep/key_offsets.h"
 
 namespace weir::log {

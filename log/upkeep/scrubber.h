@@ -8,7 +8,7 @@
 #include "base/io/background_work.h"
 #include "log/log_set.h"
 #include "log/partition/partition_log_impl.h"
-#include "log/upkeep/segment_check.h"
+#include "log/segment/segment_check.h"
 
 namespace weir::log {
 

@@ -5,7 +5,7 @@
 
 #include "log/partition/partition_log_impl.h"
 #include "log/repair.h"
-#include "log/upkeep/segment_check.h"
+#include "log/segment/segment_check.h"
 
 namespace weir::log {
 

@@ -1,7 +1,7 @@
 #include "base/util/hyper_log_log.h"
 #include "processor/aggregates/functions.h"
 #include "processor/aggregates/kernel.h"
-#include "processor/ops/group_table.h"
+#include "processor/keys/group_table.h"
 
 /// APPROX_COUNT_DISTINCT: a pointer to a sketch.
 namespace weir::processor {

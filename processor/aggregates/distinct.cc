@@ -5,7 +5,7 @@
 
 #include "base/util/check.h"
 #include "processor/aggregates/kernel.h"
-#include "processor/ops/distinct_set.h"
+#include "processor/keys/distinct_set.h"
 
 namespace weir::processor {
 

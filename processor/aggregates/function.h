@@ -6,8 +6,8 @@
 #include "base/util/result.h"
 #include "processor/aggregates/call.h"
 #include "processor/doc_row.h"
-#include "processor/sql/diagnostic.h"
-#include "processor/sql/dialect.h"
+#include "processor/expr/diagnostic.h"
+#include "processor/expr/dialect.h"
 
 /// The aggregate functions of the dialect, by name.
 namespace weir::processor {

@@ -4,7 +4,7 @@
 
 #include "processor/aggregates/functions.h"
 #include "processor/aggregates/kernel.h"
-#include "processor/sql/coercion.h"
+#include "processor/typing/coercion.h"
 
 /// Functions that exist only with OVER. ROW_NUMBER, RANK and DENSE_RANK count rows. LAG has a pointer to the last
 /// values, as many as it looks back and one more; its states are merged in the order of the event time.

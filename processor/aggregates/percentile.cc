@@ -5,8 +5,8 @@
 #include "processor/aggregates/functions.h"
 #include "processor/aggregates/kernel.h"
 #include "processor/formats/json/json_values.h"
-#include "processor/ops/value_set.h"
-#include "processor/sql/coercion.h"
+#include "processor/keys/value_set.h"
+#include "processor/typing/coercion.h"
 
 /// PERCENTILE and APPROX_PERCENTILE: a pointer to the multiset of the values.
 namespace weir::processor {

@@ -5,7 +5,7 @@
 #include "processor/aggregates/kernel.h"
 #include "processor/expr/decimal.h"
 #include "processor/expr/text.h"
-#include "processor/sql/coercion.h"
+#include "processor/typing/coercion.h"
 
 /// VAR_POP, VAR_SAMP, STDDEV_POP and STDDEV_SAMP: the number of values, their mean, and the sum of the squared
 /// distances from it (m2). Welford's algorithm, as in Flink: values far from zero lose no precision.

@@ -5,9 +5,9 @@
 
 #include "base/util/check.h"
 #include "base/util/long_step.h"
+#include "processor/expr/function.h"
 #include "processor/expr/node.h"
 #include "processor/expr/text.h"
-#include "processor/functions/function.h"
 
 namespace weir::processor {
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 /// For columns that follow from a schema. What cannot be a ROW is a STRING with its JSON.
 namespace weir::processor {

@@ -9,8 +9,8 @@
 #include "processor/formats/json/json_values.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
-#include "processor/sql/coercion.h"
-#include "processor/sql/row_array.h"
+#include "processor/functions/row_array.h"
+#include "processor/typing/coercion.h"
 
 /// Functions of ARRAY and MAP. Elements are compared and copied as JSON: equal values have equal texts.
 namespace weir::processor {

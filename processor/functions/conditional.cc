@@ -2,8 +2,8 @@
 
 #include "base/text/characters.h"
 #include "processor/functions/registry.h"
-#include "processor/sql/coercion.h"
-#include "processor/sql/mixed_times.h"
+#include "processor/typing/coercion.h"
+#include "processor/typing/mixed_times.h"
 
 namespace weir::processor {
 

@@ -6,8 +6,8 @@
 
 #include "base/text/time_zone.h"
 #include "processor/expr/date_time.h"
+#include "processor/expr/function.h"
 #include "processor/functions/bounded_work.h"
-#include "processor/functions/function.h"
 
 /// Turns a C++ function of one row into the evaluation of a batch: `.eval = each_row<locate>`. The function takes
 /// int64_t, double and std::string_view, std::optional of these for arguments that a call may omit, and a Row& first if

@@ -8,8 +8,8 @@
 #include "processor/expr/text.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
-#include "processor/sql/coercion.h"
-#include "processor/sql/exact_types.h"
+#include "processor/typing/coercion.h"
+#include "processor/typing/exact_types.h"
 
 namespace weir::processor {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/util/check.h"
-#include "processor/sql/coercion.h"
+#include "processor/typing/coercion.h"
 
 namespace weir::processor {
 

@@ -3,7 +3,7 @@
 #include <string_view>
 #include <vector>
 
-#include "processor/functions/function.h"
+#include "processor/expr/function.h"
 
 namespace weir::processor {
 

@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/version_levels.h"
 #include "base/util/rng.h"
-#include "base/util/version_levels.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
-#include "processor/sql/exact_types.h"
+#include "processor/typing/exact_types.h"
 
 namespace weir::processor {
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "processor/functions/function.h"
+#include "processor/expr/function.h"
 
 namespace weir::processor {
 

@@ -11,7 +11,7 @@
 #include "processor/expr/time_range.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
-#include "processor/sql/coercion.h"
+#include "processor/typing/coercion.h"
 
 namespace weir::processor {
 

@@ -7,7 +7,7 @@
 #include <simdjson.h>
 
 #include "processor/expr/text.h"
-#include "processor/sql/coercion.h"
+#include "processor/typing/coercion.h"
 
 namespace weir::processor {
 

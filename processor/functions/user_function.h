@@ -2,7 +2,7 @@
 #include <string>
 
 #include "base/io/child_process.h"
-#include "processor/functions/function.h"
+#include "processor/expr/function.h"
 
 /// Functions that a script declares with CREATE FUNCTION and that run in a process of their own.
 namespace weir::processor {

@@ -5,8 +5,8 @@
 #include "processor/handover/handover.h"
 #include "processor/handover/refusal.h"
 #include "processor/handover/window_steps.h"
-#include "processor/ops/slices.h"
-#include "processor/sql/settings.h"
+#include "processor/ops/windows/slices.h"
+#include "processor/sql/options/settings.h"
 
 namespace weir::processor {
 namespace {

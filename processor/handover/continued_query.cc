@@ -4,7 +4,7 @@
 
 #include "processor/expr/text.h"
 #include "processor/handover/refusal.h"
-#include "processor/sql/table_names.h"
+#include "processor/sql/syntax/table_names.h"
 
 namespace weir::processor {
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "processor/expr/dialect.h"
 #include "processor/handover/window_steps.h"
-#include "processor/sql/dialect.h"
-#include "processor/sql/flink_settings.h"
-#include "processor/sql/lexer.h"
+#include "processor/sql/options/flink_settings.h"
+#include "processor/sql/syntax/lexer.h"
 
 namespace weir::processor {
 namespace {

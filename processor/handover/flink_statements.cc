@@ -8,10 +8,10 @@
 #include "processor/handover/window_steps.h"
 #include "processor/plan/plan.h"
 #include "processor/sql/flink_script.h"
-#include "processor/sql/parser.h"
+#include "processor/sql/options/tuning_options.h"
 #include "processor/sql/session.h"
-#include "processor/sql/table_names.h"
-#include "processor/sql/tuning_options.h"
+#include "processor/sql/syntax/parser.h"
+#include "processor/sql/syntax/table_names.h"
 
 namespace weir::processor {
 namespace {

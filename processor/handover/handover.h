@@ -7,7 +7,7 @@
 
 #include "base/util/result.h"
 #include "base/util/types.h"
-#include "processor/job/job_position.h"
+#include "processor/job/core/job_position.h"
 
 /// Decides how Apache Flink continues a job (README.md). No I/O, and no record is read. The `detail` of every error is
 /// for the job's user: why, then the next step.

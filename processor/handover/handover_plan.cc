@@ -6,12 +6,12 @@
 #include "processor/handover/handover.h"
 #include "processor/handover/refusal.h"
 #include "processor/handover/window_steps.h"
-#include "processor/ops/session_clock.h"
+#include "processor/ops/windows/session_clock.h"
 #include "processor/plan/journaled_steps.h"
-#include "processor/plan/values.h"
-#include "processor/sql/lexer.h"
-#include "processor/sql/parser.h"
-#include "processor/sql/passwords.h"
+#include "processor/sql/syntax/lexer.h"
+#include "processor/sql/syntax/parser.h"
+#include "processor/sql/syntax/passwords.h"
+#include "processor/table/values.h"
 
 namespace weir::processor {
 namespace {

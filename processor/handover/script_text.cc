@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "processor/sql/flink_script.h"
-#include "processor/sql/table_names.h"
+#include "processor/sql/syntax/table_names.h"
 
 namespace weir::processor {
 

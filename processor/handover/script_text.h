@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "processor/sql/ast.h"
-#include "processor/sql/lexer.h"
+#include "processor/sql/syntax/ast.h"
+#include "processor/sql/syntax/lexer.h"
 
 namespace weir::processor {
 

@@ -1,7 +1,7 @@
 #pragma once
 #include <vector>
 
-#include "processor/job/job_core.h"
+#include "processor/job/core/job_core.h"
 #include "processor/source.h"
 
 namespace weir::processor {

@@ -4,7 +4,7 @@
 #include "base/util/buffer.h"
 #include "base/util/types.h"
 #include "base/util/uuid.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -3,18 +3,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/cluster/time_marks.h"
+#include "base/cluster/topic_lineage.h"
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "base/util/gather.h"
 #include "base/util/memory_account.h"
-#include "base/util/time_marks.h"
-#include "base/util/topic_lineage.h"
 #include "base/wire/record_batch.h"
 #include "processor/job/generated_records.h"
 #include "processor/job/input_topics.h"
-#include "processor/job/scanned_rows.h"
-#include "processor/plan/topic_set.h"
-#include "processor/plan/values.h"
+#include "processor/job/scan/scanned_rows.h"
+#include "processor/table/topic_set.h"
+#include "processor/table/values.h"
 
 namespace weir::processor {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/util/gather.h"
-#include "processor/plan/topic_set.h"
+#include "processor/table/topic_set.h"
 
 namespace weir::processor {
 namespace {

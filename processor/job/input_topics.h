@@ -2,8 +2,8 @@
 #include <map>
 #include <string>
 
-#include "processor/plan/table.h"
 #include "processor/source.h"
+#include "processor/table/table.h"
 
 /// Looks up what a table reads. The source and the table must outlive the calls.
 namespace weir::processor {

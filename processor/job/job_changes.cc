@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/cluster/time_marks.h"
 #include "base/text/time_text.h"
-#include "base/util/time_marks.h"
 #include "processor/ops/journal.h"
 
 namespace weir::processor {

@@ -2,7 +2,7 @@
 #include <map>
 
 #include "processor/job/checkpoint_writer.h"
-#include "processor/job/window_wait.h"
+#include "processor/job/core/window_wait.h"
 
 namespace weir::processor {
 

@@ -7,7 +7,7 @@
 #include "base/util/types.h"
 #include "base/views/job_notes.h"
 #include "base/views/states.h"
-#include "processor/job/job_core.h"
+#include "processor/job/core/job_core.h"
 
 namespace weir::processor {
 

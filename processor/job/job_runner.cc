@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "base/io/bulk_work.h"
+#include "base/text/diag.h"
 #include "base/util/check.h"
 #include "base/util/contain.h"
-#include "base/util/diag.h"
 #include "processor/expr/time_range.h"
-#include "processor/job/state_meaning.h"
+#include "processor/job/savepoints/state_meaning.h"
 #include "processor/plan/event_time.h"
-#include "processor/plan/refused_rows.h"
+#include "processor/table/refused_rows.h"
 
 namespace weir::processor {
 

@@ -1,6 +1,6 @@
 #pragma once
+#include "processor/job/core/job_position.h"
 #include "processor/job/job_changes.h"
-#include "processor/job/job_position.h"
 #include "processor/job/job_start.h"
 
 namespace weir::processor {

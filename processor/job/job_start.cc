@@ -2,9 +2,9 @@
 
 #include "base/auth/rights.h"
 #include "processor/job/first_progress.h"
-#include "processor/job/state_match.h"
-#include "processor/job/state_meaning.h"
-#include "processor/sql/settings.h"
+#include "processor/job/savepoints/state_match.h"
+#include "processor/job/savepoints/state_meaning.h"
+#include "processor/sql/options/settings.h"
 #include "processor/sql/stored_script.h"
 
 namespace weir::processor {

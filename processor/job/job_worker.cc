@@ -5,7 +5,7 @@
 
 #include "base/io/bulk_work.h"
 #include "base/io/time_slices.h"
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/util/machine_limits.h"
 
 namespace weir::processor {

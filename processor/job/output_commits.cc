@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/util/time_marks.h"
-#include "processor/plan/file_options.h"
+#include "base/cluster/time_marks.h"
+#include "processor/table/file_options.h"
 
 namespace weir::processor {
 namespace {

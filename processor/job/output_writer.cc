@@ -7,7 +7,7 @@
 #include "processor/faults.h"
 #include "processor/job/row_partition.h"
 #include "processor/ops/journal.h"
-#include "processor/plan/file_options.h"
+#include "processor/table/file_options.h"
 
 namespace weir::processor {
 

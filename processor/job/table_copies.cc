@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "processor/job/job_core.h"
+#include "processor/job/core/job_core.h"
 
 namespace weir::processor {
 namespace {

@@ -1,10 +1,10 @@
 #include "processor/job/values_source.h"
 
-#include "base/util/node_clock.h"
-#include "base/util/time_marks.h"
+#include "base/cluster/node_clock.h"
+#include "base/cluster/time_marks.h"
 #include "base/wire/record_batch.h"
 #include "processor/job/generated_records.h"
-#include "processor/plan/values.h"
+#include "processor/table/values.h"
 
 namespace weir::processor {
 

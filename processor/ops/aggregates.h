@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "processor/aggregates/kernel.h"
-#include "processor/ops/value_set.h"
+#include "processor/keys/value_set.h"
 #include "processor/state/checkpoint_version.h"
 
 namespace weir::processor {

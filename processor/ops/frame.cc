@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "base/util/check.h"
+#include "processor/keys/distinct_set.h"
 #include "processor/ops/batch_builder.h"
-#include "processor/ops/distinct_set.h"
 
 namespace weir::processor {
 

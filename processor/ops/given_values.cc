@@ -1,8 +1,8 @@
 #include "processor/ops/given_values.h"
 
 #include "base/util/rng.h"
-#include "processor/ops/group_table.h"
-#include "processor/ops/key_ages.h"
+#include "processor/keys/group_table.h"
+#include "processor/keys/key_ages.h"
 #include "processor/plan/journaled_steps.h"
 
 namespace weir::processor {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "processor/ops/group_key.h"
+#include "processor/keys/group_key.h"
 #include "processor/ops/journal.h"
 #include "processor/ops/kept_columns.h"
 

@@ -1,7 +1,7 @@
 #pragma once
+#include "processor/keys/group_key.h"
+#include "processor/keys/group_table.h"
 #include "processor/ops/aggregates.h"
-#include "processor/ops/group_key.h"
-#include "processor/ops/group_table.h"
 #include "processor/state/disk_state.h"
 
 namespace weir::processor {

@@ -1,8 +1,8 @@
 #include "processor/ops/grouped_input.h"
 
 #include "base/util/check.h"
+#include "processor/keys/group_table.h"
 #include "processor/ops/calc.h"
-#include "processor/ops/group_table.h"
 #include "processor/plan/same.h"
 
 namespace weir::processor {

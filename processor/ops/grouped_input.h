@@ -4,8 +4,8 @@
 #include <string_view>
 #include <vector>
 
+#include "processor/keys/group_key.h"
 #include "processor/ops/aggregates.h"
-#include "processor/ops/group_key.h"
 #include "processor/ops/operator.h"
 #include "processor/plan/plan.h"
 

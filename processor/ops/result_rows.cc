@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "processor/ops/group_table.h"
+#include "processor/keys/group_table.h"
 #include "processor/plan/plan.h"
 
 namespace weir::processor {

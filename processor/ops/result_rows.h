@@ -3,8 +3,8 @@
 #include <string_view>
 #include <vector>
 
+#include "processor/keys/group_key.h"
 #include "processor/ops/aggregates.h"
-#include "processor/ops/group_key.h"
 #include "processor/ops/operator.h"
 
 namespace weir::processor {

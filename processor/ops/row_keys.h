@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "processor/expr/evaluator.h"
+#include "processor/keys/sort_key.h"
 #include "processor/ops/operator.h"
-#include "processor/ops/sort_key.h"
 #include "processor/plan/plan.h"
 
 namespace weir::processor {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/util/types.h"
-#include "processor/ops/key_ages.h"
+#include "processor/keys/key_ages.h"
 #include "processor/ops/operator.h"
 
 namespace weir::processor {

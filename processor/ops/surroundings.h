@@ -3,8 +3,8 @@
 #include <memory>
 
 #include "base/util/clock.h"
-#include "processor/plan/database_reader.h"
-#include "processor/plan/table.h"
+#include "processor/table/database_reader.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -7,7 +7,7 @@
 
 #include "base/util/codec.h"
 #include "processor/expr/arena.h"
-#include "processor/ops/group_key.h"
+#include "processor/keys/group_key.h"
 
 namespace weir::processor {
 

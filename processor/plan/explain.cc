@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "processor/expr/expr_text.h"
 #include "processor/expr/text.h"
-#include "processor/plan/refused_rows.h"
-#include "processor/plan/values.h"
+#include "processor/plan/expr_text.h"
 #include "processor/plan/whole_order.h"
+#include "processor/table/refused_rows.h"
+#include "processor/table/values.h"
 
 namespace weir::processor {
 

@@ -10,7 +10,7 @@
 #include "base/text/time_zone.h"
 #include "processor/aggregates/call.h"
 #include "processor/expr/expr.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 /// A compiled script: the output of sql/ and the input of ops/ and job/. Immutable.
 namespace weir::processor {

@@ -7,7 +7,7 @@
 
 #include "base/util/version.h"
 #include "processor/aggregates/kernel.h"
-#include "processor/functions/function.h"
+#include "processor/expr/function.h"
 #include "processor/functions/user_function.h"
 #include "processor/plan/explain.h"
 

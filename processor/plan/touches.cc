@@ -10,10 +10,10 @@
 #include "base/http/secret_parts.h"
 #include "base/text/url_text.h"
 #include "base/util/check.h"
-#include "processor/plan/file_options.h"
 #include "processor/plan/journaled_steps.h"
-#include "processor/plan/refused_rows.h"
-#include "processor/plan/topic_set.h"
+#include "processor/table/file_options.h"
+#include "processor/table/refused_rows.h"
+#include "processor/table/topic_set.h"
 
 namespace weir::processor {
 namespace {

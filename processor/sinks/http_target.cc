@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
-#include "processor/plan/refused_rows.h"
 #include "processor/sinks/posting_target.h"
+#include "processor/table/refused_rows.h"
 
 namespace weir::processor {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/text/ascii.h"
 #include "base/text/hex.h"
 #include "processor/expr/text.h"
-#include "processor/sql/jdbc_url.h"
+#include "processor/sql/options/jdbc_url.h"
 
 namespace weir::processor {
 

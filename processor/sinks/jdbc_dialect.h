@@ -4,7 +4,7 @@
 #include <string>
 
 #include "processor/expr/fine_time.h"
-#include "processor/formats/typed_row.h"
+#include "processor/formats/rows/typed_row.h"
 #include "processor/sinks/database_connection.h"
 #include "processor/sinks/target.h"
 

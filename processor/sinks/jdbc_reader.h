@@ -3,9 +3,9 @@
 #include <stop_token>
 
 #include "base/text/time_zone.h"
-#include "processor/plan/database_reader.h"
-#include "processor/plan/table.h"
 #include "processor/sinks/file_access.h"
+#include "processor/table/database_reader.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "processor/sinks/database_connection.h"
-#include "processor/sql/jdbc_url.h"
+#include "processor/sql/options/jdbc_url.h"
 
 struct st_mysql;
 

@@ -10,8 +10,8 @@
 #include <re2/re2.h>
 
 #include "processor/expr/text.h"
-#include "processor/sql/jdbc_url.h"
-#include "processor/sql/passwords.h"
+#include "processor/sql/options/jdbc_url.h"
+#include "processor/sql/syntax/passwords.h"
 
 namespace weir::processor {
 

@@ -10,7 +10,7 @@
 #include "processor/sinks/jdbc_dialect.h"
 #include "processor/sinks/postgres_connection.h"
 #include "processor/sinks/postgres_values.h"
-#include "processor/sql/jdbc_url.h"
+#include "processor/sql/options/jdbc_url.h"
 
 namespace weir::processor {
 namespace {

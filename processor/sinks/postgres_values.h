@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "processor/sinks/jdbc_dialect.h"
-#include "processor/sql/jdbc_url.h"
+#include "processor/sql/options/jdbc_url.h"
 
 namespace weir::processor {
 

@@ -6,7 +6,7 @@
 #include <re2/re2.h>
 
 #include "processor/expr/text.h"
-#include "processor/sql/passwords.h"
+#include "processor/sql/syntax/passwords.h"
 
 namespace weir::processor {
 namespace {

@@ -7,7 +7,7 @@
 #include <re2/re2.h>
 #include <protozero/pbf_writer.hpp>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "processor/expr/text.h"
 #include "processor/sinks/posting_target.h"
 #include "processor/sinks/row_point.h"

@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #include "processor/expr/text.h"
-#include "processor/formats/typed_row.h"
+#include "processor/formats/rows/typed_row.h"
 #include "processor/sinks/connectors/redis.h"
 #include "processor/sinks/redis_reply.h"
 #include "processor/sinks/target.h"

@@ -5,8 +5,8 @@
 #include <cmath>
 #include <thread>
 
+#include "base/cluster/time_marks.h"
 #include "base/util/clock.h"
-#include "base/util/time_marks.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
 #include "processor/plan/output_shape.h"

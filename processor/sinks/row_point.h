@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "processor/expr/fine_time.h"
-#include "processor/formats/typed_row.h"
+#include "processor/formats/rows/typed_row.h"
 #include "processor/sinks/connectors/point_role.h"
 #include "processor/sinks/target.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/text/secret_policy.h"
 #include "base/util/result.h"
-#include "processor/plan/outside_table.h"
+#include "processor/table/outside_table.h"
 
 namespace weir::processor {
 

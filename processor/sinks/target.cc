@@ -3,9 +3,9 @@
 #include <array>
 
 #include "base/http/secret_parts.h"
+#include "base/text/diag.h"
 #include "base/text/duration.h"
 #include "base/text/secret_file.h"
-#include "base/util/diag.h"
 #include "processor/plan/touches.h"
 #include "processor/sinks/secret_destinations.h"
 

@@ -10,9 +10,9 @@
 
 #include "base/text/time_zone.h"
 #include "base/util/result.h"
-#include "processor/plan/table.h"
 #include "processor/sink.h"
 #include "processor/sinks/file_access.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -14,10 +14,10 @@
 #include "base/http/secret_parts.h"
 #include "base/io/blocking_task.h"
 #include "base/service/fault_scope.h"
+#include "base/text/diag.h"
 #include "base/text/printable.h"
-#include "base/util/diag.h"
 #include "base/util/jitter.h"
-#include "processor/plan/refused_rows.h"
+#include "processor/table/refused_rows.h"
 
 namespace weir::processor {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "processor/sql/parser.h"
-#include "processor/sql/table_options.h"
+#include "processor/sql/options/table_options.h"
+#include "processor/sql/syntax/parser.h"
 
 namespace weir::processor {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/util/result.h"
-#include "processor/sql/ast.h"
+#include "processor/sql/syntax/ast.h"
 
 namespace weir::processor {
 

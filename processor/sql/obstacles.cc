@@ -6,10 +6,10 @@
 #include <re2/re2.h>
 
 #include "base/util/contain.h"
-#include "processor/sql/parser_impl.h"
-#include "processor/sql/script_binder.h"
-#include "processor/sql/script_limits.h"
-#include "processor/sql/table_names.h"
+#include "processor/sql/binders/script_binder.h"
+#include "processor/sql/syntax/parser_impl.h"
+#include "processor/sql/syntax/script_limits.h"
+#include "processor/sql/syntax/table_names.h"
 
 namespace weir::processor {
 namespace {

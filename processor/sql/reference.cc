@@ -5,9 +5,9 @@
 #include "processor/aggregates/function.h"
 #include "processor/doc_row.h"
 #include "processor/functions/registry.h"
-#include "processor/sql/datagen_binder.h"
-#include "processor/sql/settings.h"
-#include "processor/sql/table_options.h"
+#include "processor/sql/binders/datagen_binder.h"
+#include "processor/sql/options/settings.h"
+#include "processor/sql/options/table_options.h"
 
 namespace weir::processor {
 

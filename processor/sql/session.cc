@@ -4,10 +4,10 @@
 #include <charconv>
 #include <set>
 
-#include "processor/sql/binder.h"
-#include "processor/sql/lexer.h"
-#include "processor/sql/parser.h"
-#include "processor/sql/table_names.h"
+#include "processor/sql/binders/binder.h"
+#include "processor/sql/syntax/lexer.h"
+#include "processor/sql/syntax/parser.h"
+#include "processor/sql/syntax/table_names.h"
 
 namespace weir::processor {
 

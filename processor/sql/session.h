@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "base/util/result.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -1,6 +1,6 @@
 #include "processor/sql/stored_script.h"
 
-#include "processor/sql/former_scripts.h"
+#include "processor/sql/former/former_scripts.h"
 
 namespace weir::processor {
 

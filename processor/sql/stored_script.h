@@ -3,8 +3,8 @@
 #include <string_view>
 
 #include "base/util/result.h"
+#include "processor/expr/dialect.h"
 #include "processor/plan/plan.h"
-#include "processor/sql/dialect.h"
 
 /// The scripts of existing jobs and savepoints. A job has to go on as it began, so from the second dialect on, its
 /// script has a mark: a comment in the last line.

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "replication/metadata/image.h"
 #include "replication/silence.h"
 

@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "replication/call.h"
 #include "replication/controller/partition_change.h"
 #include "replication/controller/planned_moves.h"

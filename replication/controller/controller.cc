@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
-#include "base/util/own_topics.h"
 #include "replication/controller/deleted_ends.h"
 #include "replication/controller/internal_topic_growth.h"
 #include "replication/controller/metadata_loss.h"

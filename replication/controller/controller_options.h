@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/version_levels.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
-#include "base/util/version_levels.h"
 #include "replication/metadata/image.h"
 
 namespace weir::replication {

@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include "base/util/copy_mark.h"
-#include "base/util/era.h"
-#include "base/util/own_topics.h"
-#include "base/util/topic_lineage.h"
+#include "base/cluster/copy_mark.h"
+#include "base/cluster/era.h"
+#include "base/cluster/own_topics.h"
+#include "base/cluster/topic_lineage.h"
 #include "replication/call.h"
 #include "replication/controller/topic_configs.h"
 #include "replication/controller/topics.h"

@@ -1,6 +1,6 @@
 #include "replication/controller/elections.h"
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "replication/controller/brokers.h"
 
 namespace weir::replication {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "replication/controller/placement.h"
 #include "replication/controller/planned_moves.h"
 #include "replication/controller/reassignment.h"

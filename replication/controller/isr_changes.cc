@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "base/util/version_levels.h"
+#include "base/cluster/version_levels.h"
 #include "replication/call.h"
 #include "replication/controller/brokers.h"
 #include "replication/controller/partition_change.h"

@@ -1,7 +1,7 @@
 #pragma once
 #include <set>
 
-#include "base/util/version_levels.h"
+#include "base/cluster/version_levels.h"
 #include "base/wire/messages/allocate_producer_ids.h"
 #include "base/wire/messages/alter_partition.h"
 #include "base/wire/messages/assign_replicas_to_dirs.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "replication/controller/brokers.h"
 
 namespace weir::replication {

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "replication/controller/planned_moves.h"
 
 namespace weir::replication {

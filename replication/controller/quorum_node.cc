@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "base/util/lifetime.h"
 #include "replication/controller/broker_lifecycle.h"
 #include "replication/controller/controller.h"

@@ -7,11 +7,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/copy_mark.h"
+#include "base/cluster/entity_setting.h"
+#include "base/cluster/own_topics.h"
 #include "base/config/properties.h"
 #include "base/text/split.h"
-#include "base/util/copy_mark.h"
-#include "base/util/entity_setting.h"
-#include "base/util/own_topics.h"
 #include "replication/controller/planned_moves.h"
 #include "replication/controller/tiers.h"
 #include "replication/controller/topics.h"

@@ -4,9 +4,9 @@
 #include <map>
 #include <set>
 
+#include "base/cluster/entity_setting.h"
+#include "base/cluster/own_topics.h"
 #include "base/util/check.h"
-#include "base/util/entity_setting.h"
-#include "base/util/own_topics.h"
 #include "replication/call.h"
 #include "replication/controller/partition_change.h"
 #include "replication/controller/placement.h"

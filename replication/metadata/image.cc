@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/util/copy_mark.h"
-#include "base/util/era.h"
+#include "base/cluster/copy_mark.h"
+#include "base/cluster/era.h"
 
 namespace weir::replication {
 

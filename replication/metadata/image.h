@@ -136,7 +136,7 @@ struct MetadataImage {
   int16_t level_of(const std::string& feature) const;
   /// Explicitly set configs; empty when none.
   const ConfigMap& config(ConfigType type, const std::string& name) const;
-  /// The mark of a topic that is a copy (base/util/copy_mark.h), otherwise empty.
+  /// The mark of a topic that is a copy (base/cluster/copy_mark.h), otherwise empty.
   std::string copy_mark(const std::string& topic) const;
   /// Empty if all invariants hold, otherwise what is broken. Checks every partition: for tests and the simulator.
   std::string check_invariants() const;

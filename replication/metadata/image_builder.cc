@@ -1,7 +1,7 @@
 #include "replication/metadata/image_builder.h"
 
+#include "base/cluster/copy_mark.h"
 #include "base/util/check.h"
-#include "base/util/copy_mark.h"
 #include "replication/metadata/history.h"
 #include "replication/metadata/security_records.h"
 

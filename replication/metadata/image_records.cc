@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "replication/metadata/security_records.h"
 
 namespace weir::replication {

@@ -4,11 +4,11 @@
 #include <set>
 #include <string_view>
 
+#include "base/cluster/version_levels.h"
 #include "base/util/result.h"
-#include "base/util/version_levels.h"
 #include "replication/metadata/image.h"
 
-/// Which level of `weir.version` (base/util/version_levels.h) a node understands, and which one a cluster works at.
+/// Which level of `weir.version` (base/cluster/version_levels.h) a node understands, and which one a cluster works at.
 namespace weir::replication {
 
 /// The first four bytes of an incarnation id.

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
-#include "base/util/era.h"
+#include "base/cluster/era.h"
+#include "base/text/diag.h"
 #include "base/util/flatten.h"
 #include "base/util/gather.h"
 #include "base/wire/record_batch.h"

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "base/util/copy_mark.h"
+#include "base/cluster/copy_mark.h"
 #include "replication/partition/partition.h"
 
 /// Writing to a copy of another cluster's partition (log/format.md §14).

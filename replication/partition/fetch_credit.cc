@@ -1,7 +1,7 @@
 #include "replication/partition/fetch_credit.h"
 
+#include "base/cluster/flow_limits.h"
 #include "base/util/check.h"
-#include "base/util/flow_limits.h"
 
 namespace weir::replication {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 #include <cstddef>
 
-#include "base/util/resource_model.h"
+#include "base/cluster/resource_model.h"
 #include "base/util/types.h"
 
 namespace weir::replication {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "base/text/diag.h"
 #include "base/util/bytes.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "base/util/flatten.h"
 #include "log/batch.h"
 #include "replication/call.h"

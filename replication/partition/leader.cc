@@ -1,6 +1,6 @@
 #include "replication/partition/leader.h"
 
-#include "base/util/era.h"
+#include "base/cluster/era.h"
 #include "replication/faults.h"
 
 namespace weir::replication {

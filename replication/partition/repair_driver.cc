@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/util/flatten.h"
 #include "base/wire/messages/fetch.h"
 #include "log/batch.h"

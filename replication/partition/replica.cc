@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "log/batch.h"
 #include "replication/faults.h"
 #include "replication/partition/copy.h"

@@ -6,8 +6,8 @@
 #include <set>
 #include <unordered_map>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "replication/metadata/history.h"
 #include "replication/metadata/weir_version.h"
 #include "replication/partition/fetcher.h"

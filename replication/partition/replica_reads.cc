@@ -1,7 +1,7 @@
 // Where a replica starts, and whether a read goes to its log or to its tier.
 #include <algorithm>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "replication/faults.h"
 #include "replication/partition/replica.h"
 

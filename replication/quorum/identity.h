@@ -2,8 +2,8 @@
 #include <functional>
 #include <string>
 
+#include "base/cluster/version_levels.h"
 #include "base/util/rng.h"
-#include "base/util/version_levels.h"
 #include "base/wire/messages/api_versions.h"
 #include "replication/transport.h"
 

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "base/util/flatten.h"
 #include "base/wire/codec.h"
 #include "base/wire/record_batch.h"

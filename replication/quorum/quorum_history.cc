@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/util/flatten.h"
 #include "log/batch.h"
 #include "replication/faults.h"

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "replication/quorum/quorum_driver.h"
 
 // The part of QuorumDriver that keeps this node from acting as a second process with a running node's id, or as a

@@ -1,7 +1,7 @@
 #include <algorithm>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "replication/call.h"
 #include "replication/quorum/quorum_driver.h"
 

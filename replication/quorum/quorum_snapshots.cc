@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "base/util/flatten.h"
 #include "replication/call.h"
 #include "replication/faults.h"

@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "replication/faults.h"
 
 namespace weir::replication {

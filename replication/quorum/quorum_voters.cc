@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "replication/call.h"
 #include "replication/quorum/quorum_driver.h"
 #include "replication/quorum/voter_changes.h"

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 
 namespace weir::replication {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/util/copy_mark.h"
+#include "base/cluster/copy_mark.h"
 #include "replication/tier/local_retention.h"
 
 namespace weir::replication {

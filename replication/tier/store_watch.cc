@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "replication/metadata/weir_version.h"
 #include "replication/tier/sweep.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "log/upkeep/retention.h"
+#include "log/segment/retention.h"
 
 namespace weir::replication {
 

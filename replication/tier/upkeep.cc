@@ -1,6 +1,6 @@
 #include "replication/tier/upkeep.h"
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "replication/faults.h"
 #include "replication/tier/sweep.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/wire/frame.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_topics.h"

@@ -2,7 +2,7 @@
 #include "base/wire/messages/alter_client_quotas.h"
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/weir_act_for.h"
-#include "broker/security/throttles.h"
+#include "broker/security/throttles/throttles.h"
 #include "tests/broker/node_world.h"
 
 namespace weir::broker {

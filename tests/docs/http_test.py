@@ -48,12 +48,12 @@ def source_is_described():
     """Every path that the routing code names begins a described one."""
     clients = (ROOT / "tools/cli", ROOT / "tools/admin")
     code = [path for folder in (*FOLDERS, "web/live") for path in (ROOT / folder).rglob("*.cc") if not any(map(path.is_relative_to, clients))]
-    routing = source("web/http/routes.cc", "web/http/login_route.h", "processor/monitor/promql/api.h", "processor/monitor/alerting/alert_api.cc",
-                     "processor/monitor/alerting/rule_tests.cc", "broker/services/registry/decision.cc",
+    routing = source("web/http/routes.cc", "web/http/login_route.h", "processor/monitor/promql/api.h", "processor/monitor/alerting/routes/alert_api.cc",
+                     "processor/monitor/alerting/routes/rule_tests.cc", "broker/services/registry/decision.cc",
                      *(path for path in code if re.search(r"RouteTable&|service::Route ", source(path))))
     named = set(re.findall(r'"(/(?:v1|api|-)/[\w./-]*?)(?:/?\*)?"', routing)) | {"/healthz", "/readyz", "/metrics"}
     named |= {"/api/v1/" + name for name in re.findall(r'path == "(\w[\w/]+)"', source("processor/monitor/promql/api.cc"))}
-    named |= set(re.findall(r'"((?:GET|POST|DELETE) /[\w/]+)"', source("processor/monitor/alerting/alert_api.cc")))
+    named |= set(re.findall(r'"((?:GET|POST|DELETE) /[\w/]+)"', source("processor/monitor/alerting/routes/alert_api.cc")))
     named |= {" ".join(pair) for pair in re.findall(r'"(GET|POST|PUT|DELETE)", "(/[\w./-]+)"', routing)}
     assert len(named) > 60, f"only {len(named)} paths were found: has the routing code moved?"
     listed = [general(text) for method, path, _ in operations(API) for text in (path, f"{method} {path}")]

@@ -1,4 +1,4 @@
-"""Checks that docs/reference/own-topics.md matches base/util/own_topics.def. With --write, regenerates the page."""
+"""Checks that docs/reference/own-topics.md matches base/cluster/own_topics.def. With --write, regenerates the page."""
 import re
 import sys
 
@@ -9,7 +9,7 @@ READERS = {"cluster": "ClusterAction", "secret": "ClusterAction; not over HTTP",
 ROW = re.compile(r'OWN_TOPIC\(\w+, "(\w+)", (\w+), (\w+), "(.*)", "(.*)"\)')
 HEAD = """# Weir's own topics
 
-<!-- Generated from base/util/own_topics.def by `python3 tests/docs/own_topics_page.py --write`. -->
+<!-- Generated from base/cluster/own_topics.def by `python3 tests/docs/own_topics_page.py --write`. -->
 
 [Operations](../operate/operations.md#weirs-own-topics) says how these topics are created and protected.
 
@@ -31,7 +31,7 @@ def topic_row(line: str) -> str:
 
 
 def page() -> str:
-    lines = (ROOT / "base/util/own_topics.def").read_text(encoding="utf-8").splitlines()
+    lines = (ROOT / "base/cluster/own_topics.def").read_text(encoding="utf-8").splitlines()
     return HEAD + "".join(topic_row(line) for line in lines if line and not line.startswith(("//", "#")))
 
 

@@ -1,5 +1,5 @@
 // The deadlines of a log hold although its node is restarted more often than any of them is long.
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/log/log_test_util.h"
 
 namespace weir::log {

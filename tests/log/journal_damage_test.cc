@@ -1,7 +1,7 @@
 // What a start makes of a journal that is damaged, or not the one that belongs to the state.
 #include <algorithm>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "log/checksum.h"
 #include "tests/log/log_test_util.h"
 #include "tests/sim/sim_fs.h"

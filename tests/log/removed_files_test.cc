@@ -1,5 +1,5 @@
 // A log's directory or newest segment is removed under the running node.
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/log/log_test_util.h"
 #include "tests/sim/sim_fs.h"
 

@@ -1,6 +1,6 @@
 #pragma once
-#include "base/util/diag.h"
-#include "base/util/node_clock.h"
+#include "base/cluster/node_clock.h"
+#include "base/text/diag.h"
 #include "tests/log/log_test_util.h"
 
 namespace weir::log {

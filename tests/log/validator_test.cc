@@ -1,7 +1,7 @@
 #include "log/validator.h"
 
+#include "base/cluster/node_clock.h"
 #include "base/util/crc32c.h"
-#include "base/util/node_clock.h"
 #include "base/util/varint.h"
 #include "tests/log/log_test_util.h"
 

@@ -2,8 +2,8 @@
 
 #include <array>
 
-#include "base/util/diag.h"
-#include "base/util/node_clock.h"
+#include "base/cluster/node_clock.h"
+#include "base/text/diag.h"
 #include "tests/sim/wrong_clocks.h"
 
 namespace weir::sim {

@@ -12,7 +12,7 @@
 
 #include <fmt/ranges.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "broker/context/services.h"
 #include "tests/sim/checkers.h"
 #include "tests/sim/sim_cluster.h"

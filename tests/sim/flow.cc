@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/sim/checkers.h"
 #include "tests/sim/flow_checkers.h"
 #include "tests/sim/sim_net.h"

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/sim/flood_run.h"
 #include "tests/sim/hardware_shape.h"
 #include "tests/sim/sim_net.h"

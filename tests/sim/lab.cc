@@ -10,8 +10,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/diag.h"
 #include "base/util/clock.h"
-#include "base/util/diag.h"
 #include "tests/sim/flow.h"
 #include "tests/sim/hardware.h"
 #include "tests/sim/mix.h"

@@ -3,7 +3,7 @@
 #include "broker/context/faults.h"
 #include "log/faults.h"
 #include "processor/faults.h"
-#include "processor/host/faults.h"
+#include "processor/host/table/faults.h"
 #include "processor/monitor/alert/faults.h"
 #include "replication/faults.h"
 
@@ -77,12 +77,11 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return log::mutations().through_ignores_cuts; }, kCrashTest},
       {"through-ignores-checkpoint", "records are written through to a segment that a running checkpoint leaves",
        +[]() -> bool& { return log::mutations().through_ignores_checkpoint; },
-       "tests/log/segment/write_through_test.cc"},
+       "tests/log/partition/write_through_test.cc"},
       {"through-forgets-log", "checkpoints skip a log whose records were written through during the last one",
        +[]() -> bool& { return log::mutations().through_forgets_log; }},
       {"older-state-trusted", "a start from the older state file erases what was written through since",
-       +[]() -> bool& { return log::mutations().older_state_trusted; },
-       "tests/log/recovery/unaccounted_records_test.cc"},
+       +[]() -> bool& { return log::mutations().older_state_trusted; }, "tests/log/set/unaccounted_records_test.cc"},
       {"doubt-ignored", "a node whose journal ends in damage leads without a look at the other replicas",
        +[]() -> bool& { return faults().doubt_ignored; }, "tests/sim/workload/situations_test.cc"},
       {"loss-concerns-node", "a loss in one log counts for all logs of its node",

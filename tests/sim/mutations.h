@@ -7,8 +7,8 @@
 namespace weir::sim {
 
 /// Deliberate bugs in the shipped code, behind switches (log/faults.h, replication/faults.h, broker/context/faults.h,
-/// processor/host/faults.h, processor/monitor/alert/faults.h). Each must be caught: by whole clusters with the faults
-/// in workload/mutations_test.cc or, if seeds hit it too rarely, by the unit test named here.
+/// processor/host/table/faults.h, processor/monitor/alert/faults.h). Each must be caught: by whole clusters with the
+/// faults in workload/mutations_test.cc or, if seeds hit it too rarely, by the unit test named here.
 struct Mutation {
   const char* name;
   const char* what;

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "broker/context/services.h"
 #include "log/journal/journal_group.h"
 #include "log/losses.h"

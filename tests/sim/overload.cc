@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/service/node_memory.h"
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/sim/flood_run.h"
 #include "tests/sim/sim_net.h"
 #include "tests/sim/store_nemesis.h"

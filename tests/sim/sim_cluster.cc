@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
-#include "processor/host/jobs/job_host.h"
+#include "processor/host/job_host.h"
 #include "tests/sim/loop_thread.h"
 #include "tests/sim/sim_runtime.h"
 #include "tests/sim/store.h"

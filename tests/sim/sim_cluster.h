@@ -27,7 +27,7 @@ struct ClusterOptions {
   std::map<int, std::map<std::string, std::string>> machine_config{};  // likewise, for one machine
   /// Topic defaults that the configuration would reject as too small: limits that a short run reaches.
   std::map<std::string, std::string> small_limits;
-  uint64_t spare_bytes = 0;          // for the newest records (log/partition/read_cache.h)
+  uint64_t spare_bytes = 0;          // for the newest records (log/cache/read_cache.h)
   uint64_t tail_cache_bytes = 0;     // 0: the configured size
   uint64_t answer_memory_bytes = 0;  // likewise
   int32_t quorum_fetch_bytes = 0;    // broker::NodeOptions

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "base/util/node_clock.h"
+#include "base/cluster/node_clock.h"
 #include "tests/sim/sim_fs.h"
 #include "tests/sim/sim_world.h"
 

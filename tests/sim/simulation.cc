@@ -8,8 +8,8 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
+#include "base/text/diag.h"
 #include "broker/context/internal_topics.h"
 #include "tests/sim/checkers.h"
 #include "tests/sim/disasters.h"

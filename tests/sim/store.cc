@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/util/lifetime.h"
 
 namespace weir::sim {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "replication/tier/object.h"
 
 namespace weir::sim {

@@ -5,12 +5,12 @@
 #include "base/util/check.h"
 #include "base/util/rng.h"
 #include "base/wire/record_batch.h"
-#include "processor/job/job_core.h"
-#include "processor/job/scan_stage.h"
-#include "processor/job/state_match.h"
-#include "processor/plan/values.h"
+#include "processor/job/core/job_core.h"
+#include "processor/job/savepoints/state_match.h"
+#include "processor/job/scan/scan_stage.h"
 #include "processor/source.h"
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
+#include "processor/table/values.h"
 
 namespace weir::processor {
 namespace {

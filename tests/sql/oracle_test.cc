@@ -11,9 +11,9 @@
 #include "base/io/worker_pool.h"
 #include "base/util/rng.h"
 #include "base/wire/record_batch.h"
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
-#include "processor/sql/variables.h"
+#include "processor/job/core/job_core.h"
+#include "processor/sql/binders/binder.h"
+#include "processor/sql/syntax/variables.h"
 #include "tests/source_path.h"
 
 namespace weir::processor {

@@ -8,7 +8,7 @@
 
 #include "processor/ops/operator.h"
 #include "processor/plan/explain.h"
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 #include "tests/sql/case_file.h"
 #include "tests/sql/case_run.h"
 

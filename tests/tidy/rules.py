@@ -11,7 +11,7 @@ CODE = ("base", "log", "replication", "broker", "processor", "web", "tools", "te
 # One thread owns the partitions: locks belong where threads meet. The only other places, each with its reason:
 MUTEX_HOMES = ("base/io/", "web/", "tests/", "bench/", "tools/")
 MUTEX_EXCEPTIONS = {
-    "base/util/diag.cc": "the log line of one thread must not be cut by another's",
+    "base/text/diag.cc": "the log line of one thread must not be cut by another's",
     "base/text/private_files.h": "settings and secrets are read on several threads, and jobs ask on their own",
     "base/text/private_files.cc": "the same lock",
     "base/objects/s3/key_source.h": "the transfers of a node run on several threads, and share the renewed keys",
@@ -20,11 +20,11 @@ MUTEX_EXCEPTIONS = {
     "base/util/huge_pages.cc": "buffers are released on other threads than the one that allocated them",
     "base/util/process_memory.cc": "several threads lower and restore one setting of malloc",
     "processor/outside_wait.h": "the event loop reads what the thread of a job waits for",
-    "processor/host/run/registries.cc": "the workers of a job share what the registry has told them",
+    "processor/host/link/registries.cc": "the workers of a job share what the registry has told them",
     "base/service/node_memory.h": "jobs and queries ask for memory on their own threads",
     "base/service/fault_scope.cc": "the watchdog reads what each thread works on",
-    "broker/security/auth/node_authority.h": "jobs, queries and the web server ask for decisions on their own threads",
-    "broker/security/throttles.h": "requests over HTTP draw on the same budgets as those on the event loop",
+    "broker/security/rights/node_authority.h": "jobs, queries and the web server ask for decisions on their own threads",
+    "broker/security/throttles/throttles.h": "requests over HTTP draw on the same budgets as those on the event loop",
     "base/auth/scram_client.cc": "the connections of several threads share a salted password",
     "base/auth/token_client.cc": "the connections of several threads share a token",
     "broker/security/auth/login_checks.h": "the web server asks on its own thread whether a login still holds",
@@ -38,7 +38,7 @@ SLEEP = re.compile(r"\bsleep_for\b|\bsleep_until\b|\busleep\s*\(|\bnanosleep\s*\
 NOT_FINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b|\bGTEST_SKIP\(\)\s*;|\bDISABLED_")
 # What may be written only in its home: (pattern, home, rule).
 HOMES = (
-    (re.compile(r'"__weir_(?!peer")'), ("base/util/own_topics", "tests/"), "Weir's own topics are named in base/util/own_topics.def only"),  # __weir_peer is a client id
+    (re.compile(r'"__weir_(?!peer")'), ("base/cluster/own_topics", "tests/"), "Weir's own topics are named in base/cluster/own_topics.def only"),  # __weir_peer is a client id
     (re.compile(r"\balive_\b|_ptr<(const )?bool> \w*alive"), (), "guard callbacks with base/util/lifetime.h"),
     (re.compile(r"compiles_released_script"), (), "ask the binder for its dialect"),
     (re.compile(r"\b(posix_spawnp?|popen)\("), ("base/io/", "tests/"), "start programs with base/io/child_process.h"),
@@ -52,7 +52,7 @@ EXITS = (
     (re.compile(r"\b(ReplyTicket|encode_response|close_when_sent)\b"), RESPONDERS),
     (re.compile(r"\bClosing::"), (*RESPONDERS, "broker/net/listener.cc")),
     (re.compile(r"\bmute_until\("), (*RESPONDERS, "broker/api/metering.cc")),
-    (re.compile(r"\bnet\(\)\.close\("), ("broker/net/listener.cc", "broker/net/peer_client.cc", "broker/security/connection_gate.cc")),
+    (re.compile(r"\bnet\(\)\.close\("), ("broker/net/listener.cc", "broker/net/peer_client.cc", "broker/security/throttles/connection_gate.cc")),
     (re.compile(r'\bhttp::response<|"HTTP/1\.1 '), ("web/http/http_session.cc", "web/http/server.cc")),
 )
 # Commands read no number or time by themselves. The exceptions read what a node or the environment says.
@@ -71,11 +71,11 @@ INVARIANTS = (
     ("broker/services/registry/schema_table.cc", "broker/services/registry/schema_registry.h", "table_->"),
     ("broker/diagnosis/losses/loss_account.cc", "broker/diagnosis/losses/loss_book.cc", "account."),
     ("broker/diagnosis/losses/loss_book.cc", "broker/diagnosis/losses/loss_ledger.h", "book_."),
-    ("processor/host/jobs/job_table.cc", "processor/host/jobs/job_host.h", "table_."),
+    ("processor/host/table/job_table.cc", "processor/host/job_host.h", "table_."),
     ("processor/sinks/files/part_writer.cc", "processor/sinks/files/part_target.cc", "writer_->"),
     ("processor/sinks/files/part_target.cc", "tests/processor/sinks/files/part_target_test.cc", "host->"),
     ("tools/admin/copy/access_plan.cc", "tools/admin/copy/catalog_access.cc", "plan."),
-    ("tools/services/mirror/state_store.cc", "tools/services/mirror/mirror_service.cc", "store_."),
+    ("tools/services/mirror/state/state_store.cc", "tools/services/mirror/mirror_service.cc", "store_."),
     ("tools/services/mirror/desk.cc", "tools/services/mirror/mirror_service.cc", "desk_->"),
     ("tools/services/mirror/mirror_service.cc", "tests/sim/sim_cluster.cc", "service->"),
 )

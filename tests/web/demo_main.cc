@@ -21,7 +21,7 @@
 #include "broker/diagnosis/health/diagnosis.h"
 #include "broker/diagnosis/health/incidents.h"
 #include "broker/diagnosis/health/problem_clock.h"
-#include "broker/diagnosis/status/event_log.h"
+#include "broker/diagnosis/history/event_log.h"
 #include "tests/base/service/any_permission.h"
 #include "tests/web/demo_alerts.h"
 #include "web/http/server.h"

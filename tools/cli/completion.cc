@@ -9,9 +9,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/ascii.h"
 #include "base/text/printable.h"
-#include "base/util/own_topics.h"
 #include "base/wire/messages/describe_cluster.h"
 #include "base/wire/messages/list_groups.h"
 #include "tools/admin/manage/schemas.h"

@@ -11,8 +11,8 @@
 #include "base/text/shell_word.h"
 #include "base/text/url_text.h"
 #include "base/util/uuid.h"
-#include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
+#include "processor/sql/syntax/passwords.h"
 #include "tools/cli/session.h"
 
 namespace weir::cli {

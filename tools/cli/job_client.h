@@ -2,10 +2,10 @@
 #include <optional>
 #include <string>
 
-#include "processor/host/handover/handover_messages.h"
-#include "processor/host/jobs/job_definition.h"
-#include "processor/host/jobs/job_messages.h"
-#include "processor/sql/dialect.h"
+#include "processor/expr/dialect.h"
+#include "processor/host/routes/job_messages.h"
+#include "processor/host/table/handover_messages.h"
+#include "processor/host/table/job_definition.h"
 #include "tools/admin/client/route_call.h"
 
 namespace weir::cli {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/http/secret_parts.h"
-#include "processor/sql/passwords.h"
+#include "processor/sql/syntax/passwords.h"
 
 namespace weir::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "base/service/fault_scope.h"
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 
 namespace weir::main {
 namespace {

@@ -15,7 +15,7 @@
 #include "base/text/printable.h"
 #include "base/wire/record_batch.h"
 #include "base/wire/records/metadata_record.h"
-#include "tools/admin/manage/record_text.h"
+#include "tools/admin/manage/records/record_text.h"
 #include "tools/cli/session.h"
 #include "tools/weir/program.h"
 

@@ -10,8 +10,8 @@
 #include "base/auth/token_text.h"
 #include "base/config/environment.h"
 #include "base/objects/s3/place.h"
+#include "base/text/diag.h"
 #include "base/text/saved_text.h"
-#include "base/util/diag.h"
 #include "tools/cluster/local_security.h"
 
 namespace weir::main {

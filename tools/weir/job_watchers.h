@@ -2,7 +2,7 @@
 #include <string>
 #include <vector>
 
-#include "processor/host/jobs/job_scripts.h"
+#include "processor/host/table/job_scripts.h"
 #include "processor/monitor/alerting/alert_host.h"
 #include "tools/cli/monitor/job_metrics.h"
 

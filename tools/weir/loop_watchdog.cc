@@ -14,8 +14,8 @@
 #include <string>
 #include <utility>
 
+#include "base/text/diag.h"
 #include "base/util/clock.h"
-#include "base/util/diag.h"
 
 namespace weir::main {
 

@@ -6,8 +6,8 @@
 
 #include "base/io/socket_buffers.h"
 #include "base/metrics/exposition.h"
+#include "base/text/diag.h"
 #include "base/util/clock.h"
-#include "base/util/diag.h"
 #include "base/util/huge_pages.h"
 #include "base/util/machine_limits.h"
 #include "base/util/process_memory.h"

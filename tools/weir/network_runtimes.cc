@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/io/backends/make_runtime.h"
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/util/machine_limits.h"
 
 namespace weir::main {

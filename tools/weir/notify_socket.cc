@@ -10,7 +10,7 @@
 #include <system_error>
 #include <utility>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 
 namespace weir::main {
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "processor/host/jobs/script_trial.h"
+#include "processor/host/table/script_trial.h"
 #include "tools/cli/needed_acls.h"
 #include "tools/cli/secret_arguments.h"
 #include "tools/cli/signposts.h"

@@ -1,7 +1,7 @@
 #include "tools/weir/reloader.h"
 
+#include "base/text/diag.h"
 #include "base/text/printable.h"
-#include "base/util/diag.h"
 #include "base/util/gather.h"
 
 namespace weir::main {

@@ -8,7 +8,7 @@
 #include <csignal>
 #include <cstdio>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 
 namespace weir::main {
 namespace {

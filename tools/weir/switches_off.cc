@@ -10,7 +10,7 @@ extern "C" const std::array<bool, 64> kWeirSwitchesOff{};
 #include "broker/context/faults.h"
 #include "log/faults.h"
 #include "processor/faults.h"
-#include "processor/host/faults.h"
+#include "processor/host/table/faults.h"
 #include "processor/monitor/alert/faults.h"
 #include "replication/faults.h"
 #include "tools/admin/copy/faults.h"

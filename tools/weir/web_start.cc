@@ -5,13 +5,13 @@
 
 #include "base/auth/guessing.h"
 #include "base/service/node_memory.h"
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "broker/diagnosis/clients/http_tally.h"
-#include "broker/security/auth/node_authority.h"
 #include "broker/security/authenticator.h"
 #include "broker/security/exposure.h"
 #include "broker/security/listener_security.h"
 #include "broker/security/login_watch.h"
+#include "broker/security/rights/node_authority.h"
 #include "web/http/peers.h"
 
 namespace weir::main {

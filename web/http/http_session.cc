@@ -9,8 +9,8 @@
 #include "base/io/os_socket.h"
 #include "base/service/registry_form.h"
 #include "base/text/ascii.h"
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "web/http/peers.h"
 #include "web/http/server_core.h"
 

@@ -6,7 +6,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <string>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 
 namespace weir::web {
 

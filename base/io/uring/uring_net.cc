@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 
 namespace weir::io {
 

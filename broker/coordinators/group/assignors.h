@@ -1,7 +1,7 @@
 #pragma once
 #include <vector>
 
-#include "broker/coordinators/group/assignment.h"
+#include "broker/coordinators/assignment.h"
 
 /// The server-side assignors. Each returns an assignment for every member, in the order of the members. Pure.
 namespace weir::broker {

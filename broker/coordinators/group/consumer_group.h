@@ -6,8 +6,8 @@
 
 #include "base/auth/rights.h"
 #include "base/wire/records/consumer_group_member_metadata_value.h"
+#include "broker/coordinators/assignment.h"
 #include "broker/coordinators/coordinator_record.h"
-#include "broker/coordinators/group/assignment.h"
 
 namespace weir::broker {
 

@@ -1,6 +1,6 @@
 #include "broker/coordinators/group/copied_offsets.h"
 
-#include "base/util/copy_mark.h"
+#include "base/cluster/copy_mark.h"
 #include "base/wire/records/offset_commit_key.h"
 
 namespace weir::broker {

@@ -2,7 +2,7 @@
 #include "base/wire/messages/weir_copy.h"
 #include "broker/coordinators/group/group_coordinator.h"
 
-/// The offsets of topics that are copies (base/util/copy_mark.h).
+/// The offsets of topics that are copies (base/cluster/copy_mark.h).
 namespace weir::broker {
 
 /// Takes offsets that were committed in another cluster, by the rules in tools/admin/copy/copies.h.

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/node_clock.h"
+#include "base/cluster/node_clock.h"
 #include "base/wire/records/group_metadata_key.h"
 #include "base/wire/records/offset_commit_key.h"
 #include "broker/context/faults.h"

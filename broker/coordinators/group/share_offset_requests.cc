@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "base/util/copy_mark.h"
+#include "base/cluster/copy_mark.h"
 #include "base/util/gather.h"
 #include "base/wire/messages/list_offsets.h"
-#include "broker/coordinators/share/share_state_client.h"
+#include "broker/coordinators/share_state/share_state_client.h"
 
 namespace weir::broker {
 namespace {

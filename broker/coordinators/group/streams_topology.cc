@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/util/own_topics.h"
-#include "broker/coordinators/group/assignment.h"
+#include "base/cluster/own_topics.h"
+#include "broker/coordinators/assignment.h"
 #include "replication/controller/topics.h"
 
 namespace weir::broker {

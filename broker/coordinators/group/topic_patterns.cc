@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/util/gather.h"
-#include "broker/security/auth/node_authority.h"
+#include "broker/security/rights/node_authority.h"
 
 namespace weir::broker {
 

@@ -9,7 +9,7 @@
 #include "broker/coordinators/group/group_coordinator.h"
 #include "broker/coordinators/share/letter_topic.h"
 #include "broker/coordinators/share/share_sessions.h"
-#include "broker/coordinators/share/share_state_client.h"
+#include "broker/coordinators/share_state/share_state_client.h"
 #include "replication/metadata/share_version.h"
 
 namespace weir::broker {

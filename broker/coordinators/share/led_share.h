@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/views/problems.h"
-#include "broker/coordinators/share/share_coordinator.h"
 #include "broker/coordinators/share/share_partition.h"
+#include "broker/coordinators/share_state/share_coordinator.h"
 
 namespace weir::broker {
 

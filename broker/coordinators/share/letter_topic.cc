@@ -5,7 +5,7 @@
 #include "base/config/dead_letter_rule.h"
 #include "base/service/owner.h"
 #include "broker/context/topic_settings.h"
-#include "broker/security/auth/node_authority.h"
+#include "broker/security/rights/node_authority.h"
 
 namespace weir::broker {
 namespace {

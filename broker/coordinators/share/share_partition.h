@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/util/error.h"
-#include "broker/coordinators/share/record_ranges.h"
+#include "broker/coordinators/share_state/record_ranges.h"
 
 namespace weir::broker {
 

@@ -1,6 +1,6 @@
 #include "broker/coordinators/share/share_sessions.h"
 
-#include "base/util/copy_mark.h"
+#include "base/cluster/copy_mark.h"
 #include "base/util/shares.h"
 
 namespace weir::broker {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/cluster/own_topics.h"
 #include "base/util/gather.h"
-#include "base/util/own_topics.h"
 #include "broker/context/faults.h"
 #include "broker/coordinators/txn/txn_coordinator.h"
 #include "replication/call.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/util/node_clock.h"
+#include "base/cluster/node_clock.h"
 #include "base/wire/records/transaction_log_key.h"
 #include "broker/context/faults.h"
 #include "broker/context/topic_creator.h"

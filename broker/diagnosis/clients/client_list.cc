@@ -9,7 +9,7 @@
 #include "base/text/url_text.h"
 #include "broker/diagnosis/clients/client_views.h"
 #include "broker/diagnosis/clients/refusal_text.h"
-#include "broker/security/auth/quota_connections.h"
+#include "broker/security/rights/quota_connections.h"
 
 namespace weir::broker {
 namespace {

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/service/first_findings.h"
 #include "base/text/ascii.h"
 #include "base/text/counts.h"
@@ -14,7 +15,6 @@
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
 #include "base/text/shortened.h"
-#include "base/util/own_topics.h"
 
 namespace weir::broker {
 namespace {

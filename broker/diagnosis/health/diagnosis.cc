@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "base/views/partition_judge.h"
 #include "broker/diagnosis/health/problem_list.h"
 

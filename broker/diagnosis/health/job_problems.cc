@@ -6,13 +6,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/own_topics.h"
+#include "base/cluster/wrong_times.h"
 #include "base/text/counts.h"
 #include "base/text/duration.h"
 #include "base/text/shell_word.h"
 #include "base/text/time_text.h"
 #include "base/text/url_text.h"
-#include "base/util/own_topics.h"
-#include "base/util/wrong_times.h"
 #include "base/views/left_out.h"
 #include "base/views/partition_judge.h"
 #include "broker/diagnosis/health/problem_list.h"

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/version_levels.h"
+#include "base/cluster/version_levels.h"
 #include "base/views/partition_judge.h"
 #include "broker/diagnosis/health/problem_list.h"
 #include "broker/diagnosis/health/resource_trends.h"

@@ -5,10 +5,10 @@
 
 #include <fmt/ranges.h>
 
+#include "base/cluster/copy_mark.h"
+#include "base/cluster/expected_replicas.h"
+#include "base/cluster/own_topics.h"
 #include "base/text/url_text.h"
-#include "base/util/copy_mark.h"
-#include "base/util/expected_replicas.h"
-#include "base/util/own_topics.h"
 #include "base/views/partition_judge.h"
 #include "broker/diagnosis/health/limits.h"
 #include "broker/diagnosis/health/problem_list.h"

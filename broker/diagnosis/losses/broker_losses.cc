@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "broker/coordinators/share/share_sessions.h"
 #include "broker/setup/log_dir.h"
 #include "log/losses.h"

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
-#include "base/util/own_topics.h"
 
 namespace weir::broker {
 namespace {

@@ -6,14 +6,14 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
+#include "base/cluster/wrong_times.h"
 #include "base/service/first_findings.h"
 #include "base/text/counts.h"
 #include "base/text/duration.h"
 #include "base/text/time_text.h"
-#include "base/util/own_topics.h"
-#include "base/util/wrong_times.h"
 #include "broker/coordinators/group/group_coordinator.h"
-#include "broker/coordinators/share/share_coordinator.h"
+#include "broker/coordinators/share_state/share_coordinator.h"
 #include "broker/coordinators/txn/txn_coordinator.h"
 
 namespace weir::broker {

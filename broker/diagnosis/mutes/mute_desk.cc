@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/node_clock.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/name_hint.h"
 #include "base/text/printable.h"
-#include "base/util/node_clock.h"
 #include "broker/diagnosis/health/muting.h"
 #include "broker/diagnosis/health/problem_list.h"
 #include "broker/diagnosis/mutes/mute_record.h"

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/time_marks.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
-#include "base/util/time_marks.h"
 
 namespace weir::broker {
 namespace {

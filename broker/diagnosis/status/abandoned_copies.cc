@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/copy_mark.h"
+#include "base/cluster/copy_mark.h"
 #include "broker/diagnosis/health/problem_list.h"
 
 namespace weir::broker {

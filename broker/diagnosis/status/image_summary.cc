@@ -2,7 +2,7 @@
 
 #include <fmt/ranges.h>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "broker/context/topic_settings.h"
 
 namespace weir::broker {

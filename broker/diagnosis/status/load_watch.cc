@@ -10,7 +10,7 @@
 #include "broker/admission/produce_gate.h"
 #include "broker/diagnosis/refusals/client_table.h"
 #include "broker/diagnosis/status/process_usage.h"
-#include "broker/security/auth/quota_rate.h"
+#include "broker/security/rights/quota_rate.h"
 
 namespace weir::broker {
 namespace {

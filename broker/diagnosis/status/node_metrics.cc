@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
+#include "base/cluster/own_topics.h"
 #include "base/metrics/exposition.h"
-#include "base/util/own_topics.h"
 #include "base/util/version.h"
 #include "base/views/left_out.h"
 #include "broker/diagnosis/status/process_usage.h"
 #include "broker/fetch/fetch_handler.h"
-#include "broker/security/throttles.h"
+#include "broker/security/throttles/throttles.h"
 #include "broker/setup/log_dir.h"
 #include "replication/tier/tiers.h"
 

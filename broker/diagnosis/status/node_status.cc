@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/cluster/node_clock.h"
+#include "base/text/diag.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
-#include "base/util/diag.h"
-#include "base/util/node_clock.h"
 #include "base/views/sight.h"
 #include "broker/context/clock_watch.h"
 #include "broker/diagnosis/status/group_views.h"

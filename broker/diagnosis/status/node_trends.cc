@@ -6,7 +6,7 @@
 
 #include "base/metrics/exposition.h"
 #include "base/service/node_memory.h"
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "broker/diagnosis/status/process_usage.h"
 #include "broker/setup/log_dir.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/coordinators/group/group_coordinator.h"
-#include "broker/coordinators/share/share_coordinator.h"
+#include "broker/coordinators/share_state/share_coordinator.h"
 
 namespace weir::broker {
 namespace {

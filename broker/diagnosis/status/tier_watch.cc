@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/version_levels.h"
 #include "base/service/first_findings.h"
-#include "base/util/version_levels.h"
 #include "broker/diagnosis/health/problem_list.h"
 #include "broker/diagnosis/health/resource_trends.h"
 #include "replication/metadata/weir_version.h"

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "base/auth/token_text.h"
+#include "base/text/diag.h"
 #include "base/text/saved_text.h"
-#include "base/util/diag.h"
 
 namespace weir::broker {
 namespace {

@@ -1,4 +1,4 @@
-#include "broker/api/authorized_operations.h"
+#include "broker/api/handlers/authorized_operations.h"
 #include "broker/api/screen.h"
 #include "replication/controller/refusals.h"
 

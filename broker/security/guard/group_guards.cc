@@ -1,6 +1,6 @@
 #include <map>
 
-#include "broker/api/authorized_operations.h"
+#include "broker/api/handlers/authorized_operations.h"
 #include "broker/api/screen.h"
 
 /// The guards of the APIs for groups and their offsets.

@@ -1,5 +1,5 @@
 #include "base/config/dead_letter_keys.h"
-#include "broker/api/authorized_operations.h"
+#include "broker/api/handlers/authorized_operations.h"
 #include "broker/api/screen.h"
 #include "broker/context/topic_creator.h"
 

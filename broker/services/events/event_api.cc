@@ -5,12 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/entity_setting.h"
 #include "base/service/partitions.h"
 #include "base/text/ascii.h"
 #include "base/text/json_text.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
-#include "base/util/entity_setting.h"
 #include "base/util/uuid.h"
 #include "broker/context/topic_creator.h"
 #include "broker/services/events/event_headers.h"

@@ -8,10 +8,10 @@
 #include <fmt/format.h>
 #include <xxhash.h>
 
+#include "base/cluster/entity_setting.h"
+#include "base/cluster/own_topics.h"
 #include "base/service/partitions.h"
-#include "base/util/diag.h"
-#include "base/util/entity_setting.h"
-#include "base/util/own_topics.h"
+#include "base/text/diag.h"
 #include "broker/coordinators/coordinator_runtime.h"
 #include "broker/services/events/event_headers.h"
 #include "broker/services/events/event_index.h"

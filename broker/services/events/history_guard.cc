@@ -5,11 +5,11 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
-#include "base/util/entity_setting.h"
+#include "base/cluster/entity_setting.h"
+#include "base/cluster/own_topics.h"
+#include "base/text/diag.h"
 #include "base/util/gather.h"
 #include "base/util/murmur2.h"
-#include "base/util/own_topics.h"
 #include "base/wire/messages/incremental_alter_configs.h"
 #include "broker/context/topic_settings.h"
 #include "replication/metadata/weir_version.h"

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/copy_mark.h"
 #include "base/text/printable.h"
 #include "base/util/check.h"
-#include "base/util/copy_mark.h"
 #include "base/wire/messages/metadata.h"
 #include "broker/services/mirror/source_fetcher.h"
 

@@ -2,14 +2,14 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/metrics/exposition.h"
 #include "base/service/owner.h"
 #include "base/service/registry_form.h"
 #include "base/text/ascii.h"
+#include "base/text/diag.h"
 #include "base/text/json_text.h"
 #include "base/text/url_text.h"
-#include "base/util/diag.h"
-#include "base/util/own_topics.h"
 
 namespace weir::broker::registry {
 namespace {

@@ -6,7 +6,7 @@
 #include "base/schema/schema.h"
 #include "processor/formats/record_decoder.h"
 #include "processor/formats/row_encoder.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 /// Flink's formats 'avro', 'avro-confluent' and 'debezium-avro-confluent'. A record is one value in Avro's binary
 /// encoding. With a registry, the id of its schema comes first; without one, the schema follows from the columns.

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "base/schema/avro.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 /// How a topic without CREATE TABLE is read, given the schemas of its records.
 namespace weir::processor {

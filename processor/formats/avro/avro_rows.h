@@ -6,7 +6,7 @@
 #include "base/schema/avro_binary.h"
 #include "processor/expr/arena.h"
 #include "processor/expr/vector.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

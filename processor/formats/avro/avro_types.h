@@ -4,7 +4,7 @@
 
 #include "base/schema/avro.h"
 #include "processor/formats/inferred_columns.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 /// How the types of SQL and of Avro correspond.
 namespace weir::processor {

@@ -7,7 +7,7 @@
 #include "processor/formats/csv/csv_header.h"
 #include "processor/formats/json/json_values.h"
 #include "processor/formats/record_decoder.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "processor/formats/row_encoder.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::schema {
 struct JsonTree;

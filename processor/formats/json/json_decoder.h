@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "processor/formats/record_decoder.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

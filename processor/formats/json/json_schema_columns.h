@@ -2,7 +2,7 @@
 #include <vector>
 
 #include "base/schema/schema.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -8,7 +8,7 @@
 #include "processor/expr/time_parser.h"
 #include "processor/expr/vector.h"
 #include "processor/formats/json/json_reader.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

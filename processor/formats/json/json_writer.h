@@ -4,7 +4,7 @@
 
 #include "processor/formats/json/json_values.h"
 #include "processor/formats/row_encoder.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

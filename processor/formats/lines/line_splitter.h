@@ -6,7 +6,7 @@
 
 #include "base/util/result.h"
 #include "processor/formats/lines/known_lines.h"
-#include "processor/plan/line_format.h"
+#include "processor/table/line_format.h"
 
 namespace re2 {
 class RE2;

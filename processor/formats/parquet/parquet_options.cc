@@ -8,8 +8,8 @@
 #include "base/text/ascii.h"
 #include "base/text/name_hint.h"
 #include "processor/expr/text.h"
-#include "processor/plan/no_effect.h"
-#include "processor/plan/table.h"
+#include "processor/table/no_effect.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/text/json_text.h"
 #include "processor/formats/parquet/parquet_writer.h"
 #include "processor/formats/parquet/thrift_struct.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 namespace {

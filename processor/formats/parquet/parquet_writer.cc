@@ -2,7 +2,7 @@
 
 #include "base/util/version.h"
 #include "processor/formats/parquet/row_shredder.h"
-#include "processor/formats/typed_row.h"
+#include "processor/formats/rows/typed_row.h"
 
 namespace weir::processor {
 namespace {

@@ -7,7 +7,7 @@
 #include "processor/expr/collection.h"
 #include "processor/expr/fine_time.h"
 #include "processor/expr/text.h"
-#include "processor/formats/typed_row.h"
+#include "processor/formats/rows/typed_row.h"
 
 namespace weir::processor {
 namespace {

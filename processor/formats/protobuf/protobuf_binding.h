@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/schema/protobuf_wire.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 /// Which field of a message belongs to which column.
 namespace weir::processor::protobuf {

@@ -7,7 +7,7 @@
 #include "base/schema/schema.h"
 #include "processor/formats/record_decoder.h"
 #include "processor/formats/row_encoder.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 /// Flink's protobuf format. The message comes from a schema instead of a Java class, and records may have a registry's
 /// prefix. The details of all errors are whole messages.

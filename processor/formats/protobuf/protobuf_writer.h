@@ -5,7 +5,7 @@
 
 #include "processor/formats/row_encoder.h"
 #include "processor/formats/schema_source.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor::protobuf {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "processor/sql/line_sample.h"
+#include "processor/sql/samples/line_sample.h"
 
 /// The documents of POST /v1/logs/split, with which the dashboard shows records as the lines of a log. Pure.
 namespace weir::processor::host {

@@ -8,11 +8,11 @@
 #include "base/text/ascii.h"
 #include "base/text/counts.h"
 #include "processor/host/draft/monitor_messages.h"
-#include "processor/sql/column_uses.h"
 #include "processor/sql/flink_script.h"
-#include "processor/sql/lexer.h"
-#include "processor/sql/parser.h"
-#include "processor/sql/table_names.h"
+#include "processor/sql/syntax/column_uses.h"
+#include "processor/sql/syntax/lexer.h"
+#include "processor/sql/syntax/parser.h"
+#include "processor/sql/syntax/table_names.h"
 
 namespace weir::processor::host {
 namespace {

@@ -12,7 +12,7 @@
 #include "processor/formats/lines/free_text.h"
 #include "processor/host/draft/log_condition.h"
 #include "processor/sql/flink_script.h"
-#include "processor/sql/table_names.h"
+#include "processor/sql/syntax/table_names.h"
 
 namespace weir::processor::host {
 namespace {

@@ -14,7 +14,7 @@
 #include "processor/expr/text.h"
 #include "processor/host/draft/monitor_messages.h"
 #include "processor/sql/flink_script.h"
-#include "processor/sql/table_names.h"
+#include "processor/sql/syntax/table_names.h"
 
 namespace weir::processor::host {
 namespace {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/util/result.h"
-#include "processor/sql/topic_sample.h"
+#include "processor/sql/samples/topic_sample.h"
 
 namespace weir::processor::host {
 

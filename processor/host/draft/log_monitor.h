@@ -1,6 +1,6 @@
 #pragma once
 #include "processor/host/draft/monitor_draft.h"
-#include "processor/sql/line_sample.h"
+#include "processor/sql/samples/line_sample.h"
 
 namespace weir::processor::host {
 

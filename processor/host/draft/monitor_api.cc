@@ -5,11 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/name_hint.h"
 #include "base/util/clock.h"
-#include "base/util/own_topics.h"
 #include "processor/host/draft/line_views.h"
 #include "processor/host/draft/log_monitor.h"
 #include "processor/outside_wait.h"

@@ -10,7 +10,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/printable_json.h"
 #include "processor/host/draft/monitor_rules.h"
-#include "processor/sql/lexer.h"
+#include "processor/sql/syntax/lexer.h"
 
 namespace weir::processor::host {
 namespace {

@@ -16,10 +16,10 @@
 #include "processor/host/draft/monitor_choices.h"
 #include "processor/host/draft/monitor_rules.h"
 #include "processor/host/draft/monitor_suggestions.h"
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 #include "processor/sql/flink_script.h"
-#include "processor/sql/table_names.h"
-#include "processor/sql/table_options.h"
+#include "processor/sql/options/table_options.h"
+#include "processor/sql/syntax/table_names.h"
 
 namespace weir::processor::host {
 namespace {

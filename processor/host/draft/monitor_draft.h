@@ -1,7 +1,7 @@
 #pragma once
-#include "base/util/version_levels.h"
+#include "base/cluster/version_levels.h"
 #include "processor/host/draft/monitor_messages.h"
-#include "processor/sql/topic_sample.h"
+#include "processor/sql/samples/topic_sample.h"
 
 namespace weir::processor::host {
 

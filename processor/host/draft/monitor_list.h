@@ -1,6 +1,6 @@
 #pragma once
 #include "base/service/routes.h"
-#include "processor/host/jobs/job_host.h"
+#include "processor/host/job_host.h"
 
 namespace weir::processor::host {
 

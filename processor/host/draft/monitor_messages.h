@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/util/result.h"
-#include "processor/host/draft/outdated_monitor.h"
+#include "processor/host/table/outdated_monitor.h"
 
 /// The documents of POST /v1/monitors/draft, which `weir monitor add` and the page of a topic use
 /// (docs/monitor/logs.md).

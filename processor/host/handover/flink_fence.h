@@ -6,7 +6,7 @@
 
 #include "base/io/runtime.h"
 #include "base/views/problems.h"
-#include "processor/host/jobs/job_table.h"
+#include "processor/host/table/job_table.h"
 
 namespace weir::processor::host {
 

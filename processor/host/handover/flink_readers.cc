@@ -7,7 +7,7 @@
 
 #include "base/service/flink_clients.h"
 #include "base/service/owner.h"
-#include "processor/host/jobs/job_rights.h"
+#include "processor/host/table/job_rights.h"
 
 namespace weir::processor::host {
 

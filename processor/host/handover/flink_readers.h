@@ -3,7 +3,7 @@
 
 #include "base/auth/rights.h"
 #include "base/views/clients.h"
-#include "processor/host/jobs/job_status.h"
+#include "processor/host/table/job_status.h"
 #include "processor/plan/plan.h"
 
 /// What the Kafka clients of a handover's attempt prove about Flink's job.

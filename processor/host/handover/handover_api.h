@@ -2,9 +2,9 @@
 #include <functional>
 #include <string>
 
-#include "processor/host/handover/handover_messages.h"
-#include "processor/host/jobs/job_api.h"
+#include "processor/host/routes/job_api.h"
 #include "processor/host/run/job_scheduler.h"
+#include "processor/host/table/handover_messages.h"
 
 namespace weir::processor::host {
 

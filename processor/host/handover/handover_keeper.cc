@@ -1,6 +1,6 @@
 #include "processor/host/handover/handover_keeper.h"
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 
 namespace weir::processor::host {
 namespace {

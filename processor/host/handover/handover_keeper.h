@@ -3,7 +3,7 @@
 #include <string>
 
 #include "base/service/node.h"
-#include "processor/host/jobs/job_table.h"
+#include "processor/host/table/job_table.h"
 
 namespace weir::processor::host {
 

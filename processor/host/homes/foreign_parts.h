@@ -5,7 +5,7 @@
 
 #include "base/service/node.h"
 #include "base/util/lifetime.h"
-#include "processor/host/homes/job_placement.h"
+#include "processor/host/table/job_placement.h"
 
 namespace weir::processor::host {
 

@@ -8,7 +8,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/types.h"
-#include "processor/host/jobs/job_savepoint.h"
+#include "processor/host/table/job_savepoint.h"
 
 namespace weir::processor::host {
 

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 
 namespace weir::processor::host {
 namespace {

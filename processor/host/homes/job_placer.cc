@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
-#include "processor/job/state_meaning.h"
+#include "base/text/diag.h"
+#include "processor/job/savepoints/state_meaning.h"
 
 namespace weir::processor::host {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "processor/host/homes/job_spread.h"
 #include "processor/host/homes/job_store.h"
-#include "processor/host/jobs/job_scripts.h"
+#include "processor/host/table/job_scripts.h"
 
 namespace weir::processor::host {
 

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "base/util/types.h"
-#include "processor/host/homes/job_placement.h"
+#include "processor/host/table/job_placement.h"
 
 namespace weir::processor::host {
 

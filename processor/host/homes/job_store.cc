@@ -4,7 +4,7 @@
 #include <charconv>
 
 #include "base/util/gather.h"
-#include "processor/host/faults.h"
+#include "processor/host/table/faults.h"
 #include "processor/state/checkpoint_parts.h"
 
 namespace weir::processor::host {

@@ -7,9 +7,9 @@
 #include "processor/host/homes/foreign_parts.h"
 #include "processor/host/homes/job_checkpoints.h"
 #include "processor/host/homes/savepoint_keeper.h"
-#include "processor/host/jobs/exempt_jobs.h"
-#include "processor/host/jobs/job_table.h"
-#include "processor/host/run/job_bridge.h"
+#include "processor/host/link/job_bridge.h"
+#include "processor/host/table/exempt_jobs.h"
+#include "processor/host/table/job_table.h"
 
 namespace weir::processor::host {
 

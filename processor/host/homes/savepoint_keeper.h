@@ -5,7 +5,7 @@
 
 #include "base/service/node.h"
 #include "processor/host/homes/job_checkpoints.h"
-#include "processor/host/jobs/job_table.h"
+#include "processor/host/table/job_table.h"
 
 namespace weir::processor::host {
 

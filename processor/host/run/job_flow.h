@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/views/problems.h"
-#include "processor/host/jobs/job_status.h"
+#include "processor/host/table/job_status.h"
 
 namespace weir::processor::host {
 

@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "base/views/problems.h"
-#include "processor/host/jobs/job_status.h"
 #include "processor/host/run/recent_records.h"
+#include "processor/host/table/job_status.h"
 #include "processor/job/job_info.h"
 
 namespace weir::processor::host {

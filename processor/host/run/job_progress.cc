@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/util/time_marks.h"
+#include "base/cluster/time_marks.h"
 
 namespace weir::processor::host {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/views/job_progress.h"
 #include "base/views/problems.h"
-#include "processor/host/jobs/job_status.h"
+#include "processor/host/table/job_status.h"
 #include "processor/job/job_info.h"
 
 namespace weir::processor::host {

@@ -4,12 +4,12 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/util/gather.h"
-#include "processor/host/draft/outdated_monitor.h"
 #include "processor/host/run/job_trends.h"
 #include "processor/host/run/job_view.h"
-#include "processor/sql/passwords.h"
+#include "processor/host/table/outdated_monitor.h"
+#include "processor/sql/syntax/passwords.h"
 #include "processor/state/checkpoint_parts.h"
 #include "processor/state/checkpoint_version.h"
 #include "processor/state/disk_state.h"

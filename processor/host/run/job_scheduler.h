@@ -6,11 +6,11 @@
 #include "base/service/loss_tally.h"
 #include "base/util/lifetime.h"
 #include "processor/host/homes/job_homes.h"
-#include "processor/host/jobs/job_scripts.h"
 #include "processor/host/run/job_losses.h"
 #include "processor/host/run/job_progress.h"
 #include "processor/host/run/running_job.h"
 #include "processor/host/run/status_writer.h"
+#include "processor/host/table/job_scripts.h"
 
 namespace weir::processor::host {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/util/time_marks.h"
+#include "base/cluster/time_marks.h"
 
 namespace weir::processor::host {
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "processor/host/jobs/job_status.h"
+#include "processor/host/table/job_status.h"
 
 namespace weir::processor::host {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "processor/plan/values.h"
+#include "processor/table/values.h"
 
 namespace weir::processor::host {
 

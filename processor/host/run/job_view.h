@@ -2,7 +2,7 @@
 #include <deque>
 
 #include "base/service/backend.h"
-#include "processor/host/jobs/job_definition.h"
+#include "processor/host/table/job_definition.h"
 #include "processor/job/job_info.h"
 
 namespace weir::processor::host {

@@ -2,8 +2,8 @@
 #include <deque>
 #include <map>
 
-#include "processor/host/jobs/job_status.h"
-#include "processor/job/record_counts.h"
+#include "processor/host/table/job_status.h"
+#include "processor/job/core/record_counts.h"
 
 namespace weir::processor::host {
 

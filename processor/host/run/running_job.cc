@@ -1,15 +1,15 @@
 #include "processor/host/run/running_job.h"
 
 #include "base/util/process_memory.h"
-#include "processor/host/run/job_sink.h"
-#include "processor/host/run/lookup_databases.h"
-#include "processor/host/run/registries.h"
+#include "processor/host/link/job_sink.h"
+#include "processor/host/link/lookup_databases.h"
+#include "processor/host/link/registries.h"
+#include "processor/host/link/table_copier.h"
 #include "processor/outside_wait.h"
 #include "processor/plan/journaled_steps.h"
-#include "processor/plan/topic_set.h"
 #include "processor/sinks/files/file_list.h"
-#include "processor/sinks/table_copier.h"
 #include "processor/sql/stored_script.h"
+#include "processor/table/topic_set.h"
 
 namespace weir::processor::host {
 namespace {

@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "base/service/fault_scope.h"
-#include "processor/host/jobs/job_definition.h"
-#include "processor/host/run/job_bridge.h"
+#include "processor/host/link/job_bridge.h"
+#include "processor/host/table/job_definition.h"
 #include "processor/job/job_runner.h"
 #include "processor/job/job_threads.h"
 #include "processor/sinks/file_access.h"

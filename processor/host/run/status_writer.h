@@ -4,7 +4,7 @@
 
 #include "base/service/node.h"
 #include "base/util/lifetime.h"
-#include "processor/host/jobs/job_table.h"
+#include "processor/host/table/job_table.h"
 
 namespace weir::processor::host {
 

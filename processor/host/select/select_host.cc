@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_writer.h"
 #include "base/text/saved_text.h"
-#include "base/util/own_topics.h"
 #include "base/util/shares.h"
-#include "processor/host/jobs/job_rights.h"
-#include "processor/host/run/lookup_databases.h"
+#include "processor/host/link/lookup_databases.h"
+#include "processor/host/link/table_copier.h"
 #include "processor/host/select/sql_api.h"
-#include "processor/sinks/table_copier.h"
+#include "processor/host/table/job_rights.h"
 
 namespace weir::processor::host {
 

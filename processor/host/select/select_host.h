@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/util/lifetime.h"
-#include "processor/host/jobs/job_host.h"
-#include "processor/host/run/registries.h"
+#include "processor/host/job_host.h"
+#include "processor/host/link/registries.h"
 #include "processor/host/select/select_run.h"
 #include "processor/host/select/topic_sampler.h"
 

@@ -4,21 +4,21 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_text.h"
 #include "base/text/json_writer.h"
 #include "base/util/long_step.h"
-#include "base/util/own_topics.h"
 #include "processor/aggregates/function.h"
 #include "processor/functions/registry.h"
 #include "processor/job/input_topics.h"
 #include "processor/outside_wait.h"
 #include "processor/plan/output_shape.h"
 #include "processor/plan/touches.h"
-#include "processor/plan/values.h"
-#include "processor/sql/parser.h"
-#include "processor/sql/script_limits.h"
 #include "processor/sql/session.h"
 #include "processor/sql/stored_script.h"
+#include "processor/sql/syntax/parser.h"
+#include "processor/sql/syntax/script_limits.h"
+#include "processor/table/values.h"
 
 namespace weir::processor::host {
 

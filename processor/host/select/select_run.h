@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/util/lifetime.h"
-#include "processor/host/jobs/script_trial.h"
-#include "processor/host/run/job_bridge.h"
-#include "processor/host/select/cluster_tables.h"
-#include "processor/host/select/select_core.h"
+#include "processor/host/link/job_bridge.h"
+#include "processor/host/select/rows/cluster_tables.h"
+#include "processor/host/select/rows/select_core.h"
+#include "processor/host/table/script_trial.h"
 #include "processor/job/fetch_turns.h"
 #include "processor/job/values_source.h"
 

@@ -7,14 +7,14 @@
 #include "base/text/saved_text.h"
 #include "base/text/secret_policy.h"
 #include "processor/plan/explain.h"
-#include "processor/plan/topic_set.h"
 #include "processor/sql/flink_script.h"
 #include "processor/sql/obstacles.h"
-#include "processor/sql/parser.h"
-#include "processor/sql/passwords.h"
-#include "processor/sql/script_limits.h"
+#include "processor/sql/options/tuning_options.h"
 #include "processor/sql/stored_script.h"
-#include "processor/sql/tuning_options.h"
+#include "processor/sql/syntax/parser.h"
+#include "processor/sql/syntax/passwords.h"
+#include "processor/sql/syntax/script_limits.h"
+#include "processor/table/topic_set.h"
 
 namespace weir::processor::host {
 namespace {

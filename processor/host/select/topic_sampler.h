@@ -5,8 +5,8 @@
 
 #include "base/schema/registry.h"
 #include "base/service/node.h"
-#include "processor/host/select/cluster_tables.h"
-#include "processor/sql/line_sample.h"
+#include "processor/host/select/rows/cluster_tables.h"
+#include "processor/sql/samples/line_sample.h"
 
 namespace weir::processor::host {
 

@@ -3,7 +3,7 @@
 
 namespace weir::processor::alert {
 
-/// How far the node's time can be trusted (base/util/node_clock.h).
+/// How far the node's time can be trusted (base/cluster/node_clock.h).
 struct ClockDoubt {
   /// For so long a sample counts, so a smaller error does not hide it.
   static constexpr int64_t kHarmlessMs = 5 * 60'000;

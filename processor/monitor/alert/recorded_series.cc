@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/time_marks.h"
+#include "base/cluster/time_marks.h"
 #include "processor/monitor/alert/alert_labels.h"
 #include "processor/monitor/alert/sources.h"
 #include "processor/monitor/series/series_overlay.h"

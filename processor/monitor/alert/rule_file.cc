@@ -9,8 +9,8 @@
 
 #include "processor/monitor/alert/alert_labels.h"
 #include "processor/monitor/alert/templates.h"
-#include "processor/monitor/alert/yaml_documents.h"
-#include "processor/monitor/alert/yaml_fields.h"
+#include "processor/monitor/yaml/yaml_documents.h"
+#include "processor/monitor/yaml/yaml_fields.h"
 
 namespace weir::processor::alert {
 namespace {

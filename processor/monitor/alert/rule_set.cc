@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/diag.h"
 #include "base/text/duration.h"
-#include "base/util/diag.h"
 #include "processor/monitor/alert/alert_labels.h"
 #include "processor/monitor/alert/changing_labels.h"
 #include "processor/monitor/alert/detectors.h"

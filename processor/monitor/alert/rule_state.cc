@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/time_marks.h"
 #include "base/text/time_text.h"
 #include "base/util/check.h"
-#include "base/util/time_marks.h"
 #include "processor/monitor/alert/alert_labels.h"
 
 namespace weir::processor::alert {

@@ -5,8 +5,8 @@
 #include <optional>
 #include <set>
 
+#include "base/cluster/time_marks.h"
 #include "base/util/check.h"
-#include "base/util/time_marks.h"
 #include "processor/monitor/series/labels.h"
 
 namespace weir::processor::alert {

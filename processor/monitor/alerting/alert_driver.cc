@@ -2,18 +2,18 @@
 
 #include <algorithm>
 
+#include "base/cluster/node_clock.h"
 #include "base/service/fault_scope.h"
+#include "base/text/diag.h"
 #include "base/text/json_writer.h"
 #include "base/util/contain.h"
-#include "base/util/diag.h"
-#include "base/util/node_clock.h"
 #include "processor/monitor/alert/faults.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/alert/sources.h"
 #include "processor/monitor/alerting/alert_findings.h"
-#include "processor/monitor/alerting/owned_expressions.h"
-#include "processor/monitor/alerting/rule_advice.h"
-#include "processor/monitor/alerting/rule_checks.h"
+#include "processor/monitor/alerting/desk/owned_expressions.h"
+#include "processor/monitor/alerting/routes/rule_advice.h"
+#include "processor/monitor/alerting/routes/rule_checks.h"
 
 namespace weir::processor::monitor {
 

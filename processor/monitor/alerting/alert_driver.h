@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "processor/monitor/alerting/alert_host.h"
+#include "processor/monitor/alerting/desk/promql_expressions.h"
 #include "processor/monitor/alerting/incident_alerts.h"
-#include "processor/monitor/alerting/promql_expressions.h"
-#include "processor/monitor/alerting/rule_tests.h"
+#include "processor/monitor/alerting/routes/rule_tests.h"
 
 namespace weir::processor::monitor {
 

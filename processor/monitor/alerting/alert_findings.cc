@@ -7,8 +7,8 @@
 #include "base/service/first_findings.h"
 #include "base/text/ascii.h"
 #include "base/text/shell_word.h"
-#include "processor/monitor/alerting/alert_rights.h"
-#include "processor/monitor/alerting/rule_checks.h"
+#include "processor/monitor/alerting/routes/alert_rights.h"
+#include "processor/monitor/alerting/routes/rule_checks.h"
 
 namespace weir::processor::alert {
 namespace {

@@ -2,7 +2,7 @@
 #include <vector>
 
 #include "base/views/problems.h"
-#include "processor/monitor/alerting/alert_desk.h"
+#include "processor/monitor/alerting/desk/alert_desk.h"
 
 namespace weir::processor::alert {
 

@@ -4,14 +4,14 @@
 #include <atomic>
 
 #include "base/metrics/exposition.h"
+#include "base/text/diag.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
-#include "base/util/diag.h"
 #include "processor/monitor/alert/faults.h"
 #include "processor/monitor/alerting/alert_driver.h"
-#include "processor/monitor/alerting/stored_alerts.h"
+#include "processor/monitor/alerting/routes/stored_alerts.h"
+#include "processor/monitor/channels/monitor_receiver.h"
 #include "processor/monitor/ingest/telemetry.h"
-#include "processor/monitor/notify/monitor_receiver.h"
 
 namespace weir::processor::monitor {
 

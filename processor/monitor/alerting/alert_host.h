@@ -5,19 +5,19 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/own_topics.h"
 #include "base/service/loop_routes.h"
 #include "base/service/loss_tally.h"
 #include "base/service/service.h"
 #include "base/util/lifetime.h"
-#include "base/util/own_topics.h"
-#include "processor/monitor/alerting/alert_api.h"
 #include "processor/monitor/alerting/alert_figures.h"
+#include "processor/monitor/alerting/desk/metric_catalog.h"
 #include "processor/monitor/alerting/job_wait.h"
-#include "processor/monitor/alerting/metric_catalog.h"
-#include "processor/monitor/alerting/test_messages.h"
+#include "processor/monitor/alerting/routes/alert_api.h"
+#include "processor/monitor/alerting/routes/test_messages.h"
+#include "processor/monitor/channels/notification_sender.h"
 #include "processor/monitor/host/monitor.h"
 #include "processor/monitor/ingest/metric_writer.h"
-#include "processor/monitor/notify/notification_sender.h"
 
 namespace weir::processor::monitor {
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/util/time_marks.h"
+#include "base/cluster/time_marks.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/alert/sources.h"
-#include "processor/monitor/alerting/alert_desk.h"
+#include "processor/monitor/alerting/desk/alert_desk.h"
 
 namespace weir::processor::alert {
 namespace {

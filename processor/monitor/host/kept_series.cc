@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/cluster/node_clock.h"
+#include "base/cluster/own_topics.h"
 #include "base/service/fault_scope.h"
-#include "base/util/diag.h"
-#include "base/util/node_clock.h"
-#include "base/util/own_topics.h"
+#include "base/text/diag.h"
 
 namespace weir::processor::monitor {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/util/diag.h"
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
+#include "base/text/diag.h"
 #include "processor/monitor/ingest/telemetry.h"
 #include "processor/monitor/series/reserved_series.h"
 

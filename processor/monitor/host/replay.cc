@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "processor/monitor/ingest/telemetry.h"
 
 namespace weir::processor::monitor {

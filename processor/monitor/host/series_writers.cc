@@ -4,7 +4,7 @@
 #include <set>
 #include <tuple>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "processor/monitor/promql/query.h"
 #include "processor/monitor/series/reserved_series.h"
 #include "processor/monitor/series/series_reader.h"

@@ -3,9 +3,9 @@
 #include <chrono>
 #include <utility>
 
+#include "base/cluster/own_topics.h"
 #include "base/service/memory_credit.h"
 #include "base/util/murmur2.h"
-#include "base/util/own_topics.h"
 #include "processor/monitor/ingest/pushed_logs.h"
 
 namespace weir::processor::monitor {

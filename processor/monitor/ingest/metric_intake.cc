@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "base/service/memory_credit.h"
+#include "base/text/diag.h"
 #include "base/text/json_text.h"
-#include "base/util/diag.h"
 
 namespace weir::processor::monitor {
 

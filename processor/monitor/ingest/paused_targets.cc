@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 
 namespace weir::processor::monitor {
 

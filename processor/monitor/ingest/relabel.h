@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "processor/monitor/alert/yaml_fields.h"
+#include "processor/monitor/yaml/yaml_fields.h"
 
 namespace re2 {
 class RE2;

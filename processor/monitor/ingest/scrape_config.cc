@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/text/duration.h"
-#include "processor/monitor/alert/yaml_documents.h"
+#include "processor/monitor/yaml/yaml_documents.h"
 
 namespace weir::processor {
 namespace {

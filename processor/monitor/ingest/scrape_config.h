@@ -6,10 +6,10 @@
 #include <string_view>
 #include <vector>
 
-#include "processor/monitor/alert/http_fields.h"
 #include "processor/monitor/alert/rule.h"
 #include "processor/monitor/ingest/exposition_reader.h"
 #include "processor/monitor/ingest/relabel.h"
+#include "processor/monitor/yaml/http_fields.h"
 
 /// What a prometheus.yml and its files of targets say about scraping (docs/monitor/monitoring.md).
 namespace weir::processor {

@@ -7,11 +7,11 @@
 #include "base/service/first_findings.h"
 #include "base/service/memory_credit.h"
 #include "base/text/counts.h"
+#include "base/text/diag.h"
 #include "base/text/json_text.h"
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
 #include "base/util/contain.h"
-#include "base/util/diag.h"
 #include "base/util/murmur2.h"
 #include "processor/monitor/ingest/scraped_series.h"
 

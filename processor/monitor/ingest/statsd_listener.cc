@@ -13,9 +13,9 @@
 #include <chrono>
 #include <cstring>
 
+#include "base/text/diag.h"
 #include "base/text/json_text.h"
 #include "base/util/clock.h"
-#include "base/util/diag.h"
 #include "processor/monitor/ingest/statsd.h"
 #include "processor/monitor/ingest/target_series.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <unordered_map>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "processor/monitor/ingest/exposition_reader.h"
 #include "processor/monitor/ingest/target_series.h"
 #include "processor/monitor/series/series_store.h"

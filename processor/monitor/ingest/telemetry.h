@@ -3,8 +3,8 @@
 #include <memory>
 #include <string>
 
+#include "base/cluster/own_topics.h"
 #include "base/util/lifetime.h"
-#include "base/util/own_topics.h"
 #include "processor/monitor/ingest/metric_writer.h"
 
 namespace weir::processor::monitor {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "processor/monitor/alert/alert.h"
-#include "processor/monitor/notify/notify_config.h"
+#include "processor/monitor/channels/notify_config.h"
 
 namespace weir::processor::alert {
 

@@ -12,7 +12,7 @@
 #include "base/text/utf8.h"
 #include "processor/monitor/alert/faults.h"
 #include "processor/monitor/alert/json_fields.h"
-#include "processor/monitor/notify/chat_text.h"
+#include "processor/monitor/channels/chat_text.h"
 
 namespace weir::processor::alert {
 namespace {

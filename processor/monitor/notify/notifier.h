@@ -10,12 +10,12 @@
 
 #include <fmt/format.h>
 
-#include "base/util/time_marks.h"
+#include "base/cluster/time_marks.h"
 #include "processor/monitor/alert/clock_doubt.h"
+#include "processor/monitor/channels/monitor_receiver.h"
+#include "processor/monitor/channels/notification.h"
 #include "processor/monitor/notify/alert_shares.h"
 #include "processor/monitor/notify/inhibition.h"
-#include "processor/monitor/notify/monitor_receiver.h"
-#include "processor/monitor/notify/notification.h"
 #include "processor/monitor/notify/silences.h"
 
 namespace weir::processor::alert {

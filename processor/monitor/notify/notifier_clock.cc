@@ -1,7 +1,7 @@
 // What the notifier does when the time jumps.
 #include <algorithm>
 
-#include "base/util/time_marks.h"
+#include "base/cluster/time_marks.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/notify/notifier.h"
 

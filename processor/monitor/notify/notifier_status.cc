@@ -6,7 +6,7 @@
 
 #include "base/text/duration.h"
 #include "base/text/printable.h"
-#include "processor/monitor/notify/chat_text.h"
+#include "processor/monitor/channels/chat_text.h"
 #include "processor/monitor/notify/notifier.h"
 
 namespace weir::processor::alert {

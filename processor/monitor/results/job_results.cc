@@ -1,7 +1,7 @@
 #include "processor/monitor/results/job_results.h"
 
-#include "processor/host/jobs/job_rights.h"
-#include "processor/host/run/registries.h"
+#include "processor/host/link/registries.h"
+#include "processor/host/table/job_rights.h"
 #include "processor/monitor/results/result_topic.h"
 #include "processor/monitor/results/result_views.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "processor/host/jobs/job_scripts.h"
+#include "processor/host/table/job_scripts.h"
 #include "processor/monitor/host/monitor.h"
 #include "processor/monitor/results/result_series.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "processor/job/topic_search.h"
+#include "processor/job/search/topic_search.h"
 #include "processor/monitor/results/result_series.h"
 
 namespace weir::processor::monitor {

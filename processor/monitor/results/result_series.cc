@@ -9,7 +9,7 @@
 
 #include "processor/monitor/series/metric_record.h"
 #include "processor/monitor/series/reserved_series.h"
-#include "processor/sql/settings.h"
+#include "processor/sql/options/settings.h"
 
 namespace weir::processor::monitor {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/service/backend.h"
-#include "processor/formats/result_reader.h"
+#include "processor/formats/tables/result_reader.h"
 #include "processor/monitor/host/job_succession.h"
 #include "processor/monitor/series/series_store.h"
 

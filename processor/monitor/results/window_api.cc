@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "base/text/url_text.h"
-#include "processor/host/run/registries.h"
-#include "processor/job/window_search.h"
+#include "processor/host/link/registries.h"
+#include "processor/job/search/window_search.h"
 #include "processor/monitor/results/result_search.h"
 
 namespace weir::processor::monitor {

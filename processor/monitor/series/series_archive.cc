@@ -15,9 +15,9 @@
 #include <filesystem>
 #include <map>
 
+#include "base/cluster/time_marks.h"
 #include "base/util/codec.h"
 #include "base/util/rocks_open.h"
-#include "base/util/time_marks.h"
 
 namespace weir::processor {
 namespace {

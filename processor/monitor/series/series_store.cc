@@ -4,8 +4,8 @@
 #include <bit>
 #include <cmath>
 
+#include "base/cluster/time_marks.h"
 #include "base/util/check.h"
-#include "base/util/time_marks.h"
 #include "processor/monitor/series/series_reader.h"
 
 namespace weir::processor {

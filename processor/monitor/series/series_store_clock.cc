@@ -3,7 +3,7 @@
 #include <span>
 #include <utility>
 
-#include "base/util/time_marks.h"
+#include "base/cluster/time_marks.h"
 #include "processor/monitor/series/series_store.h"
 
 namespace weir::processor {

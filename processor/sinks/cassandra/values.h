@@ -1,6 +1,6 @@
 #pragma once
 #include "base/text/time_zone.h"
-#include "processor/formats/typed_row.h"
+#include "processor/formats/rows/typed_row.h"
 #include "processor/sinks/cassandra/protocol.h"
 
 /// Converts Weir's values to the types of Cassandra's columns, exactly or not at all.

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/util/result.h"
-#include "processor/plan/outside_table.h"
+#include "processor/table/outside_table.h"
 
 namespace weir::processor {
 

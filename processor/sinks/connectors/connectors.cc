@@ -8,7 +8,7 @@
 
 #include "base/text/duration.h"
 #include "processor/expr/text.h"
-#include "processor/plan/refused_rows.h"
+#include "processor/table/refused_rows.h"
 
 namespace weir::processor {
 namespace {

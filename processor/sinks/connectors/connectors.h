@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -1,7 +1,7 @@
 // The connectors that are part of Flink itself.
-#include "processor/plan/file_options.h"
 #include "processor/sinks/connectors/connectors.h"
-#include "processor/sql/file_table.h"
+#include "processor/sql/options/file_table.h"
+#include "processor/table/file_options.h"
 
 namespace weir::processor {
 

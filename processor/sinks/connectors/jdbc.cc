@@ -5,7 +5,7 @@
 #include "base/text/ascii.h"
 #include "processor/expr/text.h"
 #include "processor/sinks/connectors/connectors.h"
-#include "processor/sql/jdbc_url.h"
+#include "processor/sql/options/jdbc_url.h"
 
 namespace weir::processor {
 namespace {

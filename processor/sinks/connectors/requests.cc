@@ -7,7 +7,7 @@
 #include "base/text/name_hint.h"
 #include "processor/sinks/connectors/connectors.h"
 #include "processor/sinks/connectors/point_role.h"
-#include "processor/sql/outside_options.h"
+#include "processor/sql/options/outside_options.h"
 
 namespace weir::processor {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "base/service/fault_scope.h"
 #include "base/text/url_text.h"
-#include "processor/plan/file_options.h"
+#include "processor/table/file_options.h"
 
 namespace weir::processor {
 namespace {

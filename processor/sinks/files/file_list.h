@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/objects/store.h"
-#include "processor/plan/table.h"
 #include "processor/sinks/file_access.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -4,8 +4,8 @@
 #include <numeric>
 #include <unordered_map>
 
-#include "base/util/diag.h"
-#include "processor/formats/typed_row.h"
+#include "base/text/diag.h"
+#include "processor/formats/rows/typed_row.h"
 #include "processor/sinks/files/file_rows.h"
 
 namespace weir::processor {

@@ -2,9 +2,9 @@
 #include <memory>
 #include <stop_token>
 
-#include "processor/plan/database_reader.h"
-#include "processor/plan/table.h"
 #include "processor/sinks/file_access.h"
+#include "processor/table/database_reader.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "processor/formats/csv/csv_decoder.h"
-#include "processor/formats/table_reader.h"
+#include "processor/formats/tables/table_reader.h"
 #include "processor/sinks/files/file_text.h"
 #include "processor/sinks/files/text_records.h"
 

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/io/worker_pool.h"
+#include "base/text/diag.h"
 #include "base/text/printable.h"
 #include "base/util/contain.h"
-#include "base/util/diag.h"
 
 namespace weir::processor {
 

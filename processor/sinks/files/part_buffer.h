@@ -3,7 +3,7 @@
 #include <string>
 
 #include "processor/formats/parquet/parquet_writer.h"
-#include "processor/formats/part_row.h"
+#include "processor/formats/rows/part_row.h"
 
 namespace weir::processor {
 

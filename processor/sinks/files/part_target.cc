@@ -11,10 +11,10 @@
 #include <fmt/ranges.h>
 #include <xxhash.h>
 
+#include "base/cluster/node_clock.h"
 #include "base/util/check.h"
 #include "base/util/clock.h"
 #include "base/util/contain.h"
-#include "base/util/node_clock.h"
 #include "base/util/rng.h"
 #include "processor/sinks/files/part_writer.h"
 

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/time_marks.h"
 #include "base/util/check.h"
-#include "base/util/time_marks.h"
 
 namespace weir::processor {
 

@@ -1,10 +1,10 @@
 #pragma once
 #include <unordered_map>
 
-#include "processor/plan/file_options.h"
 #include "processor/sink.h"
 #include "processor/sinks/files/part_batches.h"
 #include "processor/sinks/files/part_buffer.h"
+#include "processor/table/file_options.h"
 
 namespace weir::processor {
 

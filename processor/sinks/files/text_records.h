@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/util/result.h"
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 namespace weir::processor {
 

@@ -18,7 +18,7 @@
 #include "base/io/backends/make_runtime.h"
 #include "base/io/posix/posix_runtime.h"
 #include "base/io/uring/uring_runtime.h"
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/base/io/backend.h"
 
 namespace weir::io {

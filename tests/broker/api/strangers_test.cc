@@ -1,5 +1,5 @@
 // Weir's own topics in a cluster without an authorizer. tests/e2e/strangers_test.py has real clients and commands.
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "base/wire/messages/share_fetch.h"
 #include "base/wire/messages/weir_act_for.h"
 #include "tests/broker/group_client.h"

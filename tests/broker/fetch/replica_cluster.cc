@@ -1,6 +1,6 @@
 #include "tests/broker/fetch/replica_cluster.h"
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/util/flatten.h"
 
 namespace weir::broker {

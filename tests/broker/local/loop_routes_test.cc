@@ -6,7 +6,7 @@
 #include <map>
 #include <stdexcept>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/base/service/any_permission.h"
 #include "tests/sim/sim_cluster.h"
 

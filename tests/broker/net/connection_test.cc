@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "broker/net/listener.h"
 #include "tests/sim/sim_runtime.h"
 #include "tests/sim/sim_world.h"

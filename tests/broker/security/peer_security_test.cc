@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/wire/messages/create_topics.h"
 #include "broker/security/authenticator.h"
 #include "tests/base/tls/test_ca.h"

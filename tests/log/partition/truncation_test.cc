@@ -1,4 +1,4 @@
-#include "base/util/era.h"
+#include "base/cluster/era.h"
 #include "tests/log/log_test_util.h"
 
 namespace weir::log {

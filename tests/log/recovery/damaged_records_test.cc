@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/util/rng.h"
 #include "tests/log/log_test_util.h"
 #include "tests/sim/sim_fs.h"

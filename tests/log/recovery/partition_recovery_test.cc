@@ -1,4 +1,4 @@
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "log/segment/txn_index.h"
 #include "tests/log/log_test_util.h"
 #include "tests/sim/sim_fs.h"

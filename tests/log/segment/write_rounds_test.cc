@@ -1,6 +1,6 @@
 #include "log/segment/write_rounds.h"
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/log/log_test_util.h"
 #include "tests/sim/sim_fs.h"
 

@@ -1,7 +1,7 @@
 // When tombstones and transaction markers are removed, and what a read_committed consumer sees meanwhile.
 #include <map>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/wire/aborted_filter.h"
 #include "tests/log/log_test_util.h"
 

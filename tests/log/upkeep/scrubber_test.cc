@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/log/log_test_util.h"
 #include "tests/sim/sim_fs.h"
 

@@ -6,8 +6,8 @@
 
 #include "processor/expr/text.h"
 #include "processor/functions/like.h"
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
+#include "processor/job/core/job_core.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor {
 namespace {

@@ -1,8 +1,8 @@
 // The cases of Flink's CsvRowDataSerDeSchemaTest.
 #include <gtest/gtest.h>
 
-#include "processor/formats/table_reader.h"
-#include "processor/formats/table_writer.h"
+#include "processor/formats/tables/table_reader.h"
+#include "processor/formats/tables/table_writer.h"
 
 namespace weir::processor {
 namespace {

@@ -1,10 +1,10 @@
 // Tables from record to record: ROW columns and the types that JSON has no literals for, through whole jobs.
-#include "processor/plan/table.h"
+#include "processor/table/table.h"
 
 #include <gtest/gtest.h>
 
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
+#include "processor/job/core/job_core.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor {
 namespace {

@@ -3,8 +3,8 @@
 
 #include "base/text/time_zone.h"
 #include "processor/expr/evaluator.h"
-#include "processor/sql/expr_binder.h"
-#include "processor/sql/parser.h"
+#include "processor/sql/binders/expr_binder.h"
+#include "processor/sql/syntax/parser.h"
 
 namespace weir::processor {
 

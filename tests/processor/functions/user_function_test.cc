@@ -9,10 +9,10 @@
 #include <fstream>
 #include <future>
 
-#include "processor/job/job_core.h"
-#include "processor/job/side_records.h"
-#include "processor/sql/binder.h"
-#include "processor/sql/parser.h"
+#include "processor/job/core/job_core.h"
+#include "processor/job/core/side_records.h"
+#include "processor/sql/binders/binder.h"
+#include "processor/sql/syntax/parser.h"
 #include "tests/source_path.h"
 
 namespace weir::processor {

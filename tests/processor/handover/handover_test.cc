@@ -9,9 +9,9 @@
 #include "base/text/json_writer.h"
 #include "base/util/check.h"
 #include "base/util/rng.h"
+#include "processor/job/core/job_core.h"
 #include "processor/job/first_progress.h"
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 #include "tests/processor/job/seed_count.h"
 
 namespace weir::processor::handover_test {

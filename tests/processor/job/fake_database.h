@@ -1,5 +1,5 @@
 #pragma once
-#include "processor/formats/typed_row.h"
+#include "processor/formats/rows/typed_row.h"
 #include "processor/ops/surroundings.h"
 
 namespace weir::processor {

@@ -5,14 +5,14 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/node_clock.h"
 #include "base/io/task_queue.h"
 #include "base/io/timer_queue.h"
 #include "base/util/check.h"
 #include "base/util/lifetime.h"
-#include "base/util/node_clock.h"
 #include "base/wire/record_batch.h"
 #include "processor/job/job_runner.h"
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 
 /// What the tests of JobRunner share: topics and checkpoints in memory, and hosts that come and go.
 namespace weir::processor {

@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "processor/plan/journaled_steps.h"
-#include "processor/plan/refused_rows.h"
 #include "processor/sql/stored_script.h"
+#include "processor/table/refused_rows.h"
 #include "tests/processor/job/fake_database.h"
 #include "tests/processor/job/job_world.h"
 #include "tests/processor/job/seed_count.h"

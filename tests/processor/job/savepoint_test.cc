@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "processor/job/state_match.h"
+#include "processor/job/savepoints/state_match.h"
 #include "tests/processor/job/job_world.h"
 
 namespace weir::processor {

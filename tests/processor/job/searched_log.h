@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "base/wire/record_batch.h"
-#include "processor/job/topic_search.h"
+#include "processor/job/search/topic_search.h"
 
 namespace weir::processor {
 

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
+#include "processor/job/core/job_core.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor {
 namespace {

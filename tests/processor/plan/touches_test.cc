@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor {
 namespace {

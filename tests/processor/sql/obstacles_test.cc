@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "base/util/rng.h"
-#include "processor/sql/binder.h"
-#include "processor/sql/diagnostic.h"
-#include "processor/sql/script_parts.h"
+#include "processor/expr/diagnostic.h"
+#include "processor/sql/binders/binder.h"
+#include "processor/sql/syntax/script_parts.h"
 
 namespace weir::processor {
 namespace {

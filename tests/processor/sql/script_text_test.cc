@@ -5,10 +5,10 @@
 #include <gtest/gtest.h>
 
 #include "processor/plan/explain.h"
-#include "processor/sql/binder.h"
-#include "processor/sql/passwords.h"
-#include "processor/sql/script_limits.h"
-#include "processor/sql/variables.h"
+#include "processor/sql/binders/binder.h"
+#include "processor/sql/syntax/passwords.h"
+#include "processor/sql/syntax/script_limits.h"
+#include "processor/sql/syntax/variables.h"
 
 namespace weir::processor {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "processor/plan/explain.h"
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor {
 namespace {

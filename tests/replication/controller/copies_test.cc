@@ -2,9 +2,9 @@
 
 #include <set>
 
-#include "base/util/era.h"
-#include "base/util/topic_lineage.h"
-#include "base/util/version_levels.h"
+#include "base/cluster/era.h"
+#include "base/cluster/topic_lineage.h"
+#include "base/cluster/version_levels.h"
 #include "replication/metadata/image_records.h"
 #include "tests/replication/controller/controller_world.h"
 

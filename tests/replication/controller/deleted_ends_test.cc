@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/util/version_levels.h"
+#include "base/cluster/version_levels.h"
 #include "replication/metadata/history.h"
 #include "replication/metadata/image_builder.h"
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "replication/controller/reassignment.h"
 #include "tests/replication/controller/controller_world.h"
 

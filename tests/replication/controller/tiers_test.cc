@@ -1,6 +1,6 @@
 #include "replication/controller/tiers.h"
 
-#include "base/util/version_levels.h"
+#include "base/cluster/version_levels.h"
 #include "replication/metadata/image_records.h"
 #include "tests/replication/controller/controller_world.h"
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "tests/replication/controller/controller_world.h"
 
 namespace weir::replication {

@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/cluster/version_levels.h"
 #include "base/util/rng.h"
-#include "base/util/version_levels.h"
 #include "replication/metadata/history.h"
 #include "replication/metadata/publisher.h"
 

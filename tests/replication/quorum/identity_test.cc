@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/replication/controller/sim_quorum.h"
 
 namespace weir::replication::test {

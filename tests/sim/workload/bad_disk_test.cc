@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "broker/context/services.h"
 #include "log/batch.h"
 #include "log/segment/segment_files.h"

@@ -1,13 +1,13 @@
 #pragma once
 #include <gtest/gtest.h>
 
+#include "base/text/diag.h"
 #include "base/text/json_writer.h"
-#include "base/util/diag.h"
 #include "base/wire/messages/delete_topics.h"
 #include "base/wire/record_batch.h"
 #include "broker/context/topic_creator.h"
 #include "broker/local/partition_client.h"
-#include "processor/host/jobs/job_host.h"
+#include "processor/host/job_host.h"
 #include "processor/state/checkpoint_parts.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/sim_net.h"

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/simulation.h"
 

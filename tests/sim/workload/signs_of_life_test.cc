@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/sim_net.h"
 #include "tests/sim/workload/admin.h"

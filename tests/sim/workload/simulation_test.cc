@@ -6,7 +6,7 @@
 #include <set>
 #include <vector>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/sim/mix.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/workload/event_load.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_topics.h"
 #include "base/wire/messages/produce.h"

@@ -1,7 +1,7 @@
 // A node's event loop does not wait for its disk, however slow and busy that is.
 #include <gtest/gtest.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/wire/messages/list_offsets.h"
 #include "tests/sim/checkers.h"
 #include "tests/sim/sim_runtime.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/sim/checkers.h"
 #include "tests/sim/sim_net.h"
 #include "tests/sim/workload/admin.h"

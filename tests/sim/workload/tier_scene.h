@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/util/flatten.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_records.h"

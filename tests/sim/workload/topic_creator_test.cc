@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/sim/sim_cluster.h"
 
 namespace weir::sim {

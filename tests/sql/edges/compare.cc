@@ -12,7 +12,7 @@
 #include "base/util/check.h"
 #include "processor/expr/text.h"
 #include "processor/functions/registry.h"
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 #include "tests/sql/case_run.h"
 
 namespace weir::processor {

@@ -8,9 +8,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_writer.h"
-#include "base/util/own_topics.h"
-#include "processor/host/jobs/job_messages.h"
+#include "processor/host/routes/job_messages.h"
 #include "tools/admin/client/registry_transport.h"
 #include "tools/admin/client/route_call.h"
 #include "tools/admin/manage/acls.h"

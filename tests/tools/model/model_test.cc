@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "tests/tools/model/scene.h"
 #include "tools/admin/copy/faults.h"
 #include "tools/admin/manage/errors.h"

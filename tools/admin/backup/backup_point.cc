@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "base/auth/scram.h"
+#include "base/cluster/copy_mark.h"
+#include "base/cluster/own_topics.h"
 #include "base/util/clock.h"
-#include "base/util/copy_mark.h"
-#include "base/util/own_topics.h"
 #include "tools/admin/backup/own_logs.h"
 #include "tools/admin/client/registry_transport.h"
 #include "tools/admin/manage/errors.h"

@@ -7,10 +7,10 @@
 
 #include <fmt/format.h>
 
-#include "base/util/copy_mark.h"
-#include "base/util/era.h"
+#include "base/cluster/copy_mark.h"
+#include "base/cluster/era.h"
+#include "base/cluster/own_topics.h"
 #include "base/util/flatten.h"
-#include "base/util/own_topics.h"
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/offset_for_leader_epoch.h"
 #include "tools/admin/backup/history.h"

@@ -5,11 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/copy_mark.h"
+#include "base/cluster/era.h"
+#include "base/cluster/own_topics.h"
+#include "base/cluster/topic_lineage.h"
 #include "base/util/check.h"
-#include "base/util/copy_mark.h"
-#include "base/util/era.h"
-#include "base/util/own_topics.h"
-#include "base/util/topic_lineage.h"
 #include "base/wire/record_batch.h"
 #include "tools/admin/copy/faults.h"
 

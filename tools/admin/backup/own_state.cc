@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/printable.h"
 #include "base/util/check.h"
 #include "base/util/clock.h"
-#include "base/util/own_topics.h"
 #include "base/wire/messages/alter_user_scram_credentials.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/init_producer_id.h"

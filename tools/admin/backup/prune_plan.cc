@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/topic_lineage.h"
 #include "base/util/check.h"
-#include "base/util/topic_lineage.h"
 
 namespace weir::backup {
 namespace {

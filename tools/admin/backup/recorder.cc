@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/util/era.h"
+#include "base/cluster/era.h"
 
 namespace weir::backup {
 namespace {

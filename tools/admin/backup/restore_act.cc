@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/topic_lineage.h"
 #include "base/util/check.h"
-#include "base/util/topic_lineage.h"
 #include "tools/admin/backup/restore_gather.h"
 #include "tools/admin/client/registry_transport.h"
 #include "tools/admin/copy/copy_order.h"

@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/topic_lineage.h"
 #include "base/text/printable.h"
-#include "base/util/topic_lineage.h"
 #include "tools/admin/backup/history.h"
 #include "tools/admin/backup/restore_plan.h"
 #include "tools/admin/copy/faults.h"

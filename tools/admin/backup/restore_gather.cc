@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_fields.h"
 #include "base/util/check.h"
 #include "base/util/clock.h"
-#include "base/util/own_topics.h"
 #include "tools/admin/backup/history.h"
 #include "tools/admin/backup/own_logs.h"
 #include "tools/admin/backup/restore_choice.h"

@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/printable.h"
 #include "base/util/check.h"
-#include "base/util/own_topics.h"
 #include "tools/admin/backup/restore_plan.h"
 #include "tools/admin/manage/quantities.h"
 

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/topic_lineage.h"
+#include "base/cluster/topic_lineage.h"
 #include "tools/admin/backup/restore_plan.h"
 #include "tools/admin/copy/faults.h"
 

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/topic_lineage.h"
 #include "base/service/registry_form.h"
 #include "base/util/check.h"
-#include "base/util/topic_lineage.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"
 

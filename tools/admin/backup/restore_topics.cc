@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/topic_lineage.h"
 #include "base/util/check.h"
 #include "base/util/crc32c.h"
-#include "base/util/topic_lineage.h"
 #include "tools/admin/backup/restore_plan.h"
 
 namespace weir::backup {

@@ -1,5 +1,5 @@
 #pragma once
-#include "base/util/version_levels.h"
+#include "base/cluster/version_levels.h"
 #include "tools/admin/client/client.h"
 
 namespace weir::client {

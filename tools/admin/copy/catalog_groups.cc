@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/config/dead_letter_keys.h"
-#include "base/util/own_topics.h"
 #include "base/wire/messages/alter_share_group_offsets.h"
 #include "base/wire/messages/describe_share_group_offsets.h"
 #include "base/wire/messages/list_config_resources.h"

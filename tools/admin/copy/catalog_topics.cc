@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/copy_mark.h"
+#include "base/cluster/own_topics.h"
 #include "base/config/config.h"
 #include "base/text/shortened.h"
-#include "base/util/copy_mark.h"
-#include "base/util/own_topics.h"
 #include "base/wire/messages/describe_cluster.h"
 #include "tools/admin/copy/bulk_requests.h"
 #include "tools/admin/manage/quantities.h"

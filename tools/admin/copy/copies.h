@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "base/util/copy_mark.h"
+#include "base/cluster/copy_mark.h"
 #include "base/wire/messages/weir_copy.h"
 #include "tools/admin/client/client.h"
 

@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/shortened.h"
 #include "base/text/split.h"
-#include "base/util/own_topics.h"
 #include "tools/admin/manage/errors.h"
 
 namespace weir::copy {

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_fields.h"
-#include "base/util/own_topics.h"
 #include "tools/admin/client/route_call.h"
 #include "tools/admin/manage/errors.h"
 

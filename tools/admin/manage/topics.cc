@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/typed_values.h"
-#include "base/util/own_topics.h"
 #include "base/wire/messages/create_partitions.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_topics.h"

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/copy_mark.h"
+#include "base/cluster/own_topics.h"
 #include "base/text/shell_word.h"
-#include "base/util/copy_mark.h"
-#include "base/util/own_topics.h"
 #include "base/wire/messages/describe_producers.h"
 #include "base/wire/messages/describe_transactions.h"
 #include "base/wire/messages/list_transactions.h"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/entity_setting.h"
+#include "base/cluster/entity_setting.h"
 #include "base/wire/messages/delete_records.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"

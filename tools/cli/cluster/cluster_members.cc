@@ -7,7 +7,7 @@
 
 #include "base/util/clock.h"
 #include "base/wire/messages/list_partition_reassignments.h"
-#include "tools/admin/manage/moves.h"
+#include "tools/admin/manage/moves/moves.h"
 #include "tools/cli/cluster/cluster.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"

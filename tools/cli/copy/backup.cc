@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/config/config.h"
 #include "base/text/printable.h"
-#include "base/util/own_topics.h"
 #include "tools/admin/backup/create.h"
 #include "tools/admin/backup/damage.h"
 #include "tools/admin/backup/history.h"
@@ -14,7 +14,7 @@
 #include "tools/admin/backup/restore_plan.h"
 #include "tools/admin/backup/verify.h"
 #include "tools/admin/copy/exposure.h"
-#include "tools/admin/manage/moves.h"
+#include "tools/admin/manage/moves/moves.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/copy/saved_states.h"
 #include "tools/cli/preview.h"

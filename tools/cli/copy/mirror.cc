@@ -10,13 +10,13 @@
 #include "base/text/printable.h"
 #include "tools/admin/copy/exposure.h"
 #include "tools/admin/copy/topic_pattern.h"
-#include "tools/admin/manage/moves.h"
+#include "tools/admin/manage/moves/moves.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/copy/mirror_source.h"
 #include "tools/cli/copy/mirror_task.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/table.h"
-#include "tools/services/mirror/records.h"
+#include "tools/services/mirror/state/records.h"
 
 namespace weir::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include "tools/cli/copy/mirror_source.h"
 #include "tools/cli/progress.h"
 #include "tools/cli/table.h"
-#include "tools/services/mirror/check.h"
+#include "tools/services/mirror/tasks/check.h"
 
 namespace weir::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/text/saved_text.h"
 #include "base/text/split.h"
 #include "tools/admin/copy/topic_pattern.h"
-#include "tools/services/mirror/source.h"
+#include "tools/services/mirror/state/source.h"
 
 namespace weir::cli {
 

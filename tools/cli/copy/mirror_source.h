@@ -17,7 +17,7 @@ class MirrorSourceArgs {
   Result<client::Client> connect(int timeout_s) const;
   /// Empty without --registry.
   Result<schema::Transport> registry_transport() const;
-  /// The credentials as the nodes take them (tools/services/mirror/source.h).
+  /// The credentials as the nodes take them (tools/services/mirror/state/source.h).
   Result<config::Values> secrets() const;
 
  private:

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
-#include "base/util/own_topics.h"
 #include "tools/admin/client/route_call.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/cli/progress.h"

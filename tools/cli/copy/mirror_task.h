@@ -1,5 +1,5 @@
 #pragma once
-#include "tools/services/mirror/api.h"
+#include "tools/services/mirror/state/api.h"
 
 namespace weir::cli {
 

@@ -1,8 +1,8 @@
 #pragma once
+#include "base/cluster/own_topics.h"
 #include "base/service/saved_state.h"
-#include "base/util/own_topics.h"
-#include "processor/host/jobs/saved_jobs.h"
-#include "processor/monitor/alerting/stored_alerts.h"
+#include "processor/host/saved_jobs.h"
+#include "processor/monitor/alerting/routes/stored_alerts.h"
 
 namespace weir::cli {
 

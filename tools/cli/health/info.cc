@@ -2,8 +2,8 @@
 
 #include <fmt/ranges.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_writer.h"
-#include "base/util/own_topics.h"
 #include "base/wire/messages/describe_cluster.h"
 #include "tools/admin/client/versions.h"
 #include "tools/cli/commands.h"

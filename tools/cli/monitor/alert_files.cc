@@ -17,7 +17,7 @@
 #include "base/text/shell_word.h"
 #include "base/text/url_text.h"
 #include "processor/monitor/alerting/alert_host.h"
-#include "processor/monitor/alerting/editable_file.h"
+#include "processor/monitor/alerting/desk/editable_file.h"
 #include "tools/admin/client/route_call.h"
 #include "tools/cli/next_command.h"
 

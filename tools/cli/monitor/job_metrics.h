@@ -1,7 +1,7 @@
 #pragma once
 #include <string>
 
-#include "processor/monitor/alerting/metric_catalog.h"
+#include "processor/monitor/alerting/desk/metric_catalog.h"
 
 namespace weir::processor {
 struct CompiledJob;

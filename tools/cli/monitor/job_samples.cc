@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include "base/text/printable.h"
-#include "processor/host/run/registries.h"
+#include "processor/host/link/registries.h"
 #include "processor/monitor/results/result_topic.h"
 #include "tools/admin/client/registry_transport.h"
-#include "tools/admin/manage/record_decoder.h"
-#include "tools/admin/manage/record_search.h"
+#include "tools/admin/manage/records/record_decoder.h"
+#include "tools/admin/manage/records/record_search.h"
 
 namespace weir::cli {
 

@@ -6,9 +6,9 @@
 
 #include "base/text/saved_text.h"
 #include "base/text/shell_word.h"
-#include "processor/sql/binder.h"
-#include "processor/sql/script_limits.h"
-#include "processor/sql/variables.h"
+#include "processor/sql/binders/binder.h"
+#include "processor/sql/syntax/script_limits.h"
+#include "processor/sql/syntax/variables.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/embedded.h"
 #include "tools/cli/job_client.h"

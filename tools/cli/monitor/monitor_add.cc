@@ -6,16 +6,16 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "base/text/printable_json.h"
 #include "base/text/saved_text.h"
 #include "base/text/url_text.h"
-#include "base/util/own_topics.h"
 #include "processor/host/draft/monitor_messages.h"
-#include "processor/sql/binder.h"
-#include "processor/sql/script_limits.h"
+#include "processor/sql/binders/binder.h"
+#include "processor/sql/syntax/script_limits.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/monitor/alert_files.h"
 #include "tools/cli/monitor/monitor_auto.h"

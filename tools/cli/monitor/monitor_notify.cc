@@ -5,11 +5,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
-#include "base/util/own_topics.h"
-#include "processor/monitor/notify/monitor_receiver.h"
+#include "processor/monitor/channels/monitor_receiver.h"
 #include "tools/admin/client/route_call.h"
 
 namespace weir::cli {

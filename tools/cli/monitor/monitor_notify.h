@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "processor/host/draft/monitor_messages.h"
-#include "processor/monitor/alerting/test_messages.h"
+#include "processor/monitor/alerting/routes/test_messages.h"
 #include "tools/cli/session.h"
 
 namespace weir::cli {

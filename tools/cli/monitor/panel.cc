@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "base/text/url_text.h"
-#include "base/util/own_topics.h"
 #include "tools/admin/client/route_call.h"
 #include "tools/admin/manage/panel.h"
 #include "tools/cli/commands.h"

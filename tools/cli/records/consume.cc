@@ -10,10 +10,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/printable.h"
-#include "base/util/own_topics.h"
-#include "tools/admin/manage/record_search.h"
-#include "tools/admin/manage/record_text.h"
+#include "tools/admin/manage/records/record_search.h"
+#include "tools/admin/manage/records/record_text.h"
 #include "tools/admin/manage/settings.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"

@@ -2,8 +2,8 @@
 
 #include "base/http/secret_parts.h"
 #include "base/schema/json_tree.h"
-#include "processor/monitor/alerting/editable_file.h"
-#include "processor/sql/passwords.h"
+#include "processor/monitor/alerting/desk/editable_file.h"
+#include "processor/sql/syntax/passwords.h"
 
 namespace weir::cli {
 namespace {

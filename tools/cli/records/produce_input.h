@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "tools/admin/manage/record_text.h"
+#include "tools/admin/manage/records/record_text.h"
 
 namespace weir::cli {
 

@@ -5,7 +5,7 @@
 
 #include "base/util/result.h"
 #include "base/util/topic_partition.h"
-#include "tools/admin/manage/record_decoder.h"
+#include "tools/admin/manage/records/record_decoder.h"
 
 namespace weir::cli {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/http/http_client.h"
-#include "processor/host/handover/handover_messages.h"
+#include "processor/host/table/handover_messages.h"
 #include "tools/cli/session.h"
 
 namespace weir::cli {

@@ -9,15 +9,15 @@
 #include <fmt/ranges.h>
 
 #include "base/text/printable.h"
-#include "processor/host/run/lookup_databases.h"
-#include "processor/host/run/registries.h"
-#include "processor/host/select/result_order.h"
+#include "processor/host/link/lookup_databases.h"
+#include "processor/host/link/registries.h"
+#include "processor/host/select/rows/result_order.h"
 #include "processor/host/select/select_run.h"
 #include "processor/outside_wait.h"
 #include "tools/admin/client/registry_transport.h"
 #include "tools/cli/session.h"
-#include "tools/cli/sql/live_query.h"
-#include "tools/cli/sql/result_table.h"
+#include "tools/cli/sql/rows/live_query.h"
+#include "tools/cli/sql/rows/result_table.h"
 #include "tools/cli/sql/sql_tables.h"
 
 namespace weir::cli {

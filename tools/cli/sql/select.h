@@ -1,7 +1,7 @@
 #pragma once
 #include <atomic>
 
-#include "processor/host/select/cluster_tables.h"
+#include "processor/host/select/rows/cluster_tables.h"
 #include "tools/admin/client/client.h"
 
 namespace weir::cli {

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "processor/sql/diagnostic.h"
-#include "processor/sql/passwords.h"
+#include "processor/expr/diagnostic.h"
+#include "processor/sql/syntax/passwords.h"
 
 namespace weir::cli {
 

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
-#include "processor/job/state_match.h"
-#include "processor/sql/settings.h"
+#include "processor/job/savepoints/state_match.h"
+#include "processor/sql/options/settings.h"
 #include "processor/sql/stored_script.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"

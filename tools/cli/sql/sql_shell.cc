@@ -13,9 +13,9 @@
 #include "base/text/printable.h"
 #include "processor/aggregates/function.h"
 #include "processor/functions/registry.h"
-#include "processor/sql/lexer.h"
-#include "processor/sql/passwords.h"
 #include "processor/sql/session.h"
+#include "processor/sql/syntax/lexer.h"
+#include "processor/sql/syntax/passwords.h"
 #include "tools/cli/session.h"
 
 namespace weir::cli {

@@ -6,10 +6,10 @@
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "base/text/printable_json.h"
-#include "processor/host/jobs/job_definition.h"
-#include "processor/sql/script_limits.h"
+#include "processor/host/table/job_definition.h"
+#include "processor/sql/syntax/script_limits.h"
 #include "tools/admin/client/route_call.h"
-#include "tools/cli/sql/result_table.h"
+#include "tools/cli/sql/rows/result_table.h"
 #include "tools/cli/sql/sql_report.h"
 #include "tools/cli/table.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 #include <string>
 
-#include "processor/host/select/cluster_tables.h"
+#include "processor/host/select/rows/cluster_tables.h"
 #include "tools/cli/session.h"
 
 /// How `weir sql` gets the tables that a script does not declare: those of the cluster's jobs, and topics.

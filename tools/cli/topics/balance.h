@@ -3,7 +3,7 @@
 #include <set>
 #include <string>
 
-#include "tools/admin/manage/move_plan.h"
+#include "tools/admin/manage/moves/move_plan.h"
 #include "tools/cli/session.h"
 
 /// What `weir balance`, `weir node` and `weir topic alter --replicas` share.

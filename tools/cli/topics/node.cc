@@ -6,7 +6,7 @@
 #include "base/text/json_writer.h"
 #include "base/views/load.h"
 #include "tools/admin/client/route_call.h"
-#include "tools/admin/manage/moves.h"
+#include "tools/admin/manage/moves/moves.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/topics/balance.h"

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/printable.h"
-#include "base/util/own_topics.h"
-#include "tools/admin/manage/moves.h"
+#include "tools/admin/manage/moves/moves.h"
 #include "tools/admin/manage/settings.h"
 #include "tools/admin/manage/topic_usage.h"
 #include "tools/admin/manage/topics.h"

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
-#include "base/util/own_topics.h"
 #include "base/wire/messages/describe_configs.h"
 #include "base/wire/messages/list_partition_reassignments.h"
 #include "tools/admin/manage/topic_usage.h"

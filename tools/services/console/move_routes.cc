@@ -4,7 +4,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
 #include "tools/admin/manage/errors.h"
-#include "tools/admin/manage/moves.h"
+#include "tools/admin/manage/moves/moves.h"
 #include "tools/services/console/client_routes.h"
 
 namespace weir::console {

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/cluster/own_topics.h"
 #include "base/service/state_log.h"
-#include "base/util/own_topics.h"
 #include "tools/admin/manage/panel.h"
 
 namespace weir::console {

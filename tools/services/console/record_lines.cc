@@ -7,7 +7,7 @@
 #include "base/text/line_cutter.h"
 #include "base/text/split.h"
 #include "tools/admin/manage/errors.h"
-#include "tools/admin/manage/record_text.h"
+#include "tools/admin/manage/records/record_text.h"
 
 namespace weir::console {
 namespace {

@@ -3,8 +3,8 @@
 #include <string>
 #include <string_view>
 
-#include "tools/admin/manage/record_encoder.h"
-#include "tools/admin/manage/record_query.h"
+#include "tools/admin/manage/records/record_encoder.h"
+#include "tools/admin/manage/records/record_query.h"
 
 namespace weir::console {
 

@@ -5,16 +5,16 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/io/bulk_work.h"
 #include "base/service/memory_credit.h"
 #include "base/text/json_writer.h"
 #include "base/util/clock.h"
-#include "base/util/own_topics.h"
 #include "tools/admin/client/registry_transport.h"
 #include "tools/admin/manage/errors.h"
 #include "tools/admin/manage/quantities.h"
-#include "tools/admin/manage/record_search.h"
-#include "tools/admin/manage/record_writer.h"
+#include "tools/admin/manage/records/record_search.h"
+#include "tools/admin/manage/records/record_writer.h"
 #include "tools/services/console/client_routes.h"
 #include "tools/services/console/record_lines.h"
 #include "tools/services/console/record_request.h"

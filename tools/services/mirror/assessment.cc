@@ -9,9 +9,9 @@
 #include "base/text/printable.h"
 #include "base/views/sight.h"
 #include "tools/admin/manage/quantities.h"
-#include "tools/services/mirror/group_claims.h"
-#include "tools/services/mirror/late_writes.h"
-#include "tools/services/mirror/records.h"
+#include "tools/services/mirror/state/group_claims.h"
+#include "tools/services/mirror/state/records.h"
+#include "tools/services/mirror/tasks/late_writes.h"
 
 namespace weir::mirror {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "base/service/node.h"
 #include "base/views/problems.h"
-#include "tools/services/mirror/api.h"
-#include "tools/services/mirror/reports.h"
+#include "tools/services/mirror/state/api.h"
+#include "tools/services/mirror/state/reports.h"
 
 namespace weir::mirror {
 

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include "base/metrics/exposition.h"
+#include "base/text/diag.h"
 #include "base/text/json_writer.h"
-#include "base/util/diag.h"
-#include "tools/services/mirror/reports.h"
-#include "tools/services/mirror/source.h"
-#include "tools/services/mirror/task_run.h"
+#include "tools/services/mirror/state/reports.h"
+#include "tools/services/mirror/state/source.h"
+#include "tools/services/mirror/tasks/task_run.h"
 
 namespace weir::mirror {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/io/background_work.h"
-#include "tools/services/mirror/host.h"
-#include "tools/services/mirror/state_store.h"
+#include "tools/services/mirror/state/host.h"
+#include "tools/services/mirror/state/state_store.h"
 
 namespace weir::mirror {
 

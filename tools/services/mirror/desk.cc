@@ -3,15 +3,15 @@
 #include <fmt/format.h>
 
 #include "base/service/owner.h"
+#include "base/text/diag.h"
 #include "base/util/check.h"
-#include "base/util/diag.h"
 #include "base/util/shares.h"
-#include "tools/services/mirror/actions.h"
-#include "tools/services/mirror/back.h"
-#include "tools/services/mirror/cutover.h"
-#include "tools/services/mirror/late_writes.h"
-#include "tools/services/mirror/source.h"
-#include "tools/services/mirror/verify.h"
+#include "tools/services/mirror/state/source.h"
+#include "tools/services/mirror/tasks/actions.h"
+#include "tools/services/mirror/tasks/back.h"
+#include "tools/services/mirror/tasks/cutover.h"
+#include "tools/services/mirror/tasks/late_writes.h"
+#include "tools/services/mirror/tasks/verify.h"
 
 namespace weir::mirror {
 namespace {

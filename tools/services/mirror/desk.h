@@ -2,8 +2,8 @@
 #include <list>
 
 #include "tools/services/mirror/assessment.h"
-#include "tools/services/mirror/host.h"
-#include "tools/services/mirror/work.h"
+#include "tools/services/mirror/state/host.h"
+#include "tools/services/mirror/tasks/work.h"
 
 namespace weir::mirror {
 

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
+#include "base/cluster/own_topics.h"
 #include "base/metrics/exposition.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/util/check.h"
 #include "base/util/gather.h"
-#include "base/util/own_topics.h"
 
 namespace weir::mirror {
 namespace {

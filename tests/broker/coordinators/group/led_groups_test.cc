@@ -1,5 +1,5 @@
 // What a coordinator keeps: across restarts, as time passes, and when topics go.
-#include "base/util/node_clock.h"
+#include "base/cluster/node_clock.h"
 #include "base/wire/messages/delete_groups.h"
 #include "base/wire/messages/offset_delete.h"
 #include "broker/coordinators/group/member_requests.h"

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "base/wire/messages/delete_groups.h"
 #include "tests/broker/group_client.h"
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/time_marks.h"
 #include "base/text/json_writer.h"
-#include "base/util/time_marks.h"
 #include "broker/diagnosis/losses/loss_store.h"
 
 namespace weir::broker {

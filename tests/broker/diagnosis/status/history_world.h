@@ -6,10 +6,10 @@
 #include <optional>
 #include <string>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "broker/context/topic_creator.h"
-#include "broker/diagnosis/status/audit_log.h"
-#include "broker/diagnosis/status/history.h"
+#include "broker/diagnosis/history/audit_log.h"
+#include "broker/diagnosis/history/history.h"
 #include "tests/base/service/any_permission.h"
 #include "tests/sim/sim_cluster.h"
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/util/version_levels.h"
+#include "base/cluster/version_levels.h"
 #include "broker/diagnosis/health/diagnosis.h"
 #include "broker/diagnosis/health/incidents.h"
 #include "broker/diagnosis/health/resource_trends.h"

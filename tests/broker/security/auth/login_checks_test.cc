@@ -8,8 +8,8 @@
 #include "base/auth/sasl_client.h"
 #include "broker/security/auth/http_logins.h"
 #include "broker/security/auth/login_trial.h"
-#include "broker/security/auth/node_authority.h"
 #include "broker/security/auth/sasl_server.h"
+#include "broker/security/rights/node_authority.h"
 #include "tests/broker/security/auth/signer.h"
 #include "tests/sim/sim_runtime.h"
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "broker/context/topic_creator.h"
 #include "broker/services/events/event_api.h"
 #include "broker/services/events/event_store.h"

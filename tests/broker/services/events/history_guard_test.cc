@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/entity_setting.h"
+#include "base/cluster/entity_setting.h"
 #include "base/util/murmur2.h"
 #include "base/wire/messages/create_partitions.h"
 #include "base/wire/messages/incremental_alter_configs.h"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/util/rng.h"
 #include "broker/services/mirror/partition_copy.h"
 #include "log/txn_marker.h"

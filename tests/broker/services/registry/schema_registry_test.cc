@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/cluster/own_topics.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_text.h"
-#include "base/util/own_topics.h"
 #include "tests/broker/node_world.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/sim_net.h"

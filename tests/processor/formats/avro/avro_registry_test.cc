@@ -7,7 +7,7 @@
 #include "processor/formats/avro/avro_reader_schema.h"
 #include "processor/formats/json/json_values.h"
 #include "processor/formats/schema_source.h"
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor {
 namespace {

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "base/util/rng.h"
-#include "processor/formats/table_reader.h"
-#include "processor/formats/table_writer.h"
+#include "processor/formats/tables/table_reader.h"
+#include "processor/formats/tables/table_writer.h"
 
 namespace weir::processor {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "processor/formats/parquet/column_bounds.h"
 #include "processor/formats/parquet/packed_runs.h"
-#include "processor/formats/typed_row.h"
+#include "processor/formats/rows/typed_row.h"
 
 namespace weir::processor {
 namespace {

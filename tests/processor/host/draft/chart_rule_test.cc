@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor::host {
 namespace {

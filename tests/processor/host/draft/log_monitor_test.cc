@@ -9,9 +9,9 @@
 #include "base/text/json_text.h"
 #include "processor/host/draft/line_views.h"
 #include "processor/host/draft/monitor_choices.h"
-#include "processor/job/continued_lines.h"
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
+#include "processor/job/core/job_core.h"
+#include "processor/job/scan/continued_lines.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor::host {
 namespace {

@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "processor/host/draft/outdated_monitor.h"
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
+#include "processor/host/table/outdated_monitor.h"
+#include "processor/job/core/job_core.h"
+#include "processor/sql/binders/binder.h"
 #include "processor/sql/flink_script.h"
 
 namespace weir::processor::host {

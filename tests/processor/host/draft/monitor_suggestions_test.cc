@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "processor/host/draft/monitor_draft.h"
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
+#include "processor/job/core/job_core.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor::host {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 #include "tests/base/service/listed_rights.h"
 
 namespace weir::processor::host {

@@ -6,7 +6,7 @@
 #include "processor/host/draft/monitor_rules.h"
 #include "processor/monitor/alert/rule_file.h"
 #include "processor/monitor/alert/templates.h"
-#include "processor/monitor/alerting/promql_expressions.h"
+#include "processor/monitor/alerting/desk/promql_expressions.h"
 
 /// The rules that Weir writes for a monitor, as the alert service reads and words them.
 namespace weir::processor::host {

@@ -8,7 +8,7 @@
 
 #include "base/text/time_text.h"
 #include "processor/host/draft/monitor_draft.h"
-#include "processor/sql/table_options.h"
+#include "processor/sql/options/table_options.h"
 #include "tests/processor/job/job_world.h"
 #include "tests/processor/job/seed_count.h"
 #include "tests/processor/monitor/alert/ruled_series.h"

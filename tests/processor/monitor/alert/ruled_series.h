@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/util/check.h"
-#include "processor/monitor/alerting/alert_desk.h"
-#include "processor/monitor/alerting/promql_expressions.h"
+#include "processor/monitor/alerting/desk/alert_desk.h"
+#include "processor/monitor/alerting/desk/promql_expressions.h"
 #include "processor/monitor/series/series_store.h"
 
 namespace weir::processor::alert {

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "processor/monitor/alert/json_fields.h"
-#include "processor/monitor/notify/channels.h"
+#include "processor/monitor/channels/channels.h"
 
 namespace {
 

@@ -8,7 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/service/fault_scope.h"
-#include "base/util/diag.h"
+#include "base/text/diag.h"
 #include "base/wire/record_batch.h"
 #include "broker/context/topic_creator.h"
 #include "tests/sim/mutations.h"

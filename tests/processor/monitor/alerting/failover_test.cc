@@ -6,7 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "base/util/rng.h"
-#include "processor/monitor/alerting/alert_desk.h"
+#include "processor/monitor/alerting/desk/alert_desk.h"
 
 /// Simulates a cluster that evaluates rules and notifies, with changes of leader at any moment. A run depends on its
 /// seed alone. The receivers must be told of each start and each end exactly once, except that a notification may come

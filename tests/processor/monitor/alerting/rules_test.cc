@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "processor/monitor/alerting/alert_desk.h"
-#include "processor/monitor/alerting/backtest.h"
-#include "processor/monitor/alerting/promql_expressions.h"
+#include "processor/monitor/alerting/desk/alert_desk.h"
+#include "processor/monitor/alerting/desk/promql_expressions.h"
+#include "processor/monitor/alerting/routes/backtest.h"
 #include "processor/monitor/series/series_store.h"
 
 /// Rule files with real expressions on stored series.

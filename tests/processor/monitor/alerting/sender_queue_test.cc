@@ -7,7 +7,7 @@
 
 #include "base/service/fault_scope.h"
 #include "broker/local/local_node.h"
-#include "processor/monitor/notify/channel_sender.h"
+#include "processor/monitor/channels/channel_sender.h"
 #include "tests/broker/node_world.h"
 
 namespace weir::processor::monitor {

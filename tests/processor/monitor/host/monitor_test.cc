@@ -6,7 +6,7 @@
 #include <numeric>
 
 #include "processor/expr/text.h"
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 #include "tests/processor/monitor/host/monitor_world.h"
 
 namespace weir::processor::monitor {

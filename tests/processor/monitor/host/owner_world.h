@@ -9,9 +9,9 @@
 
 #include <fmt/format.h>
 
+#include "base/text/diag.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
-#include "base/util/diag.h"
 #include "base/wire/codec.h"
 #include "base/wire/frame.h"
 #include "base/wire/messages/create_acls.h"

@@ -1,6 +1,6 @@
 // docs/operate/owners.md: what jobs, queries, rules and receivers may do in the name of a user.
 #include "base/text/json_text.h"
-#include "processor/monitor/host/monitoring.h"
+#include "processor/monitor/service/monitoring.h"
 #include "tests/processor/monitor/host/owner_world.h"
 
 namespace weir::processor::monitor {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "processor/monitor/alert/sources.h"
 #include "tests/base/service/listed_rights.h"
 

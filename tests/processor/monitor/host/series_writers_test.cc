@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/own_topics.h"
+#include "base/cluster/own_topics.h"
 #include "base/util/rng.h"
 #include "processor/monitor/results/result_series.h"
 #include "processor/monitor/series/metric_record.h"

@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "processor/monitor/host/monitoring.h"
+#include "processor/monitor/service/monitoring.h"
 #include "tests/processor/monitor/host/monitor_world.h"
 #include "tests/processor/monitor/ingest/sent_metrics.h"
 

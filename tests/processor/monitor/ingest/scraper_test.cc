@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "base/wire/compress.h"
-#include "processor/monitor/host/monitoring.h"
+#include "processor/monitor/service/monitoring.h"
 #include "tests/processor/monitor/host/monitor_world.h"
 
 namespace weir::processor::monitor {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "processor/monitor/notify/secrets.h"
+#include "processor/monitor/channels/secrets.h"
 
 namespace weir::processor::alert {
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <random>
 
-#include "processor/job/window_search.h"
+#include "processor/job/search/window_search.h"
 #include "processor/monitor/promql/query.h"
 #include "processor/monitor/results/result_search.h"
 #include "processor/monitor/results/result_topic.h"

@@ -8,8 +8,8 @@
 
 #include "base/service/partitions.h"
 #include "processor/formats/schema_source.h"
-#include "processor/job/job_core.h"
-#include "processor/sql/binder.h"
+#include "processor/job/core/job_core.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor::monitor {
 

@@ -10,10 +10,10 @@
 #include "base/text/time_text.h"
 #include "processor/monitor/alert/rule_file.h"
 #include "processor/monitor/alert/templates.h"
-#include "processor/monitor/alert/yaml_fields.h"
-#include "processor/monitor/alerting/promql_expressions.h"
-#include "processor/monitor/notify/message_template.h"
+#include "processor/monitor/alerting/desk/promql_expressions.h"
+#include "processor/monitor/channels/message_template.h"
 #include "processor/monitor/series/labels.h"
+#include "processor/monitor/yaml/yaml_fields.h"
 
 namespace weir::processor::alert {
 namespace {

@@ -1,5 +1,5 @@
 #pragma once
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::processor::cassandra {
 

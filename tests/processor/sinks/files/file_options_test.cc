@@ -1,10 +1,10 @@
-#include "processor/plan/file_options.h"
+#include "processor/table/file_options.h"
 
 #include <gtest/gtest.h>
 
 #include "base/text/utf8.h"
 #include "base/util/rng.h"
-#include "processor/formats/part_row.h"
+#include "processor/formats/rows/part_row.h"
 
 namespace weir::processor {
 namespace {

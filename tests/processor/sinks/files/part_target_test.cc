@@ -10,7 +10,7 @@
 #include <sstream>
 
 #include "base/util/rng.h"
-#include "processor/formats/part_row.h"
+#include "processor/formats/rows/part_row.h"
 #include "tests/processor/sinks/files/fake_s3.h"
 
 namespace weir::processor {

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "base/util/era.h"
-#include "base/util/own_topics.h"
-#include "base/util/topic_lineage.h"
+#include "base/cluster/era.h"
+#include "base/cluster/own_topics.h"
+#include "base/cluster/topic_lineage.h"
 #include "tests/tools/admin/backup/memory_store.h"
 #include "tools/admin/backup/prune.h"
 #include "tools/admin/backup/restore_choice.h"

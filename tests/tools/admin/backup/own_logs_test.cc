@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/util/own_topics.h"
-#include "processor/host/jobs/job_table.h"
+#include "base/cluster/own_topics.h"
+#include "processor/host/table/job_table.h"
 #include "processor/state/checkpoint_parts.h"
 #include "tools/cli/copy/saved_states.h"
 

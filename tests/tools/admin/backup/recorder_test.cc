@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/util/era.h"
+#include "base/cluster/era.h"
 #include "base/wire/record_batch.h"
 #include "tests/tools/admin/backup/memory_store.h"
 

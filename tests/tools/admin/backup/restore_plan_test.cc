@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "base/util/topic_lineage.h"
+#include "base/cluster/topic_lineage.h"
 #include "base/wire/record_batch.h"
-#include "processor/host/jobs/saved_jobs.h"
+#include "processor/host/saved_jobs.h"
 
 namespace weir::backup {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <random>
 
-#include "broker/security/auth/authorizer.h"
+#include "broker/security/rights/authorizer.h"
 
 namespace weir::copy {
 namespace {

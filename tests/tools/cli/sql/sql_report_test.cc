@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "processor/sql/binder.h"
+#include "processor/sql/binders/binder.h"
 
 namespace weir::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/text/json_writer.h"
-#include "tools/services/mirror/group_claims.h"
+#include "tools/services/mirror/state/group_claims.h"
 
 namespace weir::mirror {
 namespace {

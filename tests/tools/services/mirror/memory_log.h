@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/services/mirror/log_set.h"
+#include "tools/services/mirror/logs/log_set.h"
 
 namespace weir::mirror {
 
