@@ -1,20 +1,9 @@
-weir_library(weir_util HOT util text DEPS ${WEIR_CCTZ} ${WEIR_ISAL} ${WEIR_XXHASH})
-configure_file(util/version.cc.in version.cc @ONLY)
-target_sources(weir_util PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
-weir_library(weir_io HOT io DEPS weir_util)
 include(wire/tables/generate.cmake)
-weir_library(weir_wire HOT wire ${WEIR_LAYOUTS}_hot WARM wire/records ${WEIR_LAYOUTS}_warm COLD ${WEIR_LAYOUTS}_cold DEPS weir_util ${WEIR_ZSTD} ${WEIR_LZ4} ${WEIR_SNAPPY} ${WEIR_ZLIB})
-weir_library(weir_config WARM config DEPS weir_util ${WEIR_RE2})
-weir_library(weir_metrics HOT metrics DEPS weir_util)
-weir_library(weir_service HOT service views DEPS weir_auth weir_io weir_wire weir_config weir_metrics)
-weir_library(weir_http WARM http DEPS weir_util ${WEIR_RE2} dl)
-weir_library(weir_auth WARM auth DEPS weir_config weir_http ${WEIR_CRYPTO} ${WEIR_SIMDJSON})
-weir_library(weir_s3 WARM objects objects/s3/xml COLD objects/s3 DEPS weir_auth weir_io)
-weir_library(weir_schema HOT schema/avro_binary schema/protobuf_indexes schema/protobuf_wire
-  WARM schema/*_json schema/json_tree schema/avro_logical schema/json_schema_validation schema/protobuf_built_ins schema/registry_client
-  COLD schema DEPS weir_service ${WEIR_PROTOBUF})
-weir_library(weir_tls HOT tls/engine tls/tls_stream WARM tls DEPS weir_io weir_config ${WEIR_SSL} ${WEIR_CRYPTO})
-weir_library(weir_io_uring HOT io/uring DEPS weir_io ${WEIR_LIBURING})
-weir_library(weir_io_posix HOT io/posix DEPS weir_io)
-# The probe at start: linked where io/uring and io/posix may be (main, bench, tools and tests).
-weir_library(weir_io_backends HOT io/backends DEPS weir_io_uring weir_io_posix)
+weir_library(weir_base
+  HOT util text cluster io io/posix io/uring io/backends wire ${WEIR_LAYOUTS}_hot metrics service tls schema
+  WARM wire/records ${WEIR_LAYOUTS}_warm config views http auth objects objects/s3
+  COLD ${WEIR_LAYOUTS}_cold
+  DEPS ${WEIR_CCTZ} ${WEIR_CRYPTO} ${WEIR_EXPAT} ${WEIR_ISAL} ${WEIR_LIBURING} ${WEIR_LZ4} ${WEIR_PROTOBUF} ${WEIR_RE2} ${WEIR_SIMDJSON}
+       ${WEIR_SNAPPY} ${WEIR_SSL} ${WEIR_XXHASH} ${WEIR_ZLIB} ${WEIR_ZSTD} dl)
+configure_file(util/version.cc.in version.cc @ONLY)
+target_sources(weir_base PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/version.cc)

@@ -1,1 +1,1 @@
-weir_library(weir_log HOT . journal segment partition recovery upkeep set DEPS weir_util weir_io weir_wire weir_config weir_metrics)
+weir_library(weir_log HOT . journal producers cache segment state partition upkeep recovery set DEPS weir_base)

@@ -5,36 +5,44 @@ add_library(weir_source_path STATIC source_path.cc)
 target_link_libraries(weir_source_path PRIVATE weir_flags)
 target_compile_definitions(weir_source_path PRIVATE WEIR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
-weir_test(weir_util_tests DIRS base/util base/text DEPS weir_util)
-weir_test(weir_wire_tests DIRS base/wire DEPS weir_wire)
+weir_test(weir_util_tests DIRS base/util base/cluster base/text DEPS weir_base)
+weir_test(weir_wire_tests DIRS base/wire DEPS weir_base)
 add_test(NAME wire.tables COMMAND ${Python_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/base/wire/tables_test.py)
-weir_test(weir_config_tests DIRS base/config base/metrics DEPS weir_config weir_metrics)
-weir_test(weir_http_tests THREADS DIRS base/http base/objects base/objects/s3 DEPS weir_http weir_s3 weir_io_posix)
-weir_test(weir_schema_tests DIRS base/schema DEPS weir_schema)
+weir_test(weir_config_tests DIRS base/config base/metrics DEPS weir_base)
+weir_test(weir_http_tests THREADS DIRS base/http base/objects base/objects/s3 DEPS weir_base)
+weir_test(weir_schema_tests DIRS base/schema DEPS weir_base)
 add_subdirectory(sim)
-weir_test(weir_io_tests THREADS DIRS base/io base/service base/views SOURCES base/io/backend.cc DEPS weir_service weir_sim_io weir_io_backends weir_io)
-weir_test(weir_tls_tests THREADS DIRS base/tls SOURCES base/io/backend.cc DEPS weir_tls weir_sim_io weir_io_backends)
-weir_test(weir_log_tests DIRS log log/journal log/segment log/partition log/recovery log/set log/upkeep SOURCES base/io/backend.cc log/log_life.cc DEPS weir_log weir_sim_io weir_io_backends
+weir_test(weir_io_tests THREADS DIRS base/io base/service base/views SOURCES base/io/backend.cc DEPS weir_sim_io)
+weir_test(weir_tls_tests THREADS DIRS base/tls SOURCES base/io/backend.cc DEPS weir_sim_io)
+weir_test(weir_log_tests DIRS log log/journal log/segment log/partition log/producers log/cache log/recovery log/state log/set log/upkeep SOURCES base/io/backend.cc log/log_life.cc DEPS weir_log weir_sim_io
   LONG CompactedLog.Hurries* InterruptedCompaction.*)
 weir_test(weir_replication_tests DIRS replication/quorum replication/metadata replication/controller replication/decider replication/partition replication/tier
   DEPS weir_replication weir_sim_io OPTIMIZE LONG QuorumRandom.* Replicas.NothingAcknowledgedIsLost*)
-weir_test(weir_processor_tests DIRS processor processor/sql processor/plan processor/expr processor/aggregates processor/functions processor/formats processor/formats/json processor/formats/lines processor/formats/avro processor/formats/protobuf processor/formats/parquet processor/handover processor/ops processor/state processor/job sql DEPS weir_processor weir_io_backends zstd ${WEIR_SIMDJSON})
+weir_test(weir_processor_tests DIRS processor/sql processor/sql/syntax processor/sql/options processor/sql/binders processor/sql/samples processor/plan
+  processor/table processor/expr processor/aggregates processor/functions processor/formats processor/formats/rows
+  processor/formats/json processor/formats/lines processor/formats/avro processor/formats/protobuf processor/formats/parquet
+  processor/handover processor/ops processor/keys processor/ops/windows processor/ops/joins processor/ops/rows processor/job/core
+  processor/state processor/job processor/job/scan processor/job/savepoints processor/job/search sql DEPS weir_processor)
 weir_test(weir_sinks_tests THREADS DIRS processor/sinks processor/sinks/files processor/sinks/cassandra DEPS weir_sinks weir_sim_io)
-weir_test(weir_series_tests DIRS processor/monitor/series processor/monitor/promql DEPS weir_series ${WEIR_SIMDJSON})
-weir_test(weir_alert_tests DIRS processor/monitor/template processor/monitor/alert processor/monitor/notify DEPS weir_monitor LONG Detectors.FindTheAnomalies*)
+weir_test(weir_series_tests DIRS processor/monitor/series processor/monitor/promql DEPS weir_series)
+weir_test(weir_alert_tests DIRS processor/monitor/template processor/monitor/alert processor/monitor/yaml processor/monitor/notify processor/monitor/channels DEPS weir_monitor LONG Detectors.FindTheAnomalies*)
 add_subdirectory(processor/monitor/alert)
 add_subdirectory(processor/monitor/template)
 add_subdirectory(base/schema/peer)
 add_subdirectory(sql)
 add_subdirectory(promql)
 add_subdirectory(docs)
-weir_test(weir_broker_tests DIRS broker broker/admission broker/context broker/setup broker/security broker/net broker/api broker/coordinators/group broker/coordinators/share broker/coordinators/txn DEPS weir_broker weir_sim)
-weir_test(weir_node_tests THREADS DIRS broker/real DEPS weir_broker weir_io_backends)
-weir_test(weir_auth_tests THREADS DIRS base/auth broker/security/auth DEPS weir_broker_auth weir_sim_io)
-weir_test(weir_health_tests DIRS broker/diagnosis/health DEPS weir_health)
-weir_test(weir_jobs_tests DIRS processor/host/jobs processor/host/homes processor/host/run processor/host/select processor/host/draft processor/host/handover DEPS weir_jobs weir_sim)
-weir_test(weir_local_tests DIRS broker/local broker/diagnosis/status broker/diagnosis/refusals broker/diagnosis/clients broker/diagnosis/losses broker/diagnosis/mutes broker/services/registry DEPS weir_sim)
-weir_test(weir_monitor_tests DIRS processor/monitor/ingest processor/monitor/host processor/monitor/alerting processor/monitor/results DEPS weir_monitor weir_web weir_sim weir_io_backends OPTIMIZE
+weir_test(weir_broker_tests DIRS broker broker/admission broker/context broker/setup broker/security broker/security/throttles broker/net broker/api
+  broker/api/handlers broker/coordinators/group broker/coordinators/share broker/coordinators/txn DEPS weir_broker weir_sim)
+weir_test(weir_node_tests THREADS DIRS broker/real DEPS weir_broker)
+weir_test(weir_auth_tests THREADS DIRS base/auth broker/security/auth broker/security/rights DEPS weir_broker_auth weir_sim_io)
+weir_test(weir_health_tests DIRS broker/diagnosis/health DEPS weir_local)
+weir_test(weir_jobs_tests DIRS processor/host/table processor/host/link processor/host/homes processor/host/run processor/host/select processor/host/select/rows processor/host/draft
+  processor/host/handover DEPS weir_jobs weir_sim)
+weir_test(weir_local_tests DIRS broker/local broker/diagnosis/status broker/diagnosis/history broker/diagnosis/refusals broker/diagnosis/clients
+  broker/diagnosis/losses broker/diagnosis/mutes broker/services/registry DEPS weir_sim)
+weir_test(weir_monitor_tests DIRS processor/monitor/ingest processor/monitor/service processor/monitor/host processor/monitor/alerting
+  processor/monitor/alerting/desk processor/monitor/alerting/routes processor/monitor/results DEPS weir_monitor weir_web weir_sim OPTIMIZE
   LONG AlertFailover.* AlertHost.Failovers*)
 weir_test(weir_events_tests DIRS broker/services/events DEPS weir_sim OPTIMIZE LONG EventStore.NoUpdateIsLost*)
 weir_test(weir_copier_tests DIRS broker/services/mirror DEPS weir_sim)

@@ -1,11 +1,12 @@
-# What commands and the dashboard do to a cluster. These folders share most of their templates, so they compile faster as one library.
-weir_library(weir_manage HOT admin/manage/record_* admin/manage/ordered_scan admin/manage/spread services/mirror/*_partition services/mirror/log_cursor
-  WARM admin/manage/groups admin/manage/survey admin/copy/bulk_requests admin/copy/catalog_groups admin/copy/catalog_topics
-       admin/backup/create admin/backup/manifest admin/backup/recorder admin/backup/repository admin/backup/restore_packs admin/backup/until
-       services/mirror/assessment services/mirror/copier_feed services/mirror/reports services/mirror/watch
-       drill/ack_log drill/ledger drill/load drill/relay drill/workload
-  COLD cluster drill admin/backup admin/copy admin/manage services/console services/mirror
-  DEPS weir_processor weir_client weir_s3)
-foreach(folder command admin/client cli loadgen)
-  add_subdirectory(${folder})
-endforeach()
+weir_library(weir_client HOT admin/client loadgen COLD command EXCLUDE loadgen.cc DEPS weir_base)
+add_executable(loadgen loadgen/loadgen.cc)
+target_link_libraries(loadgen PRIVATE weir_client)
+weir_level(loadgen HOT)
+set_target_properties(loadgen PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+# What commands and the dashboard do to a cluster.
+weir_library(weir_manage
+  HOT admin/manage/records admin/manage/moves services/mirror/logs
+  WARM admin/manage admin/copy admin/backup drill services/console services/mirror/state services/mirror
+  COLD cluster services/mirror/tasks
+  DEPS weir_processor weir_client)
+add_subdirectory(cli)

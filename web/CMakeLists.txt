@@ -1,6 +1,6 @@
 add_compile_definitions(BOOST_ERROR_CODE_HEADER_ONLY)
 include_directories(SYSTEM ${Boost_INCLUDE_DIRS})  # a newer copy than Debian's may lie in /usr/local
-weir_library(weir_web WARM http live api DEPS weir_service weir_tls ${WEIR_SIMDJSON} ${WEIR_YAML})
+weir_library(weir_web WARM http live api DEPS weir_base ${WEIR_YAML})
 set(api_fragments api http ../broker ../processor ../tools)  # tests/docs/http_page.py has the same folders
 list(TRANSFORM api_fragments APPEND /*.openapi.yaml)
 file(GLOB_RECURSE api_fragments CONFIGURE_DEPENDS ${api_fragments})

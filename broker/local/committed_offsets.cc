@@ -1,7 +1,7 @@
 #include <numeric>
 
-#include "broker/api/handlers/offset_requests.h"
 #include "broker/context/internal_topics.h"
+#include "broker/coordinators/offsets/offset_requests.h"
 #include "broker/local/partition_client.h"
 #include "replication/call.h"
 

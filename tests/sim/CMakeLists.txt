@@ -2,7 +2,7 @@
 file(GLOB sim_io_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sim_*.cc)
 list(FILTER sim_io_sources EXCLUDE REGEX "/sim_cluster.cc$")
 add_library(weir_sim_io STATIC ${sim_io_sources})
-target_link_libraries(weir_sim_io PUBLIC weir_flags weir_io)
+target_link_libraries(weir_sim_io PUBLIC weir_flags weir_base)
 weir_level(weir_sim_io HOT)
 weir_unity(weir_sim_io)
 # Whole clusters on that runtime, with clients, faults and checkers: for `weir sim` and the tests in workload/.
@@ -17,5 +17,5 @@ weir_level(weir-lab HOT)
 set_target_properties(weir-lab PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 # `weir sim` without the rest of the binary.
 add_executable(weir_simulate simulate_main.cc ${CMAKE_SOURCE_DIR}/tools/cli/sim.cc)
-target_link_libraries(weir_simulate PRIVATE weir_sim weir_command)
+target_link_libraries(weir_simulate PRIVATE weir_sim weir_client)
 set_target_properties(weir_simulate PROPERTIES EXCLUDE_FROM_ALL ON)

@@ -4,9 +4,8 @@ add_custom_target(weir_find_commit COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOU
   BYPRODUCTS ${commit_source} COMMENT "Looking up the commit" VERBATIM)
 add_library(weir_commit STATIC ${commit_source})
 add_dependencies(weir_commit weir_find_commit)
-weir_library(weir_cli HOT follow records/bench records/consume records/produce* records/record_format sql/live_query sql/result_table
-  COLD . access cluster copy demo health monitor records sql topics
-  DEPS weir_manage weir_monitor weir_io_backends weir_command weir_commit weir_loadgen ${WEIR_SIMDJSON} ${WEIR_EDITLINE})
+weir_library(weir_cli HOT follow records sql/rows COLD . access cluster copy demo health monitor sql topics
+  DEPS weir_manage weir_monitor weir_commit ${WEIR_EDITLINE})
 # The files that `weir monitor init` and `weir demo` write.
 foreach(file tools/cli/monitor/requests.sql examples/monitoring.sql examples/alerts/rules.yml examples/alerts/notify.yml)
   get_filename_component(name ${file} NAME_WE)

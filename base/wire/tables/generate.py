@@ -137,7 +137,7 @@ def all_messages_file(headers: list[Header]) -> str:
 
 def write_files(headers: list[Header], folder: Path) -> None:
     files = {folder / header.path: header_file(header) for header in headers}
-    files |= {folder / f"layouts_{level.lower()}.cc": layouts_file(headers, level) for level in LEVELS}
+    files |= {folder / f"layouts_{level.lower()}/layouts.cc": layouts_file(headers, level) for level in LEVELS}
     files[folder / "all_messages.h"] = all_messages_file(headers)
     for path, text in files.items():
         if not path.exists() or path.read_text("utf-8") != text:

@@ -1,12 +1,12 @@
 #include "base/util/gather.h"
 #include "broker/api/handlers.h"
 #include "broker/api/handlers/authorized_operations.h"
-#include "broker/api/handlers/offset_requests.h"
 #include "broker/api/listing.h"
 #include "broker/api/screen.h"
 #include "broker/coordinators/group/member_requests.h"
 #include "broker/coordinators/group/share_offset_requests.h"
 #include "broker/coordinators/group/streams_requests.h"
+#include "broker/coordinators/offsets/offset_requests.h"
 #include "broker/coordinators/share_state/share_coordinator.h"
 
 namespace weir::broker {

@@ -36,7 +36,7 @@ class Tables(unittest.TestCase):
         for path in out.rglob("*.*"):
             os.utime(path, (0, 0))
         write_files(self.read(START + "  # A comment changes nothing.\nheader records/b.h HOT\nstruct B\n  added bool\n"), out)
-        self.assertEqual({path.name for path in out.rglob("*.*") if path.stat().st_mtime == 0}, {"a.h", "layouts_warm.cc"})
+        self.assertEqual({path.name for path in out.rglob("*.*") if path.stat().st_mtime == 0}, {"a.h", "layouts.cc"})
         self.assertIn("bool added = false;", (out / "records/b.h").read_text())
         self.assertFalse((out / "records/c.h").exists())
 

@@ -1,6 +1,6 @@
 # base/schema against Java's Avro and fastavro; see avro_test.py.
 add_executable(weir_avro_probe avro_probe.cc)
-target_link_libraries(weir_avro_probe PRIVATE weir_schema)
+target_link_libraries(weir_avro_probe PRIVATE weir_base)
 weir_level(weir_avro_probe COLD)
 if(WEIR_DEBIAN_PYTHON)
   foreach(mode verdicts fastavro)

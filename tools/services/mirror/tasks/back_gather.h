@@ -1,6 +1,6 @@
 #pragma once
+#include "tools/services/mirror/logs/back_records.h"
 #include "tools/services/mirror/tasks/back_facts.h"
-#include "tools/services/mirror/tasks/back_records.h"
 #include "tools/services/mirror/tasks/task_run.h"
 
 namespace weir::mirror {

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/services/mirror/memory_log.h"
-#include "tools/services/mirror/tasks/back_records.h"
+#include "tools/services/mirror/logs/back_records.h"
 
 namespace weir::mirror {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/services/mirror/tasks/back_records.h"
+#include "tools/services/mirror/logs/back_records.h"
 
 #include <random>
 

@@ -1,4 +1,4 @@
-#include "broker/api/handlers/offset_requests.h"
+#include "broker/coordinators/offsets/offset_requests.h"
 
 #include "base/cluster/copy_mark.h"
 #include "base/util/gather.h"

@@ -1,1 +1,0 @@
-weir_library(weir_command COLD . DEPS weir_util)
