@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <optional>
 #include <set>
@@ -33,6 +34,15 @@
 #include "base/wire/messages/metadata.h"
 #include "base/wire/record_batch.h"
 #include "base/wire/records/metadata_record.h"
+
+#if _GLIBCXX_RELEASE == 16
+/// Inline functions of <chrono> and <ostream> would make every unit instantiate all of std::format, which Weir does not
+/// use. libstdc++ has these declarations only up to C++20.
+namespace std::__format {
+extern template _Sink_iter<char> __do_vformat_to<char, 1>(_Sink_iter<char>, string_view, format_context&);
+extern template _Sink_iter<wchar_t> __do_vformat_to<wchar_t, 1>(_Sink_iter<wchar_t>, wstring_view, wformat_context&);
+}  // namespace std::__format
+#endif
 
 #ifdef __clang__
 /// Nothing calls these functions. Clang stores the templates that they use in the precompiled header, instantiated.

@@ -1,15 +1,17 @@
-"""Which sources a unity build may compile as one: unity_groups.py PREFIX FILE… writes CMake that gives the files their UNITY_GROUP.
+"""Which sources a unity build may compile as one: unity_groups.py PREFIX LINES FILE… writes CMake that gives the files their UNITY_GROUP.
+
+The groups have about equal numbers of lines, and at most LINES. Neighbours stay together, because they share the most templates.
 
 Two files that define the same name in their unnamed namespaces never share a group, and a file that leaves macros defined or opens a whole namespace
 shares one only with files that do the same. So no source has to know about the others. Definitions are found by the layout that clang-format
 gives them: at the first column, between `namespace {` and its closing line.
 """
+import math
 import re
 import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-GROUP_SIZE = 100
 TYPE = re.compile(r"(?:struct|class|enum class|enum|using|namespace) (?:\w*::)*(\w+)")
 TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
 
@@ -49,22 +51,36 @@ def local_names(path):
     return names
 
 
-def group(files, size=GROUP_SIZE):
+def group(files, lines_max):
     """The files as lists that may each be compiled as one."""
-    groups = []  # (files, names, leftovers)
+    # Sizes are rounded, so that an edit seldom moves a file into another group.
+    sizes = {path: max(1, round(Path(path).read_bytes().count(b"\n") / 50)) * 50 for path in files}
+    total = sum(sizes.values())
+    count = math.ceil(total / (lines_max * 0.9))
+    groups = [([], {}, set()) for _ in range(count)]  # (files, names, leftovers)
+    before = 0
     for path in files:
         names, left = local_names(path), leftovers(path)
-        home = next((g for g in groups if len(g[0]) < size and g[2] == left and all(g[1].get(n, d) == d for n, d in names.items())), None)
+        wanted = before * count // total
+        before += sizes[path]
+        nearest_first = sorted(range(len(groups)), key=lambda number: abs(number - wanted))
+        home = next((groups[n] for n in nearest_first if fits(groups[n], names, left) and
+                     sum(map(sizes.get, groups[n][0])) + sizes[path] <= lines_max), None)
         if home is None:
             groups.append(home := ([], {}, left))
         home[0].append(path)
         home[1].update(names)
-    return [members for members, _, _ in groups]
+    return [members for members, _, _ in groups if members]
+
+
+def fits(unit, names, left):
+    _, its_names, its_leftovers = unit
+    return its_leftovers == left and all(its_names.get(name, definition) == definition for name, definition in names.items())
 
 
 def main():
-    prefix, *files = sys.argv[1:]
-    for number, members in enumerate(group(files)):
+    prefix, lines_max, *files = sys.argv[1:]
+    for number, members in enumerate(group(files, int(lines_max))):
         quoted = " ".join(f'"{m}"' for m in members)
         print(f"set_source_files_properties({quoted} PROPERTIES UNITY_GROUP {prefix}_{number})")
 

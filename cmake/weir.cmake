@@ -22,6 +22,12 @@ set(WEIR_WARM $<IF:$<CXX_COMPILER_ID:Clang>,-Oz,-O1>)
 set(WEIR_COLD -O0)
 set(WEIR_TEST -O0)
 set(WEIR_LONG_TEST -Og)
+# The most lines of sources in one unit of a unity build. More would need over 2 GiB, and make a small change wait for over a minute.
+set(WEIR_HOT_LINES 5000)
+set(WEIR_WARM_LINES 5000)
+set(WEIR_COLD_LINES 9000)
+set(WEIR_TEST_LINES 7000)
+set(WEIR_LONG_TEST_LINES 5000)
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=mold WEIR_LINKS_WITH_MOLD)  # a cross compiler may not find it
 if(WEIR_LINKS_WITH_MOLD)
@@ -39,7 +45,8 @@ target_compile_options(weir_flags INTERFACE -Wall -Wextra -Wno-missing-field-ini
   # At its higher level, this warning objects to a braced list in a branch of ?:, which is safe.
   $<$<CXX_COMPILER_ID:GNU>:-Wdangling-pointer=1>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  target_compile_options(weir_flags INTERFACE --param=ggc-min-heapsize=786432)  # GCC collects no garbage below 768 MiB
+  # GCC collects no garbage below 1 GiB, and from there on so often that a job stays within 2 GiB.
+  target_compile_options(weir_flags INTERFACE --param=ggc-min-heapsize=1048576 --param=ggc-min-expand=20)
   target_compile_options(weir_flags INTERFACE -Wno-psabi)  # notes on arm64 about linking with code of GCC 9
   target_link_libraries(weir_flags INTERFACE ${WEIR_SIMDJSON})  # with GCC, the precompiled header refers to it
 endif()
@@ -90,15 +97,15 @@ function(weir_level target level)
   target_precompile_headers(${target} REUSE_FROM ${pch})
 endfunction()
 
-# With CMAKE_UNITY_BUILD (the default), many of the target's sources are compiled as one: most of the time goes into templates they share.
-function(weir_unity target)
+# weir_unity(TARGET LEVEL): with CMAKE_UNITY_BUILD (the default), many of the target's sources are compiled as one: most of the time goes into templates they share.
+function(weir_unity target level)
   if(NOT CMAKE_UNITY_BUILD)
     return()
   endif()
   get_target_property(sources ${target} SOURCES)
   list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
   set(groups ${CMAKE_CURRENT_BINARY_DIR}/${target}_unity.cmake)
-  execute_process(COMMAND ${Python_EXECUTABLE} ${CMAKE_SOURCE_DIR}/cmake/unity_groups.py ${target} ${sources}
+  execute_process(COMMAND ${Python_EXECUTABLE} ${CMAKE_SOURCE_DIR}/cmake/unity_groups.py ${target} ${WEIR_${level}_LINES} ${sources}
     OUTPUT_FILE ${groups} COMMAND_ERROR_IS_FATAL ANY)
   include(${groups})
   # GCC takes an included source for a header, whose classes should not have members from an unnamed namespace.
@@ -107,8 +114,7 @@ function(weir_unity target)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})  # the groups depend on what the sources define
 endfunction()
 
-# weir_library(NAME HOT … WARM … COLD … DEPS … EXCLUDE regex…): a static library. Each level lists folders, or patterns of sources without their ".cc".
-# A pattern takes its sources out of their folder's level.
+# weir_library(NAME HOT … WARM … COLD … DEPS … EXCLUDE regex…): a static library. Each level lists folders, those that the others need first.
 #   HOT    works on each record or sample
 #   WARM   works for each request of a program, or regularly for each partition, group or alert
 #   COLD   runs once for a command or a request of a person
@@ -121,18 +127,13 @@ function(weir_library name)
     set(ARG_WARM "")
     set(ARG_COLD "")
   endif()
-  set(patterns ${ARG_HOT} ${ARG_WARM} ${ARG_COLD})
-  list(TRANSFORM patterns APPEND .cc)
-  file(GLOB singled_out ${patterns})
   foreach(level HOT WARM COLD)
     set(sources)
-    foreach(entry ${ARG_${level}})
-      get_filename_component(path ${entry} ABSOLUTE)
-      file(GLOB found CONFIGURE_DEPENDS ${path}/*.cc ${path}.cc)
+    foreach(folder ${ARG_${level}})
+      get_filename_component(path ${folder} ABSOLUTE)
+      file(GLOB found CONFIGURE_DEPENDS ${path}/*.cc)
       if(NOT found)
-        message(FATAL_ERROR "${name}: no source matches ${entry}")
-      elseif(IS_DIRECTORY ${path})
-        list(REMOVE_ITEM found ${singled_out})
+        message(FATAL_ERROR "${name}: ${folder} is no folder with sources")
       endif()
       list(APPEND sources ${found})
     endforeach()
@@ -143,7 +144,7 @@ function(weir_library name)
       string(TOLOWER ${name}_${level} part)
       add_library(${part} OBJECT ${sources})
       target_link_libraries(${part} PRIVATE weir_flags ${ARG_DEPS})
-      weir_unity(${part})
+      weir_unity(${part} ${level})
       weir_level(${part} ${level})
       target_sources(${name} PRIVATE $<TARGET_OBJECTS:${part}>)
       set_property(GLOBAL APPEND PROPERTY WEIR_${level}_OBJECTS $<TARGET_OBJECTS:${part}>)
@@ -152,7 +153,7 @@ function(weir_library name)
 endfunction()
 
 # weir_link_all(TARGET LIBRARY…): links a program that needs all libraries declared so far. The linker keeps the first copy of an inline function or a template,
-# so the optimized objects go first.
+# so the optimized objects go first. tests/tidy/hot_templates.py checks the result.
 function(weir_link_all target)
   get_property(hot GLOBAL PROPERTY WEIR_HOT_OBJECTS)
   get_property(warm GLOBAL PROPERTY WEIR_WARM_OBJECTS)
@@ -200,11 +201,12 @@ function(weir_test name)
   add_executable(${name} ${sources})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} weir_source_path GTest::gtest GTest::gmock GTest::gtest_main)
   if(ARG_OPTIMIZE AND NOT WEIR_SANITIZE)
-    weir_level(${name} LONG_TEST)
+    set(level LONG_TEST)
   else()
-    weir_level(${name} TEST)
+    set(level TEST)
   endif()
-  weir_unity(${name})
+  weir_level(${name} ${level})
+  weir_unity(${name} ${level})
   set(later ${ARG_LONG} ${ARG_FULL})
   list(JOIN later ":" later)
   gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 120 TEST_FILTER "*-${later}" PROPERTIES TIMEOUT 300)

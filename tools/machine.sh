@@ -13,7 +13,7 @@ toolchain=$CACHE/toolchain  # tools/toolchain fills it
 PATH=$toolchain/bin:$PATH
 
 jobs_that_fit() {  # ROOT: into the memory that the machine has left, and into the limits of this process's cgroups
-  local root=$1 job_mib=1536 mib limit group file
+  local root=$1 job_mib=2048 mib limit group file
   mib=$(awk '$1 == "MemAvailable:" { print int($2 / 1024) }' "$root/proc/meminfo")
   group=$(sed -nE '/^[0-9]+:([^:]*,)?memory[,:]|^0::/ { s/^[^:]*:[^:]*://; p; q }' "$root/proc/self/cgroup")
   while :; do

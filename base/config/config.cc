@@ -15,6 +15,7 @@
 #include "base/config/relations.h"
 #include "base/config/units.h"
 #include "base/text/ascii.h"
+#include "base/text/split.h"
 
 namespace weir::config {
 namespace {
@@ -471,7 +472,6 @@ GroupConfig make_group_config(const Layers& layers) {
   const KeyInfo* key = group_keys().data();
 #define GROUP(identifier, ...) assign(config.identifier, effective_topic_value(*key++, layers).value);
 #include "base/config/keys.def"
-#include "base/text/split.h"
   return config;
 }
 

@@ -15,7 +15,7 @@ namespace {
 std::string usual_port(std::string_view scheme) { return scheme == "https" ? "443" : scheme == "http" ? "80" : ""; }
 
 Error bad_url(std::string_view text) {
-  const bool is_harmless = !text.contains('@') && url_passwords(text).empty();
+  const bool is_harmless = !text.contains('@') && url_passwords(std::string(text)).empty();
   return {
       ErrorCode::invalid_argument, "URL",
       (is_harmless ? "`" + std::string(text) + "`" : "the URL") + " does not have the form http://HOST/… or https://…"};

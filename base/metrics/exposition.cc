@@ -5,6 +5,7 @@
 
 #include "base/text/printable.h"
 #include "base/util/check.h"
+#include "base/text/split.h"
 
 namespace weir::metrics {
 namespace {
@@ -35,7 +36,6 @@ const std::vector<Row>& rows() {
 #define WEIR_METRIC(id, kind, unit, labels, help) \
   {full_name(#id, Kind::kind, Unit::unit), Kind::kind, split_at(labels, ','), help},
 #include "base/metrics/metrics.def"
-#include "base/text/split.h"
 #undef WEIR_METRIC
   };
   return all;

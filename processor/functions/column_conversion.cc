@@ -13,7 +13,10 @@ ExprPtr null_value(const TableColumn& column) {
   if (column.type.kind != TypeKind::row) return make_null(column.type);
   std::vector<std::string> names;
   std::vector<ExprPtr> fields;
-  for (const TableColumn& f : column.fields) names.push_back(f.name), fields.push_back(null_value(f));
+  for (const TableColumn& f : column.fields) {
+    names.push_back(f.name);
+    fields.push_back(null_value(f));
+  }
   return make_row(make_null(kRow), std::move(names), std::move(fields));
 }
 

@@ -66,7 +66,8 @@ std::optional<Type> common_exact_type(Type a, Type b) {
     if (a.is_float() || b.is_float()) return kDouble;
     bool exact = (a.is_decimal() || a.is_integer()) && (b.is_decimal() || b.is_integer());
     if (!exact) return std::nullopt;
-    a = as_decimal(a), b = as_decimal(b);
+    a = as_decimal(a);
+    b = as_decimal(b);
     int scale = std::max(a.scale, b.scale), whole = std::max(a.precision - a.scale, b.precision - b.scale);
     return Type{TypeKind::decimal, std::min(kDecimalDigitsMax, whole + scale), scale};
   }

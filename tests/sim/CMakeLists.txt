@@ -4,7 +4,7 @@ list(FILTER sim_io_sources EXCLUDE REGEX "/sim_cluster.cc$")
 add_library(weir_sim_io STATIC ${sim_io_sources})
 target_link_libraries(weir_sim_io PUBLIC weir_flags weir_base)
 weir_level(weir_sim_io HOT)
-weir_unity(weir_sim_io)
+weir_unity(weir_sim_io HOT)
 # Whole clusters on that runtime, with clients, faults and checkers: for `weir sim` and the tests in workload/.
 weir_library(weir_sim WARM . workload EXCLUDE "sim_(world|node|runtime|disk|fs|net|connection).cc" ".*_main.cc" ".*_test.cc" DEPS weir_sim_io weir_local weir_monitor)
 weir_test(weir_sim_tests DIRS . DEPS weir_sim_io)

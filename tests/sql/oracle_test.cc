@@ -17,7 +17,7 @@
 #include "tests/source_path.h"
 
 namespace weir::processor {
-namespace {
+namespace oracle_test {
 
 using Lines = std::vector<std::string>;
 
@@ -250,5 +250,5 @@ INSTANTIATE_TEST_SUITE_P(Flink, Oracle,
                            return name;
                          });
 
-}  // namespace
+}  // namespace oracle_test
 }  // namespace weir::processor

@@ -116,9 +116,9 @@ class Scripts(unittest.TestCase):
         return int(self.run_bash(f"set -eu; source tools/machine.sh; jobs_that_fit {root}")[1])
 
     def test_jobs_follow_the_memory(self):
-        self.assertEqual(self.jobs_that_fit(8, "0::/", {"memory.max": "max"}), 5)
-        self.assertEqual(self.jobs_that_fit(64, "0::/", {"memory.max": 3 << 30}), 2)
-        self.assertEqual(self.jobs_that_fit(64, "0::/a/b", {"a/b/memory.max": "max", "a/memory.max": 6 << 30}), 4)
+        self.assertEqual(self.jobs_that_fit(8, "0::/", {"memory.max": "max"}), 4)
+        self.assertEqual(self.jobs_that_fit(64, "0::/", {"memory.max": 4 << 30}), 2)
+        self.assertEqual(self.jobs_that_fit(64, "0::/a/b", {"a/b/memory.max": "max", "a/memory.max": 6 << 30}), 3)
         self.assertEqual(self.jobs_that_fit(64, "5:cpu:/x\n4:memory:/a\n0::/", {"memory/a/memory.limit_in_bytes": 1 << 30}), 1)
 
     def test_jobs_follow_the_cores_unless_they_are_set(self):

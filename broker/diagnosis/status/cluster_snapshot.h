@@ -33,8 +33,8 @@ struct ClusterSnapshot {
     const ReplicaFigures* found = replica(topic, partition, leader);
     return found && found->leads ? found : nullptr;
   }
-  /// None if the leader does not know it, or is of a release that does not tell.
-  std::optional<Offset> last_stable(const ReplicaFigures& figures, BrokerId leader) const {
+  /// None if the leader does not know it.
+  static std::optional<Offset> last_stable(const ReplicaFigures& figures) {
     if (figures.high_watermark == kNoOffset) return std::nullopt;
     return figures.last_stable == kNoOffset ? figures.high_watermark : figures.last_stable;
   }

@@ -86,7 +86,7 @@ service::PartitionView partition_view(const ClusterSnapshot& cluster, const Topi
   if (leader) {
     out.log_start = leader->log_start;
     out.high_watermark = if_known(leader->high_watermark);
-    out.last_stable = cluster.last_stable(*leader, image.leader);
+    out.last_stable = ClusterSnapshot::last_stable(*leader);
     out.log_end = leader->log_end;
     out.size_bytes = leader->size_bytes;
     out.bytes_in_rate = if_known(leader->bytes_in_rate);

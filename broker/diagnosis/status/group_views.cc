@@ -59,7 +59,7 @@ void add_group_offsets(const ClusterSnapshot& cluster, const NodeState::GroupSta
     if (const auto* led = cluster.led(name, p, leader); led && led->high_watermark != kNoOffset) {
       o.log_start = led->log_start;
       o.log_end = led->high_watermark;
-      o.last_stable = cluster.last_stable(*led, leader);
+      o.last_stable = ClusterSnapshot::last_stable(*led);
       o.fetches_known = led->knows_readers;
       o.retention_ms = led->retention_ms;
       // Flink's results count only once it commits.

@@ -79,10 +79,8 @@ bool guard_cluster(const Access& access, const wire::WeirNodeViewRequest& body,
     screen::hide_topics(rights, view.partitions);
     for (auto& partition : view.partitions) partition.readers.clear();
     view.groups.clear();
-    view.share_offsets.clear();
     view.transactions.clear();
     view.problems.clear();
-    view.findings.clear();
     view.parts.clear();
     view.backlogs.clear();
   });

@@ -20,15 +20,15 @@ struct Notification {
   };
   std::vector<Item> alerts;
   int64_t give_up_ms = 0;                 // no attempts after this time: the group's next flush decides again
-  std::optional<service::Owner> owner{};  // of the configuration
-  std::string alertmanager_key{};         // of the group, exactly as Alertmanager would have it
-  bool released_incident_key = false;     // PagerDuty knows the group by the key of 0.2.0 and before
+  std::optional<service::Owner> owner{};  // the configuration's
+  std::string alertmanager_key{};         // the group's key, exactly as Alertmanager would have it
+  bool released_incident_key = false;     // PagerDuty knows the group by Weir's own key, as a stored incident began
   bool of_monitor = false;                // It goes to a MonitorReceiver, and has that one's owner.
 };
 
 /// What became of a notification.
 struct Outcome {
-  std::string channel, id;   // of the notification
+  std::string channel, id;   // the notification's
   std::string problem;       // why it was not delivered; empty: it was
   bool retrying = false;     // only an attempt has failed, and another outcome follows
   unsigned http_status = 0;  // The reply had this status, if it was delivered.

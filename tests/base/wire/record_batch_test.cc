@@ -5,7 +5,7 @@
 #include <string>
 
 namespace weir::wire {
-namespace {
+namespace record_batch_test {
 
 constexpr Compression kCodecs[] = {Compression::none, Compression::gzip, Compression::snappy, Compression::lz4,
                                    Compression::zstd};
@@ -223,5 +223,5 @@ TEST(RecordOffsets, MustRiseAndLieInsideTheBatch) {
   }
 }
 
-}  // namespace
+}  // namespace record_batch_test
 }  // namespace weir::wire

@@ -7,7 +7,7 @@
 #include "processor/sql/binders/binder.h"
 
 namespace weir::processor {
-namespace {
+namespace table_test {
 
 using namespace std::string_view_literals;
 
@@ -254,5 +254,5 @@ TEST(Key, IsWrittenByItsOwnFormat) {
             "{\"v\":\"a\",\"id\":1} 1\n");
 }
 
-}  // namespace
+}  // namespace table_test
 }  // namespace weir::processor

@@ -4,7 +4,7 @@
 
 // The values are those of Flink's own tests, and of its source for the corner cases.
 namespace weir::processor {
-namespace {
+namespace time_test {
 
 void expect(std::initializer_list<ConstantCase> cases, const char* zone = "UTC") {
   for (const ConstantCase& c : cases) EXPECT_EQ(constant(c.expression, zone), c.value) << c.expression;
@@ -144,5 +144,5 @@ TEST(TimeFunctions, LocalTimesInTheSessionsZone) {
          "Asia/Rangoon");
 }
 
-}  // namespace
+}  // namespace time_test
 }  // namespace weir::processor

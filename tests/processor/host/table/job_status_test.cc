@@ -9,7 +9,7 @@
 #include "tests/base/service/listed_rights.h"
 
 namespace weir::processor::host {
-namespace {
+namespace job_status_test {
 
 JobDefinition job() { return {.id = "id-1", .name = "j", .sql = "s", .attempt = 1}; }
 
@@ -185,5 +185,5 @@ TEST(JobStatus, JobThatDoesNotRunHasNoRate) {
   EXPECT_EQ(v.rows_in_rate, 0);
 }
 
-}  // namespace
+}  // namespace job_status_test
 }  // namespace weir::processor::host

@@ -8,7 +8,7 @@
 #include "processor/monitor/alert/bands.h"
 
 namespace weir::processor::alert {
-namespace {
+namespace evaluation_test {
 
 /// Values of expressions by time, from functions.
 class Values final : public Expressions {
@@ -122,5 +122,5 @@ TEST(Evaluation, DetectorsReadTheHistoryTheyNeed) {
   }
 }
 
-}  // namespace
+}  // namespace evaluation_test
 }  // namespace weir::processor::alert

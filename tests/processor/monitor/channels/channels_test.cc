@@ -5,7 +5,7 @@
 #include "processor/monitor/alerting/desk/alert_desk.h"
 
 namespace weir::processor::alert {
-namespace {
+namespace channels_test {
 
 constexpr int64_t kTime = 1'700'000'000'120;  // 2023-11-14T22:13:20.12Z
 
@@ -301,5 +301,5 @@ TEST(Channels, ValuesFromFilesAndVariablesAreCheckedBeforeTheyAreUsed) {
   EXPECT_EQ(problem("email", mail), "`smarthost` has to have the form HOST:PORT");
 }
 
-}  // namespace
+}  // namespace channels_test
 }  // namespace weir::processor::alert

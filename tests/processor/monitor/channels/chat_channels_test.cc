@@ -8,7 +8,7 @@
 #include "tests/processor/monitor/notify/configured_channel.h"
 
 namespace weir::processor::alert {
-namespace {
+namespace chat_channels_test {
 
 std::string robot(const std::string& kind, const std::string& more = "") {
   const char* address = kind == "slack"      ? "api_url_env: WEIR_SECRET_X"
@@ -167,5 +167,5 @@ TEST(ChatChannels, OpsgenieGetsRespondersAndTheGlobalKey) {
   EXPECT_EQ(r->headers.at(0).second, "GenieKey http://127.0.0.1:1/secret");
 }
 
-}  // namespace
+}  // namespace chat_channels_test
 }  // namespace weir::processor::alert

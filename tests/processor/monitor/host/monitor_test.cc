@@ -10,7 +10,7 @@
 #include "tests/processor/monitor/host/monitor_world.h"
 
 namespace weir::processor::monitor {
-namespace {
+namespace monitor_test {
 
 std::string sample(const std::string& name, double value) {
   return "{\"name\":\"" + name + "\",\"value\":" + std::to_string(value) + "}";
@@ -315,5 +315,5 @@ TEST_F(SavedMetrics, AreForgottenIfTheTopicWasReplacedMeanwhile) {
   EXPECT_EQ(w_.values("b"), std::vector<double>{});
 }
 
-}  // namespace
+}  // namespace monitor_test
 }  // namespace weir::processor::monitor

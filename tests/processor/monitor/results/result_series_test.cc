@@ -7,7 +7,7 @@
 #include "tests/processor/monitor/results/written_results.h"
 
 namespace weir::processor::monitor {
-namespace {
+namespace result_series_test {
 
 using processor::SeriesStore;
 
@@ -216,5 +216,5 @@ TEST(ResultViews, KeysAreTagsOfPointsUnlessTheTableNamesOthers) {
   EXPECT_TRUE(other.left_out.back().starts_with("The key `code` is not a tag")) << other.left_out.back();
 }
 
-}  // namespace
+}  // namespace result_series_test
 }  // namespace weir::processor::monitor

@@ -10,7 +10,7 @@ namespace weir::processor {
 
 bool operator==(const Sample& a, const Sample& b);
 
-namespace {
+namespace series_store_archive_test {
 
 constexpr int64_t kNow = 1'700'000'000'000, kStep = 10'000, kDay = 86'400'000;
 
@@ -325,5 +325,5 @@ TEST_F(ArchivedSeries, LeaveTheDiskWhenTheyAreOld) {
   EXPECT_EQ(blocks, 0u);
 }
 
-}  // namespace
+}  // namespace series_store_archive_test
 }  // namespace weir::processor

@@ -15,7 +15,7 @@ namespace weir::processor {
 bool operator==(const Sample& a, const Sample& b) { return a.time_ms == b.time_ms && a.value == b.value; }
 std::ostream& operator<<(std::ostream& out, const Sample& s) { return out << s.value << " at " << s.time_ms; }
 
-namespace {
+namespace series_store_test {
 
 using Kind = LabelMatcher::Kind;
 using Outcome = SampleOutcome;
@@ -331,5 +331,5 @@ TEST(SeriesReader, DoesNotTakeANewSeriesForTheOneWhoseIdItHas) {
   }
 }
 
-}  // namespace
+}  // namespace series_store_test
 }  // namespace weir::processor

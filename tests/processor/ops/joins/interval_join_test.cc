@@ -7,7 +7,7 @@
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
-namespace {
+namespace interval_join_test {
 
 using Rows = std::vector<std::string>;
 using Records = std::vector<QueryRun::Record>;
@@ -146,5 +146,5 @@ TEST(IntervalJoin, ForgetsRowsThatNothingCanMatch) {
   EXPECT_EQ(core.take_output().size(), 100u + 99u + 98u);
 }
 
-}  // namespace
+}  // namespace interval_join_test
 }  // namespace weir::processor

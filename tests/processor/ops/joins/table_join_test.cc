@@ -9,7 +9,7 @@
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
-namespace {
+namespace table_join_test {
 
 using Rows = std::vector<std::string>;
 using Records = std::vector<QueryRun::Record>;
@@ -220,5 +220,5 @@ TEST(TableJoin, EqualRowsOfAResultAreToldApart) {
   EXPECT_EQ(rows, (Rows{R"({"n":1})", R"({"n":2})"}));
 }
 
-}  // namespace
+}  // namespace table_join_test
 }  // namespace weir::processor

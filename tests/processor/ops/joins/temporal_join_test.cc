@@ -5,7 +5,7 @@
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
-namespace {
+namespace temporal_join_test {
 
 using Rows = std::vector<std::string>;
 using Records = std::vector<QueryRun::Record>;
@@ -134,5 +134,5 @@ TEST(TemporalJoin, SaysWhatItNeeds) {
          "the whole key of the versions in ON: `cur` is missing");
 }
 
-}  // namespace
+}  // namespace temporal_join_test
 }  // namespace weir::processor

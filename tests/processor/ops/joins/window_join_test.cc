@@ -5,7 +5,7 @@
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
-namespace {
+namespace window_join_test {
 
 using Rows = std::vector<std::string>;
 using Records = std::vector<QueryRun::Record>;
@@ -106,5 +106,5 @@ TEST(WindowJoin, ErrorsNameWhatIsMissing) {
   EXPECT_NE(error(outer).find("an outer join compares columns of both sides with `=`"), std::string::npos);
 }
 
-}  // namespace
+}  // namespace window_join_test
 }  // namespace weir::processor

@@ -5,7 +5,7 @@
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
-namespace {
+namespace latest_rows_test {
 
 using Rows = std::vector<std::string>;
 using Records = std::vector<QueryRun::Record>;
@@ -71,5 +71,5 @@ TEST(LatestRows, KeysMayHaveBytesThatAreNoColumnsOfTheValue) {
             (Rows{R"({"k":"a","v":1})", R"(-{"k":"a"})"}));
 }
 
-}  // namespace
+}  // namespace latest_rows_test
 }  // namespace weir::processor

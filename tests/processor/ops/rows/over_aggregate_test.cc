@@ -5,7 +5,7 @@
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
-namespace {
+namespace over_aggregate_test {
 
 using Rows = std::vector<std::string>;
 using Records = std::vector<QueryRun::Record>;
@@ -115,5 +115,5 @@ TEST(OverAggregate, NeedsTheEventTime) {
     EXPECT_NE(error(order).find("needs ORDER BY and the event time"), std::string::npos) << order;
 }
 
-}  // namespace
+}  // namespace over_aggregate_test
 }  // namespace weir::processor

@@ -5,7 +5,7 @@
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
-namespace {
+namespace running_aggregate_test {
 
 using Rows = std::vector<std::string>;
 
@@ -112,5 +112,5 @@ TEST(RunningAggregate, SaysWhichAggregatesCannotTakeRowsBack) {
   EXPECT_NE(why.find("LISTAGG depends on the order of the rows"), std::string::npos) << why;
 }
 
-}  // namespace
+}  // namespace running_aggregate_test
 }  // namespace weir::processor

@@ -5,7 +5,7 @@
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
-namespace {
+namespace unnest_test {
 
 using Rows = std::vector<std::string>;
 
@@ -74,5 +74,5 @@ TEST(Unnest, Errors) {
             "a LEFT JOIN of UNNEST is ON TRUE; filter with WHERE");
 }
 
-}  // namespace
+}  // namespace unnest_test
 }  // namespace weir::processor

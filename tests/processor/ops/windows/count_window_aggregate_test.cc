@@ -8,7 +8,7 @@
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
-namespace {
+namespace count_window_aggregate_test {
 
 using Rows = std::vector<std::string>;
 using Records = std::vector<QueryRun::Record>;
@@ -106,5 +106,5 @@ TEST(CountWindow, Errors) {
             "HOP_ROWS needs a size that is a multiple of the slide; the order is HOP_ROWS(…, slide, size)");
 }
 
-}  // namespace
+}  // namespace count_window_aggregate_test
 }  // namespace weir::processor

@@ -11,7 +11,7 @@
 #include "processor/state/checkpoint_parts.h"
 
 namespace weir::processor {
-namespace {
+namespace stored_groups_test {
 
 const std::string kSource =
     "CREATE TABLE ev (ts BIGINT, k STRING, n INT, d DOUBLE, u STRING, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK FOR et "
@@ -148,5 +148,5 @@ TEST(StoredGroups, AScanThatEndsEarlyIsAFailure) {
   EXPECT_FALSE(disk->status().ok());
 }
 
-}  // namespace
+}  // namespace stored_groups_test
 }  // namespace weir::processor

@@ -5,7 +5,7 @@
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
-namespace {
+namespace window_rank_test {
 
 using Rows = std::vector<std::string>;
 using Records = std::vector<QueryRun::Record>;
@@ -138,5 +138,5 @@ TEST(WindowRank, WithoutAWindowTheRowsChange) {
   EXPECT_NE(job.error().message().find("only appends"), std::string::npos);
 }
 
-}  // namespace
+}  // namespace window_rank_test
 }  // namespace weir::processor
