@@ -23,6 +23,7 @@ set(WEIR_COLD -O0)
 set(WEIR_TEST -O0)
 set(WEIR_LONG_TEST -Og)
 # The most lines of sources in one unit of a unity build. More would need over 2 GiB, and make a small change wait for over a minute.
+# A library or test that uses many of Kafka's messages sets a lower UNIT_LINES.
 set(WEIR_HOT_LINES 5000)
 set(WEIR_WARM_LINES 5000)
 set(WEIR_COLD_LINES 9000)
@@ -97,15 +98,17 @@ function(weir_level target level)
   target_precompile_headers(${target} REUSE_FROM ${pch})
 endfunction()
 
-# weir_unity(TARGET LEVEL): with CMAKE_UNITY_BUILD (the default), many of the target's sources are compiled as one: most of the time goes into templates they share.
+# weir_unity(TARGET LEVEL [LINES]): with CMAKE_UNITY_BUILD (the default), many of the target's sources are compiled as one: most of the time goes into templates they share.
 function(weir_unity target level)
+  set(lines ${ARGN} ${WEIR_${level}_LINES})
+  list(GET lines 0 lines)
   if(NOT CMAKE_UNITY_BUILD)
     return()
   endif()
   get_target_property(sources ${target} SOURCES)
   list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
   set(groups ${CMAKE_CURRENT_BINARY_DIR}/${target}_unity.cmake)
-  execute_process(COMMAND ${Python_EXECUTABLE} ${CMAKE_SOURCE_DIR}/cmake/unity_groups.py ${target} ${WEIR_${level}_LINES} ${sources}
+  execute_process(COMMAND ${Python_EXECUTABLE} ${CMAKE_SOURCE_DIR}/cmake/unity_groups.py ${target} ${lines} ${sources}
     OUTPUT_FILE ${groups} COMMAND_ERROR_IS_FATAL ANY)
   include(${groups})
   # GCC takes an included source for a header, whose classes should not have members from an unnamed namespace.
@@ -119,7 +122,7 @@ endfunction()
 #   WARM   works for each request of a program, or regularly for each partition, group or alert
 #   COLD   runs once for a command or a request of a person
 function(weir_library name)
-  cmake_parse_arguments(ARG "" "" "HOT;WARM;COLD;DEPS;EXCLUDE" ${ARGN})
+  cmake_parse_arguments(ARG "" "UNIT_LINES" "HOT;WARM;COLD;DEPS;EXCLUDE" ${ARGN})
   add_library(${name} STATIC)
   target_link_libraries(${name} PUBLIC weir_flags ${ARG_DEPS})
   if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
@@ -144,7 +147,7 @@ function(weir_library name)
       string(TOLOWER ${name}_${level} part)
       add_library(${part} OBJECT ${sources})
       target_link_libraries(${part} PRIVATE weir_flags ${ARG_DEPS})
-      weir_unity(${part} ${level})
+      weir_unity(${part} ${level} ${ARG_UNIT_LINES})
       weir_level(${part} ${level})
       target_sources(${name} PRIVATE $<TARGET_OBJECTS:${part}>)
       set_property(GLOBAL APPEND PROPERTY WEIR_${level}_OBJECTS $<TARGET_OBJECTS:${part}>)
@@ -179,7 +182,7 @@ endfunction()
 # OPTIMIZE: for cases that would run for minutes without optimization. LONG and FULL: patterns of the cases that `tools/test` leaves to the second and the last tier.
 # tools/sanitize runs the binary with ASan, unless NO_ASAN gives a reason against it. THREADS: its cases start threads, so it runs with TSan, too.
 function(weir_test name)
-  cmake_parse_arguments(ARG "OPTIMIZE;THREADS" "NO_ASAN" "DIRS;DEPS;SOURCES;LONG;FULL" ${ARGN})
+  cmake_parse_arguments(ARG "OPTIMIZE;THREADS" "NO_ASAN;UNIT_LINES" "DIRS;DEPS;SOURCES;LONG;FULL" ${ARGN})
   set(sources ${ARG_SOURCES})
   foreach(dir ${ARG_DIRS})
     file(GLOB found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/*_test.cc)
@@ -206,7 +209,7 @@ function(weir_test name)
     set(level TEST)
   endif()
   weir_level(${name} ${level})
-  weir_unity(${name} ${level})
+  weir_unity(${name} ${level} ${ARG_UNIT_LINES})
   set(later ${ARG_LONG} ${ARG_FULL})
   list(JOIN later ":" later)
   gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 120 TEST_FILTER "*-${later}" PROPERTIES TIMEOUT 300)

@@ -39,7 +39,7 @@ weir_test(weir_auth_tests THREADS DIRS base/auth broker/security/auth broker/sec
 weir_test(weir_health_tests DIRS broker/diagnosis/health DEPS weir_local)
 weir_test(weir_jobs_tests DIRS processor/host/table processor/host/link processor/host/homes processor/host/run processor/host/select processor/host/select/rows processor/host/draft
   processor/host/handover DEPS weir_jobs weir_sim)
-weir_test(weir_local_tests DIRS broker/local broker/diagnosis/status broker/diagnosis/history broker/diagnosis/refusals broker/diagnosis/clients
+weir_test(weir_local_tests UNIT_LINES 3000 DIRS broker/local broker/diagnosis/status broker/diagnosis/history broker/diagnosis/refusals broker/diagnosis/clients
   broker/diagnosis/losses broker/diagnosis/mutes broker/services/registry DEPS weir_sim)
 weir_test(weir_monitor_tests DIRS processor/monitor/ingest processor/monitor/service processor/monitor/host processor/monitor/alerting
   processor/monitor/alerting/desk processor/monitor/alerting/routes processor/monitor/results DEPS weir_monitor weir_web weir_sim OPTIMIZE

@@ -19,19 +19,19 @@ jobs:
     steps:
       - name: Install git, for a clone with its history
         run: apt-get update -qq && apt-get install -y -qq git ca-certificates curl gcc && git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # the linters tell new files from old ones
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version-file: tests/e2e/go/go.mod
           cache: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: 25}
       - uses: stCarolas/setup-maven@v5
         with: {maven-version: '3.10'}
       - uses: dtolnay/rust-toolchain@stable
-      - uses: mamba-org/setup-micromamba@v2  # tools/setup installs GCC, CMake, Python and Node.js with it
+      - uses: mamba-org/setup-micromamba@v3  # tools/setup installs GCC, CMake, Python and Node.js with it
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
       - run: .ci/run

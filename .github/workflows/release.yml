@@ -21,12 +21,12 @@ jobs:
     steps:
       - name: Install git, so that the program knows its commit
         run: apt-get update -qq && apt-get install -y -qq git ca-certificates && git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
-      - uses: mamba-org/setup-micromamba@v2  # tools/setup installs GCC, CMake, Python and Node.js with it
+      - uses: actions/checkout@v7
+      - uses: mamba-org/setup-micromamba@v3  # tools/setup installs GCC, CMake, Python and Node.js with it
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
       - run: tools/package
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: weir-${{ matrix.architecture }}
           path: build/package/

@@ -4,8 +4,8 @@
 #include <charconv>
 
 #include "base/text/printable.h"
-#include "base/util/check.h"
 #include "base/text/split.h"
+#include "base/util/check.h"
 
 namespace weir::metrics {
 namespace {

@@ -201,7 +201,7 @@ void append_argument(std::string& out, const Vector& v, size_t i) {
 }
 
 /// A number as text stands for NaN and infinities, which JSON lacks.
-std::optional<double> real_of(const simdjson::dom::element& value) {
+std::optional<double> json_real(const simdjson::dom::element& value) {
   std::string_view text;
   double real = 0;
   if (value["float"].get(text) == simdjson::SUCCESS) return std::strtod(std::string(text).c_str(), nullptr);
@@ -228,7 +228,7 @@ bool append_element(std::string& out, const simdjson::dom::element& value, Type 
     if (value.get(b) != simdjson::SUCCESS) return false;
     out += b ? "true" : "false";
   } else if (type.is_float()) {
-    const auto real = real_of(value);
+    const auto real = json_real(value);
     if (!real) return false;
     const char* quote = std::isfinite(*real) ? "" : "\"";
     out += quote;
@@ -267,7 +267,7 @@ bool put(const simdjson::dom::element& value, Vector& out, size_t i, Arena& aren
     return true;
   }
   if (out.type.is_float()) {
-    const auto real = real_of(value);
+    const auto real = json_real(value);
     if (real) out.reals[i] = out.type.kind == TypeKind::float_ ? static_cast<float>(*real) : *real;
     return real.has_value();
   }

@@ -46,7 +46,7 @@ class Arm64(upgrade_test.Upgrade):
         trace = {"QEMU_LOG": "in_asm", "QEMU_LOG_FILENAME": f"{self.folder}/trace-%d"}
         with patch.dict(os.environ, trace), running(ARM, self.folder / "data") as node:
             node.produce([["t", 0, "key", "value"]])
-        self.assertGreater((self.folder / f"trace-{node.process.pid}").read_text().count(" crc32cx "), 0)
+        self.assertGreater((self.folder / f"trace-{node.processes[0].pid}").read_text().count(" crc32cx "), 0)
 
 
 if __name__ == "__main__":

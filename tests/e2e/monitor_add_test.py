@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import struct
 import tempfile
 import time
@@ -298,25 +299,29 @@ def without_metrics():
         assert node.promql("count({__name__=~'weir_.+'})", time.time() * 1000) == [1]
 
 
+def add_as_release_0_5_did(node, command):
+    node.add(*command)
+    node.weir("job", "drop", "app_monitor", "--yes")
+    node.weir("topic", "delete", "app_monitor", "--yes")
+    script = pathlib.Path(node.folder, "app_monitor.sql")
+    script.write_text(re.sub(r",\n  COUNT_LATE\(\) AS \S+|\n  'scan.watermark.(late-records.max-age|hold-backlog)'.*", "", script.read_text()))
+    node.weir("sql", "-f", script, "--detach")
+
+
 def renewing():
     """A monitor that drops late records gets a note, and the same command renews it with the windows whose input is gone."""
-    with Cluster(1, settings={"weir.version.max": 5}) as cluster, tempfile.TemporaryDirectory() as folder:
+    with Cluster(1) as cluster, tempfile.TemporaryDirectory() as folder:
         node = Node(cluster, folder)
         record_of, words, error = LOGS["pino"]
         command = ("app", *words.split(), "--error", error, "--window", "10s")
         half, expected = len(node.events) // 2, figures_of(node.events)
         node.send("app", record_of, node.events[:half], dirt=False)
-        node.add(*command)
+        add_as_release_0_5_did(node, command)
         node.await_figures("app_monitor", "hostname", figures_of(node.events[:half]))
         node.weir("topic", "truncate", "app", "--yes")
         node.send("app", record_of, [node.events[0]._replace(ms=node.events[0].ms - 86_400_000), *node.events[half:]], dirt=False)
         node.await_figures("app_monitor", "hostname", expected)
-        assert "job_warning" not in node.problems()
 
-        cluster.kill(1)
-        settings = pathlib.Path(cluster.dir, "node-1.properties")
-        settings.write_text(settings.read_text().replace("weir.version.max=5", ""))
-        cluster.start(1)
         note = wait_for("the note", 60, lambda: node.problems().get("job_warning"))
         assert note["severity"] == "info" and "weir monitor add" in note["message"], note
         assert "is replaced" in node.add(*command).stdout

@@ -1,4 +1,4 @@
-"""One node of any release on a given data directory, and what its clients can see of it."""
+"""Nodes of any release on given data directories, and what their clients can see of them."""
 
 import json
 import signal
@@ -8,7 +8,7 @@ import time
 import urllib.parse
 import urllib.request
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -21,7 +21,6 @@ PATIENCE_SECONDS = 60
 CENTURY_MINUTES = 100 * 365 * 24 * 60
 # Nothing may expire, however old a fixture becomes.
 SETTINGS = {
-    "node.id": 1,
     "controller.listener.names": "CONTROLLER",
     "log.retention.ms": -1,
     "offsets.retention.minutes": CENTURY_MINUTES,
@@ -54,9 +53,9 @@ def is_first_release(binary: Path) -> bool:
 class Node:
     """The client's side of a running node."""
 
-    def __init__(self, binary: Path, process: "subprocess.Popen[bytes]", kafka_port: int, http_port: int) -> None:
+    def __init__(self, binary: Path, processes: list["subprocess.Popen[bytes]"], kafka_port: int, http_port: int) -> None:
         self.binary = binary
-        self.process = process
+        self.processes = processes
         self.http_port = http_port
         self.address = f"127.0.0.1:{kafka_port}"
         self.client = {"bootstrap.servers": self.address, "log_level": 0}
@@ -133,6 +132,13 @@ class Node:
             found[name] = sorted(json.dumps(json.loads(value)) for value in last.values() if value is not None)
         return found
 
+    def signal_all(self, number: int) -> None:
+        for process in self.processes:
+            process.send_signal(number)
+
+    def nodes_up(self) -> int:
+        return sum(node["alive"] and not node["fenced"] for node in self.http("/v1/cluster").get("nodes", []))
+
     def level(self) -> int:
         return int(json.loads(self.weir("info", "--json"))["weir_version"])
 
@@ -165,27 +171,14 @@ class Node:
 
 
 @contextmanager
-def running(binary: Path, data: Path, level_max: int | None = None) -> Iterator[Node]:
+def started(binary: Path, data: Path, settings: dict[str, object]) -> Iterator["subprocess.Popen[bytes]"]:
     """Starts a node on `data`, which is formatted if it is new, and stops it cleanly. An error prints its log."""
-    kafka = free_base()
-    controller, http = kafka + 1, kafka + 2
-    settings = {
-        **SETTINGS,
-        **({} if is_first_release(binary) else LATER_SETTINGS),
-        **({"weir.version.max": level_max} if level_max else {}),
-        "log.dirs": data,
-        "listeners": f"PLAINTEXT://127.0.0.1:{kafka},CONTROLLER://127.0.0.1:{controller}",
-        "controller.quorum.voters": f"1@127.0.0.1:{controller}",
-        "weir.http.listeners": f"127.0.0.1:{http}",
-    }
     properties, log = data.with_suffix(".properties"), data.with_suffix(".log")
-    properties.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+    properties.write_text("".join(f"{key}={value}\n" for key, value in {**settings, "log.dirs": data}.items()))
     command = [str(binary), "server", str(properties), "--auto-format", "--cluster-id", "VXBncmFkZUZpeHR1cmUwMQ"]
     with log.open("ab") as output, subprocess.Popen(command, stdout=output, stderr=output) as process:
         try:
-            node = Node(binary, process, kafka, http)
-            eventually(lambda: process.poll() is not None or "error" not in node.http("/v1/cluster"), wanted=True)
-            yield node
+            yield process
             process.send_signal(signal.SIGTERM)
             if process.wait(PATIENCE_SECONDS) != 0:
                 raise RuntimeError(f"the node ended with {process.returncode}")
@@ -193,3 +186,29 @@ def running(binary: Path, data: Path, level_max: int | None = None) -> Iterator[
             process.kill()
             print(log.read_text(errors="replace")[-4000:])
             raise
+
+
+@contextmanager
+def running(binary: Path, data: Path, level_max: int | None = None, nodes: int = 1) -> Iterator[Node]:
+    """Runs a node on `data`, or several on its folders `1`, `2` and so on. Clients begin at the first."""
+    base = free_base()
+    ports = {node_id: range(base + 3 * (node_id - 1), base + 3 * node_id) for node_id in range(1, nodes + 1)}
+    shared = {
+        **SETTINGS,
+        **({} if is_first_release(binary) else LATER_SETTINGS),
+        **({"weir.version.max": level_max} if level_max else {}),
+        **({"default.replication.factor": nodes, "min.insync.replicas": 2} if nodes > 1 else {}),
+        "controller.quorum.voters": ",".join(f"{node_id}@127.0.0.1:{own[1]}" for node_id, own in ports.items()),
+    }
+    with ExitStack() as stack:
+        processes = []
+        for node_id, (kafka, controller, http) in ports.items():
+            own = {
+                "node.id": node_id,
+                "listeners": f"PLAINTEXT://127.0.0.1:{kafka},CONTROLLER://127.0.0.1:{controller}",
+                "weir.http.listeners": f"127.0.0.1:{http}",
+            }
+            processes.append(stack.enter_context(started(binary, data / str(node_id) if nodes > 1 else data, shared | own)))
+        node = Node(binary, processes, base, base + 2)
+        eventually(lambda: any(p.poll() is not None for p in processes) or node.nodes_up() == nodes, wanted=True)
+        yield node

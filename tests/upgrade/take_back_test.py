@@ -1,7 +1,6 @@
-"""Tries an upgrade and takes it back, as docs/operate/upgrade.md describes. WEIR_OLD_BIN is a build of 0.3.0 or a later release."""
+"""Tries an upgrade and takes it back, as docs/operate/upgrade.md describes. WEIR_OLD_BIN is a build of the previous release."""
 
 import json
-import math
 import os
 import subprocess
 import tarfile
@@ -11,17 +10,11 @@ from pathlib import Path
 
 import upgrade_test
 from node import running
-from upgrade_test import HERE, NEWEST_LEVEL, WEIR
+from upgrade_test import HERE, NEWEST_LEVEL, OLDEST_LEVEL, WEIR
 
 OLD = Path(os.environ["WEIR_OLD_BIN"])
 OLD_RELEASE = subprocess.check_output([OLD, "--version"], text=True).split()[1]
 OLD_FIXTURE = HERE / f"fixtures/{OLD_RELEASE}.tar.xz"
-OLD_LEVEL = {"0.3.0": 3, "0.4.0": 4, "0.5.0": 5, "0.6.0": 6}[OLD_RELEASE]
-
-
-def is_within_its_error(old, new):
-    """Checkpoints now hold the true bounds of APPROX_PERCENTILE, and an older release goes on from those instead of rounded ones."""
-    return math.isclose(old, new, rel_tol=0.011)
 
 
 class TakeBack(upgrade_test.Checks):
@@ -31,21 +24,21 @@ class TakeBack(upgrade_test.Checks):
             expected = json.loads(Path(folder, "expected.json").read_text())
             data = Path(folder, "killed")
             half = len(expected["next"]) // 2
-            with running(WEIR, data, level_max=OLD_LEVEL) as node:
+            with running(WEIR, data, level_max=OLDEST_LEVEL) as node:
                 self.assert_eventually(node.job_states, expected["states"])
                 node.produce(expected["next"][:half])
                 self.assert_eventually(lambda: node.problems().get("level_held"), "info")
             with running(OLD, data) as node:
-                self.assertEqual(OLD_LEVEL, node.level())
+                self.assertEqual(OLDEST_LEVEL, node.level())
                 self.check_topics(node, expected)
-                self.check_jobs(node, {**expected, "next": expected["next"][half:]}, is_within_its_error)
+                self.check_jobs(node, {**expected, "next": expected["next"][half:]})
                 self.check_transactions_and_alerts(node, expected)
             with running(WEIR, data) as node:
                 self.assert_eventually(node.level, NEWEST_LEVEL)
             command = [OLD, "server", data.with_suffix(".properties")]
             refused = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(1, refused.returncode)
-            self.assertIn("meta.properties" if OLD_LEVEL == 3 else f"understands only up to {OLD_LEVEL}", refused.stderr)
+            self.assertIn(f"understands only up to {OLDEST_LEVEL}", refused.stderr)
 
 
 if __name__ == "__main__":

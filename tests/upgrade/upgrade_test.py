@@ -20,15 +20,15 @@ def is_bound(old, new):
     return new == round(old * 4) / 4
 
 
-def with_corrections(wanted, seen, may_replace):
-    """Takes the value of APPROX_PERCENTILE (`a8`) from a row that was seen, if `may_replace` allows it and the rows are otherwise equal."""
+def with_corrections(wanted, seen):
+    """Takes the value of APPROX_PERCENTILE (`a8`) from a row that was seen, if it is such a bound and the rows are otherwise equal."""
 
     def corrected(text, rows):
         row = json.loads(text)
         if text in rows or not isinstance(row.get("a8"), float):
             return text
         values = [json.loads(other)["a8"] for other in rows]
-        allowed = [json.dumps({**row, "a8": value}) for value in values if value is not None and may_replace(row["a8"], value)]
+        allowed = [json.dumps({**row, "a8": value}) for value in values if value is not None and is_bound(row["a8"], value)]
         return next((other for other in allowed if other in rows), text)
 
     return {name: [corrected(text, seen.get(name, [])) for text in rows] if name.startswith("out-aggregates/") else rows for name, rows in wanted.items()}
@@ -45,14 +45,14 @@ class Checks(unittest.TestCase):
         self.assertEqual(expected["settings"], node.topic_settings("kept"))
         self.assertEqual(expected["offsets"], node.offsets("kept", "kept"))
 
-    def check_jobs(self, node, expected, may_replace=is_bound):
+    def check_jobs(self, node, expected):
         self.assert_eventually(node.job_states, expected["states"])
         node.weir("job", "resume", "paused")
         node.produce(expected["next"])
         topics = sorted({partition.split("/")[0] for partition in expected["rows"]})
-        eventually(lambda: (seen := node.rows(topics)) == with_corrections(expected["rows"], seen, may_replace), True)
+        eventually(lambda: (seen := node.rows(topics)) == with_corrections(expected["rows"], seen), True)
         rows = node.rows(topics)
-        for partition, wanted in with_corrections(expected["rows"], rows, may_replace).items():
+        for partition, wanted in with_corrections(expected["rows"], rows).items():
             self.assertEqual(wanted, rows[partition], partition)
         self.assert_eventually(node.job_states, {**expected["states"], "paused": "running"})
 
@@ -73,7 +73,7 @@ class Upgrade(Checks):
             archive.extractall(folder)
             expected = json.loads(Path(folder, "expected.json").read_text())
             has_series = Path(folder, directory, "series").exists()
-            with running(WEIR, Path(folder, directory)) as node:
+            with running(WEIR, Path(folder, directory), nodes=expected.get("nodes", 1)) as node:
                 self.assert_eventually(node.level, NEWEST_LEVEL)
                 if fixture.name != "0.1.0.tar.xz":  # 0.1.0 had no share groups, so they are off
                     node.weir("config", "set", "group", "workers", "errors.deadletterqueue.topic.name=dlq.workers")  # needs share.version 2

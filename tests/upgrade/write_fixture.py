@@ -110,25 +110,27 @@ def store_jobs(node: Node, scripts: dict[str, str]) -> dict[str, str]:
     return states
 
 
-def write(binary: Path, folder: Path) -> None:
+def write(binary: Path, folder: Path, nodes: int) -> None:
     """Fills `folder` with the directories `killed` and `stopped`, and with `expected.json`."""
     first = is_first_release(binary)
     scripts = job_scripts.OF_ALL_RELEASES | (job_scripts.OF_THE_FIRST_RELEASE if first else job_scripts.OF_LATER_RELEASES)
     if has_command(binary, "acl"):
         scripts |= job_scripts.SINCE_0_2
     data = folder / "data"
-    with running(binary, data) as node:
-        expected = store_topics(node)
+    not_stored = shutil.ignore_patterns("?.log", "?.properties")
+    data.mkdir()
+    with running(binary, data, nodes=nodes) as node:
+        expected = {"nodes": nodes} | store_topics(node)
         if not first:
             expected |= store_transactions_and_alerts(node, folder)
         expected["states"] = store_jobs(node, scripts)
-        node.process.send_signal(signal.SIGSTOP)
-        shutil.copytree(data, folder / "killed")
-        node.process.send_signal(signal.SIGCONT)
-    shutil.copytree(data, folder / "stopped")
+        node.signal_all(signal.SIGSTOP)
+        shutil.copytree(data, folder / "killed", ignore=not_stored)
+        node.signal_all(signal.SIGCONT)
+    shutil.copytree(data, folder / "stopped", ignore=not_stored)
     # The release itself says what its jobs write next. The last records close all windows.
     expected["next"] = events(37, 70) + events(1000, 1003)
-    with running(binary, data) as node:
+    with running(binary, data, nodes=nodes) as node:
         node.weir("job", "resume", "paused")
         require("states", node.job_states, {**expected["states"], "paused": "running"})
         node.produce(expected["next"])
@@ -148,10 +150,11 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binary", type=Path, help="the release's weir")
     parser.add_argument("release", help="its version or commit, which names the fixture")
+    parser.add_argument("--nodes", type=int, default=1, help="how many nodes the cluster has")
     args = parser.parse_args()
     target = Path(__file__).parent / "fixtures" / f"{args.release}.tar.xz"
     with tempfile.TemporaryDirectory() as folder:
-        write(args.binary.resolve(), Path(folder))
+        write(args.binary.resolve(), Path(folder), args.nodes)
         with tarfile.open(target, "w:xz", preset=9) as archive:
             for name in ("expected.json", "killed", "stopped"):
                 archive.add(Path(folder) / name, name, filter=anonymous)

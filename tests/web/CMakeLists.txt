@@ -1,6 +1,6 @@
 weir_test(weir_web_tests THREADS DIRS . http live DEPS weir_web)
 # The real server over an invented cluster: for work on the dashboard, and under its browser test.
-add_executable(weir_web_demo demo_main.cc ${CMAKE_SOURCE_DIR}/broker/diagnosis/history/event_log.cc)
+add_executable(weir_web_demo demo_main.cc)
 target_link_libraries(weir_web_demo PRIVATE weir_web weir_local)
 weir_level(weir_web_demo COLD)
 if(WEIR_UI)

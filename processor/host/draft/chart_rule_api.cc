@@ -14,8 +14,7 @@ namespace weir::processor::host {
 namespace {
 
 /// On the event loop.
-Result<RuledValues> find_ruled_values(const ChartRuleRequest& request, const auth::Rights& rights, service::Node& node,
-                                      JobHost& jobs) {
+Result<RuledValues> find_ruled_values(const ChartRuleRequest& request, const auth::Rights& rights, JobHost& jobs) {
   if (request.job.empty()) return ruled_expression(request);
   const Result<ScriptPtr>* script = jobs.script_of(request.job, rights);
   if (!script)
@@ -39,8 +38,8 @@ void add_chart_rule_route(service::RouteTable& routes, service::Node& node, JobH
     const auto wanted = JsonFields::parse<ChartRuleRequest>(request.body, JsonFields::Check::names);
     if (!wanted) return respond(service::error_reply(wanted.error()));
     if (const Status valid = check_chart_rule(*wanted); !valid) return respond(service::error_reply(valid.error()));
-    node.runtime.post([&routes, &node, &jobs, wanted = *wanted, rights = request.rights, respond] {
-      const Result<RuledValues> values = find_ruled_values(wanted, rights, node, jobs);
+    node.runtime.post([&routes, &jobs, wanted = *wanted, rights = request.rights, respond] {
+      const Result<RuledValues> values = find_ruled_values(wanted, rights, jobs);
       if (!values) return respond(service::error_reply(values.error()));
       reply_with_rules(routes, rights, respond, [wanted, values = *values](const std::vector<RulesInForce>& files) {
         const Result<ChartRule> rule = draft_chart_rule(wanted, values, files);

@@ -286,19 +286,17 @@ TEST(Debezium, APlaceholderIsNeverWritten) {
 }
 
 TEST(RegistryFormats, CompileWithoutARegistryAndQuoteNoSecret) {
-  const auto refusal = [](const std::string& option, const std::string& value, Dialect dialect = kNewestDialect) {
+  const auto refusal = [](const std::string& option, const std::string& value) {
     const auto job = compile(
         topic_table("t", kKeyAndValue, "protobuf") +
-            topic_table("o", kKeyAndValue, "avro-confluent", ",'value.avro-confluent." + option + "'='" + value + "'") +
-            kCopyAll,
-        dialect);
+        topic_table("o", kKeyAndValue, "avro-confluent", ",'value.avro-confluent." + option + "'='" + value + "'") +
+        kCopyAll);
     return job ? "" : job.error().detail;
   };
   for (const char* option :
        {"subject", "basic-auth.user-info", "bearer-auth.token", "ssl.keystore.password", "properties.any"})
     EXPECT_EQ(refusal(option, "***"), "");
   EXPECT_EQ(refusal("schema-registry.url", "https://a:***@one,http://two:8081"), "");
-  EXPECT_NE(refusal("subject", "s", Dialect::v0_2), "");
   for (const char* option : {"url", "ulr", "properties", "ssl.truststore.location"}) {
     EXPECT_NE(refusal(option, "a:hush@b.jks"), "");
     EXPECT_EQ(refusal(option, "a:hush@b.jks").find("hush"), std::string::npos);

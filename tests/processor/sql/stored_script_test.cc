@@ -28,7 +28,7 @@ struct StoredScriptParts {
 
 void expect_only_stored_job_runs(const StoredScriptParts& parts) {
   const std::string script = parts.text();
-  EXPECT_FALSE(compile(script, Dialect::v0_2).ok()) << script;
+  EXPECT_FALSE(compile(script, Dialect::v0_1).ok()) << script;
   const auto job = compile_stored(script);
   ASSERT_TRUE(job.ok()) << script << "\n" << job.error().message();
   EXPECT_EQ(job->sql, script);  // a checkpoint has its hash

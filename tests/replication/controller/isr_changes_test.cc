@@ -25,16 +25,6 @@ TEST(Features, NothingIsWrittenWithoutAChange) {
   EXPECT_EQ(w.log.size(), records + 1);
 }
 
-TEST(Features, DeadLettersWaitUntilAllNodesAreUpgraded) {
-  ControllerWorld w;
-  wire::UpdateFeaturesRequest r;
-  r.feature_updates = {{"share.version", 2, false, 1}};
-  w.replay({wire::FeatureLevelRecord{"weir.version", 2}});
-  EXPECT_EQ(w.did(decide(w.context(), r, 1)).error_code, number(ErrorCode::invalid_update_version));
-  w.replay({wire::FeatureLevelRecord{"weir.version", 3}});
-  EXPECT_EQ(w.did(decide(w.context(), r, 1)).error_code, 0);
-}
-
 TEST(Features, AllUpdatesOrNone) {
   ControllerWorld w;
   for (auto& r : bootstrap_records()) w.builder.replay(r);

@@ -109,7 +109,7 @@ TEST(WeirVersion, AnOldClusterRisesBeforeABrokerServes) {
 }
 
 TEST(WeirVersion, ANodeBesideAnOlderReleaseEndsAndLeavesTheLevel) {
-  SimCluster c(3);
+  SimCluster c(3, 1, false);
   store_old_cluster(c);
   std::string why;
   c.tweak = [&](QuorumNodeOptions& o) {

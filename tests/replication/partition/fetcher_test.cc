@@ -111,6 +111,14 @@ struct FetcherTest : testing::Test {
     run(100us);
   }
   size_t count() const { return leader.asked.size(); }
+  /// Partition 0 then gets no stream.
+  void leave_isr() {
+    PartitionImage without_self;
+    without_self.isr = {kLeader};
+    without_self.leader = kLeader;
+    without_self.leader_epoch = kEpoch;
+    replicas[0]->follow(without_self);
+  }
 
   const Uuid kTopic = Uuid::from_random(1, 2);
   std::unique_ptr<sim::SimWorld> world = sim::SimWorld::single();
@@ -191,11 +199,7 @@ TEST_F(StreamingFetcherTest, ANewSessionContinuesTheStream) {
 }
 
 TEST_F(StreamingFetcherTest, AReplicaThatHasLeftTheIsrEndsItsStream) {
-  PartitionImage without_self;
-  without_self.isr = {kLeader};
-  without_self.leader = kLeader;
-  without_self.leader_epoch = kEpoch;
-  replicas[0]->follow(without_self);
+  leave_isr();
   answer(1, {streamed(5, 1)});
   EXPECT_EQ(forgotten(2), std::vector<PartitionId>{0});
   run(20ms);
@@ -252,6 +256,7 @@ TEST_F(FetcherTest, AFetchTellsTheLeaderWhereTheFollowerIs) {
 }
 
 TEST_F(FetcherTest, AFollowerTruncatesWhereTheLeaderDiffersAndFetchesAgain) {
+  leave_isr();
   Data three = about(0);
   three.records = BufferChain{broker::encode_batches({{0, kEpoch, 1, 1}, {1, kEpoch, 1, 2}, {2, kEpoch, 1, 3}})};
   answer(0, {three, about(1)});
@@ -266,6 +271,7 @@ TEST_F(FetcherTest, AFollowerTruncatesWhereTheLeaderDiffersAndFetchesAgain) {
 }
 
 TEST_F(FetcherTest, RecordsAreAcknowledgedWhenTheyAreDurable) {
+  leave_isr();
   answer(0, {records(0, 0, 5, 2), about(1)});
   EXPECT_EQ(replicas[0]->log_end_offset(), 5);
   EXPECT_EQ(replicas[0]->high_watermark(), 2);
@@ -281,6 +287,7 @@ TEST_F(FetcherTest, RecordsAreAcknowledgedWhenTheyAreDurable) {
 
 /// The leader may have answered a long poll before it read the fetch that names the partition again.
 TEST_F(FetcherTest, AnswersToEarlierFetchesAreIgnored) {
+  leave_isr();
   answer(0, {records(0, 0, 5), about(1)});
   run(12ms);
   ASSERT_EQ(count(), 3u);
@@ -373,6 +380,7 @@ TEST_F(FetcherTest, OnlySomeFetchesAreOpenAtOnce) {
 }
 
 TEST_F(FetcherTest, TheOthersGoOnWhenAPartitionLeavesWhileItIsWritten) {
+  leave_isr();
   answer(0, {records(0, 0, 5), about(1)});
   fetcher.remove(*replicas[0]);
   run(2ms);
@@ -435,11 +443,7 @@ TEST_F(FetcherTest, AThrottleDoesNotDelayTheNewsOfAnEmptiedLog) {
     for (const size_t end = count(); answered < end;) answer(answered++, {data});
   };
   ASSERT_EQ(named(last()), "0@5");
-  PartitionImage without_self;
-  without_self.isr = {kLeader};
-  without_self.leader = kLeader;
-  without_self.leader_epoch = kEpoch;
-  replicas[0]->follow(without_self);
+  leave_isr();
   TopicSettings settings;
   settings.follower_throttled = *ThrottledReplicas::parse({"*"}, kSelf);
   replicas[0]->configure(settings);

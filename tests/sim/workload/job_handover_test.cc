@@ -27,22 +27,26 @@ class JobHandoverTest : public JobClusterTest {
     put("in", {}, R"({"k":1})");
     world_.run_for(2s);
   }
-  /// The state of a refusal is its HTTP status.
-  HandoverReply step(const std::string& name, const std::string& attempt = "", const std::string& bootstrap = "") {
+  /// The `outcome` is the reply's state, or the HTTP status of a refusal.
+  struct Step : HandoverReply {
+    std::string outcome;
+  };
+  Step step(const std::string& name, const std::string& attempt = "", const std::string& bootstrap = "") {
     const HandoverRequest body{attempt, "http://user:secret@flink:8083?token=x", "abc", bootstrap};
     const service::Reply reply = call({"POST", "/v1/jobs/j/handover/" + name, "", JsonWriter().value(body).take()},
                                       third_);
-    if (reply.status != 200) return {.state = std::to_string(reply.status), .start = reply.body};
-    return *JsonFields::parse<HandoverReply>(reply.body);
+    if (reply.status != 200) return {{.start = reply.body}, std::to_string(reply.status)};
+    const HandoverReply parsed = *JsonFields::parse<HandoverReply>(reply.body);
+    return {parsed, std::string(name_of(parsed.state))};
   }
   std::string plan() {
-    const HandoverReply reply = step("plan", "", "n1:9092");
-    EXPECT_EQ(reply.state, "planned") << reply.start;
+    const Step reply = step("plan", "", "n1:9092");
+    EXPECT_EQ(reply.outcome, "planned") << reply.start;
     return reply.attempt;
   }
-  HandoverReply hold(const std::string& attempt) {
-    HandoverReply reply = step("hold", attempt, "n1:9092");
-    for (int i = 0; i < 300 && (reply.state == "holding" || reply.state == "503"); ++i) {
+  Step hold(const std::string& attempt) {
+    Step reply = step("hold", attempt, "n1:9092");
+    for (int i = 0; i < 300 && (reply.outcome == "holding" || reply.outcome == "503"); ++i) {
       world_.run_for(100ms);
       reply = step("hold", attempt, "n1:9092");
     }
@@ -76,20 +80,20 @@ class JobHandoverTest : public JobClusterTest {
 TEST_F(JobHandoverTest, CommittedJobNeverRunsHereAgain) {
   const JobDefinition before = cluster_.jobs(third_)->table().find("j")->definition;
   const std::string attempt = plan(), rival = plan();
-  const HandoverReply held = hold(attempt);
-  ASSERT_EQ(held.state, "held") << held.start;
+  const Step held = hold(attempt);
+  ASSERT_EQ(held.outcome, "held") << held.start;
   EXPECT_FALSE(held.flink_reads);
   EXPECT_EQ(nodes_that_admit(attempt), 0);
-  EXPECT_EQ(step("abort", rival).state, "aborted");
+  EXPECT_EQ(step("abort", rival).outcome, "aborted");
   for (int round = 0; round < 2; ++round) {
-    for (const char* name : {"hold", "commit"}) EXPECT_EQ(step(name, rival).state, "409");
+    for (const char* name : {"hold", "commit"}) EXPECT_EQ(step(name, rival).outcome, "409");
     for (const std::string verb : {"pause", "resume", "move"})
       EXPECT_EQ(call({"POST", "/v1/jobs/j/" + verb}).status, 409);
     EXPECT_EQ(submit({copying(), "j"}).status, 409);
     feed();
-    EXPECT_EQ(step("commit", attempt).state, "committed");
+    EXPECT_EQ(step("commit", attempt).outcome, "committed");
   }
-  EXPECT_EQ(step("abort", attempt).state, "committed");
+  EXPECT_EQ(step("abort", attempt).outcome, "committed");
   JobDefinition resumed_by_old_command = before;
   ++resumed_by_old_command.attempt;
   define(resumed_by_old_command);
@@ -107,15 +111,15 @@ TEST_F(JobHandoverTest, LeaseEndsByItselfAndItsFlinkJobStaysFenced) {
   const std::string attempt = hold(plan()).attempt;
   for (int i = 0; i < 3; ++i) {
     world_.run_for(HandoverKeeper::kLease / 2);
-    ASSERT_EQ(step("renew", attempt).state, "held");
+    ASSERT_EQ(step("renew", attempt).outcome, "held");
   }
   world_.run_for(HandoverKeeper::kLease);
   expect_to_continue();
-  for (const char* name : {"hold", "renew", "commit"}) EXPECT_EQ(step(name, attempt).state, "409");
+  for (const char* name : {"hold", "renew", "commit"}) EXPECT_EQ(step(name, attempt).outcome, "409");
 
   const std::string second = hold(plan()).attempt;
   ASSERT_TRUE(command("drop"));
-  EXPECT_EQ(step("commit", second).state, "404");
+  EXPECT_EQ(step("commit", second).outcome, "404");
   for (int i = 0; i < 5; ++i) EXPECT_EQ(nodes_that_admit(attempt) + nodes_that_admit(second), 0);
   service::Findings findings;
   cluster_.jobs(0)->add_findings(findings);
@@ -126,8 +130,8 @@ TEST_F(JobHandoverTest, LeaseEndsByItselfAndItsFlinkJobStaysFenced) {
 TEST_F(JobHandoverTest, PausedJobStaysPausedAfterAnAbort) {
   ASSERT_TRUE(command("pause"));
   ASSERT_TRUE(reaches("paused", third_));
-  const HandoverReply held = hold(plan());
-  EXPECT_EQ(step("abort", held.attempt).state, "aborted");
+  const Step held = hold(plan());
+  EXPECT_EQ(step("abort", held.attempt).outcome, "aborted");
   feed();
   expect_boundary(held);
   ASSERT_TRUE(command("resume"));
@@ -135,16 +139,16 @@ TEST_F(JobHandoverTest, PausedJobStaysPausedAfterAnAbort) {
 }
 
 TEST_F(JobHandoverTest, HoldOutlivesTheHostAndTheLeader) {
-  const HandoverReply held = hold(plan());
+  const Step held = hold(plan());
   for (const int victim : {host_, keeper_}) {
     cluster_.kill(victim);
     world_.run_for(3s);
     feed();
     ASSERT_TRUE(cluster_.start(victim));
     world_.run_for(5s);
-    ASSERT_EQ(step("renew", held.attempt).state, "held");
+    ASSERT_EQ(step("renew", held.attempt).outcome, "held");
   }
-  EXPECT_EQ(step("commit", held.attempt).state, "committed");
+  EXPECT_EQ(step("commit", held.attempt).outcome, "committed");
   expect_boundary(held);
 }
 
@@ -162,13 +166,13 @@ TEST_F(JobHandoverTest, KillAroundTheHoldGivesAnExactBoundaryOrNone) {
       world_.run_for((round - 2) * 2ms);
     }
     cluster_.kill(victim);
-    const HandoverReply held = hold(attempt);
-    outcomes.insert(held.state);
+    const Step held = hold(attempt);
+    outcomes.insert(held.outcome);
     ASSERT_TRUE(cluster_.start(victim));
     world_.run_for(3s);
     feed();
-    if (held.state == "held") expect_boundary(held);
-    EXPECT_EQ(step("abort", attempt).state, "aborted");
+    if (held.outcome == "held") expect_boundary(held);
+    EXPECT_EQ(step("abort", attempt).outcome, "aborted");
     world_.run_for(35s);  // the node leads its partitions again
     expect_to_continue();
   }

@@ -14,7 +14,7 @@ TEST_F(JobHostTest, JobThatAnotherReleaseCouldNotReadRunsAgain) {
     ASSERT_TRUE(cluster_.start(0));
     world_.run_for(10s);
     ASSERT_TRUE(job());
-    EXPECT_EQ(job()->state, state) << error;
+    EXPECT_EQ(service::name_of(job()->state), state) << error;
   }
 }
 

@@ -361,7 +361,7 @@ void JobLoad::check() {
   for (int i = 0; i < cluster_.brokers(); ++i)
     for (const service::JobView& job : cluster_.jobs(i)->view().jobs)
       if (job.name == job_)
-        state = fmt::format("; {} is {} {}", job_, job.state, job.error.value_or(text_of(job.wait)));
+        state = fmt::format("; {} is {} {}", job_, service::name_of(job.state), job.error.value_or(text_of(job.wait)));
   world_.fail(fmt::format(
       "the {} job wrote {} rows, and its input gives {}: {} are missing (first {}), {} are wrong (first {}){}",
       kind_.name, rows.size(), expected.size(), missing.size(), missing.empty() ? "none" : missing[0], extra.size(),

@@ -54,9 +54,10 @@ Rows option_rows(const Command& command) {
   for (const command::Option& option : command.options()) {
     const auto names = option.names();
     const auto name = std::ranges::find_if(names, [](const auto& n) { return n.starts_with("--"); });
+    const std::string notes = command::option_notes(option);
     rows.push_back({std::string(name == names.end() ? names.front() : *name),
-                    fmt::format("| `{}` | {} | {} |\n", command::option_label(option),
-                                markdown_text(option.declared().help), command::option_notes(option))});
+                    fmt::format("| `{}` | {}{} |\n", command::option_label(option),
+                                markdown_text(option.declared().help), notes.empty() ? "" : " (" + notes + ")")});
   }
   return rows;
 }
@@ -119,7 +120,7 @@ Rows common_options(const Command& weir) {
 }
 
 std::string option_table(const Rows& rows) {
-  std::string out = rows.empty() ? "" : "\n| option | meaning | values |\n|---|---|---|\n";
+  std::string out = rows.empty() ? "" : "\n| option | meaning |\n|---|---|\n";
   for (const Row& row : rows) out += row.text;
   return out;
 }
@@ -150,7 +151,6 @@ std::string command_section(const Command& command, const std::string& path, std
       links.push_back(fmt::format("[`{}`](#{})", row.name, place->anchor));
     }
   }
-  if (connects(command)) links.emplace_back("the [connection options](#connection-options)");
   if (!links.empty()) {
     const std::string last = links.back();
     links.pop_back();
@@ -168,6 +168,23 @@ std::string command_section(const Command& command, const std::string& path, std
   return out;
 }
 
+bool any_connects(const Command& command) {
+  return connects(command) || std::ranges::any_of(command.subcommands(), any_connects);
+}
+
+/// The commands below this one that take no connection options, without their subcommands.
+std::vector<std::string> unconnected_below(const Command& command, const std::string& prefix) {
+  std::vector<std::string> names;
+  for (const Command& sub : command.subcommands()) {
+    if (any_connects(sub)) {
+      std::ranges::copy(unconnected_below(sub, prefix + sub.name() + " "), std::back_inserter(names));
+    } else {
+      names.push_back(prefix + sub.name());
+    }
+  }
+  return names;
+}
+
 std::string command_reference() {
   const Command weir = all_commands({});
   std::string out = "\n## Commands\n\n| area | commands |\n|---|---|\n";
@@ -178,7 +195,8 @@ std::string command_reference() {
     out += fmt::format("| {} | {} |\n", section.heading, fmt::join(links, ", "));
   }
   out += "\nA command needs its *Rights* only on a cluster with [ACLs](../operate/acls.md).\n";
-  out += "\n## Connection options\n" + option_table(connection_rows());
+  out += fmt::format("\n## Connection options\n\nEvery command takes these, except `{}`.\n{}",
+                     fmt::join(unconnected_below(weir, ""), "`, `"), option_table(connection_rows()));
   const SharedOptions common{"common-options", common_options(weir)};
   out += "\n## Common options\n\nA command takes those that its section names.\n" + option_table(common.rows);
   for (const Command& c : weir.subcommands()) out += command_section(c, "weir " + c.name(), {common});

@@ -76,7 +76,8 @@ Status run_info(const ClusterOptions& options) {
   }
   std::sort(metadata.brokers.begin(), metadata.brokers.end(),
             [](const auto& a, const auto& b) { return a.node_id < b.node_id; });
-  const std::optional<int32_t> level = client::cluster_level(client).value_or(std::nullopt);
+  const auto finalized = client::cluster_level(client);
+  const std::optional<int32_t> level = finalized ? *finalized : std::nullopt;
   const NodeStorage storage = ask_for_storage(client.options());
   const Result<Diagnosis> diagnosis = ask_for_diagnosis(client);
   std::vector<Diagnosis::Problem> down;

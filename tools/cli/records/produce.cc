@@ -32,7 +32,7 @@ namespace {
 struct EncodingArgs {
   std::string format, subject, message;
 
-  Encoding encoding(Form otherwise) const {
+  manage::Encoding encoding(Form otherwise) const {
     return {form_named(format, subject.empty() && message.empty() ? otherwise : Form::schema), subject, message};
   }
   void add_to(Command& command, const std::string& part) {
@@ -61,8 +61,8 @@ struct ProduceArgs {
   follow::FollowOptions follow;
 
   bool uses_schemas() const { return encode || !registry.url.empty(); }
-  Encoding key_encoding() const { return keys.encoding(uses_schemas() ? Form::automatic : Form::raw); }
-  Encoding value_encoding() const { return values.encoding(uses_schemas() ? Form::schema : Form::raw); }
+  manage::Encoding key_encoding() const { return keys.encoding(uses_schemas() ? Form::automatic : Form::raw); }
+  manage::Encoding value_encoding() const { return values.encoding(uses_schemas() ? Form::schema : Form::raw); }
 };
 
 Result<InputOptions> input_options_of(const ProduceArgs& args) {
@@ -221,7 +221,7 @@ Status run_produce(const ProduceArgs& args) {
     return follow::run_follow(follow);
   }
   TRY_ASSIGN(InputOptions input_options, input_options_of(args));
-  const Encoding keys = args.key_encoding(), values = args.value_encoding();
+  const manage::Encoding keys = args.key_encoding(), values = args.value_encoding();
   const bool encodes = keys.form != Form::raw || values.form != Form::raw;
   if (!encodes) TRY(check_file(args, input_options));
   TRY_ASSIGN(client::Client client, connect(args.cluster));

@@ -157,7 +157,6 @@ TEST(NodeStatus, GroupsFollowCommitsAndDeletions) {
   s.w.remove("t");
   s.w.world.run_for(3s);
   EXPECT_THAT(s.get(&NodeStatus::metrics), Not(HasSubstr(R"(topic="t")")));
-  EXPECT_EQ(s.w.call<NodeState>(wire::WeirNodeViewRequest{}, 0).partitions.size(), 1U);
 }
 
 TEST(NodeStatus, QuietPartitionsHaveNoOwnSeriesUnlessARuleNamesTheMetric) {

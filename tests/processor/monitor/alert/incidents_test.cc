@@ -119,7 +119,10 @@ class Incidents {
                                        .window_ms = window_ms_,
                                        .alerts = {"errors > 0"}};
     host::MonitorDraft draft = draft_monitor(request, sample, sample, made_ms_).value();
-    if (story_.drops_late) RE2::GlobalReplace(&draft.script, fmt::format(".*({}|{}).*", kLateMaxAge, kHoldBacklog), "");
+    if (story_.drops_late) {
+      RE2::GlobalReplace(&draft.script, fmt::format(".*({}|{}).*", kLateMaxAge, kHoldBacklog), "");
+      RE2::Replace(&draft.script, R"(COUNT_LATE\(\))", "0 * COUNT(*)");
+    }
     world_.compiled = compile_job(draft.script);
     world_.start();
     rules_.emplace(draft.rules, made_ms_);

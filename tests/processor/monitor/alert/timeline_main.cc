@@ -9,6 +9,7 @@
 
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/channels/channels.h"
+#include "processor/monitor/notify/notifier.h"
 
 namespace {
 

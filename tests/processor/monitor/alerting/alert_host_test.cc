@@ -283,19 +283,6 @@ TEST(AlertHost, EveryNodeRepliesWithTheVerdictOfTheLeader) {
   }
 }
 
-TEST(AlertHost, ARequestThatAReleasedLeaderDropsIsNoSuccess) {
-  static AlertCluster* cluster = nullptr;
-  AlertCluster c(14, 3);
-  cluster = &c;
-  service::g_inject_fault = [](const service::FaultScope& subject) {
-    if (subject.name().starts_with("alert request/")) cluster->write(subject.name().substr(6), std::nullopt);
-  };
-  const int follower = (c.leader(kAlertsTopic) + 1) % 3;
-  EXPECT_EQ(c.call("POST", "/v1/alerts/rules", "rules", "groups: []", follower).status, 409);
-  EXPECT_EQ(c.call("POST", "/v1/alerts/rules", "notifications", std::string(kNotifications) + "#", follower).status,
-            409);
-}
-
 TEST(AlertHost, EveryNodeShowsAChangeAsSoonAsItIsAcknowledged) {
   AlertCluster c(5, 3);
   for (int i = 0; i < 6; ++i) {

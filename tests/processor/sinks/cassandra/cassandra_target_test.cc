@@ -175,7 +175,6 @@ TEST(CassandraTables, HaveTheirOptionsChecked) {
   for (const std::string rest : {"''", "' '", "'a b'", "'a:0'", "'a:65536'", "'cql://a'", "'a', 'consistency' = 'ANY'",
                                  "'a', 'tls' = 'false', 'ca-file' = 'ca'", "'a', 'username' = 'u'"})
     EXPECT_FALSE(test_table("k INT", "'hosts' = " + rest).ok()) << rest;
-  EXPECT_FALSE(test_table("k INT", "'hosts' = 'a'", "", Dialect::v0_2).ok());
 }
 
 }  // namespace

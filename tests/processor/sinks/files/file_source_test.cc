@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 #include <sys/stat.h>
+#include <zlib.h>
 
 #include <filesystem>
 #include <fstream>
@@ -137,22 +138,6 @@ TEST_F(FilesToRead, AHeaderIsSkippedOrRefusedButNeverARow) {
   columns = "(word STRING)";
   EXPECT_EQ(rows_of("Word\n\nword"), R"({"word":""}{"word":"word"})");
   EXPECT_EQ(rows_of("word\na\nword\nWord", declared), R"({"word":"a"}{"word":"word"}{"word":"Word"})");
-}
-
-TEST_F(FilesToRead, AListingShutsOutAReleaseThatCountsOtherRecords) {
-  const CompiledJob job = *compile_any(table("f", ", 'csv.ignore-parse-errors'='true'") + "SELECT * FROM t");
-  const auto is_for_v0_3 = [&](const std::string& text) {
-    save("f", text);
-    const std::string listing = survey_files(job.inputs[0], nullptr, access, {})->listing;
-    StateWriter run;
-    run.i64(EarliestTimes().run_records);
-    run.count(0);
-    run.u8(static_cast<uint8_t>(CountingRules::current));
-    return listing.ends_with(as_string(run.bytes()));
-  };
-  EXPECT_TRUE(is_for_v0_3("n,s\n1,\"a\nb\"\n2,\"open\n3,c\n"));
-  EXPECT_FALSE(is_for_v0_3("n,s\n1,a\nn,s\n2,b\n"));
-  EXPECT_FALSE(is_for_v0_3("1,\"open\n2,b\n3,\"c\"\n"));
 }
 
 TEST_F(FilesToRead, AnOlderCheckpointKeepsItsCountOfRecords) {

@@ -19,7 +19,7 @@ Table input_with_options(const std::string& options) {
   return compile(copy_with_options(options)).value().inputs[0].table;
 }
 
-TEST(TuningOptions, AreTakenOnlyWhenAllNodesKnowThem) {
+TEST(TuningOptions, AreTaken) {
   std::vector<std::string> scripts;
   for (const char* options : {"'topic'='a', 'topic'='b'", "'topic'='a;b'", "'topic-pattern'='a.*'",
                               "'topic'='a', 'sink.semantic'='EXACTLY_ONCE'", "'topic'='a', 'scan.parallelism'='4'",
@@ -29,10 +29,7 @@ TEST(TuningOptions, AreTakenOnlyWhenAllNodesKnowThem) {
   for (const char* first : {"SET execution.planner = blink;", "CREATE DATABASE d;", "CREATE FUNCTION f AS 'a.B';",
                             "CREATE TABLE p WITH ('connector'='print', 'sink.parallelism'='1') AS SELECT 1 AS n;"})
     scripts.push_back(first + copy_with_options("'topic'='a'"));
-  for (const std::string& script : scripts) {
-    EXPECT_TRUE(compile(script).ok()) << script;
-    EXPECT_FALSE(compile(script, Dialect::v0_2).ok()) << script;
-  }
+  for (const std::string& script : scripts) EXPECT_TRUE(compile(script).ok()) << script;
 }
 
 TEST(TuningOptions, GiveNotesButNoWarnings) {
