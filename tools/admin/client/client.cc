@@ -33,6 +33,7 @@ Result<std::vector<io::Endpoint>> parse_bootstrap(std::string_view text) {
       return Error(ErrorCode::invalid_argument, "client",
                    "a broker's address is HOST:PORT, without NAME://; security.protocol in the client properties sets "
                    "the protocol");
+    if (one.empty()) continue;
     bool has_port = one.find(':') != std::string::npos && one.back() != ']';
     TRY_ASSIGN(io::Endpoint endpoint, io::Endpoint::parse(has_port ? one : one + ":9092"));
     out.push_back(std::move(endpoint));

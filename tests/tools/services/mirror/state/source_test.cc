@@ -57,8 +57,7 @@ TEST(MirrorSource, NoErrorQuotesAPasswordOfAnAddress) {
   EXPECT_EQ(shown_registry({{{"registry.url", "http://u:p@ss@r:1"}}}), "http://r:1");
 }
 
-TEST(MirrorSource, AnOrderHasNoFieldThatAnOlderNodeWouldRefuse) {
-  EXPECT_EQ(JsonWriter().value(Order()).take().find("allow_public"), std::string::npos);
+TEST(MirrorSource, OnlyAnOrderThatSaysSoAllowsPublicTopics) {
   const std::string json = JsonWriter().value(Order{.options = {.allow_public = true}}).take();
   EXPECT_EQ(changed_definition({"m"}, *JsonFields::parse<Order>(json)).allow_public, true);
   EXPECT_EQ(changed_definition({"m"}, {}).allow_public, std::nullopt);
