@@ -66,6 +66,7 @@ struct NodeView {
   std::optional<int32_t> damaged_replicas;     // with unreadable records that are not yet replaced by another replica's
   std::optional<int32_t> sole_damaged;         // of these, without another replica in sync to copy from
   bool safe_mode = false;
+  bool outdated = false;                  // never set, because no node joins that reports too little for a diagnosis
   std::optional<int32_t> weir_version;    // the highest level that it accepts
   std::optional<int64_t> clock_ahead_ms;  // of the clock of the node that made this view; negative: behind
   std::optional<LoadView> load{};
@@ -86,7 +87,7 @@ struct NodeView {
     v.field("produce_p99_ms", produce_p99_ms).field("sync_p99_ms", sync_p99_ms).field("connections", connections);
     v.field("leaders", leaders).field("replicas", replicas).field("storage_problem", storage_problem);
     v.field("damaged_replicas", damaged_replicas).field("sole_damaged", sole_damaged).field("broker", broker);
-    v.field("safe_mode", safe_mode).field("weir_version", weir_version);
+    v.field("safe_mode", safe_mode).field("outdated", outdated).field("weir_version", weir_version);
     v.field("clock_ahead_ms", clock_ahead_ms).field("load", load);
   }
 };

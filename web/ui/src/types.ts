@@ -63,6 +63,7 @@ export interface NodeView {
   sole_damaged: Maybe<number>;
   broker: boolean;
   safe_mode: boolean;
+  outdated: boolean;
   weir_version: Maybe<number>;
   clock_ahead_ms: Maybe<number>;
   load: Maybe<LoadView>;
