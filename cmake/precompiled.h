@@ -38,6 +38,7 @@
 #if _GLIBCXX_RELEASE == 16
 /// Inline functions of <chrono> and <ostream> would make every unit instantiate all of std::format, which Weir does not
 /// use. libstdc++ has these declarations only up to C++20.
+// NOLINTNEXTLINE(bugprone-std-namespace-modification): it only declares instantiations that the library has
 namespace std::__format {
 extern template _Sink_iter<char> __do_vformat_to<char, 1>(_Sink_iter<char>, string_view, format_context&);
 extern template _Sink_iter<wchar_t> __do_vformat_to<wchar_t, 1>(_Sink_iter<wchar_t>, wstring_view, wformat_context&);

@@ -76,6 +76,7 @@ std::vector<Notifier::Status> Notifier::ended() const {
 /// Why people were notified, or were not: a phrase for each thing that mutes the alert and for each channel.
 std::string Notifier::why(const Status& status, Quotes quotes, int64_t now) const {
   std::vector<std::string> all;
+  all.reserve(status.silenced_by.size() + status.inhibited_by.size());
   for (const std::string& id : status.silenced_by) all.push_back("silenced by " + id);
   for (const std::string& id : status.inhibited_by)
     all.push_back("muted by " + (quotes == Quotes::shown ? labels_text(alerts_.at(id).labels) : "…"));

@@ -62,7 +62,7 @@ Result<bool> FileText::read(std::string& out) {
   if (!read && content_.is_spoiled())
     return Error(ErrorCode::invalid_config, "file",
                  file_.path + " is damaged or cut short; check it with `gzip -t`, and copy it again");
-  TRY(read);
+  if (!read) return read.error();
   if (is_first) TRY(recognize(piece));
   // UTF-8 is not cut into lines, because that would change the line breaks within a value.
   Lines lines;
