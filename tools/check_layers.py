@@ -39,6 +39,7 @@ MAY_USE = {
     "base/views": "base/auth",
     "base/service": f"{BASE} base/views",
     "base/schema": f"{SERVICE} base/http",
+    "base/former": "base/service",
     "log": LOG,
     "log/journal": LOG,
     "log/producers": LOG,
@@ -108,6 +109,7 @@ MAY_USE = {
     "processor/monitor/service": SERIES_HOST,
     "processor/monitor/alerting": f"{SERIES_HOST} processor/monitor/channels processor/monitor/notify",
     "processor/monitor/results": f"{SERIES_HOST} {SQL} processor/formats processor/sql processor/sinks/connectors processor/job processor/host",  # the only bridge to SQL
+    "processor/former": f"{SQL} processor/sql processor/ops processor/job processor/monitor/series",
     "web": "base/io base/auth base/tls base/metrics base/service base/views",
     "tools/command": "",
     "tools/admin/client": f"{BASE} base/schema",

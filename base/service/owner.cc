@@ -35,15 +35,6 @@ std::optional<NeededRight> first_missing(const Access& access, const auth::Right
 
 constexpr std::string_view kClusterOwner = "cluster";
 
-/// What follows the mark, if the last line is an owner's comment.
-std::optional<std::string_view> commented_owner(std::string_view text, std::string_view comment) {
-  const std::string mark = fmt::format("\n{} weir owner ", comment);
-  const size_t line = text.rfind('\n');
-  if (line == std::string_view::npos || !text.substr(line).starts_with(mark)) return std::nullopt;
-  const std::string_view field = text.substr(line + mark.size());
-  return field == kClusterOwner || field.starts_with("principal=") ? std::optional(field) : std::nullopt;
-}
-
 }  // namespace
 
 Status Access::require(const auth::Rights& rights, const Node* node) const {
@@ -86,14 +77,6 @@ std::optional<Owner> owner_of_field(std::string_view field) {
     if (key == "uses") owner.access.uses.insert(value);
     if (key == "groups") owner.access.groups.insert(value);
   }
-  return owner;
-}
-
-std::optional<Owner> take_owner(std::string& text, std::string_view comment) {
-  const std::optional<std::string_view> field = commented_owner(text, comment);
-  if (!field) return std::nullopt;
-  std::optional<Owner> owner = owner_of_field(*field);
-  text.resize(text.rfind('\n'));
   return owner;
 }
 

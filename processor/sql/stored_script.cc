@@ -1,7 +1,5 @@
 #include "processor/sql/stored_script.h"
 
-#include "processor/sql/former/former_scripts.h"
-
 namespace weir::processor {
 
 namespace {
@@ -28,12 +26,5 @@ std::string_view script_as_written(std::string_view stored) {
 }
 
 Result<CompiledJob> compile_stored(std::string_view stored) { return compile_stored(stored, marked_dialect(stored)); }
-
-Result<CompiledJob> compile_stored(std::string_view stored, Dialect dialect) {
-  const std::string_view script = script_as_written(stored);
-  Result<CompiledJob> job = dialect == Dialect::v0_1 ? compile_released(script) : compile_marked(script, dialect);
-  if (job) job->sql = stored;  // checkpoints have its hash
-  return job;
-}
 
 }  // namespace weir::processor

@@ -64,6 +64,7 @@
 #include "tools/weir/container_mounts.h"
 #include "tools/weir/crash_watch.h"
 #include "tools/weir/exposed_files.h"
+#include "tools/weir/former/log_dirs.h"
 #include "tools/weir/job_watchers.h"
 #include "tools/weir/log_dir_access.h"
 #include "tools/weir/loop_watchdog.h"
@@ -80,9 +81,6 @@
 
 namespace weir::main {
 namespace {
-
-/// Up to release 0.6.0, a node without log.dirs kept its records here.
-constexpr const char* kFormerLogDir = "/tmp/weir-logs";
 
 namespace monitor = processor::monitor;
 
@@ -233,21 +231,6 @@ Status find_voters(io::Disk& disk, broker::NodeOptions& node) {
   return Error(ErrorCode::invalid_config, "quorum",
                "this node was formatted with --no-initial-controllers, to join a cluster; set "
                "controller.quorum.bootstrap.servers=HOST:PORT,… to the controllers of that cluster");
-}
-
-/// Releases 0.1.0 and 0.1.1 took placeholders and escapes in the log directory's name literally, and ignored
-/// metadata.log.dir. A node that has its data under that name must not start empty under the right one.
-void keep_literal_log_dir(config::Values literal, config::BrokerConfig& config) {
-  const auto is_formatted = [](const std::string& dir) {
-    return !dir.empty() && ::access((dir + "/meta.properties").c_str(), F_OK) == 0;
-  };
-  const std::string meant = broker::log_dir_of(config);
-  const std::string used = literal[config.log_dirs.empty() ? "log.dir" : "log.dirs"];
-  if (is_formatted(meant) || !is_formatted(used)) return;
-  WEIR_WARN(
-      "the log directory is set to {0}, but the data is in {1}, which stays in use; stop the node and move it to {0}",
-      meant, used);
-  config.log_dirs = {used};
 }
 
 /// The listeners through which brokers reach each other. The node's own advertised address may only work from outside,

@@ -1,5 +1,4 @@
-#include "processor/sql/former/former_scripts.h"
-
+// Scripts that earlier releases have stored, and that today's rules refuse or read differently.
 #include <algorithm>
 #include <array>
 #include <set>
@@ -12,6 +11,7 @@
 #include "processor/sql/binders/binder.h"
 #include "processor/sql/binders/script_binder.h"
 #include "processor/sql/options/settings.h"
+#include "processor/sql/stored_script.h"
 #include "processor/sql/syntax/parser_impl.h"
 
 namespace weir::processor {
@@ -145,8 +145,8 @@ Result<CompiledJob> compile_as_first_release(std::string_view script) {
   return job;
 }
 
-}  // namespace
-
+/// Releases 0.1.0 and 0.1.1 ignored settings, hints and options that compile() implements or refuses. These stay
+/// without effect, and are named in the job's `warnings`.
 Result<CompiledJob> compile_released(std::string_view script) {
   Result<CompiledJob> job = contain("sql", [&] { return compile_as_second_release(script); });
   if (job) return job;
@@ -154,6 +154,7 @@ Result<CompiledJob> compile_released(std::string_view script) {
   return older && has_only_windows(*older) ? std::move(older) : std::move(job);
 }
 
+/// Release 0.3.0 took the later of 'format' and 'value.format'. A job that it has stored keeps that rule.
 Result<CompiledJob> compile_marked(std::string_view script, Dialect dialect) {
   Result<CompiledJob> job = compile(script, dialect);
   if (job || script.find("value.format") == std::string_view::npos) return job;
@@ -165,6 +166,15 @@ Result<CompiledJob> compile_marked(std::string_view script, Dialect dialect) {
       "A table has both 'format' and 'value.format'. This job uses 'value.format', but Flink would use 'format'; "
       "remove one of them.");
   return older;
+}
+
+}  // namespace
+
+Result<CompiledJob> compile_stored(std::string_view stored, Dialect dialect) {
+  const std::string_view script = script_as_written(stored);
+  Result<CompiledJob> job = dialect == Dialect::v0_1 ? compile_released(script) : compile_marked(script, dialect);
+  if (job) job->sql = stored;  // checkpoints have its hash
+  return job;
 }
 
 }  // namespace weir::processor
