@@ -1,5 +1,5 @@
 weir_library(weir_broker_auth HOT security/rights WARM security/auth DEPS weir_base ${WEIR_CJOSE})
-weir_library(weir_broker UNIT_LINES 3300
+weir_library(weir_broker UNIT_LINES 2700
   HOT admission diagnosis/refusals context net fetch security/throttles api
   WARM . security security/guard api/handlers coordinators coordinators/share_state coordinators/share coordinators/txn coordinators/group coordinators/offsets
   COLD setup

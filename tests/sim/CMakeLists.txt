@@ -6,7 +6,7 @@ target_link_libraries(weir_sim_io PUBLIC weir_flags weir_base)
 weir_level(weir_sim_io HOT)
 weir_unity(weir_sim_io HOT)
 # Whole clusters on that runtime, with clients, faults and checkers: for `weir sim` and the tests in workload/.
-weir_library(weir_sim WARM . workload EXCLUDE "sim_(world|node|runtime|disk|fs|net|connection).cc" ".*_main.cc" ".*_test.cc" DEPS weir_sim_io weir_local weir_monitor)
+weir_library(weir_sim UNIT_LINES 4000 WARM . workload EXCLUDE "sim_(world|node|runtime|disk|fs|net|connection).cc" ".*_main.cc" ".*_test.cc" DEPS weir_sim_io weir_local weir_monitor)
 weir_test(weir_sim_tests DIRS . DEPS weir_sim_io)
 weir_test(weir_sim_cluster_tests DIRS workload DEPS weir_sim OPTIMIZE LONG Simulation.*WithAllFaults FULL Simulation/Mutated.*
   NO_ASAN "its cases would simulate for minutes; tools/sanitize runs a few seeds of weir_simulate instead")
