@@ -70,7 +70,8 @@ Result<JobDefinition> JobDefinition::parse(std::string_view json) {
 
 bool JobDefinition::older_than(const JobDefinition& other) const {
   if (id != other.id) return false;
-  if (replacements > 0 && replacements == other.replacements && whole_sql() != other.whole_sql()) return true;
+  // Only a replacement changes the script or the owner.
+  if (replacements == other.replacements && (whole_sql() != other.whole_sql() || owner != other.owner)) return true;
   return std::tie(replacements, attempt, revision) < std::tie(other.replacements, other.attempt, other.revision);
 }
 

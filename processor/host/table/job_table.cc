@@ -68,11 +68,12 @@ Status JobTable::apply_definition(const std::string& name, const wire::RecordVie
   } else {
     readable = parsed.error();
   }
-  if (counts) define(name, std::move(definition));
-  if (counts)
+  if (counts) {
+    define(name, std::move(definition));
     outdated_.erase(name);
-  else
+  } else {
     outdated_[name] = id;
+  }
   return readable;
 }
 

@@ -51,5 +51,26 @@ TEST(ScriptFields, AreWrittenAsFieldsAndAlsoReadFromComments) {
   EXPECT_FALSE(JobDefinition::parse(R"({"id":"1","name":"j","sql":"S","dialect":259})").ok());
 }
 
+TEST(ScriptFields, ARecordThatLacksThemDoesNotCount) {
+  for (const Dialect dialect : {Dialect::v0_1, Dialect::v0_3}) {
+    for (const JobDefinition& job : jobs_with_all_endings(dialect)) {
+      JobTable table;
+      const auto replay = [&](const std::string& json) {
+        wire::RecordView record;
+        record.value = as_bytes(json);
+        ASSERT_TRUE(table.apply_definition("j", record).ok());
+      };
+      replay(job.to_json());
+      // This is what `weir job pause` of release 0.1.1 writes.
+      JsonWriter copy;
+      copy.begin_object().field("id", "1").field("name", "j").field("sql", script_as_written(job.sql));
+      replay(copy.field("state", "paused").field("revision", 1).end_object().take());
+      const JobDefinition& now = table.find("j")->definition;
+      EXPECT_TRUE(now.sql == job.sql && now.owner == job.owner) << job.sql;
+      EXPECT_EQ(table.corrections().size(), now.paused ? 0U : 1U);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace weir::processor::host
