@@ -31,8 +31,20 @@ void LineCutter::feed(std::string_view bytes, Lines& out) {
 void LineCutter::finish(Lines& out) {
   cut(out);
   if (!has_half_line()) return;
+  const size_t before = out.text.size();
   take_line(buffer_.size(), out);
+  if (out.text.size() == before + 1) out.text.pop_back();  // a mark alone is no line
   pass(buffer_.size());
+  trim();
+}
+
+void LineCutter::give_half_line(Lines& out) {
+  if (searched_ == begin_) return;
+  const size_t high = encoding_ == Encoding::utf16_le ? searched_ - 1 : searched_ - width();
+  const bool begins_pair = width() == 2 && (buffer_[high] & 0xFC) == 0xD8;
+  const size_t end = begins_pair ? searched_ - 2 : searched_;
+  append_as_utf8(out.text, std::string_view(buffer_).substr(begin_, end - begin_), encoding_);
+  pass(end);
   trim();
 }
 

@@ -34,6 +34,8 @@ class LineCutter {
   /// Both append to `out`. The second takes what is left for a whole line.
   void feed(std::string_view bytes, Lines& out);
   void finish(Lines& out);
+  /// Appends the whole characters of the line that has begun, for a reader that takes lines of any length.
+  void give_half_line(Lines& out);
 
   int64_t offset() const { return offset_; }
   /// The last kTailBytes before offset().

@@ -29,9 +29,9 @@ std::string clean_text(std::string_view bytes) {
   LineCutter cutter(SIZE_MAX);
   Lines lines;
   cutter.feed(bytes, lines);
-  const bool lacks_line_end = cutter.has_half_line();
+  const size_t whole_lines = lines.text.size();
   cutter.finish(lines);
-  if (lacks_line_end) lines.text.pop_back();
+  if (lines.text.size() > whole_lines) lines.text.pop_back();  // the last line had no end
   return std::move(lines.text);
 }
 

@@ -66,7 +66,12 @@ Result<bool> FileText::read(std::string& out) {
   if (is_first) TRY(recognize(piece));
   // UTF-8 is not cut into lines, because that would change the line breaks within a value.
   Lines lines;
-  if (utf16_) piece.empty() ? utf16_->finish(lines) : utf16_->feed(piece, lines);
+  if (utf16_ && piece.empty()) {
+    utf16_->finish(lines);
+  } else if (utf16_) {
+    utf16_->feed(piece, lines);
+    utf16_->give_half_line(lines);
+  }
   out += utf16_ ? lines.text : piece;
   return !piece.empty();
 }

@@ -75,6 +75,42 @@ TEST(LineCutter, SkipsOnlyTheLinesAboveTheLimit) {
   }
 }
 
+TEST(LineCutter, GivesHalfLinesWithoutKeepingThem) {
+  for (const bool is_little_endian : {true, false}) {
+    const std::string bytes = utf16_bytes(u"\uFEFFab😀😀\r\nö😀\rcdef", is_little_endian);
+    for (size_t step = 1; step <= bytes.size(); ++step) {
+      LineCutter cutter(SIZE_MAX);
+      Lines lines;
+      for (size_t at = 0; at < bytes.size(); at += step) {
+        cutter.feed(std::string_view(bytes).substr(at, step), lines);
+        cutter.give_half_line(lines);
+        EXPECT_LT(static_cast<int64_t>(std::min(at + step, bytes.size())) - cutter.offset(), 4);
+      }
+      cutter.finish(lines);
+      EXPECT_EQ(lines.text, "ab😀😀\nö😀\ncdef") << step;
+    }
+  }
+}
+
+TEST(LineCutter, AMarkAloneIsNoLine) {
+  for (const std::string_view mark : {"\xEF\xBB\xBF", "\xFF\xFE", "\xFE\xFF"}) {
+    LineCutter cutter;
+    Lines lines;
+    cutter.feed(mark, lines);
+    cutter.finish(lines);
+    EXPECT_EQ(lines.text, "");
+    EXPECT_EQ(clean_text(mark), "");
+  }
+  EXPECT_EQ(clean_text("a\n\xEF\xBB\xBF"), "a\n");
+}
+
+TEST(LineCutter, AShortFirstLineDoesNotWait) {
+  LineCutter cutter;
+  Lines lines;
+  cutter.feed("1\n", lines);
+  EXPECT_EQ(lines.text, "1\n");
+}
+
 TEST(LineCutter, LinesThatEndWithCrDoNotWait) {
   LineCutter cutter;
   Lines lines;
