@@ -53,7 +53,7 @@ Status send_until_stopped(const FollowOptions& options, LineSource& source, Line
 Error not_text(const std::string& name) {
   return manage::usage(
       fmt::format("{} is binary, and --follow reads text, plain or in gzip; pipe it through a program that prints its "
-                  "lines, such as zstdcat or journalctl, to `--follow -`",
+                  "lines, such as zstdcat, journalctl or iconv for UTF-16, to `--follow -`",
                   name));
 }
 

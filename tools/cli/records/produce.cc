@@ -136,17 +136,18 @@ Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::funct
     if (!more && !pending.empty() && pending.back() != '\n') pending += '\n';
     for (; (end = pending.find('\n', end)) != std::string::npos; from = ++end) {
       const std::string_view text = std::string_view(pending).substr(from, end - from);
+      if (number == 0 && !args.binary && text.size() > 1 && (text[0] == '\0') != (text[1] == '\0'))
+        return usage("the input may be UTF-16 without a byte order mark; convert it with iconv, or pass --binary");
       if (++number <= args.skip_lines) continue;
-      if (!args.binary && all_text && !check_utf8(text)) {
-        all_text = false;
-        warn(
-            fmt::format("line {} is not UTF-8; it is written as it is, without its LF or CRLF. Save text as UTF-8, or "
-                        "pass --binary "
-                        "for bytes",
-                        number));
-      }
+      const bool ends_text = !args.binary && all_text && !check_utf8(text);
+      all_text = all_text && !ends_text;
       if (!all_text && cutter.has_cut_at_cr())
         return usage("the input is not UTF-8, so a CR may be part of a record; save it as UTF-8, or pass --binary");
+      if (ends_text)
+        warn(
+            fmt::format("line {} is not UTF-8; it is written as it is, without its LF or CRLF. Save text as UTF-8, or "
+                        "pass --binary for bytes",
+                        number));
       TRY(input.line(text, number));
     }
     pending.erase(0, from);
