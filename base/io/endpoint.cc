@@ -1,6 +1,7 @@
 #include <charconv>
 
 #include "base/io/net.h"
+#include "base/text/ip_address.h"
 
 namespace weir::io {
 
@@ -19,7 +20,7 @@ Result<Endpoint> Endpoint::parse(std::string_view text) {
   if (!host.empty() && host.front() == '[') {
     if (host.back() != ']') return bad("expected [IPV6]:PORT");
     host = host.substr(1, host.size() - 2);
-  } else if (host.find(':') != std::string_view::npos) {
+  } else if (host.contains(':') && canonical_ip(std::string(host.substr(0, host.find('%')))).empty()) {
     return bad("an IPv6 address is written [ADDRESS]:PORT");
   }
   uint16_t port = 0;

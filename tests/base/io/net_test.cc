@@ -324,8 +324,10 @@ TEST(Endpoint, ParsesAndPrints) {
   EXPECT_EQ(Endpoint::parse("127.0.0.1:9092").value(), (Endpoint{"127.0.0.1", 9092}));
   EXPECT_EQ(Endpoint::parse("[::1]:0").value(), (Endpoint{"::1", 0}));
   EXPECT_EQ(Endpoint::parse(":80").value(), (Endpoint{"", 80}));
+  EXPECT_EQ(Endpoint::parse(":::9092").value(), (Endpoint{"::", 9092}));  // as in Kafka
+  EXPECT_EQ(Endpoint::parse("fe80::1%lo:80").value(), (Endpoint{"fe80::1%lo", 80}));
   EXPECT_EQ((Endpoint{"::1", 5}).to_string(), "[::1]:5");
-  for (const char* bad : {"host", "host:", "host:x", "host:65536", "::1:80", "[::1:80", "h:-1"})
+  for (const char* bad : {"host", "host:", "host:x", "host:65536", "::1", "2001:db8::1", "[::1:80", "h:-1"})
     EXPECT_FALSE(Endpoint::parse(bad).ok()) << bad;
 }
 
