@@ -4,16 +4,25 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <optional>
 #include <system_error>
 #include <utility>
+
+#include "base/text/diag.h"
 
 namespace weir {
 namespace {
 
-std::optional<Libcurl> load_libcurl() {
+/// It is also logged, because a reader of settings may report only that it could not read a URL.
+Error missing_libcurl() {
+  constexpr const char*
+      kText = "libcurl.so.4 (7.68 or newer) is missing on this node: install libcurl4 and restart the node";
+  WEIR_WARN("no URL can be used, because {}", kText);
+  return {ErrorCode::invalid_config, "libcurl", kText};
+}
+
+Result<Libcurl> load_libcurl() {
   void* library = ::dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
-  if (!library) return std::nullopt;
+  if (!library) return missing_libcurl();
   Libcurl out{};
   bool complete = true;
   const auto find = [&]<class Function>(const char* name, Function& function) {
@@ -23,17 +32,16 @@ std::optional<Libcurl> load_libcurl() {
 #define WEIR_FIND(name) find("curl_" #name, out.name);
   WEIR_LIBCURL_FUNCTIONS(WEIR_FIND)
 #undef WEIR_FIND
-  if (!complete || out.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) return std::nullopt;
+  if (!complete || out.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) return missing_libcurl();
   return out;
 }
 
 }  // namespace
 
 Result<const Libcurl*> Libcurl::get() {
-  static const std::optional<Libcurl> kLibrary = load_libcurl();
-  if (kLibrary) return &*kLibrary;
-  return Error(ErrorCode::invalid_config, "libcurl",
-               "libcurl.so.4 (7.68 or newer) is missing on this node: install libcurl4 and restart the node");
+  static const Result<Libcurl> kLibrary = load_libcurl();
+  if (!kLibrary) return kLibrary.error();
+  return &*kLibrary;
 }
 
 CurlHandle::CurlHandle(const Libcurl& curl) : curl_(curl), handle_(curl.easy_init()) {

@@ -14,11 +14,9 @@ namespace {
 
 std::string usual_port(std::string_view scheme) { return scheme == "https" ? "443" : scheme == "http" ? "80" : ""; }
 
-Error bad_url(std::string_view text) {
+Error bad_url(std::string_view text, const char* why = "does not have the form http://HOST/… or https://…") {
   const bool is_harmless = !text.contains('@') && url_passwords(std::string(text)).empty();
-  return {
-      ErrorCode::invalid_argument, "URL",
-      (is_harmless ? "`" + std::string(text) + "`" : "the URL") + " does not have the form http://HOST/… or https://…"};
+  return {ErrorCode::invalid_argument, "URL", (is_harmless ? "`" + std::string(text) + "`" : "the URL") + " " + why};
 }
 
 }  // namespace
@@ -38,9 +36,10 @@ Result<Url> Url::parse(std::string_view text, std::initializer_list<std::string_
     return bad_url(text);
   const std::unique_ptr<CURLU, decltype(curl->url_cleanup)> handle(curl->url(), curl->url_cleanup);
   const std::string whole = out.scheme + "://" + std::string(rest);
-  if (curl->url_set(handle.get(), CURLUPART_URL, whole.c_str(), CURLU_NON_SUPPORT_SCHEME | CURLU_PATH_AS_IS) !=
-      CURLUE_OK)
-    return bad_url(text);
+  const CURLUcode read = curl->url_set(handle.get(), CURLUPART_URL, whole.c_str(),
+                                       CURLU_NON_SUPPORT_SCHEME | CURLU_PATH_AS_IS);
+  if (read == CURLUE_BAD_PORT_NUMBER) return bad_url(text, "has a port that is not from 1 to 65535");
+  if (read != CURLUE_OK) return bad_url(text);
   const auto part = [&](CURLUPart which) -> std::optional<std::string> {
     char* found = nullptr;
     if (curl->url_get(handle.get(), which, &found, 0) != CURLUE_OK) return std::nullopt;

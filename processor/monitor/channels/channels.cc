@@ -316,7 +316,9 @@ std::string url_problem(const std::string& name, const std::string& url) {
   static const RE2 kHost(R"([^\x00-\x20"$%&'()*+,;<=>\\^`{|}!]+)");
   const auto parsed = Url::parse(url);
   if (!parsed || !RE2::FullMatch(parsed->host, kHost))
-    return fmt::format("`{}` has to have the form http://HOST/… or https://HOST/…, without spaces and #", name);
+    return fmt::format(
+        "`{}` has to have the form http://HOST/… or https://HOST/…, without spaces and #, and a port up to 65535",
+        name);
   const int port = std::stoi(parsed->port);
   return port < 1 || port > 65'535 ? fmt::format("the port in `{}` has to be from 1 to 65535", name) : "";
 }

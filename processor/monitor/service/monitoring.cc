@@ -55,8 +55,11 @@ SampleStore absent_store(io::Runtime& monitor_thread) {
 Result<Scraper::Options> scrape_options(const config::BrokerConfig& config) {
   Scraper::Options out;
   for (const std::string& text : config.weir_scrape_targets) {
-    TRY_ASSIGN(ScrapeTarget target, ScrapeTarget::parse(text, config.weir_scrape_interval_ms));
-    out.targets.push_back(std::move(target));
+    auto target = ScrapeTarget::parse(text, config.weir_scrape_interval_ms);
+    if (!target)
+      return Error(target.code(), "config",
+                   fmt::format("target {} of weir.scrape.targets: {}", out.targets.size() + 1, target.error().detail));
+    out.targets.push_back(std::move(*target));
   }
   if (!config.weir_scrape_config_file.empty()) {
     TRY_ASSIGN(out.files, TargetFiles::open(config.weir_scrape_config_file));

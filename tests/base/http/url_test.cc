@@ -26,6 +26,7 @@ TEST(Url, RefusesOtherFormsWithoutShowingAPassword) {
     ASSERT_EQ(url.code(), ErrorCode::invalid_argument) << text;
     EXPECT_THAT(url.error().detail, testing::Not(testing::HasSubstr("secret")));
   }
+  EXPECT_EQ(Url::parse("http://u:secret@h:99999").error().detail, "the URL has a port that is not from 1 to 65535");
 }
 
 TEST(Url, DamagedTextIsRefusedOrStable) {
