@@ -299,8 +299,9 @@ Status apply(const ast::Option& o, Table& t, bool& connector, Dialect dialect) {
       return bad_value(o, {"default", "round-robin", "fixed"});
   } else if (key == "sink.delivery-guarantee" || key == "sink.semantic") {
     // Every row is written exactly once, whichever is requested.
-    std::string value = ascii_lower(o.value);
-    std::ranges::replace(value, '_', '-');
+    std::string value = o.value;
+    // Only release 0.1.0 took other spellings in this dialect: see compile_stored().
+    if (dialect != Dialect::v0_1) value = ascii_lower(value), std::ranges::replace(value, '_', '-');
     t.exactly_once = t.exactly_once || value == "exactly-once";
     if (value != "exactly-once" && value != "at-least-once" && value != "none")
       return bad_value(o, {"exactly-once", "at-least-once", "none"});

@@ -58,6 +58,7 @@ TEST(StoredScript, OptionsThatTheFirstReleaseIgnoredHaveNoEffect) {
                                 "value.fields-include"})
     expect_only_stored_job_runs({.options = ", '" + key + "'='x'"});
   expect_only_stored_job_runs({.options = ", 'scan.startup.mode'='timestamp'"});
+  expect_only_stored_job_runs({.options = ", 'sink.delivery-guarantee'='EXACTLY_ONCE'"});
 }
 
 TEST(StoredScript, SoHaveSettingsAndHints) {
