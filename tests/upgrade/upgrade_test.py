@@ -86,7 +86,7 @@ class Upgrade(Checks):
 
     def test_what_a_release_stored_is_whole_and_its_jobs_continue(self):
         fixtures = sorted(HERE.glob("fixtures/*.tar.xz"))
-        self.assertGreaterEqual(len(fixtures), 7)
+        self.assertGreaterEqual(len(fixtures), 8)
         for fixture in fixtures:
             for directory in ("stopped", "killed"):
                 with self.subTest(fixture=fixture.name, directory=directory):

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "replication/controller/controller.h"
 #include "tests/replication/controller/sim_quorum.h"
 
 namespace weir::replication::test {
@@ -123,6 +124,34 @@ TEST(WeirVersion, ANodeBesideAnOlderReleaseEndsAndLeavesTheLevel) {
   EXPECT_TRUE(why.starts_with("node 1 does not accept weir.version 6") && why.contains("Stop all nodes")) << why;
   c.world().run_for(std::chrono::seconds(5));
   for (const BrokerId id : {2, 3}) EXPECT_LE(finalized_level(*c[id].node->image()), 3);
+}
+
+TEST(WeirVersion, AnOlderBrokerThatWasLeftRunningLosesItsRegistration) {
+  for (const WeirVersion level : {0, 3}) {
+    SimCluster c(1);
+    c.start_all();
+    ASSERT_TRUE(c.until([&] { return c.settled(); }));
+    MetadataImage image = *c[1].node->image();
+    BrokerImage older = *image.broker(1);
+    older.id = 9;
+    older.fenced = true;  // so that the controller does not probe it
+    older.incarnation_id = process_of_level(level);
+    image.brokers[older.id] = std::make_shared<BrokerImage>(older);
+    Offset end = 1000;
+    Controller controller(
+        *c[1].runtime, *c[1].transport, 1, {},
+        {.append = [&](const MetadataRecords& records) -> Result<Offset> { return end += std::ssize(records); },
+         .log_end = [&] { return end; },
+         .voters = [] { return VoterProcesses(); }});
+    controller.activate(image, kNoBroker, false);
+    wire::BrokerHeartbeatRequest beat;
+    beat.broker_id = older.id;
+    beat.broker_epoch = older.epoch;
+    auto code = ErrorCode::none;
+    controller.handle(beat, {},
+                      [&](const wire::BrokerHeartbeatResponse& r) { code = static_cast<ErrorCode>(r.error_code); });
+    EXPECT_EQ(code, ErrorCode::stale_broker_epoch) << level;
+  }
 }
 
 TEST(WeirVersion, ANewClusterHasTheNewestLevelAndKeepsIt) {
