@@ -324,7 +324,7 @@ class JobProblems {
 
   /// Whether the job is only doing what takes its time.
   bool is_harmless(WaitKind kind, int64_t for_ms) const {
-    // A job without any input must not hold up an upgrade because its node does not name the kind.
+    // A job without any input must not hold up an upgrade because only a later release knows the kind.
     if (kind == WaitKind::unknown)
       return job_.state == service::JobState::running && job_.rows_in == 0 && job_.lag == 0;
     if (kind == WaitKind::long_step || kind == WaitKind::lookup_retry) return for_ms < kJobPatienceMs;

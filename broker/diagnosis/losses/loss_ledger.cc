@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
 #include "base/metrics/exposition.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
@@ -193,7 +194,7 @@ void LossLedger::exchange(const LossBook::Key& key, const std::function<void()>&
   const Gather<Status> all([done](const Status&) { done(); });
   const std::string query = fmt::format("kind={}&subject={}", url_encoded(key.first), url_encoded(key.second));
   const replication::ClusterVersion version = node_.services().quorum.cluster_version();
-  for (const auto& [id, level] : version.nodes) {
+  for (const BrokerId id : std::views::keys(version.nodes)) {
     const replication::BrokerImage* broker = node_.services().image().broker(id);
     if (broker && broker->fenced) continue;
     node_.call(id, {"GET", kLossAccountPath, query}, kLossExchangeTimeout,

@@ -58,7 +58,7 @@ void ChangeLog::add_changes(const wire::WeirNodeViewRequest& request, NodeState&
 }
 
 void ListMirror::take(NodeState& response) {
-  if (std::exchange(log_id, response.log_id) != response.log_id || log_id == 0) lists = {};
+  if (std::exchange(log_id, response.log_id) != response.log_id) lists = {};
   seen = response.seen;
   for (NodeState::PartitionState& p : std::exchange(response.partitions, {}))
     lists.replicas.put(std::make_shared<const ReplicaFigures>(ReplicaFigures{std::move(p)}));

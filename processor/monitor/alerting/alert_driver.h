@@ -32,7 +32,6 @@ class AlertDriver {
   void set_defaults(const processor::alert::RuleDefaults& defaults);
   /// Replaces the metrics of a job; one that is gone has none.
   void set_job_metrics(const std::string& job, JobMetrics metrics);
-  /// Until the next reset().
   /// Forgets everything that was replayed.
   void reset();
   /// Before the host is destroyed.

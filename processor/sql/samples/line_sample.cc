@@ -190,7 +190,7 @@ TopicSample LineSample::as_json() const {
   TopicSample out;
   for (const Line& line : lines_) {
     if (line.begins_run) out.begin_run();
-    out.add_as_read(line.text, line.timestamp_ms, true);
+    out.add_as_read(line.text, line.timestamp_ms);
   }
   return out;
 }

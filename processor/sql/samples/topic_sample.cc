@@ -179,11 +179,11 @@ void TopicSample::use_lines(std::string options) {
   schema_option_ = std::move(options);
 }
 
-void TopicSample::add_as_read(std::optional<std::string_view> value, int64_t timestamp_ms, bool repairs) {
+void TopicSample::add_as_read(std::optional<std::string_view> value, int64_t timestamp_ms) {
   constexpr int kElementsMax = 100;
   std::string text;
   if (value && !to_utf8(*value, text)) text = *value;
-  if (repairs) text = repaired_json(text);
+  text = repaired_json(text);
   const std::string_view first = JsonReader(text).raw_value();
   if (first.starts_with('{')) return add(first, timestamp_ms);
   JsonReader elements(first);

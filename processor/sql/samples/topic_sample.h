@@ -30,8 +30,8 @@ class TopicSample {
   /// The records that follow are consecutive ones of a partition.
   void begin_run() { begins_run_ = true; }
   void add(std::optional<std::string_view> value, int64_t timestamp_ms);
-  /// Adds a record as a job reads it, with or without 'json.repair'. Each object of an array becomes a record.
-  void add_as_read(std::optional<std::string_view> value, int64_t timestamp_ms, bool repairs);
+  /// Adds a record as a job reads it with 'json.repair'. Each object of an array becomes a record.
+  void add_as_read(std::optional<std::string_view> value, int64_t timestamp_ms);
   /// Adds a record that a job would leave out.
   void add_other(std::string_view value, int64_t timestamp_ms);
   /// Says that the objects are the fields of lines, which a table reads with these options.

@@ -24,7 +24,7 @@ constexpr int64_t kShippedMs = 1'714'979'310'000;  // 2024-05-06 07:08:30 UTC, t
 
 Result<MonitorDraft> drafted(MonitorRequest request, const LogLines& log) {
   TopicSample sample;
-  for (const std::string& line : log) sample.add_as_read(line, kShippedMs, true);
+  for (const std::string& line : log) sample.add_as_read(line, kShippedMs);
   request.topic = "access";
   return draft_monitor(request, sample, sample, kShippedMs);
 }
