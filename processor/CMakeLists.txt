@@ -1,10 +1,10 @@
-weir_library(weir_series HOT monitor/series monitor/promql DEPS weir_base ${WEIR_ROARING} ${WEIR_ROCKSDB})
 weir_library(weir_processor
   HOT expr functions keys aggregates formats/json formats/csv formats/raw formats/lines formats/avro formats/protobuf formats/parquet formats/rows
       formats/tables state ops ops/windows ops/joins ops/rows job/scan job/core job/search job sql/samples
   COLD table typing plan sinks/connectors sql/syntax sql/options sql/binders sql job/savepoints handover former
-  DEPS weir_series)
-weir_library(weir_sinks HOT sinks sinks/cassandra sinks/files DEPS weir_processor ${WEIR_HIREDIS})
+  DEPS weir_base ${WEIR_ROARING} ${WEIR_ROCKSDB})
+weir_library(weir_series HOT monitor/series monitor/promql COLD monitor/former DEPS weir_processor)
+weir_library(weir_sinks HOT sinks sinks/cassandra sinks/files DEPS weir_series ${WEIR_HIREDIS})
 weir_library(weir_jobs
   HOT host/link host/select/rows
   WARM host/table host/homes host/run host host/select

@@ -98,6 +98,7 @@ MAY_USE = {
     "processor/handover": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/job processor/ops processor/sql",
     "processor/host": f"base/schema {SERVICE} log {SQL} processor/aggregates processor/formats processor/sql processor/state processor/job processor/sinks/* processor/handover",
     "processor/monitor/series": "base/metrics",
+    "processor/monitor/former": "processor/monitor/series",
     "processor/monitor/promql": MONITOR,
     "processor/monitor/yaml": MONITOR,
     "processor/monitor/template": "processor/monitor/series",
@@ -109,7 +110,7 @@ MAY_USE = {
     "processor/monitor/service": SERIES_HOST,
     "processor/monitor/alerting": f"{SERIES_HOST} processor/monitor/channels processor/monitor/notify",
     "processor/monitor/results": f"{SERIES_HOST} {SQL} processor/formats processor/sql processor/sinks/connectors processor/job processor/host",  # the only bridge to SQL
-    "processor/former": f"{SQL} processor/sql processor/ops processor/job processor/monitor/series",
+    "processor/former": f"{SQL} processor/sql processor/ops processor/job",
     "web": "base/io base/auth base/tls base/metrics base/service base/views",
     "tools/command": "",
     "tools/admin/client": f"{BASE} base/schema",

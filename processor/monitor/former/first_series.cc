@@ -1,4 +1,4 @@
-// Converts the format `series 1` of releases 0.1.1 and 0.2.0 (processor/monitor/series/format.md).
+// Converts the format `series 1` of releases 0.1.1 and 0.2.0 (series/format.md).
 #include <functional>
 #include <map>
 #include <string>
