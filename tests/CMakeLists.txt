@@ -33,7 +33,7 @@ add_subdirectory(sql)
 add_subdirectory(promql)
 add_subdirectory(docs)
 weir_test(weir_broker_tests DIRS broker broker/admission broker/context broker/setup broker/security broker/security/throttles broker/net broker/api
-  broker/api/handlers broker/coordinators/group broker/coordinators/share broker/coordinators/txn DEPS weir_broker weir_sim UNIT_LINES 4500)
+  broker/api/handlers broker/coordinators/group broker/coordinators/share broker/coordinators/txn DEPS weir_broker weir_sim UNIT_LINES 3400)
 weir_test(weir_node_tests THREADS DIRS broker/real DEPS weir_broker)
 weir_test(weir_auth_tests THREADS DIRS base/auth broker/security/auth broker/security/rights DEPS weir_broker_auth weir_sim_io)
 weir_test(weir_health_tests DIRS broker/diagnosis/health DEPS weir_local)
