@@ -63,6 +63,8 @@ function(weir_seeds name label)
   set_tests_properties(sim.${name} PROPERTIES LABELS "sim;${label}" TIMEOUT 3600)
   if(label STREQUAL full)  # tools/test --all gives these only the time that the end-to-end tests leave
     set_tests_properties(sim.${name} PROPERTIES TIMEOUT 7200)
+  elseif(name MATCHES "hardware|overload")  # their simulated disks fill up to 2 GiB, and tools/test has to fit into 4
+    set_tests_properties(sim.${name} PROPERTIES RESOURCE_LOCK memory)
   endif()
 endfunction()
 set(sim $<TARGET_FILE:weir-lab> sim --jobs 1 --quiet)
@@ -79,7 +81,7 @@ weir_seeds(some_overload_seeds quick ${sim} --seed 1 --runs 10 --overload)
 foreach(seed 14 86 105 184)  # a reader of old records, acks=1 with small and large batches, a slow replica
   weir_seeds(overload_seed_${seed} quick ${sim} --seed ${seed} --overload)
 endforeach()
-weir_seeds(some_hardware_seeds quick ${sim} --seed 1 --runs 12 --hardware)
+weir_seeds(some_hardware_seeds long ${sim} --seed 1 --runs 12 --hardware)  # seed 10 needs 4.3 GiB
 foreach(seed 31 45 63 125)  # thin links, large requests, equal shares, a link that gets long
   weir_seeds(hardware_seed_${seed} quick ${sim} --seed ${seed} --hardware)
 endforeach()
