@@ -43,7 +43,10 @@ inline std::string key_after(char kind) { return archive_key(static_cast<char>(k
 
 inline std::string head_key(const Labels& labels) {
   StateWriter text;
-  for (const Label& l : labels) text.string(l.name), text.string(l.value);
+  for (const Label& l : labels) {
+    text.string(l.name);
+    text.string(l.value);
+  }
   const XXH128_hash_t hash = XXH3_128bits(text.bytes().data(), text.bytes().size());
   return archive_key(kHeads, {hash.high64, hash.low64});
 }

@@ -156,7 +156,7 @@ TEST_F(S3, ListsAllPagesOrFails) {
   replies = {page("x=1/b&amp;c", more + "<NextContinuationToken>t+=</NextContinuationToken>"), page("x=1/a")};
   EXPECT_THAT(listed_names(*store(), ""), ElementsAre("a", "b&c"));
   EXPECT_EQ(asked.back(), "GET /?continuation-token=t%2B%3D&encoding-type=url&list-type=2&prefix=x%3D1%2F");
-  replies = {page("x%3D1/a+b%2Bc")};
+  replies = {page("x%3D1/a+b%2Bc", "<EncodingType>url</EncodingType>")};
   EXPECT_THAT(listed_names(*store(), ""), ElementsAre("a b+c"));
   replies = {page("x=1/a", more), page("other"), {200, ""}, {200, "<ListBucketResult>"}};
   while (!replies.empty()) EXPECT_FALSE(store()->list("")) << replies.size();

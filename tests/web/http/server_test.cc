@@ -454,7 +454,7 @@ TEST(ParseEndpoint, Forms) {
   EXPECT_EQ(parse_endpoint("HTTP://localhost:80/")->host, "localhost");
   EXPECT_TRUE(parse_endpoint("HTTPS://a:8443")->https);
   EXPECT_FALSE(parse_endpoint("a:8443")->https);
-  for (const char* bad : {"", "localhost", "host:", "host:99999", "ftp://h:1", "::1:80", "[::1:80", "h:8x"})
+  for (const char* bad : {"", "localhost", "host:", "host:99999", "ftp://h:1", "::1", "[::1:80", "h:8x"})
     EXPECT_FALSE(parse_endpoint(bad).ok()) << bad;
 }
 
