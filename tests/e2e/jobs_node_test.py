@@ -71,7 +71,7 @@ def passwords():
         code, said = weir(cluster, "sql", "-e", script("'connector' = 'http', 'url' = 'http://weir:s3cret@127.0.0.1:port/'"))
         assert code == 1, said
         commands = (["show", "t"], ["show", "t", "--json"], ["export", "t"])
-        assert "does not have the form" in said, said
+        assert "has a port that is not from 1 to 65535" in said, said
         assert "s3cret" not in said, said
         shown = [get(cluster, 1, "/v1/jobs/t"), *(weir(cluster, "job", *words)[1] for words in commands)]
         for text in shown:
