@@ -137,7 +137,8 @@ def test_files_as_saved():
         latin = subprocess.run([WEIR, "produce", "t", "-b", weir.bootstrap], input=b"Bonn;1\nK\xf6ln;2\n", capture_output=True, timeout=60, check=True)
         has(latin.stderr.decode(), "line 2 is not UTF-8", "--binary")
         for encoding in ("utf-16-le", "utf-16-be"):
-            has(run("produce", "t", saved="one\ntwo\n".encode(encoding), code=2), "UTF-16 without a byte order mark")
+            for text in ("one\ntwo\n", "\none\n"):
+                has(run("produce", "t", saved=text.encode(encoding), code=2), "UTF-16 without a byte order mark")
         run("produce", "t", "--binary", "--skip-lines", "1", saved=b"header\nK\xf6ln\r\n")
         check(subprocess.check_output([WEIR, "consume", "t", "-e", "-o", "-2", "-b", weir.bootstrap]), b"K\xf6ln;2\nK\xf6ln\r\n")
 

@@ -128,6 +128,9 @@ Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::funct
     TRY(args.binary ? read_piece(bytes) : unzipped.read(bytes));
     if (bytes.empty()) TRY(unzipped.finish(bytes));
     more = !bytes.empty();
+    const bool is_start = cutter.offset() == 0 && !cutter.has_half_line();
+    if (!args.binary && is_start && bytes.size() > 1 && (bytes[0] == '\0') != (bytes[1] == '\0'))
+      return usage("the input may be UTF-16 without a byte order mark; convert it with iconv, or pass --binary");
     size_t from = 0, end = pending.size();
     if (args.binary)
       pending += bytes;
@@ -136,8 +139,6 @@ Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::funct
     if (!more && !pending.empty() && pending.back() != '\n') pending += '\n';
     for (; (end = pending.find('\n', end)) != std::string::npos; from = ++end) {
       const std::string_view text = std::string_view(pending).substr(from, end - from);
-      if (number == 0 && !args.binary && text.size() > 1 && (text[0] == '\0') != (text[1] == '\0'))
-        return usage("the input may be UTF-16 without a byte order mark; convert it with iconv, or pass --binary");
       if (++number <= args.skip_lines) continue;
       const bool ends_text = !args.binary && all_text && !check_utf8(text);
       all_text = all_text && !ends_text;
